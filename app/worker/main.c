@@ -1,11 +1,11 @@
 /* queen-worker: one FastCGI worker process. Starts the parts, runs the engine, stops in order. */
 #include "base/logger.h"
-#include "worker/ack.h"
-#include "worker/pop.h"
-#include "worker/push.h"
-#include "worker/push_fusion.h"
-#include "worker/push_spool.h"
-#include "worker/wake.h"
+#include "worker/ack/ack.h"
+#include "worker/core/wake.h"
+#include "worker/pop/pop.h"
+#include "worker/push/push.h"
+#include "worker/push/push_fusion.h"
+#include "worker/push/push_spool.h"
 
 #include <errno.h>
 #include <malloc.h>

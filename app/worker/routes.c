@@ -1,20 +1,20 @@
 /* Routes: method and path to handler. A path part is decoded after the route was found, so that a
  * queue named "a/b" is one part (contract 1, section 0). */
-#include "worker/worker.h"
+#include "worker/core/worker.h"
 
 #include "wire/uri.h"
-#include "worker/dlq.h"
-#include "worker/groups.h"
-#include "worker/host.h"
-#include "worker/kv.h"
-#include "worker/maintenance.h"
-#include "worker/messages.h"
-#include "worker/resources.h"
-#include "worker/status.h"
-#include "worker/streams.h"
-#include "worker/switches.h"
-#include "worker/timers.h"
-#include "worker/traces.h"
+#include "worker/control/groups.h"
+#include "worker/control/maintenance.h"
+#include "worker/control/resources.h"
+#include "worker/control/switches.h"
+#include "worker/kv/kv.h"
+#include "worker/messages/dlq.h"
+#include "worker/messages/messages.h"
+#include "worker/messages/traces.h"
+#include "worker/status/host.h"
+#include "worker/status/status.h"
+#include "worker/streams/streams.h"
+#include "worker/timers/timers.h"
 
 enum { ROUTE_MAX_PARTS = 10, ROUTE_MAX_NAMES = 3 };
 

@@ -1,7 +1,7 @@
 /* One event for many partitions, under one transaction id: looking for repeats stays linear.
- * objects: worker/push_item worker/name keeper/spool_batch */
+ * objects: worker/push/push_item worker/core/name keeper/spool_batch */
 #include "keeper/spool_batch.h"
-#include "worker/push.h"
+#include "worker/push/push.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,0 +1,28 @@
+/* Wake-ups between workers: whoever makes work claimable says so, whoever has parked pops hears it.
+ * A wake-up is a hint: one that is lost costs at most one fallback interval. */
+#ifndef WORKER_WAKE_H
+#define WORKER_WAKE_H
+
+#include "worker/core/worker.h"
+
+/* Opens this worker's wake FIFO and starts listening. */
+MUST_CHECK bool wake_start(struct worker *w, struct err *err);
+void wake_stop(struct worker *w);
+
+/* Says that there may be work: hashes as in struct wake_record, 0 = any. This worker's own parked
+ * pops look at once; other workers get a record at the end of the round, or, under load, at most
+ * every 5 ms, each distinct record once. Pops ask PostgreSQL next, whatever the ready board says.
+ */
+void wake_send(struct worker *w, uint64_t queue, uint64_t partition, uint64_t group);
+/* The same for what the ready board can be told: a push was committed, up to the offset `last`; */
+void wake_pushed(struct worker *w, struct slice queue, struct slice partition,
+                 const struct uuid *partition_id, int64_t last);
+/* a group's lease on a partition has ended; queue is a hash, 0 = not known. again: it has messages
+ * left for certain. Nobody is woken for a partition that has none. */
+void wake_released(struct worker *w, uint64_t queue, struct slice group,
+                   const struct uuid *partition_id, bool again);
+
+/* Tells workers that it may be their turn to push; slots as turn_end() returns them. At once. */
+void wake_turn(struct worker *w, uint64_t slots);
+
+#endif

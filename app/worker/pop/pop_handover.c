@@ -1,0 +1,82 @@
+/* Waiting calls that a push serves. SQL decides whether it may: whoever gets nothing claims as if
+ * this had not been. */
+#include "worker/pop/pop_handover.h"
+
+#include "worker/pop/pop.h"
+
+#include <stdlib.h>
+
+void pop_handover_offer(struct pop_handover **handover, struct worker *w, size_t i, size_t count,
+                        struct slice queue, const struct uuid *partition)
+{
+    struct pop_call *call = pop_park_offer(w->pop, queue, partition);
+    if (call == NULL)
+        return;
+    if (*handover == NULL) {
+        *handover = mem_zalloc(sizeof **handover + count * sizeof(*handover)->segments[0]);
+        (*handover)->w = w;
+        (*handover)->count = count;
+    }
+    (*handover)->segments[i].call = call;
+    (*handover)->segments[i].partition = *partition;
+}
+
+/* An array parameter with an element for each segment; value may use `call`. */
+#define HANDOVER_COLUMN(handover, params, oid, append, value)                                      \
+    do {                                                                                           \
+        pg_array_begin(params, oid);                                                               \
+        for (size_t i = 0; i < (handover)->count; i++) {                                           \
+            const struct pop_call *call = (handover)->segments[i].call;                            \
+            if (call == NULL)                                                                      \
+                pg_array_null(params);                                                             \
+            else                                                                                   \
+                append(params, value);                                                             \
+        }                                                                                          \
+        pg_array_end(params);                                                                      \
+    } while (0)
+
+void pop_handover_bind(const struct pop_handover *handover, struct pg_params *params)
+{
+    HANDOVER_COLUMN(handover, params, PG_TEXT, pg_array_bytes, call->group);
+    HANDOVER_COLUMN(handover, params, PG_INT4, pg_array_int4, call->batch);
+    HANDOVER_COLUMN(handover, params, PG_INT4, pg_array_int4, call->lease_seconds);
+    HANDOVER_COLUMN(handover, params, PG_TEXT, pg_array_bytes, pop_call_lease(call));
+}
+
+void pop_handover_end(struct pop_handover *handover, const PGresult *r)
+{
+    for (int row = 0; r != NULL && row < PQntuples(r); row++) {
+        struct pop_call **call = &handover->segments[pg_get_int4(r, row, POP_CLAIM) - 1].call;
+        if (pg_is_null(r, row, POP_BATCH_END))
+            continue;
+        WORKER_COUNT(handover->w, pop_handovers, 1);
+        pop_ready_leased(*call, r, row, pg_get_bool(r, row, POP_MORE));
+        pop_ready_deliver(*call, r, row, row + 1);
+        *call = NULL;
+    }
+    for (size_t i = 0; i < handover->count; i++)
+        if (handover->segments[i].call != NULL)
+            pop_call_again(handover->segments[i].call, &handover->w->pop->named);
+    free(handover);
+}
+
+void pop_handover_lost(struct pop_handover *handover)
+{
+    for (size_t i = 0; i < handover->count; i++) {
+        struct pop_call *call = handover->segments[i].call;
+        if (call == NULL)
+            continue;
+        handover->segments[i].back = pop_return_new(call, 1);
+        pop_return_add(handover->segments[i].back, call->set->queue_hash,
+                       &handover->segments[i].partition);
+        pop_call_failed(call); /* goes on with another lease id */
+    }
+}
+
+void pop_handover_return(struct pop_handover *handover)
+{
+    for (size_t i = 0; i < handover->count; i++)
+        if (handover->segments[i].back != NULL)
+            pop_return_send(handover->segments[i].back);
+    free(handover);
+}

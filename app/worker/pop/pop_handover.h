@@ -1,0 +1,43 @@
+/* Handover: a push leases what it stores to a call that waits for it, in its own transaction
+ * (log_push_lease_v1). The message is on its way one statement, one commit and two wake-ups
+ * earlier than by a claim after the push. */
+#ifndef WORKER_POP_HANDOVER_H
+#define WORKER_POP_HANDOVER_H
+
+#include "pg/lane.h"
+#include "worker/core/worker.h"
+
+/* Columns of log_push_lease_v1 as a claim's: see POP_COLUMNS. */
+#define POP_HANDOVER_COLUMNS "ordinal, " POP_SERVED_COLUMNS
+
+struct pop_call;
+
+/* What a statement may serve: for each segment the parked call that is to get it, or NULL. */
+struct pop_handover {
+    struct worker *w;
+    size_t count;
+    struct {
+        struct pop_call *call;
+        struct uuid partition;
+        struct pop_return *back; /* see pop_handover_lost() */
+    } segments[];
+};
+
+/* Looks for a call that waits for segment i of `count`, which goes to this partition. *handover is
+ * made with the first one that is found. */
+void pop_handover_offer(struct pop_handover **handover, struct worker *w, size_t i, size_t count,
+                        struct slice queue, const struct uuid *partition);
+
+/* Appends p_groups .. p_workers. */
+void pop_handover_bind(const struct pop_handover *handover, struct pg_params *params);
+
+/* Ends it: delivers the rows that were leased, the other calls look again. r: NULL = nothing was.
+ */
+void pop_handover_end(struct pop_handover *handover, const PGresult *r);
+
+/* Whether the push was committed is not known: the calls look again, and the leases that it may
+ * have made are handed back by pop_handover_return(), which comes when that has been decided. */
+void pop_handover_lost(struct pop_handover *handover);
+void pop_handover_return(struct pop_handover *handover);
+
+#endif

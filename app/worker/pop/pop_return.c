@@ -1,0 +1,92 @@
+/* Leases that nobody will answer for: the client left while the claim was made, or the answer of
+ * PostgreSQL was lost. Without this they would have to run out. */
+#include "worker/pop/pop.h"
+
+#include "pg/retry.h"
+#include "worker/core/wake.h"
+
+#include <stdlib.h>
+
+enum { POP_RETURN_TRIES = 5 };
+
+static const struct pg_statement pop_return_statement = {
+    .name = "pop_return",
+    .sql = "select queen.log_pop_return_v1($1, $2, $3)",
+    .param_count = 3,
+    .types = {PG_UUID_ARRAY, PG_TEXT, PG_TEXT}};
+
+struct pop_return {
+    struct pg_job job;
+    struct worker *w;
+    struct slice group;
+    char lease_text[UUID_TEXT_SIZE];
+    bool leases; /* false: what was delivered is acked already */
+    int tries;
+    size_t count;
+    struct uuid *partitions;
+    uint64_t *queues; /* hashes, aligned */
+    char text[];
+};
+
+static void pop_return_build(struct pg_job *job, struct pg_params *params)
+{
+    struct pop_return *back = TABLE_OWNER(job, struct pop_return, job);
+    pg_array_begin(params, PG_UUID);
+    for (size_t i = 0; i < back->count; i++)
+        pg_array_uuid(params, &back->partitions[i]);
+    pg_array_end(params);
+    pg_param_text(params, back->group);
+    pg_param_text(params, (struct slice){back->lease_text, UUID_TEXT_SIZE});
+}
+
+static void pop_return_free(struct pop_return *back)
+{
+    free(back->partitions);
+    free(back->queues);
+    free(back);
+}
+
+static void pop_return_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct pop_return *back = TABLE_OWNER(job, struct pop_return, job);
+    bool again = outcome->status == PG_NOT_SENT || pg_outcome_may_pass(outcome);
+    if (again && !back->w->stopping && back->tries++ < POP_RETURN_TRIES) {
+        pg_lane_submit(back->w->ack_lane, &back->job);
+        return;
+    }
+    for (size_t i = 0; outcome->status == PG_DONE && i < back->count; i++)
+        wake_released(back->w, back->queues[i], back->group, &back->partitions[i], true);
+    pop_return_free(back);
+}
+
+struct pop_return *pop_return_new(const struct pop_call *call, size_t most)
+{
+    struct pop_return *back = mem_zalloc(sizeof *back + call->group.n);
+    back->w = call->w;
+    back->leases = !call->auto_ack;
+    memcpy(back->text, call->group.p, call->group.n);
+    back->group = (struct slice){back->text, call->group.n};
+    memcpy(back->lease_text, call->lease_text, UUID_TEXT_SIZE);
+    back->partitions = mem_alloc(most * sizeof *back->partitions);
+    back->queues = mem_alloc(most * sizeof *back->queues);
+    back->job.statement = &pop_return_statement;
+    back->job.build = pop_return_build;
+    back->job.done = pop_return_done;
+    return back;
+}
+
+void pop_return_add(struct pop_return *back, uint64_t queue, const struct uuid *partition)
+{
+    if (back->count > 0 && uuid_equal(&back->partitions[back->count - 1], partition))
+        return;
+    back->queues[back->count] = queue;
+    back->partitions[back->count++] = *partition;
+}
+
+void pop_return_send(struct pop_return *back)
+{
+    if (back->leases)
+        pg_lane_submit(back->w->ack_lane, &back->job);
+    else
+        pop_return_free(back);
+}

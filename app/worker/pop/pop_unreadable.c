@@ -1,0 +1,83 @@
+/* Messages of a served batch whose segment is damaged: dead letters without payload, so that they
+ * are known, and hold up nothing. */
+#include "worker/pop/pop.h"
+
+#include "pg/retry.h"
+#include "worker/core/wake.h"
+
+#include <stdlib.h>
+
+enum { UNREADABLE_TRIES = 5 };
+
+static const struct pg_statement unreadable_statement = {
+    .name = "unreadable",
+    .sql = "select queen.log_unreadable_v1($1, $2, $3, $4, $5, $6)",
+    .param_count = 6,
+    .types = {PG_UUID, PG_TEXT, PG_TEXT, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_BOOL}};
+
+struct pop_unreadable {
+    struct pg_job job;
+    struct worker *w;
+    struct uuid partition;
+    uint64_t queue; /* hash */
+    struct slice group;
+    char lease_text[UUID_TEXT_SIZE];
+    bool leased, whole;
+    int tries;
+    size_t count;
+    struct pop_run *runs;
+    char text[];
+};
+
+static void unreadable_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct pop_unreadable *u = TABLE_OWNER(job, struct pop_unreadable, job);
+    pg_param_uuid(params, &u->partition);
+    pg_param_text(params, u->group);
+    pg_param_text(params, (struct slice){u->lease_text, u->leased ? UUID_TEXT_SIZE : 0});
+    pg_array_begin(params, PG_INT8);
+    for (size_t i = 0; i < u->count; i++)
+        pg_array_int8(params, u->runs[i].from);
+    pg_array_end(params);
+    pg_array_begin(params, PG_INT8);
+    for (size_t i = 0; i < u->count; i++)
+        pg_array_int8(params, u->runs[i].to);
+    pg_array_end(params);
+    pg_param_bool(params, u->whole);
+}
+
+static void unreadable_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct pop_unreadable *u = TABLE_OWNER(job, struct pop_unreadable, job);
+    bool again = outcome->status == PG_NOT_SENT || pg_outcome_may_pass(outcome);
+    if (again && !u->w->stopping && u->tries++ < UNREADABLE_TRIES) {
+        pg_lane_submit(u->w->ack_lane, &u->job);
+        return;
+    }
+    /* Otherwise the next delivery of the batch tries again. */
+    if (outcome->status == PG_DONE && pg_get_bool(outcome->result, 0, 0))
+        wake_released(u->w, u->queue, u->group, &u->partition, true);
+    free(u->runs);
+    free(u);
+}
+
+void pop_unreadable_send(const struct pop_call *call, const PGresult *r, int row,
+                         const struct buf *runs, bool whole)
+{
+    struct pop_unreadable *u = mem_zalloc(sizeof *u + call->group.n);
+    u->w = call->w;
+    u->partition = pg_get_uuid(r, row, POP_PARTITION_ID);
+    u->queue = table_hash(pg_get_bytes(r, row, POP_QUEUE), (struct slice){0});
+    memcpy(u->text, call->group.p, call->group.n);
+    u->group = (struct slice){u->text, call->group.n};
+    memcpy(u->lease_text, call->lease_text, UUID_TEXT_SIZE);
+    u->leased = !call->auto_ack;
+    u->whole = whole;
+    u->count = runs->n / sizeof(struct pop_run);
+    u->runs = mem_alloc(runs->n);
+    memcpy(u->runs, runs->p, runs->n);
+    u->job.statement = &unreadable_statement;
+    u->job.build = unreadable_build;
+    u->job.done = unreadable_done;
+    pg_lane_submit(u->w->ack_lane, &u->job);
+}

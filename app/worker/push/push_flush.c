@@ -1,0 +1,401 @@
+/* One push transaction: parameters, verdicts, duplicates, retries. */
+#include "worker/push/push_fusion.h"
+
+#include "base/logger.h"
+#include "pg/result.h"
+#include "pg/retry.h"
+#include "worker/core/wake.h"
+#include "worker/pop/pop.h"
+#include "worker/pop/pop_handover.h"
+#include "worker/push/push_bind.h"
+#include "worker/push/push_originals.h"
+#include "worker/push/push_spool.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { AWAY_LOOK_MS = 50 }; /* while there is no connection */
+
+static const struct pg_statement push_statement = {
+    .name = "push",
+    .sql = "select ordinal, status, dup_index, dup_offset,"
+           " partition_id, base_offset, created_at, accepted, told, unknown_at, behind"
+           " from queen.log_push_multi_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13,"
+           " $14, $15, $16, $17)",
+    .param_count = 17,
+    .types = {PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_INT8_ARRAY,
+              PG_BYTEA_ARRAY, PG_UUID, PG_BOOL, PG_INT8_ARRAY, PG_UUID_ARRAY, DEDUP_TIMES_TYPES,
+              DEDUP_SUSPECTS_TYPES, PG_INT4}};
+enum { PUSH_ORDINAL, PUSH_STATUS, PUSH_DUP_INDEX, PUSH_DUP_OFFSET, PUSH_PARTITION_ID, PUSH_BASE };
+enum { VERDICT_QUEUED = 1, VERDICT_DUPLICATE = 2 };
+
+/* For segments that need no search. */
+static const struct pg_statement known_statement = {
+    .name = "push_known",
+    .sql = "select ordinal, base_offset, created_at"
+           " from queen.log_allocate_v1($1, $2, $3, $4, $5, $6, $7, $8, $9)",
+    .param_count = 9,
+    .types = {PG_UUID_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY, PG_UUID, PG_INT8_ARRAY,
+              PG_INT8_ARRAY, DEDUP_TIMES_TYPES}};
+enum { KNOWN_ORDINAL, KNOWN_BASE, KNOWN_CREATED };
+
+/* For segments that need no search, while calls wait for some of them. */
+static const struct pg_statement lease_statement = {
+    .name = "push_lease",
+    .sql =
+        "select " POP_HANDOVER_COLUMNS " from queen.log_push_lease_v1($1, $2, $3, $4, $5, $6, $7,"
+        " $8, $9, $10, $11, $12, $13)",
+    .param_count = 13,
+    .types = {PG_UUID_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY, PG_UUID, PG_INT8_ARRAY,
+              PG_INT8_ARRAY, DEDUP_TIMES_TYPES, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
+              PG_TEXT_ARRAY}};
+
+static void push_flush_build(struct pg_job *job, struct pg_params *params);
+static void push_known_build(struct pg_job *job, struct pg_params *params);
+static void push_flush_done(struct pg_job *job, const struct pg_outcome *outcome);
+
+static void push_flush_free(struct push_flush *flush)
+{
+    if (flush->lost != NULL)
+        pop_handover_return(flush->lost);
+    fuse_ended(push_fuse(flush->w));
+    free(flush);
+}
+
+/* All its items are settled. */
+static void push_segment_settled(struct worker *w, struct push_segment *s)
+{
+    push_segment_landed(w, s);
+    push_segment_free(s);
+}
+
+/* To the spool, which the keeper replays under the same transaction ids. Only what is certainly not
+ * stored: with the dedup window off a replay of a stored message would be delivered twice. */
+static void push_flush_spool(struct push_flush *flush)
+{
+    for (size_t i = 0; i < flush->count; i++) {
+        push_spool_segment(flush->w, flush->segments[i], PUSH_FAILED);
+        push_segment_settled(flush->w, flush->segments[i]);
+    }
+    push_flush_free(flush);
+}
+
+static void push_flush_retry(struct loop_timer *timer)
+{
+    struct push_flush *flush = TABLE_OWNER(timer, struct push_flush, retry_timer);
+    struct worker *w = flush->w;
+    /* A refusal stored nothing; while the database is away there is nobody to ask again. */
+    if (!flush->retry && !pg_lane_connected(w->push_lane)) {
+        if (push_outage(w, flush->segments[0]->since_ms))
+            push_flush_spool(flush);
+        else
+            loop_timer_set(w->loop, timer, loop_now_ms(w->loop) + AWAY_LOOK_MS);
+        return;
+    }
+    pg_lane_submit(flush->w->push_lane, &flush->job);
+}
+
+/* Whether the first try committed is for SQL to find out, and so is everything after a refusal. */
+static void push_flush_search(struct push_flush *flush)
+{
+    flush->known = false;
+    flush->job.statement = &push_statement;
+    flush->job.build = push_flush_build;
+}
+
+struct push_flush *push_flush_new(struct worker *w, bool known)
+{
+    struct push_flush *flush = mem_zalloc(sizeof *flush);
+    flush->w = w;
+    flush->request_id = uuid_v7();
+    flush->known = known;
+    flush->job.statement = known ? &known_statement : &push_statement;
+    flush->job.build = known ? push_known_build : push_flush_build;
+    flush->job.done = push_flush_done;
+    flush->retry_timer.fire = push_flush_retry;
+    fuse_fired(push_fuse(w));
+    return flush;
+}
+
+static int push_segment_compare(const void *a, const void *b)
+{
+    const struct push_segment *const *x = a, *const *y = b;
+    return memcmp((*x)->vouch.partition_id.bytes, (*y)->vouch.partition_id.bytes,
+                  sizeof(struct uuid));
+}
+
+enum { FLUSH_OFFER_MAX = 4 }; /* segments; with more to do, claims that travel together cost less */
+
+/* Its statement leases the segments to the calls that wait for them. */
+static void push_flush_offer(struct push_flush *flush)
+{
+    if (flush->count > FLUSH_OFFER_MAX || !pg_lane_has_idle(flush->w->push_lane))
+        return; /* a call must not wait for whatever holds the connections */
+    for (size_t i = 0; i < flush->count; i++)
+        pop_handover_offer(&flush->handover, flush->w, i, flush->count,
+                           flush->segments[i]->partition->queue,
+                           &flush->segments[i]->vouch.partition_id);
+    if (flush->handover != NULL)
+        flush->job.statement = &lease_statement;
+}
+
+void push_flush_submit(struct push_flush *flush)
+{
+    if (flush->known) { /* the lock order of log_allocate_v1 */
+        qsort(flush->segments, flush->count, sizeof flush->segments[0], push_segment_compare);
+        push_flush_offer(flush);
+    }
+    flush->deadline_ms = flush->segments[0]->deadline_ms;
+    for (size_t i = 1; i < flush->count; i++)
+        if (flush->segments[i]->deadline_ms < flush->deadline_ms)
+            flush->deadline_ms = flush->segments[i]->deadline_ms;
+    flush->job.deadline_ms = flush->deadline_ms;
+    pg_lane_submit(flush->w->push_lane, &flush->job);
+}
+
+struct push_group push_segment_group(const struct push_segment *s)
+{
+    return (struct push_group){.queue = s->partition->queue,
+                               .partition = s->partition->partition,
+                               .items = s->items,
+                               .count = s->count,
+                               .bytes = s->bytes};
+}
+
+static void push_flush_build(struct pg_job *job, struct pg_params *params)
+{
+    struct push_flush *flush = TABLE_OWNER(job, struct push_flush, job);
+    struct push_group groups[FLUSH_MAX_SEGMENTS];
+    struct dedup_vouch vouches[FLUSH_MAX_SEGMENTS];
+    for (size_t i = 0; i < flush->count; i++)
+        groups[i] = push_segment_group(flush->segments[i]);
+    push_bind(flush->w, groups, flush->count, params, vouches);
+    pg_param_uuid(params, &flush->request_id);
+    pg_param_bool(params, flush->retry);
+    dedup_put_from(vouches, flush->count, params);
+    dedup_put_ids(vouches, flush->count, params);
+    dedup_put_times(vouches, flush->count, params);
+    dedup_put_suspects(&flush->w->suspects, params);
+    pg_param_int4(params, flush->w->settings.dedup_cache ? DEDUP_TELL_MAX : 0);
+    for (size_t i = 0; i < flush->count; i++)
+        flush->segments[i]->vouch = vouches[i];
+}
+
+static void push_known_build(struct pg_job *job, struct pg_params *params)
+{
+    struct push_flush *flush = TABLE_OWNER(job, struct push_flush, job);
+    struct push_group groups[FLUSH_MAX_SEGMENTS];
+    struct dedup_vouch vouches[FLUSH_MAX_SEGMENTS];
+    pg_array_begin(params, PG_UUID);
+    for (size_t i = 0; i < flush->count; i++) {
+        groups[i] = push_segment_group(flush->segments[i]);
+        vouches[i] = flush->segments[i]->vouch;
+        pg_array_uuid(params, &vouches[i].partition_id);
+    }
+    pg_array_end(params);
+    push_bind_segments(flush->w, groups, flush->count, params);
+    pg_param_uuid(params, &flush->request_id);
+    dedup_put_from(vouches, flush->count, params);
+    dedup_put_upto(vouches, flush->count, params);
+    dedup_put_times(vouches, flush->count, params);
+    if (flush->handover != NULL)
+        pop_handover_bind(flush->handover, params);
+}
+
+/* Splits a segment with duplicates: those are looked up, the rest is pushed again. */
+static void push_segment_duplicates(struct worker *w, struct push_segment *s, const PGresult *r,
+                                    int row)
+{
+    size_t dups = pg_array_length(r, row, PUSH_DUP_INDEX), found = 0;
+    struct uuid partition_id = pg_get_uuid(r, row, PUSH_PARTITION_ID);
+    struct push_originals *o = push_originals_new(w, &partition_id, dups);
+    for (size_t i = 0; i < dups; i++) {
+        size_t index = (size_t)pg_array_int(r, row, PUSH_DUP_INDEX, i);
+        if (index >= s->count || s->items[index] == NULL)
+            continue;
+        push_originals_add(o, s->items[index], pg_array_int(r, row, PUSH_DUP_OFFSET, i));
+        s->items[index] = NULL;
+        found++;
+    }
+    if (found == 0)
+        die("log_push_multi_v1 names duplicates that were not sent");
+    size_t left = 0;
+    for (size_t i = 0; i < s->count; i++)
+        if (s->items[i] != NULL)
+            s->items[left++] = s->items[i];
+    s->count = left;
+    if (left > 0)
+        push_segment_again(w, s);
+    else
+        push_segment_settled(w, s);
+    push_originals_read(o);
+}
+
+/* Stored, but not answered yet: what the next flush and the parked pops have to know. */
+static void push_segment_stored(struct worker *w, struct push_segment *s,
+                                const struct uuid *partition_id, int64_t base)
+{
+    struct push_group group = push_segment_group(s);
+    WORKER_COUNT(w, push_segments, 1);
+    wake_pushed(w, group.queue, group.partition, partition_id, base + (int64_t)group.count - 1);
+    push_segment_landed(w, s);
+}
+
+static struct push_segment *push_flush_take(struct push_flush *flush, int32_t ordinal)
+{
+    size_t i = (size_t)ordinal - 1;
+    struct push_segment *s = i < flush->count ? flush->segments[i] : NULL;
+    if (s == NULL)
+        die("a push answered ordinal %d of %zu", ordinal, flush->count);
+    flush->segments[i] = NULL;
+    return s;
+}
+
+/* What log_allocate_v1 did not store is not as it was thought to be: SQL looks. */
+static size_t push_known_verdicts(struct push_flush *flush, const PGresult *r,
+                                  struct push_segment **stored)
+{
+    size_t count = 0;
+    bool leases = flush->handover != NULL;
+    int base = leases ? POP_BASE : KNOWN_BASE, created = leases ? POP_CREATED : KNOWN_CREATED;
+    for (int row = 0; row < PQntuples(r); row++) {
+        struct push_segment *s = push_flush_take(flush, pg_get_int4(r, row, KNOWN_ORDINAL));
+        struct push_group group = push_segment_group(s);
+        struct dedup_news news = {.partition_id = s->vouch.partition_id,
+                                  .base = pg_get_int8(r, row, base),
+                                  .created_us = pg_get_time_us(r, row, created),
+                                  .accepted = true};
+        push_note(flush->w, &group, &s->vouch, &news);
+        push_segment_stored(flush->w, s, &news.partition_id, news.base);
+        stored[count++] = s;
+    }
+    for (size_t i = 0; i < flush->count; i++) {
+        if (flush->segments[i] == NULL)
+            continue;
+        flush->segments[i]->search = true;
+        push_segment_again(flush->w, flush->segments[i]);
+    }
+    return count;
+}
+
+static size_t push_search_verdicts(struct push_flush *flush, const PGresult *r,
+                                   struct push_segment **stored)
+{
+    size_t count = 0;
+    for (int row = 0; row < PQntuples(r); row++) {
+        struct push_segment *s = push_flush_take(flush, pg_get_int4(r, row, PUSH_ORDINAL));
+        struct push_group group = push_segment_group(s);
+        struct dedup_news news;
+        bool duplicate = pg_get_int4(r, row, PUSH_STATUS) == VERDICT_DUPLICATE;
+        size_t found = duplicate ? pg_array_length(r, row, PUSH_DUP_INDEX) : 0;
+        if (found < s->vouch.suspects)
+            WORKER_COUNT(flush->w, dedup_false_suspects, s->vouch.suspects - found);
+        if (duplicate)
+            group.count = 0;
+        if (dedup_news_read(r, row, PUSH_PARTITION_ID, &news))
+            push_note(flush->w, &group, &s->vouch, &news);
+        if (duplicate) {
+            push_segment_duplicates(flush->w, s, r, row);
+            continue;
+        }
+        struct uuid partition_id = pg_get_uuid(r, row, PUSH_PARTITION_ID);
+        push_segment_stored(flush->w, s, &partition_id, pg_get_int8(r, row, PUSH_BASE));
+        stored[count++] = s;
+    }
+    for (size_t i = 0; i < flush->count; i++)
+        if (flush->segments[i] != NULL)
+            die("log_push_multi_v1 gave no verdict for ordinal %zu", i + 1);
+    return count;
+}
+
+static void push_flush_verdicts(struct push_flush *flush, const PGresult *r)
+{
+    struct worker *w = flush->w;
+    struct pop_handover *handover = flush->handover;
+    struct push_segment *stored[FLUSH_MAX_SEGMENTS];
+    WORKER_COUNT(w, push_commits, 1);
+    WORKER_COUNT(w, push_fused, flush->count);
+    size_t count = flush->known ? push_known_verdicts(flush, r, stored)
+                                : push_search_verdicts(flush, r, stored);
+    push_flush_free(flush);
+    push_fusion_fire(w); /* PostgreSQL works on the next flush while these are answered */
+    if (handover != NULL)
+        pop_handover_end(handover, r);
+    for (size_t i = 0; i < count; i++) {
+        for (size_t k = 0; k < stored[i]->count; k++)
+            push_item_settle(stored[i]->items[k], PUSH_QUEUED);
+        push_segment_free(stored[i]);
+    }
+}
+
+/* One bad segment must not fail its neighbours: each is tried in a transaction of its own. */
+static void push_flush_split(struct push_flush *flush)
+{
+    for (size_t i = 0; i < flush->count; i++) {
+        struct push_flush *one = push_flush_new(flush->w, false);
+        one->request_id = flush->request_id;
+        one->retry = flush->retry;
+        one->segments[one->count++] = flush->segments[i];
+        push_flush_submit(one);
+    }
+    push_flush_free(flush);
+}
+
+static void push_flush_give_up(struct push_flush *flush, const char *why)
+{
+    for (size_t i = 0; i < flush->count; i++) {
+        push_segment_fail(flush->segments[i], flush->retry ? PUSH_UNKNOWN : PUSH_FAILED, why);
+        push_segment_settled(flush->w, flush->segments[i]);
+    }
+    push_flush_free(flush);
+}
+
+/* The next try leases nothing. */
+static void push_flush_unlease(struct push_flush *flush, enum pg_status status)
+{
+    if (status == PG_UNKNOWN) {
+        pop_handover_lost(flush->handover);
+        flush->lost = flush->handover;
+    } else {
+        pop_handover_end(flush->handover, NULL);
+    }
+    flush->handover = NULL;
+}
+
+static void push_flush_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct push_flush *flush = TABLE_OWNER(job, struct push_flush, job);
+    uint64_t now = loop_now_ms(flush->w->loop);
+    if (outcome->status == PG_DONE) {
+        push_flush_verdicts(flush, outcome->result);
+        return;
+    }
+    bool leases = flush->handover != NULL;
+    if (leases)
+        push_flush_unlease(flush, outcome->status);
+    if (flush->known)
+        push_flush_search(flush);
+    if (outcome->status == PG_UNKNOWN)
+        flush->retry = true;
+    if (strcmp(outcome->sqlstate, "55P03") == 0 && flush->count > 1) {
+        push_flush_split(flush); /* somebody holds one of the partitions for long: not the others */
+        return;
+    }
+    /* What is refused with leases may be stored without. */
+    bool may_pass = pg_outcome_may_pass(outcome) || (leases && outcome->status == PG_REFUSED);
+    uint64_t again_ms = now + pg_retry_ms(&flush->tries);
+    if (may_pass && again_ms < flush->deadline_ms) {
+        loop_timer_set(flush->w->loop, &flush->retry_timer, again_ms);
+        return;
+    }
+    if (outcome->status == PG_REFUSED && !may_pass && flush->count > 1) {
+        push_flush_split(flush);
+        return;
+    }
+    logger_warn("push", "flush of %zu segments failed: %s", flush->count, outcome->text);
+    if (!flush->retry && (outcome->status != PG_REFUSED || may_pass)) {
+        push_flush_spool(flush);
+        return;
+    }
+    push_flush_give_up(flush, outcome->text);
+}

@@ -1,0 +1,424 @@
+/* Push fusion: items gather per partition while its previous segment is being committed, and one
+ * transaction takes the waiting segments of many partitions (design, section 2). Batch size is
+ * emergent: an idle lane flushes at the end of the round in which the first item came. */
+#include "worker/push/push_fusion.h"
+
+#include "shm/turn.h"
+#include "worker/core/fuse.h"
+#include "worker/core/wake.h"
+#include "worker/push/push_bind.h"
+#include "worker/push/push_spool.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    FLUSH_FULL_BYTES = 128 * 1024,      /* waiting: larger flushes save nothing more */
+    FLUSH_MAX_BYTES = 16 * 1024 * 1024, /* frames of one transaction; one segment may be larger */
+    SEGMENT_FUSE_BYTES = 1024 * 1024,   /* a segment this big takes no further request's items */
+    EXPIRY_CHECK_MS = 250,
+    TURN_PATIENCE_MS = 50, /* for another worker; then PostgreSQL's locks decide */
+    TURN_YIELD_MS = 1,     /* for the next worker to take its turn */
+    /* Requests share a deadline only with those that came within: what waits behind a lock for
+     * long must neither hurry those that come later, nor wait as long as they may. */
+    PATIENCE_SPREAD_MS = 1000,
+};
+
+struct push_fusion {
+    struct worker *w;
+    struct table partitions; /* struct push_partition, those with something waiting or in flight */
+    TAILQ_HEAD(push_partitions, push_partition) ready; /* something waiting, nothing in flight */
+    struct push_partition *last_small; /* behind it, those of bulk requests; NULL: all are */
+    struct loop_task fire_task;
+    struct fuse fuse;
+    size_t waiting_bytes;           /* frames of all waiting segments */
+    struct loop_timer turn_timer;   /* armed while another worker has a partition's turn */
+    uint64_t waiting_slots;         /* workers to be told that a turn has ended */
+    struct loop_timer expiry_timer; /* armed while anything is ready: the database may be away */
+};
+
+struct push_partition_key {
+    struct slice queue, partition;
+};
+
+static bool push_partition_equal(const struct table_node *node, const void *key)
+{
+    const struct push_partition *p = TABLE_OWNER(node, const struct push_partition, node);
+    const struct push_partition_key *k = key;
+    return slice_equal(p->queue, k->queue) && slice_equal(p->partition, k->partition);
+}
+
+static struct push_partition *push_partition_get(struct push_fusion *fusion, struct slice queue,
+                                                 struct slice partition)
+{
+    struct push_partition_key key = {queue, partition};
+    uint64_t hash = table_hash(queue, partition);
+    struct table_node *node = table_find(&fusion->partitions, hash, &key);
+    if (node != NULL)
+        return TABLE_OWNER(node, struct push_partition, node);
+    struct push_partition *p = mem_zalloc(sizeof *p + queue.n + partition.n);
+    memcpy(p->names, queue.p, queue.n);
+    memcpy(p->names + queue.n, partition.p, partition.n);
+    p->queue = (struct slice){p->names, queue.n};
+    p->partition = (struct slice){p->names + queue.n, partition.n};
+    TAILQ_INIT(&p->waiting);
+    table_insert(&fusion->partitions, &p->node, hash);
+    return p;
+}
+
+static struct push_segment *push_segment_new(struct push_partition *p)
+{
+    struct push_segment *s = mem_zalloc(sizeof *s);
+    s->partition = p;
+    return s;
+}
+
+void push_segment_free(struct push_segment *s)
+{
+    free(s->items);
+    free(s->index);
+    free(s);
+}
+
+/* The index finds a hash in a segment: open addressing over item numbers + 1. Small segments are
+ * scanned instead. */
+enum { SEGMENT_SCAN = 8 };
+
+static size_t push_segment_slot(const struct push_segment *s, const struct txn_hash *hash)
+{
+    uint64_t h;
+    memcpy(&h, hash->bytes, sizeof h);
+    size_t at = (size_t)h & s->index_mask;
+    while (s->index[at] != 0 && memcmp(&s->items[s->index[at] - 1]->hash, hash, sizeof *hash) != 0)
+        at = (at + 1) & s->index_mask;
+    return at;
+}
+
+static bool push_segment_has(const struct push_segment *s, const struct txn_hash *hash)
+{
+    if (s->index != NULL)
+        return s->index[push_segment_slot(s, hash)] != 0;
+    for (size_t i = 0; i < s->count; i++)
+        if (memcmp(&s->items[i]->hash, hash, sizeof *hash) == 0)
+            return true;
+    return false;
+}
+
+static void push_segment_reindex(struct push_segment *s)
+{
+    size_t size = 4 * SEGMENT_SCAN;
+    while (size < 2 * s->cap)
+        size *= 2;
+    free(s->index);
+    s->index = mem_zalloc(size * sizeof *s->index);
+    s->index_mask = size - 1;
+    for (size_t i = 0; i < s->count; i++)
+        s->index[push_segment_slot(s, &s->items[i]->hash)] = (uint32_t)i + 1;
+}
+
+static void push_segment_append(struct push_segment *s, struct push_item **items, size_t count)
+{
+    if (s->count + count > s->cap) {
+        size_t cap = s->cap == 0 ? count : 2 * (s->count + count);
+        s->items = mem_realloc(s->items, cap * sizeof(struct push_item *));
+        s->cap = cap;
+        if (s->count + count > SEGMENT_SCAN)
+            push_segment_reindex(s);
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (s->index != NULL)
+            s->index[push_segment_slot(s, &items[i]->hash)] = (uint32_t)s->count + 1;
+        s->items[s->count++] = items[i];
+    }
+}
+
+/* Whether the group may join the segment. An id that another request has already put there may
+ * not: whether it is a duplicate depends on the queue's window, which only SQL knows, so it goes
+ * into the next segment, which is probed after this one is committed. */
+static bool push_segment_admits(const struct push_segment *s, const struct push_group *group)
+{
+    if (s->closed || s->bytes >= SEGMENT_FUSE_BYTES ||
+        group->items[0]->request->deadline_ms > s->deadline_ms + PATIENCE_SPREAD_MS)
+        return false;
+    for (size_t i = 0; i < group->count; i++)
+        if (push_segment_has(s, &group->items[i]->hash))
+            return false;
+    return true;
+}
+
+static void push_partition_ready(struct push_fusion *fusion, struct push_partition *p)
+{
+    if (p->in_flight || p->is_ready || TAILQ_EMPTY(&p->waiting))
+        return;
+    p->is_ready = true;
+    /* One request for thousands of partitions must not make all others wait for its end. */
+    if (TAILQ_FIRST(&p->waiting)->items[0]->request->count > FLUSH_MAX_SEGMENTS) {
+        TAILQ_INSERT_TAIL(&fusion->ready, p, link);
+    } else {
+        if (fusion->last_small == NULL)
+            TAILQ_INSERT_HEAD(&fusion->ready, p, link);
+        else
+            TAILQ_INSERT_AFTER(&fusion->ready, fusion->last_small, p, link);
+        fusion->last_small = p;
+    }
+    loop_task_queue(fusion->w->loop, &fusion->fire_task);
+    if (!loop_timer_armed(&fusion->expiry_timer))
+        loop_timer_set(fusion->w->loop, &fusion->expiry_timer,
+                       loop_now_ms(fusion->w->loop) + EXPIRY_CHECK_MS);
+}
+
+static void push_partition_unready(struct push_fusion *fusion, struct push_partition *p)
+{
+    if (fusion->last_small == p)
+        fusion->last_small = TAILQ_PREV(p, push_partitions, link);
+    TAILQ_REMOVE(&fusion->ready, p, link);
+    p->is_ready = false;
+}
+
+static void fusion_add_part(struct worker *w, const struct push_group *group)
+{
+    struct push_fusion *fusion = w->push;
+    struct push_partition *p = push_partition_get(fusion, group->queue, group->partition);
+    struct push_segment *s = TAILQ_LAST(&p->waiting, push_segments);
+    if (s == NULL || !push_segment_admits(s, group)) {
+        s = push_segment_new(p);
+        s->since_ms = loop_now_ms(w->loop);
+        s->deadline_ms = group->items[0]->request->deadline_ms;
+        TAILQ_INSERT_TAIL(&p->waiting, s, link);
+    }
+    push_segment_append(s, group->items, group->count);
+    s->bytes += group->bytes;
+    fusion->waiting_bytes += group->bytes;
+    push_partition_ready(fusion, p);
+}
+
+/* Pops read whole segments, however few of the messages they take. */
+void push_fusion_add(struct worker *w, const struct push_group *group)
+{
+    struct push_group part = {
+        .queue = group->queue, .partition = group->partition, .items = group->items};
+    for (size_t i = 0; i < group->count; i++) {
+        part.count++;
+        part.bytes += push_item_bytes(group->items[i]);
+        if (part.bytes < SEGMENT_FUSE_BYTES && i + 1 < group->count)
+            continue;
+        fusion_add_part(w, &part);
+        part.items += part.count;
+        part.count = part.bytes = 0;
+    }
+}
+
+/* A partition without waiting segments and flight is forgotten. */
+static void push_partition_done(struct push_fusion *fusion, struct push_partition *p)
+{
+    if (p->in_flight || !TAILQ_EMPTY(&p->waiting))
+        return;
+    if (p->is_ready)
+        push_partition_unready(fusion, p);
+    table_remove(&fusion->partitions, &p->node);
+    free(p);
+}
+
+/* The partition's flight is over; when other workers wait for the turn, one of them is next. */
+static void push_turn_end(struct worker *w, struct push_partition *p)
+{
+    uint64_t others = turn_end(w->shm, p->node.hash, &w->slot);
+    p->in_flight = false;
+    p->yields_ms = others != 0 ? loop_now_ms(w->loop) + TURN_YIELD_MS : 0;
+    w->push->waiting_slots |= others;
+}
+
+void push_segment_landed(struct worker *w, struct push_segment *s)
+{
+    struct push_partition *p = s->partition;
+    s->partition = NULL;
+    push_turn_end(w, p);
+    push_partition_ready(w->push, p);
+    push_partition_done(w->push, p);
+}
+
+void push_segment_again(struct worker *w, struct push_segment *s)
+{
+    struct push_partition *p = s->partition;
+    s->closed = true;
+    push_turn_end(w, p);
+    TAILQ_INSERT_HEAD(&p->waiting, s, link);
+    w->push->waiting_bytes += s->bytes;
+    push_partition_ready(w->push, p);
+}
+
+static bool push_segment_is_known(struct worker *w, struct push_segment *s)
+{
+    if (s->search || !w->settings.dedup_cache)
+        return false;
+    struct push_group group = push_segment_group(s);
+    s->vouch = push_vouch(w, &group);
+    return s->vouch.from <= s->vouch.upto;
+}
+
+static void push_partition_take(struct push_fusion *fusion, struct push_partition *p,
+                                struct push_flush *flush)
+{
+    struct push_segment *s = TAILQ_FIRST(&p->waiting);
+    TAILQ_REMOVE(&p->waiting, s, link);
+    push_partition_unready(fusion, p);
+    p->in_flight = true;
+    p->blocked_ms = 0;
+    flush->bytes += s->bytes;
+    fusion->waiting_bytes -= s->bytes;
+    flush->segments[flush->count++] = s;
+}
+
+/* Workers that push to one partition take turns. */
+static bool push_turn_begin(struct push_fusion *fusion, struct push_partition *p)
+{
+    struct worker *w = fusion->w;
+    uint64_t now = loop_now_ms(w->loop), again = now + TURN_PATIENCE_MS;
+    if (now < p->yields_ms)
+        again = p->yields_ms;
+    else if (turn_begin(w->shm, p->node.hash, &w->slot))
+        return true;
+    if (p->blocked_ms == 0)
+        p->blocked_ms = now;
+    if (now - p->blocked_ms >= TURN_PATIENCE_MS) {
+        turn_seize(w->shm, p->node.hash, &w->slot);
+        return true;
+    }
+    if (!loop_timer_armed(&fusion->turn_timer) || fusion->turn_timer.at_ms > again)
+        loop_timer_set(w->loop, &fusion->turn_timer, again);
+    return false;
+}
+
+static void push_tell_waiting(struct push_fusion *fusion)
+{
+    if (fusion->waiting_slots != 0)
+        wake_turn(fusion->w, fusion->waiting_slots);
+    fusion->waiting_slots = 0;
+}
+
+/* Small pushes gather while a flush is in flight; large ones make the next one meanwhile. */
+static bool push_may_fire(struct push_fusion *fusion)
+{
+    return (fusion->waiting_bytes >= FLUSH_FULL_BYTES && pg_lane_has_idle(fusion->w->push_lane)) ||
+           fuse_may_fire(&fusion->fuse);
+}
+
+void push_fusion_fire(struct worker *w)
+{
+    struct push_fusion *fusion = w->push;
+    struct push_flush *flushes[2] = {NULL, NULL}; /* by push_flush.known */
+    struct push_partition *p = TAILQ_FIRST(&fusion->ready), *next;
+    bool room[2] = {true, true};
+    push_tell_waiting(fusion);
+    if (p == NULL || !push_may_fire(fusion))
+        return;
+    uint64_t deadline_ms = TAILQ_FIRST(&p->waiting)->deadline_ms;
+    bool others = false;
+    for (; p != NULL && room[0] && room[1]; p = next) {
+        next = TAILQ_NEXT(p, link);
+        struct push_segment *s = TAILQ_FIRST(&p->waiting);
+        if (s->deadline_ms > deadline_ms + PATIENCE_SPREAD_MS ||
+            deadline_ms > s->deadline_ms + PATIENCE_SPREAD_MS) {
+            others = true;
+            continue;
+        }
+        if (!push_turn_begin(fusion, p))
+            continue;
+        bool known = push_segment_is_known(w, s);
+        if (flushes[known] == NULL)
+            flushes[known] = push_flush_new(w, known);
+        struct push_flush *flush = flushes[known];
+        room[known] = flush->count < FLUSH_MAX_SEGMENTS &&
+                      (flush->count == 0 || flush->bytes + s->bytes <= FLUSH_MAX_BYTES);
+        if (room[known])
+            push_partition_take(fusion, p, flush);
+        else
+            push_turn_end(w, p);
+    }
+    for (int known = 0; known < 2; known++)
+        if (flushes[known] != NULL)
+            push_flush_submit(flushes[known]);
+    if (others)
+        fuse_ask(&fusion->fuse);
+    pg_lane_dispatch(w->push_lane);
+}
+
+void push_fusion_turn(struct worker *w)
+{
+    loop_task_queue(w->loop, &w->push->fire_task);
+}
+
+static void push_turn(struct loop_timer *timer)
+{
+    push_fusion_fire(TABLE_OWNER(timer, struct push_fusion, turn_timer)->w);
+}
+
+static void push_fire(struct loop_task *task)
+{
+    push_fusion_fire(TABLE_OWNER(task, struct push_fusion, fire_task)->w);
+}
+
+struct fuse *push_fuse(struct worker *w)
+{
+    return &w->push->fuse;
+}
+
+void push_fusion_lane_idle(void *owner)
+{
+    struct worker *w = owner;
+    if (!TAILQ_EMPTY(&w->push->ready))
+        loop_task_queue(w->loop, &w->push->fire_task);
+}
+
+bool push_outage(const struct worker *w, uint64_t since_ms)
+{
+    return !pg_lane_connected(w->push_lane) &&
+           loop_now_ms(w->loop) >= since_ms + (uint64_t)w->settings.push_spool_after_ms;
+}
+
+/* What waits for a database that is away goes to the spool, and so does what no connection comes
+ * free for until its deadline. None of it was sent. */
+static void push_expire(struct loop_timer *timer)
+{
+    struct push_fusion *fusion = TABLE_OWNER(timer, struct push_fusion, expiry_timer);
+    uint64_t now = loop_now_ms(fusion->w->loop);
+    struct push_partition *p, *next;
+    for (p = TAILQ_FIRST(&fusion->ready); p != NULL; p = next) {
+        next = TAILQ_NEXT(p, link);
+        struct push_segment *s = TAILQ_FIRST(&p->waiting);
+        if (s->deadline_ms > now && !push_outage(fusion->w, s->since_ms))
+            continue;
+        TAILQ_REMOVE(&p->waiting, s, link);
+        fusion->waiting_bytes -= s->bytes;
+        push_spool_segment(fusion->w, s, PUSH_FAILED);
+        push_segment_free(s);
+        push_partition_done(fusion, p);
+        next = TAILQ_FIRST(&fusion->ready);
+    }
+    if (!TAILQ_EMPTY(&fusion->ready))
+        loop_timer_set(fusion->w->loop, timer, now + EXPIRY_CHECK_MS);
+}
+
+void push_segment_fail(struct push_segment *s, enum push_status status, const char *why)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        struct push_request *push = s->items[i]->request;
+        if (push->failure[0] == '\0')
+            (void)snprintf(push->failure, sizeof push->failure, "%s", why);
+        push_item_settle(s->items[i], status);
+    }
+    s->count = 0;
+}
+
+void push_fusion_start(struct worker *w)
+{
+    struct push_fusion *fusion = mem_zalloc(sizeof *fusion);
+    fusion->w = w;
+    fusion->partitions.equal = push_partition_equal;
+    TAILQ_INIT(&fusion->ready);
+    fusion->fire_task.run = push_fire;
+    fuse_init(&fusion->fuse, w, &w->push_lane, &fusion->fire_task);
+    fusion->expiry_timer.fire = push_expire;
+    fusion->turn_timer.fire = push_turn;
+    w->push = fusion;
+}

@@ -1,0 +1,138 @@
+/* The ids of repeated messages, from the log: each segment that holds some is read once, a few at a
+ * time. */
+#include "worker/push/push_originals.h"
+
+#include "base/logger.h"
+#include "pg/result.h"
+#include "pg/retry.h"
+
+#include <stdlib.h>
+
+struct push_original {
+    struct push_item *item;
+    int64_t offset;
+};
+
+struct push_originals {
+    struct pg_job job;
+    struct worker *w;
+    struct uuid partition_id;
+    struct loop_timer again;
+    unsigned tries; /* pg_retry_ms() */
+    size_t count;
+    size_t from;                    /* those before have been looked for */
+    struct push_original entries[]; /* by offset, once they are read */
+};
+
+static const struct pg_statement originals_statement = {
+    .name = "originals",
+    .sql = "select base_offset, blob from queen.log_segments_between_v1($1, $2, $3)",
+    .param_count = 3,
+    .types = {PG_UUID, PG_INT8_ARRAY, PG_INT8_ARRAY}};
+enum { ORIGINALS_BASE, ORIGINALS_BLOB };
+
+static int original_compare(const void *a, const void *b)
+{
+    const struct push_original *x = a, *y = b;
+    return x->offset < y->offset ? -1 : x->offset > y->offset;
+}
+
+/* Whether a run of offsets begins there, or ends there with step 1. */
+static bool is_edge(const struct push_originals *o, size_t i, int step)
+{
+    size_t next = step > 0 ? i + 1 : i - 1;
+    return (step < 0 && i == o->from) || next >= o->count ||
+           o->entries[next].offset != o->entries[i].offset + step;
+}
+
+static void originals_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct push_originals *o = TABLE_OWNER(job, struct push_originals, job);
+    pg_param_uuid(params, &o->partition_id);
+    for (int step = -1; step <= 1; step += 2) {
+        pg_array_begin(params, PG_INT8);
+        for (size_t i = o->from; i < o->count; i++)
+            if (is_edge(o, i, step))
+                pg_array_int8(params, o->entries[i].offset);
+        pg_array_end(params);
+    }
+}
+
+/* The entries from `next` on that a segment holds; returns the first one behind it. */
+static size_t segment_ids(struct push_originals *o, size_t next, int64_t base, struct slice blob)
+{
+    struct frame frame;
+    struct err err;
+    size_t at = 0;
+    if (!segment_unpack(o->w->unpacker, blob, &o->w->frames, &err)) {
+        logger_error("push", "originals of duplicates: %s", err.text);
+        return next;
+    }
+    for (int64_t offset = base;
+         next < o->count && frame_read(buf_slice(&o->w->frames), &at, &frame); offset++) {
+        while (next < o->count && o->entries[next].offset < offset)
+            next++; /* in no segment any more */
+        if (next < o->count && o->entries[next].offset == offset)
+            o->entries[next++].item->message_id = frame.message_id;
+    }
+    return next;
+}
+
+static void originals_again(struct loop_timer *timer)
+{
+    struct push_originals *o = TABLE_OWNER(timer, struct push_originals, again);
+    pg_lane_submit(o->w->admin_lane, &o->job);
+}
+
+static void originals_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct push_originals *o = TABLE_OWNER(job, struct push_originals, job);
+    uint64_t next_ms = loop_now_ms(o->w->loop) + pg_retry_ms(&o->tries);
+    if (pg_outcome_may_pass(outcome) && next_ms < o->job.deadline_ms) {
+        loop_timer_set(o->w->loop, &o->again, next_ms);
+        return;
+    }
+    if (outcome->status != PG_DONE)
+        logger_warn("push", "cannot read the originals of %zu duplicates: %s", o->count,
+                    outcome->text);
+    size_t next = o->from;
+    for (int row = 0; outcome->status == PG_DONE && row < PQntuples(outcome->result); row++)
+        next = segment_ids(o, next, pg_get_int8(outcome->result, row, ORIGINALS_BASE),
+                           pg_get_bytes(outcome->result, row, ORIGINALS_BLOB));
+    if (next > o->from && next < o->count) {
+        o->from = next;
+        pg_lane_submit(o->w->admin_lane, &o->job);
+        return;
+    }
+    for (size_t i = 0; i < o->count; i++)
+        push_item_settle(o->entries[i].item, PUSH_DUPLICATE);
+    free(o);
+}
+
+struct push_originals *push_originals_new(struct worker *w, const struct uuid *partition_id,
+                                          size_t max)
+{
+    struct push_originals *o = mem_zalloc(sizeof *o + max * sizeof o->entries[0]);
+    o->w = w;
+    o->partition_id = *partition_id;
+    o->job.statement = &originals_statement;
+    o->job.build = originals_build;
+    o->job.done = originals_done;
+    o->again.fire = originals_again;
+    return o;
+}
+
+void push_originals_add(struct push_originals *o, struct push_item *item, int64_t offset)
+{
+    o->entries[o->count++] = (struct push_original){item, offset};
+}
+
+void push_originals_read(struct push_originals *o)
+{
+    qsort(o->entries, o->count, sizeof o->entries[0], original_compare);
+    /* Contract 1, section 1.2: all zero when the original's segment is gone or unreadable. */
+    for (size_t i = 0; i < o->count; i++)
+        o->entries[i].item->message_id = (struct uuid){{0}};
+    o->job.deadline_ms = o->entries[0].item->request->deadline_ms;
+    pg_lane_submit(o->w->admin_lane, &o->job);
+}

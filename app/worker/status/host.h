@@ -1,0 +1,14 @@
+/* What this host's shared memory says, without the database: GET /metrics and
+ * /api/v1/system/shared-state (contract 2, section 8). */
+#ifndef WORKER_HOST_H
+#define WORKER_HOST_H
+
+#include "worker/core/worker.h"
+
+/* How long the oldest living process of the instance runs. */
+uint64_t host_age_ms(struct shm *shm);
+
+void metrics_handle_json(struct worker *w, struct request *r);
+void shared_state_handle(struct worker *w, struct request *r);
+
+#endif

@@ -1,0 +1,119 @@
+/* GET /metrics/prometheus (contract 2, section 8): this host's figures from shared memory, then
+ * those of all hosts and of queues from PostgreSQL, if it gives them in time. */
+#include "base/logger.h"
+#include "pg/result.h"
+#include "shm/maintenance.h"
+#include "shm/registry.h"
+#include "worker/status/host.h"
+
+#include <inttypes.h>
+
+struct exposition {
+    struct buf *out;
+    struct slice family; /* of the last sample */
+};
+
+/* HELP and TYPE come once a family, before its first sample. */
+static void family_begin(struct exposition *e, const char *name, const char *type, const char *help)
+{
+    struct slice family = {name, strcspn(name, "{")};
+    if (slice_equal(family, e->family))
+        return;
+    e->family = family;
+    buf_printf(e->out, "# HELP %.*s %s\n# TYPE %.*s %s\n", SLICE_ARGS(family), help,
+               SLICE_ARGS(family), type);
+}
+
+static void sample_put(struct exposition *e, const char *name, const char *type, const char *help,
+                       uint64_t value)
+{
+    family_begin(e, name, type, help);
+    buf_printf(e->out, "%s %" PRIu64 "\n", name, value);
+}
+
+/* How well requests share statements; without any statement there is no figure. */
+static void fusion_put(struct exposition *e, const char *name, uint64_t items, uint64_t batches)
+{
+    if (batches == 0)
+        return;
+    family_begin(e, name, "gauge", "Items per batch fired, on average over all.");
+    buf_printf(e->out, "%s %.2f\n", name, (double)items / (double)batches);
+}
+
+static void host_put(struct worker *w, struct buf *out)
+{
+    struct exposition e = {.out = out};
+    struct slot_counters c;
+    struct registry_stats registry;
+    slot_counters_sum(w->shm, &c);
+    registry_stats(w->shm, &registry);
+#define COUNTER(field, name, help) sample_put(&e, name, "counter", help, c.field);
+#define GAUGE(field, name, help)   sample_put(&e, name, "gauge", help, c.field);
+#include "shm/counters.def"
+#undef COUNTER
+#undef GAUGE
+    fusion_put(&e, "queen_fusion_items_per_batch{op=\"push\"}", c.push_fused, c.push_commits);
+    fusion_put(&e, "queen_fusion_items_per_batch{op=\"pop\"}", c.pop_claims, c.pop_commits);
+    fusion_put(&e, "queen_fusion_items_per_batch{op=\"ack\"}", c.flusher_requests,
+               c.flusher_commits);
+    /* The two gauges are read while workers write them. */
+    uint64_t size = c.database_connections, idle = c.database_idle;
+    sample_put(&e, "queen_db_pool_active", "gauge", "Database connections that run a statement.",
+               size > idle ? size - idle : 0);
+    sample_put(&e, "queen_uptime_seconds", "gauge", "Age of the instance's oldest process.",
+               host_age_ms(w->shm) / 1000);
+    sample_put(&e, "queen_maintenance_mode_enabled", "gauge", "Whether pushes go to the spool.",
+               maintenance_is_on(w->shm, MAINTENANCE_PUSH));
+    sample_put(&e, "queen_file_buffer_db_healthy", "gauge", "Whether PostgreSQL is connected.",
+               pg_lane_connected(w->admin_lane));
+    sample_put(&e, "queen_ack_registry_entries", "gauge", "Batches in the ack registry.",
+               registry.entries);
+    sample_put(&e, "queen_ack_registry_evictions_total", "counter", "Entries evicted for room.",
+               registry.evictions);
+}
+
+/* Scrapers wait for ten seconds as a rule; the host's figures must not be late for the rest. */
+enum { DATABASE_DEADLINE_MS = 2000 };
+
+static const struct pg_statement database_statement = {
+    .name = "metrics_prometheus", .sql = "select queen.metrics_prometheus_v1()", .param_count = 0};
+
+struct scrape {
+    struct pg_job job;
+    struct worker *w;
+    struct request *r;
+};
+
+static void scrape_build(struct pg_job *job, struct pg_params *params)
+{
+    (void)job;
+    (void)params;
+}
+
+static void scrape_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct scrape *scrape = TABLE_OWNER(job, struct scrape, job);
+    struct buf body = {0};
+    host_put(scrape->w, &body);
+    if (outcome->status == PG_DONE)
+        buf_put_slice(&body, pg_get_bytes(outcome->result, 0, 0));
+    else if (outcome->status == PG_REFUSED)
+        logger_warn("metrics", "scrape without the database's part: %s", outcome->text);
+    request_answer(scrape->r, 200, "text/plain; version=0.0.4; charset=utf-8",
+                   SLICE_LITERAL("Cache-Control: no-cache\r\n"), &body);
+}
+
+void metrics_handle_prometheus(struct worker *w, struct request *r)
+{
+    struct scrape *scrape = arena_zarray(request_arena(r), 1, sizeof *scrape);
+    scrape->w = w;
+    scrape->r = r;
+    scrape->job.statement = &database_statement;
+    scrape->job.build = scrape_build;
+    scrape->job.done = scrape_done;
+    scrape->job.deadline_ms = loop_now_ms(w->loop) + DATABASE_DEADLINE_MS;
+    if (pg_lane_connected(w->admin_lane))
+        pg_lane_submit(w->admin_lane, &scrape->job);
+    else
+        scrape_done(&scrape->job, &(struct pg_outcome){.status = PG_NOT_SENT});
+}
