@@ -52,8 +52,8 @@ $(foreach p,$(PROGRAMS),$(eval $(call PROGRAM_RULE,$p)))
 
 # The SQL is compiled into queenctl. The directories are named too: a removed file changes them.
 # A name of its own for what is being written: two makes in one checkout may do it at once.
-SQL_FILES := $(sort $(wildcard sql/migrations/*.sql)) $(sort $(wildcard sql/functions/*.sql))
-$(BUILD)/sql_files.c: app/ctl/embed.sh $(SQL_FILES) sql/migrations sql/functions sql/revision
+SQL_FILES := $(sort $(wildcard sql/migrations/*.sql)) $(sort $(wildcard sql/functions/*/*.sql))
+$(BUILD)/sql_files.c: app/ctl/embed.sh $(SQL_FILES) sql/migrations sql/functions $(wildcard sql/functions/*/) sql/revision
 	@mkdir -p $(@D)
 	sh app/ctl/embed.sh $(SQL_FILES) >$@.$$$$ && mv $@.$$$$ $@
 $(BUILD)/sql_files.o: $(BUILD)/sql_files.c
@@ -159,7 +159,7 @@ docs: all
 # Tells which functions are newer, so that hosts of the release before do not put theirs back.
 .PHONY: revision
 revision:
-	@export LC_ALL=C; sum=$$(cat sql/functions/*.sql | md5sum | cut -c 1-32) && read -r number old <sql/revision && \
+	@export LC_ALL=C; sum=$$(cat sql/functions/*/*.sql | md5sum | cut -c 1-32) && read -r number old <sql/revision && \
 	if [ "$$sum" != "$$old" ]; then echo "$$((number + 1)) $$sum" >sql/revision; fi
 
 C_FILES = $(shell git ls-files '*.c' '*.h' '*.def')

@@ -228,9 +228,9 @@ static bool functions_apply(PGconn *pg, size_t *applied, struct err *err)
     bool done = sql_run(pg, "begin", 0, NULL, err) &&
                 sql_run(pg, "set local check_function_bodies = off", 0, NULL, err);
     for (const struct sql_file *f = sql_files; f->path != NULL && done; f++) {
-        const char *name = name_below(f, "functions/");
-        if (name != NULL)
-            done = function_apply(pg, name, f->text, applied, err);
+        /* The key is the base name, so a file can change folders without being applied again. */
+        if (name_below(f, "functions/") != NULL)
+            done = function_apply(pg, strrchr(f->path, '/') + 1, f->text, applied, err);
     }
     return step_end(pg, done, "functions", err);
 }

@@ -4,7 +4,7 @@
 #define CTL_SQL_FILES_H
 
 struct sql_file {
-    const char *path; /* below sql/: "migrations/0001_tables.sql", "functions/log_pop_v1.sql" */
+    const char *path; /* below sql/: "migrations/0001_tables.sql", "functions/pop/log_pop_v1.sql" */
     const char *text;
 };
 

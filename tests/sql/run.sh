@@ -62,7 +62,7 @@ for file in "$sql"/migrations/*.sql; do
 done
 {
     echo 'set local check_function_bodies = off;'
-    cat "$sql"/functions/*.sql
+    cat "$sql"/functions/*/*.sql
 } | run_sql -1 -f -
 run_sql -c 'create extension if not exists pgtap'
 QUEEN_TEST_TEMPLATE=$(run_sql -At -c 'select quote_ident(current_database())')

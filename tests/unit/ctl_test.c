@@ -86,7 +86,7 @@ static void migrate_concurrently(void **state)
         (void)unlink(file[i]);
     }
     assert_int_equal(COUNT("queen.schema_migrations"), files_of("sql/migrations/*.sql"));
-    assert_int_equal(COUNT("queen.schema_functions"), files_of("sql/functions/*.sql"));
+    assert_int_equal(COUNT("queen.schema_functions"), files_of("sql/functions/*/*.sql"));
     assert_true(COUNT("pg_proc where pronamespace = 'queen'::regnamespace") > 0);
     /* Nothing is left to do. */
     ASK("create table before as select * from queen.schema_functions");

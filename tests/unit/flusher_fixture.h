@@ -293,7 +293,7 @@ static inline void suite_begin(int argc, char **argv)
     }
     postgres_make(&pg);
     apply("sql/migrations/*.sql");
-    apply("sql/functions/*.sql");
+    apply("sql/functions/*/*.sql");
     /* Tests hold locks for as long as they like. */
     (void)postgres_ask(&pg, "alter function queen.log_ack_multi_v1 set lock_timeout = 0");
     if (argc > 1)
