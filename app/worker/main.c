@@ -6,6 +6,7 @@
 #include "worker/push/push.h"
 #include "worker/push/push_fusion.h"
 #include "worker/push/push_spool.h"
+#include "worker/routes.h"
 
 #include <errno.h>
 #include <malloc.h>

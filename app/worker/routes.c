@@ -1,215 +1,117 @@
 /* Routes: method and path to handler. A path part is decoded after the route was found, so that a
  * queue named "a/b" is one part (contract 1, section 0). */
-#include "worker/core/worker.h"
+#include "worker/routes.h"
 
 #include "wire/uri.h"
+#include "worker/ack/ack.h"
+#include "worker/ack/lease.h"
 #include "worker/control/groups.h"
 #include "worker/control/maintenance.h"
+#include "worker/control/queue_admin.h"
 #include "worker/control/resources.h"
 #include "worker/control/switches.h"
 #include "worker/kv/kv.h"
 #include "worker/messages/dlq.h"
 #include "worker/messages/messages.h"
 #include "worker/messages/traces.h"
+#include "worker/pop/pop.h"
+#include "worker/push/push.h"
+#include "worker/status/health.h"
 #include "worker/status/host.h"
+#include "worker/status/prometheus.h"
 #include "worker/status/status.h"
 #include "worker/streams/streams.h"
 #include "worker/timers/timers.h"
+#include "worker/transaction/transaction.h"
 
-enum { ROUTE_MAX_PARTS = 10, ROUTE_MAX_NAMES = 3 };
+enum { ROUTE_MAX_PARTS = 10 };
 
-struct route_call {
-    struct worker *w;
-    struct request *r;
-    struct slice names[ROUTE_MAX_NAMES]; /* the path's variable parts, decoded */
+enum route_flag {
+    ROUTE_NO_HEAD = 1, /* the GET changes state, so HEAD is refused */
 };
 
 struct route {
     const char *method;
     const char *path; /* ":" is a variable part, a final "*" the rest with its slashes */
     void (*call)(const struct route_call *c);
+    unsigned flags; /* enum route_flag */
 };
 
-#define ROUTE_PLAIN(name, handler)                                                                 \
-    static void name(const struct route_call *c)                                                   \
-    {                                                                                              \
-        handler(c->w, c->r);                                                                       \
-    }
-#define ROUTE_NAMED(name, handler)                                                                 \
-    static void name(const struct route_call *c)                                                   \
-    {                                                                                              \
-        handler(c->w, c->r, c->names[0]);                                                          \
-    }
-
-ROUTE_PLAIN(route_push, push_handle)
-ROUTE_PLAIN(route_pop_discovery, pop_handle_discovery)
-ROUTE_NAMED(route_pop_queue, pop_handle_queue)
-ROUTE_PLAIN(route_ack, ack_handle_single)
-ROUTE_PLAIN(route_ack_batch, ack_handle_batch)
-ROUTE_NAMED(route_lease_extend, lease_handle_extend)
-ROUTE_PLAIN(route_transaction, transaction_handle)
-ROUTE_PLAIN(route_configure, configure_handle)
-ROUTE_NAMED(route_queue_delete, queue_handle_delete)
-ROUTE_PLAIN(route_dlq, dlq_handle_list)
-ROUTE_PLAIN(route_health, health_handle)
-ROUTE_PLAIN(route_status, status_handle)
-ROUTE_PLAIN(route_prometheus, metrics_handle_prometheus)
-
-#define ROUTE_NAMED_TWICE(name, handler)                                                           \
-    static void name(const struct route_call *c)                                                   \
-    {                                                                                              \
-        handler(c->w, c->r, c->names[0], c->names[1]);                                             \
-    }
-
-ROUTE_PLAIN(route_messages, messages_handle_list)
-ROUTE_NAMED_TWICE(route_message, message_handle_get)
-ROUTE_NAMED_TWICE(route_message_delete, message_handle_delete)
-ROUTE_NAMED_TWICE(route_message_dead_letter, message_handle_dead_letter)
-ROUTE_NAMED_TWICE(route_message_retry, dlq_handle_retry)
-ROUTE_NAMED(route_dlq_replay, dlq_handle_replay)
-ROUTE_PLAIN(route_dlq_purge, dlq_handle_purge)
-
-ROUTE_PLAIN(route_maintenance, maintenance_handle_get)
-ROUTE_PLAIN(route_maintenance_set, maintenance_handle_set)
-ROUTE_PLAIN(route_maintenance_pop, maintenance_handle_pop_get)
-ROUTE_PLAIN(route_maintenance_pop_set, maintenance_handle_pop_set)
-ROUTE_PLAIN(route_switches, switches_handle_get)
-ROUTE_PLAIN(route_switches_set, switches_handle_set)
-ROUTE_PLAIN(route_traces_add, traces_handle_add)
-ROUTE_PLAIN(route_trace_names, traces_handle_names)
-ROUTE_NAMED(route_traces_by_name, traces_handle_by_name)
-ROUTE_NAMED_TWICE(route_traces_message, traces_handle_message)
-
-ROUTE_PLAIN(route_kv, kv_handle_batch)
-ROUTE_NAMED_TWICE(route_kv_get, kv_handle_get)
-ROUTE_NAMED_TWICE(route_kv_put, kv_handle_put)
-ROUTE_NAMED_TWICE(route_kv_delete, kv_handle_delete)
-ROUTE_PLAIN(route_kv_namespaces, kv_handle_namespaces)
-ROUTE_PLAIN(route_kv_list, kv_handle_list)
-ROUTE_PLAIN(route_timers, timers_handle_batch)
-ROUTE_NAMED(route_timers_list, timers_handle_list)
-ROUTE_NAMED_TWICE(route_timers_get, timers_handle_get)
-ROUTE_NAMED_TWICE(route_timers_cancel, timers_handle_cancel)
-
-ROUTE_PLAIN(route_status_overall, status_handle_overall)
-ROUTE_PLAIN(route_status_queues, status_handle_queues)
-ROUTE_NAMED(route_status_queue, status_handle_queue)
-ROUTE_PLAIN(route_status_analytics, status_handle_analytics)
-ROUTE_PLAIN(route_status_buffers, status_handle_buffers)
-ROUTE_PLAIN(route_stats_refresh, status_handle_refresh)
-ROUTE_PLAIN(route_analytics_system, analytics_handle_system)
-ROUTE_PLAIN(route_analytics_workers, analytics_handle_workers)
-ROUTE_PLAIN(route_analytics_postgres, analytics_handle_postgres)
-ROUTE_PLAIN(route_analytics_queue_lag, analytics_handle_queue_lag)
-ROUTE_PLAIN(route_analytics_queue_ops, analytics_handle_queue_ops)
-ROUTE_PLAIN(route_analytics_retention, analytics_handle_retention)
-ROUTE_PLAIN(route_metrics_json, metrics_handle_json)
-ROUTE_PLAIN(route_shared_state, shared_state_handle)
-ROUTE_PLAIN(route_queues, resources_handle_queues)
-ROUTE_NAMED(route_queue, resources_handle_queue)
-ROUTE_NAMED(route_queue_depth, resources_handle_depth)
-ROUTE_NAMED(route_queue_clear, queue_handle_clear)
-ROUTE_PLAIN(route_overview, resources_handle_overview)
-ROUTE_PLAIN(route_namespaces, resources_handle_namespaces)
-ROUTE_PLAIN(route_tasks, resources_handle_tasks)
-ROUTE_PLAIN(route_partitions, resources_handle_partitions)
-ROUTE_PLAIN(route_groups, groups_handle_list)
-ROUTE_PLAIN(route_groups_lagging, groups_handle_lagging)
-ROUTE_NAMED(route_group, group_handle_detail)
-ROUTE_NAMED(route_group_subscription, group_handle_subscription)
-ROUTE_NAMED_TWICE(route_group_seek, group_handle_seek_queue)
-ROUTE_NAMED(route_group_delete, group_handle_delete)
-ROUTE_NAMED_TWICE(route_group_delete_queue, group_handle_delete_queue)
-
-ROUTE_PLAIN(route_streams_register, streams_handle_register)
-ROUTE_PLAIN(route_streams_state, streams_handle_state_get)
-ROUTE_PLAIN(route_streams_cycle, streams_handle_cycle)
-
-static void route_group_seek_partition(const struct route_call *c)
-{
-    group_handle_seek_partition(c->w, c->r, c->names[0], c->names[1], c->names[2]);
-}
-
-static void route_pop_partition(const struct route_call *c)
-{
-    pop_handle_partition(c->w, c->r, c->names[0], c->names[1]);
-}
-
 static const struct route routes[] = {
-    {"POST", "api/v1/push", route_push},
-    {"GET", "api/v1/pop/queue/:/partition/:", route_pop_partition},
-    {"GET", "api/v1/pop/queue/:", route_pop_queue},
-    {"GET", "api/v1/pop", route_pop_discovery},
-    {"POST", "api/v1/ack", route_ack},
-    {"POST", "api/v1/ack/batch", route_ack_batch},
-    {"POST", "api/v1/lease/:/extend", route_lease_extend},
-    {"POST", "api/v1/transaction", route_transaction},
-    {"POST", "api/v1/configure", route_configure},
-    {"DELETE", "api/v1/resources/queues/:", route_queue_delete},
-    {"GET", "api/v1/dlq", route_dlq},
-    {"DELETE", "api/v1/dlq", route_dlq_purge},
-    {"POST", "api/v1/dlq/:/replay", route_dlq_replay},
-    {"GET", "api/v1/resources/queues", route_queues},
-    {"GET", "api/v1/resources/queues/:", route_queue},
-    {"GET", "api/v1/resources/queues/:/depth", route_queue_depth},
-    {"DELETE", "api/v1/queues/:/clear", route_queue_clear},
-    {"GET", "api/v1/resources/overview", route_overview},
-    {"GET", "api/v1/resources/namespaces", route_namespaces},
-    {"GET", "api/v1/resources/tasks", route_tasks},
-    {"GET", "api/v1/resources/partitions", route_partitions},
-    {"GET", "api/v1/consumer-groups", route_groups},
-    {"GET", "api/v1/consumer-groups/lagging", route_groups_lagging}, /* before a group's name */
-    {"GET", "api/v1/consumer-groups/:", route_group},
-    {"DELETE", "api/v1/consumer-groups/:", route_group_delete},
-    {"DELETE", "api/v1/consumer-groups/:/queues/:", route_group_delete_queue},
-    {"POST", "api/v1/consumer-groups/:/subscription", route_group_subscription},
-    {"POST", "api/v1/consumer-groups/:/queues/:/seek", route_group_seek},
-    {"POST", "api/v1/consumer-groups/:/queues/:/partitions/:/seek", route_group_seek_partition},
-    {"GET", "api/v1/messages", route_messages},
-    {"GET", "api/v1/messages/:/:", route_message},
-    {"DELETE", "api/v1/messages/:/:", route_message_delete},
-    {"POST", "api/v1/messages/:/:/retry", route_message_retry},
-    {"POST", "api/v1/messages/:/:/dlq", route_message_dead_letter},
-    {"POST", "api/v1/traces", route_traces_add},
-    {"GET", "api/v1/traces/names", route_trace_names},
-    {"GET", "api/v1/traces/by-name/:", route_traces_by_name}, /* before a message's address */
-    {"GET", "api/v1/traces/:/:", route_traces_message},
-    {"POST", "api/v1/kv", route_kv},
-    {"GET", "api/v1/kv/:/*", route_kv_get},
-    {"PUT", "api/v1/kv/:/*", route_kv_put},
-    {"DELETE", "api/v1/kv/:/*", route_kv_delete},
-    {"GET", "api/v1/resources/kv/namespaces", route_kv_namespaces},
-    {"POST", "api/v1/resources/kv/list", route_kv_list},
-    {"POST", "api/v1/timers", route_timers},
-    {"GET", "api/v1/timers/:", route_timers_list},
-    {"GET", "api/v1/timers/:/*", route_timers_get},
-    {"DELETE", "api/v1/timers/:/*", route_timers_cancel},
-    {"GET", "api/v1/system/maintenance", route_maintenance},
-    {"POST", "api/v1/system/maintenance", route_maintenance_set},
-    {"GET", "api/v1/system/maintenance/pop", route_maintenance_pop},
-    {"POST", "api/v1/system/maintenance/pop", route_maintenance_pop_set},
-    {"GET", "api/v1/system/kv-timers", route_switches},
-    {"POST", "api/v1/system/kv-timers", route_switches_set},
-    {"POST", "streams/v1/queries", route_streams_register},
-    {"POST", "streams/v1/state/get", route_streams_state},
-    {"POST", "streams/v1/cycle", route_streams_cycle},
-    {"GET", "health", route_health},
-    {"GET", "status", route_status},
-    {"GET", "api/v1/status", route_status_overall},
-    {"GET", "api/v1/status/queues", route_status_queues},
-    {"GET", "api/v1/status/queues/:", route_status_queue},
-    {"GET", "api/v1/status/analytics", route_status_analytics},
-    {"GET", "api/v1/status/buffers", route_status_buffers},
-    {"POST", "api/v1/stats/refresh", route_stats_refresh},
-    {"GET", "api/v1/analytics/system-metrics", route_analytics_system},
-    {"GET", "api/v1/analytics/worker-metrics", route_analytics_workers},
-    {"GET", "api/v1/analytics/postgres-stats", route_analytics_postgres},
-    {"GET", "api/v1/analytics/queue-lag", route_analytics_queue_lag},
-    {"GET", "api/v1/analytics/queue-ops", route_analytics_queue_ops},
-    {"GET", "api/v1/analytics/retention", route_analytics_retention},
-    {"GET", "api/v1/system/shared-state", route_shared_state},
-    {"GET", "metrics", route_metrics_json},
-    {"GET", "metrics/prometheus", route_prometheus},
+    {"POST", "api/v1/push", push_handle, 0},
+    {"GET", "api/v1/pop/queue/:/partition/:", pop_handle_partition, ROUTE_NO_HEAD},
+    {"GET", "api/v1/pop/queue/:", pop_handle_queue, ROUTE_NO_HEAD},
+    {"GET", "api/v1/pop", pop_handle_discovery, ROUTE_NO_HEAD},
+    {"POST", "api/v1/ack", ack_handle_single, 0},
+    {"POST", "api/v1/ack/batch", ack_handle_batch, 0},
+    {"POST", "api/v1/lease/:/extend", lease_handle_extend, 0},
+    {"POST", "api/v1/transaction", transaction_handle, 0},
+    {"POST", "api/v1/configure", configure_handle, 0},
+    {"DELETE", "api/v1/resources/queues/:", queue_handle_delete, 0},
+    {"GET", "api/v1/dlq", dlq_handle_list, 0},
+    {"DELETE", "api/v1/dlq", dlq_handle_purge, 0},
+    {"POST", "api/v1/dlq/:/replay", dlq_handle_replay, 0},
+    {"GET", "api/v1/resources/queues", resources_handle_queues, 0},
+    {"GET", "api/v1/resources/queues/:", resources_handle_queue, 0},
+    {"GET", "api/v1/resources/queues/:/depth", resources_handle_depth, 0},
+    {"DELETE", "api/v1/queues/:/clear", queue_handle_clear, 0},
+    {"GET", "api/v1/resources/overview", resources_handle_overview, 0},
+    {"GET", "api/v1/resources/namespaces", resources_handle_namespaces, 0},
+    {"GET", "api/v1/resources/tasks", resources_handle_tasks, 0},
+    {"GET", "api/v1/resources/partitions", resources_handle_partitions, 0},
+    {"GET", "api/v1/consumer-groups", groups_handle_list, 0},
+    {"GET", "api/v1/consumer-groups/lagging", groups_handle_lagging, 0}, /* before a group's name */
+    {"GET", "api/v1/consumer-groups/:", group_handle_detail, 0},
+    {"DELETE", "api/v1/consumer-groups/:", group_handle_delete, 0},
+    {"DELETE", "api/v1/consumer-groups/:/queues/:", group_handle_delete_queue, 0},
+    {"POST", "api/v1/consumer-groups/:/subscription", group_handle_subscription, 0},
+    {"POST", "api/v1/consumer-groups/:/queues/:/seek", group_handle_seek_queue, 0},
+    {"POST", "api/v1/consumer-groups/:/queues/:/partitions/:/seek", group_handle_seek_partition, 0},
+    {"GET", "api/v1/messages", messages_handle_list, 0},
+    {"GET", "api/v1/messages/:/:", message_handle_get, 0},
+    {"DELETE", "api/v1/messages/:/:", message_handle_delete, 0},
+    {"POST", "api/v1/messages/:/:/retry", dlq_handle_retry, 0},
+    {"POST", "api/v1/messages/:/:/dlq", message_handle_dead_letter, 0},
+    {"POST", "api/v1/traces", traces_handle_add, 0},
+    {"GET", "api/v1/traces/names", traces_handle_names, 0},
+    {"GET", "api/v1/traces/by-name/:", traces_handle_by_name, 0}, /* before a message's address */
+    {"GET", "api/v1/traces/:/:", traces_handle_message, 0},
+    {"POST", "api/v1/kv", kv_handle_batch, 0},
+    {"GET", "api/v1/kv/:/*", kv_handle_get, 0},
+    {"PUT", "api/v1/kv/:/*", kv_handle_put, 0},
+    {"DELETE", "api/v1/kv/:/*", kv_handle_delete, 0},
+    {"GET", "api/v1/resources/kv/namespaces", kv_handle_namespaces, 0},
+    {"POST", "api/v1/resources/kv/list", kv_handle_list, 0},
+    {"POST", "api/v1/timers", timers_handle_batch, 0},
+    {"GET", "api/v1/timers/:", timers_handle_list, 0},
+    {"GET", "api/v1/timers/:/*", timers_handle_get, 0},
+    {"DELETE", "api/v1/timers/:/*", timers_handle_cancel, 0},
+    {"GET", "api/v1/system/maintenance", maintenance_handle_get, 0},
+    {"POST", "api/v1/system/maintenance", maintenance_handle_set, 0},
+    {"GET", "api/v1/system/maintenance/pop", maintenance_handle_pop_get, 0},
+    {"POST", "api/v1/system/maintenance/pop", maintenance_handle_pop_set, 0},
+    {"GET", "api/v1/system/kv-timers", switches_handle_get, 0},
+    {"POST", "api/v1/system/kv-timers", switches_handle_set, 0},
+    {"POST", "streams/v1/queries", streams_handle_register, 0},
+    {"POST", "streams/v1/state/get", streams_handle_state_get, 0},
+    {"POST", "streams/v1/cycle", streams_handle_cycle, 0},
+    {"GET", "health", health_handle, 0},
+    {"GET", "status", status_handle, 0},
+    {"GET", "api/v1/status", status_handle_overall, 0},
+    {"GET", "api/v1/status/queues", status_handle_queues, 0},
+    {"GET", "api/v1/status/queues/:", status_handle_queue, 0},
+    {"GET", "api/v1/status/analytics", status_handle_analytics, 0},
+    {"GET", "api/v1/status/buffers", status_handle_buffers, 0},
+    {"POST", "api/v1/stats/refresh", status_handle_refresh, 0},
+    {"GET", "api/v1/analytics/system-metrics", analytics_handle_system, 0},
+    {"GET", "api/v1/analytics/worker-metrics", analytics_handle_workers, 0},
+    {"GET", "api/v1/analytics/postgres-stats", analytics_handle_postgres, 0},
+    {"GET", "api/v1/analytics/queue-lag", analytics_handle_queue_lag, 0},
+    {"GET", "api/v1/analytics/queue-ops", analytics_handle_queue_ops, 0},
+    {"GET", "api/v1/analytics/retention", analytics_handle_retention, 0},
+    {"GET", "api/v1/system/shared-state", shared_state_handle, 0},
+    {"GET", "metrics", metrics_handle_json, 0},
+    {"GET", "metrics/prometheus", metrics_handle_prometheus, 0},
 };
 
 /* Compares the path's parts with a pattern; collects the variable parts, still encoded. count may
@@ -288,7 +190,7 @@ void routes_dispatch(struct worker *w, struct request *r)
         strcat(allow, routes[i].method);
         /* HEAD of a read-only page is its GET without a body; of a pop it would take messages. */
         if (head_only && strcmp(routes[i].method, "GET") == 0 &&
-            strncmp(routes[i].path, "api/v1/pop", 10) != 0) {
+            !(routes[i].flags & ROUTE_NO_HEAD)) {
             route_call(&routes[i], w, r, names);
             return;
         }

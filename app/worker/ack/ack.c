@@ -310,20 +310,21 @@ static struct ack_request *ack_begin(struct worker *w, struct request *r, struct
     return ack;
 }
 
-void ack_handle_single(struct worker *w, struct request *r)
+void ack_handle_single(const struct route_call *c)
 {
     struct json_value body, list;
-    struct ack_request *ack = ack_begin(w, r, &body, &list);
+    struct ack_request *ack = ack_begin(c->w, c->r, &body, &list);
     if (ack == NULL)
         return;
     ack->count = 1;
     ack_run(ack, &body);
 }
 
-void ack_handle_batch(struct worker *w, struct request *r)
+void ack_handle_batch(const struct route_call *c)
 {
+    struct request *r = c->r;
     struct json_value body, list, element;
-    struct ack_request *ack = ack_begin(w, r, &body, &list);
+    struct ack_request *ack = ack_begin(c->w, r, &body, &list);
     if (ack == NULL)
         return;
     if (list.type != JSON_ARRAY) {

@@ -4,7 +4,7 @@
 
 #include "log/txn_hash.h"
 #include "wire/json.h"
-#include "worker/core/worker.h"
+#include "worker/core/route_call.h"
 
 enum ack_status { ACK_COMPLETED, ACK_FAILED, ACK_RETRY, ACK_DLQ };
 
@@ -115,5 +115,9 @@ void ack_pipe_stop(struct worker *w);
 void ack_pipe_check(struct worker *w);
 /* False: no flusher, or its FIFO is full. */
 MUST_CHECK bool ack_pipe_send(struct ack_group *g);
+
+/* Route handlers. */
+void ack_handle_single(const struct route_call *c);
+void ack_handle_batch(const struct route_call *c);
 
 #endif

@@ -1,5 +1,7 @@
 /* POST /api/v1/lease/:leaseId/extend (contract 1, section 4; seed "Ack internals", lease renewal).
  */
+#include "worker/ack/lease.h"
+
 #include "worker/core/admin.h"
 
 #include "base/clock.h"
@@ -64,19 +66,21 @@ static int64_t lease_seconds(struct slice text)
     return n < 1 ? 1 : n > EXTEND_MAX_S ? EXTEND_MAX_S : n;
 }
 
-void lease_handle_extend(struct worker *w, struct request *r, struct slice lease_id)
+void lease_handle_extend(const struct route_call *c)
 {
+    struct slice lease_id = c->names[0];
     struct uuid id;
     if (!uuid_parse(lease_id, &id)) {
         /* Not one of ours, so unknown; the answer is the same as for an expired one. */
         struct buf body = {0};
         lease_write(&body, lease_id, 0, NULL);
-        request_answer(r, 200, NULL, (struct slice){0}, &body);
+        request_answer(c->r, 200, NULL, (struct slice){0}, &body);
         return;
     }
-    struct admin_call *call = admin_call_new(w, r, w->ack_lane, &renew_statement, lease_build);
+    struct admin_call *call =
+        admin_call_new(c->w, c->r, c->w->ack_lane, &renew_statement, lease_build);
     call->text[0] = lease_id;
-    call->number[0] = lease_seconds(request_body(r));
+    call->number[0] = lease_seconds(request_body(c->r));
     call->render = lease_render;
     admin_call_start(call);
 }

@@ -49,22 +49,22 @@ enum { DELETE_CURSORS, DELETE_SUBSCRIPTIONS };
 /* The call's names by place in call.text. */
 enum { GROUP, QUEUE, PARTITION, TIMESTAMP };
 
-void groups_handle_list(struct worker *w, struct request *r)
+void groups_handle_list(const struct route_call *c)
 {
-    struct report *report = report_new(w, r, &list_statement);
+    struct report *report = report_new(c->w, c->r, &list_statement);
     if (report_page(report, REPORT_ROWS, REPORT_ROWS, 0))
         report_start(report);
 }
 
-void groups_handle_lagging(struct worker *w, struct request *r)
+void groups_handle_lagging(const struct route_call *c)
 {
-    struct report *report = report_new(w, r, &lagging_statement);
+    struct report *report = report_new(c->w, c->r, &lagging_statement);
     struct err err;
     struct slice path, query;
     int64_t seconds = LAGGING_DEFAULT_SECONDS;
-    uri_split(request_head(r)->target, &path, &query);
+    uri_split(request_head(c->r)->target, &path, &query);
     if (!uri_param_int(query, "minLagSeconds", &seconds, &err)) {
-        request_answer_error(r, 400, "%s", err.text);
+        request_answer_error(c->r, 400, "%s", err.text);
         return;
     }
     report->call.number[0] = seconds < 0 ? 0 : seconds > INT32_MAX ? INT32_MAX : seconds;
@@ -72,10 +72,10 @@ void groups_handle_lagging(struct worker *w, struct request *r)
         report_start(report);
 }
 
-void group_handle_detail(struct worker *w, struct request *r, struct slice group)
+void group_handle_detail(const struct route_call *c)
 {
-    struct report *report = report_new(w, r, &detail_statement);
-    if (report_name(report, GROUP, "consumerGroup", group) &&
+    struct report *report = report_new(c->w, c->r, &detail_statement);
+    if (report_name(report, GROUP, "consumerGroup", c->names[0]) &&
         report_page(report, REPORT_ROWS, REPORT_ROWS, 0))
         report_start(report);
 }
@@ -108,8 +108,9 @@ static bool group_body(struct request *r, const struct json_field *fields, size_
     return json_pick(body, fields, count, err);
 }
 
-void group_handle_subscription(struct worker *w, struct request *r, struct slice group)
+void group_handle_subscription(const struct route_call *c)
 {
+    struct request *r = c->r;
     struct err err;
     struct json_value timestamp;
     struct slice text;
@@ -123,9 +124,9 @@ void group_handle_subscription(struct worker *w, struct request *r, struct slice
         request_answer_error(r, 400, "subscriptionTimestamp is required");
         return;
     }
-    struct report *report = report_new(w, r, &subscription_statement);
+    struct report *report = report_new(c->w, r, &subscription_statement);
     report->call.text[1] = text;
-    if (report_name(report, GROUP, "consumerGroup", group))
+    if (report_name(report, GROUP, "consumerGroup", c->names[0]))
         report_start(report);
 }
 
@@ -221,16 +222,14 @@ static void seek_start(struct worker *w, struct request *r, struct slice group, 
         report_start(report);
 }
 
-void group_handle_seek_queue(struct worker *w, struct request *r, struct slice group,
-                             struct slice queue)
+void group_handle_seek_queue(const struct route_call *c)
 {
-    seek_start(w, r, group, queue, NULL);
+    seek_start(c->w, c->r, c->names[0], c->names[1], NULL);
 }
 
-void group_handle_seek_partition(struct worker *w, struct request *r, struct slice group,
-                                 struct slice queue, struct slice partition)
+void group_handle_seek_partition(const struct route_call *c)
 {
-    seek_start(w, r, group, queue, &partition);
+    seek_start(c->w, c->r, c->names[0], c->names[1], &c->names[2]);
 }
 
 static int delete_render(struct admin_call *call, const PGresult *r, struct buf *body)
@@ -271,13 +270,12 @@ static void delete_start(struct worker *w, struct request *r, struct slice group
         report_start(report);
 }
 
-void group_handle_delete(struct worker *w, struct request *r, struct slice group)
+void group_handle_delete(const struct route_call *c)
 {
-    delete_start(w, r, group, NULL);
+    delete_start(c->w, c->r, c->names[0], NULL);
 }
 
-void group_handle_delete_queue(struct worker *w, struct request *r, struct slice group,
-                               struct slice queue)
+void group_handle_delete_queue(const struct route_call *c)
 {
-    delete_start(w, r, group, &queue);
+    delete_start(c->w, c->r, c->names[0], &c->names[1]);
 }

@@ -3,18 +3,15 @@
 #ifndef WORKER_GROUPS_H
 #define WORKER_GROUPS_H
 
-#include "worker/core/worker.h"
+#include "worker/core/route_call.h"
 
-void groups_handle_list(struct worker *w, struct request *r);
-void groups_handle_lagging(struct worker *w, struct request *r);
-void group_handle_detail(struct worker *w, struct request *r, struct slice group);
-void group_handle_subscription(struct worker *w, struct request *r, struct slice group);
-void group_handle_seek_queue(struct worker *w, struct request *r, struct slice group,
-                             struct slice queue);
-void group_handle_seek_partition(struct worker *w, struct request *r, struct slice group,
-                                 struct slice queue, struct slice partition);
-void group_handle_delete(struct worker *w, struct request *r, struct slice group);
-void group_handle_delete_queue(struct worker *w, struct request *r, struct slice group,
-                               struct slice queue);
+void groups_handle_list(const struct route_call *c);
+void groups_handle_lagging(const struct route_call *c);
+void group_handle_detail(const struct route_call *c);
+void group_handle_subscription(const struct route_call *c);
+void group_handle_seek_queue(const struct route_call *c);
+void group_handle_seek_partition(const struct route_call *c);
+void group_handle_delete(const struct route_call *c);
+void group_handle_delete_queue(const struct route_call *c);
 
 #endif

@@ -196,22 +196,22 @@ static void maintenance_set(struct worker *w, struct request *r, unsigned which)
     admin_call_start(&call->admin);
 }
 
-void maintenance_handle_get(struct worker *w, struct request *r)
+void maintenance_handle_get(const struct route_call *c)
 {
-    maintenance_get(w, r, MAINTENANCE_PUSH);
+    maintenance_get(c->w, c->r, MAINTENANCE_PUSH);
 }
 
-void maintenance_handle_set(struct worker *w, struct request *r)
+void maintenance_handle_set(const struct route_call *c)
 {
-    maintenance_set(w, r, MAINTENANCE_PUSH);
+    maintenance_set(c->w, c->r, MAINTENANCE_PUSH);
 }
 
-void maintenance_handle_pop_get(struct worker *w, struct request *r)
+void maintenance_handle_pop_get(const struct route_call *c)
 {
-    maintenance_get(w, r, MAINTENANCE_POP);
+    maintenance_get(c->w, c->r, MAINTENANCE_POP);
 }
 
-void maintenance_handle_pop_set(struct worker *w, struct request *r)
+void maintenance_handle_pop_set(const struct route_call *c)
 {
-    maintenance_set(w, r, MAINTENANCE_POP);
+    maintenance_set(c->w, c->r, MAINTENANCE_POP);
 }

@@ -3,7 +3,7 @@
 #define WORKER_MAINTENANCE_H
 
 #include "shm/maintenance.h"
-#include "worker/core/worker.h"
+#include "worker/core/route_call.h"
 
 /* What lies in the spool of this host, as the keeper saw it last (a fifth of a second ago). */
 struct maintenance_buffers {
@@ -19,9 +19,9 @@ void maintenance_buffers(struct worker *w, struct maintenance_buffers *out);
 void maintenance_write_buffers(struct worker *w, const struct maintenance_buffers *buffers,
                                struct buf *out);
 
-void maintenance_handle_get(struct worker *w, struct request *r);
-void maintenance_handle_set(struct worker *w, struct request *r);
-void maintenance_handle_pop_get(struct worker *w, struct request *r);
-void maintenance_handle_pop_set(struct worker *w, struct request *r);
+void maintenance_handle_get(const struct route_call *c);
+void maintenance_handle_set(const struct route_call *c);
+void maintenance_handle_pop_get(const struct route_call *c);
+void maintenance_handle_pop_set(const struct route_call *c);
 
 #endif

@@ -1,5 +1,7 @@
 /* Queues: POST /api/v1/configure and DELETE /api/v1/resources/queues/:queue (contract 2, section
  * 1). SQL validates and merges the options. */
+#include "worker/control/queue_admin.h"
+
 #include "worker/core/admin.h"
 
 #include "shm/board.h"
@@ -28,8 +30,9 @@ static int configure_render(struct admin_call *call, const PGresult *r, struct b
     return 200;
 }
 
-void configure_handle(struct worker *w, struct request *r)
+void configure_handle(const struct route_call *c)
 {
+    struct request *r = c->r;
     struct err err;
     struct json_value body, queue;
     struct slice name;
@@ -52,7 +55,7 @@ void configure_handle(struct worker *w, struct request *r)
         return;
     }
     struct admin_call *call =
-        admin_call_new(w, r, w->admin_lane, &configure_statement, configure_build);
+        admin_call_new(c->w, r, c->w->admin_lane, &configure_statement, configure_build);
     call->text[0] = name;
     call->text[1] = body.raw;
     call->render = configure_render;
@@ -88,16 +91,18 @@ static int delete_render(struct admin_call *call, const PGresult *r, struct buf 
     return 200;
 }
 
-void queue_handle_delete(struct worker *w, struct request *r, struct slice queue)
+void queue_handle_delete(const struct route_call *c)
 {
+    struct slice queue = c->names[0];
     struct err err;
     int status = queue.n == 0 ? 0 : name_check("queue", queue, &err);
     if (status != 0) {
-        request_answer_error(r, status, "%s", err.text);
+        request_answer_error(c->r, status, "%s", err.text);
         return;
     }
     /* It may take long: others, the health check for instance, must not wait for it. */
-    struct admin_call *call = admin_call_new(w, r, w->report_lane, &delete_statement, delete_build);
+    struct admin_call *call =
+        admin_call_new(c->w, c->r, c->w->report_lane, &delete_statement, delete_build);
     call->text[0] = queue;
     call->render = delete_render;
     admin_call_start(call);

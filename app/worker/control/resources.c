@@ -49,50 +49,50 @@ static void resources_page(struct report *report)
         report_start(report);
 }
 
-void resources_handle_queues(struct worker *w, struct request *r)
+void resources_handle_queues(const struct route_call *c)
 {
-    resources_page(report_new(w, r, &queues_statement));
+    resources_page(report_new(c->w, c->r, &queues_statement));
 }
 
-void resources_handle_queue(struct worker *w, struct request *r, struct slice queue)
+void resources_handle_queue(const struct route_call *c)
 {
-    struct report *report = report_new(w, r, &queue_statement);
+    struct report *report = report_new(c->w, c->r, &queue_statement);
     report->not_found = queue_not_found;
-    if (report_queue(report, 0, queue))
+    if (report_queue(report, 0, c->names[0]))
         resources_page(report);
 }
 
-void resources_handle_depth(struct worker *w, struct request *r, struct slice queue)
+void resources_handle_depth(const struct route_call *c)
 {
-    struct report *report = report_new(w, r, &depth_statement);
+    struct report *report = report_new(c->w, c->r, &depth_statement);
     report->not_found = queue_not_found;
-    if (report_queue(report, 0, queue) && report_query_name(report, "group", 1))
+    if (report_queue(report, 0, c->names[0]) && report_query_name(report, "group", 1))
         resources_page(report);
 }
 
-void resources_handle_overview(struct worker *w, struct request *r)
+void resources_handle_overview(const struct route_call *c)
 {
-    report_start(report_new(w, r, &overview_statement));
+    report_start(report_new(c->w, c->r, &overview_statement));
 }
 
-void resources_handle_namespaces(struct worker *w, struct request *r)
+void resources_handle_namespaces(const struct route_call *c)
 {
-    struct report *report = report_new(w, r, &labels_statement);
+    struct report *report = report_new(c->w, c->r, &labels_statement);
     report->call.text[0] = SLICE_LITERAL("namespace");
     resources_page(report);
 }
 
-void resources_handle_tasks(struct worker *w, struct request *r)
+void resources_handle_tasks(const struct route_call *c)
 {
-    struct report *report = report_new(w, r, &labels_statement);
+    struct report *report = report_new(c->w, c->r, &labels_statement);
     report->call.text[0] = SLICE_LITERAL("task");
     resources_page(report);
 }
 
-void resources_handle_partitions(struct worker *w, struct request *r)
+void resources_handle_partitions(const struct route_call *c)
 {
     static const char *const names[] = {"queue"};
-    struct report *report = report_new(w, r, &partitions_statement);
+    struct report *report = report_new(c->w, c->r, &partitions_statement);
     if (report_query(report, names, 1, 0))
         resources_page(report);
 }
@@ -111,10 +111,10 @@ static int clear_render(struct admin_call *call, const PGresult *r, struct buf *
     return 200;
 }
 
-void queue_handle_clear(struct worker *w, struct request *r, struct slice queue)
+void queue_handle_clear(const struct route_call *c)
 {
-    struct report *report = report_new(w, r, &clear_statement);
+    struct report *report = report_new(c->w, c->r, &clear_statement);
     report->call.render = clear_render;
-    if (report_queue(report, 0, queue) && report_query_name(report, "partition", 1))
+    if (report_queue(report, 0, c->names[0]) && report_query_name(report, "partition", 1))
         report_start(report);
 }

@@ -4,15 +4,15 @@
 #ifndef WORKER_RESOURCES_H
 #define WORKER_RESOURCES_H
 
-#include "worker/core/worker.h"
+#include "worker/core/route_call.h"
 
-void resources_handle_queues(struct worker *w, struct request *r);
-void resources_handle_queue(struct worker *w, struct request *r, struct slice queue);
-void resources_handle_depth(struct worker *w, struct request *r, struct slice queue);
-void resources_handle_overview(struct worker *w, struct request *r);
-void resources_handle_namespaces(struct worker *w, struct request *r);
-void resources_handle_tasks(struct worker *w, struct request *r);
-void resources_handle_partitions(struct worker *w, struct request *r);
-void queue_handle_clear(struct worker *w, struct request *r, struct slice queue);
+void resources_handle_queues(const struct route_call *c);
+void resources_handle_queue(const struct route_call *c);
+void resources_handle_depth(const struct route_call *c);
+void resources_handle_overview(const struct route_call *c);
+void resources_handle_namespaces(const struct route_call *c);
+void resources_handle_tasks(const struct route_call *c);
+void resources_handle_partitions(const struct route_call *c);
+void queue_handle_clear(const struct route_call *c);
 
 #endif

@@ -55,9 +55,9 @@ static void switches_start(struct switches_call *call, struct worker *w, struct 
     admin_call_start(&call->admin);
 }
 
-void switches_handle_get(struct worker *w, struct request *r)
+void switches_handle_get(const struct route_call *c)
 {
-    switches_start(arena_zarray(request_arena(r), 1, sizeof(struct switches_call)), w, r);
+    switches_start(arena_zarray(request_arena(c->r), 1, sizeof(struct switches_call)), c->w, c->r);
 }
 
 static bool switches_read(struct switches_call *call, struct slice text, struct err *err)
@@ -83,13 +83,14 @@ static bool switches_read(struct switches_call *call, struct slice text, struct 
            err_set(err, "at least one of kv, timersSchedule, timersFire (boolean) is required");
 }
 
-void switches_handle_set(struct worker *w, struct request *r)
+void switches_handle_set(const struct route_call *c)
 {
+    struct request *r = c->r;
     struct err err;
     struct switches_call *call = arena_zarray(request_arena(r), 1, sizeof *call);
     if (!switches_read(call, request_body(r), &err)) {
         request_answer_error(r, 400, "%s", err.text);
         return;
     }
-    switches_start(call, w, r);
+    switches_start(call, c->w, r);
 }

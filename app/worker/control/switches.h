@@ -2,9 +2,9 @@
 #ifndef WORKER_SWITCHES_H
 #define WORKER_SWITCHES_H
 
-#include "worker/core/worker.h"
+#include "worker/core/route_call.h"
 
-void switches_handle_get(struct worker *w, struct request *r);
-void switches_handle_set(struct worker *w, struct request *r);
+void switches_handle_get(const struct route_call *c);
+void switches_handle_set(const struct route_call *c);
 
 #endif

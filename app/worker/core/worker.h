@@ -63,24 +63,4 @@ void storage_look(struct worker *w);
 /* Before messages are taken: true when there is no room for them, and r was answered 507. */
 MUST_CHECK bool storage_refuses(const struct worker *w, struct request *r);
 
-/* Entry points of the routes, called by routes.c. segments: the path's parts, still encoded. */
-void push_handle(struct worker *w, struct request *r);
-void pop_handle_queue(struct worker *w, struct request *r, struct slice queue);
-void pop_handle_partition(struct worker *w, struct request *r, struct slice queue,
-                          struct slice partition);
-void pop_handle_discovery(struct worker *w, struct request *r);
-void ack_handle_single(struct worker *w, struct request *r);
-void ack_handle_batch(struct worker *w, struct request *r);
-void transaction_handle(struct worker *w, struct request *r);
-void lease_handle_extend(struct worker *w, struct request *r, struct slice lease_id);
-void configure_handle(struct worker *w, struct request *r);
-void queue_handle_delete(struct worker *w, struct request *r, struct slice queue);
-void dlq_handle_list(struct worker *w, struct request *r);
-void health_handle(struct worker *w, struct request *r);
-void status_handle(struct worker *w, struct request *r);
-void metrics_handle_prometheus(struct worker *w, struct request *r);
-
-/* Finds the route of a request and calls its handler; 404 and 405 are answered here. */
-void routes_dispatch(struct worker *w, struct request *r);
-
 #endif

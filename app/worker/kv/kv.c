@@ -169,12 +169,12 @@ static void kv_call_start(struct worker *w, struct request *r, struct json_value
     admin_call_start(&call->admin);
 }
 
-void kv_handle_batch(struct worker *w, struct request *r)
+void kv_handle_batch(const struct route_call *c)
 {
     struct err err;
     struct json_value body, operations;
     const struct json_field fields[] = {{"operations", &operations}};
-    bool ok = json_validate(request_body(r), &body, &err);
+    bool ok = json_validate(request_body(c->r), &body, &err);
     if (ok && body.type == JSON_ARRAY)
         operations = body;
     else if (ok && body.type == JSON_OBJECT)
@@ -184,9 +184,9 @@ void kv_handle_batch(struct worker *w, struct request *r)
     if (ok && operations.type != JSON_ARRAY)
         ok = err_set(&err, "operations is required and must be an array");
     if (ok)
-        kv_call_start(w, r, operations, false);
+        kv_call_start(c->w, c->r, operations, false);
     else
-        kv_refuse_body(r, err.text);
+        kv_refuse_body(c->r, err.text);
 }
 
 /* The one operation of a single-key route, as the batch route would get it. */
@@ -237,10 +237,12 @@ static bool kv_refuse_path(struct request *r, struct slice ns, struct slice key)
     return true;
 }
 
-void kv_handle_get(struct worker *w, struct request *r, struct slice ns, struct slice key)
+void kv_handle_get(const struct route_call *c)
 {
-    if (!kv_refuse_path(r, ns, key))
-        kv_single_start(w, r, "get", ns, key, NULL, 0);
+    struct slice ns = c->names[0];
+    struct slice key = c->names[1];
+    if (!kv_refuse_path(c->r, ns, key))
+        kv_single_start(c->w, c->r, "get", ns, key, NULL, 0);
 }
 
 /* PUT and DELETE: the body holds what the path does not. */
@@ -280,14 +282,14 @@ static void kv_single_write(struct worker *w, struct request *r, const char *op,
     kv_single_start(w, r, op, ns, key, fields, PASSED_ON);
 }
 
-void kv_handle_put(struct worker *w, struct request *r, struct slice ns, struct slice key)
+void kv_handle_put(const struct route_call *c)
 {
-    kv_single_write(w, r, "put", ns, key, false);
+    kv_single_write(c->w, c->r, "put", c->names[0], c->names[1], false);
 }
 
-void kv_handle_delete(struct worker *w, struct request *r, struct slice ns, struct slice key)
+void kv_handle_delete(const struct route_call *c)
 {
-    kv_single_write(w, r, "delete", ns, key, true);
+    kv_single_write(c->w, c->r, "delete", c->names[0], c->names[1], true);
 }
 
 static void namespaces_build(struct pg_job *job, struct pg_params *params)
@@ -313,13 +315,13 @@ static int namespaces_render(struct admin_call *call, const PGresult *r, struct 
     return 200;
 }
 
-void kv_handle_namespaces(struct worker *w, struct request *r)
+void kv_handle_namespaces(const struct route_call *c)
 {
-    if (kv_refuse_query(r))
+    if (kv_refuse_query(c->r))
         return;
     struct kv_call *call =
-        kv_call_new(w, r, &namespaces_statement, namespaces_build, namespaces_render);
-    call->admin.lane = w->admin_lane;
+        kv_call_new(c->w, c->r, &namespaces_statement, namespaces_build, namespaces_render);
+    call->admin.lane = c->w->admin_lane;
     admin_call_start(&call->admin);
 }
 
@@ -412,13 +414,14 @@ static bool list_namespace_is_valid(struct slice ns)
     return true;
 }
 
-void kv_handle_list(struct worker *w, struct request *r)
+void kv_handle_list(const struct route_call *c)
 {
+    struct request *r = c->r;
     struct err err;
     if (kv_refuse_query(r))
         return;
-    struct kv_call *call = kv_call_new(w, r, &list_statement, list_build, list_render);
-    call->admin.lane = w->admin_lane;
+    struct kv_call *call = kv_call_new(c->w, r, &list_statement, list_build, list_render);
+    call->admin.lane = c->w->admin_lane;
     if (!list_parse(call, &err)) {
         kv_refuse_body(r, err.text);
     } else if (!list_namespace_is_valid(call->admin.text[0])) {

@@ -83,11 +83,13 @@ static int dlq_render(struct admin_call *call, const PGresult *r, struct buf *bo
     return 200;
 }
 
-void dlq_handle_list(struct worker *w, struct request *r)
+void dlq_handle_list(const struct route_call *c)
 {
+    struct request *r = c->r;
     static const char *const names[] = {"queue", "consumerGroup", "partition", "from", "to"};
     struct slice path, query;
-    struct admin_call *call = admin_call_new(w, r, w->report_lane, &list_statement, dlq_build);
+    struct admin_call *call =
+        admin_call_new(c->w, r, c->w->report_lane, &list_statement, dlq_build);
     uri_split(request_head(r)->target, &path, &query);
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (!listing_read_text(r, query, names[i], &call->text[i]))
@@ -135,10 +137,12 @@ static int purge_render(struct admin_call *call, const PGresult *r, struct buf *
     return 200;
 }
 
-void dlq_handle_purge(struct worker *w, struct request *r)
+void dlq_handle_purge(const struct route_call *c)
 {
+    struct request *r = c->r;
     struct slice path, query;
-    struct admin_call *call = admin_call_new(w, r, w->report_lane, &purge_statement, purge_build);
+    struct admin_call *call =
+        admin_call_new(c->w, r, c->w->report_lane, &purge_statement, purge_build);
     uri_split(request_head(r)->target, &path, &query);
     if (!listing_read_text(r, query, "queue", &call->text[PURGE_QUEUE]) ||
         !listing_read_text(r, query, "consumerGroup", &call->text[PURGE_GROUP]))

@@ -310,28 +310,29 @@ static int replay_body(struct replay *replay, struct err *err)
                        : replay_destination(arena, "partition", partition, &replay->partition, err);
 }
 
-void dlq_handle_replay(struct worker *w, struct request *r, struct slice id)
+void dlq_handle_replay(const struct route_call *c)
 {
+    struct slice id = c->names[0];
     struct err err;
-    if (storage_refuses(w, r))
+    if (storage_refuses(c->w, c->r))
         return;
-    struct replay *replay = replay_new(w, r);
+    struct replay *replay = replay_new(c->w, c->r);
     replay->by_id = true;
     replay->asked_id = id;
     int status = replay_body(replay, &err);
     if (status != 0)
-        replay_answer_bad(r, status, err.text);
+        replay_answer_bad(c->r, status, err.text);
     else
         replay_start(replay, uuid_parse(id, &replay->id));
 }
 
-void dlq_handle_retry(struct worker *w, struct request *r, struct slice partition_id,
-                      struct slice transaction_id)
+void dlq_handle_retry(const struct route_call *c)
 {
-    if (storage_refuses(w, r))
+    struct slice partition_id = c->names[0];
+    if (storage_refuses(c->w, c->r))
         return;
-    struct replay *replay = replay_new(w, r);
+    struct replay *replay = replay_new(c->w, c->r);
     replay->partition_id_text = partition_id;
-    replay->transaction_id = transaction_id;
+    replay->transaction_id = c->names[1];
     replay_start(replay, uuid_parse(partition_id, &replay->partition_id));
 }

@@ -293,10 +293,9 @@ static void scan_start(struct message_call *call)
     admin_call_next(&call->admin, &scan_statement, scan_build, scan_render);
 }
 
-void message_handle_get(struct worker *w, struct request *r, struct slice partition_id,
-                        struct slice transaction_id)
+void message_handle_get(const struct route_call *c)
 {
-    struct message_call *call = message_call_new(w, r, partition_id, transaction_id);
+    struct message_call *call = message_call_new(c->w, c->r, c->names[0], c->names[1]);
     if (call != NULL)
         admin_call_next(&call->admin, &detail_statement, detail_build, detail_render);
 }
@@ -337,15 +336,16 @@ static void message_answer_delete_bad(struct request *r, struct slice partition_
     request_answer(r, 404, NULL, (struct slice){0}, &body);
 }
 
-void message_handle_delete(struct worker *w, struct request *r, struct slice partition_id,
-                           struct slice transaction_id)
+void message_handle_delete(const struct route_call *c)
 {
+    struct slice partition_id = c->names[0];
+    struct slice transaction_id = c->names[1];
     struct uuid id;
     if (!uuid_parse(partition_id, &id)) {
-        message_answer_delete_bad(r, partition_id, transaction_id);
+        message_answer_delete_bad(c->r, partition_id, transaction_id);
         return;
     }
-    struct message_call *call = message_call_new(w, r, partition_id, transaction_id);
+    struct message_call *call = message_call_new(c->w, c->r, partition_id, transaction_id);
     if (call != NULL)
         admin_call_next(&call->admin, &delete_statement, delete_build, delete_render);
 }
@@ -376,16 +376,15 @@ static bool dead_letter_body(struct request *r, struct slice *reason, struct err
            err_set(err, "error holds a NUL character, which is not allowed");
 }
 
-void message_handle_dead_letter(struct worker *w, struct request *r, struct slice partition_id,
-                                struct slice transaction_id)
+void message_handle_dead_letter(const struct route_call *c)
 {
     struct err err;
     struct slice reason;
-    if (!dead_letter_body(r, &reason, &err)) {
-        request_answer_error(r, 400, "bad body: %s", err.text);
+    if (!dead_letter_body(c->r, &reason, &err)) {
+        request_answer_error(c->r, 400, "bad body: %s", err.text);
         return;
     }
-    struct message_call *call = message_call_new(w, r, partition_id, transaction_id);
+    struct message_call *call = message_call_new(c->w, c->r, c->names[0], c->names[1]);
     if (call == NULL)
         return;
     call->dead_letter = true;

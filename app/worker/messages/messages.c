@@ -238,13 +238,14 @@ static int list_render(struct admin_call *call, const PGresult *r, struct buf *b
     return 200;
 }
 
-void messages_handle_list(struct worker *w, struct request *r)
+void messages_handle_list(const struct route_call *c)
 {
+    struct request *r = c->r;
     static const char *const names[FILTERS] = {"queue",  "partition", "namespace", "task",
                                                "status", "from",      "to"};
     struct slice path, query;
     struct messages_call *call = arena_zarray(request_arena(r), 1, sizeof *call);
-    admin_call_init(&call->admin, w, r, w->report_lane, &list_statement, list_build);
+    admin_call_init(&call->admin, c->w, r, c->w->report_lane, &list_statement, list_build);
     uri_split(request_head(r)->target, &path, &query);
     for (size_t i = 0; i < FILTERS; i++)
         if (!listing_read_text(r, query, names[i], &call->filters[i]))

@@ -4,16 +4,13 @@
 #define WORKER_MESSAGES_H
 
 #include "log/frame.h"
-#include "worker/core/worker.h"
+#include "worker/core/route_call.h"
 
-void messages_handle_list(struct worker *w, struct request *r);
-void message_handle_get(struct worker *w, struct request *r, struct slice partition_id,
-                        struct slice transaction_id);
-void message_handle_delete(struct worker *w, struct request *r, struct slice partition_id,
-                           struct slice transaction_id);
+void messages_handle_list(const struct route_call *c);
+void message_handle_get(const struct route_call *c);
+void message_handle_delete(const struct route_call *c);
 /* POST .../dlq: the next message of queue mode becomes a dead letter by request. */
-void message_handle_dead_letter(struct worker *w, struct request *r, struct slice partition_id,
-                                struct slice transaction_id);
+void message_handle_dead_letter(const struct route_call *c);
 
 /* A message as the listing and the detail show it. */
 struct message_view {

@@ -216,12 +216,13 @@ static int trace_read(struct request *r, struct traces_call *call, struct err *e
     return status != 0 ? status : trace_read_names(arena, names, call, err);
 }
 
-void traces_handle_add(struct worker *w, struct request *r)
+void traces_handle_add(const struct route_call *c)
 {
+    struct request *r = c->r;
     struct err err;
-    if (storage_refuses(w, r))
+    if (storage_refuses(c->w, r))
         return;
-    struct traces_call *call = traces_call_new(w, r, &add_statement, add_build, add_render);
+    struct traces_call *call = traces_call_new(c->w, r, &add_statement, add_build, add_render);
     call->group = SLICE_LITERAL(QUEUE_MODE_GROUP);
     call->event = SLICE_LITERAL("info");
     call->id = uuid_v7();
@@ -285,14 +286,14 @@ static int message_render(struct admin_call *admin, const PGresult *r, struct bu
     return 200;
 }
 
-void traces_handle_message(struct worker *w, struct request *r, struct slice partition_id,
-                           struct slice transaction_id)
+void traces_handle_message(const struct route_call *c)
 {
+    struct slice partition_id = c->names[0];
     struct traces_call *call =
-        traces_call_new(w, r, &message_statement, message_build, message_render);
-    call->transaction_id = transaction_id;
+        traces_call_new(c->w, c->r, &message_statement, message_build, message_render);
+    call->transaction_id = c->names[1];
     if (!uuid_parse(partition_id, &call->partition_id))
-        request_answer_error(r, 400, "partitionId is not a UUID, found \"%.*s\"",
+        request_answer_error(c->r, 400, "partitionId is not a UUID, found \"%.*s\"",
                              SLICE_ARGS(partition_id));
     else if (traces_read_page(call, LISTING_MAX_LIMIT))
         admin_call_start(&call->admin);
@@ -325,16 +326,17 @@ static int by_name_render(struct admin_call *admin, const PGresult *r, struct bu
     return 200;
 }
 
-void traces_handle_by_name(struct worker *w, struct request *r, struct slice name)
+void traces_handle_by_name(const struct route_call *c)
 {
+    struct slice name = c->names[0];
     struct err err;
     struct traces_call *call =
-        traces_call_new(w, r, &by_name_statement, by_name_build, by_name_render);
+        traces_call_new(c->w, c->r, &by_name_statement, by_name_build, by_name_render);
     int status = name_check("traceName", name, &err);
     call->name = name;
-    call->admin.lane = w->report_lane;
+    call->admin.lane = c->w->report_lane;
     if (status != 0)
-        request_answer_error(r, status, "%s", err.text);
+        request_answer_error(c->r, status, "%s", err.text);
     else if (traces_read_page(call, TRACES_DEFAULT_LIMIT))
         admin_call_start(&call->admin);
 }
@@ -364,10 +366,11 @@ static int names_render(struct admin_call *admin, const PGresult *r, struct buf 
     return 200;
 }
 
-void traces_handle_names(struct worker *w, struct request *r)
+void traces_handle_names(const struct route_call *c)
 {
-    struct traces_call *call = traces_call_new(w, r, &names_statement, names_build, names_render);
-    call->admin.lane = w->report_lane;
+    struct traces_call *call =
+        traces_call_new(c->w, c->r, &names_statement, names_build, names_render);
+    call->admin.lane = c->w->report_lane;
     if (traces_read_page(call, TRACE_NAMES_DEFAULT_LIMIT))
         admin_call_start(&call->admin);
 }

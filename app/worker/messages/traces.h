@@ -3,12 +3,11 @@
 #ifndef WORKER_TRACES_H
 #define WORKER_TRACES_H
 
-#include "worker/core/worker.h"
+#include "worker/core/route_call.h"
 
-void traces_handle_add(struct worker *w, struct request *r);
-void traces_handle_message(struct worker *w, struct request *r, struct slice partition_id,
-                           struct slice transaction_id);
-void traces_handle_by_name(struct worker *w, struct request *r, struct slice name);
-void traces_handle_names(struct worker *w, struct request *r);
+void traces_handle_add(const struct route_call *c);
+void traces_handle_message(const struct route_call *c);
+void traces_handle_by_name(const struct route_call *c);
+void traces_handle_names(const struct route_call *c);
 
 #endif

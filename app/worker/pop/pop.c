@@ -245,8 +245,10 @@ static bool pop_refused(struct worker *w, struct request *r, bool discovery, str
     return false;
 }
 
-void pop_handle_queue(struct worker *w, struct request *r, struct slice queue)
+void pop_handle_queue(const struct route_call *c)
 {
+    struct request *r = c->r;
+    struct slice queue = c->names[0];
     struct pop_params p;
     struct err err;
     int status = name_check("queue", queue, &err);
@@ -254,21 +256,23 @@ void pop_handle_queue(struct worker *w, struct request *r, struct slice queue)
         request_answer_error(r, status, "%s", err.text);
         return;
     }
-    if (pop_refused(w, r, false, &p))
+    if (pop_refused(c->w, r, false, &p))
         return;
-    struct pop_call *call = pop_call_new(w, r, &p, queue, (struct slice){0});
+    struct pop_call *call = pop_call_new(c->w, r, &p, queue, (struct slice){0});
     if (p.autopilot && !slice_is(p.group, QUEUE_MODE_GROUP)) {
         if (p.batch == POP_LEFT_OUT)
             call->batch = 0;
         if (p.partitions == POP_LEFT_OUT)
             call->partitions = 0;
     }
-    pop_start(w, r, p.wait, call);
+    pop_start(c->w, r, p.wait, call);
 }
 
-void pop_handle_partition(struct worker *w, struct request *r, struct slice queue,
-                          struct slice partition)
+void pop_handle_partition(const struct route_call *c)
 {
+    struct request *r = c->r;
+    struct slice queue = c->names[0];
+    struct slice partition = c->names[1];
     struct pop_params p;
     struct err err;
     int status = name_check("queue", queue, &err);
@@ -278,17 +282,18 @@ void pop_handle_partition(struct worker *w, struct request *r, struct slice queu
         request_answer_error(r, status, "%s", err.text);
         return;
     }
-    if (pop_refused(w, r, false, &p))
+    if (pop_refused(c->w, r, false, &p))
         return;
-    struct pop_call *call = pop_call_new(w, r, &p, queue, partition);
+    struct pop_call *call = pop_call_new(c->w, r, &p, queue, partition);
     call->pinned = true;
-    pop_start(w, r, p.wait, call);
+    pop_start(c->w, r, p.wait, call);
 }
 
-void pop_handle_discovery(struct worker *w, struct request *r)
+void pop_handle_discovery(const struct route_call *c)
 {
+    struct request *r = c->r;
     struct pop_params p;
-    if (pop_refused(w, r, true, &p))
+    if (pop_refused(c->w, r, true, &p))
         return;
     struct err err;
     int status = p.namespace.n == 0 ? 0 : name_check("namespace", p.namespace, &err);
@@ -298,9 +303,9 @@ void pop_handle_discovery(struct worker *w, struct request *r)
         request_answer_error(r, status, "%s", err.text);
         return;
     }
-    struct pop_call *call = pop_call_new(w, r, &p, (struct slice){0}, (struct slice){0});
+    struct pop_call *call = pop_call_new(c->w, r, &p, (struct slice){0}, (struct slice){0});
     call->discovery = true;
-    pop_start(w, r, p.wait, call);
+    pop_start(c->w, r, p.wait, call);
 }
 
 void pop_call_free(struct pop_call *call)

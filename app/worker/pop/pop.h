@@ -5,6 +5,7 @@
 
 #include "pg/result.h"
 #include "worker/core/fuse.h"
+#include "worker/core/route_call.h"
 
 enum pop_state {
     POP_IDLE,     /* being handled right now */
@@ -226,5 +227,10 @@ void pop_park_call(struct pop_call *call, bool at_head);
 struct pop_call *pop_park_offer(struct pop_engine *engine, struct slice queue,
                                 const struct uuid *partition);
 bool pop_park_known_empty(const struct pop_call *call);
+
+/* Route handlers. */
+void pop_handle_queue(const struct route_call *c);
+void pop_handle_partition(const struct route_call *c);
+void pop_handle_discovery(const struct route_call *c);
 
 #endif

@@ -89,8 +89,10 @@ static void push_buffer(struct push_request *push)
     }
 }
 
-void push_handle(struct worker *w, struct request *r)
+void push_handle(const struct route_call *c)
 {
+    struct worker *w = c->w;
+    struct request *r = c->r;
     struct err err;
     struct push_request *push = arena_zarray(request_arena(r), 1, sizeof *push);
     push->w = w;

@@ -4,7 +4,7 @@
 
 #include "log/txn_hash.h"
 #include "wire/json.h"
-#include "worker/core/worker.h"
+#include "worker/core/route_call.h"
 
 enum push_status {
     PUSH_PENDING,
@@ -76,5 +76,8 @@ void push_fusion_add(struct worker *w, const struct push_group *group);
 void push_item_settle(struct push_item *item, enum push_status status);
 
 void push_fusion_start(struct worker *w);
+
+/* Route handlers. */
+void push_handle(const struct route_call *c);
 
 #endif

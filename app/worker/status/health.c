@@ -1,4 +1,6 @@
 /* GET /health and /status (contract 1, section 8). */
+#include "worker/status/health.h"
+
 #include "worker/core/admin.h"
 
 #include "base/version.h"
@@ -34,21 +36,20 @@ static void health_done(struct pg_job *job, const struct pg_outcome *outcome)
     health_answer(TABLE_OWNER(job, struct health_check, job)->r, outcome->status == PG_DONE);
 }
 
-void health_handle(struct worker *w, struct request *r)
+void health_handle(const struct route_call *c)
 {
-    struct health_check *check = arena_zarray(request_arena(r), 1, sizeof *check);
-    check->r = r;
+    struct health_check *check = arena_zarray(request_arena(c->r), 1, sizeof *check);
+    check->r = c->r;
     check->job.statement = &ping_statement;
     check->job.build = health_build;
     check->job.done = health_done;
-    check->job.deadline_ms = loop_now_ms(w->loop) + HEALTH_DEADLINE_MS;
-    pg_lane_submit(w->admin_lane, &check->job);
+    check->job.deadline_ms = loop_now_ms(c->w->loop) + HEALTH_DEADLINE_MS;
+    pg_lane_submit(c->w->admin_lane, &check->job);
 }
 
-void status_handle(struct worker *w, struct request *r)
+void status_handle(const struct route_call *c)
 {
     struct buf body = {0};
-    (void)w;
     BUF_PUT_LITERAL(&body, "{\"status\":\"ok\",\"engine\":\"" QUEEN_ENGINE "\"}");
-    request_answer(r, 200, NULL, (struct slice){0}, &body);
+    request_answer(c->r, 200, NULL, (struct slice){0}, &body);
 }

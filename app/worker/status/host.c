@@ -19,12 +19,12 @@ uint64_t host_age_ms(struct shm *shm)
     return oldest;
 }
 
-void metrics_handle_json(struct worker *w, struct request *r)
+void metrics_handle_json(const struct route_call *route)
 {
     struct slot_counters c;
     struct buf body = {0};
-    slot_counters_sum(w->shm, &c);
-    buf_printf(&body, "{\"uptime\":%" PRIu64, host_age_ms(w->shm) / 1000);
+    slot_counters_sum(route->w->shm, &c);
+    buf_printf(&body, "{\"uptime\":%" PRIu64, host_age_ms(route->w->shm) / 1000);
     buf_printf(&body, ",\"requests\":{\"total\":%" PRIu64 ",\"rate\":%" PRIu64 "}",
                (uint64_t)(c.push_requests + c.pop_requests + c.ack_requests),
                (uint64_t)c.requests_per_second);
@@ -43,7 +43,7 @@ void metrics_handle_json(struct worker *w, struct request *r)
                (uint64_t)c.rss_bytes);
     buf_printf(&body, ",\"cpu\":{\"user\":%" PRIu64 ",\"system\":%" PRIu64 "}}",
                (uint64_t)c.cpu_user_us, (uint64_t)c.cpu_system_us);
-    request_answer(r, 200, NULL, (struct slice){0}, &body);
+    request_answer(route->r, 200, NULL, (struct slice){0}, &body);
 }
 
 static void shared_state_slots(struct shm *shm, struct buf *body)
@@ -109,8 +109,9 @@ static void shared_state_memories(struct shm *shm, struct buf *body)
                board.overflows, board.shards_emptied);
 }
 
-void shared_state_handle(struct worker *w, struct request *r)
+void shared_state_handle(const struct route_call *c)
 {
+    struct worker *w = c->w;
     struct buf body = {0};
     BUF_PUT_LITERAL(&body, "{\"enabled\":true,\"runDirectory\":");
     json_write_string(&body, slice_of(w->settings.run_dir));
@@ -123,5 +124,5 @@ void shared_state_handle(struct worker *w, struct request *r)
     shared_state_counters(w->shm, &body);
     shared_state_memories(w->shm, &body);
     buf_putc(&body, '}');
-    request_answer(r, 200, NULL, (struct slice){0}, &body);
+    request_answer(c->r, 200, NULL, (struct slice){0}, &body);
 }

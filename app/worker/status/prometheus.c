@@ -1,5 +1,7 @@
 /* GET /metrics/prometheus (contract 2, section 8): this host's figures from shared memory, then
  * those of all hosts and of queues from PostgreSQL, if it gives them in time. */
+#include "worker/status/prometheus.h"
+
 #include "base/logger.h"
 #include "pg/result.h"
 #include "shm/maintenance.h"
@@ -103,11 +105,12 @@ static void scrape_done(struct pg_job *job, const struct pg_outcome *outcome)
                    SLICE_LITERAL("Cache-Control: no-cache\r\n"), &body);
 }
 
-void metrics_handle_prometheus(struct worker *w, struct request *r)
+void metrics_handle_prometheus(const struct route_call *c)
 {
-    struct scrape *scrape = arena_zarray(request_arena(r), 1, sizeof *scrape);
+    struct worker *w = c->w;
+    struct scrape *scrape = arena_zarray(request_arena(c->r), 1, sizeof *scrape);
     scrape->w = w;
-    scrape->r = r;
+    scrape->r = c->r;
     scrape->job.statement = &database_statement;
     scrape->job.build = scrape_build;
     scrape->job.done = scrape_done;

@@ -92,72 +92,73 @@ static void status_page(struct worker *w, struct request *r, const struct pg_sta
         report_start(report);
 }
 
-void status_handle_overall(struct worker *w, struct request *r)
+void status_handle_overall(const struct route_call *c)
 {
-    STATUS_REPORT(w, r, &overall_statement, "from", "to", "queue", "namespace", "task");
+    STATUS_REPORT(c->w, c->r, &overall_statement, "from", "to", "queue", "namespace", "task");
 }
 
-void status_handle_queues(struct worker *w, struct request *r)
+void status_handle_queues(const struct route_call *c)
 {
-    STATUS_PAGE(w, r, &queues_statement, STATUS_QUEUES_DEFAULT_LIMIT, "queue", "namespace", "task");
+    STATUS_PAGE(c->w, c->r, &queues_statement, STATUS_QUEUES_DEFAULT_LIMIT, "queue", "namespace",
+                "task");
 }
 
-void status_handle_queue(struct worker *w, struct request *r, struct slice queue)
+void status_handle_queue(const struct route_call *c)
 {
-    struct report *report = report_new(w, r, &queue_statement);
+    struct report *report = report_new(c->w, c->r, &queue_statement);
     report->not_found = "Queue not found";
-    if (report_queue(report, 0, queue) && report_page(report, REPORT_ROWS, REPORT_ROWS, 0))
+    if (report_queue(report, 0, c->names[0]) && report_page(report, REPORT_ROWS, REPORT_ROWS, 0))
         report_start(report);
 }
 
-void status_handle_analytics(struct worker *w, struct request *r)
+void status_handle_analytics(const struct route_call *c)
 {
-    STATUS_REPORT(w, r, &analytics_statement, "from", "to", "interval", "queue", "namespace",
+    STATUS_REPORT(c->w, c->r, &analytics_statement, "from", "to", "interval", "queue", "namespace",
                   "task");
 }
 
-void status_handle_buffers(struct worker *w, struct request *r)
+void status_handle_buffers(const struct route_call *c)
 {
     struct maintenance_buffers buffers;
     struct buf body = {0};
-    maintenance_buffers(w, &buffers);
+    maintenance_buffers(c->w, &buffers);
     buf_printf(&body, "{\"pending\":%llu,\"failed\":%llu,\"dbHealthy\":%s,\"worker\":0}",
                (unsigned long long)buffers.pending, (unsigned long long)buffers.failed_files,
-               pg_lane_connected(w->admin_lane) ? "true" : "false");
-    request_answer(r, 200, NULL, (struct slice){0}, &body);
+               pg_lane_connected(c->w->admin_lane) ? "true" : "false");
+    request_answer(c->r, 200, NULL, (struct slice){0}, &body);
 }
 
-void status_handle_refresh(struct worker *w, struct request *r)
+void status_handle_refresh(const struct route_call *c)
 {
-    report_start(report_new(w, r, &refresh_statement));
+    report_start(report_new(c->w, c->r, &refresh_statement));
 }
 
-void analytics_handle_system(struct worker *w, struct request *r)
+void analytics_handle_system(const struct route_call *c)
 {
-    STATUS_REPORT(w, r, &system_statement, "from", "to", "hostname", "workerId");
+    STATUS_REPORT(c->w, c->r, &system_statement, "from", "to", "hostname", "workerId");
 }
 
-void analytics_handle_workers(struct worker *w, struct request *r)
+void analytics_handle_workers(const struct route_call *c)
 {
-    STATUS_REPORT(w, r, &workers_statement, "from", "to", "hostname", "workerId");
+    STATUS_REPORT(c->w, c->r, &workers_statement, "from", "to", "hostname", "workerId");
 }
 
-void analytics_handle_postgres(struct worker *w, struct request *r)
+void analytics_handle_postgres(const struct route_call *c)
 {
-    report_start(report_new(w, r, &postgres_statement));
+    report_start(report_new(c->w, c->r, &postgres_statement));
 }
 
-void analytics_handle_queue_lag(struct worker *w, struct request *r)
+void analytics_handle_queue_lag(const struct route_call *c)
 {
-    STATUS_PAGE(w, r, &queue_lag_statement, REPORT_ROWS, "from", "to", "queue");
+    STATUS_PAGE(c->w, c->r, &queue_lag_statement, REPORT_ROWS, "from", "to", "queue");
 }
 
-void analytics_handle_queue_ops(struct worker *w, struct request *r)
+void analytics_handle_queue_ops(const struct route_call *c)
 {
-    STATUS_PAGE(w, r, &queue_ops_statement, REPORT_ROWS, "from", "to", "queue");
+    STATUS_PAGE(c->w, c->r, &queue_ops_statement, REPORT_ROWS, "from", "to", "queue");
 }
 
-void analytics_handle_retention(struct worker *w, struct request *r)
+void analytics_handle_retention(const struct route_call *c)
 {
-    STATUS_REPORT(w, r, &retention_statement, "from", "to", "queue");
+    STATUS_REPORT(c->w, c->r, &retention_statement, "from", "to", "queue");
 }

@@ -3,19 +3,19 @@
 #ifndef WORKER_STATUS_H
 #define WORKER_STATUS_H
 
-#include "worker/core/worker.h"
+#include "worker/core/route_call.h"
 
-void status_handle_overall(struct worker *w, struct request *r);
-void status_handle_queues(struct worker *w, struct request *r);
-void status_handle_queue(struct worker *w, struct request *r, struct slice queue);
-void status_handle_analytics(struct worker *w, struct request *r);
-void status_handle_buffers(struct worker *w, struct request *r);
-void status_handle_refresh(struct worker *w, struct request *r);
-void analytics_handle_system(struct worker *w, struct request *r);
-void analytics_handle_workers(struct worker *w, struct request *r);
-void analytics_handle_postgres(struct worker *w, struct request *r);
-void analytics_handle_queue_lag(struct worker *w, struct request *r);
-void analytics_handle_queue_ops(struct worker *w, struct request *r);
-void analytics_handle_retention(struct worker *w, struct request *r);
+void status_handle_overall(const struct route_call *c);
+void status_handle_queues(const struct route_call *c);
+void status_handle_queue(const struct route_call *c);
+void status_handle_analytics(const struct route_call *c);
+void status_handle_buffers(const struct route_call *c);
+void status_handle_refresh(const struct route_call *c);
+void analytics_handle_system(const struct route_call *c);
+void analytics_handle_workers(const struct route_call *c);
+void analytics_handle_postgres(const struct route_call *c);
+void analytics_handle_queue_lag(const struct route_call *c);
+void analytics_handle_queue_ops(const struct route_call *c);
+void analytics_handle_retention(const struct route_call *c);
 
 #endif

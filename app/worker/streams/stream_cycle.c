@@ -358,8 +358,10 @@ static void cycle_done(struct pg_job *job, const struct pg_outcome *outcome)
         cycle_give_up(c, outcome);
 }
 
-void streams_handle_cycle(struct worker *w, struct request *r)
+void streams_handle_cycle(const struct route_call *route)
 {
+    struct worker *w = route->w;
+    struct request *r = route->r;
     struct err err;
     struct cycle *c = arena_zarray(request_arena(r), 1, sizeof *c);
     c->w = w;

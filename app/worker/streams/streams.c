@@ -166,15 +166,16 @@ static int register_parse(struct register_call *call, struct err *err)
     return status;
 }
 
-void streams_handle_register(struct worker *w, struct request *r)
+void streams_handle_register(const struct route_call *c)
 {
     struct err err;
-    struct register_call *call = arena_zarray(request_arena(r), 1, sizeof *call);
-    admin_call_init(&call->admin, w, r, w->streams_lane, &register_statement, register_build);
+    struct register_call *call = arena_zarray(request_arena(c->r), 1, sizeof *call);
+    admin_call_init(&call->admin, c->w, c->r, c->w->streams_lane, &register_statement,
+                    register_build);
     call->admin.render = register_render;
     int status = register_parse(call, &err);
     if (status != 0)
-        request_answer_error(r, status, "%s", err.text);
+        request_answer_error(c->r, status, "%s", err.text);
     else
         admin_call_start(&call->admin);
 }
@@ -299,12 +300,13 @@ static bool state_parse(struct state_call *call, bool *known, struct err *err)
     return state_parse_keys(call, keys, err) && state_parse_ripe(call, ripe, err);
 }
 
-void streams_handle_state_get(struct worker *w, struct request *r)
+void streams_handle_state_get(const struct route_call *c)
 {
+    struct request *r = c->r;
     struct err err;
     bool known = false;
     struct state_call *call = arena_zarray(request_arena(r), 1, sizeof *call);
-    admin_call_init(&call->admin, w, r, w->streams_lane, &state_statement, state_build);
+    admin_call_init(&call->admin, c->w, r, c->w->streams_lane, &state_statement, state_build);
     call->admin.render = state_render;
     call->admin.fail = state_fail;
     if (!state_parse(call, &known, &err)) {

@@ -3,7 +3,7 @@
 #define WORKER_STREAMS_H
 
 #include "wire/json.h"
-#include "worker/core/worker.h"
+#include "worker/core/route_call.h"
 
 /* Most state operations, sink messages, or keys of one call; most rows that a state read answers.
  */
@@ -11,9 +11,9 @@ enum { STREAMS_MAX_ELEMENTS = 100000 };
 /* Bytes of a state key: what fits into an index row. */
 enum { STREAMS_KEY_BYTES = 2048 };
 
-void streams_handle_register(struct worker *w, struct request *r);
-void streams_handle_state_get(struct worker *w, struct request *r);
-void streams_handle_cycle(struct worker *w, struct request *r);
+void streams_handle_register(const struct route_call *c);
+void streams_handle_state_get(const struct route_call *c);
+void streams_handle_cycle(const struct route_call *c);
 
 /* A text of a body that must be a string; absent or null leaves *out as it was. */
 MUST_CHECK bool streams_text(struct json_value v, const char *field, struct arena *arena,

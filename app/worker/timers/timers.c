@@ -132,8 +132,10 @@ static int apply_render(struct admin_call *call, const PGresult *r, struct buf *
     return 200;
 }
 
-void timers_handle_batch(struct worker *w, struct request *r)
+void timers_handle_batch(const struct route_call *c)
 {
+    struct worker *w = c->w;
+    struct request *r = c->r;
     struct err err;
     struct refusal refusal;
     struct json_value body, operations;
@@ -179,8 +181,11 @@ static bool timers_refuse_path(struct request *r, struct slice queue, const stru
     return true;
 }
 
-void timers_handle_cancel(struct worker *w, struct request *r, struct slice queue, struct slice key)
+void timers_handle_cancel(const struct route_call *c)
 {
+    struct request *r = c->r;
+    struct slice queue = c->names[0];
+    struct slice key = c->names[1];
     struct err err;
     struct slice path, query, txn = {0};
     if (timers_refuse_path(r, queue, &key))
@@ -190,7 +195,8 @@ void timers_handle_cancel(struct worker *w, struct request *r, struct slice queu
         timers_refuse(r, "timers_bad_op", err.text);
         return;
     }
-    struct timers_call *call = timers_call_new(w, r, &apply_statement, apply_build, apply_render);
+    struct timers_call *call =
+        timers_call_new(c->w, r, &apply_statement, apply_build, apply_render);
     call->ops.count = 1;
     call->ops.list = arena_zarray(request_arena(r), 1, sizeof *call->ops.list);
     call->ops.list[0] = (struct timer_op){
@@ -272,11 +278,13 @@ static int get_render(struct admin_call *call, const PGresult *r, struct buf *bo
     return 200;
 }
 
-void timers_handle_get(struct worker *w, struct request *r, struct slice queue, struct slice key)
+void timers_handle_get(const struct route_call *c)
 {
-    if (timers_refuse_path(r, queue, &key))
+    struct slice queue = c->names[0];
+    struct slice key = c->names[1];
+    if (timers_refuse_path(c->r, queue, &key))
         return;
-    struct timers_call *call = timers_call_new(w, r, &get_statement, get_build, get_render);
+    struct timers_call *call = timers_call_new(c->w, c->r, &get_statement, get_build, get_render);
     call->admin.text[0] = queue;
     call->admin.text[1] = key;
     admin_call_start(&call->admin);
@@ -341,8 +349,10 @@ static void timers_count(struct worker *w, struct request *r, struct slice queue
     }
 }
 
-void timers_handle_list(struct worker *w, struct request *r, struct slice queue)
+void timers_handle_list(const struct route_call *c)
 {
+    struct request *r = c->r;
+    struct slice queue = c->names[0];
     struct err err;
     struct slice path, query, mode = SLICE_LITERAL("list"), prefix = {0}, after = {0}, number = {0};
     struct arena *arena = request_arena(r);
@@ -362,14 +372,15 @@ void timers_handle_list(struct worker *w, struct request *r, struct slice queue)
         else if (prefix.n > 0 && name_check("prefix", prefix, &err) == 400)
             timers_refuse(r, "timers_count_prefix_invalid", err.text);
         else
-            timers_count(w, r, queue, prefix);
+            timers_count(c->w, r, queue, prefix);
     } else if (!slice_is(mode, "list")) {
         timers_refuse(r, "timers_read_mode_unknown", "mode must be list or count");
     } else if (!uri_param_int(query, "limit", &limit, &err) ||
                (after.n > 0 && name_check("after", after, &err) != 0)) {
         timers_refuse(r, "timers_bad_op", err.text);
     } else {
-        struct timers_call *call = timers_call_new(w, r, &list_statement, list_build, list_render);
+        struct timers_call *call =
+            timers_call_new(c->w, r, &list_statement, list_build, list_render);
         call->admin.text[0] = queue;
         call->admin.text[1] = after;
         call->admin.number[0] = limit < 1 ? 1 : limit > TIMERS_MAX_LIMIT ? TIMERS_MAX_LIMIT : limit;

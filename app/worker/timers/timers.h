@@ -2,12 +2,11 @@
 #ifndef WORKER_TIMERS_H
 #define WORKER_TIMERS_H
 
-#include "worker/core/worker.h"
+#include "worker/core/route_call.h"
 
-void timers_handle_batch(struct worker *w, struct request *r);
-void timers_handle_get(struct worker *w, struct request *r, struct slice queue, struct slice key);
-void timers_handle_cancel(struct worker *w, struct request *r, struct slice queue,
-                          struct slice key);
-void timers_handle_list(struct worker *w, struct request *r, struct slice queue);
+void timers_handle_batch(const struct route_call *c);
+void timers_handle_get(const struct route_call *c);
+void timers_handle_cancel(const struct route_call *c);
+void timers_handle_list(const struct route_call *c);
 
 #endif

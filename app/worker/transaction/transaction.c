@@ -242,12 +242,13 @@ static void run(struct transaction *t)
     pg_lane_submit(t->w->transaction_lane, &t->job);
 }
 
-void transaction_handle(struct worker *w, struct request *r)
+void transaction_handle(const struct route_call *c)
 {
-    struct transaction *t = arena_zarray(request_arena(r), 1, sizeof *t);
+    struct worker *w = c->w;
+    struct transaction *t = arena_zarray(request_arena(c->r), 1, sizeof *t);
     struct txn_refusal refusal;
     t->w = w;
-    t->r = r;
+    t->r = c->r;
     t->id = uuid_v7();
     t->deadline_ms = loop_now_ms(w->loop) + (uint64_t)w->settings.request_timeout_ms;
     WORKER_COUNT(w, transactions, 1);
@@ -260,7 +261,8 @@ void transaction_handle(struct worker *w, struct request *r)
         transaction_refuse(t, &refusal, (struct slice){0});
     } else if (t->entry_count + t->kv.count + t->timers.count == 0) {
         transaction_committed(t, SLICE_LITERAL("{}"));
-    } else if ((t->push_count == 0 && !timer_ops_schedule(&t->timers)) || !storage_refuses(w, r)) {
+    } else if ((t->push_count == 0 && !timer_ops_schedule(&t->timers)) ||
+               !storage_refuses(w, c->r)) {
         for (size_t i = 0; i < t->cursor_count && w->settings.ack_registry; i++)
             recognise(t, t->cursors[i]);
         run(t);

@@ -4,6 +4,7 @@
 
 #include "shm/registry.h"
 #include "worker/ack/ack.h"
+#include "worker/core/route_call.h"
 #include "worker/kv/kv_ops.h"
 #include "worker/push/push.h"
 #include "worker/timers/timer_ops.h"
@@ -99,5 +100,8 @@ void transaction_refuse(struct transaction *t, const struct txn_refusal *refusal
 /* What SQL answered instead of an outcome, as a refusal. */
 void transaction_refused(struct transaction *t, struct slice state, struct slice error,
                          struct slice detail);
+
+/* Route handlers. */
+void transaction_handle(const struct route_call *c);
 
 #endif

@@ -1,0 +1,9 @@
+/* The route that renews a lease. */
+#ifndef WORKER_LEASE_H
+#define WORKER_LEASE_H
+
+#include "worker/core/route_call.h"
+
+void lease_handle_extend(const struct route_call *c);
+
+#endif
