@@ -12,7 +12,7 @@ CFLAGS  := -O1 -g -fno-omit-frame-pointer -fsanitize=$(SANITIZE)
 endif
 CPPFLAGS := -D_GNU_SOURCE -Iapp -isystem $(PG_INC) -I$(BUILD)
 ALL_CFLAGS := -std=c17 $(WARN) $(CFLAGS) -pthread -MMD -MP
-LDLIBS  := -lpq -lzstd -lxxhash -lfcgi -lrt
+LDLIBS  := -Wl,--as-needed -lpq -lzstd -lxxhash -lfcgi -ljson-c -luuid -lrt
 
 LIBS    := base wire log shm pg fcgi
 LIB_SRC := $(foreach d,$(LIBS),$(wildcard app/$d/*.c))
@@ -177,5 +177,8 @@ clean:
 	rm -rf build build-*
 purge: down
 	@deploy/queen.sh purge
+
+# Targets that belong to one folder are defined there.
+include $(wildcard deploy/*.mk nginx/*/*.mk tests/*/*.mk)
 
 -include $(shell find $(BUILD) -name '*.d' 2>/dev/null)

@@ -8,6 +8,7 @@ set -euo pipefail
 
 packages=(
     gcc make libc6-dev pkg-config libfcgi-dev libpq-dev libzstd-dev libxxhash-dev # build
+    libjson-c-dev uuid-dev
     spawn-fcgi multiwatch postgresql nginx-light curl util-linux procps           # run
     libcmocka-dev libtap-parser-sourcehandler-pgtap-perl nodejs                   # test
 )
