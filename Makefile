@@ -8,7 +8,7 @@ comma   := ,
 # SANITIZE=address,undefined or SANITIZE=thread builds into a directory of its own.
 ifdef SANITIZE
 BUILD   := build-$(subst $(comma),-,$(SANITIZE))
-CFLAGS  := -O1 -g -fno-omit-frame-pointer -fsanitize=$(SANITIZE)
+CFLAGS  := -O1 -g -fno-omit-frame-pointer -fsanitize=$(SANITIZE) -fno-sanitize-recover=all
 endif
 CPPFLAGS := -D_GNU_SOURCE -Iapp -isystem $(PG_INC) -I$(BUILD)
 ALL_CFLAGS := -std=c17 $(WARN) $(CFLAGS) -pthread -MMD -MP
@@ -36,7 +36,7 @@ help:
 	@echo 'make bench-smoke  a ten-second run, one line of figures; make bench: all scenarios, to docs/performance.md'
 	@echo 'make all          build only'
 	@echo 'make deps         install what is missing (root), or say what is missing'
-	@echo 'make lint         formatting, cppcheck, shellcheck'
+	@echo 'make lint         clang-format, clang-tidy, shellcheck, ESLint and type checks; make cppcheck'
 	@echo 'make docs         docs/configuration.md from the table of settings'
 	@echo 'make revision     sql/revision, after a change of sql/functions'
 	@echo 'make clean        remove what was built; make purge: stop, and remove the run directory with its data'
@@ -162,15 +162,12 @@ revision:
 	@export LC_ALL=C; sum=$$(cat sql/functions/*/*.sql | md5sum | cut -c 1-32) && read -r number old <sql/revision && \
 	if [ "$$sum" != "$$old" ]; then echo "$$((number + 1)) $$sum" >sql/revision; fi
 
-C_FILES = $(shell git ls-files '*.c' '*.h' '*.def')
 # ctuuninitvar takes every output parameter for a use.
-.PHONY: lint
-lint:
-	clang-format --dry-run -Werror $(filter-out %.def,$(C_FILES))
-	@if command -v cppcheck >/dev/null; then set -x; cppcheck --quiet --error-exitcode=1 --std=c11 --inline-suppr \
+.PHONY: cppcheck
+cppcheck:
+	cppcheck --quiet --error-exitcode=1 --std=c11 --inline-suppr \
 	    --suppress=missingIncludeSystem --suppress=ctuuninitvar --enable=warning,portability -D_GNU_SOURCE \
-	    --include=/usr/include/$$($(CC) -print-multiarch)/sys/queue.h -Iapp app; else echo 'cppcheck is not installed'; fi
-	@if command -v shellcheck >/dev/null; then set -x; shellcheck -x $$(git ls-files '*.sh'); else echo 'shellcheck is not installed'; fi
+	    --include=/usr/include/$$($(CC) -print-multiarch)/sys/queue.h -Iapp app
 
 .PHONY: clean purge
 clean:

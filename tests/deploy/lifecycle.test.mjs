@@ -441,9 +441,9 @@ describe('other scripts', () => {
     });
 
     it('sql/revision belongs to sql/functions', { timeout: 60000 }, async () => {
-        const before = fs.readFileSync(path.join(checkout, 'sql', 'revision'), 'utf8');
-        await run('make', ['-s', '-C', checkout, 'revision']);
-        assert.equal(fs.readFileSync(path.join(checkout, 'sql', 'revision'), 'utf8'), before, 'run make revision, and commit it');
+        const sum = await run('sh', ['-c', 'cat sql/functions/*/*.sql | md5sum'], { cwd: checkout, env: { ...process.env, LC_ALL: 'C' } });
+        const recorded = fs.readFileSync(path.join(checkout, 'sql', 'revision'), 'utf8').trim().split(' ')[1];
+        assert.equal(recorded, sum.slice(0, 32), 'run make revision, and commit it');
     });
 
     it('docs/configuration.md is what make docs writes', { timeout: 60000 }, async () => {

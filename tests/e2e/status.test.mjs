@@ -1,6 +1,7 @@
 // Status pages, time series, metrics, shared state (control plane, section 8).
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { isAmount } from './lib/amount.mjs';
 import { signal } from './lib/instance.mjs';
 import { assertError, query, TIME, unique, until, useQueen } from './lib/queen.mjs';
 
@@ -41,7 +42,7 @@ describe('status', { concurrency: 4 }, () => {
         assert.deepEqual(Object.keys(json), ['engine', 'queuesUpdated', 'segPartitions', 'namespaces', 'tasks', 'system', 'refreshedAt']);
         assert.equal(json.engine, 'segments');
         assert.match(json.refreshedAt, TIME);
-        assert.ok((await get('/api/v1/resources/overview')).statsAge >= 0);
+        assert.ok(isAmount((await get('/api/v1/resources/overview')).statsAge));
         const { queues } = await get('/api/v1/resources/queues');
         assert.ok(queues.some((q) => q.retainedBytes > 0 && q.segments.segments > 0));
     });
@@ -165,7 +166,7 @@ describe('status', { concurrency: 4 }, () => {
             const { database, memory, cpu } = await get('/metrics');
             return database.poolSize >= 2 * 8 && database.idleConnections > 0 && memory.rss > 4 * 1000000 && cpu.user + cpu.system > 0;
         }, 'heartbeats of all processes');
-        assert.ok(after.uptime >= 0 && after.uptime < 3600);
+        assert.ok(isAmount(after.uptime) && after.uptime < 3600);
     });
 
     it('rates are those of the last seconds', async () => {
@@ -231,7 +232,7 @@ describe('status', { concurrency: 4 }, () => {
         for (const [name, more, value] of [['queue_push_messages_per_minute', '', 3], ['queue_pop_messages_per_minute', '', 2], ['queue_ack_per_minute', ',result="success"', 2], ['dlq_depth_by_queue', '', 1]])
             assert.equal(samples[`queen_${name}{${label}${more}}`], value, name);
         assert.ok(samples['queen_dlq_depth{scope="cluster"}'] >= 1);
-        assert.ok(samples[`queen_queue_pop_lag_milliseconds{${label},stat="max"}`] >= 0);
+        assert.ok(isAmount(samples[`queen_queue_pop_lag_milliseconds{${label},stat="max"}`]));
         assert.ok(samples[`queen_queue_metrics_age_seconds{${label}}`] <= 300);
         assert.equal(samples.queen_timers_due_capped, 0);
     });

@@ -1,6 +1,7 @@
 // The control plane as the JavaScript client's Admin and Queen objects call it.
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
+import { isAmount } from '../lib/amount.mjs';
 import { QUEUE_MODE, TIME, unique, until, useQueen, UUID } from '../lib/queen.mjs';
 import { JsClient } from './javascript.mjs';
 
@@ -172,11 +173,11 @@ describe('control plane of the JavaScript client', { concurrency: 4 }, () => {
         await assert.rejects(js.admin.getQueueDetail(unique()), { status: 404, message: 'Queue not found' });
         const analytics = await js.admin.getAnalytics({ ...hour, interval: 'hour', queue });
         assert.equal(analytics.interval, 'hour');
-        assert.ok(analytics.dataPoints.length >= 1 && analytics.dataPoints.every((p) => TIME.test(p.timestamp) && p.messages >= 0), JSON.stringify(analytics));
+        assert.ok(analytics.dataPoints.length >= 1 && analytics.dataPoints.every((p) => TIME.test(p.timestamp) && isAmount(p.messages)), JSON.stringify(analytics));
 
         assert.equal(typeof (await js.admin.refreshConsumerStats()).refreshedAt, 'string');
         const metrics = await js.admin.metrics();
-        assert.ok(metrics.uptime >= 0 && metrics.requests.total >= 2 && metrics.memory.rss > 0, JSON.stringify(metrics));
+        assert.ok(isAmount(metrics.uptime) && metrics.requests.total >= 2 && metrics.memory.rss > 0, JSON.stringify(metrics));
     });
 
     it('getSystemMetrics, getWorkerMetrics, getPostgresStats', async () => {

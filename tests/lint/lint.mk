@@ -1,0 +1,11 @@
+# The npm tools of the tests, and the linters.
+tests/node_modules/.package-lock.json: tests/package-lock.json
+	@cd tests && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
+
+.PHONY: test-tools lint
+test-tools: tests/node_modules/.package-lock.json
+test-deploy test-e2e test-instances: test-tools
+
+# FILES='a b' checks only these.
+lint: test-tools
+	@CPPFLAGS='$(CPPFLAGS)' tests/lint/lint.sh $(FILES)
