@@ -1,8 +1,8 @@
-// The plans of the statements that a load runs most, as auto_explain logs them: docs/plans.md.
+// The plans of the statements that a load runs most, as auto_explain logs them: build/plans.md.
 import fs from 'node:fs';
 import path from 'node:path';
+import { checkout } from '../e2e/lib/instance.mjs';
 import { asArguments, generate, onInstance } from './measure.mjs';
-import { docs } from './report.mjs';
 
 const settings = { log_analyze: 'on', log_buffers: 'on', log_nested_statements: 'on', sample_rate: '0.1', log_min_duration: '0' };
 
@@ -48,7 +48,7 @@ export async function plans({ write }) {
         const { ms, plan } = list.sort((a, b) => a.ms - b.ms)[list.length >> 1];
         return `## ${place}\n\n${list.length} seen; the one in the middle took ${ms} ms:\n\n\`\`\`\n${plan}\n\`\`\`\n`;
     });
-    fs.writeFileSync(path.join(docs, 'plans.md'), `# Plans of the hot statements
+    fs.writeFileSync(path.join(checkout, 'build', 'plans.md'), `# Plans of the hot statements
 
 Written by \`make bench\`: a tenth of what PostgreSQL ran for 1,000 msg/s through 100 queues with 10 partitions each (push, pop, ack; once more
 with \`QUEEN_ACK_REGISTRY=0\`), explained while it ran. A statement is named by its function, which is in \`sql/functions/\`, and the line

@@ -85,7 +85,7 @@ function head({ seconds, minutes }) {
 Written by \`make bench\` on ${new Date().toISOString().slice(0, 10)}: ${cpu.length} x ${cpu[0].model}, ${Math.round(os.totalmem() / 2 ** 30)} GiB, Linux ${os.release()},
 ${version('$(ls /usr/lib/postgresql/*/bin/postgres | sort -V | tail -n 1) --version')}, ${version('/usr/sbin/nginx -v')}. Commits are durable (fsync and synchronous_commit on); ${Math.ceil(cpu.length / 2)} worker(s) unless said, the default here.
 ${seconds} s a step (\`QUEEN_BENCH_SECONDS\`), ${minutes} min of mixed load (\`QUEEN_BENCH_MINUTES\`); \`QUEEN_BENCH_ONLY=a,c\` prints some parts and writes nothing.
-The plans of the hot statements are in [plans.md](plans.md).
+The run also writes the plans of the hot statements to build/plans.md.
 
 **How far to trust the figures.** ${noise()} Ratios within one run say more than absolute numbers. The load generator runs on the same
 cores as what it measures and is not pinned: pinned to one of two cores it competes with whatever the kernel puts there. Its share of a core is in every line.
