@@ -1,80 +1,131 @@
-/* queenctl: the operator's tool. Finds the command and its options. */
-#include "ctl/ctl.h"
-
+/* queenctl: the operator's tool. The table of commands, and the help text made from it. */
 #include "base/logger.h"
+#include "base/version.h"
+#include "ctl/ctl.h"
 
 #include <stdio.h>
 #include <string.h>
 
-static const char help[] =
-    "usage: queenctl <command> [option]\n"
-    "\n"
-    "  migrate [--allow-newer]  bring the database schema to this release; may run any number of\n"
-    "                           times and on several hosts at once. A database that belongs to a\n"
-    "                           newer release is refused, or left as it is with --allow-newer.\n"
-    "  status [--json]          processes, counters, ack registry, database\n"
-    "  registry                 ack registry only\n"
-    "  config [--markdown]      effective settings; with --markdown the reference table\n"
-    "  shm-remove [--force]     remove the shared memory segment, unless a process uses it\n"
-    "  help                     this text\n"
-    "\n"
-    "Settings come from the environment (queenctl config). status, registry and shm-remove have "
-    "to\n"
-    "run as the user of the instance: the segment's name holds the user id.\n"
-    "\n"
-    "Exit codes: 0 done; 1 failed, the reason is on stderr; 2 wrong usage; 3 (status) shown, but\n"
-    "the database cannot be reached.\n";
+struct command {
+    const char *name;
+    const char *arguments; /* as the help shows them */
+    const char *help;      /* may have several lines */
+    /* argv[0] is the command's name. Returning CTL_USAGE prints the command's help. */
+    int (*run)(const struct settings *settings, int argc, char **argv);
+};
 
-static int config_run(const struct settings *settings, bool markdown)
+/* Whether the command was given no argument other than this flag. */
+static bool at_most(const char *flag, int argc, char **argv)
 {
+    return argc == 1 || (argc == 2 && strcmp(argv[1], flag) == 0);
+}
+
+static int migrate_command(const struct settings *settings, int argc, char **argv)
+{
+    return at_most("--allow-newer", argc, argv) ? migrate_run(settings, argc == 2) : CTL_USAGE;
+}
+
+static int status_command(const struct settings *settings, int argc, char **argv)
+{
+    return at_most("--json", argc, argv) ? status_run(settings, argc == 2) : CTL_USAGE;
+}
+
+static int registry_command(const struct settings *settings, int argc, char **argv)
+{
+    (void)argv;
+    return argc == 1 ? registry_run(settings) : CTL_USAGE;
+}
+
+static int shm_remove_command(const struct settings *settings, int argc, char **argv)
+{
+    return at_most("--force", argc, argv) ? shm_remove_run(settings, argc == 2) : CTL_USAGE;
+}
+
+static int config_command(const struct settings *settings, int argc, char **argv)
+{
+    if (!at_most("--markdown", argc, argv))
+        return CTL_USAGE;
     struct buf out = {0};
-    settings_describe(settings, markdown, &out);
+    settings_describe(settings, argc == 2, &out);
     bool done = fwrite(out.p, 1, out.n, stdout) == out.n && fflush(stdout) == 0;
     buf_free(&out);
     return done ? CTL_OK : CTL_FAILED;
 }
 
-static int command_run(const struct settings *s, const char *command, bool option)
+static const struct command commands[] = {
+    {"status", "[--json]", "Show processes, counters, the ack registry and the database.",
+     status_command},
+    {"registry", "", "Show the ack registry only.", registry_command},
+    {"config", "[--markdown]", "Show the effective settings, or their reference table.",
+     config_command},
+    {"migrate", "[--allow-newer]",
+     "Bring the database schema to this release. Safe to repeat, on several hosts at once.\n"
+     "A database of a newer release is refused, or left as it is with --allow-newer.",
+     migrate_command},
+    {"shm-remove", "[--force]", "Remove the shared memory segment, unless a process uses it.",
+     shm_remove_command},
+};
+
+enum { COMMAND_COUNT = sizeof commands / sizeof *commands };
+
+static void command_help(FILE *out, const char *lead, const struct command *command)
 {
-    if (strcmp(command, "migrate") == 0)
-        return migrate_run(s, option);
-    if (strcmp(command, "status") == 0)
-        return status_run(s, option);
-    if (strcmp(command, "registry") == 0)
-        return registry_run(s);
-    if (strcmp(command, "config") == 0)
-        return config_run(s, option);
-    return shm_remove_run(s, option);
+    (void)fprintf(out, "%s%s%s%s\n", lead, command->name, *command->arguments ? " " : "",
+                  command->arguments);
+    for (const char *line = command->help; *line != '\0';) {
+        size_t length = strcspn(line, "\n");
+        (void)fprintf(out, "      %.*s\n", (int)length, line);
+        line += length + (line[length] == '\n');
+    }
+}
+
+static void general_help(FILE *out)
+{
+    (void)fputs("usage: queenctl <command> [arguments]\n"
+                "       queenctl [<command>] --help\n"
+                "       queenctl --version\n\n",
+                out);
+    for (size_t i = 0; i < COMMAND_COUNT; i++)
+        command_help(out, "  ", &commands[i]);
+    (void)fputs("\nCommands that work on the local instance must run as the instance's user.\n\n"
+                "Exit codes: 0 done; 1 failed, the reason is on stderr; 2 wrong usage;\n"
+                "3 (status) shown, but the database cannot be reached.\n",
+                out);
+}
+
+static int command_run(const struct command *command, int argc, char **argv)
+{
+    struct settings settings;
+    struct err err;
+    if (argc == 2 && strcmp(argv[1], "--help") == 0) {
+        command_help(stdout, "usage: queenctl ", command);
+        return CTL_OK;
+    }
+    if (!settings_load(&settings, &err) || !logger_set_level(settings.log_level, &err)) {
+        logger_error("settings", "%s", err.text);
+        return CTL_FAILED;
+    }
+    int code = command->run(&settings, argc, argv);
+    if (code == CTL_USAGE)
+        command_help(stderr, "usage: queenctl ", command);
+    return code;
 }
 
 int main(int argc, char **argv)
 {
-    static const struct {
-        const char *name, *option;
-    } commands[] = {{"migrate", "--allow-newer"},
-                    {"status", "--json"},
-                    {"registry", NULL},
-                    {"config", "--markdown"},
-                    {"shm-remove", "--force"}};
-    struct settings settings;
-    struct err err;
+    const char *name = argc >= 2 ? argv[1] : "";
     logger_init("queenctl", LOGGER_INFO);
-    if (argc == 2 && (strcmp(argv[1], "help") == 0 || strcmp(argv[1], "--help") == 0)) {
-        (void)fputs(help, stdout);
+    if (strcmp(name, "help") == 0 || strcmp(name, "--help") == 0) {
+        general_help(stdout);
         return CTL_OK;
     }
-    for (size_t i = 0; i < sizeof commands / sizeof *commands && argc >= 2; i++) {
-        const char *option = commands[i].option;
-        if (strcmp(argv[1], commands[i].name) != 0)
-            continue;
-        if (argc > 3 || (argc == 3 && (option == NULL || strcmp(argv[2], option) != 0)))
-            break;
-        if (!settings_load(&settings, &err) || !logger_set_level(settings.log_level, &err)) {
-            logger_error("settings", "%s", err.text);
-            return CTL_FAILED;
-        }
-        return command_run(&settings, argv[1], argc == 3);
+    if (strcmp(name, "--version") == 0) {
+        (void)puts("queenctl " QUEEN_VERSION);
+        return CTL_OK;
     }
-    (void)fputs(help, stderr);
+    for (size_t i = 0; i < COMMAND_COUNT; i++)
+        if (strcmp(name, commands[i].name) == 0)
+            return command_run(&commands[i], argc - 1, argv + 1);
+    general_help(stderr);
     return CTL_USAGE;
 }
