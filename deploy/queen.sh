@@ -137,6 +137,11 @@ render_nginx() {
         -e "s|@REQUESTS@|${QUEEN_FRONT_MAX_REQUESTS:-$requests}|g; s|@KEPT@|$kept|g; s|@MAX_BODY@|${QUEEN_MAX_BODY_BYTES:-67108864}|g" \
         -e "s|@READ_TIMEOUT@|$((10#${QUEEN_POP_MAX_TIMEOUT_MS:-300000} / 1000 + 30))|g" \
         "$checkout/nginx/nginx.conf.template" | as_user tee "$RUN/nginx.conf" >/dev/null
+    for option in queen-http.conf queen-server.conf; do
+        sed -e "s|unix:/run/queen/|unix:$RUN/|; s|keepalive 64;|keepalive $kept;|; s|67108864|${QUEEN_MAX_BODY_BYTES:-67108864}|" \
+            -e "s|read_timeout 330s|read_timeout $((10#${QUEEN_POP_MAX_TIMEOUT_MS:-300000} / 1000 + 30))s|" \
+            "$checkout/nginx/$option" | as_user tee "$RUN/nginx/$option" >/dev/null
+    done
     as_user nginx -t -q -e stderr -p "$RUN" -c "$RUN/nginx.conf" -g 'daemon off;' || die "nginx refuses $RUN/nginx.conf"
 }
 
