@@ -14,6 +14,14 @@ CPPFLAGS := -D_GNU_SOURCE -Iapp -isystem $(PG_INC) -I$(BUILD)
 ALL_CFLAGS := -std=c17 $(WARN) $(CFLAGS) -pthread -MMD -MP
 LDLIBS  := -Wl,--as-needed -lpq -lzstd -lxxhash -lfcgi -ljson-c -luuid -lrt
 
+# $(call show,VERB) before a command prints a short line in its place, $(Q) nothing. V=1 shows all.
+ifneq ($(V),1)
+Q       := @
+show     = @$(if $(findstring s,$(firstword -$(MAKEFLAGS))),,echo '  $1 $(or $2,$@)';)
+endif
+# One line for each folder that has something to compile.
+show_folder = $(if $(shown_$(<D)),$(Q),$(eval shown_$(<D) := yes)$(call show,compiling,$(<D)))
+
 LIBS    := base wire log shm pg fcgi
 LIB_SRC := $(foreach d,$(LIBS),$(wildcard app/$d/*.c))
 LIB_OBJ := $(LIB_SRC:%.c=$(BUILD)/%.o)
@@ -34,7 +42,7 @@ help:
 	@echo 'make test         all tests, one after another'
 	@echo '  unit, unit-sanitize, test-sql, test-deploy, test-e2e, test-instances, test-chaos: each alone'
 	@echo 'make bench-smoke  a ten-second run, one line of figures; make bench: all scenarios, to docs/performance.md'
-	@echo 'make all          build only'
+	@echo 'make all          build only; V=1 shows every command'
 	@echo 'make deps         install what is missing (root), or say what is missing'
 	@echo 'make lint         clang-format, clang-tidy, shellcheck, ESLint and type checks; make cppcheck'
 	@echo 'make docs         docs/configuration.md from the table of settings'
@@ -46,7 +54,7 @@ define PROGRAM_RULE
 OBJ_$1 := $$(patsubst %.c,$$(BUILD)/%.o,$$(wildcard app/$1/*.c app/$1/*/*.c))
 $$(BUILD)/bin/$$(BIN_$1): $$(OBJ_$1) $$(BUILD)/libqueen.a
 	@mkdir -p $$(@D)
-	$$(CC) $$(ALL_CFLAGS) $$(LDFLAGS) -o $$@ $$^ $$(LDLIBS)
+	$$(call show,linking)$$(CC) $$(ALL_CFLAGS) $$(LDFLAGS) -o $$@ $$^ $$(LDLIBS)
 endef
 $(foreach p,$(PROGRAMS),$(eval $(call PROGRAM_RULE,$p)))
 
@@ -55,9 +63,9 @@ $(foreach p,$(PROGRAMS),$(eval $(call PROGRAM_RULE,$p)))
 SQL_FILES := $(sort $(wildcard sql/migrations/*.sql)) $(sort $(wildcard sql/functions/*/*.sql))
 $(BUILD)/sql_files.c: app/ctl/embed.sh $(SQL_FILES) sql/migrations sql/functions $(wildcard sql/functions/*/) sql/revision
 	@mkdir -p $(@D)
-	sh app/ctl/embed.sh $(SQL_FILES) >$@.$$$$ && mv $@.$$$$ $@
+	$(call show,embedding,sql)sh app/ctl/embed.sh $(SQL_FILES) >$@.$$$$ && mv $@.$$$$ $@
 $(BUILD)/sql_files.o: $(BUILD)/sql_files.c
-	$(CC) $(CPPFLAGS) $(ALL_CFLAGS) -c -o $@ $<
+	$(Q)$(CC) $(CPPFLAGS) $(ALL_CFLAGS) -c -o $@ $<
 $(BUILD)/bin/queenctl: $(BUILD)/sql_files.o
 # Tests that run these programs.
 $(BUILD)/unit/ctl_test: | $(BUILD)/bin/queenctl
@@ -67,11 +75,11 @@ $(BUILD)/unit/flusher_commit_test $(BUILD)/unit/flusher_fifo_test: | $(BUILD)/bi
 $(BUILD)/libqueen.a: $(LIB_OBJ)
 	@mkdir -p $(@D)
 	@rm -f $@
-	$(AR) rcs $@ $^
+	$(Q)$(AR) rcs $@ $^
 
 $(BUILD)/%.o: %.c
 	@mkdir -p $(@D)
-	$(CC) $(CPPFLAGS) $(ALL_CFLAGS) -c -o $@ $<
+	$(show_folder)$(CC) $(CPPFLAGS) $(ALL_CFLAGS) -c -o $@ $<
 
 # Unit tests: tests/unit/<name>_test.c, one program each, linked with the libraries, cmocka and
 # the objects of a program where the first line says "objects: flusher/fold".
@@ -81,7 +89,7 @@ unit_objects = $(foreach o,$(shell sed -n '1,5s/.*objects: *\([a-z_\/ ]*\).*/\1/
 .SECONDEXPANSION:
 $(BUILD)/unit/%: $(BUILD)/tests/unit/%.o $$(call unit_objects,tests/unit/$$*.c) $(BUILD)/libqueen.a
 	@mkdir -p $(@D)
-	$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $^ -lcmocka $(LDLIBS)
+	$(call show,linking)$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $^ -lcmocka $(LDLIBS)
 
 # Every program runs, also after one has failed; side by side with -j, as in `make test`.
 .PHONY: unit $(UNIT_BIN:%=%.run)
@@ -95,16 +103,19 @@ $(UNIT_BIN:%=%.run): %.run: %
 unit-sanitize:
 	$(MAKE) SANITIZE=address,undefined unit
 
-.PHONY: deps
+.PHONY: deps run-deps
+run-deps:
+	@deploy/install-dependencies.sh run
 deps:
 	@deploy/install-dependencies.sh
 
+JOBS = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
 .PHONY: run up down status
-run: deps
-	@$(MAKE) --no-print-directory all
+run: run-deps
+	@$(MAKE) --no-print-directory $(JOBS) all
 	@deploy/queen.sh run
-up: deps
-	@$(MAKE) --no-print-directory all
+up: run-deps
+	@$(MAKE) --no-print-directory $(JOBS) all
 	@deploy/queen.sh up
 down:
 	@deploy/queen.sh down
@@ -135,16 +146,16 @@ test-chaos: all
 BENCH_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(filter-out tests/bench/null_worker.c,$(wildcard tests/bench/*.c)))
 $(BUILD)/bin/loadgen: $(BENCH_OBJ) $(BUILD)/libqueen.a
 	@mkdir -p $(@D)
-	$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $^ $(LDLIBS)
+	$(call show,linking)$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $^ $(LDLIBS)
 # The same clients' parts with other brokers' protocols, for tests/bench/peers.mjs.
 PEER_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/bench/peers/*.c) \
     $(patsubst %,tests/bench/%.c,bodies connection histogram options window))
 $(BUILD)/bin/peer-loadgen: $(PEER_OBJ) $(BUILD)/libqueen.a
 	@mkdir -p $(@D)
-	$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $^ $(LDLIBS)
+	$(call show,linking)$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $^ $(LDLIBS)
 $(BUILD)/bin/null-worker: $(BUILD)/tests/bench/null_worker.o $(BUILD)/libqueen.a
 	@mkdir -p $(@D)
-	$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $^ $(LDLIBS)
+	$(call show,linking)$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $^ $(LDLIBS)
 .PHONY: bench-smoke bench
 bench-smoke: all $(BUILD)/bin/loadgen
 	node --test --test-reporter=spec tests/bench/loadgen.test.mjs

@@ -1,24 +1,65 @@
 #!/bin/bash
-# install-dependencies.sh: what building, running and testing needs, on Debian 12 (or a derivative).
+# install-dependencies.sh [run|test|package]: the packages needed on Debian 12 (or a derivative) to
+# build and run the product, to test it as well (the default), or to build and test its .deb.
 #
 # Nothing missing: says nothing, changes nothing. Root: installs what is missing by apt, without
 # starting the services of the packages, and makes the system user queen. Not root: says what is
 # missing and how to install it, exit 1.
 set -euo pipefail
 
-packages=(
-    gcc make libc6-dev pkg-config libfcgi-dev libpq-dev libzstd-dev libxxhash-dev # build
-    libjson-c-dev uuid-dev
-    spawn-fcgi multiwatch postgresql nginx-light curl util-linux procps           # run
-    libcmocka-dev libtap-parser-sourcehandler-pgtap-perl nodejs                   # test
+build_packages=(
+    gcc
+    make
+    libc6-dev
+    libfcgi-dev
+    libjson-c-dev
+    libpq-dev
+    libsystemd-dev
+    libxxhash-dev
+    libzstd-dev
+    uuid-dev
 )
+run_packages=(
+    curl
+    multiwatch
+    nginx-light
+    postgresql
+    procps
+    spawn-fcgi
+    util-linux
+)
+test_packages=(
+    libcmocka-dev
+    libtap-parser-sourcehandler-pgtap-perl
+    nodejs
+    openssl
+    systemd
+)
+packaging_packages=(
+    build-essential
+    debhelper
+    debootstrap
+    git
+    lintian
+)
+
+purpose=${1:-test}
+case $purpose in
+run) packages=("${build_packages[@]}" "${run_packages[@]}") ;;
+test) packages=("${build_packages[@]}" "${run_packages[@]}" "${test_packages[@]}") ;;
+package) packages=("${build_packages[@]}" "${packaging_packages[@]}") ;;
+*)
+    echo "usage: $0 [run|test|package]" >&2
+    exit 2
+    ;;
+esac
 
 # Something that does the package's job, wherever it came from.
 present() {
     case $1 in
     nginx-light) PATH=$PATH:/usr/sbin command -v nginx ;;
     nodejs) command -v node && [ "$(node -p 'parseInt(process.versions.node)')" -ge 18 ] ;;
-    postgresql) newest_postgres ;;
+    postgresql) [[ $purpose == run && -n ${QUEEN_DATABASE_URL:-} ]] || newest_postgres ;;
     curl | make | multiwatch | spawn-fcgi) command -v "$1" ;;
     *) dpkg-query -W -f '${db:Status-Status}\n' "$1" 2>/dev/null | grep -qx installed ;;
     esac >/dev/null 2>&1
@@ -43,6 +84,7 @@ find_missing() {
     for package in "${packages[@]}"; do
         present "$package" || missing+=("$package")
     done
+    [ "$purpose" = test ] || return 0
     # pgTAP comes for each server version; the default of the distribution is taken when there is none.
     if [ "$(newest_postgres || true)" != '' ]; then
         package=postgresql-$(newest_postgres)-pgtap
