@@ -75,8 +75,7 @@ bool spool_batch_add(struct spool_batch *b, const struct spool_record *r)
     }
     size_t at = s->frames.n;
     frame_append(&s->frames, &frame);
-    s->items[s->count++] = (struct batch_item){
-        .at = at, .n = s->frames.n - at, .hash = key.hash, .time_us = r->time_us};
+    s->items[s->count++] = (struct batch_item){.at = at, .hash = key.hash, .time_us = r->time_us};
     b->records++;
     b->bytes += s->frames.n - at;
     return true;
@@ -99,17 +98,20 @@ struct slice spool_segment_hashes(const struct batch_segment *s, struct buf *has
     return buf_slice(hashes);
 }
 
+static bool unstored_frame(const struct batch_segment *s, size_t i, struct frame *frame)
+{
+    size_t at = s->items[i].at;
+    return !s->items[i].stored && frame_read(buf_slice(&s->frames), &at, frame);
+}
+
 static void build_blob(const struct batch_segment *s, struct segment_packer *packer,
                        struct pg_params *params)
 {
-    struct buf frames = {0}, blob = {0};
+    struct frame frame;
     for (size_t i = 0; i < s->count; i++)
-        if (!s->items[i].stored)
-            buf_put(&frames, s->frames.p + s->items[i].at, s->items[i].n);
-    segment_pack(packer, buf_slice(&frames), &blob);
-    pg_array_bytes(params, buf_slice(&blob));
-    buf_free(&frames);
-    buf_free(&blob);
+        if (unstored_frame(s, i, &frame))
+            segment_append(packer, &frame);
+    pg_array_bytes(params, segment_finish(packer));
 }
 
 void spool_batch_build(struct batch_segment *const *segments, const struct dedup_vouch *vouches,
@@ -144,8 +146,7 @@ void spool_segment_records(const struct batch_segment *s, struct buf *out)
 {
     for (size_t i = 0; i < s->count; i++) {
         struct frame frame;
-        size_t at = s->items[i].at;
-        if (s->items[i].stored || !frame_read(buf_slice(&s->frames), &at, &frame))
+        if (!unstored_frame(s, i, &frame))
             continue;
         struct spool_record record = {.time_us = s->items[i].time_us,
                                       .message_id = frame.message_id,

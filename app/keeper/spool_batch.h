@@ -10,7 +10,7 @@
 #include "shm/dedup_params.h"
 
 struct batch_item {
-    size_t at, n; /* its frame in the segment's frames */
+    size_t at; /* its frame in the segment's frames */
     struct txn_hash hash;
     int64_t time_us;
     bool stored; /* a duplicate: it was there already */

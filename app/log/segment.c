@@ -23,6 +23,7 @@ enum {
 struct segment_packer {
     int level;
     ZSTD_CCtx *context; /* keeps its memory and flags from one segment to the next */
+    struct buf frames, blob;
 };
 
 struct segment_packer *segment_packer_new(int zstd_level)
@@ -43,6 +44,8 @@ void segment_packer_free(struct segment_packer *p)
     if (p == NULL)
         return;
     (void)ZSTD_freeCCtx(p->context);
+    buf_free(&p->frames);
+    buf_free(&p->blob);
     free(p);
 }
 
@@ -93,7 +96,21 @@ void segment_pack(struct segment_packer *p, struct slice frames, struct buf *out
     out->n += n;
 }
 
+void segment_append(struct segment_packer *p, const struct frame *frame)
+{
+    frame_append(&p->frames, frame);
+}
+
+struct slice segment_finish(struct segment_packer *p)
+{
+    buf_clear(&p->blob);
+    segment_pack(p, buf_slice(&p->frames), &p->blob);
+    buf_clear(&p->frames);
+    return buf_slice(&p->blob);
+}
+
 struct segment_unpacker {
+    struct buf frames; /* of the segment that was opened last */
     ZSTD_DCtx *context;
 };
 
@@ -111,6 +128,7 @@ void segment_unpacker_free(struct segment_unpacker *u)
     if (u == NULL)
         return;
     (void)ZSTD_freeDCtx(u->context);
+    buf_free(&u->frames);
     free(u);
 }
 
@@ -199,14 +217,29 @@ bool segment_unpack(struct segment_unpacker *u, struct slice blob, struct buf *o
     return true;
 }
 
-bool segment_read_frame(struct segment_unpacker *u, struct slice blob, int64_t index,
-                        struct buf *scratch, struct frame *frame, struct err *err)
+bool segment_open(struct segment_unpacker *u, struct slice blob, struct segment_iter *it,
+                  struct err *err)
 {
-    size_t at = 0;
-    if (!segment_unpack(u, blob, scratch, err))
+    *it = (struct segment_iter){0};
+    if (!segment_unpack(u, blob, &u->frames, err))
+        return false;
+    it->frames = buf_slice(&u->frames);
+    return true;
+}
+
+bool segment_next(struct segment_iter *it, struct frame *frame)
+{
+    return it->at < it->frames.n && frame_read(it->frames, &it->at, frame);
+}
+
+bool segment_read_frame(struct segment_unpacker *u, struct slice blob, int64_t index,
+                        struct frame *frame, struct err *err)
+{
+    struct segment_iter it;
+    if (!segment_open(u, blob, &it, err))
         return false;
     for (int64_t i = 0; i <= index; i++)
-        if (!frame_read(buf_slice(scratch), &at, frame))
+        if (!segment_next(&it, frame))
             return err_set(err, "frame %lld of a segment cannot be read", (long long)i);
     return index >= 0 || err_set(err, "a segment has no frame %lld", (long long)index);
 }

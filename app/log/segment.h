@@ -18,6 +18,11 @@ void segment_packer_free(struct segment_packer *p);
  * with content size and checksum, to out. */
 void segment_pack(struct segment_packer *p, struct slice frames, struct buf *out);
 
+/* Writing a segment: append its frames, then finish it. The blob is valid until the packer's next
+ * segment_finish(). */
+void segment_append(struct segment_packer *p, const struct frame *frame);
+struct slice segment_finish(struct segment_packer *p);
+
 /* One per thread that unpacks. Never NULL. */
 struct segment_unpacker;
 struct segment_unpacker *segment_unpacker_new(void);
@@ -30,9 +35,21 @@ void segment_unpacker_free(struct segment_unpacker *u);
 MUST_CHECK bool segment_unpack(struct segment_unpacker *u, struct slice blob, struct buf *out,
                                struct err *err);
 
-/* Reads frame number `index` of a blob; its slices point into scratch. False with err when the blob
- * or the frame cannot be read. */
+/* A position in an opened segment; may be copied. It and the frames that it yields are valid until
+ * the unpacker opens another segment. */
+struct segment_iter {
+    struct slice frames;
+    size_t at;
+};
+
+/* False with err as for segment_unpack(); the iterator is empty then. */
+MUST_CHECK bool segment_open(struct segment_unpacker *u, struct slice blob, struct segment_iter *it,
+                             struct err *err);
+/* False at the end, and at a damaged frame. */
+MUST_CHECK bool segment_next(struct segment_iter *it, struct frame *frame);
+
+/* Opens a blob and reads frame number `index`. False with err when either cannot be read. */
 MUST_CHECK bool segment_read_frame(struct segment_unpacker *u, struct slice blob, int64_t index,
-                                   struct buf *scratch, struct frame *frame, struct err *err);
+                                   struct frame *frame, struct err *err);
 
 #endif

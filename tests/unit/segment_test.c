@@ -187,14 +187,14 @@ static void one_frame_is_read(void **state)
     frame_append(&frames, &f);
     buf_clear(&blob);
     segment_pack(packer, buf_slice(&frames), &blob);
-    assert_true(segment_read_frame(unpacker, buf_slice(&blob), 1, &back, &f, &err));
+    assert_true(segment_read_frame(unpacker, buf_slice(&blob), 1, &f, &err));
     assert_true(slice_is(f.transaction_id, "b"));
-    assert_true(segment_read_frame(unpacker, buf_slice(&blob), 0, &back, &f, &err));
+    assert_true(segment_read_frame(unpacker, buf_slice(&blob), 0, &f, &err));
     assert_true(slice_is(f.transaction_id, "a"));
-    assert_false(segment_read_frame(unpacker, buf_slice(&blob), 2, &back, &f, &err));
+    assert_false(segment_read_frame(unpacker, buf_slice(&blob), 2, &f, &err));
     assert_string_equal(err.text, "frame 2 of a segment cannot be read");
-    assert_false(segment_read_frame(unpacker, buf_slice(&blob), -1, &back, &f, &err));
-    assert_false(segment_read_frame(unpacker, SLICE_LITERAL("no blob"), 0, &back, &f, &err));
+    assert_false(segment_read_frame(unpacker, buf_slice(&blob), -1, &f, &err));
+    assert_false(segment_read_frame(unpacker, SLICE_LITERAL("no blob"), 0, &f, &err));
     buf_free(&frames);
 }
 

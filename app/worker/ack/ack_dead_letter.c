@@ -117,7 +117,7 @@ static void dead_letter_read_frame(struct ack_group *g, const PGresult *r)
         return; /* retention took it: filed without payload, so that it does not redeliver for ever
                  */
     if (!segment_read_frame(w->unpacker, pg_get_bytes(r, 0, 1),
-                            g->poison.offset - pg_get_int8(r, 0, 0), &w->frames, &frame, &err)) {
+                            g->poison.offset - pg_get_int8(r, 0, 0), &frame, &err)) {
         logger_error("ack", "poison message cannot be read: %s", err.text);
         return;
     }

@@ -40,7 +40,6 @@ struct worker {
     struct wake_out *wake;
     struct segment_packer *packer;
     struct segment_unpacker *unpacker;
-    struct buf frames;              /* scratch: the unpacked frames of the segment being read */
     struct buf hashes;              /* scratch: transaction hashes of the segment being written */
     struct dedup_suspects suspects; /* scratch: of the statement being built */
     enum storage storage;           /* of QUEEN_DATA_DIR */

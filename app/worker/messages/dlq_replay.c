@@ -178,7 +178,6 @@ static void replay_pack(struct replay *replay, struct slice payload)
 {
     struct worker *w = replay->admin.w;
     struct arena *arena = request_arena(replay->admin.r);
-    struct buf frames = {0}, blob = {0};
     memcpy(replay->new_id, REPLAY_ID_PREFIX, sizeof REPLAY_ID_PREFIX - 1);
     uuid_format(&replay->id, replay->new_id + sizeof REPLAY_ID_PREFIX - 1);
     replay->message_id = uuid_v7();
@@ -186,11 +185,8 @@ static void replay_pack(struct replay *replay, struct slice payload)
     struct frame frame = {.message_id = replay->message_id,
                           .transaction_id = {replay->new_id, REPLAY_ID_SIZE},
                           .payload = payload};
-    frame_append(&frames, &frame);
-    segment_pack(w->packer, buf_slice(&frames), &blob);
-    replay->blob = arena_copy(arena, buf_slice(&blob));
-    buf_free(&frames);
-    buf_free(&blob);
+    segment_append(w->packer, &frame);
+    replay->blob = arena_copy(arena, segment_finish(w->packer));
 }
 
 static int read_render(struct admin_call *admin, const PGresult *r, struct buf *body)

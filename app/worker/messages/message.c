@@ -214,7 +214,6 @@ static int detail_render(struct admin_call *admin, const PGresult *r, struct buf
     struct worker *w = admin->w;
     struct err err;
     struct frame frame;
-    size_t at = 0;
     if (PQntuples(r) == 0)
         return message_not_found(body);
     if (pg_is_null(r, 0, DETAIL_OFFSET)) {
@@ -225,14 +224,9 @@ static int detail_render(struct admin_call *admin, const PGresult *r, struct buf
         return 0;
     }
     int64_t index = pg_get_int8(r, 0, DETAIL_OFFSET) - pg_get_int8(r, 0, DETAIL_BASE);
-    bool ok = segment_unpack(w->unpacker, pg_get_bytes(r, 0, DETAIL_BLOB), &w->frames, &err) ||
-              err_prefix(&err, "segment at offset %lld", (long long)pg_get_int8(r, 0, DETAIL_BASE));
-    for (int64_t i = 0; ok && i <= index; i++)
-        ok = frame_read(buf_slice(&w->frames), &at, &frame) ||
-             err_set(&err, "segment at offset %lld ends at frame %lld",
-                     (long long)pg_get_int8(r, 0, DETAIL_BASE), (long long)i);
-    if (!ok) {
-        logger_error("messages", "%s", err.text);
+    if (!segment_read_frame(w->unpacker, pg_get_bytes(r, 0, DETAIL_BLOB), index, &frame, &err)) {
+        logger_error("messages", "segment at offset %lld: %s",
+                     (long long)pg_get_int8(r, 0, DETAIL_BASE), err.text);
         BUF_PUT_LITERAL(body, "{\"error\":\"frame decode failed\"}");
         return 500;
     }
@@ -258,13 +252,13 @@ static int64_t scan_segment(struct message_call *call, struct slice blob, int64_
     struct worker *w = call->admin.w;
     struct err err;
     struct frame frame;
-    size_t at = 0;
-    if (!segment_unpack(w->unpacker, blob, &w->frames, &err)) {
+    struct segment_iter it;
+    if (!segment_open(w->unpacker, blob, &it, &err)) {
         logger_error("messages", "segment at offset %lld cannot be read: %s", (long long)base,
                      err.text);
         return -1;
     }
-    for (int64_t i = 0; at < w->frames.n && frame_read(buf_slice(&w->frames), &at, &frame); i++)
+    for (int64_t i = 0; segment_next(&it, &frame); i++)
         if (slice_equal(frame.transaction_id, call->transaction_id))
             return base + i;
     return -1;

@@ -154,36 +154,32 @@ static void list_build(struct pg_job *job, struct pg_params *params)
     pg_param_int4(params, (int32_t)call->number[1]);
 }
 
-/* Opens the segment that a row brings: where each frame begins, as size_t. */
+/* Opens the segment that a row brings: where each frame begins, as struct segment_iter. */
 static void list_open(struct worker *w, const PGresult *r, int row, struct buf *places)
 {
     struct err err;
     struct frame frame;
-    size_t at = 0, place = 0;
     buf_clear(places);
-    if (!segment_unpack(w->unpacker, pg_get_bytes(r, row, LIST_BLOB), &w->frames, &err)) {
+    struct segment_iter it;
+    if (!segment_open(w->unpacker, pg_get_bytes(r, row, LIST_BLOB), &it, &err)) {
         logger_error("messages", "segment at offset %lld cannot be read: %s",
                      (long long)pg_get_int8(r, row, LIST_BASE), err.text);
         return;
     }
-    while (at < w->frames.n && frame_read(buf_slice(&w->frames), &at, &frame)) {
+    for (struct segment_iter place = it; segment_next(&it, &frame); place = it)
         buf_put(places, &place, sizeof place);
-        place = at;
-    }
 }
 
-static bool list_frame(struct worker *w, const struct buf *places, int64_t index,
-                       struct frame *frame)
+static bool list_frame(const struct buf *places, int64_t index, struct frame *frame)
 {
-    size_t at;
-    if (index < 0 || (uint64_t)index >= places->n / sizeof at)
+    struct segment_iter it;
+    if (index < 0 || (uint64_t)index >= places->n / sizeof it)
         return false;
-    memcpy(&at, places->p + (size_t)index * sizeof at, sizeof at);
-    return frame_read(buf_slice(&w->frames), &at, frame);
+    memcpy(&it, places->p + (size_t)index * sizeof it, sizeof it);
+    return segment_next(&it, frame);
 }
 
-static void list_write_row(struct worker *w, const PGresult *r, int row, const struct buf *places,
-                           struct buf *body)
+static void list_write_row(const PGresult *r, int row, const struct buf *places, struct buf *body)
 {
     struct frame frame;
     struct message_view m = {
@@ -203,7 +199,7 @@ static void list_write_row(struct worker *w, const PGresult *r, int row, const s
     };
     if (m.leased)
         m.lease_us = pg_get_time_us(r, row, LIST_LEASE);
-    if (body->n < MESSAGES_MAX_BYTES && list_frame(w, places, m.offset - m.base_offset, &frame))
+    if (body->n < MESSAGES_MAX_BYTES && list_frame(places, m.offset - m.base_offset, &frame))
         m.frame = &frame;
     buf_putc(body, '{');
     message_write(body, &m);
@@ -228,7 +224,7 @@ static int list_render(struct admin_call *call, const PGresult *r, struct buf *b
         open_base = base;
         if (count++ > 0)
             buf_putc(body, ',');
-        list_write_row(call->w, r, row, &places, body);
+        list_write_row(r, row, &places, body);
     }
     BUF_PUT_LITERAL(body, "],\"mode\":");
     message_write_mode(body, pg_get_bool(r, 0, LIST_QUEUE_MODE),

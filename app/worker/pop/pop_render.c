@@ -89,15 +89,15 @@ static void pop_render_segment(struct pop_rendering *p, int row)
         WORKER_COUNT(w, pop_lag_ms, (uint64_t)(age_us / 1000 * take));
     int64_t base = pg_get_int8(p->r, row, POP_BASE);
     struct pop_run rest = {base + start, base + start + take - 1};
-    if (!segment_unpack(w->unpacker, pg_get_bytes(p->r, row, POP_BLOB), &w->frames, &err)) {
+    struct segment_iter it;
+    if (!segment_open(w->unpacker, pg_get_bytes(p->r, row, POP_BLOB), &it, &err)) {
         buf_put(&p->lost, &rest, sizeof rest);
         logger_error("pop", "segment at offset %lld cannot be read: %s", (long long)base, err.text);
         return;
     }
-    size_t at = 0;
     for (int64_t i = 0; i < start + take; i++) {
         struct frame frame;
-        if (!frame_read(buf_slice(&w->frames), &at, &frame)) {
+        if (!segment_next(&it, &frame)) {
             rest.from = base + (i > start ? i : start);
             buf_put(&p->lost, &rest, sizeof rest);
             logger_error("pop", "segment at offset %lld ends at frame %lld", (long long)base,

@@ -29,7 +29,7 @@ static int push_parse_items(struct push_request *push, struct json_value items, 
             push_grow(push);
         struct push_item *item = &push->items[push->count];
         item->request = push;
-        int status = push_item_parse(request_arena(push->r), &it, false, item, err);
+        int status = push_item_parse(request_arena(push->r), &it, PUSH_ROUTE, item, err);
         if (status != 0) {
             (void)err_prefix(err, "bad body: items[%zu]", push->count);
             return status;
@@ -68,13 +68,13 @@ static int push_parse(struct push_request *push, struct err *err)
 static void push_submit(struct push_request *push)
 {
     struct worker *w = push->w;
-    struct push_group *first = push_items_group(request_arena(push->r), push->items, push->count);
-    for (const struct push_group *g = first; g != NULL; g = g->next)
-        push->unsettled += g->count;
-    for (struct push_group *g = first, *next; g != NULL; g = next) {
-        next = g->next;
-        push_fusion_add(w, g);
-    }
+    size_t count;
+    struct push_group *groups =
+        push_items_group(request_arena(push->r), push->items, push->count, &count);
+    for (size_t i = 0; i < count; i++)
+        push->unsettled += groups[i].count;
+    for (size_t i = 0; i < count; i++)
+        push_fusion_add(w, &groups[i]);
 }
 
 /* Push maintenance: nothing reaches the log. */

@@ -19,13 +19,14 @@ struct push_request;
 
 /* One item of a request. In the request's arena; slices point into its body. */
 struct push_item {
-    struct push_request *request; /* NULL in a transaction */
+    struct push_request *request; /* NULL in a transaction or stream cycle */
     struct slice queue, partition, transaction_id, payload;
     struct uuid message_id; /* minted */
     struct uuid trace_id;   /* when traced */
     bool traced;
     struct txn_hash hash;
     enum push_status status;
+    int64_t offset;           /* in a stream cycle: where it, or its original, is stored */
     struct push_item *leader; /* the request's first item of the same id and partition, or NULL */
 };
 
@@ -43,11 +44,17 @@ struct push_request {
 /* Bounds the memory of one request: 500 bytes an item with what grew before it. */
 enum { PUSH_MAX_ITEMS = 100000 };
 
-/* Reads the item at the iterator, which must have one, and moves behind it. in_transaction: `data`
- * stands in for a payload, a missing one is {}, an empty transactionId counts as absent, and a
- * traceId is kept (contract 1, section 5). Returns 0, or the HTTP status of the refusal with a text
- * that does not say which item. */
-MUST_CHECK int push_item_parse(struct arena *arena, struct json_iter *at, bool in_transaction,
+/* Where an item was sent. Outside the push route, `data` stands in for a payload and a missing one
+ * is {}. */
+enum push_origin {
+    PUSH_ROUTE,
+    PUSH_TRANSACTION, /* an empty transactionId counts as absent, and a traceId is kept */
+    PUSH_SINK,        /* `data` replaces a null payload too, and a messageId is kept */
+};
+
+/* Reads the item at the iterator, which must have one, and moves behind it. Returns 0, or the HTTP
+ * status of the refusal with a text that does not say which item. */
+MUST_CHECK int push_item_parse(struct arena *arena, struct json_iter *at, enum push_origin origin,
                                struct push_item *item, struct err *err);
 
 /* Sets the leader of every item that repeats an earlier one's id and partition. */
@@ -55,7 +62,6 @@ void push_items_mark_repeats(struct arena *arena, struct push_item *items, size_
 
 /* The items of one request for one partition, in request order, without in-request repeats. */
 struct push_group {
-    struct push_group *next; /* in order of first mention */
     struct slice queue, partition;
     struct push_item **items;
     size_t count;
@@ -65,8 +71,10 @@ struct push_group {
 /* Of its frame. */
 size_t push_item_bytes(const struct push_item *item);
 
-/* Collects the items that have no leader. NULL when there are none. */
-struct push_group *push_items_group(struct arena *arena, struct push_item *items, size_t count);
+/* Collects the pending items that have no leader: *group_count groups, in order of first mention.
+ */
+struct push_group *push_items_group(struct arena *arena, struct push_item *items, size_t count,
+                                    size_t *group_count);
 
 /* Hands a group to the fusion: it becomes (part of) a segment of the partition's next flush, or,
  * when it is large, several that are stored one after the other. */

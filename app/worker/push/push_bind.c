@@ -5,12 +5,9 @@
 static void bind_blobs(struct worker *w, const struct push_group *groups, size_t count,
                        struct pg_params *params)
 {
-    struct buf blob = {0};
     pg_array_begin(params, PG_BYTEA);
     for (size_t i = 0; i < count; i++) {
         const struct push_group *g = &groups[i];
-        buf_clear(&w->frames);
-        buf_reserve(&w->frames, g->bytes);
         for (size_t k = 0; k < g->count; k++) {
             const struct push_item *item = g->items[k];
             struct frame frame = {.message_id = item->message_id,
@@ -18,14 +15,11 @@ static void bind_blobs(struct worker *w, const struct push_group *groups, size_t
                                   .trace_id = item->trace_id,
                                   .transaction_id = item->transaction_id,
                                   .payload = item->payload};
-            frame_append(&w->frames, &frame);
+            segment_append(w->packer, &frame);
         }
-        buf_clear(&blob);
-        segment_pack(w->packer, buf_slice(&w->frames), &blob);
-        pg_array_bytes(params, buf_slice(&blob));
+        pg_array_bytes(params, segment_finish(w->packer));
     }
     pg_array_end(params);
-    buf_free(&blob);
 }
 
 /* The hashes of a segment, one after the other, in the scratch buffer. */

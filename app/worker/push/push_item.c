@@ -1,5 +1,5 @@
 /* Items that a request wants stored: read, repeats found, gathered per partition. For the push
- * route and for transactions. */
+ * route, transactions and stream sinks. */
 #include "worker/push/push.h"
 
 #include "wire/json.h"
@@ -31,26 +31,29 @@ static bool item_transaction_id(struct arena *arena, struct json_value v, bool i
     return true;
 }
 
-/* Anything but the text of a UUID is no trace id. */
-static void item_trace_id(struct arena *arena, struct json_value v, struct push_item *item)
+/* Anything but the text of a UUID is no id. */
+static bool item_uuid(struct arena *arena, struct json_value v, struct uuid *id)
 {
     struct slice text;
     struct err err;
-    item->traced = v.type == JSON_STRING && json_string(v, arena, &text, &err) &&
-                   uuid_parse(text, &item->trace_id);
+    return v.type == JSON_STRING && json_string(v, arena, &text, &err) && uuid_parse(text, id);
 }
 
-int push_item_parse(struct arena *arena, struct json_iter *at, bool in_transaction,
+int push_item_parse(struct arena *arena, struct json_iter *at, enum push_origin origin,
                     struct push_item *item, struct err *err)
 {
-    struct json_value queue, partition, payload, data, trace_id, transaction_id;
-    const struct json_field fields[] = {{"queue", &queue},     {"partition", &partition},
-                                        {"payload", &payload}, {"transactionId", &transaction_id},
-                                        {"data", &data},       {"traceId", &trace_id}};
-    size_t count = in_transaction ? 6 : 4;
+    bool in_transaction = origin == PUSH_TRANSACTION;
+    struct json_value queue, partition, payload, data, id, transaction_id;
+    const struct json_field fields[] = {
+        {"queue", &queue},     {"partition", &partition},
+        {"payload", &payload}, {"transactionId", &transaction_id},
+        {"data", &data},       {in_transaction ? "traceId" : "messageId", &id}};
+    size_t count = origin == PUSH_ROUTE ? 4 : 6;
     if (!json_next_pick(at, fields, count, err))
         return 400;
-    if (in_transaction && payload.type == JSON_ABSENT)
+    if (origin == PUSH_SINK && !json_present(payload) && data.type != JSON_ABSENT)
+        payload = data;
+    if (origin != PUSH_ROUTE && payload.type == JSON_ABSENT)
         payload =
             data.type != JSON_ABSENT ? data : (struct json_value){JSON_OBJECT, SLICE_LITERAL("{}")};
     if (!json_present(queue) || payload.type == JSON_ABSENT) {
@@ -59,7 +62,8 @@ int push_item_parse(struct arena *arena, struct json_iter *at, bool in_transacti
     }
     item->payload = payload.raw;
     item->partition = SLICE_LITERAL("Default");
-    item->message_id = uuid_v7();
+    if (origin != PUSH_SINK || !item_uuid(arena, id, &item->message_id))
+        item->message_id = uuid_v7();
     if (!item_text(arena, "queue", queue, &item->queue, err) ||
         (json_present(partition) &&
          !item_text(arena, "partition", partition, &item->partition, err)))
@@ -69,8 +73,7 @@ int push_item_parse(struct arena *arena, struct json_iter *at, bool in_transacti
         status = name_check("partition", item->partition, err);
     if (status != 0)
         return status;
-    if (in_transaction)
-        item_trace_id(arena, trace_id, item);
+    item->traced = in_transaction && item_uuid(arena, id, &item->trace_id);
     return item_transaction_id(arena, transaction_id, in_transaction, item, err) ? 0 : 400;
 }
 
@@ -115,27 +118,25 @@ void push_items_mark_repeats(struct arena *arena, struct push_item *items, size_
 
 struct push_group_node {
     struct table_node node;
-    struct push_group group;
+    const struct push_item *first;
+    size_t index, count; /* of the group, of its items */
 };
 
 static bool push_group_equal(const struct table_node *node, const void *key)
 {
-    const struct push_group *group = &TABLE_OWNER(node, const struct push_group_node, node)->group;
-    const struct push_item *item = key;
-    return slice_equal(group->queue, item->queue) && slice_equal(group->partition, item->partition);
+    return push_same_partition(TABLE_OWNER(node, const struct push_group_node, node)->first, key);
 }
 
 static struct push_group_node *push_group_of(struct arena *arena, struct table *table,
-                                             const struct push_item *item, bool *fresh)
+                                             const struct push_item *item)
 {
     uint64_t hash = table_hash(item->queue, item->partition);
     struct table_node *node = table_find(table, hash, item);
-    *fresh = node == NULL;
     if (node != NULL)
         return TABLE_OWNER(node, struct push_group_node, node);
     struct push_group_node *g = arena_zarray(arena, 1, sizeof *g);
-    g->group.queue = item->queue;
-    g->group.partition = item->partition;
+    g->first = item;
+    g->index = table->count;
     table_insert(table, &g->node, hash);
     return g;
 }
@@ -146,35 +147,33 @@ size_t push_item_bytes(const struct push_item *item)
            (item->traced ? sizeof item->trace_id : 0);
 }
 
-struct push_group *push_items_group(struct arena *arena, struct push_item *items, size_t count)
+struct push_group *push_items_group(struct arena *arena, struct push_item *items, size_t count,
+                                    size_t *group_count)
 {
     struct table table = {.equal = push_group_equal};
-    struct push_group *first = NULL, **link = &first;
-    struct push_group_node *last = NULL;
-    struct push_group **group_of = arena_alloc(arena, count * sizeof(struct push_group *));
+    struct push_group_node *last = NULL, **node_of = arena_zarray(arena, count, sizeof *node_of);
     for (size_t i = 0; i < count; i++) {
-        const struct push_item *item = &items[i];
-        if (item->leader != NULL)
+        if (items[i].leader != NULL || items[i].status != PUSH_PENDING)
             continue;
-        if (last == NULL || !push_group_equal(&last->node, item)) {
-            bool fresh;
-            last = push_group_of(arena, &table, item, &fresh);
-            if (fresh) {
-                *link = &last->group;
-                link = &last->group.next;
-            }
-        }
-        group_of[i] = &last->group;
-        last->group.count++;
-        last->group.bytes += push_item_bytes(item);
+        if (last == NULL || !push_same_partition(last->first, &items[i]))
+            last = push_group_of(arena, &table, &items[i]);
+        node_of[i] = last;
+        last->count++;
     }
+    *group_count = table.count;
     table_free(&table);
-    for (struct push_group *g = first; g != NULL; g = g->next) {
-        g->items = arena_alloc(arena, g->count * sizeof *g->items);
-        g->count = 0;
+    struct push_group *groups = arena_zarray(arena, *group_count, sizeof *groups);
+    for (size_t i = 0; i < count; i++) {
+        if (node_of[i] == NULL)
+            continue;
+        struct push_group *g = &groups[node_of[i]->index];
+        if (g->count == 0) {
+            g->queue = items[i].queue;
+            g->partition = items[i].partition;
+            g->items = arena_alloc(arena, node_of[i]->count * sizeof *g->items);
+        }
+        g->items[g->count++] = &items[i];
+        g->bytes += push_item_bytes(&items[i]);
     }
-    for (size_t i = 0; i < count; i++)
-        if (items[i].leader == NULL)
-            group_of[i]->items[group_of[i]->count++] = &items[i];
-    return first;
+    return groups;
 }

@@ -63,13 +63,12 @@ static size_t segment_ids(struct push_originals *o, size_t next, int64_t base, s
 {
     struct frame frame;
     struct err err;
-    size_t at = 0;
-    if (!segment_unpack(o->w->unpacker, blob, &o->w->frames, &err)) {
+    struct segment_iter it;
+    if (!segment_open(o->w->unpacker, blob, &it, &err)) {
         logger_error("push", "originals of duplicates: %s", err.text);
         return next;
     }
-    for (int64_t offset = base;
-         next < o->count && frame_read(buf_slice(&o->w->frames), &at, &frame); offset++) {
+    for (int64_t offset = base; next < o->count && segment_next(&it, &frame); offset++) {
         while (next < o->count && o->entries[next].offset < offset)
             next++; /* in no segment any more */
         if (next < o->count && o->entries[next].offset == offset)

@@ -2,35 +2,12 @@
 #ifndef WORKER_STREAM_SINKS_H
 #define WORKER_STREAM_SINKS_H
 
-#include "log/txn_hash.h"
-#include "pg/params.h"
-#include "shm/dedup_params.h"
-#include "wire/json.h"
-#include "worker/core/worker.h"
-
-#include <libpq-fe.h>
-
-struct sink_item {
-    struct table_node node; /* by id and partition, to find repeats in the call */
-    struct slice queue, partition, transaction_id, payload;
-    struct uuid message_id;
-    struct txn_hash hash;
-    struct sink_item *leader; /* an earlier item of the same id and partition; NULL = none */
-    bool duplicate;           /* stored before this cycle */
-    int64_t offset;
-};
-
-/* The items for one partition that are not stored yet, in request order. */
-struct sink_segment {
-    struct table_node node; /* by (queue, partition) */
-    struct sink_item **items;
-    size_t count;
-};
+#include "worker/push/push_bind.h"
 
 struct stream_sinks {
     size_t count;
-    struct sink_item *items; /* in the arena, as are: */
-    struct sink_segment **segments;
+    struct push_item *items; /* in the arena, as are: */
+    struct push_group *segments;
     struct dedup_vouch *vouches; /* for the segments, of the last try */
     size_t segment_count;
 };

@@ -292,7 +292,6 @@ bool timer_ops_parse(struct worker *w, struct json_value array, bool rider, stru
 static void timer_bind_blobs(struct worker *w, const struct timer_ops *ops,
                              struct pg_params *params)
 {
-    struct buf frames = {0}, blob = {0};
     pg_array_begin(params, PG_BYTEA);
     for (size_t i = 0; i < ops->count; i++) {
         const struct timer_op *op = &ops->list[i];
@@ -302,15 +301,10 @@ static void timer_bind_blobs(struct worker *w, const struct timer_ops *ops,
         }
         struct frame frame = {
             .message_id = op->message_id, .transaction_id = op->txn, .payload = op->payload};
-        buf_clear(&frames);
-        buf_clear(&blob);
-        frame_append(&frames, &frame);
-        segment_pack(w->packer, buf_slice(&frames), &blob);
-        pg_array_bytes(params, buf_slice(&blob));
+        segment_append(w->packer, &frame);
+        pg_array_bytes(params, segment_finish(w->packer));
     }
     pg_array_end(params);
-    buf_free(&frames);
-    buf_free(&blob);
 }
 
 /* One array; `put` appends the value of an operation, NULL for a cancel unless `always`. */

@@ -249,10 +249,8 @@ static void get_write_payload(struct worker *w, const PGresult *r, struct buf *b
 {
     struct err err;
     struct frame frame;
-    size_t at = 0;
     BUF_PUT_LITERAL(body, ",\"payload\":");
-    if (!segment_unpack(w->unpacker, pg_get_bytes(r, 0, TIMER_BLOB), &w->frames, &err) ||
-        !frame_read(buf_slice(&w->frames), &at, &frame)) {
+    if (!segment_read_frame(w->unpacker, pg_get_bytes(r, 0, TIMER_BLOB), 0, &frame, &err)) {
         logger_error("timers", "the message of a timer cannot be read");
         BUF_PUT_LITERAL(body, "null");
         return;

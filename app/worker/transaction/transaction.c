@@ -182,7 +182,7 @@ static void read_done(struct pg_job *job, const struct pg_outcome *outcome)
             continue;
         d->readable = segment_read_frame(w->unpacker, pg_get_bytes(outcome->result, row, READ_BLOB),
                                          d->offset - pg_get_int8(outcome->result, row, READ_BASE),
-                                         &w->frames, &frame, &err);
+                                         &frame, &err);
         if (!d->readable) {
             logger_error("transaction", "poison message cannot be read: %s", err.text);
             continue;

@@ -68,7 +68,7 @@ static bool parse_push(struct txn_parse *p, struct json_iter *at, const char *wh
     struct transaction *t = p->t;
     struct push_item *item = &t->pushes[t->push_count++];
     struct err err;
-    int status = push_item_parse(p->arena, at, true, item, &err);
+    int status = push_item_parse(p->arena, at, PUSH_TRANSACTION, item, &err);
     if (status != 0)
         return refuse(p->refusal, status, "%s: %s", where, err.text);
     t->entries[t->entry_count++].push = item;
@@ -331,15 +331,9 @@ static void gather(struct txn_parse *p)
 {
     struct transaction *t = p->t;
     push_items_mark_repeats(p->arena, t->pushes, t->push_count);
-    struct push_group *first = push_items_group(p->arena, t->pushes, t->push_count);
-    for (struct push_group *g = first; g != NULL; g = g->next)
-        t->group_count++;
-    t->groups = arena_zarray(p->arena, t->group_count, sizeof *t->groups);
-    size_t at = 0;
-    for (struct push_group *g = first; g != NULL; g = g->next)
-        t->groups[at++] = *g;
+    t->groups = push_items_group(p->arena, t->pushes, t->push_count, &t->group_count);
     t->cursors = arena_alloc(p->arena, t->cursor_count * sizeof *t->cursors);
-    at = 0;
+    size_t at = 0;
     for (struct txn_cursor *c = p->first; c != NULL; c = c->next) {
         t->cursors[at++] = c;
         c->acks = arena_alloc(p->arena, c->count * sizeof(struct ack_item *));
