@@ -14,6 +14,7 @@ as $$
         select c.partition_id, c.consumer_group
         from queen.log_consumers c
         where c.worker_id = p_worker and c.lease_expires_at >= clock_timestamp() and p_worker <> ''
+          and c.partition_id = queen.scope_partition_v1(c.partition_id)
         order by c.partition_id, c.consumer_group
         for update
     ), moved as (

@@ -94,7 +94,8 @@ begin
            from jsonb_populate_record(null::queen.queues, v_new) as n)
     where q.id = v_id;
 
-    return jsonb_build_object('configured', true, 'queueId', v_id, 'partitionId', null, 'queue', p_queue,
+    return jsonb_build_object('configured', true, 'queueId', v_id, 'partitionId', null,
+                              'queue', queen.name_plain_v1(p_queue),
                               'namespace', v_new ->> 'namespace', 'task', v_new ->> 'task',
                               'storage', 'segments',
                               'options', (select jsonb_object_agg(s.option, v_new -> s.col)

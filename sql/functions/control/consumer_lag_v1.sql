@@ -11,7 +11,7 @@ returns table (queue_id uuid, queue text, partition_id uuid, partition text, con
                worker_id text, leased boolean, total_consumed bigint, lag bigint, oldest timestamptz)
 language sql stable
 as $$
-    select q.id, q.name, p.id, p.name, c.consumer_group, c.worker_id,
+    select q.id, queen.name_plain_v1(q.name), p.id, p.name, c.consumer_group, c.worker_id,
            coalesce(c.lease_expires_at >= clock_timestamp(), false), c.total_consumed, l.lag, h.created_at
     from queen.log_consumers c
     join queen.log_partitions p on p.id = c.partition_id
@@ -21,5 +21,5 @@ as $$
     left join lateral (
         select x.created_at from queen.log_head_v1(p.id, greatest(c.committed + 1, p.log_start)) as x
         where l.lag > 0) as h on true
-    where p_group is null or c.consumer_group = p_group;
+    where (p_group is null or c.consumer_group = p_group) and queen.scope_has_v1(q.name);
 $$;

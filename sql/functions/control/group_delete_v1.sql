@@ -20,7 +20,7 @@ begin
     select array_agg(t.id) into v_queues
     from (select q.id
           from queen.queues q
-          where (p_queue is null or q.name = p_queue)
+          where (p_queue is null or q.name = p_queue) and queen.scope_has_v1(q.name)
             and (exists (select 1 from queen.consumer_groups_metadata m
                          where m.queue_id = q.id and m.consumer_group = p_group)
                  or exists (select 1 from queen.log_partitions p

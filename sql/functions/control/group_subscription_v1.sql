@@ -14,12 +14,13 @@ language plpgsql
 as $$
 declare
     v_moment constant timestamptz := queen.time_parameter_v1('subscriptionTimestamp', p_timestamp);
+    v_queues constant uuid[] := array(select queen.scope_queue_ids_v1());
     v_rows bigint;
 begin
-    perform 1 from queen.consumer_groups_metadata m where m.consumer_group = p_group
+    perform 1 from queen.consumer_groups_metadata m where m.consumer_group = p_group and m.queue_id = any (v_queues)
     order by m.queue_id for update;
     update queen.consumer_groups_metadata m set subscription_timestamp = v_moment
-    where m.consumer_group = p_group;
+    where m.consumer_group = p_group and m.queue_id = any (v_queues);
     get diagnostics v_rows = row_count;
     return json_build_object('success', true, 'consumerGroup', p_group, 'newTimestamp', p_timestamp,
                              'rowsUpdated', v_rows)::text;

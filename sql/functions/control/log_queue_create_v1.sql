@@ -12,9 +12,9 @@ language sql
 as $$
     insert into queen.queues (id, name, namespace, task)
     select queen.uuid_v7_v1(), n.name,
-           case when position('.' in n.name) > 0 then split_part(n.name, '.', 1) else '' end,
-           split_part(n.name, '.', 2)
-    from (select distinct u.name from unnest(p_names) as u (name)) as n
+           case when position('.' in n.plain) > 0 then split_part(n.plain, '.', 1) else '' end,
+           split_part(n.plain, '.', 2)
+    from (select distinct u.name, queen.name_plain_v1(u.name) as plain from unnest(p_names) as u (name)) as n
     where n.name <> ''
       and not exists (select 1 from queen.queues q where q.name = n.name)
     order by n.name

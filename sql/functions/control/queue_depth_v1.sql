@@ -17,7 +17,7 @@ as $$
                                      nullif(p_group, '')) as p
     )
     select json_build_object(
-        'queue', q.name, 'group', nullif(p_group, ''), 'pending', s.pending, 'processing', s.processing,
+        'queue', queen.name_plain_v1(q.name), 'group', nullif(p_group, ''), 'pending', s.pending, 'processing', s.processing,
         'ready', s.ready, 'partitionsPending', s.partitions_pending, 'partitionsReady', s.partitions_ready,
         'conflation', c.conflates,
         'effectivePending', case when c.conflates then s.partitions_pending else s.pending end,

@@ -11,7 +11,7 @@ returns text
 language sql stable
 as $$
     select json_build_object(
-        'id', q.id, 'name', q.name, 'namespace', q.namespace, 'task', q.task,
+        'id', q.id, 'name', queen.name_plain_v1(q.name), 'namespace', q.namespace, 'task', q.task,
         'createdAt', queen.time_text_v1(q.created_at)::json,
         'options', (select json_object_agg(o.option, to_jsonb(q) -> o.col) from queen.queue_options_v1() as o),
         'partitions', coalesce(l.partitions, '[]'),

@@ -10,10 +10,10 @@ language sql stable
 as $$
     with page as materialized (
         select q.id, q.name, q.namespace, q.task, q.created_at
-        from queen.queues q order by q.name limit p_limit offset p_offset
+        from queen.queues q where queen.scope_has_v1(q.name) order by q.name limit p_limit offset p_offset
     )
     select json_build_object('queues', coalesce(json_agg(json_build_object(
-               'id', q.id, 'name', q.name, 'namespace', q.namespace, 'task', q.task,
+               'id', q.id, 'name', queen.name_plain_v1(q.name), 'namespace', q.namespace, 'task', q.task,
                'createdAt', queen.time_text_v1(q.created_at)::json,
                'partitions', coalesce(l.partitions, 0), 'retainedBytes', coalesce(u.bytes, 0),
                'segments', json_build_object('segments', coalesce(u.segments, 0), 'messages', coalesce(l.total, 0)),

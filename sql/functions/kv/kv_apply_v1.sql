@@ -23,6 +23,7 @@ as $$
 declare
     c_budget constant bigint := 4 * 1024 * 1024;
     v_now timestamptz := coalesce(p_now, now());
+    c_prefix constant text := queen.tenant_prefix_v1(queen.scope_tenant_v1());
     v_results text[];
     v_op jsonb;
     v_index int;
@@ -46,6 +47,9 @@ begin
                  (case when e.op ->> 'op' not in ('getMany', 'getPrefix') then e.op ->> 'key' end) collate "C",
                  e.ord
     loop
+        if c_prefix <> '' then
+            v_op := jsonb_set(v_op, '{ns}', to_jsonb(c_prefix || (v_op ->> 'ns')));
+        end if;
         v_head := '{"op":' || (v_op -> 'op')::text;
         if v_op ->> 'op' = 'get' then
             select * into v_row from queen.kv k
@@ -78,7 +82,7 @@ begin
                 raise exception 'kv_precondition_failed: operation %: %', v_index, v_write.reason
                     using errcode = '23514',
                           detail = '{"index":' || v_index || ',"op":' || (v_op -> 'op')::text
-                                   || ',"ns":' || (v_op -> 'ns')::text || ',"key":' || (v_op -> 'key')::text
+                                   || ',"ns":' || (p_ops -> v_index -> 'ns')::text || ',"key":' || (v_op -> 'key')::text
                                    || ',"reason":"' || v_write.reason || '","version":' || v_write.version
                                    || ',"value":' || coalesce(v_write.value, 'null') || '}';
             end if;

@@ -11,16 +11,21 @@ returns table (namespace text, keys bigint)
 language sql stable
 as $$
     select queen.kv_require_on_v1();
-    with recursive names as (
-        (select k.namespace, 1 as n from queen.kv k order by k.namespace limit 1)
+    with recursive tenant (prefix) as (
+        select queen.tenant_prefix_v1(queen.scope_tenant_v1())
+    ), names (namespace, n) as ( -- n counts the caller's namespaces before this one
+        select (select k.namespace from queen.kv k where k.namespace > t.prefix order by k.namespace limit 1), 0
+        from tenant t
         union all
         select (select k.namespace from queen.kv k where k.namespace > names.namespace order by k.namespace limit 1),
-               names.n + 1
-        from names
-        where names.namespace is not null and names.n < p_limit
+               names.n + (strpos(substr(names.namespace, length(t.prefix) + 1), '/') = 0)::int
+        from names, tenant t
+        where starts_with(names.namespace, t.prefix) and names.n < p_limit
     )
-    select names.namespace, (select count(*) from queen.kv k where k.namespace = names.namespace)
-    from names
-    where names.namespace is not null
+    select substr(names.namespace, length(t.prefix) + 1),
+           (select count(*) from queen.kv k where k.namespace = names.namespace)
+    from names, tenant t
+    where starts_with(names.namespace, t.prefix) and strpos(substr(names.namespace, length(t.prefix) + 1), '/') = 0
+      and names.n < p_limit
     order by names.namespace;
 $$;

@@ -14,11 +14,11 @@ returns table (id uuid, transaction_id bytea, partition_id uuid, queue text, par
 language sql volatile -- so that it is not inlined: a malformed time is refused whatever rows there are
 as $$
     with page as materialized (
-        select d.*, q.name as queue, p.name as partition
+        select d.*, queen.name_plain_v1(q.name) as queue, p.name as partition
         from queen.log_dlq d
         join queen.log_partitions p on p.id = d.partition_id
         join queen.queues q on q.id = p.queue_id
-        where (coalesce(p_queue, '') = '' or q.name = p_queue)
+        where (coalesce(p_queue, '') = '' or q.name = p_queue) and queen.scope_has_v1(q.name)
           and (coalesce(p_group, '') = '' or d.consumer_group = p_group)
           and (coalesce(p_partition, '') = '' or p.name = p_partition)
           and (p_from is null or d.failed_at >= p_from) and (p_to is null or d.failed_at <= p_to)

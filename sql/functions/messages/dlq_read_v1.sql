@@ -19,5 +19,6 @@ as $$
          order by e.failed_at desc, e.id limit 1)
     ) as d
     join queen.log_partitions p on p.id = d.partition_id
-    join queen.queues q on q.id = p.queue_id;
+    join queen.queues q on q.id = p.queue_id
+    where queen.scope_has_v1(q.name);
 $$;

@@ -10,7 +10,8 @@ language sql
 as $$
     with letters as materialized (
         select d.id from queen.log_dlq d
-        where d.partition_id = p_partition_id and md5(d.transaction_id) = md5(p_txn) and d.transaction_id = p_txn
+        where d.partition_id = queen.scope_partition_v1(p_partition_id)
+          and md5(d.transaction_id) = md5(p_txn) and d.transaction_id = p_txn
         order by d.id for update
     ), gone as (
         delete from queen.log_dlq d using letters l where d.id = l.id returning 1

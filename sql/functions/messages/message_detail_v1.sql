@@ -15,7 +15,7 @@ returns table (partition text, queue text, namespace text, task text, priority i
                config text, consumer_groups text)
 language sql stable
 as $$
-    select p.name, q.name, q.namespace, q.task, q.priority, p.txns_start, s.off, s.base_offset, s.created_at, s.blob,
+    select p.name, queen.name_plain_v1(q.name), q.namespace, q.task, q.priority, p.txns_start, s.off, s.base_offset, s.created_at, s.blob,
            case when s.off is not null then
                queen.message_status_v1(p.id, s.off, g.completed_upto, g.span_from, g.span_to) end,
            (select count(*) from unnest(g.committed) as c (o) where c.o >= s.off)::int, cardinality(g.committed),
@@ -43,5 +43,5 @@ as $$
     left join lateral (
         select e.error, e.retry_count from queen.log_dlq e
         where e.partition_id = p.id and e."offset" = s.off order by e.failed_at desc limit 1) as d on true
-    where p.id = p_partition_id;
+    where p.id = p_partition_id and queen.scope_has_v1(q.name);
 $$;

@@ -46,7 +46,7 @@ begin
         join queen.queues q on q.id = p.queue_id
         where p.last_write_at >= v_floor - interval '1 second'
           and (p_queue = '' or q.name = p_queue) and (p_partition = '' or p.name = p_partition)
-          and (p_namespace = '' or q.namespace = p_namespace) and (p_task = '' or q.task = p_task)
+          and (p_namespace = '' or q.namespace = p_namespace) and (p_task = '' or q.task = p_task) and queen.scope_has_v1(q.name)
           and (p_to is null or p.oldest_live_at is null or p.oldest_live_at <= p_to)
           and case p_status
                   when 'dead_letter' then exists (select 1 from queen.log_dlq d where d.partition_id = p.id)
@@ -142,7 +142,7 @@ begin
         select t.pid, g.* from (select distinct p.pid from page p) as t
         cross join lateral queen.log_progress_v1(t.pid) as g
     )
-    select g.pid, lp.name, q.name, q.namespace, q.task, q.priority, g.base, g.off, g.at,
+    select g.pid, lp.name, queen.name_plain_v1(q.name), q.namespace, q.task, q.priority, g.base, g.off, g.at,
            queen.message_status_v1(g.pid, g.off, r.completed_upto, r.span_from, r.span_to),
            (select count(*) from unnest(r.committed) as c (o) where c.o >= g.off)::int,
            cardinality(r.committed), r.lease_expires_at,

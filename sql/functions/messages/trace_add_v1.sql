@@ -14,8 +14,9 @@ language sql
 as $$
     with trace as (
         insert into queen.message_traces (id, partition_id, transaction_id, consumer_group, event_type, data,
-                                          worker_id, created_at)
-        values (p_id, p_partition_id, p_txn, p_group, p_event, p_data, p_worker, clock_timestamp())
+                                          worker_id, created_at, tenant)
+        values (p_id, p_partition_id, p_txn, p_group, p_event, p_data, p_worker, clock_timestamp(),
+                queen.scope_tenant_v1()::uuid)
         on conflict do nothing
         returning id, created_at
     )

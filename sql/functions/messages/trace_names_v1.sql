@@ -20,11 +20,11 @@ as $$
     ), seen as materialized (
         select s.name, (select n.created_at from queen.message_trace_names n
                         where n.trace_name = s.name order by n.created_at desc limit 1) as last_seen
-        from names s where s.name is not null
+        from names s where s.name is not null and queen.name_tenant_v1(s.name) = queen.scope_tenant_v1()
     ), page as materialized (
         select s.* from seen s order by s.last_seen desc, s.name limit p_limit offset p_offset
     )
-    select a.total, p.name, c.traces, c.messages, p.last_seen
+    select a.total, queen.name_plain_v1(p.name), c.traces, c.messages, p.last_seen
     from (select count(*) as total from seen) as a
     left join page p on true
     left join lateral (

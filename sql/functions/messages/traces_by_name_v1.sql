@@ -13,24 +13,25 @@ returns table (total bigint, id uuid, event_type text, data text, consumer_group
 language sql stable
 as $$
     with page as materialized (
-        select m.*, q.name as queue, p.name as partition
+        select m.*, queen.name_plain_v1(q.name) as queue, p.name as partition
         from queen.message_trace_names n
         join queen.message_traces m on m.id = n.trace_id
         join queen.log_partitions p on p.id = m.partition_id
         join queen.queues q on q.id = p.queue_id
-        where n.trace_name = p_name
+        where n.trace_name = p_name and queen.scope_has_v1(q.name)
         order by n.created_at, n.trace_id
         limit p_limit offset p_offset
     )
     select a.total, t.id, t.event_type, t.data, t.consumer_group, t.worker_id, t.created_at,
-           (select json_agg(o.trace_name order by o.trace_name)::text
+           (select json_agg(queen.name_plain_v1(o.trace_name) order by o.trace_name)::text
             from queen.message_trace_names o where o.trace_id = t.id),
            t.transaction_id, t.partition_id, t.queue, t.partition
     from (select count(*) as total
           from queen.message_trace_names n
           join queen.message_traces m on m.id = n.trace_id
           join queen.log_partitions p on p.id = m.partition_id
-          where n.trace_name = p_name) as a
+          join queen.queues q on q.id = p.queue_id
+          where n.trace_name = p_name and queen.scope_has_v1(q.name)) as a
     left join page t on true
     where queen.listing_fits_v1((select sum(octet_length(b.data)) from page b))
     order by t.created_at, t.id;

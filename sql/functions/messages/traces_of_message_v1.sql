@@ -15,11 +15,13 @@ as $$
         select t.*
         from queen.message_traces t
         where t.partition_id = p_partition_id and md5(t.transaction_id) = md5(p_txn) and t.transaction_id = p_txn
+          and t.tenant = queen.scope_tenant_v1()::uuid
+          and (queen.scope_queues_v1() is null or queen.scope_owns_v1(p_partition_id))
         order by t.created_at, t.id
         limit p_limit offset p_offset
     )
     select t.id, t.event_type, t.data, t.consumer_group, t.worker_id, t.created_at,
-           coalesce((select json_agg(n.trace_name order by n.trace_name)::text
+           coalesce((select json_agg(queen.name_plain_v1(n.trace_name) order by n.trace_name)::text
                      from queen.message_trace_names n where n.trace_id = t.id), '[]')
     from page t
     where queen.listing_fits_v1((select sum(octet_length(b.data)) from page b))

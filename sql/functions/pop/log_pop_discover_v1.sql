@@ -40,7 +40,7 @@ declare
 begin
     select array_agg(q.id) into v_ids
     from queen.queues q
-    where (p_namespace = '' or q.namespace = p_namespace) and (p_task = '' or q.task = p_task);
+    where (p_namespace = '' or q.namespace = p_namespace) and (p_task = '' or q.task = p_task) and queen.scope_has_v1(q.name);
     if v_ids is not null then
         select array_agg(u.id) filter (where u.registered), array_agg(u.id) filter (where u.conflation),
                case when bool_and(coalesce(u.conflation, p_conflate, false))

@@ -11,7 +11,7 @@ returns text
 language sql stable
 as $$
     select coalesce(json_agg(json_build_object(
-               'queueName', t.name, 'popCount', t.consumed, 'avgLagMs', t.lag_avg_ms, 'maxLagMs', t.lag_max_ms,
+               'queueName', queen.name_plain_v1(t.name), 'popCount', t.consumed, 'avgLagMs', t.lag_avg_ms, 'maxLagMs', t.lag_max_ms,
                'bucketMinutes', t.minutes, 'bucketTime', queen.time_text_v1(t.bucket)::json)
                order by t.bucket desc, t.name), '[]')::text
     from (select queen.time_bucket_v1(w.minutes, m.minute) as bucket, w.minutes, q.name, sum(m.consumed) as consumed,
@@ -19,7 +19,7 @@ as $$
           from queen.time_window_v1(p_from, p_to, interval '1 hour') as w
           join queen.queue_metrics_minute m on m.minute >= date_trunc('minute', w.since) and m.minute <= w.until
           join queen.queues q on q.id = m.queue_id
-          where p_queue = '' or q.name = p_queue
+          where (p_queue = '' or q.name = p_queue) and queen.scope_has_v1(q.name)
           group by 1, 2, 3
           order by 1 desc, 3
           limit p_limit offset p_offset) as t;

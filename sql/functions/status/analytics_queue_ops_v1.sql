@@ -13,7 +13,8 @@ as $$
     with w as materialized (
         select x.* from queen.time_window_v1(p_from, p_to, interval '1 hour') as x
     ), points as materialized (
-        select queen.time_bucket_v1(w.minutes, m.minute) as bucket, q.name, sum(m.seconds)::numeric as seconds,
+        select queen.time_bucket_v1(w.minutes, m.minute) as bucket, queen.name_plain_v1(q.name) as name,
+               sum(m.seconds)::numeric as seconds,
                sum(m.pushed) as pushed, sum(m.consumed) as consumed,
                (array_agg(m.partitions order by m.minute desc))[1] as partitions,
                (array_agg(m.partitions order by m.minute desc))[1] - (array_agg(m.partitions order by m.minute))[1] as grown,
@@ -21,7 +22,7 @@ as $$
         from w
         join queen.queue_metrics_minute m on m.minute >= date_trunc('minute', w.since) and m.minute <= w.until
         join queen.queues q on q.id = m.queue_id
-        where p_queue = '' or q.name = p_queue
+        where (p_queue = '' or q.name = p_queue) and queen.scope_has_v1(q.name)
         group by 1, 2
         order by 1 desc, 2
         limit p_limit offset p_offset

@@ -19,7 +19,8 @@ as $$
                sum(h.messages) as total, count(*) as events
         from w
         join queen.retention_history h on h.executed_at >= w.since and h.executed_at <= w.until
-        where p_queue = '' or h.queue_id = (select q.id from queen.queues q where q.name = p_queue)
+        where (p_queue = '' or h.queue_id = (select q.id from queen.queues q where q.name = p_queue))
+          and (queen.scope_v1() is null or h.queue_id in (select i from queen.scope_queue_ids_v1() as i))
         group by 1
     )
     select json_build_object(

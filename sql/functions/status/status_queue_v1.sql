@@ -12,7 +12,7 @@ language sql stable
 as $$
     select json_build_object(
         'queue', json_build_object(
-            'id', q.id, 'name', q.name, 'namespace', q.namespace, 'task', q.task, 'priority', q.priority,
+            'id', q.id, 'name', queen.name_plain_v1(q.name), 'namespace', q.namespace, 'task', q.task, 'priority', q.priority,
             'createdAt', queen.time_text_v1(q.created_at)::json,
             'config', json_build_object('leaseTime', q.lease_time, 'retryLimit', q.retry_limit, 'retryDelay', q.retry_delay,
                                         'ttl', q.ttl, 'maxQueueSize', q.max_size,

@@ -12,11 +12,11 @@ as $$
     with page as materialized (
         select q.* from queen.queues q
         where (p_queue = '' or q.name = p_queue) and (p_namespace = '' or q.namespace = p_namespace)
-          and (p_task = '' or q.task = p_task)
+          and (p_task = '' or q.task = p_task) and queen.scope_has_v1(q.name)
         order by q.created_at desc, q.name limit p_limit offset p_offset
     )
     select json_build_object('queues', coalesce(json_agg(json_build_object(
-               'id', q.id, 'name', q.name, 'namespace', q.namespace, 'task', q.task,
+               'id', q.id, 'name', queen.name_plain_v1(q.name), 'namespace', q.namespace, 'task', q.task,
                'createdAt', queen.time_text_v1(q.created_at)::json, 'partitions', coalesce(l.partitions, 0),
                'messages', json_build_object(
                    'total', coalesce(l.total, 0), 'pending', coalesce(l.pending, 0), 'processing', coalesce(l.processing, 0),

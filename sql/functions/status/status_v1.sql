@@ -88,7 +88,7 @@ as $$
             'dbPoolActive', coalesce(p.size - p.idle, 0), 'dbPoolIdle', coalesce(p.idle, 0),
             'dbPoolSize', coalesce(p.size, 0)) order by p.bucket desc), '[]') from points p),
         'queues', (select coalesce(json_agg(json_build_object(
-            'id', c.id, 'name', c.name, 'namespace', c.namespace, 'task', c.task, 'partitions', c.partitions,
+            'id', c.id, 'name', queen.name_qualified_v1(c.name), 'namespace', c.namespace, 'task', c.task, 'partitions', c.partitions,
             'totalConsumed', c.consumed) order by c.name), '[]')
             from (select x.*, l.partitions, l.consumed from chosen x join load l on l.queue_id = x.id
                   where l.total > 0 order by x.name limit 1000) as c),

@@ -53,12 +53,13 @@ declare
     v_sinks uuid[] := '{}';
 begin
     select q.name into v_queue
-    from queen.log_partitions p join queen.queues q on q.id = p.queue_id where p.id = p_partition_id;
+    from queen.log_partitions p join queen.queues q on q.id = p.queue_id
+    where p.id = p_partition_id and queen.scope_has_v1(q.name);
     begin
         if v_queue is null then
             raise exception 'partition not found' using errcode = 'QS002';
         end if;
-        if not exists (select 1 from queen.stream_queries q where q.id = p_query_id) then
+        if not exists (select 1 from queen.stream_queries q where q.id = p_query_id and queen.scope_has_v1(q.source_queue)) then
             raise exception 'query not found' using errcode = 'QS002';
         end if;
         select 'Unknown state_op type: ' || u.type into v_error

@@ -28,7 +28,10 @@ begin
     end if;
 
     select q.id, q.config_hash into query_id, v_hash
-    from queen.stream_queries q where q.name = p_name for update;
+    from queen.stream_queries q where q.name = p_name and queen.scope_has_v1(q.source_queue) for update;
+    if not found then
+        return; -- query_id is NULL: the name belongs to a query outside the caller's queues claim
+    end if;
     if v_hash <> p_config_hash and not p_reset then
         mismatch := true;
         return;

@@ -66,6 +66,10 @@ begin
     if v_count = 0 then
         return null;
     end if;
+    if queen.scope_v1() is not null then
+        p_pids := array(select queen.scope_partition_v1(u.pid)
+                        from unnest(p_pids) with ordinality as u (pid, ord) order by u.ord);
+    end if;
 
     select array_agg(l.ord), array_agg(l.worker_id order by l.ord), array_agg(l.lease_expires_at order by l.ord),
            array_agg(l.batch_end order by l.ord)

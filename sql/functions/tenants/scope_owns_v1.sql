@@ -1,0 +1,14 @@
+-- scope_owns_v1: whether a partition exists and belongs to a queue that the caller may see.
+--
+-- Tables:     log_partitions, queues (read)
+create or replace function queen.scope_owns_v1(p_partition_id uuid)
+returns boolean
+language plpgsql stable
+set enable_seqscan = off
+set plan_cache_mode = force_generic_plan
+as $$
+begin
+    return coalesce((select queen.scope_has_v1(q.name) from queen.queues q
+                     where q.id = (select p.queue_id from queen.log_partitions p where p.id = p_partition_id)), false);
+end
+$$;
