@@ -2,6 +2,7 @@
 #include "base/logger.h"
 
 #include "base/clock.h"
+#include "base/logger_line.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -9,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+#include <xxhash.h>
 
 static const char *logger_program = "queen";
 static enum logger_level logger_max = LOGGER_INFO;
@@ -32,57 +34,77 @@ bool logger_set_level(const char *name, struct err *err)
 }
 
 /* How many lines of one kind were written lately. */
-enum { PACE_KINDS = 64, PACE_LINES = 10, PACE_MS = 10000 };
+enum { PACE_KINDS = 256, PACE_LINES = 10, PACE_MS = 10000 };
 static struct logger_pace {
-    const char *target, *fmt;
+    uint64_t kind; /* hash of the target and the format or message */
     uint64_t since_ms;
     uint32_t lines;
 } paces[PACE_KINDS];
 static pthread_mutex_t paces_lock = PTHREAD_MUTEX_INITIALIZER;
 
+/* The entry of this kind, or else the oldest one, emptied for it. Call with the lock held. */
+static struct logger_pace *logger_pace_of(uint64_t kind)
+{
+    struct logger_pace *oldest = paces;
+    for (struct logger_pace *p = paces; p < paces + PACE_KINDS; p++) {
+        if (p->kind == kind)
+            return p;
+        if (p->since_ms < oldest->since_ms)
+            oldest = p;
+    }
+    *oldest = (struct logger_pace){.kind = kind, .since_ms = clock_mono_ms()};
+    return oldest;
+}
+
 /* False: this line is left out. missed: how many like it were, before this one. */
 static bool logger_has_room(const char *target, const char *fmt, uint32_t *missed)
 {
-    struct logger_pace *p = &paces[((uintptr_t)fmt / 8 + (uintptr_t)target) % PACE_KINDS];
-    uint64_t now = clock_mono_ms();
+    uint64_t kind = XXH64(fmt, strlen(fmt), XXH64(target, strlen(target), 0));
     (void)pthread_mutex_lock(&paces_lock);
-    bool same = p->fmt == fmt && p->target == target;
+    struct logger_pace *p = logger_pace_of(kind);
+    uint64_t now = clock_mono_ms();
     *missed = 0;
-    if (!same || now - p->since_ms >= PACE_MS) {
-        *missed = same && p->lines > PACE_LINES ? p->lines - PACE_LINES : 0;
-        *p = (struct logger_pace){.target = target, .fmt = fmt, .since_ms = now};
+    if (now - p->since_ms >= PACE_MS) {
+        *missed = p->lines > PACE_LINES ? p->lines - PACE_LINES : 0;
+        *p = (struct logger_pace){.kind = kind, .since_ms = now};
     }
     bool room = p->lines++ < PACE_LINES;
     (void)pthread_mutex_unlock(&paces_lock);
     return room;
 }
 
-static void logger_write(enum logger_level level, const char *target, const char *fmt, va_list ap)
+static void logger_emit(struct logger_entry *entry)
 {
-    static const char *const names[] = {"ERROR", "WARN", "INFO", "DEBUG"};
-    uint32_t missed = 0;
-    if (level > logger_max || (level <= LOGGER_WARN && !logger_has_room(target, fmt, &missed)))
-        return;
-    char text[2048];
-    char when[CLOCK_ISO_SIZE];
-    clock_iso_utc(clock_wall_us(), when);
-    int head = snprintf(text, 128, "%s %s %s[%d] %.40s: ", when, names[level], logger_program,
-                        (int)getpid(), target);
-    size_t used = head > 127 ? 127 : (size_t)head;
-    int body = vsnprintf(text + used, sizeof text - used - 1, fmt, ap);
-    size_t end = used + (body < 0 ? 0 : (size_t)body);
-    if (missed > 0 && end < sizeof text - 64)
-        end += (size_t)snprintf(text + end, 64, " (%u more like it were left out)", missed);
-    if (end > sizeof text - 2)
-        end = sizeof text - 2;
-    for (size_t i = used; i < end; i++)
-        if ((unsigned char)text[i] < 0x20 || text[i] == 0x7f)
-            text[i] = text[i] == '\n' ? ' ' : '?'; /* libpq's texts have several lines */
-    text[end] = '\n';
     int saved = errno;
-    ssize_t ignored = write(STDERR_FILENO, text, end + 1);
+    struct logger_line line;
+    entry->program = logger_program;
+    logger_line_text(&line, entry);
+    ssize_t ignored = write(STDERR_FILENO, line.text, line.n);
     (void)ignored; /* nowhere left to report a log that cannot be written */
     errno = saved;
+}
+
+static void logger_write(enum logger_level level, const char *target, const char *fmt, va_list ap)
+{
+    char text[2048];
+    struct logger_entry entry = {.level = level, .target = target, .message = text};
+    if (level > logger_max ||
+        (level <= LOGGER_WARN && !logger_has_room(target, fmt, &entry.suppressed)))
+        return;
+    (void)vsnprintf(text, sizeof text, fmt, ap);
+    logger_emit(&entry);
+}
+
+void logger_event(enum logger_level level, const char *target, const char *message,
+                  const struct logger_field *fields, size_t field_count)
+{
+    struct logger_entry entry = {.level = level,
+                                 .target = target,
+                                 .message = message,
+                                 .fields = fields,
+                                 .field_count = field_count};
+    if (level <= logger_max && logger_has_room(target, message, &entry.suppressed))
+        logger_emit(&entry);
 }
 
 #define LOGGER_DEFINE(name, level)                                                                 \

@@ -11,6 +11,7 @@
 #define BASE_LOGGER_H
 
 #include "base/err.h"
+#include "base/slice.h"
 
 enum logger_level { LOGGER_ERROR, LOGGER_WARN, LOGGER_INFO, LOGGER_DEBUG };
 
@@ -24,5 +25,21 @@ void logger_error(const char *target, const char *fmt, ...) PRINTF_LIKE(2, 3);
 void logger_warn(const char *target, const char *fmt, ...) PRINTF_LIKE(2, 3);
 void logger_info(const char *target, const char *fmt, ...) PRINTF_LIKE(2, 3);
 void logger_debug(const char *target, const char *fmt, ...) PRINTF_LIKE(2, 3);
+
+/* The name is a literal. The value may be any bytes from a user; an empty one is left out. */
+struct logger_field {
+    const char *name;
+    struct slice value;
+};
+
+/* Logs `message name="value" ...`, with the values escaped and cut at 512 bytes. At every level,
+ * the rate limit applies to each pair of target and message. */
+void logger_event(enum logger_level level, const char *target, const char *message,
+                  const struct logger_field *fields, size_t field_count);
+
+/* LOGGER_EVENT(LOGGER_WARN, "push", "unknown field", {"queue", queue}, {"field", name}) */
+#define LOGGER_EVENT(level, target, message, ...)                                                  \
+    logger_event((level), (target), (message), (const struct logger_field[]){__VA_ARGS__},         \
+                 sizeof((const struct logger_field[]){__VA_ARGS__}) / sizeof(struct logger_field))
 
 #endif

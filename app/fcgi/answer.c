@@ -79,6 +79,7 @@ static void answer_put_head(struct channel *c, int status, const char *content_t
         die("content type of %zu bytes", content_type != NULL ? strlen(content_type) : 0);
     answer_put(c, (struct slice){head, (size_t)n});
     answer_put(c, headers);
+    answer_put(c, buf_slice(&c->request.answer_headers));
     answer_put(c, SLICE_LITERAL("\r\n"));
 }
 

@@ -88,6 +88,7 @@ static void channel_forget_request(struct channel *c)
     body_memory_release(&c->server->memory, c);
     buf_free(&r->body);
     buf_free(&r->answer);
+    buf_free(&r->answer_headers);
     arena_free(&r->arena);
     *r = (struct request){0};
     c->whole = false;
@@ -190,6 +191,8 @@ static void channel_head_read(struct channel *c)
     struct request *r = &c->request;
     struct fcgi_server *s = c->server;
     const char *wrong = head_parse(c->fcgi.envp, &r->head);
+    r->head.id = head_request_id(c->fcgi.envp, &r->arena);
+    request_add_header(r, "X-Request-Id", r->head.id);
     if (wrong != NULL) {
         channel_refuse(c, 400, wrong);
     } else if (r->head.content_length > s->config.max_body_bytes) {

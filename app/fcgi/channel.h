@@ -47,6 +47,7 @@ struct request {
     struct buf body;
     size_t body_reserved; /* bytes of the body memory budget held */
     struct arena arena;
+    struct buf answer_headers;       /* complete lines, from request_add_header() */
     void *state;                     /* the application's */
     void (*gone)(struct request *r); /* while parked */
     int status;                      /* of the answer */

@@ -1,7 +1,12 @@
 /* Picks the few FastCGI parameters that the application reads. */
 #include "fcgi/head.h"
 
+#include "base/uuid.h"
 #include "fcgi/body.h"
+
+#include <ctype.h>
+
+enum { HEAD_MAX_ID_BYTES = 128 };
 
 /* The value if param is "NAME=value", and no earlier one had that name. */
 static bool head_take(const char *param, const char *name, size_t name_n, struct slice *value)
@@ -29,4 +34,39 @@ const char *head_parse(char *const *params, struct request_head *head)
     if (head->method.n == 0 || head->target.n == 0)
         return "the request has no method or no target";
     return NULL;
+}
+
+struct slice head_header(char *const *params, const char *name)
+{
+    for (; *params != NULL; params++) {
+        if (strncmp(*params, "HTTP_", 5) != 0)
+            continue;
+        const char *param = *params + 5;
+        size_t i = 0;
+        while (name[i] != '\0' && param[i] == (name[i] == '-' ? '_' : toupper(name[i])))
+            i++;
+        if (name[i] == '\0' && param[i] == '=')
+            return slice_of(param + i + 1);
+    }
+    return (struct slice){0};
+}
+
+/* nginx/queen-http.conf applies the same rule, so that both logs show the same id. */
+static bool head_id_is_usable(struct slice id)
+{
+    for (size_t i = 0; i < id.n; i++)
+        if (!isalnum((unsigned char)id.p[i]) && strchr("_.:@=+/-", id.p[i]) == NULL)
+            return false;
+    return id.n > 0 && id.n <= HEAD_MAX_ID_BYTES;
+}
+
+struct slice head_request_id(char *const *params, struct arena *arena)
+{
+    struct slice given = head_header(params, "X-Request-Id");
+    if (head_id_is_usable(given))
+        return given;
+    struct uuid id = uuid_v7();
+    char *text = arena_alloc(arena, UUID_TEXT_SIZE);
+    uuid_format(&id, text);
+    return (struct slice){text, UUID_TEXT_SIZE};
 }

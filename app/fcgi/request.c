@@ -1,9 +1,27 @@
 /* What the application sees of a request: accessors, parking. Answers are in answer.c. */
+#include "fcgi/head.h"
 #include "fcgi/parts.h"
 
 const struct request_head *request_head(const struct request *r)
 {
     return &r->head;
+}
+
+struct slice request_header(const struct request *r, const char *name)
+{
+    return head_header(channel_of(r)->fcgi.envp, name);
+}
+
+void request_add_header(struct request *r, const char *name, struct slice value)
+{
+    struct buf *out = &r->answer_headers;
+    buf_put_slice(out, slice_of(name));
+    BUF_PUT_LITERAL(out, ": ");
+    buf_put_slice(out, value);
+    for (size_t i = out->n - value.n; i < out->n; i++)
+        if (out->p[i] < ' ' || out->p[i] > '~')
+            out->p[i] = '?';
+    BUF_PUT_LITERAL(out, "\r\n");
 }
 
 struct slice request_body(const struct request *r)

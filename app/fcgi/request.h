@@ -13,10 +13,20 @@ struct request_head {
     struct slice method;        /* "GET" */
     struct slice target;        /* as the client sent it: path and query, percent-encoded */
     struct slice authorization; /* header value or empty */
+    struct slice id;            /* X-Request-Id: the caller's if it is usable, else generated */
     uint64_t content_length;
 };
 
 const struct request_head *request_head(const struct request *r);
+
+/* The value of a request header, by its name in any letter case: "Content-Type". Empty if absent.
+ * nginx passes only the headers that nginx/queen-server.conf lists. */
+struct slice request_header(const struct request *r, const char *name);
+
+/* Adds a header to the answer, whichever code gives it later. The name is a literal. The value is
+ * copied, with every byte outside printable ASCII replaced by '?'. nginx accepts 16 KiB of headers
+ * in all, so callers bound what they take from users. */
+void request_add_header(struct request *r, const char *name, struct slice value);
 
 /* The whole body, read before the application sees the request. */
 struct slice request_body(const struct request *r);

@@ -1,0 +1,122 @@
+/* Formats and escapes log lines. It uses no growing buffer, because it also reports a failed
+ * allocation. */
+#include "base/logger_line.h"
+
+#include "base/clock.h"
+
+#include <locale.h>
+#include <pthread.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <unistd.h>
+#include <wchar.h>
+#include <wctype.h>
+
+enum {
+    LINE_MESSAGE_BYTES = 2000,
+    LINE_VALUE_BYTES = 512,
+    /* A field is written only if its name, a full value and the end of the line still fit. */
+    LINE_FIELD_ROOM = LINE_VALUE_BYTES + 160,
+    REPLACEMENT_CHARACTER = 0xfffd,
+};
+
+static const char *const level_names[] = {"ERROR", "WARN", "INFO", "DEBUG"};
+
+/* Zero on a system without this locale. All text but ASCII is then replaced. */
+static locale_t utf8_locale;
+
+static void utf8_locale_load(void)
+{
+    utf8_locale = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
+}
+
+PRINTF_LIKE(2, 3) static void line_printf(struct logger_line *line, const char *fmt, ...)
+{
+    size_t room = sizeof line->text - line->n;
+    va_list ap;
+    va_start(ap, fmt);
+    int n = vsnprintf(line->text + line->n, room, fmt, ap);
+    va_end(ap);
+    if (n > 0 && (size_t)n < room)
+        line->n += (size_t)n;
+}
+
+/* Bidirectional overrides count as printable, but they reorder the rest of the line. */
+static bool character_is_safe(wchar_t c)
+{
+    bool reorders = (c >= 0x202a && c <= 0x202e) || (c >= 0x2066 && c <= 0x2069);
+    return iswprint((wint_t)c) && !reorders && c != REPLACEMENT_CHARACTER;
+}
+
+/* Appends about `limit` bytes at most. Quoted text is escaped as the content of a JSON string. */
+static void line_put_escaped(struct logger_line *line, struct slice text, size_t limit, bool quoted)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    (void)pthread_once(&once, utf8_locale_load);
+    locale_t previous = uselocale(utf8_locale);
+    size_t end = line->n + limit;
+    while (text.n > 0 && line->n < end) {
+        wchar_t c = 0;
+        size_t n = mbrtowc(&c, text.p, text.n, &(mbstate_t){0});
+        if (n > text.n)
+            c = REPLACEMENT_CHARACTER;
+        if (n == 0 || n > text.n)
+            n = 1;
+        if (character_is_safe(c))
+            line_printf(line, "%s%.*s", quoted && (c == '"' || c == '\\') ? "\\" : "", (int)n,
+                        text.p);
+        else if (quoted)
+            line_printf(line, "\\u%04x", c > 0xffff ? REPLACEMENT_CHARACTER : (unsigned)c);
+        else
+            line_printf(line, "%c", c == '\n' ? ' ' : '?'); /* libpq's texts have several lines */
+        text = (struct slice){text.p + n, text.n - n};
+    }
+    if (text.n > 0)
+        line_printf(line, "...");
+    (void)uselocale(previous);
+}
+
+static void line_put_fields(struct logger_line *line, const struct logger_entry *entry, bool json)
+{
+    for (size_t i = 0; i < entry->field_count; i++) {
+        const struct logger_field *field = &entry->fields[i];
+        if (field->value.n == 0 || line->n + LINE_FIELD_ROOM > sizeof line->text)
+            continue;
+        line_printf(line, json ? ",\"%.40s\":\"" : " %.40s=\"", field->name);
+        line_put_escaped(line, field->value, LINE_VALUE_BYTES, true);
+        line_printf(line, "\"");
+    }
+}
+
+void logger_line_text(struct logger_line *line, const struct logger_entry *entry)
+{
+    char when[CLOCK_ISO_SIZE];
+    clock_iso_utc(clock_wall_us(), when);
+    line->n = 0;
+    line_printf(line, "%s %s %s[%d] ", when, level_names[entry->level], entry->program, getpid());
+    line->prefix_n = line->n;
+    line_printf(line, "%.40s: ", entry->target);
+    line_put_escaped(line, slice_of(entry->message), LINE_MESSAGE_BYTES, false);
+    line_put_fields(line, entry, false);
+    if (entry->suppressed > 0)
+        line_printf(line, " (%u more like it were left out)", entry->suppressed);
+    line_printf(line, "\n");
+}
+
+void logger_line_json(struct logger_line *line, const struct logger_entry *entry)
+{
+    char when[CLOCK_ISO_SIZE];
+    clock_iso_utc(clock_wall_us(), when);
+    line->n = 0;
+    line->prefix_n = 0;
+    line_printf(line,
+                "{\"time\":\"%s\",\"level\":\"%s\",\"program\":\"%s\",\"pid\":%d,"
+                "\"target\":\"%.40s\",\"message\":\"",
+                when, level_names[entry->level], entry->program, getpid(), entry->target);
+    line_put_escaped(line, slice_of(entry->message), LINE_MESSAGE_BYTES, true);
+    line_printf(line, "\"");
+    line_put_fields(line, entry, true);
+    if (entry->suppressed > 0)
+        line_printf(line, ",\"suppressed\":%u", entry->suppressed);
+    line_printf(line, "}\n");
+}
