@@ -136,9 +136,10 @@ static bool worker_start(struct worker_process *p, struct err *err)
     w->unpacker = segment_unpacker_new();
     if (!shm_attach(s, &w->shm, err) || !slot_claim(w->shm, SLOT_WORKER, &w->slot, err))
         return false;
+    const struct wake_callbacks on_wake = {pop_wake, pop_answer_parked, push_fusion_turn};
     pop_engine_start(w);
     push_fusion_start(w);
-    if (!ack_pipe_start(w, err) || !wake_start(w, err) || !push_spool_start(w, err))
+    if (!ack_pipe_start(w, err) || !wake_start(w, on_wake, err) || !push_spool_start(w, err))
         return false;
     w->push_lane = worker_lane(w, "push", s->push_connections, PUSH_LOCK_MS, push_fusion_lane_idle);
     w->pop_lane = worker_lane(w, "pop", s->pop_connections, 0, pop_lane_idle);

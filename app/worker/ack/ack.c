@@ -4,7 +4,6 @@
 
 #include "wire/json.h"
 #include "wire/json_write.h"
-#include "worker/core/wake.h"
 
 enum {
     ACK_MAX_ITEMS = 100000, /* bounds the memory of one request */
@@ -83,6 +82,7 @@ static struct ack_group *ack_group_get(struct ack_request *ack, struct table *ta
     struct ack_group_node *node = arena_zarray(request_arena(ack->r), 1, sizeof *node);
     struct ack_group *g = &node->group;
     g->request = ack;
+    pg_call_init(&g->pg, ack->w->loop, ack->w->ack_lane, worker_deadline_ms(ack->w));
     g->partition_id = key->partition;
     g->partition_is_uuid = key->partition_is_uuid;
     g->lease_text = key->lease;
@@ -212,40 +212,13 @@ static void ack_start_some(struct ack_request *ack)
         ack_answer(ack);
 }
 
-void ack_group_done(struct ack_group *g)
+static void ack_continue(struct ack_request *ack)
 {
-    struct ack_request *ack = g->request;
     ack->running--;
     if (--ack->open == 0)
         ack_answer(ack);
     else if (ack->next != NULL && !ack->starting)
         ack_start_some(ack);
-}
-
-void ack_group_fail(struct ack_group *g, struct slice text)
-{
-    g->conflated = -1;
-    for (size_t i = 0; i < g->count; i++) {
-        struct ack_item *item = g->items[i];
-        item->success = item->lease_released = item->dlq = item->noop = false;
-        item->error = text;
-    }
-    ack_group_done(g);
-}
-
-void ack_group_committed(struct ack_group *g)
-{
-    for (size_t i = 0; i < g->count; i++) {
-        g->items[i]->success = true;
-        g->items[i]->lease_released = true;
-    }
-    ack_group_released(g, false);
-    ack_group_done(g);
-}
-
-void ack_group_released(struct ack_group *g, bool again)
-{
-    wake_released(g->request->w, g->queue, g->request->consumer_group, &g->partition_id, again);
 }
 
 /* Gives each group its items, in request order, then starts them. */
@@ -289,7 +262,7 @@ static struct ack_request *ack_begin(struct worker *w, struct request *r, struct
     struct ack_request *ack = arena_zarray(request_arena(r), 1, sizeof *ack);
     ack->w = w;
     ack->r = r;
-    ack->deadline_ms = loop_now_ms(w->loop) + (uint64_t)w->settings.request_timeout_ms;
+    ack->group_done = ack_continue;
     ack->consumer_group = SLICE_LITERAL(QUEUE_MODE_GROUP);
     WORKER_COUNT(w, ack_requests, 1);
     bool ok = json_validate(request_body(r), body, &err);

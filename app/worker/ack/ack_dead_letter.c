@@ -55,7 +55,7 @@ static void dead_letter_put_name(const struct ack_group *g, struct pg_params *pa
 
 static void dead_letter_file_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct ack_group *g = TABLE_OWNER(job, struct ack_group, job);
+    const struct ack_group *g = TABLE_OWNER(job, struct ack_group, pg.job);
     pg_param_uuid(params, &g->partition_id);
     pg_param_text(params, g->request->consumer_group);
     pg_param_text(params, g->lease_text);
@@ -74,16 +74,11 @@ static void dead_letter_file_build(struct pg_job *job, struct pg_params *params)
 
 static void dead_letter_file_start(struct ack_group *g);
 
-static void dead_letter_file_again(struct loop_timer *timer)
-{
-    dead_letter_file_start(TABLE_OWNER(timer, struct ack_group, timer));
-}
-
 static void dead_letter_file_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct ack_group *g = TABLE_OWNER(job, struct ack_group, job);
+    struct ack_group *g = TABLE_OWNER(job, struct ack_group, pg.job);
     if (outcome->status != PG_DONE) {
-        ack_group_retry(g, outcome, dead_letter_file_again, SLICE_LITERAL("dlq rejected"));
+        ack_group_give_up(g, outcome, SLICE_LITERAL("dlq rejected"));
         return;
     }
     /* Not ok, but filed: by an earlier try whose answer was lost, or by the same ack sent twice. */
@@ -92,7 +87,7 @@ static void dead_letter_file_done(struct pg_job *job, const struct pg_outcome *o
         ack_group_fail(g, SLICE_LITERAL("dlq rejected"));
         return;
     }
-    if (ok || g->unsettled)
+    if (ok || g->pg.unsettled)
         WORKER_COUNT(g->request->w, ack_dead_letters, 1);
     ack_group_released(g, true);
     ack_group_done(g);
@@ -100,11 +95,7 @@ static void dead_letter_file_done(struct pg_job *job, const struct pg_outcome *o
 
 static void dead_letter_file_start(struct ack_group *g)
 {
-    g->job = (struct pg_job){.statement = &file_statement,
-                             .build = dead_letter_file_build,
-                             .done = dead_letter_file_done,
-                             .deadline_ms = g->request->deadline_ms};
-    pg_lane_submit(g->request->w->ack_lane, &g->job);
+    pg_call_run(&g->pg, &file_statement, dead_letter_file_build, dead_letter_file_done);
 }
 
 static void dead_letter_read_frame(struct ack_group *g, const PGresult *r)
@@ -127,35 +118,26 @@ static void dead_letter_read_frame(struct ack_group *g, const PGresult *r)
     g->poison.payload = arena_copy(arena, frame.payload);
 }
 
-static void dead_letter_read_again(struct loop_timer *timer)
-{
-    ack_dead_letter_start(TABLE_OWNER(timer, struct ack_group, timer));
-}
-
 static void dead_letter_read_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct ack_group *g = TABLE_OWNER(job, struct ack_group, job);
+    struct ack_group *g = TABLE_OWNER(job, struct ack_group, pg.job);
     if (outcome->status != PG_DONE) {
-        ack_group_retry(g, outcome, dead_letter_read_again, SLICE_LITERAL("dlq rejected"));
+        ack_group_give_up(g, outcome, SLICE_LITERAL("dlq rejected"));
         return;
     }
     dead_letter_read_frame(g, outcome->result);
-    g->unsettled = false; /* reading changes nothing; from here on only the filing counts */
+    g->pg.unsettled = false; /* reading changes nothing; from here on only the filing counts */
     dead_letter_file_start(g);
 }
 
 static void dead_letter_read_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct ack_group *g = TABLE_OWNER(job, struct ack_group, job);
+    const struct ack_group *g = TABLE_OWNER(job, struct ack_group, pg.job);
     pg_param_uuid(params, &g->partition_id);
     pg_param_int8(params, g->poison.offset);
 }
 
 void ack_dead_letter_start(struct ack_group *g)
 {
-    g->job = (struct pg_job){.statement = &read_statement,
-                             .build = dead_letter_read_build,
-                             .done = dead_letter_read_done,
-                             .deadline_ms = g->request->deadline_ms};
-    pg_lane_submit(g->request->w->ack_lane, &g->job);
+    pg_call_run(&g->pg, &read_statement, dead_letter_read_build, dead_letter_read_done);
 }

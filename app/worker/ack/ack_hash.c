@@ -4,7 +4,6 @@
 
 #include "base/logger.h"
 #include "pg/result.h"
-#include "pg/retry.h"
 #include "shm/registry.h"
 #include "wire/hex.h"
 #include "wire/json.h"
@@ -25,7 +24,7 @@ static void ack_hash_build(struct pg_job *job, struct pg_params *params)
                                         [ACK_FAILED] = "failed",
                                         [ACK_RETRY] = "retry",
                                         [ACK_DLQ] = "dlq"};
-    const struct ack_group *g = TABLE_OWNER(job, struct ack_group, job);
+    const struct ack_group *g = TABLE_OWNER(job, struct ack_group, pg.job);
     pg_param_uuid(params, &g->partition_id);
     pg_param_text(params, g->request->consumer_group);
     pg_param_text(params, g->lease_text);
@@ -122,23 +121,18 @@ static void ack_hash_refused(struct ack_group *g, struct json_value error)
     ack_group_fail(g, arena_copy(request_arena(g->request->r), text));
 }
 
-static void ack_hash_again(struct loop_timer *timer)
-{
-    ack_hash_start(TABLE_OWNER(timer, struct ack_group, timer));
-}
-
 static void ack_hash_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct ack_group *g = TABLE_OWNER(job, struct ack_group, job);
+    struct ack_group *g = TABLE_OWNER(job, struct ack_group, pg.job);
     struct ack_hash_answer a;
     struct err err;
     if (outcome->status != PG_DONE) {
-        ack_group_retry(g, outcome, ack_hash_again, SLICE_LITERAL("ack failed in the database"));
+        ack_group_give_up(g, outcome, SLICE_LITERAL("ack failed in the database"));
         return;
     }
     if (!ack_hash_read(pg_get_jsonb(outcome->result, 0, 0), &a, &err))
         die("log_ack_by_hash_v1 answered something else than its JSON: %s", err.text);
-    if (a.ok.type != JSON_TRUE && g->unsettled) {
+    if (a.ok.type != JSON_TRUE && g->pg.unsettled) {
         /* An earlier try may have released the lease, and others had it since. */
         g->request->unknown = true;
         ack_group_done(g);
@@ -171,9 +165,5 @@ void ack_hash_start(struct ack_group *g)
     if (w->settings.ack_registry)
         registry_drop(w->shm, &g->partition_id, g->request->consumer_group,
                       g->lease_is_minted ? &g->lease_id : NULL);
-    g->job = (struct pg_job){.statement = &hash_statement,
-                             .build = ack_hash_build,
-                             .done = ack_hash_done,
-                             .deadline_ms = g->request->deadline_ms};
-    pg_lane_submit(w->ack_lane, &g->job);
+    pg_call_run(&g->pg, &hash_statement, ack_hash_build, ack_hash_done);
 }

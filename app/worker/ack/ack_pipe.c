@@ -54,7 +54,7 @@ static void ack_pipe_lost(struct ack_pipe *pipe)
             struct ack_group *g =
                 TABLE_OWNER(pipe->tickets.buckets[i], struct ack_group, ticket_node);
             ack_ticket_end(pipe, g);
-            g->unsettled = true; /* the flusher may have committed it */
+            g->pg.unsettled = true; /* the flusher may have committed it */
             ack_positional_start(g);
         }
     }
@@ -101,7 +101,7 @@ static void ack_ticket_late(struct loop_timer *timer)
 {
     struct ack_group *g = TABLE_OWNER(timer, struct ack_group, timer);
     ack_ticket_end(g->request->w->ack, g);
-    g->unsettled = true; /* the flusher may have committed it, or still be at it */
+    g->pg.unsettled = true; /* the flusher may have committed it, or still be at it */
     ack_positional_start(g);
 }
 
@@ -169,7 +169,7 @@ static void ack_verdict(struct ack_pipe *pipe, const struct verdict_record *v)
         ack_positional_start(g);
         break;
     case ACK_UNKNOWN:
-        g->unsettled = true;
+        g->pg.unsettled = true;
         ack_positional_start(g);
         break;
     }

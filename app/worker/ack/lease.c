@@ -18,7 +18,7 @@ static const struct pg_statement renew_statement = {
 
 static void lease_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct admin_call *call = TABLE_OWNER(job, struct admin_call, job);
+    const struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
     pg_param_text(params, call->text[0]);
     pg_param_int4(params, (int32_t)call->number[0]);
 }

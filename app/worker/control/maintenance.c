@@ -103,7 +103,7 @@ static void tell_everybody(struct worker *w)
 static void get_build(struct pg_job *job, struct pg_params *params)
 {
     (void)params;
-    struct maintenance_call *call = TABLE_OWNER(job, struct maintenance_call, admin.job);
+    struct maintenance_call *call = TABLE_OWNER(job, struct maintenance_call, admin.pg.job);
     call->seen = maintenance_read(call->admin.w->shm);
 }
 
@@ -132,7 +132,7 @@ static void maintenance_get(struct worker *w, struct request *r, unsigned which)
 {
     struct maintenance_call *call = arena_zarray(request_arena(r), 1, sizeof *call);
     admin_call_init(&call->admin, w, r, w->admin_lane, &get_statement, get_build);
-    call->admin.deadline_ms = loop_now_ms(w->loop) + GET_DEADLINE_MS;
+    call->admin.pg.job.deadline_ms = loop_now_ms(w->loop) + GET_DEADLINE_MS;
     call->which = which;
     call->admin.render = get_render;
     call->admin.fail = get_fail;
@@ -141,7 +141,7 @@ static void maintenance_get(struct worker *w, struct request *r, unsigned which)
 
 static void set_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct maintenance_call *call = TABLE_OWNER(job, struct maintenance_call, admin.job);
+    const struct maintenance_call *call = TABLE_OWNER(job, struct maintenance_call, admin.pg.job);
     pg_param_text(params, call->admin.text[0]);
     pg_param_bool(params, call->enabled);
 }

@@ -17,7 +17,7 @@ static const struct pg_statement configure_statement = {
 
 static void configure_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct admin_call *call = TABLE_OWNER(job, struct admin_call, job);
+    const struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
     pg_param_text(params, call->text[0]);
     pg_param_text(params, call->text[1]);
 }
@@ -69,13 +69,13 @@ static const struct pg_statement delete_statement = {.name = "queue_delete",
 
 static void delete_build(struct pg_job *job, struct pg_params *params)
 {
-    pg_param_text(params, TABLE_OWNER(job, const struct admin_call, job)->text[0]);
+    pg_param_text(params, TABLE_OWNER(job, const struct admin_call, pg.job)->text[0]);
 }
 
 static int delete_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     /* After an unsettled try the queue is gone either way, and this call has deleted it. */
-    bool existed = pg_get_bool(r, 0, 0) || call->unsettled;
+    bool existed = pg_get_bool(r, 0, 0) || call->pg.unsettled;
     /* Parked pops are not woken: they would make it again at once. */
     board_doubt(call->w->shm,
                 (struct board_key){.queue = table_hash(call->text[0], (struct slice){0})});

@@ -23,7 +23,7 @@ struct switches_call {
 
 static void switches_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct switches_call *call = TABLE_OWNER(job, struct switches_call, admin.job);
+    const struct switches_call *call = TABLE_OWNER(job, struct switches_call, admin.pg.job);
     for (size_t i = 0; i < SWITCHES; i++) {
         if (json_present(call->wanted[i]))
             pg_param_bool(params, call->wanted[i].type == JSON_TRUE);

@@ -2,7 +2,6 @@
 #include "worker/core/admin.h"
 
 #include "base/logger.h"
-#include "pg/retry.h"
 #include "wire/json_write.h"
 
 void admin_call_init(struct admin_call *call, struct worker *w, struct request *r,
@@ -11,10 +10,9 @@ void admin_call_init(struct admin_call *call, struct worker *w, struct request *
 {
     call->w = w;
     call->r = r;
-    call->lane = lane;
-    call->deadline_ms = loop_now_ms(w->loop) + (uint64_t)w->settings.request_timeout_ms;
-    call->job.statement = statement;
-    call->job.build = build;
+    pg_call_init(&call->pg, w->loop, lane, worker_deadline_ms(w));
+    call->pg.job.statement = statement;
+    call->pg.job.build = build;
 }
 
 struct admin_call *admin_call_new(struct worker *w, struct request *r, struct pg_lane *lane,
@@ -24,12 +22,6 @@ struct admin_call *admin_call_new(struct worker *w, struct request *r, struct pg
     struct admin_call *call = arena_zarray(request_arena(r), 1, sizeof *call);
     admin_call_init(call, w, r, lane, statement, build);
     return call;
-}
-
-static void admin_again(struct loop_timer *timer)
-{
-    struct admin_call *call = TABLE_OWNER(timer, struct admin_call, timer);
-    pg_lane_submit(call->lane, &call->job);
 }
 
 static void admin_unavailable(struct request *r, const char *code, const char *text)
@@ -64,7 +56,7 @@ static void admin_refused(struct admin_call *call, const struct pg_outcome *outc
         return;
     }
     if (memcmp(outcome->sqlstate, "22", 2) != 0) {
-        logger_error("admin", "statement %s failed: %s %s", call->job.statement->name,
+        logger_error("admin", "statement %s failed: %s %s", call->pg.job.statement->name,
                      outcome->sqlstate, outcome->text);
         request_answer_error(call->r, 500, "database error %s", outcome->sqlstate);
         return;
@@ -88,8 +80,7 @@ static void admin_refused(struct admin_call *call, const struct pg_outcome *outc
 
 static void admin_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct admin_call *call = TABLE_OWNER(job, struct admin_call, job);
-    uint64_t now = loop_now_ms(call->w->loop);
+    struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
     if (outcome->status == PG_DONE) {
         struct buf body = {0};
         int status = call->render(call, outcome->result, &body);
@@ -99,16 +90,9 @@ static void admin_done(struct pg_job *job, const struct pg_outcome *outcome)
             buf_free(&body);
         return;
     }
-    bool again = pg_outcome_may_pass(outcome) && !(call->once && outcome->status == PG_UNKNOWN);
-    uint64_t again_ms = now + pg_retry_ms(&call->tries);
-    if (again && again_ms < call->deadline_ms) {
-        call->unsettled |= outcome->status == PG_UNKNOWN;
-        loop_timer_set(call->w->loop, &call->timer, again_ms);
-        return;
-    }
     if (call->fail != NULL)
         call->fail(call, outcome);
-    else if (call->unsettled || outcome->status == PG_UNKNOWN)
+    else if (call->pg.unsettled)
         admin_no_answer(call->r);
     else if (outcome->status == PG_NOT_SENT)
         admin_unavailable(call->r, "timeout", "the database is not available");
@@ -118,19 +102,16 @@ static void admin_done(struct pg_job *job, const struct pg_outcome *outcome)
 
 void admin_call_start(struct admin_call *call)
 {
-    call->job.done = admin_done;
-    call->job.deadline_ms = call->deadline_ms;
-    call->timer.fire = admin_again;
-    pg_lane_submit(call->lane, &call->job);
+    pg_call_run(&call->pg, call->pg.job.statement, call->pg.job.build, admin_done);
 }
 
 void admin_call_next(struct admin_call *call, const struct pg_statement *statement,
                      void (*build)(struct pg_job *, struct pg_params *),
                      int (*render)(struct admin_call *, const PGresult *, struct buf *))
 {
-    call->unsettled = false;
-    call->job.statement = statement;
-    call->job.build = build;
+    call->pg.unsettled = false;
+    call->pg.job.statement = statement;
+    call->pg.job.build = build;
     call->render = render;
     admin_call_start(call);
 }

@@ -6,15 +6,9 @@
 #include "worker/core/worker.h"
 
 struct admin_call {
-    struct pg_job job;
-    struct loop_timer timer;
-    unsigned tries; /* pg_retry_ms() */
+    struct pg_call pg;
     struct worker *w;
     struct request *r;
-    struct pg_lane *lane;
-    uint64_t deadline_ms;
-    bool unsettled; /* an earlier try may have committed */
-    bool once;      /* not repeatable: an unknown outcome is answered as such */
     /* The statement's parameters, as far as the call has them; live as long as the request. */
     struct slice text[6];
     int64_t number[3];

@@ -5,7 +5,7 @@
 
 static void report_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct admin_call *call = TABLE_OWNER(job, struct admin_call, job);
+    const struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
     size_t text = 0, number = 0;
     for (int i = 0; i < job->statement->param_count; i++) {
         if (job->statement->types[i] == PG_TEXT)

@@ -6,8 +6,6 @@
 #include "shm/board.h"
 #include "shm/fifo.h"
 #include "shm/maintenance.h"
-#include "worker/pop/pop.h"
-#include "worker/push/push_fusion.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -22,6 +20,7 @@ enum {
 
 struct wake_out {
     struct worker *w;
+    struct wake_callbacks on;
     struct loop_io in;
     struct loop_task flush_task;
     struct loop_timer flush_timer;
@@ -45,12 +44,12 @@ static void wake_read(struct loop_io *io, uint32_t events)
     WORKER_COUNT(wake->w, wakes_received, count);
     for (size_t i = 0; i < count; i++)
         if (records[i].group == WAKE_TURN)
-            push_fusion_turn(wake->w);
+            wake->on.turn(wake->w);
         else
-            pop_wake(wake->w, records[i].queue, records[i].partition, records[i].group);
+            wake->on.work(wake->w, records[i].queue, records[i].partition, records[i].group);
     /* The switch was set before the wake-up was sent. */
     if (maintenance_is_on(wake->w->shm, MAINTENANCE_POP))
-        pop_answer_parked(wake->w);
+        wake->on.paused(wake->w);
 }
 
 /* What a full FIFO did not take becomes one record for every queue, as soon as there is room. */
@@ -152,7 +151,7 @@ static void wake_flush_timer(struct loop_timer *timer)
 static void wake_tell(struct worker *w, uint64_t queue, uint64_t partition, uint64_t group)
 {
     struct wake_out *wake = w->wake;
-    pop_wake(w, queue, partition, group);
+    wake->on.work(w, queue, partition, group);
     struct wake_record record = {queue, partition, group};
     for (size_t i = 0; i < wake->pending_count; i++)
         if (memcmp(&wake->pending[i], &record, sizeof record) == 0)
@@ -189,10 +188,11 @@ void wake_released(struct worker *w, uint64_t queue, struct slice group,
         wake_tell(w, queue, 0, key.group);
 }
 
-bool wake_start(struct worker *w, struct err *err)
+bool wake_start(struct worker *w, struct wake_callbacks on, struct err *err)
 {
     struct wake_out *wake = mem_zalloc(sizeof *wake);
     wake->w = w;
+    wake->on = on;
     wake->flush_task.run = wake_flush_task;
     wake->flush_timer.fire = wake_flush_timer;
     size_t slots = (size_t)slot_keeper(w->shm) + 1;

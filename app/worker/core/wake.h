@@ -5,8 +5,15 @@
 
 #include "worker/core/worker.h"
 
+/* Called synchronously, also from within the functions below. */
+struct wake_callbacks {
+    void (*work)(struct worker *w, uint64_t queue, uint64_t partition, uint64_t group);
+    void (*paused)(struct worker *w); /* pop maintenance is on */
+    void (*turn)(struct worker *w);   /* another worker's turn to push has ended */
+};
+
 /* Opens this worker's wake FIFO and starts listening. */
-MUST_CHECK bool wake_start(struct worker *w, struct err *err);
+MUST_CHECK bool wake_start(struct worker *w, struct wake_callbacks on, struct err *err);
 void wake_stop(struct worker *w);
 
 /* Says that there may be work: hashes as in struct wake_record, 0 = any. This worker's own parked

@@ -7,7 +7,7 @@
 #include "base/table.h"
 #include "fcgi/server.h"
 #include "log/segment.h"
-#include "pg/lane.h"
+#include "pg/call.h"
 #include "shm/dedup.h"
 #include "shm/shm.h"
 #include "shm/slots.h"
@@ -45,6 +45,12 @@ struct worker {
     enum storage storage;           /* of QUEEN_DATA_DIR */
     bool stopping;                  /* SIGTERM came: answer, park nothing, exit when drained */
 };
+
+/* The deadline of a request that arrives now. */
+static inline uint64_t worker_deadline_ms(const struct worker *w)
+{
+    return loop_now_ms(w->loop) + (uint64_t)w->settings.request_timeout_ms;
+}
 
 #define WORKER_COUNT(w, field, n) slot_count(&(w)->slot.counters->field, (n))
 

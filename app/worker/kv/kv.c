@@ -46,7 +46,7 @@ static struct kv_call *kv_call_of(struct admin_call *call)
 static void kv_fail(struct admin_call *call, const struct pg_outcome *outcome)
 {
     struct refusal refusal;
-    refusal_from_outcome(&refusal, "kv", outcome, call->unsettled);
+    refusal_from_outcome(&refusal, "kv", outcome, call->pg.unsettled);
     refusal_answer(call->r, &refusal);
 }
 
@@ -84,7 +84,7 @@ static bool kv_refuse_query(struct request *r)
 
 static void kv_call_build(struct pg_job *job, struct pg_params *params)
 {
-    kv_ops_bind(&kv_call_of(TABLE_OWNER(job, struct admin_call, job))->ops, params);
+    kv_ops_bind(&kv_call_of(TABLE_OWNER(job, struct admin_call, pg.job))->ops, params);
 }
 
 /* The precondition that was lost, as kv_apply_v1 tells it. */
@@ -164,7 +164,7 @@ static void kv_call_start(struct worker *w, struct request *r, struct json_value
         return;
     }
     call->single = single;
-    call->admin.once = call->ops.writes;
+    call->admin.pg.once = call->ops.writes;
     WORKER_COUNT(w, kv_operations, call->ops.count);
     admin_call_start(&call->admin);
 }
@@ -321,13 +321,13 @@ void kv_handle_namespaces(const struct route_call *c)
         return;
     struct kv_call *call =
         kv_call_new(c->w, c->r, &namespaces_statement, namespaces_build, namespaces_render);
-    call->admin.lane = c->w->admin_lane;
+    call->admin.pg.lane = c->w->admin_lane;
     admin_call_start(&call->admin);
 }
 
 static void list_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct kv_call *call = kv_call_of(TABLE_OWNER(job, struct admin_call, job));
+    const struct kv_call *call = kv_call_of(TABLE_OWNER(job, struct admin_call, pg.job));
     for (int i = 0; i < 3; i++)
         pg_param_text(params, call->admin.text[i]);
     pg_param_int4(params, (int32_t)call->limit);
@@ -421,7 +421,7 @@ void kv_handle_list(const struct route_call *c)
     if (kv_refuse_query(r))
         return;
     struct kv_call *call = kv_call_new(c->w, r, &list_statement, list_build, list_render);
-    call->admin.lane = c->w->admin_lane;
+    call->admin.pg.lane = c->w->admin_lane;
     if (!list_parse(call, &err)) {
         kv_refuse_body(r, err.text);
     } else if (!list_namespace_is_valid(call->admin.text[0])) {

@@ -33,7 +33,7 @@ enum {
 
 static void dlq_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct admin_call *call = TABLE_OWNER(job, struct admin_call, job);
+    const struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
     for (int i = 0; i < 5; i++)
         pg_param_text(params, call->text[i]);
     pg_param_int4(params, (int32_t)call->number[0]);
@@ -112,7 +112,7 @@ enum { PURGE_QUEUE, PURGE_GROUP };
 
 static void purge_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct admin_call *call = TABLE_OWNER(job, struct admin_call, job);
+    const struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
     pg_param_text(params, call->text[PURGE_QUEUE]);
     pg_param_text(params, call->text[PURGE_GROUP]);
     pg_param_int4(params, PURGE_STEP);

@@ -53,7 +53,7 @@ struct replay {
 
 static struct replay *replay_of_job(const struct pg_job *job)
 {
-    return TABLE_OWNER(TABLE_OWNER(job, struct admin_call, job), struct replay, admin);
+    return TABLE_OWNER(TABLE_OWNER(job, struct admin_call, pg.job), struct replay, admin);
 }
 
 static void replay_write_text(struct buf *body, const char *key, struct slice text)
@@ -93,7 +93,7 @@ static void replay_fail(struct admin_call *admin, const struct pg_outcome *outco
 {
     const struct replay *replay = TABLE_OWNER(admin, struct replay, admin);
     struct buf body = {0};
-    bool unknown = replay->moving && (admin->unsettled || outcome->status == PG_UNKNOWN);
+    bool unknown = replay->moving && (admin->pg.unsettled || outcome->status == PG_UNKNOWN);
     bool passing = outcome->status == PG_NOT_SENT || pg_outcome_may_pass(outcome);
     if (!passing)
         logger_error("dlq", "replay failed: %s %s", outcome->sqlstate, outcome->text);
@@ -131,7 +131,7 @@ static void move_build(struct pg_job *job, struct pg_params *params)
     pg_param_bytea(params, (struct slice){(const char *)hash.bytes, TXN_HASH_SIZE});
     pg_param_bytea(params, replay->blob);
     pg_param_uuid(params, &replay->request_id);
-    pg_param_bool(params, replay->admin.unsettled);
+    pg_param_bool(params, replay->admin.pg.unsettled);
     dedup_put_upto(&vouch, 1, params);
     dedup_put_from(&vouch, 1, params);
     dedup_put_ids(&vouch, 1, params);

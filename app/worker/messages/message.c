@@ -82,7 +82,7 @@ struct message_call {
 
 static struct message_call *message_of_job(const struct pg_job *job)
 {
-    return TABLE_OWNER(TABLE_OWNER(job, struct admin_call, job), struct message_call, admin);
+    return TABLE_OWNER(TABLE_OWNER(job, struct admin_call, pg.job), struct message_call, admin);
 }
 
 static void message_write_address(struct buf *body, const struct message_call *call)
@@ -305,7 +305,7 @@ static int delete_render(struct admin_call *admin, const PGresult *r, struct buf
 {
     const struct message_call *call = TABLE_OWNER(admin, struct message_call, admin);
     /* After an unsettled try they are gone either way, and this call has deleted them. */
-    bool deleted = pg_get_int8(r, 0, 0) > 0 || admin->unsettled;
+    bool deleted = pg_get_int8(r, 0, 0) > 0 || admin->pg.unsettled;
     buf_printf(body, "{\"success\":%s,", deleted ? "true" : "false");
     message_write_address(body, call);
     if (deleted) {

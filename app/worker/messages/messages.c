@@ -146,7 +146,7 @@ void message_write(struct buf *body, const struct message_view *m)
 
 static void list_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct admin_call *call = TABLE_OWNER(job, struct admin_call, job);
+    const struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
     const struct messages_call *list = TABLE_OWNER(call, struct messages_call, admin);
     for (int i = 0; i < FILTERS; i++)
         pg_param_text(params, list->filters[i]);

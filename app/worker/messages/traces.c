@@ -70,7 +70,7 @@ struct traces_call {
 
 static struct traces_call *traces_of_job(const struct pg_job *job)
 {
-    return TABLE_OWNER(TABLE_OWNER(job, struct admin_call, job), struct traces_call, admin);
+    return TABLE_OWNER(TABLE_OWNER(job, struct admin_call, pg.job), struct traces_call, admin);
 }
 
 static struct traces_call *
@@ -334,7 +334,7 @@ void traces_handle_by_name(const struct route_call *c)
         traces_call_new(c->w, c->r, &by_name_statement, by_name_build, by_name_render);
     int status = name_check("traceName", name, &err);
     call->name = name;
-    call->admin.lane = c->w->report_lane;
+    call->admin.pg.lane = c->w->report_lane;
     if (status != 0)
         request_answer_error(c->r, status, "%s", err.text);
     else if (traces_read_page(call, TRACES_DEFAULT_LIMIT))
@@ -370,7 +370,7 @@ void traces_handle_names(const struct route_call *c)
 {
     struct traces_call *call =
         traces_call_new(c->w, c->r, &names_statement, names_build, names_render);
-    call->admin.lane = c->w->report_lane;
+    call->admin.pg.lane = c->w->report_lane;
     if (traces_read_page(call, TRACE_NAMES_DEFAULT_LIMIT))
         admin_call_start(&call->admin);
 }

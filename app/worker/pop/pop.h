@@ -102,6 +102,8 @@ void pop_answer_parked(struct worker *w);
 
 /* --- between the pop files --- */
 
+/* Fires pop_call.deadline_timer. */
+void pop_deadline(struct loop_timer *timer);
 /* Queues a call for a claim. */
 void pop_call_claim(struct pop_call *call);
 /* Takes a queued call out of its line; its set goes on looking with another call. */
@@ -170,6 +172,9 @@ struct slice pop_call_lease(const struct pop_call *call);
         }                                                                                          \
         pg_array_end(params);                                                                      \
     } while (0)
+
+/* How long a statement that no client waits for is retried. */
+enum { POP_CLEANUP_MS = 180000 };
 
 /* Hands back what the call has leased, or may have, in up to `most` partitions; with the lease id
  * that it has now. Of auto_ack calls nothing is leased, and nothing happens. */

@@ -1,6 +1,5 @@
 /* Claims that SQL searches for: the waiting calls travel to PostgreSQL together, as many as there
- * are when a connection comes free (pop fusion). SQL decides who gets what. Also the lines in which
- * calls wait for this or for a claim of a named partition (pop_ready.c). */
+ * are when a connection comes free (pop fusion). SQL decides who gets what. */
 #include "worker/pop/pop.h"
 
 #include "base/logger.h"
@@ -34,11 +33,6 @@ struct pop_claim {
     size_t count;
     struct pop_call *calls[CLAIM_MAX];
 };
-
-struct slice pop_call_lease(const struct pop_call *call)
-{
-    return (struct slice){call->lease_text, UUID_TEXT_SIZE};
-}
 
 enum { FROM_SIZE = 32, FROM_ROUNDING_MS = 20 };
 
@@ -201,15 +195,6 @@ static void pop_claim_retry_alone(struct pop_claim *claim)
     }
 }
 
-bool pop_call_too_late(struct pop_call *call)
-{
-    if (!call->wait || !call->looked || loop_now_ms(call->w->loop) < call->claim_until_ms)
-        return false;
-    pop_park_call(call, true);
-    pop_park_unprobed(call->set);
-    return true;
-}
-
 static void pop_claim_fire(struct loop_task *task)
 {
     struct pop_line *line = TABLE_OWNER(task, struct pop_line, fire_task);
@@ -230,34 +215,6 @@ static void pop_claim_fire(struct loop_task *task)
         else
             pop_claim_free(claim);
     }
-}
-
-void pop_call_queue(struct pop_call *call, struct pop_line *line, bool first)
-{
-    call->state = POP_QUEUED;
-    call->line = line;
-    if (first)
-        TAILQ_INSERT_HEAD(&line->calls, call, link);
-    else
-        TAILQ_INSERT_TAIL(&line->calls, call, link);
-    loop_task_queue(call->w->loop, &line->fire_task);
-}
-
-void pop_call_claim(struct pop_call *call)
-{
-    struct pop_engine *engine = call->w->pop;
-    call->misses = 0;
-    if (call->set != NULL)
-        call->set->probing++;
-    pop_call_queue(call, pop_ready_serves(call) ? &engine->named : &engine->searched, false);
-}
-
-void pop_call_unclaim(struct pop_call *call)
-{
-    TAILQ_REMOVE(&call->line->calls, call, link);
-    call->state = POP_IDLE;
-    if (call->set != NULL)
-        pop_park_unprobed(call->set);
 }
 
 void pop_lane_idle(void *owner)

@@ -249,21 +249,6 @@ void pop_ready_leased(const struct pop_call *call, const PGresult *r, int row, b
     board_served(call->w->shm, key, &partition, lease_ms, pg_get_int8(r, row, POP_BATCH_END), more);
 }
 
-void pop_call_again(struct pop_call *call, struct pop_line *line)
-{
-    bool late =
-        loop_now_ms(call->w->loop) >= call->deadline_ms; /* its timer may have fired in vain */
-    if (late && !call->wait && call->r != NULL) {
-        pop_call_failed(call);
-        return;
-    }
-    pop_call_queue(call, line, true);
-    if (call->r == NULL)
-        pop_call_free(call);
-    else if (late)
-        pop_call_answer_empty(call);
-}
-
 /* Tells the board what became of the partitions that were taken for the call. */
 static void claim_note(const struct ready_claim *claim, size_t i, const PGresult *r, int first,
                        int last)
@@ -360,12 +345,6 @@ static void claim_done(struct pg_job *job, const struct pg_outcome *outcome)
     if (row != rows)
         die("log_pop_serve_v1 answered %d rows, %d of them out of order", rows, rows - row);
     free(claim);
-}
-
-bool pop_ready_serves(const struct pop_call *call)
-{
-    return !call->pinned && !call->discovery && call->partitions > 0 && call->batch > 0 &&
-           call->conflation != POP_YES && call->w->settings.ready_board;
 }
 
 /* Adds what the board still has for a call that takes several partitions. */

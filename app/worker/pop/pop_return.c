@@ -2,12 +2,9 @@
  * PostgreSQL was lost. Without this they would have to run out. */
 #include "worker/pop/pop.h"
 
-#include "pg/retry.h"
 #include "worker/core/wake.h"
 
 #include <stdlib.h>
-
-enum { POP_RETURN_TRIES = 5 };
 
 static const struct pg_statement pop_return_statement = {
     .name = "pop_return",
@@ -16,12 +13,11 @@ static const struct pg_statement pop_return_statement = {
     .types = {PG_UUID_ARRAY, PG_TEXT, PG_TEXT}};
 
 struct pop_return {
-    struct pg_job job;
+    struct pg_call pg;
     struct worker *w;
     struct slice group;
     char lease_text[UUID_TEXT_SIZE];
     bool leases; /* false: what was delivered is acked already */
-    int tries;
     size_t count;
     struct uuid *partitions;
     uint64_t *queues; /* hashes, aligned */
@@ -30,7 +26,7 @@ struct pop_return {
 
 static void pop_return_build(struct pg_job *job, struct pg_params *params)
 {
-    struct pop_return *back = TABLE_OWNER(job, struct pop_return, job);
+    struct pop_return *back = TABLE_OWNER(job, struct pop_return, pg.job);
     pg_array_begin(params, PG_UUID);
     for (size_t i = 0; i < back->count; i++)
         pg_array_uuid(params, &back->partitions[i]);
@@ -48,12 +44,7 @@ static void pop_return_free(struct pop_return *back)
 
 static void pop_return_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct pop_return *back = TABLE_OWNER(job, struct pop_return, job);
-    bool again = outcome->status == PG_NOT_SENT || pg_outcome_may_pass(outcome);
-    if (again && !back->w->stopping && back->tries++ < POP_RETURN_TRIES) {
-        pg_lane_submit(back->w->ack_lane, &back->job);
-        return;
-    }
+    struct pop_return *back = TABLE_OWNER(job, struct pop_return, pg.job);
     for (size_t i = 0; outcome->status == PG_DONE && i < back->count; i++)
         wake_released(back->w, back->queues[i], back->group, &back->partitions[i], true);
     pop_return_free(back);
@@ -69,9 +60,6 @@ struct pop_return *pop_return_new(const struct pop_call *call, size_t most)
     memcpy(back->lease_text, call->lease_text, UUID_TEXT_SIZE);
     back->partitions = mem_alloc(most * sizeof *back->partitions);
     back->queues = mem_alloc(most * sizeof *back->queues);
-    back->job.statement = &pop_return_statement;
-    back->job.build = pop_return_build;
-    back->job.done = pop_return_done;
     return back;
 }
 
@@ -85,8 +73,10 @@ void pop_return_add(struct pop_return *back, uint64_t queue, const struct uuid *
 
 void pop_return_send(struct pop_return *back)
 {
+    pg_call_init(&back->pg, back->w->loop, back->w->ack_lane,
+                 loop_now_ms(back->w->loop) + POP_CLEANUP_MS);
     if (back->leases)
-        pg_lane_submit(back->w->ack_lane, &back->job);
+        pg_call_run(&back->pg, &pop_return_statement, pop_return_build, pop_return_done);
     else
         pop_return_free(back);
 }

@@ -2,12 +2,9 @@
  * are known, and hold up nothing. */
 #include "worker/pop/pop.h"
 
-#include "pg/retry.h"
 #include "worker/core/wake.h"
 
 #include <stdlib.h>
-
-enum { UNREADABLE_TRIES = 5 };
 
 static const struct pg_statement unreadable_statement = {
     .name = "unreadable",
@@ -16,14 +13,13 @@ static const struct pg_statement unreadable_statement = {
     .types = {PG_UUID, PG_TEXT, PG_TEXT, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_BOOL}};
 
 struct pop_unreadable {
-    struct pg_job job;
+    struct pg_call pg;
     struct worker *w;
     struct uuid partition;
     uint64_t queue; /* hash */
     struct slice group;
     char lease_text[UUID_TEXT_SIZE];
     bool leased, whole;
-    int tries;
     size_t count;
     struct pop_run *runs;
     char text[];
@@ -31,7 +27,7 @@ struct pop_unreadable {
 
 static void unreadable_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct pop_unreadable *u = TABLE_OWNER(job, struct pop_unreadable, job);
+    const struct pop_unreadable *u = TABLE_OWNER(job, struct pop_unreadable, pg.job);
     pg_param_uuid(params, &u->partition);
     pg_param_text(params, u->group);
     pg_param_text(params, (struct slice){u->lease_text, u->leased ? UUID_TEXT_SIZE : 0});
@@ -48,12 +44,7 @@ static void unreadable_build(struct pg_job *job, struct pg_params *params)
 
 static void unreadable_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct pop_unreadable *u = TABLE_OWNER(job, struct pop_unreadable, job);
-    bool again = outcome->status == PG_NOT_SENT || pg_outcome_may_pass(outcome);
-    if (again && !u->w->stopping && u->tries++ < UNREADABLE_TRIES) {
-        pg_lane_submit(u->w->ack_lane, &u->job);
-        return;
-    }
+    struct pop_unreadable *u = TABLE_OWNER(job, struct pop_unreadable, pg.job);
     /* Otherwise the next delivery of the batch tries again. */
     if (outcome->status == PG_DONE && pg_get_bool(outcome->result, 0, 0))
         wake_released(u->w, u->queue, u->group, &u->partition, true);
@@ -76,8 +67,6 @@ void pop_unreadable_send(const struct pop_call *call, const PGresult *r, int row
     u->count = runs->n / sizeof(struct pop_run);
     u->runs = mem_alloc(runs->n);
     memcpy(u->runs, runs->p, runs->n);
-    u->job.statement = &unreadable_statement;
-    u->job.build = unreadable_build;
-    u->job.done = unreadable_done;
-    pg_lane_submit(u->w->ack_lane, &u->job);
+    pg_call_init(&u->pg, u->w->loop, u->w->ack_lane, loop_now_ms(u->w->loop) + POP_CLEANUP_MS);
+    pg_call_run(&u->pg, &unreadable_statement, unreadable_build, unreadable_done);
 }

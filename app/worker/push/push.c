@@ -1,9 +1,8 @@
-/* POST /api/v1/push: from the body to groups, and the answer (contract 1, section 1). */
+/* POST /api/v1/push: from the body to groups (contract 1, section 1). */
 #include "worker/push/push.h"
 
 #include "base/clock.h"
 #include "shm/maintenance.h"
-#include "wire/json_write.h"
 #include "worker/push/push_spool.h"
 
 #include <stdio.h>
@@ -97,7 +96,7 @@ void push_handle(const struct route_call *c)
     struct push_request *push = arena_zarray(request_arena(r), 1, sizeof *push);
     push->w = w;
     push->r = r;
-    push->deadline_ms = loop_now_ms(w->loop) + (uint64_t)w->settings.request_timeout_ms;
+    push->deadline_ms = worker_deadline_ms(w);
     WORKER_COUNT(w, push_requests, 1);
     if (storage_refuses(w, r))
         return;
@@ -117,70 +116,4 @@ void push_handle(const struct route_call *c)
         push_buffer(push);
     else
         push_submit(push);
-}
-
-static void push_write_item(struct buf *out, size_t index, const struct push_item *item,
-                            const char *failure)
-{
-    static const char *const words[] = {[PUSH_QUEUED] = "queued",
-                                        [PUSH_DUPLICATE] = "duplicate",
-                                        [PUSH_BUFFERED] = "buffered",
-                                        [PUSH_FAILED] = "failed"};
-    /* A repeat inside the request reports its leader's message, whoever won. */
-    const struct push_item *id = item->leader != NULL ? item->leader : item;
-    enum push_status status =
-        item->leader != NULL && id->status == PUSH_QUEUED ? PUSH_DUPLICATE : id->status;
-    BUF_PUT_LITERAL(out, "{\"index\":");
-    buf_put_int(out, (int64_t)index);
-    BUF_PUT_LITERAL(out, ",\"message_id\":");
-    json_write_uuid(out, &id->message_id);
-    BUF_PUT_LITERAL(out, ",\"transaction_id\":");
-    json_write_string(out, item->transaction_id);
-    BUF_PUT_LITERAL(out, ",\"queueName\":");
-    json_write_string(out, item->queue);
-    BUF_PUT_LITERAL(out, ",\"status\":\"");
-    buf_put_slice(out, slice_of(words[status]));
-    buf_putc(out, '"');
-    if (status == PUSH_FAILED) {
-        BUF_PUT_LITERAL(out, ",\"error\":");
-        json_write_string(out, slice_of(failure));
-    }
-    buf_putc(out, '}');
-}
-
-static void push_answer(struct push_request *push)
-{
-    struct buf body = {0};
-    size_t tally[PUSH_UNKNOWN + 1] = {0};
-    for (size_t i = 0; i < push->count; i++) {
-        const struct push_item *item = &push->items[i];
-        tally[item->leader == NULL                  ? item->status
-              : item->leader->status == PUSH_QUEUED ? PUSH_DUPLICATE
-                                                    : item->leader->status]++;
-    }
-    WORKER_COUNT(push->w, push_messages, tally[PUSH_QUEUED]);
-    WORKER_COUNT(push->w, push_duplicates, tally[PUSH_DUPLICATE]);
-    WORKER_COUNT(push->w, push_buffered, tally[PUSH_BUFFERED]);
-    WORKER_COUNT(push->w, push_failed, tally[PUSH_FAILED]);
-    if (tally[PUSH_UNKNOWN] > 0) {
-        /* Contract 1, section 6: the deadline passed with the outcome unknown. */
-        BUF_PUT_LITERAL(&body, "{\"error\":\"timeout\",\"code\":\"timeout\"}");
-        request_answer(push->r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
-        return;
-    }
-    buf_reserve(&body, push->count * 192);
-    for (size_t i = 0; i < push->count; i++) {
-        buf_putc(&body, i == 0 ? '[' : ',');
-        push_write_item(&body, i, &push->items[i], push->failure);
-    }
-    buf_putc(&body, ']');
-    int status = push->maintenance && tally[PUSH_FAILED] > 0 ? 500 : 201;
-    request_answer(push->r, status, NULL, (struct slice){0}, &body);
-}
-
-void push_item_settle(struct push_item *item, enum push_status status)
-{
-    item->status = status;
-    if (--item->request->unsettled == 0)
-        push_answer(item->request);
 }

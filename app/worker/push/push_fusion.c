@@ -422,3 +422,10 @@ void push_fusion_start(struct worker *w)
     fusion->turn_timer.fire = push_turn;
     w->push = fusion;
 }
+
+void push_spool_segment(struct worker *w, struct push_segment *s, enum push_status otherwise)
+{
+    for (size_t i = 0; i < s->count; i++)
+        push_spool_add(w, s->items[i], otherwise);
+    s->count = 0;
+}

@@ -72,6 +72,8 @@ void push_fusion_turn(struct worker *w);
 void push_segment_again(struct worker *w, struct push_segment *s);
 /* Settles all its items. */
 void push_segment_fail(struct push_segment *s, enum push_status status, const char *why);
+/* Spools all items of the segment, which is empty then. */
+void push_spool_segment(struct worker *w, struct push_segment *s, enum push_status otherwise);
 void push_segment_free(struct push_segment *s);
 /* Its items as a group; valid while it belongs to its partition. */
 struct push_group push_segment_group(const struct push_segment *s);

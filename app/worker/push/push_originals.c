@@ -4,7 +4,6 @@
 
 #include "base/logger.h"
 #include "pg/result.h"
-#include "pg/retry.h"
 
 #include <stdlib.h>
 
@@ -14,11 +13,9 @@ struct push_original {
 };
 
 struct push_originals {
-    struct pg_job job;
+    struct pg_call pg;
     struct worker *w;
     struct uuid partition_id;
-    struct loop_timer again;
-    unsigned tries; /* pg_retry_ms() */
     size_t count;
     size_t from;                    /* those before have been looked for */
     struct push_original entries[]; /* by offset, once they are read */
@@ -47,7 +44,7 @@ static bool is_edge(const struct push_originals *o, size_t i, int step)
 
 static void originals_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct push_originals *o = TABLE_OWNER(job, struct push_originals, job);
+    const struct push_originals *o = TABLE_OWNER(job, struct push_originals, pg.job);
     pg_param_uuid(params, &o->partition_id);
     for (int step = -1; step <= 1; step += 2) {
         pg_array_begin(params, PG_INT8);
@@ -77,20 +74,9 @@ static size_t segment_ids(struct push_originals *o, size_t next, int64_t base, s
     return next;
 }
 
-static void originals_again(struct loop_timer *timer)
-{
-    struct push_originals *o = TABLE_OWNER(timer, struct push_originals, again);
-    pg_lane_submit(o->w->admin_lane, &o->job);
-}
-
 static void originals_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct push_originals *o = TABLE_OWNER(job, struct push_originals, job);
-    uint64_t next_ms = loop_now_ms(o->w->loop) + pg_retry_ms(&o->tries);
-    if (pg_outcome_may_pass(outcome) && next_ms < o->job.deadline_ms) {
-        loop_timer_set(o->w->loop, &o->again, next_ms);
-        return;
-    }
+    struct push_originals *o = TABLE_OWNER(job, struct push_originals, pg.job);
     if (outcome->status != PG_DONE)
         logger_warn("push", "cannot read the originals of %zu duplicates: %s", o->count,
                     outcome->text);
@@ -100,7 +86,7 @@ static void originals_done(struct pg_job *job, const struct pg_outcome *outcome)
                            pg_get_bytes(outcome->result, row, ORIGINALS_BLOB));
     if (next > o->from && next < o->count) {
         o->from = next;
-        pg_lane_submit(o->w->admin_lane, &o->job);
+        pg_call_run(&o->pg, &originals_statement, originals_build, originals_done);
         return;
     }
     for (size_t i = 0; i < o->count; i++)
@@ -114,10 +100,6 @@ struct push_originals *push_originals_new(struct worker *w, const struct uuid *p
     struct push_originals *o = mem_zalloc(sizeof *o + max * sizeof o->entries[0]);
     o->w = w;
     o->partition_id = *partition_id;
-    o->job.statement = &originals_statement;
-    o->job.build = originals_build;
-    o->job.done = originals_done;
-    o->again.fire = originals_again;
     return o;
 }
 
@@ -132,6 +114,6 @@ void push_originals_read(struct push_originals *o)
     /* Contract 1, section 1.2: all zero when the original's segment is gone or unreadable. */
     for (size_t i = 0; i < o->count; i++)
         o->entries[i].item->message_id = (struct uuid){{0}};
-    o->job.deadline_ms = o->entries[0].item->request->deadline_ms;
-    pg_lane_submit(o->w->admin_lane, &o->job);
+    pg_call_init(&o->pg, o->w->loop, o->w->admin_lane, o->entries[0].item->request->deadline_ms);
+    pg_call_run(&o->pg, &originals_statement, originals_build, originals_done);
 }

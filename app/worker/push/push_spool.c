@@ -5,7 +5,6 @@
 #include "base/clock.h"
 #include "base/logger.h"
 #include "log/spool.h"
-#include "worker/push/push_fusion.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -152,13 +151,6 @@ void push_spool_add(struct worker *w, struct push_item *item, enum push_status o
     }
     batch->entries[batch->count++] = (struct spool_entry){item, otherwise};
     loop_task_queue(w->loop, &spool->hand_task);
-}
-
-void push_spool_segment(struct worker *w, struct push_segment *s, enum push_status otherwise)
-{
-    for (size_t i = 0; i < s->count; i++)
-        push_spool_add(w, s->items[i], otherwise);
-    s->count = 0;
 }
 
 bool push_spool_start(struct worker *w, struct err *err)

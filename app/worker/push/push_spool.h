@@ -4,8 +4,6 @@
 
 #include "worker/push/push.h"
 
-struct push_segment;
-
 MUST_CHECK bool push_spool_start(struct worker *w, struct err *err);
 /* After the loop has ended. What was not written yet was not answered either. */
 void push_spool_stop(struct worker *w);
@@ -14,8 +12,5 @@ void push_spool_stop(struct worker *w);
  * round; as `otherwise` (PUSH_FAILED, PUSH_UNKNOWN) when it cannot be written. Never from within.
  */
 void push_spool_add(struct worker *w, struct push_item *item, enum push_status otherwise);
-
-/* All items of the segment, which is empty then. */
-void push_spool_segment(struct worker *w, struct push_segment *s, enum push_status otherwise);
 
 #endif

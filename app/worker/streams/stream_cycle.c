@@ -3,7 +3,6 @@
 
 #include "base/logger.h"
 #include "pg/result.h"
-#include "pg/retry.h"
 #include "shm/registry.h"
 #include "wire/json_write.h"
 #include "worker/core/wake.h"
@@ -34,14 +33,10 @@ struct state_op {
 };
 
 struct cycle {
-    struct pg_job job;
-    struct loop_timer timer;
-    unsigned tries; /* pg_retry_ms() */
+    struct pg_call pg;
     struct worker *w;
     struct request *r;
-    uint64_t deadline_ms;
     struct uuid request_id;
-    bool retry; /* an earlier try may have committed */
 
     struct slice query_id, partition_id; /* as sent */
     struct uuid query_uuid, partition_uuid;
@@ -219,9 +214,9 @@ static void op_text(struct pg_params *params, struct slice text)
 
 static void cycle_build(struct pg_job *job, struct pg_params *params)
 {
-    struct cycle *c = TABLE_OWNER(job, struct cycle, job);
+    struct cycle *c = TABLE_OWNER(job, struct cycle, pg.job);
     pg_param_uuid(params, &c->request_id);
-    pg_param_bool(params, c->retry);
+    pg_param_bool(params, c->pg.unsettled);
     if (c->query_known)
         pg_param_uuid(params, &c->query_uuid);
     else
@@ -249,12 +244,6 @@ static void cycle_build(struct pg_job *job, struct pg_params *params)
     stream_sinks_bind_last(c->w, &c->sinks, params);
 }
 
-static void cycle_again(struct loop_timer *timer)
-{
-    struct cycle *c = TABLE_OWNER(timer, struct cycle, timer);
-    pg_lane_submit(c->w->streams_lane, &c->job);
-}
-
 static void cycle_unavailable(struct request *r, const char *code, const char *text)
 {
     struct buf body = {0};
@@ -264,7 +253,7 @@ static void cycle_unavailable(struct request *r, const char *code, const char *t
 
 static void cycle_give_up(struct cycle *c, const struct pg_outcome *outcome)
 {
-    if (c->retry || outcome->status == PG_UNKNOWN) {
+    if (c->pg.unsettled) {
         cycle_unavailable(c->r, "outcome_unknown", "the cycle may or may not have been committed");
     } else if (outcome->status == PG_NOT_SENT) {
         cycle_unavailable(c->r, "timeout", "the database is not available");
@@ -333,8 +322,7 @@ static void cycle_answer(struct cycle *c, const PGresult *r, int row)
 
 static void cycle_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct cycle *c = TABLE_OWNER(job, struct cycle, job);
-    uint64_t now = loop_now_ms(c->w->loop);
+    struct cycle *c = TABLE_OWNER(job, struct cycle, pg.job);
     if (outcome->status == PG_DONE) {
         const PGresult *r = outcome->result;
         int row = PQntuples(r) - 1;
@@ -344,18 +332,13 @@ static void cycle_done(struct pg_job *job, const struct pg_outcome *outcome)
             slice_is(pg_get_bytes(r, row, CYCLE_ERROR), "duplicates") &&
             stream_sinks_duplicates(&c->sinks, r)) {
             stream_sinks_group(&c->sinks, request_arena(c->r));
-            pg_lane_submit(c->w->streams_lane, &c->job);
+            pg_call_run(&c->pg, &cycle_statement, cycle_build, cycle_done);
             return;
         }
         cycle_answer(c, r, row);
         return;
     }
-    c->retry |= outcome->status == PG_UNKNOWN;
-    uint64_t again_ms = now + pg_retry_ms(&c->tries);
-    if (pg_outcome_may_pass(outcome) && again_ms < c->deadline_ms)
-        loop_timer_set(c->w->loop, &c->timer, again_ms);
-    else
-        cycle_give_up(c, outcome);
+    cycle_give_up(c, outcome);
 }
 
 void streams_handle_cycle(const struct route_call *route)
@@ -376,11 +359,6 @@ void streams_handle_cycle(const struct route_call *route)
     WORKER_COUNT(w, stream_cycles, 1);
     stream_sinks_group(&c->sinks, request_arena(r));
     c->request_id = uuid_v7();
-    c->deadline_ms = loop_now_ms(w->loop) + (uint64_t)w->settings.request_timeout_ms;
-    c->job.statement = &cycle_statement;
-    c->job.build = cycle_build;
-    c->job.done = cycle_done;
-    c->job.deadline_ms = c->deadline_ms;
-    c->timer.fire = cycle_again;
-    pg_lane_submit(w->streams_lane, &c->job);
+    pg_call_init(&c->pg, w->loop, w->streams_lane, worker_deadline_ms(w));
+    pg_call_run(&c->pg, &cycle_statement, cycle_build, cycle_done);
 }

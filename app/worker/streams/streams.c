@@ -83,7 +83,7 @@ struct register_call {
 static void register_build(struct pg_job *job, struct pg_params *params)
 {
     const struct register_call *call =
-        TABLE_OWNER(TABLE_OWNER(job, struct admin_call, job), struct register_call, admin);
+        TABLE_OWNER(TABLE_OWNER(job, struct admin_call, pg.job), struct register_call, admin);
     pg_param_text(params, call->name);
     pg_param_text(params, call->source);
     if (call->sink.p == NULL)
@@ -192,7 +192,7 @@ struct state_call {
 static void state_build(struct pg_job *job, struct pg_params *params)
 {
     const struct state_call *call =
-        TABLE_OWNER(TABLE_OWNER(job, struct admin_call, job), struct state_call, admin);
+        TABLE_OWNER(TABLE_OWNER(job, struct admin_call, pg.job), struct state_call, admin);
     pg_param_uuid(params, &call->query_id);
     pg_param_uuid(params, &call->partition_id);
     if (call->keys == NULL) {

@@ -75,7 +75,7 @@ static bool timers_are_mixed(const struct timer_ops *ops)
 static void timers_fail(struct admin_call *call, const struct pg_outcome *outcome)
 {
     struct refusal refusal;
-    refusal_from_outcome(&refusal, "timers", outcome, call->unsettled);
+    refusal_from_outcome(&refusal, "timers", outcome, call->pg.unsettled);
     /* Cancels work while schedules are switched off, but not in one batch with them. */
     if (strcmp(outcome->sqlstate, "QS001") == 0 && timers_are_mixed(&timers_call_of(call)->ops))
         refusal.headers = SLICE_LITERAL("Retry-After: 1\r\n"
@@ -104,7 +104,7 @@ timers_call_new(struct worker *w, struct request *r, const struct pg_statement *
 
 static void apply_build(struct pg_job *job, struct pg_params *params)
 {
-    struct admin_call *call = TABLE_OWNER(job, struct admin_call, job);
+    struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
     timer_ops_bind(call->w, &timers_call_of(call)->ops, params);
 }
 
@@ -160,7 +160,7 @@ void timers_handle_batch(const struct route_call *c)
     }
     if (timer_ops_schedule(&call->ops) && storage_refuses(w, r))
         return;
-    call->admin.once = true;
+    call->admin.pg.once = true;
     WORKER_COUNT(w, timer_operations, call->ops.count);
     admin_call_start(&call->admin);
 }
@@ -202,7 +202,7 @@ void timers_handle_cancel(const struct route_call *c)
     call->ops.list[0] = (struct timer_op){
         .cancel = true, .name = SLICE_LITERAL("cancel"), .queue = queue, .key = key, .txn = txn};
     call->single = true;
-    call->admin.once = true;
+    call->admin.pg.once = true;
     admin_call_start(&call->admin);
 }
 
@@ -240,7 +240,7 @@ static void timers_write_row(struct buf *body, struct slice queue, const PGresul
 
 static void get_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct admin_call *call = TABLE_OWNER(job, struct admin_call, job);
+    const struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
     pg_param_text(params, call->text[0]);
     pg_param_text(params, call->text[1]);
 }
@@ -290,7 +290,7 @@ void timers_handle_get(const struct route_call *c)
 
 static void list_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct admin_call *call = TABLE_OWNER(job, struct admin_call, job);
+    const struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
     pg_param_text(params, call->text[0]);
     pg_param_text(params, call->text[1]);
     pg_param_int4(params, (int32_t)call->number[0] + 1); /* one more: is there a next page? */
@@ -340,7 +340,7 @@ static void timers_count(struct worker *w, struct request *r, struct slice queue
         timers_refuse(r, "timers_count_prefix_too_long", "the prefix has more than 128 bytes");
     } else {
         struct timers_call *call = timers_call_new(w, r, &count_statement, get_build, count_render);
-        call->admin.lane = w->admin_lane;
+        call->admin.pg.lane = w->admin_lane;
         call->admin.text[0] = queue;
         call->admin.text[1] = prefix;
         admin_call_start(&call->admin);

@@ -6,7 +6,6 @@
 
 #include "base/logger.h"
 #include "pg/result.h"
-#include "pg/retry.h"
 #include "wire/hex.h"
 #include "worker/push/push.h"
 
@@ -55,18 +54,8 @@ static void answer_unavailable(struct transaction *t, const char *code, const ch
     request_answer(t->r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
 }
 
-/* A statement did not get done: once more, or the end. */
-static void failed(struct transaction *t, const struct pg_outcome *outcome,
-                   void (*again)(struct loop_timer *timer))
+static void failed(struct transaction *t, const struct pg_outcome *outcome)
 {
-    struct worker *w = t->w;
-    uint64_t now = loop_now_ms(w->loop);
-    uint64_t again_ms = now + pg_retry_ms(&t->tries);
-    if (pg_outcome_may_pass(outcome) && again_ms < t->deadline_ms) {
-        t->timer.fire = again;
-        loop_timer_set(w->loop, &t->timer, again_ms);
-        return;
-    }
     struct txn_refusal refusal = {.status = 200, .reason = "db_error"};
     (void)err_set(&refusal.text, "%s", outcome->text);
     bool refused = outcome->status == PG_REFUSED;
@@ -82,7 +71,8 @@ static void failed(struct transaction *t, const struct pg_outcome *outcome,
         (void)snprintf(refusal.reason, sizeof refusal.reason, "%.*s",
                        (int)strcspn(outcome->text, ":"), outcome->text);
         transaction_refuse(t, &refusal, (struct slice){0});
-    } else if (t->retry) { /* a refusal for another reason says nothing about the earlier try */
+    } else if (t->pg.unsettled) { /* a refusal for another reason says nothing about the earlier try
+                                   */
         answer_unavailable(t, "outcome_unknown",
                            "the transaction may or may not have been committed");
     } else if (!refused) {
@@ -138,11 +128,6 @@ static void need_dead_letters(struct transaction *t, struct slice detail)
     read_dead_letters(t);
 }
 
-static void read_again(struct loop_timer *timer)
-{
-    read_dead_letters(TABLE_OWNER(timer, struct transaction, timer));
-}
-
 static size_t read_end(const struct transaction *t)
 {
     return t->dead_count - t->dead_read > READ_MAX ? t->dead_read + READ_MAX : t->dead_count;
@@ -150,7 +135,7 @@ static size_t read_end(const struct transaction *t)
 
 static void read_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct transaction *t = TABLE_OWNER(job, struct transaction, job);
+    const struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
     size_t end = read_end(t);
     pg_array_begin(params, PG_UUID);
     for (size_t i = t->dead_read; i < end; i++)
@@ -166,11 +151,11 @@ static void read_build(struct pg_job *job, struct pg_params *params)
  * ever. */
 static void read_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct transaction *t = TABLE_OWNER(job, struct transaction, job);
+    struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
     struct arena *arena = request_arena(t->r);
     struct worker *w = t->w;
     if (outcome->status != PG_DONE) {
-        failed(t, outcome, read_again);
+        failed(t, outcome);
         return;
     }
     for (int row = 0; row < PQntuples(outcome->result); row++) {
@@ -200,26 +185,16 @@ static void read_done(struct pg_job *job, const struct pg_outcome *outcome)
 
 static void read_dead_letters(struct transaction *t)
 {
-    t->job = (struct pg_job){.statement = &read_statement,
-                             .build = read_build,
-                             .done = read_done,
-                             .deadline_ms = t->deadline_ms};
-    pg_lane_submit(t->w->transaction_lane, &t->job);
-}
-
-static void run_again(struct loop_timer *timer)
-{
-    run(TABLE_OWNER(timer, struct transaction, timer));
+    t->pg.reads = true;
+    pg_call_run(&t->pg, &read_statement, read_build, read_done);
 }
 
 static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct transaction *t = TABLE_OWNER(job, struct transaction, job);
+    struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
     const PGresult *r = outcome->result;
-    if (outcome->status == PG_UNKNOWN)
-        t->retry = true;
     if (outcome->status != PG_DONE) {
-        failed(t, outcome, run_again);
+        failed(t, outcome);
         return;
     }
     if (!pg_is_null(r, 0, TXN_OUTCOME)) {
@@ -235,11 +210,8 @@ static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
 
 static void run(struct transaction *t)
 {
-    t->job = (struct pg_job){.statement = &transaction_statement,
-                             .build = transaction_build,
-                             .done = run_done,
-                             .deadline_ms = t->deadline_ms};
-    pg_lane_submit(t->w->transaction_lane, &t->job);
+    t->pg.reads = false;
+    pg_call_run(&t->pg, &transaction_statement, transaction_build, run_done);
 }
 
 void transaction_handle(const struct route_call *c)
@@ -250,7 +222,7 @@ void transaction_handle(const struct route_call *c)
     t->w = w;
     t->r = c->r;
     t->id = uuid_v7();
-    t->deadline_ms = loop_now_ms(w->loop) + (uint64_t)w->settings.request_timeout_ms;
+    pg_call_init(&t->pg, w->loop, w->transaction_lane, worker_deadline_ms(w));
     WORKER_COUNT(w, transactions, 1);
     if (!transaction_parse(t, &refusal)) {
         transaction_refuse(t, &refusal, (struct slice){0});

@@ -66,11 +66,7 @@ struct transaction {
         struct slice text;
     } hopeless;
 
-    struct pg_job job;
-    struct loop_timer timer;
-    unsigned tries; /* pg_retry_ms() */
-    uint64_t deadline_ms;
-    bool retry; /* an earlier try may have committed */
+    struct pg_call pg;
     struct txn_dead_letter *dead_letters;
     size_t dead_count, dead_cap;
     size_t dead_read; /* those from here on are being read */

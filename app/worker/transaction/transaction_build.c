@@ -127,9 +127,9 @@ static void build_dead_letters(const struct transaction *t, struct pg_params *pa
 
 void transaction_build(struct pg_job *job, struct pg_params *params)
 {
-    struct transaction *t = TABLE_OWNER(job, struct transaction, job);
+    struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
     pg_param_uuid(params, &t->id);
-    pg_param_bool(params, t->retry);
+    pg_param_bool(params, t->pg.unsettled);
     if (t->kv.count > 0) {
         kv_ops_bind(&t->kv, params);
     } else {

@@ -164,7 +164,7 @@ static bool read_push(const struct transaction *t, struct json_value push, struc
         die("log_transaction_wire_v1 does not say where a push went");
     news->accepted = accepted.type == JSON_TRUE;
     news->behind = behind.type == JSON_TRUE;
-    return !t->retry && json_present(accepted) && json_int64(created, &news->created_us) &&
+    return !t->pg.unsettled && json_present(accepted) && json_int64(created, &news->created_us) &&
            (news->accepted || json_int64(unknown, &news->unknown_us));
 }
 

@@ -1,0 +1,45 @@
+/* Retries of one statement, with growing pauses. */
+#include "pg/call.h"
+
+#include "base/table.h"
+#include "pg/retry.h"
+
+static void call_again(struct loop_timer *timer)
+{
+    struct pg_call *call = TABLE_OWNER(timer, struct pg_call, timer);
+    pg_lane_submit(call->lane, &call->job);
+}
+
+static void call_tried(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct pg_call *call = TABLE_OWNER(job, struct pg_call, job);
+    bool unknown = outcome->status == PG_UNKNOWN;
+    call->unsettled |= unknown && !call->reads;
+    if (pg_outcome_may_pass(outcome) && !(call->once && unknown)) {
+        uint64_t again_ms = loop_now_ms(call->loop) + pg_retry_ms(&call->tries);
+        if (again_ms < job->deadline_ms) {
+            loop_timer_set(call->loop, &call->timer, again_ms);
+            return;
+        }
+    }
+    call->done(job, outcome);
+}
+
+void pg_call_init(struct pg_call *call, struct loop *loop, struct pg_lane *lane,
+                  uint64_t deadline_ms)
+{
+    *call = (struct pg_call){
+        .job.deadline_ms = deadline_ms, .loop = loop, .lane = lane, .timer.fire = call_again};
+}
+
+void pg_call_run(struct pg_call *call, const struct pg_statement *statement,
+                 void (*build)(struct pg_job *, struct pg_params *),
+                 void (*done)(struct pg_job *, const struct pg_outcome *))
+{
+    call->job = (struct pg_job){.statement = statement,
+                                .build = build,
+                                .done = call_tried,
+                                .deadline_ms = call->job.deadline_ms};
+    call->done = done;
+    pg_lane_submit(call->lane, &call->job);
+}

@@ -1,0 +1,32 @@
+/* A statement that is retried until it has a final outcome or its deadline passes. */
+#ifndef PG_CALL_H
+#define PG_CALL_H
+
+#include "pg/lane.h"
+
+/* Embedded in its owner, which must live until done() has run. */
+struct pg_call {
+    struct pg_job job; /* the argument of build() and done() */
+    struct pg_lane *lane;
+    bool once;      /* not repeatable: an unknown outcome is final */
+    bool reads;     /* changes nothing: an unknown outcome does not set `unsettled` */
+    bool unsettled; /* some try may have committed; stays set until the owner clears it */
+
+    /* Private. */
+    struct loop *loop;
+    struct loop_timer timer;
+    unsigned tries;
+    void (*done)(struct pg_job *job, const struct pg_outcome *outcome);
+};
+
+/* deadline_ms is a clock_mono_ms() time, and covers every statement that the call runs. */
+void pg_call_init(struct pg_call *call, struct loop *loop, struct pg_lane *lane,
+                  uint64_t deadline_ms);
+
+/* build() runs before every try. done() runs once, with the outcome of the last try; it may run
+ * another statement or free the call. */
+void pg_call_run(struct pg_call *call, const struct pg_statement *statement,
+                 void (*build)(struct pg_job *, struct pg_params *),
+                 void (*done)(struct pg_job *, const struct pg_outcome *));
+
+#endif

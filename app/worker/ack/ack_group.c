@@ -1,0 +1,49 @@
+/* The ways a group of acks ends. */
+#include "worker/ack/ack_group.h"
+
+#include "base/logger.h"
+#include "worker/core/wake.h"
+
+void ack_group_done(struct ack_group *g)
+{
+    g->request->group_done(g->request);
+}
+
+void ack_group_fail(struct ack_group *g, struct slice text)
+{
+    g->conflated = -1;
+    for (size_t i = 0; i < g->count; i++) {
+        struct ack_item *item = g->items[i];
+        item->success = item->lease_released = item->dlq = item->noop = false;
+        item->error = text;
+    }
+    ack_group_done(g);
+}
+
+void ack_group_committed(struct ack_group *g)
+{
+    for (size_t i = 0; i < g->count; i++) {
+        g->items[i]->success = true;
+        g->items[i]->lease_released = true;
+    }
+    ack_group_released(g, false);
+    ack_group_done(g);
+}
+
+void ack_group_released(struct ack_group *g, bool again)
+{
+    wake_released(g->request->w, g->queue, g->request->consumer_group, &g->partition_id, again);
+}
+
+void ack_group_give_up(struct ack_group *g, const struct pg_outcome *outcome, struct slice refused)
+{
+    if (g->pg.unsettled) {
+        g->request->unknown = true;
+        ack_group_done(g);
+        return;
+    }
+    if (outcome->status == PG_REFUSED)
+        logger_error("ack", "%s failed: %s %s", g->pg.job.statement->name, outcome->sqlstate,
+                     outcome->text);
+    ack_group_fail(g, outcome->status == PG_NOT_SENT ? ACK_DATABASE_AWAY : refused);
+}

@@ -1,0 +1,83 @@
+/* The items and groups of an ack request, and the ways a group ends. */
+#ifndef WORKER_ACK_GROUP_H
+#define WORKER_ACK_GROUP_H
+
+#include "log/txn_hash.h"
+#include "worker/core/worker.h"
+
+enum ack_status { ACK_COMPLETED, ACK_FAILED, ACK_RETRY, ACK_DLQ };
+
+/* One acknowledgement. In the request's arena. */
+struct ack_item {
+    struct slice transaction_id;
+    struct txn_hash hash;
+    enum ack_status status;
+    struct slice reason;     /* why it failed; empty = none */
+    struct ack_group *group; /* NULL in a transaction */
+    /* The answer. */
+    bool success, lease_released, dlq, noop;
+    struct slice error; /* p NULL = null */
+};
+
+/* The items of one (partition, lease): decided together, independent of other groups. */
+struct ack_group {
+    struct ack_request *request;
+    struct ack_group *next;
+    struct slice lease_text; /* as sent; empty = lease-less */
+    struct uuid partition_id, lease_id;
+    bool partition_is_uuid, lease_is_minted; /* else the id above says nothing */
+    bool all_completed;
+    struct ack_item **items;
+    size_t count;
+    uint64_t queue; /* hash, for the wake-up after a release; 0 = not known */
+    /* The step under way. */
+    struct pg_call pg;
+    struct loop_timer timer; /* the flusher's deadline */
+    struct table_node ticket_node;
+    uint64_t ticket;
+    int64_t batch_end; /* of a recognised batch */
+    uint32_t message_count;
+    int32_t conflated; /* undelivered messages that this ack retires too; -1 = not conflated */
+    /* A poison message being dead-lettered. */
+    struct {
+        int64_t offset;
+        bool readable;
+        struct uuid message_id;
+        struct slice transaction_id, payload; /* in the request's arena */
+    } poison;
+};
+
+struct ack_request {
+    struct worker *w;
+    struct request *r;
+    struct slice consumer_group;
+    struct ack_item *items;
+    size_t count;
+    struct ack_group *groups;
+    struct ack_group *next; /* to be started; NULL = all are */
+    size_t open;            /* groups not decided yet */
+    size_t running;         /* those of them that are started */
+    bool starting;
+    bool unknown; /* some group's outcome could not be settled: the answer is 503 */
+    void (*group_done)(struct ack_request *ack);
+};
+
+/* Ends a group; answers the request after the last. */
+void ack_group_done(struct ack_group *g);
+/* The same with one error on every item. text must be a literal or live in the request's arena. */
+void ack_group_fail(struct ack_group *g, struct slice text);
+/* The same after a statement has failed for good. refused: the error if PostgreSQL refused it. */
+void ack_group_give_up(struct ack_group *g, const struct pg_outcome *outcome, struct slice refused);
+/* Every item succeeded and the lease is released: the recognised whole batch. */
+void ack_group_committed(struct ack_group *g);
+/* After a release. again: messages of the batch are to be delivered once more. */
+void ack_group_released(struct ack_group *g, bool again);
+
+#define ACK_INVALID_LEASE SLICE_LITERAL("invalid or expired lease")
+#define ACK_UNRESOLVABLE                                                                           \
+    SLICE_LITERAL("unresolvable: transaction not in the ack window (hash purged or never "         \
+                  "pushed); if leased, the message redelivers")
+#define ACK_FLUSH_FAILED  SLICE_LITERAL("ack flush failed; lease will expire and redeliver")
+#define ACK_DATABASE_AWAY SLICE_LITERAL("database unavailable; if leased, the message redelivers")
+
+#endif

@@ -1,0 +1,44 @@
+/* A recognised whole batch, committed by this worker instead of the flusher. */
+#include "worker/ack/ack.h"
+
+#include "pg/result.h"
+
+static const struct pg_statement positional_statement = {
+    .name = "ack_at",
+    .sql = "select coalesce((r->>'ok')::boolean, false)"
+           " from queen.log_ack_at_v1($1, $2, $3, $4, true, $5) as r",
+    .param_count = 5,
+    .types = {PG_UUID, PG_TEXT, PG_TEXT, PG_INT8, PG_INT4}};
+
+static void ack_positional_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct ack_group *g = TABLE_OWNER(job, struct ack_group, pg.job);
+    char lease[UUID_TEXT_SIZE];
+    uuid_format(&g->lease_id, lease);
+    pg_param_uuid(params, &g->partition_id);
+    pg_param_text(params, g->request->consumer_group);
+    pg_param_text(params, (struct slice){lease, UUID_TEXT_SIZE});
+    pg_param_int8(params, g->batch_end);
+    pg_param_int4(params, (int32_t)g->message_count);
+}
+
+static void ack_positional_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct ack_group *g = TABLE_OWNER(job, struct ack_group, pg.job);
+    if (outcome->status != PG_DONE) {
+        ack_group_give_up(g, outcome, ACK_FLUSH_FAILED);
+        return;
+    }
+    if (PQntuples(outcome->result) == 1 && pg_get_bool(outcome->result, 0, 0)) {
+        WORKER_COUNT(g->request->w, ack_positional, 1);
+        ack_group_committed(g);
+        return;
+    }
+    WORKER_COUNT(g->request->w, ack_rejected, 1);
+    ack_hash_start(g);
+}
+
+void ack_positional_start(struct ack_group *g)
+{
+    pg_call_run(&g->pg, &positional_statement, ack_positional_build, ack_positional_done);
+}
