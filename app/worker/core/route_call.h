@@ -2,6 +2,7 @@
 #ifndef WORKER_ROUTE_CALL_H
 #define WORKER_ROUTE_CALL_H
 
+#include "auth/caller.h"
 #include "worker/core/worker.h"
 
 enum { ROUTE_MAX_NAMES = 3 };
@@ -10,6 +11,7 @@ enum { ROUTE_MAX_NAMES = 3 };
 struct route_call {
     struct worker *w;
     struct request *r;
+    const struct caller *caller;         /* lives as long as the request */
     struct slice names[ROUTE_MAX_NAMES]; /* the path's variable parts, decoded */
 };
 

@@ -1,0 +1,41 @@
+/* Who sent a request, and what a route requires of them. */
+#ifndef AUTH_CALLER_H
+#define AUTH_CALLER_H
+
+#include "base/slice.h"
+
+/* A caller holds a set of roles. */
+enum role {
+    ROLE_READ_ONLY = 1,
+    ROLE_WRITE_ONLY = 2,
+    ROLE_READ_WRITE = 4,
+    ROLE_ADMIN = 8,
+};
+
+/* The access level of a route is the set of roles that may call it. */
+enum access {
+    ACCESS_ADMIN = ROLE_ADMIN,
+    ACCESS_READ_WRITE = ROLE_READ_WRITE | ACCESS_ADMIN,
+    ACCESS_READ = ROLE_READ_ONLY | ACCESS_READ_WRITE,
+    ACCESS_WRITE = ROLE_WRITE_ONLY | ACCESS_READ_WRITE,
+    ACCESS_PUBLIC = 16, /* needs no token */
+};
+
+/* With authentication off, every caller is an admin without claims. With it on, a request to a
+ * public route that has no valid token has no roles. All text is UTF-8 without NUL. */
+struct caller {
+    bool authenticated;   /* a token was verified */
+    unsigned roles;       /* enum role */
+    struct slice subject; /* the sub claim, or empty */
+    struct slice tenant;  /* the claim that JWT_TENANT_CLAIM names, or empty */
+    bool confined;        /* the token has a queues claim, which may be an empty list */
+    struct slice *queues; /* names; one that ends in '*' is a prefix */
+    size_t queue_count;
+};
+
+static inline bool caller_may(const struct caller *caller, enum access access)
+{
+    return access == ACCESS_PUBLIC || (caller->roles & (unsigned)access) != 0;
+}
+
+#endif
