@@ -64,6 +64,7 @@ begin
         return;
     end if;
 
+    perform queen.await_standby_v1();
     return query
     select i.ord::int, j.done, case when not j.done then
                case when c.partition_id is null then 'consumer not found'

@@ -38,6 +38,7 @@ begin
     where c.partition_id = any (v_partitions) and c.consumer_group = p_group;
     get diagnostics cursors = row_count;
 
+    perform queen.await_standby_v1();
     perform queen.group_moved_v1(v_queues, p_group);
     subscriptions := 0;
     if p_metadata then

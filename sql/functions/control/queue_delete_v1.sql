@@ -23,6 +23,7 @@ begin
     v_timers := found;
     select q.id into v_id from queen.queues q where q.name = p_queue for update;
     if not found then
+        perform queen.await_standby_v1();
         return v_timers;
     end if;
     select array_agg(t.id) into v_partitions

@@ -56,6 +56,7 @@ begin
 
         applied := reason is null;
         if not applied or v_name = 'delete' then
+            perform queen.await_standby_v1();
             value := case when v_live then v_row.value end;
             version := case when v_live then v_row.version else 0 end;
             if applied and v_live then

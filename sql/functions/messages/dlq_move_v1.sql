@@ -56,6 +56,7 @@ begin
             v_gone := true;
         end;
     end if;
+    perform queen.await_standby_v1();
     if p_retry then
         return query
         select 'moved', f.found

@@ -7,8 +7,9 @@
 -- Locks:      none
 create or replace function queen.dlq_read_v1(p_id uuid, p_partition_id uuid, p_txn bytea)
 returns table (id uuid, queue text, partition text, consumer_group text, transaction_id bytea, payload bytea)
-language sql stable
+language sql
 as $$
+    select queen.await_standby_v1(); -- "not found" tells a repeated replay that the first one succeeded
     select d.id, q.name, p.name, d.consumer_group, d.transaction_id, d.payload
     from (
         (select e.* from queen.log_dlq e where e.id = p_id)

@@ -8,6 +8,7 @@ create or replace function queen.message_delete_v1(p_partition_id uuid, p_txn by
 returns bigint
 language sql
 as $$
+    select queen.await_standby_v1();
     with letters as materialized (
         select d.id from queen.log_dlq d
         where d.partition_id = queen.scope_partition_v1(p_partition_id)

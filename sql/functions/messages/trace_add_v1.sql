@@ -12,6 +12,7 @@ create or replace function queen.trace_add_v1(p_id uuid, p_partition_id uuid, p_
 returns void
 language sql
 as $$
+    select queen.await_standby_v1();
     with trace as (
         insert into queen.message_traces (id, partition_id, transaction_id, consumer_group, event_type, data,
                                           worker_id, created_at, tenant)

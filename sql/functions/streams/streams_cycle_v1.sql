@@ -144,6 +144,7 @@ begin
         select * into v_cycle from queen.stream_cycles c
         where c.query_id = p_query_id and c.partition_id = p_partition_id and c.request_id = p_request_id;
         if found then
+            perform queen.await_standby_v1();
             v_error := null;
             v_count := v_cycle.ack_count;
             v_released := v_cycle.lease_released;

@@ -62,6 +62,7 @@ begin
                 updated_at = excluded.updated_at
             returning case when t.xmax = 0 then 'scheduled' else 'rescheduled' end into status;
         elsif v_op.op = 'cancel' then
+            perform queen.await_standby_v1();
             select true into v_seen from queen.log_timers t where t.queue = v_op.queue and t.timer_key = v_op.key;
             delete from queen.log_timers t where t.queue = v_op.queue and t.timer_key = v_op.key
             returning t.txn into txn;

@@ -38,6 +38,7 @@ begin
     if p_retry then
         select o.outcome into v_record from queen.request_outcomes o where o.request_id = p_request_id;
         if found then
+            perform queen.await_standby_v1();
             return query select case when r.state is null then v_record::text end, r.state, r.error, r.detail
                          from jsonb_to_record(v_record) as r (state text, error text, detail text);
             return;
