@@ -9,6 +9,7 @@
 #include "pg/result.h"
 #include "pg/retry.h"
 #include "shm/maintenance.h"
+#include "shm/spool_order.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -38,6 +39,7 @@ struct spool {
     struct dedup_suspects suspects;
     struct buf hashes; /* scratch */
     size_t sent_count;
+    int64_t horizon;     /* every record that was durable at this stamp is in an open file */
     bool retry;          /* an earlier try of this batch may have committed */
     bool alone;          /* one segment a transaction: some segment is refused */
     bool failing;        /* logged already */
@@ -76,12 +78,32 @@ static void spool_failing(struct spool *spool, const char *why)
     spool_look_again(spool, FAILED_PAUSE_MS);
 }
 
+/* The record predates the shared memory, and the clock has gone back since it was written. */
+static bool head_is_from_future(struct spool *spool, const struct spool_file *f)
+{
+    return f->head.time_us > spool_order_stamp(spool->keeper->shm);
+}
+
+/* Between batches: releases the requests that wait for what has been drained. */
+static void spool_publish(struct spool *spool)
+{
+    const struct spool_file *f = spool_files_peek(&spool->files);
+    if (spool->files.redo || (f != NULL && head_is_from_future(spool, f)))
+        return;
+    bool behind = f != NULL && f->head.time_us <= spool->horizon;
+    spool_order_advance(spool->keeper->shm, behind ? f->head.time_us - 1 : spool->horizon);
+}
+
 /* Takes the oldest records into a batch: exactly those of the journal when it names one. */
 static void batch_gather(struct spool *spool)
 {
     struct spool_batch *b = &spool->batch;
     struct spool_file *f;
     while ((f = spool_files_peek(&spool->files)) != NULL) {
+        /* The predecessor of a record beyond the horizon may be in a file that is not open yet. */
+        if (!spool->files.redo && f->head.time_us > spool->horizon &&
+            !head_is_from_future(spool, f))
+            return;
         if (!spool->files.redo && b->records > 0 &&
             (b->records >= BATCH_RECORDS || b->count >= BATCH_SEGMENTS ||
              b->bytes + f->head.payload.n > BATCH_BYTES))
@@ -312,6 +334,7 @@ static void spool_next_batch(struct spool *spool)
 {
     struct err err;
     spool->retry = spool->files.redo;
+    spool_publish(spool);
     batch_gather(spool);
     if (spool->batch.count == 0) {
         if (spool->files.redo)
@@ -335,7 +358,10 @@ static void spool_tick(struct loop_timer *timer)
     spool_look_again(spool, LOOK_MS);
     if (!spool_files_lock(&spool->files))
         return;
+    spool->horizon = spool_order_stamp(spool->keeper->shm);
     spool_files_scan(&spool->files);
+    if (spool->files.unopened_us > 0 && spool->files.unopened_us < spool->horizon)
+        spool->horizon = spool->files.unopened_us;
     spool_show(spool);
     if (spool->store.state != PG_JOB_IDLE || !maintenance_known(spool->maintenance) ||
         maintenance_is_on(spool->keeper->shm, MAINTENANCE_PUSH))

@@ -208,8 +208,10 @@ static void files_find_new(struct spool_files *s)
     (void)closedir(d);
     if (count > 1)
         qsort(names, count, sizeof *names, name_order);
-    for (size_t i = 0; i < count && s->count < OPEN_MAX_FILES; i++)
-        added += file_add(s, names[i]) != NULL;
+    size_t next = 0;
+    while (next < count && s->count < OPEN_MAX_FILES)
+        added += file_add(s, names[next++]) != NULL;
+    s->unopened_us = next < count ? strtoll(names[next], NULL, 10) : 0;
     if (added < count)
         s->dir_read = (struct timespec){0}; /* the others are still to come */
     free(names);

@@ -31,6 +31,7 @@ struct spool_files {
     int lock_fd;                    /* whoever holds it drains */
     TAILQ_HEAD(, spool_file) files; /* oldest first */
     size_t count;
+    int64_t unopened_us;  /* creation of the oldest file that waits for room in the list; or 0 */
     struct uuid batch_id; /* names the batch, also after a restart */
     bool unsaved;         /* a commit that the journal does not know */
     bool redo; /* the journal names a batch that may be committed: take exactly that one */

@@ -10,7 +10,7 @@
 /* "QUEENSHM": stored last when a segment is made, so a half-made one has 0 here. */
 #define SHM_MAGIC UINT64_C(0x515545454e53484d)
 /* Raise it with every change of a struct in the segment. */
-#define SHM_LAYOUT_VERSION 7u
+#define SHM_LAYOUT_VERSION 8u
 
 #define SHM_ALIGN 128u /* two cache lines: the processor fetches them in pairs */
 
@@ -19,6 +19,7 @@ enum {
     REGISTRY_SHARDS = 64,
     BOARD_SHARDS = 16,
     TURN_CELLS = 16384,
+    SPOOL_MARKS = 4096,
 };
 
 struct slot_cell {
@@ -47,6 +48,14 @@ struct turn_cell {
     _Atomic uint64_t waiting; /* see turn_end() */
 };
 
+/* Stamps: see spool_order.h. */
+struct spool_order {
+    _Atomic int64_t next_stamp;
+    _Atomic int64_t drained;
+    _Atomic int64_t inherited; /* the mark of unmarked partitions; 0 = no worker has started */
+    _Atomic int64_t marks[SPOOL_MARKS];
+};
+
 struct registry_shard; /* registry.c */
 struct dedup_index;    /* dedup.c */
 struct dedup_tables;   /* dedup_tables.h */
@@ -67,6 +76,7 @@ struct shm_header {
     _Atomic uint64_t maintenance; /* maintenance.h */
     uint32_t registry_given_mb;   /* what /dev/shm had room for, of the geometry's */
     char run_dir[PATH_MAX];
+    struct spool_order spool;
     _Alignas(SHM_ALIGN) char end[];
 };
 

@@ -2,11 +2,13 @@
  * thread so that a slow disk never holds up the engine. What comes meanwhile is the next write. */
 #include "worker/push/push_spool.h"
 
-#include "base/clock.h"
 #include "base/logger.h"
 #include "log/spool.h"
+#include "shm/spool_order.h"
 
+#include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
@@ -32,7 +34,6 @@ struct push_spool {
     struct worker *w;
     struct loop_task hand_task;
     struct loop_io done_io;
-    int64_t last_us;         /* time of the newest record: never goes back */
     struct spool_batch open; /* gathers */
     struct spool_batch flying;
     bool busy; /* the thread has `flying` */
@@ -106,7 +107,10 @@ static void push_spool_settle(struct push_spool *spool, bool ok, const char *why
     if (!ok)
         logger_error("push", "cannot spool %zu messages: %s", batch->count, why);
     for (size_t i = 0; i < batch->count; i++) {
-        struct push_request *push = batch->entries[i].item->request;
+        const struct push_item *item = batch->entries[i].item;
+        struct push_request *push = item->request;
+        if (ok)
+            spool_order_mark(w->shm, item->queue, item->partition);
         if (!ok && push->failure[0] == '\0')
             (void)snprintf(push->failure, sizeof push->failure, "%.200s", why);
         push_item_settle(batch->entries[i].item, ok ? PUSH_BUFFERED : batch->entries[i].otherwise);
@@ -136,9 +140,7 @@ void push_spool_add(struct worker *w, struct push_item *item, enum push_status o
 {
     struct push_spool *spool = w->spool;
     struct spool_batch *batch = &spool->open;
-    int64_t now = clock_wall_us();
-    spool->last_us = now > spool->last_us ? now : spool->last_us + 1;
-    struct spool_record record = {.time_us = spool->last_us,
+    struct spool_record record = {.time_us = spool_order_stamp(w->shm),
                                   .message_id = item->message_id,
                                   .queue = item->queue,
                                   .partition = item->partition,
@@ -153,6 +155,18 @@ void push_spool_add(struct worker *w, struct push_item *item, enum push_status o
     loop_task_queue(w->loop, &spool->hand_task);
 }
 
+static bool spool_has_files(const char *path)
+{
+    DIR *dir = opendir(path);
+    if (dir == NULL)
+        return false;
+    bool found = false;
+    for (const struct dirent *entry; !found && (entry = readdir(dir)) != NULL;)
+        found = fnmatch("*" SPOOL_SUFFIX, entry->d_name, 0) == 0;
+    (void)closedir(dir);
+    return found;
+}
+
 bool push_spool_start(struct worker *w, struct err *err)
 {
     struct push_spool *spool = mem_zalloc(sizeof *spool);
@@ -164,6 +178,7 @@ bool push_spool_start(struct worker *w, struct err *err)
     spool_path(&w->settings, dir, sizeof dir);
     if (!spool_writer_open(&spool->writer, dir, err))
         return false;
+    spool_order_inherit(w->shm, spool_has_files(dir));
     int fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (fd < 0)
         return err_set(err, "eventfd: %s", strerror(errno));
