@@ -2,6 +2,7 @@
 #include "base/logger.h"
 #include "base/version.h"
 #include "ctl/ctl.h"
+#include "ctl/tenant.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -62,6 +63,9 @@ static const struct command commands[] = {
      "Bring the database schema to this release. Safe to repeat, on several hosts at once.\n"
      "A database of a newer release is refused, or left as it is with --allow-newer.",
      migrate_command},
+    {"tenant", "list [--json] | delete <uuid>",
+     "List the tenants that have data, or delete all data of one. Deletion cannot be undone.",
+     tenant_command},
     {"shm-remove", "[--force]", "Remove the shared memory segment, unless a process uses it.",
      shm_remove_command},
 };

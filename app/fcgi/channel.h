@@ -49,6 +49,7 @@ struct request {
     struct arena arena;
     struct buf answer_headers;       /* complete lines, from request_add_header() */
     void *state;                     /* the application's */
+    void *scope;                     /* the application's */
     void (*gone)(struct request *r); /* while parked */
     int status;                      /* of the answer */
     const char *refusal; /* answer this (with status) instead of asking the application */

@@ -44,6 +44,16 @@ void *request_state(const struct request *r)
     return r->state;
 }
 
+void request_set_scope(struct request *r, void *scope)
+{
+    r->scope = scope;
+}
+
+void *request_scope(const struct request *r)
+{
+    return r->scope;
+}
+
 void request_park(struct request *r, void (*gone)(struct request *r))
 {
     struct channel *c = channel_of(r);

@@ -38,6 +38,10 @@ struct arena *request_arena(struct request *r);
 void request_set_state(struct request *r, void *state);
 void *request_state(const struct request *r);
 
+/* What the request may see, as the application decided before its handler ran; NULL at first. */
+void request_set_scope(struct request *r, void *scope);
+void *request_scope(const struct request *r);
+
 /* Waits for something (a statement, a wake-up). While parked, a client that leaves is noticed:
  * gone() is called once, from the loop, and the request is freed when it returns; the application
  * drops its state and must not touch the request again. To be un-parked by request_answer(). */

@@ -273,6 +273,17 @@ static void statement_prepare(struct connection *c)
     connection_sent(c, PQsendPrepare(c->pg, s->name, s->sql, s->param_count, types));
 }
 
+/* Opens a pipeline with the job's scope. A pipeline is one transaction and one round trip, so the
+ * setting cannot outlast the statement that follows, even behind a pooler. */
+static bool statement_send_scope(struct connection *c)
+{
+    const int length = (int)c->job->scope.n, binary = 1;
+    c->scope_pending = true;
+    return PQenterPipelineMode(c->pg) == 1 &&
+           PQsendQueryParams(c->pg, "select set_config('queen.scope', $1, true)", 1, NULL,
+                             &c->job->scope.p, &length, &binary, 1) == 1;
+}
+
 static void statement_execute(struct connection *c)
 {
     const struct pg_statement *s = c->job->statement;
@@ -289,7 +300,11 @@ static void statement_execute(struct connection *c)
         values[i] = p->length[i] < 0 ? NULL : p->length[i] == 0 ? "" : p->bytes.p + p->offset[i];
     }
     c->state = CONN_EXECUTING;
-    int accepted = PQsendQueryPrepared(c->pg, s->name, p->count, values, p->length, formats, 1);
+    bool scoped = c->job->scope.n > 0;
+    int accepted =
+        (!scoped || statement_send_scope(c)) &&
+        PQsendQueryPrepared(c->pg, s->name, p->count, values, p->length, formats, 1) == 1 &&
+        (!scoped || PQpipelineSync(c->pg) == 1);
     if (p->bytes.cap > PARAMS_KEEP)
         pg_params_free(p);
     connection_sent(c, accepted);
@@ -393,14 +408,31 @@ static void statement_prepared(struct connection *c)
     statement_execute(c);
 }
 
+/* True for the results of a pipeline that are not the statement's own. */
+static bool pipeline_note(struct connection *c, const PGresult *r)
+{
+    ExecStatusType status = PQresultStatus(r);
+    if (status == PGRES_PIPELINE_SYNC) {
+        c->broken |= PQexitPipelineMode(c->pg) != 1;
+        return true;
+    }
+    bool of_scope = c->scope_pending && status == PGRES_TUPLES_OK;
+    c->scope_pending = false;
+    return of_scope || status == PGRES_PIPELINE_ABORTED;
+}
+
 /* Takes the results that are complete; acts when the last one is. */
 static void connection_results(struct connection *c)
 {
     bool over = false;
     while (!over && !PQisBusy(c->pg)) {
         PGresult *r = PQgetResult(c->pg);
-        if (r == NULL)
+        if (r == NULL && PQpipelineStatus(c->pg) != PQ_PIPELINE_OFF)
+            over = c->broken = c->broken || PQstatus(c->pg) == CONNECTION_BAD;
+        else if (r == NULL)
             over = true;
+        else if (PQpipelineStatus(c->pg) != PQ_PIPELINE_OFF && pipeline_note(c, r))
+            PQclear(r);
         else if (PQresultStatus(r) == PGRES_COPY_IN || PQresultStatus(r) == PGRES_COPY_OUT)
             die("a statement of a lane must not be COPY");
         else

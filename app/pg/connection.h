@@ -34,6 +34,7 @@ struct connection {
     uint64_t asked_ms; /* it was told something */
 
     struct pg_job *job; /* PREPARING, EXECUTING */
+    bool scope_pending; /* the next result of the pipeline answers the setting of the scope */
     bool unsent;        /* part of the current message is still in our buffer */
     /* What the server said about the current statement. It counts only once the server is ready
      * for the next one: a commit happens after the rows were sent, and can fail. */

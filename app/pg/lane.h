@@ -47,6 +47,8 @@ struct pg_job {
     /* clock_mono_ms(); 0 = now + the lane's statement timeout. Once it runs, the statement
      * timeout bounds it too. */
     uint64_t deadline_ms;
+    /* Unless empty, the value of the setting queen.scope during the statement's transaction. */
+    struct slice scope;
 
     /* Private; all zero at first. */
     TAILQ_ENTRY(pg_job) link;

@@ -11,6 +11,7 @@
 #include "shm/dedup.h"
 #include "shm/shm.h"
 #include "shm/slots.h"
+#include "worker/core/scope.h"
 
 struct push_fusion;
 struct push_spool;

@@ -1,0 +1,27 @@
+-- tenants_list_v1: every tenant that has data, and how much. Tenants are not registered anywhere.
+--
+-- Tables:     queues, log_partitions, kv, log_timers, message_traces, stream_queries (read in full)
+create or replace function queen.tenants_list_v1()
+returns table (tenant text, queues bigint, messages bigint, keys bigint, timers bigint, traces bigint, streams bigint)
+language sql stable
+as $$
+    with owned (tenant, kind, messages) as (
+        select queen.name_tenant_v1(q.name), 'queue',
+               (select sum(p.last_offset - p.log_start + 1) from queen.log_partitions p where p.queue_id = q.id)
+        from queen.queues q
+        union all
+        select coalesce(substring(k.namespace from '^(.*)/'), queen.tenant_default_v1()), 'key', 0 from queen.kv k
+        union all
+        select queen.name_tenant_v1(t.queue), 'timer', 0 from queen.log_timers t
+        union all
+        select t.tenant::text, 'trace', 0 from queen.message_traces t
+        union all
+        select queen.name_tenant_v1(s.name), 'stream', 0 from queen.stream_queries s
+    )
+    select o.tenant, count(*) filter (where o.kind = 'queue'), coalesce(sum(o.messages), 0)::bigint,
+           count(*) filter (where o.kind = 'key'), count(*) filter (where o.kind = 'timer'),
+           count(*) filter (where o.kind = 'trace'), count(*) filter (where o.kind = 'stream')
+    from owned o
+    group by o.tenant
+    order by o.tenant;
+$$;
