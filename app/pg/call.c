@@ -39,6 +39,7 @@ void pg_call_run(struct pg_call *call, const struct pg_statement *statement,
     call->job = (struct pg_job){.statement = statement,
                                 .build = build,
                                 .done = call_tried,
+                                .scope = call->job.scope,
                                 .deadline_ms = call->job.deadline_ms};
     call->done = done;
     pg_lane_submit(call->lane, &call->job);

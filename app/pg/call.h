@@ -6,7 +6,7 @@
 
 /* Embedded in its owner, which must live until done() has run. */
 struct pg_call {
-    struct pg_job job; /* the argument of build() and done() */
+    struct pg_job job; /* the argument of build() and done(); its scope holds for every run */
     struct pg_lane *lane;
     bool once;      /* not repeatable: an unknown outcome is final */
     bool reads;     /* changes nothing: an unknown outcome does not set `unsettled` */

@@ -11,6 +11,7 @@ void admin_call_init(struct admin_call *call, struct worker *w, struct request *
     call->w = w;
     call->r = r;
     pg_call_init(&call->pg, w->loop, lane, worker_deadline_ms(w));
+    call->pg.job.scope = scope_text(scope_of(r));
     call->pg.job.statement = statement;
     call->pg.job.build = build;
 }

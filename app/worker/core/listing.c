@@ -9,7 +9,7 @@ bool listing_read_text(struct request *r, struct slice query, const char *name, 
     struct err err;
     *out = SLICE_LITERAL("");
     bool ok = uri_param_text(query, name, request_arena(r), out, &err);
-    int status = !ok ? 400 : out->n == 0 ? 0 : name_check(name, *out, &err);
+    int status = !ok ? 400 : out->n == 0 ? 0 : scope_field(scope_of(r), name, out, &err);
     if (status != 0)
         request_answer_error(r, status, "%s", err.text);
     return status == 0;

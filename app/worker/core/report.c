@@ -50,7 +50,7 @@ bool report_query(struct report *report, const char *const *names, size_t count,
     for (size_t i = 0; i < count; i++) {
         struct slice *value = &report->call.text[first + i];
         bool ok = uri_param_text(query, names[i], request_arena(r), value, &err);
-        int status = !ok ? 400 : value->n > 0 ? name_check(names[i], *value, &err) : 0;
+        int status = !ok ? 400 : value->n > 0 ? scope_field(scope_of(r), names[i], value, &err) : 0;
         if (status != 0) {
             request_answer_error(r, status, "%s", err.text);
             return false;
@@ -82,7 +82,7 @@ bool report_page(struct report *report, int64_t dflt, int64_t most, size_t first
 bool report_name(struct report *report, size_t at, const char *field, struct slice name)
 {
     struct err err;
-    int status = name_check(field, name, &err);
+    int status = scope_field(scope_of(report->call.r), field, &name, &err);
     if (status != 0) {
         request_answer_error(report->call.r, status, "%s", err.text);
         return false;
@@ -106,7 +106,12 @@ bool report_query_name(struct report *report, const char *name, size_t at)
 
 bool report_queue(struct report *report, size_t at, struct slice queue)
 {
-    return queue.n == 0 || report_name(report, at, "queue", queue);
+    struct err err;
+    int status = scope_queue_or_empty(scope_of(report->call.r), &queue, &err);
+    report->call.text[at] = queue;
+    if (status != 0)
+        request_answer_error(report->call.r, status, "%s", err.text);
+    return status == 0;
 }
 
 void report_start(struct report *report)
