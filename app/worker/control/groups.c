@@ -135,7 +135,7 @@ static void seek_write_names(const struct admin_call *call, struct buf *body)
     BUF_PUT_LITERAL(body, "\"consumerGroup\":");
     json_write_string(body, call->text[GROUP]);
     BUF_PUT_LITERAL(body, ",\"queueName\":");
-    json_write_string(body, call->text[QUEUE]);
+    json_write_string(body, scope_plain_name(call->text[QUEUE]));
 }
 
 static int seek_render_missing(const struct admin_call *call, struct buf *body)
@@ -242,7 +242,7 @@ static int delete_render(struct admin_call *call, const PGresult *r, struct buf 
     json_write_string(body, call->text[GROUP]);
     if (call->text[QUEUE].n > 0) {
         BUF_PUT_LITERAL(body, ",\"queueName\":");
-        json_write_string(body, call->text[QUEUE]);
+        json_write_string(body, scope_plain_name(call->text[QUEUE]));
     }
     buf_printf(body, ",\"deletedPartitions\":%lld,\"metadataDeleted\":%s}",
                (long long)pg_get_int8(r, 0, DELETE_CURSORS),

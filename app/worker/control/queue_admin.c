@@ -49,7 +49,7 @@ void configure_handle(const struct route_call *c)
         return;
     }
     /* The empty name is legal here only (contract 1, section 1.5). */
-    int status = name.n == 0 ? 0 : name_check("queue", name, &err);
+    int status = scope_queue_or_empty(scope_of(r), &name, &err);
     if (status != 0) {
         request_answer_error(r, status, "bad body: %s", err.text);
         return;
@@ -82,7 +82,7 @@ static int delete_render(struct admin_call *call, const PGresult *r, struct buf 
     BUF_PUT_LITERAL(body, "{\"deleted\":");
     json_write_bool(body, existed);
     BUF_PUT_LITERAL(body, ",\"queue\":");
-    json_write_string(body, call->text[0]);
+    json_write_string(body, scope_plain_name(call->text[0]));
     BUF_PUT_LITERAL(body, ",\"existed\":");
     json_write_bool(body, existed);
     if (!existed)
@@ -95,7 +95,7 @@ void queue_handle_delete(const struct route_call *c)
 {
     struct slice queue = c->names[0];
     struct err err;
-    int status = queue.n == 0 ? 0 : name_check("queue", queue, &err);
+    int status = scope_queue_or_empty(scope_of(c->r), &queue, &err);
     if (status != 0) {
         request_answer_error(c->r, status, "%s", err.text);
         return;

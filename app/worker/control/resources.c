@@ -106,7 +106,7 @@ static int clear_render(struct admin_call *call, const PGresult *r, struct buf *
     }
     wake_send(call->w, table_hash(call->text[0], (struct slice){0}), 0, 0); /* leases have ended */
     BUF_PUT_LITERAL(body, "{\"success\":true,\"queue\":");
-    json_write_string(body, call->text[0]);
+    json_write_string(body, scope_plain_name(call->text[0]));
     buf_printf(body, ",\"cleared\":%lld}", (long long)pg_get_int8(r, 0, 0));
     return 200;
 }
