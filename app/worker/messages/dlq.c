@@ -127,7 +127,7 @@ static int purge_render(struct admin_call *call, const PGresult *r, struct buf *
         return 0;
     }
     buf_printf(body, "{\"success\":true,\"deleted\":%lld,\"queue\":", (long long)call->number[0]);
-    json_write_string(body, call->text[PURGE_QUEUE]);
+    json_write_string(body, scope_plain_name(call->text[PURGE_QUEUE]));
     BUF_PUT_LITERAL(body, ",\"consumerGroup\":");
     if (call->text[PURGE_GROUP].n > 0)
         json_write_string(body, call->text[PURGE_GROUP]);

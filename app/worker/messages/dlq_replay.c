@@ -154,7 +154,7 @@ static int move_render(struct admin_call *admin, const PGresult *r, struct buf *
     }
     BUF_PUT_LITERAL(body, "{\"success\":true");
     replay_write_text(body, "result", result);
-    replay_write_text(body, "queue", replay->queue);
+    replay_write_text(body, "queue", scope_plain_name(replay->queue));
     replay_write_text(body, "partition", replay->partition);
     replay_write_text(body, "consumerGroup", replay->group);
     BUF_PUT_LITERAL(body, ",\"dlqId\":");
@@ -166,7 +166,7 @@ static int move_render(struct admin_call *admin, const PGresult *r, struct buf *
     BUF_PUT_LITERAL(body, ",\"replayedAs\":{\"index\":0,\"message_id\":");
     json_write_uuid(body, moved ? &replay->message_id : &nobody);
     replay_write_text(body, "transaction_id", (struct slice){replay->new_id, REPLAY_ID_SIZE});
-    replay_write_text(body, "queueName", replay->queue);
+    replay_write_text(body, "queueName", scope_plain_name(replay->queue));
     buf_printf(body, ",\"status\":\"%s\",\"offset\":%lld},\"dlqRowRemoved\":%s}",
                moved ? "queued" : "duplicate", (long long)pg_get_int8(r, 0, MOVE_OFFSET),
                moved ? "true" : "false");
@@ -302,6 +302,8 @@ static int replay_body(struct replay *replay, struct err *err)
         return 400;
     }
     int status = replay_destination(arena, "queue", queue, &replay->queue, err);
+    if (status == 0 && replay->queue.n > 0)
+        status = scope_queue(scope_of(replay->admin.r), "queue", &replay->queue, err);
     return status != 0 ? status
                        : replay_destination(arena, "partition", partition, &replay->partition, err);
 }

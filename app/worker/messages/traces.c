@@ -16,7 +16,8 @@ enum {
 
 static const struct pg_statement add_statement = {
     .name = "trace_add",
-    .sql = "select queen.trace_add_v1($1, $2, $3, $4, $5, $6, $7, $8)",
+    .sql = "select queen.trace_add_v1($1, $2, $3, $4, $5, $6, $7, $8)"
+           " where queen.scope_v1() is null or queen.scope_owns_v1($2)",
     .param_count = 8,
     .types = {PG_UUID, PG_UUID, PG_BYTEA, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT_ARRAY}};
 
@@ -99,13 +100,16 @@ static void add_build(struct pg_job *job, struct pg_params *params)
         pg_param_null(params);
     pg_array_begin(params, PG_TEXT);
     for (size_t i = 0; i < call->name_count; i++)
-        pg_array_bytes(params, call->names[i]);
+        pg_array_bytes(params, scope_stored_name(scope_of(call->admin.r), call->names[i]));
     pg_array_end(params);
 }
 
 static int add_render(struct admin_call *admin, const PGresult *r, struct buf *body)
 {
-    (void)r;
+    if (PQntuples(r) == 0) {
+        BUF_PUT_LITERAL(body, "{\"success\":false,\"error\":\"Message not found\"}");
+        return 404;
+    }
     BUF_PUT_LITERAL(body, "{\"success\":true,\"traceId\":");
     json_write_uuid(body, &TABLE_OWNER(admin, struct traces_call, admin)->id);
     buf_putc(body, '}');
@@ -302,7 +306,7 @@ void traces_handle_message(const struct route_call *c)
 static void by_name_build(struct pg_job *job, struct pg_params *params)
 {
     const struct traces_call *call = traces_of_job(job);
-    pg_param_text(params, call->name);
+    pg_param_text(params, scope_stored_name(scope_of(call->admin.r), call->name));
     pg_param_int4(params, (int32_t)call->admin.number[0]);
     pg_param_int4(params, (int32_t)call->admin.number[1]);
 }
