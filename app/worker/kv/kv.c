@@ -24,7 +24,8 @@ static const struct pg_statement namespaces_statement = {
 static const struct pg_statement list_statement = {
     .name = "kv_list",
     .sql = "select rows, truncated, last_key, bytes"
-           " from queen.kv_page_v1($1, $2, $3, $4, $5, $6, $7, now())",
+           " from queen.kv_page_v1(queen.tenant_prefix_v1(queen.scope_tenant_v1()) || $1,"
+           " $2, $3, $4, $5, $6, $7, now())",
     .param_count = 7,
     .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT8, PG_BOOL, PG_BOOL}};
 enum { LIST_ROWS, LIST_TRUNCATED, LIST_LAST_KEY, LIST_BYTES };
