@@ -16,8 +16,9 @@ static bool ack_recognise(struct ack_group *g)
     size_t distinct;
     struct txn_hash fingerprint = txn_hash_fingerprint(hashes, g->count, &distinct);
     struct registry_batch batch;
-    if (!registry_take(w->shm, &g->partition_id, g->request->consumer_group, &g->lease_id,
-                       &fingerprint, &batch))
+    struct uuid key = scope_registry_key(g->pg.job.scope, &g->partition_id);
+    if (!registry_take(w->shm, &key, g->request->consumer_group, &g->lease_id, &fingerprint,
+                       &batch))
         return false;
     g->batch_end = batch.batch_end;
     g->message_count = batch.message_count;

@@ -12,7 +12,7 @@
 
 static const struct pg_statement hash_statement = {
     .name = "ack_by_hash",
-    .sql = "select queen.log_ack_by_hash_v1($1, $2, $3, $4, $5),"
+    .sql = "select queen.log_ack_by_hash_v1(queen.scope_partition_v1($1), $2, $3, $4, $5),"
            " (select q.name from queen.log_partitions p join queen.queues q on q.id = p.queue_id"
            "   where p.id = $1)",
     .param_count = 5,
@@ -162,8 +162,9 @@ void ack_hash_start(struct ack_group *g)
     struct worker *w = g->request->w;
     WORKER_COUNT(w, ack_hash, 1);
     g->conflated = -1;
+    struct uuid key = scope_registry_key(g->pg.job.scope, &g->partition_id);
     if (w->settings.ack_registry)
-        registry_drop(w->shm, &g->partition_id, g->request->consumer_group,
+        registry_drop(w->shm, &key, g->request->consumer_group,
                       g->lease_is_minted ? &g->lease_id : NULL);
     pg_call_run(&g->pg, &hash_statement, ack_hash_build, ack_hash_done);
 }

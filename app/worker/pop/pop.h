@@ -66,6 +66,7 @@ struct pop_call {
     enum pop_wish conflation;
     enum pop_policy policy; /* what its own claim was told */
     struct slice queue, partition, group, mode, from, namespace, task;
+    struct slice scope; /* scope_text() */
     struct uuid lease_id;
     char lease_text[UUID_TEXT_SIZE];
     char text[];

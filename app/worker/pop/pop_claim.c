@@ -181,6 +181,8 @@ static void pop_claim_add(struct pop_claim *claim, struct pop_call *call)
     call->looked = true;
     if (call->set != NULL)
         call->set->again = false; /* this look sees every wake-up so far */
+    if (call->discovery)
+        claim->job.scope = call->scope; /* it is the statement's only call */
     claim->calls[claim->count++] = call;
 }
 

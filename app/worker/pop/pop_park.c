@@ -67,8 +67,9 @@ static void pop_set_look(struct loop_timer *timer)
 /* Names are length-prefixed, so that no two different sets share a key. */
 static void pop_set_key(const struct pop_call *call, struct buf *key)
 {
-    const struct slice parts[] = {call->queue, call->partition, call->group, call->namespace,
-                                  call->task};
+    const struct slice parts[] = {call->queue, call->partition,
+                                  call->group, call->namespace,
+                                  call->task,  call->discovery ? call->scope : (struct slice){0}};
     buf_putc(key, call->discovery ? 'd' : call->pinned ? 'p' : 'q');
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
         uint32_t n = (uint32_t)parts[i].n;

@@ -137,7 +137,8 @@ static void pop_register(struct pop_rendering *p, int row)
                            REGISTRY_MARGIN_MS,
         .queue = table_hash(pg_get_bytes(p->r, row, POP_QUEUE), (struct slice){0}),
     };
-    registry_put(call->w->shm, &id, call->group, &batch);
+    struct uuid key = scope_registry_key(call->scope, &id);
+    registry_put(call->w->shm, &key, call->group, &batch);
 }
 
 /* Does the answer tell the policy, and which one? Discovery tells it only to who asked. */
@@ -191,7 +192,7 @@ bool pop_render_empty(const struct pop_call *call, struct buf *body)
     if (!echo.conflates && !echo.conflict)
         return false;
     BUF_PUT_LITERAL(body, "{\"success\":true,\"queue\":");
-    json_write_string(body, call->queue);
+    json_write_string(body, scope_plain_name(call->queue));
     BUF_PUT_LITERAL(body, ",\"partition\":\"\",\"partitionId\":\"\",\"leaseId\":\"\","
                           "\"consumerGroup\":");
     json_write_string(body, call->group);
@@ -207,7 +208,7 @@ static void pop_render_head(struct pop_rendering *p, int first)
     struct buf *out = p->body;
     struct uuid id = pg_get_uuid(p->r, first, POP_PARTITION_ID);
     BUF_PUT_LITERAL(out, "{\"success\":true,\"queue\":");
-    json_write_string(out, call->queue);
+    json_write_string(out, scope_plain_name(call->queue));
     BUF_PUT_LITERAL(out, ",\"partition\":");
     json_write_string(out, pg_get_bytes(p->r, first, POP_PARTITION));
     BUF_PUT_LITERAL(out, ",\"partitionId\":");

@@ -120,7 +120,9 @@ static struct pop_call *pop_call_new(struct worker *w, struct request *r,
                                      struct slice partition)
 {
     struct slice mode = pop_normal_mode(p->mode);
-    size_t bytes = queue.n + partition.n + p->group.n + p->from.n + p->namespace.n + p->task.n;
+    struct slice scope = scope_text(scope_of(r));
+    size_t bytes =
+        scope.n + queue.n + partition.n + p->group.n + p->from.n + p->namespace.n + p->task.n;
     struct pop_call *call = mem_zalloc(sizeof *call + bytes);
     char *at = call->text;
     call->w = w;
@@ -136,6 +138,7 @@ static struct pop_call *pop_call_new(struct worker *w, struct request *r,
     call->from = pop_keep(&at, pop_normal_from(p->from));
     call->namespace = pop_keep(&at, p->namespace);
     call->task = pop_keep(&at, p->task);
+    call->scope = pop_keep(&at, scope);
     call->mode = mode;
     call->lease_id = uuid_v7();
     uuid_format(&call->lease_id, call->lease_text);
@@ -241,7 +244,7 @@ void pop_handle_queue(const struct route_call *c)
     struct slice queue = c->names[0];
     struct pop_params p;
     struct err err;
-    int status = name_check("queue", queue, &err);
+    int status = scope_queue(scope_of(r), "queue", &queue, &err);
     if (status != 0) {
         request_answer_error(r, status, "%s", err.text);
         return;
@@ -265,7 +268,7 @@ void pop_handle_partition(const struct route_call *c)
     struct slice partition = c->names[1];
     struct pop_params p;
     struct err err;
-    int status = name_check("queue", queue, &err);
+    int status = scope_queue(scope_of(r), "queue", &queue, &err);
     if (status == 0)
         status = name_check("partition", partition, &err);
     if (status != 0) {
