@@ -54,7 +54,7 @@ enum push_origin {
 
 /* Reads the item at the iterator, which must have one, and moves behind it. Returns 0, or the HTTP
  * status of the refusal with a text that does not say which item. */
-MUST_CHECK int push_item_parse(struct arena *arena, struct json_iter *at, enum push_origin origin,
+MUST_CHECK int push_item_parse(struct request *r, struct json_iter *at, enum push_origin origin,
                                struct push_item *item, struct err *err);
 
 /* Sets the leader of every item that repeats an earlier one's id and partition. */

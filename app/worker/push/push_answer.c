@@ -21,7 +21,7 @@ static void push_write_item(struct buf *out, size_t index, const struct push_ite
     BUF_PUT_LITERAL(out, ",\"transaction_id\":");
     json_write_string(out, item->transaction_id);
     BUF_PUT_LITERAL(out, ",\"queueName\":");
-    json_write_string(out, item->queue);
+    json_write_string(out, scope_plain_name(item->queue));
     BUF_PUT_LITERAL(out, ",\"status\":\"");
     buf_put_slice(out, slice_of(words[status]));
     buf_putc(out, '"');

@@ -39,9 +39,10 @@ static bool item_uuid(struct arena *arena, struct json_value v, struct uuid *id)
     return v.type == JSON_STRING && json_string(v, arena, &text, &err) && uuid_parse(text, id);
 }
 
-int push_item_parse(struct arena *arena, struct json_iter *at, enum push_origin origin,
+int push_item_parse(struct request *r, struct json_iter *at, enum push_origin origin,
                     struct push_item *item, struct err *err)
 {
+    struct arena *arena = request_arena(r);
     bool in_transaction = origin == PUSH_TRANSACTION;
     struct json_value queue, partition, payload, data, id, transaction_id;
     const struct json_field fields[] = {
@@ -68,7 +69,7 @@ int push_item_parse(struct arena *arena, struct json_iter *at, enum push_origin 
         (json_present(partition) &&
          !item_text(arena, "partition", partition, &item->partition, err)))
         return 400;
-    int status = name_check("queue", item->queue, err);
+    int status = scope_queue(scope_of(r), "queue", &item->queue, err);
     if (status == 0)
         status = name_check("partition", item->partition, err);
     if (status != 0)

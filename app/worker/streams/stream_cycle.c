@@ -189,7 +189,7 @@ static int cycle_parse(struct cycle *c, struct err *err)
     if (status == 0)
         status = cycle_parse_ops(c, ops, err);
     if (status == 0)
-        status = stream_sinks_parse(items, arena, &c->sinks, err);
+        status = stream_sinks_parse(items, c->r, &c->sinks, err);
     return status;
 }
 
@@ -268,8 +268,9 @@ static void cycle_released(struct cycle *c, struct slice queue)
 {
     const struct slice none = {0};
     struct uuid lease;
+    struct uuid key = scope_registry_key(c->pg.job.scope, &c->partition_uuid);
     if (uuid_parse(c->lease, &lease))
-        registry_drop(c->w->shm, &c->partition_uuid, c->group, &lease);
+        registry_drop(c->w->shm, &key, c->group, &lease);
     wake_released(c->w, table_hash(queue, none), c->group, &c->partition_uuid, !c->ok);
 }
 
@@ -299,7 +300,7 @@ static void cycle_answer(struct cycle *c, const PGresult *r, int row)
     json_write_string(&body, c->partition_id);
     BUF_PUT_LITERAL(&body, ",\"queueName\":");
     if (known)
-        json_write_string(&body, pg_get_bytes(r, row, CYCLE_QUEUE));
+        json_write_string(&body, scope_plain_name(pg_get_bytes(r, row, CYCLE_QUEUE)));
     else
         BUF_PUT_LITERAL(&body, "null");
     BUF_PUT_LITERAL(&body, ",\"state_ops_applied\":");
@@ -360,5 +361,6 @@ void streams_handle_cycle(const struct route_call *route)
     stream_sinks_group(&c->sinks, request_arena(r));
     c->request_id = uuid_v7();
     pg_call_init(&c->pg, w->loop, w->streams_lane, worker_deadline_ms(w));
+    c->pg.job.scope = scope_text(scope_of(c->r));
     pg_call_run(&c->pg, &cycle_statement, cycle_build, cycle_done);
 }

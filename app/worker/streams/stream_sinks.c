@@ -8,9 +8,10 @@
 
 enum { SINK_QUEUED = 1, SINK_DUPLICATE = 2 }; /* status, as log_push_multi_v1 has it */
 
-int stream_sinks_parse(struct json_value array, struct arena *arena, struct stream_sinks *out,
+int stream_sinks_parse(struct json_value array, struct request *r, struct stream_sinks *out,
                        struct err *err)
 {
+    struct arena *arena = request_arena(r);
     *out = (struct stream_sinks){.count = streams_count(array)};
     if (json_present(array) && array.type != JSON_ARRAY) {
         (void)err_set(err, "push_items must be an array, found %s", json_type_name(array.type));
@@ -24,7 +25,7 @@ int stream_sinks_parse(struct json_value array, struct arena *arena, struct stre
     out->items = arena_zarray(arena, out->count, sizeof *out->items);
     struct json_iter it = json_iterate(array);
     for (size_t i = 0; i < out->count && json_more(&it); i++) {
-        int status = push_item_parse(arena, &it, PUSH_SINK, &out->items[i], err);
+        int status = push_item_parse(r, &it, PUSH_SINK, &out->items[i], err);
         if (status != 0) {
             (void)err_prefix(err, "push_items[%zu]", i);
             return status;
@@ -113,7 +114,7 @@ void stream_sinks_write(const struct stream_sinks *sinks, struct buf *out)
         if (i > 0)
             buf_putc(out, ',');
         BUF_PUT_LITERAL(out, "{\"queue\":");
-        json_write_string(out, item->queue);
+        json_write_string(out, scope_plain_name(item->queue));
         BUF_PUT_LITERAL(out, ",\"partition\":");
         json_write_string(out, item->partition);
         BUF_PUT_LITERAL(out, ",\"status\":");

@@ -84,7 +84,7 @@ static void register_build(struct pg_job *job, struct pg_params *params)
 {
     const struct register_call *call =
         TABLE_OWNER(TABLE_OWNER(job, struct admin_call, pg.job), struct register_call, admin);
-    pg_param_text(params, call->name);
+    pg_param_text(params, scope_stored_name(scope_of(call->admin.r), call->name));
     pg_param_text(params, call->source);
     if (call->sink.p == NULL)
         pg_param_null(params);
@@ -97,6 +97,11 @@ static void register_build(struct pg_job *job, struct pg_params *params)
 static int register_render(struct admin_call *admin, const PGresult *r, struct buf *body)
 {
     const struct register_call *call = TABLE_OWNER(admin, struct register_call, admin);
+    if (pg_is_null(r, 0, REGISTER_ID)) {
+        BUF_PUT_LITERAL(body, "{\"error\":\"the token's queues claim does not cover the source of "
+                              "the query with this name\"}");
+        return 403;
+    }
     struct uuid id = pg_get_uuid(r, 0, REGISTER_ID);
     bool mismatch = pg_get_bool(r, 0, REGISTER_MISMATCH);
     BUF_PUT_LITERAL(body, "{\"success\":");
@@ -174,6 +179,10 @@ void streams_handle_register(const struct route_call *c)
                     register_build);
     call->admin.render = register_render;
     int status = register_parse(call, &err);
+    if (status == 0)
+        status = scope_queue(scope_of(c->r), "source_queue", &call->source, &err);
+    if (status == 0 && call->sink.p != NULL)
+        status = scope_queue(scope_of(c->r), "sink_queue", &call->sink, &err);
     if (status != 0)
         request_answer_error(c->r, status, "%s", err.text);
     else

@@ -21,6 +21,7 @@ struct timer_members {
 struct timer_parse {
     struct worker *w;
     struct arena *arena;
+    struct scope *scope;
     struct refusal *refusal;
     size_t index; /* of the operation */
     bool rider;
@@ -78,7 +79,7 @@ static bool timer_name(const struct timer_parse *p, const char *field, struct js
         return timer_bad(p, "timers_bad_op", err.text);
     if (out->n == 0)
         return timer_bad_op(p, required);
-    int status = name_check(field, *out, &err);
+    int status = scope_field(p->scope, field, out, &err);
     if (status != 0)
         return refusal_set(p->refusal, status, status == 413 ? "payload_too_large" : TIMERS_BAD,
                            "timers_bad_op", "operation %zu: %s", p->index, err.text);
@@ -271,10 +272,12 @@ static bool timer_op_parse(const struct timer_parse *p, struct json_value elemen
     return true;
 }
 
-bool timer_ops_parse(struct worker *w, struct json_value array, bool rider, struct arena *arena,
+bool timer_ops_parse(struct worker *w, struct json_value array, bool rider, struct request *r,
                      struct timer_ops *out, struct refusal *refusal)
 {
-    struct timer_parse p = {.w = w, .arena = arena, .refusal = refusal, .rider = rider};
+    struct arena *arena = request_arena(r);
+    struct timer_parse p = {
+        .w = w, .scope = scope_of(r), .arena = arena, .refusal = refusal, .rider = rider};
     struct json_value element;
     *out = (struct timer_ops){0};
     for (struct json_iter it = json_iterate(array); json_next(&it, &element);)
@@ -362,7 +365,7 @@ void timer_op_write(const struct timer_op *op, struct slice status, int64_t deli
     BUF_PUT_LITERAL(out, "\"ok\":");
     json_write_bool(out, scheduled || cancelled);
     timer_write_text(out, "status", status);
-    timer_write_text(out, "queue", op->queue);
+    timer_write_text(out, "queue", scope_plain_name(op->queue));
     timer_write_text(out, "timerKey", op->key);
     if (slice_is(status, "too_late"))
         return;

@@ -36,8 +36,7 @@ enum { TIMER_MAX_OPS = 256, TIMER_PARAMS = 9 };
 /* array: of operations, from a validated text. rider: `key`, `delaySeconds` and a payload that is
  * plain JSON are understood too (a string that is base64 of JSON is taken as that). */
 MUST_CHECK bool timer_ops_parse(struct worker *w, struct json_value array, bool rider,
-                                struct arena *arena, struct timer_ops *out,
-                                struct refusal *refusal);
+                                struct request *r, struct timer_ops *out, struct refusal *refusal);
 
 /* Whether any of them is a schedule: cancels store nothing. */
 bool timer_ops_schedule(const struct timer_ops *ops);

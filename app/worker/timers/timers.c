@@ -154,7 +154,7 @@ void timers_handle_batch(const struct route_call *c)
         return;
     }
     struct timers_call *call = timers_call_new(w, r, &apply_statement, apply_build, apply_render);
-    if (!timer_ops_parse(w, operations, false, request_arena(r), &call->ops, &refusal)) {
+    if (!timer_ops_parse(w, operations, false, r, &call->ops, &refusal)) {
         refusal_answer(r, &refusal);
         return;
     }
@@ -165,11 +165,11 @@ void timers_handle_batch(const struct route_call *c)
     admin_call_start(&call->admin);
 }
 
-/* Names in the path. True when they were refused. */
-static bool timers_refuse_path(struct request *r, struct slice queue, const struct slice *key)
+/* Names in the path; queue becomes the stored name. True when they were refused. */
+static bool timers_refuse_path(struct request *r, struct slice *queue, const struct slice *key)
 {
     struct err err;
-    int status = name_check("queue", queue, &err);
+    int status = scope_queue(scope_of(r), "queue", queue, &err);
     if (status == 0 && key != NULL)
         status = name_check("timerKey", *key, &err);
     if (status == 0)
@@ -188,7 +188,7 @@ void timers_handle_cancel(const struct route_call *c)
     struct slice key = c->names[1];
     struct err err;
     struct slice path, query, txn = {0};
-    if (timers_refuse_path(r, queue, &key))
+    if (timers_refuse_path(r, &queue, &key))
         return;
     uri_split(request_head(r)->target, &path, &query);
     if (!uri_param_text(query, "txn", request_arena(r), &txn, &err)) {
@@ -215,7 +215,7 @@ static void timers_write_name(struct buf *body, const char *key, struct slice te
 static void timers_write_row(struct buf *body, struct slice queue, const PGresult *r, int row)
 {
     struct uuid id = pg_get_uuid(r, row, TIMER_MESSAGE_ID);
-    timers_write_name(body, "queue", queue);
+    timers_write_name(body, "queue", scope_plain_name(queue));
     buf_putc(body, ',');
     timers_write_name(body, "timerKey", pg_get_bytes(r, row, TIMER_KEY));
     buf_putc(body, ',');
@@ -264,7 +264,7 @@ static int get_render(struct admin_call *call, const PGresult *r, struct buf *bo
 {
     if (PQntuples(r) == 0) {
         BUF_PUT_LITERAL(body, "{\"found\":false,");
-        timers_write_name(body, "queue", call->text[0]);
+        timers_write_name(body, "queue", scope_plain_name(call->text[0]));
         buf_putc(body, ',');
         timers_write_name(body, "timerKey", call->text[1]);
     } else {
@@ -280,7 +280,7 @@ void timers_handle_get(const struct route_call *c)
 {
     struct slice queue = c->names[0];
     struct slice key = c->names[1];
-    if (timers_refuse_path(c->r, queue, &key))
+    if (timers_refuse_path(c->r, &queue, &key))
         return;
     struct timers_call *call = timers_call_new(c->w, c->r, &get_statement, get_build, get_render);
     call->admin.text[0] = queue;
@@ -355,7 +355,7 @@ void timers_handle_list(const struct route_call *c)
     struct slice path, query, mode = SLICE_LITERAL("list"), prefix = {0}, after = {0}, number = {0};
     struct arena *arena = request_arena(r);
     int64_t limit = TIMERS_DEFAULT_LIMIT;
-    if (timers_refuse_path(r, queue, NULL))
+    if (timers_refuse_path(r, &queue, NULL))
         return;
     uri_split(request_head(r)->target, &path, &query);
     bool ok = uri_param_text(query, "mode", arena, &mode, &err) &&

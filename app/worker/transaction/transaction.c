@@ -42,8 +42,8 @@ static void recognise(struct transaction *t, struct txn_cursor *c)
         tried++;
         if (!uuid_parse(leases[i], &lease))
             continue;
-        c->recognised =
-            registry_take(w->shm, &c->partition_id, c->group, &lease, &fingerprint, &c->batch);
+        struct uuid key = scope_registry_key(t->pg.job.scope, &c->partition_id);
+        c->recognised = registry_take(w->shm, &key, c->group, &lease, &fingerprint, &c->batch);
     }
 }
 
@@ -223,6 +223,7 @@ void transaction_handle(const struct route_call *c)
     t->r = c->r;
     t->id = uuid_v7();
     pg_call_init(&t->pg, w->loop, w->transaction_lane, worker_deadline_ms(w));
+    t->pg.job.scope = scope_text(scope_of(t->r));
     WORKER_COUNT(w, transactions, 1);
     if (!transaction_parse(t, &refusal)) {
         transaction_refuse(t, &refusal, (struct slice){0});

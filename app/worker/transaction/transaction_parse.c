@@ -68,7 +68,7 @@ static bool parse_push(struct txn_parse *p, struct json_iter *at, const char *wh
     struct transaction *t = p->t;
     struct push_item *item = &t->pushes[t->push_count++];
     struct err err;
-    int status = push_item_parse(p->arena, at, PUSH_TRANSACTION, item, &err);
+    int status = push_item_parse(t->r, at, PUSH_TRANSACTION, item, &err);
     if (status != 0)
         return refuse(p->refusal, status, "%s: %s", where, err.text);
     t->entries[t->entry_count++].push = item;
@@ -321,8 +321,10 @@ static bool parse_riders(struct txn_parse *p, struct json_value kv, struct json_
     if (!check_kv(p, kv))
         return false;
     if (!kv_ops_parse(kv, TXN_MAX_KV_OPS, p->arena, &t->kv, &refusal) ||
-        !timer_ops_parse(t->w, timers, true, p->arena, &t->timers, &refusal))
+        !timer_ops_parse(t->w, timers, true, t->r, &t->timers, &refusal))
         return refuse_rider(p->refusal, &refusal);
+    if (t->kv.count > 0 && scope_is_confined(scope_of(t->r)))
+        return refuse(p->refusal, 403, "kv is not available to a token with a queues claim");
     return true;
 }
 

@@ -112,7 +112,7 @@ static void duplicate_text(const struct transaction *t, const struct refused_det
         "at offset %lld",
         entry_of_push(t, item), item->transaction_id.n > 128 ? 128 : (int)item->transaction_id.n,
         item->transaction_id.n > 0 ? item->transaction_id.p : "",
-        arena_cstr(request_arena(t->r), item->queue), (long long)offset);
+        arena_cstr(request_arena(t->r), scope_plain_name(item->queue)), (long long)offset);
 }
 
 void transaction_refused(struct transaction *t, struct slice state, struct slice error,
@@ -214,9 +214,9 @@ static void note_acks(struct transaction *t, struct json_value acks)
             c->acks[i]->dlq = dead && memcmp(&c->acks[i]->hash, &hash, sizeof hash) == 0;
         if (dead)
             WORKER_COUNT(w, ack_dead_letters, 1);
+        struct uuid key = scope_registry_key(t->pg.job.scope, &c->partition_id);
         if (!c->recognised && w->settings.ack_registry)
-            registry_drop(w->shm, &c->partition_id, c->group,
-                          uuid_parse(c->lease, &lease) ? &lease : NULL);
+            registry_drop(w->shm, &key, c->group, uuid_parse(c->lease, &lease) ? &lease : NULL);
         if (released.type == JSON_TRUE)
             wake_released(w, table_hash(name, (struct slice){0}), c->group, &c->partition_id,
                           !c->all_completed || !t->names_leases);
@@ -240,7 +240,7 @@ static void write_entry(struct buf *body, size_t index, const struct txn_entry *
         BUF_PUT_LITERAL(body, ",\"messageId\":");
         json_write_uuid(body, push->leader != NULL ? &push->leader->message_id : &push->message_id);
         BUF_PUT_LITERAL(body, ",\"queueName\":");
-        json_write_string(body, push->queue);
+        json_write_string(body, scope_plain_name(push->queue));
         if (push->leader != NULL)
             BUF_PUT_LITERAL(body, ",\"duplicate\":true");
     }
