@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
+#include <strings.h>
 
 struct slice {
     const char *p; /* may be NULL when n is 0 */
@@ -27,6 +28,24 @@ static inline bool slice_equal(struct slice a, struct slice b)
 static inline bool slice_is(struct slice a, const char *cstr)
 {
     return slice_equal(a, slice_of(cstr));
+}
+
+static inline bool slice_is_any_case(struct slice a, const char *cstr)
+{
+    return a.n == strlen(cstr) && (a.n == 0 || strncasecmp(a.p, cstr, a.n) == 0);
+}
+
+/* Removes spaces, tabs and line ends from both ends. */
+static inline struct slice slice_trim(struct slice text)
+{
+    static const char blank[] = " \t\r\n";
+    while (text.n > 0 && memchr(blank, *text.p, sizeof blank - 1) != NULL) {
+        text.p++;
+        text.n--;
+    }
+    while (text.n > 0 && memchr(blank, text.p[text.n - 1], sizeof blank - 1) != NULL)
+        text.n--;
+    return text;
 }
 
 /* For printf("%.*s", SLICE_ARGS(s)); cuts at 512 bytes so that a log or error line stays a line. */

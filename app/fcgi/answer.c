@@ -2,6 +2,8 @@
 #include "fcgi/answer.h"
 
 #include "fcgi/parts.h"
+#include "fcgi/request_input.h"
+#include "wire/json_tree.h"
 #include "wire/json_write.h"
 
 #include <limits.h>
@@ -93,6 +95,7 @@ void request_answer(struct request *r, int status, const char *content_type, str
     c->stage = CHANNEL_OPEN;
     r->answer = *body;
     *body = (struct buf){0};
+    request_input_report(r, status);
     answer_put_head(c, status, content_type, headers, r->answer.n);
     if (status == 204 || slice_is(r->head.method, "HEAD"))
         buf_clear(&r->answer);
@@ -108,6 +111,13 @@ void request_answer(struct request *r, int status, const char *content_type, str
     answer_put(c, buf_slice(&r->answer));
     FCGX_Finish_r(&c->fcgi);
     channel_finished(c);
+}
+
+void request_answer_json(struct request *r, int status, struct json_object *tree)
+{
+    struct buf body = {0};
+    json_tree_write(&body, tree);
+    request_answer(r, status, NULL, (struct slice){0}, &body);
 }
 
 void request_answer_error(struct request *r, int status, const char *fmt, ...)

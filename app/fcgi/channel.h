@@ -8,6 +8,7 @@
 
 #include "fcgi/handover.h"
 #include "fcgi/request.h"
+#include "wire/input.h"
 
 #include <fcgiapp.h>
 
@@ -47,7 +48,8 @@ struct request {
     struct buf body;
     size_t body_reserved; /* bytes of the body memory budget held */
     struct arena arena;
-    struct buf answer_headers;       /* complete lines, from request_add_header() */
+    struct buf answer_headers; /* complete lines, from request_add_header() */
+    struct input input;
     void *state;                     /* the application's */
     void *scope;                     /* the application's */
     void (*gone)(struct request *r); /* while parked */

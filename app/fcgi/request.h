@@ -6,6 +6,7 @@
 #include "base/buf.h"
 #include "base/loop.h"
 
+struct json_object;
 struct request;
 
 /* What the application may read. Slices live until the request is answered. */
@@ -57,6 +58,9 @@ void request_unpark(struct request *r);
  * again. Large bodies are written by an I/O thread. */
 void request_answer(struct request *r, int status, const char *content_type, struct slice headers,
                     struct buf *body);
+
+/* Answers with a json-c tree (wire/json_tree.h), and releases it. */
+void request_answer_json(struct request *r, int status, struct json_object *tree);
 
 /* {"error":"<text>"} with the text escaped. */
 void request_answer_error(struct request *r, int status, const char *fmt, ...) PRINTF_LIKE(3, 4);

@@ -315,7 +315,7 @@ static bool json_scan_value(struct json_scan *s)
     return true;
 }
 
-static enum json_type json_type_at(char c)
+static enum json_kind json_type_at(char c)
 {
     switch (c) {
     case '{':
@@ -447,12 +447,13 @@ static struct slice json_key_text(struct json_value key, struct arena *scratch)
 static void json_clear(const struct json_field *fields, size_t count)
 {
     for (size_t i = 0; i < count; i++)
-        *fields[i].out = (struct json_value){JSON_ABSENT, {NULL, 0}};
+        if (fields[i].out != NULL)
+            *fields[i].out = (struct json_value){JSON_ABSENT, {NULL, 0}};
 }
 
 /* From the brace of an object to behind it. */
 static bool json_pick_members(struct json_iter *it, const struct json_field *fields, size_t count,
-                              struct err *err)
+                              bool *all_matched, struct err *err)
 {
     struct json_iter members = {json_skip_space(it->p + 1, it->end), it->end};
     struct json_value key, value;
@@ -460,13 +461,15 @@ static bool json_pick_members(struct json_iter *it, const struct json_field *fie
     bool ok = true;
     while (ok && *members.p != '}' && json_next_member(&members, &key, &value)) {
         struct slice text = json_key_text(key, &scratch);
-        for (size_t i = 0; i < count && text.n > 0; i++) {
-            if (*fields[i].name != *text.p || !slice_is(text, fields[i].name))
-                continue;
+        size_t i = text.n > 0 ? 0 : count;
+        while (i < count && (*fields[i].name != *text.p || !slice_is(text, fields[i].name)))
+            i++;
+        if (i == count) {
+            *all_matched = false;
+        } else if (fields[i].out != NULL) {
             if (fields[i].out->type != JSON_ABSENT)
                 ok = err_set(err, "duplicate field %s", fields[i].name);
             *fields[i].out = value;
-            break;
         }
     }
     arena_free(&scratch);
@@ -482,17 +485,30 @@ bool json_pick(struct json_value object, const struct json_field *fields, size_t
     if (object.type != JSON_OBJECT)
         return err_set(err, "expected an object, found %s", json_type_name(object.type));
     struct json_iter it = {object.raw.p, object.raw.p + object.raw.n};
-    return json_pick_members(&it, fields, count, err);
+    return json_pick_members(&it, fields, count, &(bool){true}, err);
 }
 
 bool json_next_pick(struct json_iter *it, const struct json_field *fields, size_t count,
                     struct err *err)
 {
+    struct json_value unmatched;
+    return json_next_match(it, fields, count, &unmatched, err);
+}
+
+bool json_next_match(struct json_iter *it, const struct json_field *fields, size_t count,
+                     struct json_value *unmatched, struct err *err)
+{
+    const char *start = it->p;
+    bool all_matched = true;
     json_clear(fields, count);
     if (*it->p != '{')
         return err_set(err, "expected an object, found %s", json_type_name(json_type_at(*it->p)));
-    if (!json_pick_members(it, fields, count, err))
+    if (!json_pick_members(it, fields, count, &all_matched, err))
         return false;
+    *unmatched = (struct json_value){JSON_ABSENT, {NULL, 0}};
+    if (!all_matched)
+        *unmatched = (struct json_value){
+            JSON_OBJECT, slice_trim((struct slice){start, (size_t)(it->p - start)})};
     json_pass_comma(it);
     return true;
 }

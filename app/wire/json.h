@@ -10,7 +10,7 @@
 
 #include <stdint.h>
 
-enum json_type {
+enum json_kind {
     JSON_ABSENT, /* no such member; raw.n is 0 */
     JSON_NULL,
     JSON_FALSE,
@@ -22,7 +22,7 @@ enum json_type {
 };
 
 struct json_value {
-    enum json_type type;
+    enum json_kind type;
     struct slice raw; /* exact bytes in the text, without surrounding white space */
 };
 
@@ -52,7 +52,7 @@ bool json_next_member(struct json_iter *it, struct json_value *key, struct json_
  * too when the value is no object. */
 struct json_field {
     const char *name;
-    struct json_value *out;
+    struct json_value *out; /* NULL: the member is known but not wanted */
 };
 MUST_CHECK bool json_pick(struct json_value object, const struct json_field *fields, size_t count,
                           struct err *err);
@@ -61,6 +61,10 @@ MUST_CHECK bool json_pick(struct json_value object, const struct json_field *fie
  * bytes instead of two. On success the iterator is behind it. */
 MUST_CHECK bool json_next_pick(struct json_iter *it, const struct json_field *fields, size_t count,
                                struct err *err);
+
+/* The same. *unmatched is the element if it has a member that is not listed, else JSON_ABSENT. */
+MUST_CHECK bool json_next_match(struct json_iter *it, const struct json_field *fields, size_t count,
+                                struct json_value *unmatched, struct err *err);
 
 static inline bool json_more(const struct json_iter *it)
 {
@@ -87,6 +91,6 @@ struct slice json_prose(struct json_value v, struct arena *arena);
 MUST_CHECK bool json_int64(struct json_value v, int64_t *out);
 
 /* Name of a type for error texts: "string", "object", ... */
-const char *json_type_name(enum json_type type);
+const char *json_type_name(enum json_kind type);
 
 #endif

@@ -168,7 +168,7 @@ bool json_int64(struct json_value v, int64_t *out)
     return true;
 }
 
-const char *json_type_name(enum json_type type)
+const char *json_type_name(enum json_kind type)
 {
     static const char *const names[] = {"nothing", "null",   "boolean", "boolean",
                                         "number",  "string", "array",   "object"};

@@ -1,6 +1,8 @@
 /* Request targets: path segments and query parameters. */
 #include "wire/uri.h"
 
+#include "wire/input.h"
+
 void uri_split(struct slice target, struct slice *path, struct slice *query)
 {
     const char *mark = target.n == 0 ? NULL : memchr(target.p, '?', target.n);
@@ -74,8 +76,7 @@ size_t uri_segments(struct slice path, struct slice *segments, size_t max)
     }
 }
 
-/* Takes the next name=value pair off the query; a pair without '=' has an empty value. */
-static bool uri_pair(const char **p, const char *end, struct slice *name, struct slice *value)
+bool uri_pair(const char **p, const char *end, struct slice *name, struct slice *value)
 {
     if (*p >= end)
         return false;
@@ -95,12 +96,15 @@ bool uri_param(struct slice query, const char *name, struct arena *arena, struct
     const char *p = query.p, *end = query.p + query.n;
     struct slice key, raw, last = {0};
     *found = false;
-    while (uri_pair(&p, end, &key, &raw)) {
+    for (size_t position = 0; uri_pair(&p, end, &key, &raw); position++) {
         struct slice decoded;
         /* A malformed escape anywhere is refused: what the client meant is not known. */
         if (!uri_decode(key, true, arena, &decoded) || uri_malformed(raw.p, raw.p + raw.n) != NULL)
             return err_set(err, "query parameter %.*s: malformed percent escape", SLICE_ARGS(key));
         if (slice_is(decoded, name)) {
+            if (*found && !slice_equal(last, raw))
+                input_warn("query parameter %s has several values; the last one was used", name);
+            input_mark_parameter(query, position);
             last = raw;
             *found = true;
         }
@@ -136,8 +140,8 @@ bool uri_param_bool(struct slice query, const char *name, bool *out, struct err 
         return false;
     if (!found)
         return true;
-    *out = strcmp(text, "true") == 0 || strcmp(text, "1") == 0;
-    if (!*out && strcmp(text, "false") != 0 && strcmp(text, "0") != 0)
+    *out = strcasecmp(text, "true") == 0 || strcmp(text, "1") == 0;
+    if (!*out && strcasecmp(text, "false") != 0 && strcmp(text, "0") != 0)
         return err_set(err, "query parameter %s: \"%s\" is not a boolean (true, false, 1 or 0)",
                        name, text);
     return true;

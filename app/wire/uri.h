@@ -20,6 +20,9 @@ MUST_CHECK bool uri_decode(struct slice in, bool plus_is_space, struct arena *ar
  * most max + 1 (which means: too many; max of them are written). Empty segments count. */
 size_t uri_segments(struct slice path, struct slice *segments, size_t max);
 
+/* Takes the next name=value pair off the query; a pair without '=' has an empty value. */
+bool uri_pair(const char **p, const char *end, struct slice *name, struct slice *value);
+
 /* Finds a query parameter; name and value are decoded. The last of several wins. False with err
  * when an escape in the query is malformed. *found is false when the parameter is not there. */
 MUST_CHECK bool uri_param(struct slice query, const char *name, struct arena *arena,

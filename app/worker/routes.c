@@ -2,6 +2,7 @@
  * queue named "a/b" is one part (contract 1, section 0). */
 #include "worker/routes.h"
 
+#include "fcgi/request_input.h"
 #include "wire/uri.h"
 #include "worker/ack/ack.h"
 #include "worker/ack/lease.h"
@@ -159,7 +160,10 @@ static void route_call(const struct route *route, struct worker *w, struct reque
             return;
         }
     }
+    if (!request_input_begin(r))
+        return;
     route->call(&c);
+    request_input_end();
 }
 
 /* 405 needs an Allow header with every method the path knows (RFC 9110, 15.5.6). */

@@ -253,7 +253,7 @@ static void members_come_with_their_keys(void **state)
                       value;
     static const char *const keys[] = {"\"a\"", "\"b\\\"\"", "\"\"", "\"d\""};
     static const char *const values[] = {"1", "{ }", "[\"x\"]", "false"};
-    static const enum json_type types[] = {JSON_NUMBER, JSON_OBJECT, JSON_ARRAY, JSON_FALSE};
+    static const enum json_kind types[] = {JSON_NUMBER, JSON_OBJECT, JSON_ARRAY, JSON_FALSE};
     struct json_iter it = json_iterate(v);
     size_t n = 0;
     (void)state;

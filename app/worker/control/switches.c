@@ -73,7 +73,7 @@ static bool switches_read(struct switches_call *call, struct slice text, struct 
     if (!json_pick(body, fields, SWITCHES, err))
         return err_prefix(err, "bad body");
     for (size_t i = 0; i < SWITCHES; i++) {
-        enum json_type type = call->wanted[i].type;
+        enum json_kind type = call->wanted[i].type;
         if (json_present(call->wanted[i]) && type != JSON_TRUE && type != JSON_FALSE)
             return err_set(err, "bad body: %s must be a boolean, found %s", fields[i].name,
                            json_type_name(type));

@@ -1,0 +1,67 @@
+/* Collects the warnings about one request's input. */
+#include "wire/input.h"
+
+#include <stdio.h>
+
+enum { INPUT_WARNING_BYTES = 256 };
+
+static _Thread_local struct input *current;
+
+void input_set_current(struct input *input)
+{
+    current = input;
+}
+
+struct input *input_current(void)
+{
+    return current;
+}
+
+void input_add_warning(struct input *input, const char *fmt, va_list args)
+{
+    char text[INPUT_WARNING_BYTES];
+    if (input->warning_count == INPUT_MAX_WARNINGS)
+        return;
+    (void)vsnprintf(text, sizeof text, fmt, args);
+    /* The text quotes the client and goes into a header. */
+    for (char *p = text; *p != '\0'; p++)
+        if (*p < ' ' || *p > '~')
+            *p = '?';
+    for (size_t i = 0; i < input->warning_count; i++)
+        if (strcmp(input->warnings[i], text) == 0)
+            return;
+    bool last = input->warning_count == INPUT_MAX_WARNINGS - 1;
+    input->warnings[input->warning_count++] =
+        last ? "further warnings were left out" : arena_cstr(input->arena, slice_of(text));
+}
+
+void input_warn(const char *fmt, ...)
+{
+    if (current == NULL)
+        return;
+    va_list args;
+    va_start(args, fmt);
+    input_add_warning(current, fmt, args);
+    va_end(args);
+}
+
+int64_t input_clamp(const char *name, int64_t value, int64_t low, int64_t high)
+{
+    if (value < low) {
+        input_warn("%s %lld was raised to the minimum, %lld", name, (long long)value,
+                   (long long)low);
+        return low;
+    }
+    if (value > high) {
+        input_warn("%s %lld was lowered to the maximum, %lld", name, (long long)value,
+                   (long long)high);
+        return high;
+    }
+    return value;
+}
+
+void input_mark_parameter(struct slice query, size_t position)
+{
+    if (current != NULL && current->query.p == query.p && position < INPUT_MAX_PARAMETERS)
+        current->parameters_read |= UINT64_C(1) << position;
+}

@@ -1,0 +1,43 @@
+/* Warnings about a request's input: what was ignored, and what was changed to fit a limit.
+ *
+ * The router makes a request's input the current one while its handler runs. The readers of fields
+ * and query parameters report to it, so a route needs no code to warn about what it does not read.
+ * A handler must therefore read all its query parameters before it returns. */
+#ifndef WIRE_INPUT_H
+#define WIRE_INPUT_H
+
+#include "base/arena.h"
+#include "base/err.h"
+
+#include <stdarg.h>
+#include <stdint.h>
+
+enum { INPUT_MAX_WARNINGS = 8, INPUT_MAX_PARAMETERS = 64 };
+
+struct input {
+    struct arena *arena; /* holds the warnings */
+    struct slice query;
+    uint64_t parameters_read;                 /* one bit for each position in the query */
+    const char *warnings[INPUT_MAX_WARNINGS]; /* distinct, printable ASCII */
+    size_t warning_count;
+};
+
+/* Sets this thread's current input. With NULL, reports are discarded. */
+void input_set_current(struct input *input);
+struct input *input_current(void);
+
+void input_add_warning(struct input *input, const char *fmt, va_list args) PRINTF_LIKE(2, 0);
+
+/* Adds a warning to the current input. */
+void input_warn(const char *fmt, ...) PRINTF_LIKE(1, 2);
+
+/* Returns the nearest value from low to high, and warns if that is not the value given. */
+int64_t input_clamp(const char *name, int64_t value, int64_t low, int64_t high);
+
+/* Records that the parameter at this position of the query was read. */
+void input_mark_parameter(struct slice query, size_t position);
+
+/* For printf("%.*s"): a client's text, cut so that the rest of the message stays visible. */
+#define INPUT_QUOTE(s) ((int)((s).n > 64 ? 64 : (s).n)), ((s).n > 0 ? (s).p : "")
+
+#endif

@@ -1,0 +1,69 @@
+/* Reads the JSON that clients send: the body, its members and their values (docs/input.md).
+ * JSON that the product wrote itself is read with wire/json.h. */
+#ifndef WIRE_JSON_FIELD_H
+#define WIRE_JSON_FIELD_H
+
+#include "wire/input.h"
+#include "wire/json.h"
+
+/* The two arguments `fields, count` for an array of struct json_field. */
+#define JSON_FIELDS(array) (array), (sizeof(array) / sizeof *(array))
+
+/* Validates a body of any JSON type. Skips a UTF-8 byte order mark; the error names any other
+ * encoding or compression that it recognises. */
+MUST_CHECK bool json_field_document(struct slice text, struct json_value *out, struct err *err);
+
+/* Validates a body that must be an object, and picks its members as json_field_pick() does. */
+MUST_CHECK bool json_field_body(struct slice text, const struct json_field *fields, size_t count,
+                                struct err *err);
+
+/* The same, where a blank body or null counts as {}. */
+MUST_CHECK bool json_field_optional_body(struct slice text, const struct json_field *fields,
+                                         size_t count, struct err *err);
+
+/* A body that is an array, or an object with that array as its member `name`. */
+MUST_CHECK bool json_field_array_body(struct slice text, const char *name, struct json_value *out,
+                                      struct err *err);
+
+/* json_pick() that also accepts a name in another letter case, and warns about every other member
+ * that is not null. A field whose `out` is NULL is accepted without being read. */
+MUST_CHECK bool json_field_pick(struct json_value object, const struct json_field *fields,
+                                size_t count, struct err *err);
+
+/* The same for the next element of an array; see json_next_pick(). */
+MUST_CHECK bool json_field_next_pick(struct json_iter *it, const struct json_field *fields,
+                                     size_t count, struct err *err);
+
+/* The same without warnings, for a first look at an object that is picked in full later. */
+MUST_CHECK bool json_field_peek(struct json_value object, const struct json_field *fields,
+                                size_t count, struct err *err);
+
+/* The readers below leave *out unchanged when the value is absent or null. Errors name the field.
+ */
+
+/* A string, which may contain NUL. */
+MUST_CHECK bool json_field_string(struct json_value v, const char *name, struct arena *arena,
+                                  struct slice *out, struct err *err);
+
+/* A string that PostgreSQL can store as text: NUL is an error. */
+MUST_CHECK bool json_field_text(struct json_value v, const char *name, struct arena *arena,
+                                struct slice *out, struct err *err);
+
+/* true or false, quoted or not. */
+MUST_CHECK bool json_field_bool(struct json_value v, const char *name, bool *out, struct err *err);
+
+/* A whole number, quoted or not. */
+MUST_CHECK bool json_field_int(struct json_value v, const char *name, int64_t *out,
+                               struct err *err);
+
+/* A time as a string or number; see timestamp_normalize(). */
+MUST_CHECK bool json_field_time(struct json_value v, const char *name, struct arena *arena,
+                                struct slice *out, struct err *err);
+
+/* Any value as text for people, such as a failure reason. NUL becomes U+FFFD. */
+void json_field_prose(struct json_value v, struct arena *arena, struct slice *out);
+
+/* The number or boolean inside a string such as "600". Any other value is returned unchanged. */
+struct json_value json_field_unquote(struct json_value v);
+
+#endif

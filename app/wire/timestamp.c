@@ -1,0 +1,304 @@
+/* Reads times: a word, a number since 1970, or a date with an optional time of day and zone. */
+#include "wire/timestamp.h"
+
+#include "base/clock.h"
+#include "wire/input.h"
+#include "wire/time_zone.h"
+
+#include <ctype.h>
+#include <fnmatch.h>
+
+#define SECOND_US   INT64_C(1000000)
+#define DAY_US      (86400 * SECOND_US)
+#define EARLIEST_US (-INT64_C(62135596800) * SECOND_US) /* 0001-01-01 */
+#define LATEST_US   (INT64_C(253402300799) * SECOND_US) /* 9999-12-31 */
+#define DIGITS      "0123456789"
+#define LETTERS     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+
+enum { TIMESTAMP_MAX_BYTES = 127 };
+
+/* The parts found so far. Year, month and day are 0 until they are found. */
+struct scan {
+    const char *p; /* the rest of the text, NUL-terminated */
+    int year, month, day, hour, minute, second;
+    int64_t microsecond;
+    int offset_minutes; /* east of UTC */
+    struct slice zone;  /* a tzdata name */
+    bool has_clock, has_offset, ambiguous;
+};
+
+static bool take(struct scan *s, char c)
+{
+    bool found = *s->p == c;
+    s->p += found;
+    return found;
+}
+
+static size_t digits_ahead(const struct scan *s)
+{
+    return strspn(s->p, DIGITS);
+}
+
+static bool take_number(struct scan *s, size_t min_digits, size_t max_digits, int *out)
+{
+    size_t count = 0;
+    for (*out = 0; count < max_digits && isdigit((unsigned char)*s->p); count++)
+        *out = *out * 10 + (*s->p++ - '0');
+    return count >= min_digits;
+}
+
+/* An optional decimal fraction of a unit, in microseconds. */
+static int64_t take_fraction(struct scan *s, int64_t unit_us)
+{
+    int64_t us = 0;
+    if ((*s->p != '.' && *s->p != ',') || !isdigit((unsigned char)s->p[1]))
+        return 0;
+    for (s->p++; isdigit((unsigned char)*s->p); s->p++) {
+        unit_us /= 10;
+        us += unit_us * (*s->p - '0');
+    }
+    return us;
+}
+
+/* 12:00, 12:00:00.5, 1200 or 120000.5 */
+static bool take_clock(struct scan *s)
+{
+    s->has_clock = true;
+    if (!take_number(s, 1, 2, &s->hour))
+        return false;
+    bool colons = take(s, ':');
+    size_t min_digits = colons ? 1 : 2;
+    if (!take_number(s, min_digits, 2, &s->minute))
+        return false;
+    if (colons ? take(s, ':') : digits_ahead(s) > 0) {
+        if (!take_number(s, min_digits, 2, &s->second))
+            return false;
+        s->microsecond = take_fraction(s, SECOND_US);
+    }
+    return digits_ahead(s) == 0;
+}
+
+/* +2, +0200 or -02:00. The plus sign is optional, because a query string turns it into a space. */
+static bool take_offset(struct scan *s)
+{
+    int hours, minutes = 0;
+    bool west = !take(s, '+') && take(s, '-');
+    if (s->has_offset || s->offset_minutes != 0 || s->zone.n > 0 ||
+        !take_number(s, 1, digits_ahead(s) == 3 ? 1 : 2, &hours))
+        return false;
+    if ((take(s, ':') || digits_ahead(s) > 0) && !take_number(s, 2, 2, &minutes))
+        return false;
+    s->has_offset = true;
+    s->offset_minutes = (west ? -1 : 1) * (hours * 60 + minutes);
+    return hours <= 15 && minutes <= 59;
+}
+
+/* Three numbers with the year first or last. */
+static bool take_numeric_date(struct scan *s, char separator)
+{
+    int first, second;
+    if (digits_ahead(s) == 4)
+        return take_number(s, 4, 4, &s->year) && take(s, separator) &&
+               take_number(s, 1, 2, &s->month) && take(s, separator) &&
+               take_number(s, 1, 2, &s->day);
+    if (!take_number(s, 1, 2, &first) || !take(s, separator) || !take_number(s, 1, 2, &second) ||
+        !take(s, separator))
+        return false;
+    s->ambiguous =
+        !take_number(s, 4, 4, &s->year) || (first <= 12 && second <= 12 && first != second);
+    s->month = first < second ? first : second;
+    s->day = first < second ? second : first;
+    return !s->ambiguous;
+}
+
+static bool has_date(const struct scan *s)
+{
+    return s->year > 0 && s->month > 0 && s->day > 0;
+}
+
+/* A part that starts with a digit. Its meaning depends on its shape and on what is still missing.
+ */
+static bool take_numeric_part(struct scan *s)
+{
+    size_t digits = digits_ahead(s);
+    char next = s->p[digits];
+    if (has_date(s) || next == ':')
+        return s->has_clock ? take_offset(s) : take_clock(s);
+    if (s->year == 0 && s->month == 0 && s->day == 0) {
+        if (digits == 8 || digits == 14)
+            return take_number(s, 4, 4, &s->year) && take_number(s, 2, 2, &s->month) &&
+                   take_number(s, 2, 2, &s->day) && has_date(s);
+        if ((next == '-' || next == '/' || next == '.') && isdigit((unsigned char)s->p[digits + 1]))
+            return take_numeric_date(s, next) && has_date(s) && digits_ahead(s) == 0;
+    }
+    if (digits == 4)
+        return s->year == 0 && take_number(s, 4, 4, &s->year);
+    return digits <= 2 && s->day == 0 && take_number(s, 1, 2, &s->day);
+}
+
+/* The position, from 1, of the name that the word spells or abbreviates; 0 if there is none. */
+static int name_position(struct slice word, const char *const *names)
+{
+    for (int i = 0; word.n >= 3 && names[i] != NULL; i++)
+        if (strncasecmp(word.p, names[i], word.n) == 0)
+            return i + 1;
+    return 0;
+}
+
+/* A zone name after a numeric offset only labels it, as in "+0100 CET". */
+static bool take_zone(struct scan *s, struct slice word)
+{
+    int minutes = 0;
+    if (s->zone.n > 0)
+        return false;
+    if (*s->p == '/') {
+        s->p += strspn(s->p, LETTERS DIGITS "/_+-");
+        s->zone = (struct slice){word.p, (size_t)(s->p - word.p)};
+    } else if (!time_zone_offset(word, &minutes)) {
+        s->zone = word;
+    }
+    if (!s->has_offset)
+        s->offset_minutes = minutes;
+    return true;
+}
+
+static bool take_word(struct scan *s)
+{
+    static const char *const months[] = {"january",  "february", "march",  "april",     "may",
+                                         "june",     "july",     "august", "september", "october",
+                                         "november", "december", NULL};
+    static const char *const weekdays[] = {"monday", "tuesday",  "wednesday", "thursday",
+                                           "friday", "saturday", "sunday",    NULL};
+    struct slice word = {s->p, strspn(s->p, LETTERS)};
+    s->p += word.n;
+    if (slice_is_any_case(word, "T") || slice_is_any_case(word, "at"))
+        return !s->has_clock && *s->p != '\0';
+    if (name_position(word, weekdays) > 0)
+        return true;
+    if (s->month == 0 && name_position(word, months) > 0) {
+        s->month = name_position(word, months);
+        return true;
+    }
+    bool afternoon = slice_is_any_case(word, "pm");
+    if (afternoon || slice_is_any_case(word, "am")) {
+        if (!s->has_clock || s->hour > 12)
+            return false;
+        s->hour = s->hour % 12 + (afternoon ? 12 : 0);
+        return true;
+    }
+    return take_zone(s, word);
+}
+
+static bool take_part(struct scan *s)
+{
+    char c = *s->p;
+    if (isdigit((unsigned char)c))
+        return take_numeric_part(s);
+    if (isalpha((unsigned char)c))
+        return take_word(s);
+    if (c == '+' || (c == '-' && (s->has_clock || has_date(s))))
+        return take_offset(s);
+    if (s->has_offset && (c == '(' || c == '[')) { /* JavaScript and Java append the zone's name */
+        s->p += strcspn(s->p, ")]");
+        return take(s, c == '(' ? ')' : ']');
+    }
+    return take(s, ' ') || take(s, ',') ||
+           (!has_date(s) && (take(s, '-') || take(s, '/') || take(s, '.')));
+}
+
+static bool parse_calendar(struct scan *s, int64_t *out)
+{
+    while (*s->p != '\0')
+        if (!take_part(s))
+            return false;
+    bool end_of_day = s->hour == 24 && s->minute == 0 && s->second == 0 && s->microsecond == 0;
+    if (!has_date(s) || (s->hour > 23 && !end_of_day) || s->minute > 59 || s->second > 60)
+        return false;
+    struct tm tm = {.tm_year = s->year - 1900, .tm_mon = s->month - 1, .tm_mday = s->day};
+    (void)timegm(&tm);
+    if (tm.tm_mon != s->month - 1) /* timegm() turns 30 February into a day in March */
+        return false;
+    tm.tm_hour = s->hour;
+    tm.tm_min = s->minute;
+    tm.tm_sec = s->second;
+    time_t seconds = timegm(&tm) - (time_t)s->offset_minutes * 60;
+    if (s->zone.n > 0 && !s->has_offset && !time_zone_convert(s->zone, tm, &seconds))
+        return false;
+    *out = seconds * SECOND_US + s->microsecond;
+    return *out >= EARLIEST_US && *out < LATEST_US + SECOND_US;
+}
+
+/* Seconds or milliseconds from 1973 to 2286. Other lengths could be a date or another unit. */
+static bool parse_epoch(const char *text, int64_t *out)
+{
+    struct scan s = {.p = text};
+    size_t digits = digits_ahead(&s);
+    bool seconds = digits == 9 || digits == 10, milliseconds = digits == 12 || digits == 13;
+    if (!seconds && !milliseconds)
+        return false;
+    int64_t unit_us = seconds ? SECOND_US : 1000, count = 0;
+    for (; digits > 0; digits--)
+        count = count * 10 + (*s.p++ - '0');
+    *out = count * unit_us + take_fraction(&s, unit_us);
+    return *s.p == '\0';
+}
+
+static bool parse_word(struct slice text, int64_t *out)
+{
+    int64_t now = clock_wall_us(), today = now - now % DAY_US;
+    const struct {
+        const char *word;
+        int64_t us;
+    } words[] = {
+        {"now", now}, {"today", today}, {"yesterday", today - DAY_US}, {"tomorrow", today + DAY_US},
+        {"epoch", 0}, {"0", 0},         {"infinity", LATEST_US},       {"-infinity", EARLIEST_US}};
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+        if (slice_is_any_case(text, words[i].word)) {
+            *out = words[i].us;
+            return true;
+        }
+    }
+    return false;
+}
+
+bool timestamp_parse(struct slice text, const char *name, int64_t *wall_us, struct err *err)
+{
+    char copy[TIMESTAMP_MAX_BYTES + 1] = "";
+    struct scan s = {.p = copy};
+    text = slice_trim(text);
+    if (text.n > 0 && text.n <= TIMESTAMP_MAX_BYTES && memchr(text.p, 0, text.n) == NULL) {
+        memcpy(copy, text.p, text.n);
+        if (parse_word(text, wall_us) || parse_epoch(copy, wall_us) || parse_calendar(&s, wall_us))
+            return true;
+    }
+    return err_set(err,
+                   "%s %s, found \"%.*s\"; use ISO 8601 (2026-03-01T12:00:00Z) or epoch seconds or "
+                   "milliseconds",
+                   name, s.ambiguous ? "is an ambiguous date" : "does not parse as a time",
+                   INPUT_QUOTE(text));
+}
+
+static bool is_rfc_3339(const char *text)
+{
+    if (fnmatch("[0-9]??[0-9]-[01]?-[0-3]?T[0-2]?:[0-5]?:[0-5][0-9]*", text, 0) != 0)
+        return false;
+    const char *zone = text + strlen("2026-03-01T12:00:00");
+    if (*zone == '.')
+        zone += 1 + strspn(zone + 1, DIGITS);
+    return strcmp(zone, "Z") == 0 || fnmatch("[+-][01][0-9]:[0-5][0-9]", zone, 0) == 0;
+}
+
+bool timestamp_normalize(const char *name, struct arena *arena, struct slice *text, struct err *err)
+{
+    char iso[CLOCK_ISO_SIZE];
+    int64_t wall_us = 0;
+    if (text->n == 0)
+        return true;
+    if (!timestamp_parse(*text, name, &wall_us, err))
+        return false;
+    if (!is_rfc_3339(arena_cstr(arena, *text))) {
+        clock_iso_utc(wall_us, iso);
+        *text = arena_copy(arena, slice_of(iso));
+    }
+    return true;
+}
