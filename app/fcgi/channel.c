@@ -10,6 +10,7 @@
 #include "fcgi/preview.h"
 
 #include <errno.h>
+#include <fastcgi.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -108,14 +109,28 @@ void channel_close(struct channel *c)
     fcgi_server_check_drained(s);
 }
 
+/* Ends an idle connection of a stopping server. A retiring one sends an empty STDERR record: nginx
+ * closes a kept connection on which anything arrives, and skips the record if it has just sent a
+ * request. That request is then served, and this is repeated. */
+static void channel_dismiss(struct channel *c)
+{
+    static const FCGI_Header record = {
+        .version = FCGI_VERSION_1, .type = FCGI_STDERR, .requestIdB0 = 1};
+    if (!c->server->retiring || send(c->fcgi.ipcFd, &record, sizeof record,
+                                     MSG_DONTWAIT | MSG_NOSIGNAL) != (ssize_t)sizeof record)
+        channel_close(c);
+}
+
 void channel_finished(struct channel *c)
 {
     channel_forget_request(c);
     c->stage = CHANNEL_IDLE;
     /* A descriptor that libfcgi has closed must not be touched: its number may be in use again.
      * Only the engine adds descriptors to its loop, so unwatching it is still safe here. */
-    if (c->fcgi.ipcFd < 0 || c->server->stopping || !channel_watch(c, EPOLLIN | EPOLLRDHUP))
+    if (c->fcgi.ipcFd < 0 || !channel_watch(c, EPOLLIN | EPOLLRDHUP))
         channel_close(c);
+    else if (c->server->stopping)
+        channel_dismiss(c);
 }
 
 /* Answers without asking the application. What is left of the body goes first: nginx takes a
@@ -281,7 +296,7 @@ static void channel_next_request(struct channel *c)
 void channel_close_if_idle(struct channel *c)
 {
     if (c->stage == CHANNEL_IDLE && channel_peek(c) <= 0)
-        channel_close(c);
+        channel_dismiss(c);
 }
 
 static void channel_ready(struct loop_io *io, uint32_t events)

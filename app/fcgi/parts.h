@@ -20,7 +20,8 @@ struct fcgi_server {
     struct body_memory memory;
     struct channel_queue connections; /* by channel.link: adopted and not closed */
     bool stopping;
-    bool drained; /* reported */
+    bool retiring; /* stopping, and nginx is the side that closes each connection */
+    bool drained;  /* reported */
     struct loop_task drained_task;
     unsigned char preview[FCGI_PREVIEW_BYTES];
 };

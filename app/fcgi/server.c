@@ -133,13 +133,12 @@ bool fcgi_server_start(struct loop *loop, const struct fcgi_server_config *confi
     return true;
 }
 
-void fcgi_server_stop(struct fcgi_server *s)
+static void fcgi_server_drain(struct fcgi_server *s)
 {
     if (s->stopping)
         return;
     s->stopping = true;
     acceptor_stop(&s->acceptor);
-    body_memory_stop(&s->memory);
     struct channel *c = TAILQ_FIRST(&s->connections);
     while (c != NULL) {
         struct channel *next = TAILQ_NEXT(c, link);
@@ -147,6 +146,18 @@ void fcgi_server_stop(struct fcgi_server *s)
         c = next;
     }
     fcgi_server_check_drained(s);
+}
+
+void fcgi_server_stop(struct fcgi_server *s)
+{
+    body_memory_stop(&s->memory);
+    fcgi_server_drain(s);
+}
+
+void fcgi_server_retire(struct fcgi_server *s)
+{
+    s->retiring = true;
+    fcgi_server_drain(s);
 }
 
 void fcgi_server_free(struct fcgi_server *s)

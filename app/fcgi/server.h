@@ -30,6 +30,10 @@ MUST_CHECK bool fcgi_server_start(struct loop *loop, const struct fcgi_server_co
 /* Stops accepting, closes idle kept connections, lets open requests finish; then drained(). The
  * application answers its parked requests itself. */
 void fcgi_server_stop(struct fcgi_server *server);
+
+/* The same without failing a request: nginx may be writing one into an idle connection at any
+ * moment, so it is made to close them itself. fcgi_server_stop() may follow. */
+void fcgi_server_retire(struct fcgi_server *server);
 void fcgi_server_free(struct fcgi_server *server);
 
 size_t fcgi_server_connections(const struct fcgi_server *server);
