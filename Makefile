@@ -12,7 +12,7 @@ CFLAGS  := -O1 -g -fno-omit-frame-pointer -fsanitize=$(SANITIZE) -fno-sanitize-r
 endif
 CPPFLAGS := -D_GNU_SOURCE -Iapp -isystem $(PG_INC) -I$(BUILD)
 ALL_CFLAGS := -std=c17 $(WARN) $(CFLAGS) -pthread -MMD -MP
-LDLIBS  := -Wl,--as-needed -lpq -lzstd -lxxhash -lfcgi -ljson-c -luuid -lrt
+LDLIBS  := -Wl,--as-needed -lpq -lzstd -lxxhash -lfcgi -ljson-c -luuid -lsystemd -lrt
 
 # $(call show,VERB) before a command prints a short line in its place, $(Q) nothing. V=1 shows all.
 ifneq ($(V),1)
@@ -25,10 +25,11 @@ show_folder = $(if $(shown_$(<D)),$(Q),$(eval shown_$(<D) := yes)$(call show,com
 LIBS    := base wire log shm pg fcgi
 LIB_SRC := $(foreach d,$(LIBS),$(wildcard app/$d/*.c))
 LIB_OBJ := $(LIB_SRC:%.c=$(BUILD)/%.o)
-PROGRAMS := worker flusher keeper ctl
+PROGRAMS := worker flusher keeper pool ctl
 BIN_worker := queen-worker
 BIN_flusher := queen-flusher
 BIN_keeper := queen-keeper
+BIN_pool := queen-pool
 BIN_ctl := queenctl
 BINS    := $(foreach p,$(PROGRAMS),$(BUILD)/bin/$(BIN_$p))
 
@@ -39,6 +40,8 @@ all: $(BINS)
 help:
 	@echo 'make run          install what is missing, build, start, stay until Ctrl-C'
 	@echo 'make up / down    the same in the background / stop it; make status'
+	@echo 'make reload       give the running instance the new build and settings file, without an outage'
+	@echo 'make install      install under PREFIX (/usr/local) and DESTDIR; make deb; make test-package'
 	@echo 'make test         all tests, one after another'
 	@echo '  unit, unit-sanitize, test-sql, test-deploy, test-e2e, test-instances, test-chaos: each alone'
 	@echo 'make bench-smoke  a ten-second run, one line of figures; make bench: all scenarios, to docs/performance.md'
@@ -54,7 +57,7 @@ define PROGRAM_RULE
 OBJ_$1 := $$(patsubst %.c,$$(BUILD)/%.o,$$(wildcard app/$1/*.c app/$1/*/*.c))
 $$(BUILD)/bin/$$(BIN_$1): $$(OBJ_$1) $$(BUILD)/libqueen.a
 	@mkdir -p $$(@D)
-	$$(call show,linking)$$(CC) $$(ALL_CFLAGS) $$(LDFLAGS) -o $$@ $$^ $$(LDLIBS)
+	$$(call show,linking)$$(CC) $$(ALL_CFLAGS) $$(LDFLAGS) -o $$@ $$(filter %.o,$$^) $$(BUILD)/libqueen.a $$(LDLIBS)
 endef
 $(foreach p,$(PROGRAMS),$(eval $(call PROGRAM_RULE,$p)))
 
@@ -67,6 +70,7 @@ $(BUILD)/sql_files.c: app/ctl/embed.sh $(SQL_FILES) sql/migrations sql/functions
 $(BUILD)/sql_files.o: $(BUILD)/sql_files.c
 	$(Q)$(CC) $(CPPFLAGS) $(ALL_CFLAGS) -c -o $@ $<
 $(BUILD)/bin/queenctl: $(BUILD)/sql_files.o
+$(BUILD)/bin/queen-pool: $(BUILD)/app/ctl/connect.o
 # Tests that run these programs.
 $(BUILD)/unit/ctl_test: | $(BUILD)/bin/queenctl
 $(BUILD)/unit/keeper_test: | $(BUILD)/bin/queenctl $(BUILD)/bin/queen-keeper
@@ -110,13 +114,15 @@ deps:
 	@deploy/install-dependencies.sh
 
 JOBS = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
-.PHONY: run up down status
+.PHONY: run up reload down status
 run: run-deps
 	@$(MAKE) --no-print-directory $(JOBS) all
 	@deploy/queen.sh run
 up: run-deps
 	@$(MAKE) --no-print-directory $(JOBS) all
 	@deploy/queen.sh up
+reload: all
+	@deploy/queen.sh reload
 down:
 	@deploy/queen.sh down
 status:

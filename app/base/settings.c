@@ -1,18 +1,14 @@
 /* Settings: parsing and description, both from settings.def. */
 #include "base/settings.h"
 
+#include "base/settings_file.h"
+
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-
-static const char *settings_env(const char *name)
-{
-    const char *v = getenv(name);
-    return v == NULL || *v == '\0' ? NULL : v;
-}
 
 static bool settings_flag(const char *name, bool dflt, bool *out, struct err *err)
 {
@@ -77,6 +73,8 @@ static bool settings_supported(struct err *err)
 
 bool settings_load(struct settings *out, struct err *err)
 {
+    if (!settings_file_apply(err))
+        return false;
     if (!settings_supported(err))
         return false;
 #define FLAG(field, name, dflt, help)                                                              \
@@ -93,6 +91,13 @@ bool settings_load(struct settings *out, struct err *err)
 #undef TEXT
 #undef SECRET
     return true;
+}
+
+int64_t settings_worker_connections(const struct settings *s)
+{
+    return s->push_connections + s->pop_connections + s->ack_connections + s->admin_connections +
+           s->kv_connections + s->transaction_connections + s->streams_connections +
+           s->report_connections;
 }
 
 static void settings_row(struct buf *out, bool markdown, const char *name, const char *value,

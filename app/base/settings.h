@@ -1,4 +1,5 @@
-/* Settings: read once at start from the environment, by the table in settings.def. */
+/* Settings: read once at start from the environment and settings_file.h, by the table in
+ * settings.def. */
 #ifndef BASE_SETTINGS_H
 #define BASE_SETTINGS_H
 
@@ -23,6 +24,9 @@ struct settings {
  * that names the variable, the value (never a secret) and what is allowed: the process must not
  * start with a setting that the operator did not mean. */
 MUST_CHECK bool settings_load(struct settings *out, struct err *err);
+
+/* Database connections that one worker opens. */
+int64_t settings_worker_connections(const struct settings *s);
 
 /* Appends every setting with its effective value, as `queenctl config` shows it; with markdown
  * true, the reference table of docs/configuration.md (defaults only). */

@@ -2,6 +2,7 @@
 #include "base/logger.h"
 #include "base/version.h"
 #include "ctl/ctl.h"
+#include "ctl/instance.h"
 #include "ctl/tenant.h"
 
 #include <stdio.h>
@@ -59,6 +60,16 @@ static const struct command commands[] = {
     {"registry", "", "Show the ack registry only.", registry_command},
     {"config", "[--markdown]", "Show the effective settings, or their reference table.",
      config_command},
+    {"check", "[--new-cluster]",
+     "Validate the settings, warn about unknown names and name the database.\n"
+     "With --new-cluster, a misspelled QUEEN_DATABASE_URL is an error.",
+     check_command},
+    {"scale", "N", "Run N workers until the next restart, without failing a request.",
+     scale_command},
+    {"reload", "", "Apply the settings file and new programs without failing a request.",
+     reload_command},
+    {"exec", "COMMAND [ARGUMENT...]", "Run a command with the settings file in its environment.",
+     exec_command},
     {"migrate", "[--allow-newer]",
      "Bring the database schema to this release. Safe to repeat, on several hosts at once.\n"
      "A database of a newer release is refused, or left as it is with --allow-newer.",
@@ -105,7 +116,9 @@ static int command_run(const struct command *command, int argc, char **argv)
         command_help(stdout, "usage: queenctl ", command);
         return CTL_OK;
     }
-    if (!settings_load(&settings, &err) || !logger_set_level(settings.log_level, &err)) {
+    if (command->run != exec_command &&
+        (!settings_load(&settings, &err) || !instance_become_owner(&settings, &err) ||
+         !logger_set_level(settings.log_level, &err))) {
         logger_error("settings", "%s", err.text);
         return CTL_FAILED;
     }

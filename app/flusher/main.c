@@ -1,6 +1,7 @@
 /* queen-flusher: commits the acks of all workers of one host, many per transaction. One per
  * instance. Starts the parts, says every ten seconds what it did, stops in order. */
 #include "base/logger.h"
+#include "base/program.h"
 #include "flusher/intake.h"
 #include "flusher/shard.h"
 #include "flusher/verdict.h"
@@ -252,10 +253,12 @@ static void flusher_stop(struct flusher *f)
     loop_free(f->loop);
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
     static struct flusher f;
     struct err err;
+    program_options(argc, argv, "queen-flusher",
+                    "Commits the acks of all workers of an instance in batches.");
     logger_init("queen-flusher", LOGGER_INFO);
     int signals = flusher_block_signals();
     flusher_raise_open_files();
@@ -267,6 +270,7 @@ int main(void)
     }
     logger_info("flusher", "ready: %zu shards, %" PRId64 " connections", f.shard_count,
                 f.settings.flusher_connections);
+    program_ready();
     loop_limit_rounds(LOOP_ROUND_MAX_S);
     loop_run(f.loop);
     flusher_stop(&f);

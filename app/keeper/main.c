@@ -2,6 +2,7 @@
  * timers, draining the push spool, upkeep (hash rows, retention, expired keys), the dedup index,
  * reclaiming slots of dead processes. One per instance. */
 #include "base/logger.h"
+#include "base/program.h"
 #include "base/table.h"
 #include "keeper/dedup.h"
 #include "keeper/hints.h"
@@ -89,10 +90,13 @@ static bool keeper_start(struct keeper *k, struct err *err)
     return true;
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
     static struct keeper k;
     struct err err;
+    program_options(
+        argc, argv, "queen-keeper",
+        "Runs the background work of an instance: timers, retention, spool and metrics.");
     logger_init("queen-keeper", LOGGER_INFO);
     if (!keeper_start(&k, &err)) {
         logger_error("keeper", "cannot start: %s", err.text);
@@ -114,6 +118,7 @@ int main(void)
     }
     struct dedup_reader *dedup = k.settings.dedup_cache ? dedup_reader_new(&k) : NULL;
     logger_info("keeper", "ready");
+    program_ready();
     loop_limit_rounds(LOOP_ROUND_MAX_S);
     loop_run(k.loop);
     if (dedup != NULL)

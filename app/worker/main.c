@@ -1,5 +1,7 @@
 /* queen-worker: one FastCGI worker process. Starts the parts, runs the engine, stops in order. */
 #include "base/logger.h"
+#include "base/program.h"
+#include "base/settings_names.h"
 #include "worker/ack/ack.h"
 #include "worker/core/wake.h"
 #include "worker/pop/pop.h"
@@ -56,6 +58,17 @@ static void worker_drain_limit(struct loop_timer *timer)
     loop_stop(p->w.loop);
 }
 
+/* Other workers have taken over: this one lets its parked polls run to their normal end. */
+static void worker_retire(struct worker_process *p)
+{
+    struct worker *w = &p->w;
+    int64_t longest_ms = w->settings.pop_max_timeout_ms + w->settings.request_timeout_ms;
+    logger_info("worker", "retiring");
+    loop_timer_set(w->loop, &p->drain_limit,
+                   loop_now_ms(w->loop) + (uint64_t)longest_ms + DRAIN_MS);
+    fcgi_server_retire(w->server);
+}
+
 static void worker_signal(struct loop_io *io, uint32_t events)
 {
     (void)events;
@@ -63,6 +76,10 @@ static void worker_signal(struct loop_io *io, uint32_t events)
     struct signalfd_siginfo info;
     if (read(io->fd, &info, sizeof info) != (ssize_t)sizeof info || p->w.stopping)
         return;
+    if (info.ssi_signo == SIGUSR2) {
+        worker_retire(p);
+        return;
+    }
     logger_info("worker", "stopping on signal %u", info.ssi_signo);
     p->w.stopping = true;
     loop_timer_set(p->w.loop, &p->drain_limit, loop_now_ms(p->w.loop) + DRAIN_MS);
@@ -170,9 +187,9 @@ static bool worker_start(struct worker_process *p, struct err *err)
     return true;
 }
 
-/* SIGTERM, SIGINT and SIGQUIT arrive through the loop; the last one because Debian 12's multiwatch
- * sends it when it is told to send TERM. They are blocked before any thread exists, so that
- * none of them takes one. */
+/* SIGUSR2, SIGTERM, SIGINT and SIGQUIT arrive through the loop; the last one because Debian 12's
+ * multiwatch sends it when it is told to send TERM. They are blocked before any thread exists, so
+ * that none of them takes one. */
 static int worker_block_signals(void)
 {
     sigset_t set;
@@ -180,6 +197,7 @@ static int worker_block_signals(void)
     (void)sigaddset(&set, SIGTERM);
     (void)sigaddset(&set, SIGINT);
     (void)sigaddset(&set, SIGQUIT);
+    (void)sigaddset(&set, SIGUSR2);
     (void)pthread_sigmask(SIG_BLOCK, &set, NULL);
     (void)signal(SIGPIPE, SIG_IGN);
     return signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
@@ -201,13 +219,16 @@ static void worker_stop(struct worker *w)
     slot_release(&w->slot);
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
     struct worker_process p = {0};
     struct err err;
     /* A connection's memory is taken by one thread and given back by another: with an arena for
      * each thread, parked polls would hold on to twice of what they use. */
     (void)mallopt(M_ARENA_MAX, 1);
+    program_options(
+        argc, argv, "queen-worker",
+        "Serves the HTTP API over FastCGI, on a listening socket that is its descriptor 0.");
     logger_init("queen-worker", LOGGER_INFO);
     int signals = worker_block_signals();
     if (!settings_load(&p.w.settings, &err) || !logger_set_level(p.w.settings.log_level, &err) ||
@@ -217,6 +238,8 @@ int main(void)
         return EXIT_FAILURE;
     }
     logger_info("worker", "serving in slot %u", p.w.slot.index);
+    settings_names_log();
+    program_ready();
     loop_limit_rounds(LOOP_ROUND_MAX_S);
     loop_run(p.w.loop);
     /* What is still open dies with the process; PostgreSQL and the leases are the truth. */

@@ -1,0 +1,139 @@
+/* Misspelled settings, and settings that Queen MQ has under another name. */
+#include "base/settings_names.h"
+
+#include "base/logger.h"
+#include "base/settings_file.h"
+
+#include <ctype.h>
+#include <fnmatch.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+enum {
+    NAME_SIZE = 96,         /* longer names are cut */
+    TYPO_EDITS = 2,         /* a name without our prefix is reported when it is this close */
+    DATABASE_TYPO_EDITS = 4 /* reaches QUEEN_DATABASE */
+};
+
+static const char *const known[] = {
+#define FLAG(field, name, ...)   name,
+#define NUMBER(field, name, ...) name,
+#define TEXT(field, name, ...)   name,
+#define SECRET(field, name, ...) name, (name "_FILE"),
+#include "base/settings.def"
+    NULL};
+
+/* Set by our own scripts and tests. */
+static const char *const internal[] = {"QUEEN_DEFAULT_CONFIG", "QUEEN_PRIVATE_CLUSTER",
+                                       "QUEEN_POSTGRES_BIN",   "QUEEN_TEST_*",
+                                       "QUEEN_BENCH_*",        NULL};
+
+static const struct {
+    const char *theirs, *ours;
+} equivalents[] = {
+    {"PG_HOST", "QUEEN_DATABASE_URL"},
+    {"PG_PORT", "QUEEN_DATABASE_URL"},
+    {"PG_USER", "QUEEN_DATABASE_URL"},
+    {"PG_PASSWORD", "QUEEN_DATABASE_URL"},
+    {"PG_DB", "QUEEN_DATABASE_URL"},
+    {"PG_DATABASE", "QUEEN_DATABASE_URL"},
+    {"DATABASE_URL", "QUEEN_DATABASE_URL"},
+    {"QUEEN_DB_URL", "QUEEN_DATABASE_URL"},
+    {"PG_USE_SSL", "sslmode in QUEEN_DATABASE_URL"},
+    {"PG_SSL_REJECT_UNAUTHORIZED", "sslmode in QUEEN_DATABASE_URL"},
+    {"PG_SSL_ROOT_CERT", "sslrootcert in QUEEN_DATABASE_URL"},
+    {"DB_POOL_SIZE", "QUEEN_PUSH_CONNECTIONS and the other *_CONNECTIONS settings"},
+    {"PORT", "QUEEN_PORT"},
+    {"HOST", "QUEEN_BIND"},
+    {"QUEEN_BIND_ADDR", "QUEEN_BIND"},
+    {"NUM_WORKERS", "QUEEN_WORKERS"},
+    {"LOG_LEVEL", "QUEEN_LOG_LEVEL"},
+};
+
+/* Levenshtein distance, ignoring the case of name, which is shorter than NAME_SIZE. */
+static size_t edits_between(const char *name, const char *setting)
+{
+    size_t n = strlen(name), row[NAME_SIZE] = {0};
+    for (size_t i = 0; i <= n; i++)
+        row[i] = i;
+    for (; *setting != '\0'; setting++) {
+        size_t diagonal = row[0]++;
+        for (size_t i = 1; i <= n; i++) {
+            size_t replaced = diagonal + (toupper((unsigned char)name[i - 1]) != *setting);
+            diagonal = row[i];
+            row[i] = MIN(replaced, MIN(row[i], row[i - 1]) + 1);
+        }
+    }
+    return row[n];
+}
+
+static bool matches_any(const char *name, const char *const *patterns)
+{
+    for (; *patterns != NULL; patterns++)
+        if (fnmatch(*patterns, name, 0) == 0)
+            return true;
+    return false;
+}
+
+/* Copies the name of a NAME=value entry; true when it has a value that nothing here reads. */
+static bool entry_is_unread(const char *entry, char name[NAME_SIZE])
+{
+    (void)snprintf(name, NAME_SIZE, "%.*s", (int)strcspn(entry, "="), entry);
+    return settings_env(name) != NULL && !matches_any(name, known) && !matches_any(name, internal);
+}
+
+/* False, with advice, for an unread variable that was probably meant for us. */
+static bool name_is_unrelated(const char *name, struct err *advice)
+{
+    for (size_t i = 0; i < sizeof equivalents / sizeof *equivalents; i++)
+        if (strcmp(name, equivalents[i].theirs) == 0)
+            return err_set(advice, "%s is ignored: use %s", name, equivalents[i].ours);
+    const char *nearest = known[0];
+    size_t fewest = SIZE_MAX;
+    for (const char *const *setting = known; *setting != NULL; setting++) {
+        size_t edits = edits_between(name, *setting);
+        if (edits < fewest) {
+            fewest = edits;
+            nearest = *setting;
+        }
+    }
+    if (fewest > TYPO_EDITS && fnmatch("QUEEN_*", name, 0) != 0)
+        return true;
+    return err_set(advice, "%s is not a setting; the nearest name is %s", name, nearest);
+}
+
+void settings_names_check(void (*warn)(const char *text))
+{
+    char name[NAME_SIZE];
+    struct err advice;
+    for (char **entry = environ; entry != NULL && *entry != NULL; entry++)
+        if (entry_is_unread(*entry, name) && !name_is_unrelated(name, &advice))
+            warn(advice.text);
+}
+
+static void warn_in_log(const char *text)
+{
+    logger_warn("settings", "%s", text);
+}
+
+void settings_names_log(void)
+{
+    settings_names_check(warn_in_log);
+}
+
+bool settings_names_check_database(struct err *err)
+{
+    char name[NAME_SIZE];
+    for (char **entry = environ; entry != NULL && *entry != NULL; entry++)
+        if (entry_is_unread(*entry, name) &&
+            (edits_between(name, "QUEEN_DATABASE_URL") <= DATABASE_TYPO_EDITS ||
+             edits_between(name, "QUEEN_DB_URL") <= TYPO_EDITS))
+            return err_set(err,
+                           "%s looks like a misspelled QUEEN_DATABASE_URL: correct it, or unset "
+                           "it to start with a new, empty database",
+                           name);
+    return true;
+}

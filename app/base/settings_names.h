@@ -1,0 +1,16 @@
+/* Finds variables in the environment that look like settings and have no effect. */
+#ifndef BASE_SETTINGS_NAMES_H
+#define BASE_SETTINGS_NAMES_H
+
+#include "base/err.h"
+
+/* Calls warn for each such variable, with a text that names the setting to use instead. */
+void settings_names_check(void (*warn)(const char *text));
+
+/* The same, to the log. */
+void settings_names_log(void);
+
+/* Fails when a variable looks like a misspelled QUEEN_DATABASE_URL. */
+MUST_CHECK bool settings_names_check_database(struct err *err);
+
+#endif

@@ -1,0 +1,152 @@
+/* Loading and comparing the settings of generations. */
+#include "pool/generation.h"
+
+#include "base/logger.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+/* Where the instance's data and sockets are, and what all its processes must agree on. */
+static const char *const need_restart[] = {"QUEEN_RUN_DIR",      "FILE_BUFFER_DIR",
+                                           "QUEEN_SOCKET",       "QUEEN_SOCKET_GROUP",
+                                           "QUEEN_NGINX",        "QUEEN_PORT",
+                                           "QUEEN_BIND",         "QUEEN_WORKER_SLOTS",
+                                           "QUEEN_ACK_REGISTRY", "QUEEN_ACK_REGISTRY_MB",
+                                           "QUEEN_READY_BOARD",  "QUEEN_READY_BOARD_MB",
+                                           "QUEEN_DEDUP_CACHE",  "QUEEN_DEDUP_CACHE_MB"};
+
+/* The C library never frees or changes a string of the environment, so the pointers suffice. */
+static char **environment_copy(void)
+{
+    size_t n = 0;
+    while (environ != NULL && environ[n] != NULL)
+        n++;
+    char **copy = mem_zalloc((n + 1) * sizeof *copy);
+    for (size_t i = 0; i < n; i++)
+        copy[i] = environ[i];
+    return copy;
+}
+
+static void environment_restore(char **entries)
+{
+    (void)clearenv();
+    for (; *entries != NULL; entries++)
+        if (putenv(*entries) != 0)
+            die("out of memory for the environment");
+}
+
+void generation_enter(const struct generation *g)
+{
+    environment_restore(g->environment);
+}
+
+bool generation_resize(struct generation *g, const char *count, struct err *err)
+{
+    char *end;
+    long n = strtol(count, &end, 10);
+    if (*end != '\0' || n < 1 || n > g->settings.worker_slots)
+        return err_set(err, "the number of workers must be from 1 to %d (QUEEN_WORKER_SLOTS)",
+                       (int)g->settings.worker_slots);
+    g->size = (size_t)n;
+    return true;
+}
+
+static FILE *size_record_open(const struct generation *g, const char *mode)
+{
+    char path[PATH_MAX];
+    (void)snprintf(path, sizeof path, "%s/scale", g->settings.run_dir);
+    return fopen(path, mode);
+}
+
+void generation_record_size(const struct generation *g)
+{
+    FILE *record = size_record_open(g, "we");
+    if (record != NULL)
+        (void)fprintf(record, "%zu %zu\n", g->configured, g->size);
+    if (record == NULL || fclose(record) != 0)
+        logger_warn("pool", "cannot record the number of workers: %s", strerror(errno));
+}
+
+static bool generation_find_size(struct generation *g, struct err *err)
+{
+    cpu_set_t cores;
+    int half = sched_getaffinity(0, sizeof cores, &cores) == 0 ? (CPU_COUNT(&cores) + 1) / 2 : 1;
+    g->size = (size_t)(half < g->settings.worker_slots ? half : g->settings.worker_slots);
+    if (*g->settings.workers != '\0' && !generation_resize(g, g->settings.workers, err))
+        return err_prefix(err, "QUEEN_WORKERS");
+    g->configured = g->size;
+    FILE *record = size_record_open(g, "re");
+    if (record == NULL)
+        return true;
+    size_t configured, size;
+    if (fscanf(record, "%4zu %4zu", &configured, &size) == 2 && configured == g->configured &&
+        size >= 1 && size <= (size_t)g->settings.worker_slots)
+        g->size = size;
+    (void)fclose(record);
+    return true;
+}
+
+bool generation_load(struct generation *out, struct err *err)
+{
+    static char **original;
+    if (original == NULL)
+        original = environment_copy();
+    environment_restore(original);
+    *out = (struct generation){0};
+    if (!settings_load(&out->settings, err) || !generation_find_size(out, err))
+        return false;
+    (void)setenv("QUEEN_CONFIG", "/dev/null", 1);
+    out->environment = environment_copy();
+    return true;
+}
+
+void generation_copy(struct generation *out, const struct generation *from)
+{
+    generation_enter(from);
+    *out = *from;
+    out->environment = environment_copy();
+}
+
+void generation_free(struct generation *g)
+{
+    free(g->environment);
+    *g = (struct generation){0};
+}
+
+/* The effective value, so that writing out a default is not a change. Valid while text is. */
+static struct slice setting_line(const struct generation *g, const char *name, struct buf *text)
+{
+    char start[64];
+    (void)snprintf(start, sizeof start, "\n%s=", name);
+    buf_clear(text);
+    buf_putc(text, '\n');
+    settings_describe(&g->settings, false, text);
+    buf_putc(text, '\0');
+    const char *line = strstr(text->p, start);
+    if (line == NULL)
+        die("%s is not a setting", name);
+    return (struct slice){line + 1, strcspn(line + 1, "\n")};
+}
+
+bool generation_may_follow(const struct generation *next, const struct generation *now,
+                           struct err *err)
+{
+    struct buf names = {0}, before = {0}, after = {0};
+    /* A secret, which settings_describe() hides. */
+    if (strcmp(next->settings.database_url, now->settings.database_url) != 0)
+        BUF_PUT_LITERAL(&names, " QUEEN_DATABASE_URL");
+    for (size_t i = 0; i < sizeof need_restart / sizeof *need_restart; i++)
+        if (!slice_equal(setting_line(now, need_restart[i], &before),
+                         setting_line(next, need_restart[i], &after)))
+            buf_printf(&names, " %s", need_restart[i]);
+    bool may = names.n == 0 ||
+               err_set(err, "these settings need a full restart:%.*s", (int)names.n, names.p);
+    buf_free(&names);
+    buf_free(&before);
+    buf_free(&after);
+    return may;
+}

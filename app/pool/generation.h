@@ -1,0 +1,36 @@
+/* A generation: the settings and size of a set of workers that are started together.
+ *
+ * It holds a complete environment. A worker that replaces a crashed one therefore gets the settings
+ * of its siblings, whatever the settings file says by then. */
+#ifndef POOL_GENERATION_H
+#define POOL_GENERATION_H
+
+#include "base/settings.h"
+
+struct generation {
+    struct settings settings;
+    char **environment; /* the array is owned; its strings live as long as the process */
+    size_t configured;  /* workers by QUEEN_WORKERS */
+    size_t size;        /* workers to run: differs after `queenctl scale` */
+};
+
+/* Reads the settings files over the environment that the process was started with. */
+MUST_CHECK bool generation_load(struct generation *out, struct err *err);
+void generation_copy(struct generation *out, const struct generation *from);
+void generation_free(struct generation *g);
+
+/* Makes its environment that of this process, for libpq and for exec. */
+void generation_enter(const struct generation *g);
+
+/* Sets the size from a number that the operator wrote. */
+MUST_CHECK bool generation_resize(struct generation *g, const char *count, struct err *err);
+
+/* Records the size in the run directory. generation_load() takes it from there for as long as
+ * QUEEN_WORKERS stays the same. A start of the instance removes the record. */
+void generation_record_size(const struct generation *g);
+
+/* Fails, naming them, when the two differ in settings that only a full restart can change. */
+MUST_CHECK bool generation_may_follow(const struct generation *next, const struct generation *now,
+                                      struct err *err);
+
+#endif
