@@ -42,7 +42,7 @@ help:
 	@echo 'make up / down    the same in the background / stop it; make status'
 	@echo 'make reload       give the running instance the new build and settings file, without an outage'
 	@echo 'make install      install under PREFIX (/usr/local) and DESTDIR; make deb; make test-package'
-	@echo 'make test         all tests, one after another'
+	@echo 'make test         the linters and all tests; make check: a quick selection'
 	@echo '  unit, unit-sanitize, test-sql, test-deploy, test-e2e, test-instances, test-chaos: each alone'
 	@echo 'make bench-smoke  a ten-second run, one line of figures; make bench: all scenarios, to docs/performance.md'
 	@echo 'make all          build only; V=1 shows every command'
@@ -131,7 +131,14 @@ status:
 # A sub-make for each: what it needs may have been installed by the step before.
 .PHONY: test
 test: deps
-	+@deploy/run-tests.sh all unit unit-sanitize test-sql test-deploy test-e2e+test-instances test-chaos bench-smoke
+	+@deploy/run-tests.sh all test-tools unit+lint unit-sanitize+test-sql test-e2e test-instances test-deploy+test-chaos bench-smoke
+
+# For everyday use: the unit and SQL tests, and the main routes.
+.PHONY: check test-main-routes
+check: deps
+	+@deploy/run-tests.sh all test-tools unit test-sql+test-main-routes
+test-main-routes: all
+	$(RUN_FILES) $(patsubst %,tests/e2e/%.test.mjs,push pop ack_status ack_fast_path retry_dlq transaction kv configure)
 
 .PHONY: test-sql test-deploy test-e2e test-instances test-chaos
 test-sql:
@@ -139,12 +146,13 @@ test-sql:
 test-deploy: all
 	node --test --test-reporter=spec $(sort $(wildcard tests/deploy/*.test.mjs))
 # Most topics share one instance; those that start others are test-instances.
+RUN_FILES := node tests/e2e/lib/run_files.mjs
 E2E_TESTS := $(sort $(wildcard tests/e2e/*.test.mjs tests/e2e/clients/*.test.mjs))
 INSTANCE_TESTS = $(shell grep -lE 'startInstance|useFarHost' $(E2E_TESTS))
 test-e2e: all
-	node tests/e2e/lib/with_instance.mjs node --test --test-reporter=spec $(filter-out $(INSTANCE_TESTS),$(E2E_TESTS))
+	$(RUN_FILES) $(filter-out $(INSTANCE_TESTS),$(E2E_TESTS))
 test-instances: all
-	node --test --test-reporter=spec $(INSTANCE_TESTS)
+	$(RUN_FILES) $(INSTANCE_TESTS)
 test-chaos: all
 	node --test --test-reporter=spec $(sort $(wildcard tests/chaos/*.test.mjs))
 

@@ -1,6 +1,6 @@
 #!/bin/bash
-# install-dependencies.sh [run|test|package]: the packages needed on Debian 12 (or a derivative) to
-# build and run the product, to test it as well (the default), or to build and test its .deb.
+# install-dependencies.sh [run|test|package|fuzz]: the packages needed on Debian 12 (or a derivative) to
+# build and run the product, to test it as well (the default), to package it, or to fuzz it.
 #
 # Nothing missing: says nothing, changes nothing. Root: installs what is missing by apt, without
 # starting the services of the packages, and makes the system user queen. Not root: says what is
@@ -29,10 +29,15 @@ run_packages=(
     util-linux
 )
 test_packages=(
+    clang-format
+    clang-tidy
+    git
     libcmocka-dev
     libtap-parser-sourcehandler-pgtap-perl
     nodejs
+    npm
     openssl
+    shellcheck
     systemd
 )
 packaging_packages=(
@@ -48,8 +53,9 @@ case $purpose in
 run) packages=("${build_packages[@]}" "${run_packages[@]}") ;;
 test) packages=("${build_packages[@]}" "${run_packages[@]}" "${test_packages[@]}") ;;
 package) packages=("${build_packages[@]}" "${packaging_packages[@]}") ;;
+fuzz) packages=("${build_packages[@]}" clang libclang-rt-dev) ;;
 *)
-    echo "usage: $0 [run|test|package]" >&2
+    echo "usage: $0 [run|test|package|fuzz]" >&2
     exit 2
     ;;
 esac
@@ -60,7 +66,7 @@ present() {
     nginx-light) PATH=$PATH:/usr/sbin command -v nginx ;;
     nodejs) command -v node && [ "$(node -p 'parseInt(process.versions.node)')" -ge 18 ] ;;
     postgresql) [[ $purpose == run && -n ${QUEEN_DATABASE_URL:-} ]] || newest_postgres ;;
-    curl | make | multiwatch | spawn-fcgi) command -v "$1" ;;
+    clang-format | clang-tidy | curl | make | npm | multiwatch | spawn-fcgi) command -v "$1" ;;
     *) dpkg-query -W -f '${db:Status-Status}\n' "$1" 2>/dev/null | grep -qx installed ;;
     esac >/dev/null 2>&1
 }

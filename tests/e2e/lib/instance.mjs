@@ -4,7 +4,7 @@
 //   instance.url, .runDir, .port, .env, await instance.psql('select 1'), instance.pids().worker, await instance.stop()
 //
 // startInstance({ shared: true }) returns the instance that QUEEN_TEST_URL and QUEEN_TEST_RUN_DIR name
-// (lib/with_instance.mjs starts one for a whole run), else one of its own.
+// (lib/run_files.mjs starts one for each lane), else one of its own.
 import { execFile } from 'node:child_process';
 import fs from 'node:fs';
 import net from 'node:net';
