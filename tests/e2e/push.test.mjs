@@ -253,12 +253,11 @@ describe('push', { concurrency: 4 }, () => {
         await c.queen.nothing(queue);
     });
 
-    it('keeps an empty transactionId as it is', async () => {
+    it('treats an empty transactionId as absent', async () => {
         const queue = unique();
-        const answer = await c.queen.pushItems([{ queue, transactionId: '', payload: 1 }]);
-        assert.equal(answer.status, 201, answer.text);
-        assert.equal(answer.json[0].transaction_id, '');
-        const batch = await c.queen.take(queue, ['']);
+        const answer = await c.queen.pushItems([1, 2].map((payload) => ({ queue, transactionId: '', payload })));
+        assert.deepEqual(answer.json.map((r) => r.status), ['queued', 'queued']);
+        const batch = await c.queen.take(queue, answer.json.map((r) => r.message_id), { batch: 10 });
         await batch.complete();
         await c.queen.nothing(queue);
     });

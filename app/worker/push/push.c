@@ -2,7 +2,6 @@
 #include "worker/push/push.h"
 
 #include "base/clock.h"
-#include "shm/maintenance.h"
 #include "worker/push/push_spool.h"
 
 #include <stdio.h>
@@ -67,25 +66,49 @@ static int push_parse(struct push_request *push, struct err *err)
 static void push_submit(struct push_request *push)
 {
     struct worker *w = push->w;
-    size_t count;
-    struct push_group *groups =
-        push_items_group(request_arena(push->r), push->items, push->count, &count);
+    size_t count = push->group_count;
+    const struct push_group *groups = push->groups;
     for (size_t i = 0; i < count; i++)
         push->unsettled += groups[i].count;
     for (size_t i = 0; i < count; i++)
         push_fusion_add(w, &groups[i]);
 }
 
-/* Push maintenance: nothing reaches the log. */
 static void push_buffer(struct push_request *push)
 {
-    push->maintenance = true;
     for (size_t i = 0; i < push->count; i++) {
         if (push->items[i].leader != NULL)
             continue;
         push->unsettled++;
         push_spool_add(push->w, &push->items[i], PUSH_FAILED);
     }
+}
+
+static void push_gate_done(struct push_gate *gate, enum push_gate_result result)
+{
+    struct push_request *push = TABLE_OWNER(gate, struct push_request, gate);
+    push->maintenance = result == GATE_MAINTENANCE;
+    if (result == GATE_OPEN)
+        push_submit(push);
+    else
+        push_buffer(push);
+}
+
+/* A push waits this long for the drain, and then joins the spool. It must be well above the
+ * keeper's polling interval, or steady load would keep the spool from emptying. */
+enum { DRAIN_WAIT_MS = 2000 };
+
+static void push_follow_spool(struct push_request *push)
+{
+    struct worker *w = push->w;
+    int64_t wait_ms =
+        pg_lane_connected(w->push_lane) ? DRAIN_WAIT_MS : w->settings.push_spool_after_ms;
+    uint64_t until_ms = loop_now_ms(w->loop) + (uint64_t)wait_ms;
+    if (until_ms > push->deadline_ms)
+        until_ms = push->deadline_ms;
+    for (size_t i = 0; i < push->group_count; i++)
+        push_gate_add(&push->gate, w, push->groups[i].queue, push->groups[i].partition);
+    push_gate_wait(&push->gate, w, until_ms, push_gate_done);
 }
 
 void push_handle(const struct route_call *c)
@@ -112,8 +135,6 @@ void push_handle(const struct route_call *c)
         return;
     }
     push_items_mark_repeats(request_arena(r), push->items, push->count);
-    if (maintenance_is_on(w->shm, MAINTENANCE_PUSH))
-        push_buffer(push);
-    else
-        push_submit(push);
+    push->groups = push_items_group(request_arena(r), push->items, push->count, &push->group_count);
+    push_follow_spool(push);
 }

@@ -5,6 +5,7 @@
 #include "log/txn_hash.h"
 #include "wire/json.h"
 #include "worker/core/route_call.h"
+#include "worker/push/push_gate.h"
 
 enum push_status {
     PUSH_PENDING,
@@ -34,7 +35,10 @@ struct push_request {
     struct worker *w;
     struct request *r;
     struct push_item *items;
-    size_t count, room;   /* of items: used, allocated */
+    size_t count, room; /* of items: used, allocated */
+    struct push_group *groups;
+    size_t group_count;
+    struct push_gate gate;
     bool maintenance;     /* all of it went to the spool */
     size_t unsettled;     /* items in a segment that is not settled yet */
     uint64_t deadline_ms; /* clock_mono_ms() */
@@ -48,7 +52,7 @@ enum { PUSH_MAX_ITEMS = 100000 };
  * is {}. */
 enum push_origin {
     PUSH_ROUTE,
-    PUSH_TRANSACTION, /* an empty transactionId counts as absent, and a traceId is kept */
+    PUSH_TRANSACTION, /* a traceId is kept */
     PUSH_SINK,        /* `data` replaces a null payload too, and a messageId is kept */
 };
 

@@ -423,9 +423,29 @@ void push_fusion_start(struct worker *w)
     w->push = fusion;
 }
 
+/* Empties the segment. Returns the request of its last item. */
+static const struct push_request *spool_items(struct worker *w, struct push_segment *s,
+                                              enum push_status otherwise)
+{
+    const struct push_request *last = NULL;
+    for (size_t i = 0; i < s->count; i++) {
+        push_spool_add(w, s->items[i], otherwise);
+        last = s->items[i]->request;
+    }
+    s->count = 0;
+    return last;
+}
+
+/* A large request continues in the next segments. They go along, or they would overtake. */
 void push_spool_segment(struct worker *w, struct push_segment *s, enum push_status otherwise)
 {
-    for (size_t i = 0; i < s->count; i++)
-        push_spool_add(w, s->items[i], otherwise);
-    s->count = 0;
+    struct push_segments *waiting = &s->partition->waiting;
+    const struct push_request *last = spool_items(w, s, otherwise);
+    struct push_segment *next;
+    while ((next = TAILQ_FIRST(waiting)) != NULL && next->items[0]->request == last) {
+        TAILQ_REMOVE(waiting, next, link);
+        w->push->waiting_bytes -= next->bytes;
+        last = spool_items(w, next, otherwise);
+        push_segment_free(next);
+    }
 }

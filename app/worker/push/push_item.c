@@ -14,12 +14,12 @@ static bool item_text(struct arena *arena, const char *field, struct json_value 
     return json_string(v, arena, out, err) || err_prefix(err, "%s", field);
 }
 
-static bool item_transaction_id(struct arena *arena, struct json_value v, bool in_transaction,
-                                struct push_item *item, struct err *err)
+static bool item_transaction_id(struct arena *arena, struct json_value v, struct push_item *item,
+                                struct err *err)
 {
     if (json_present(v) && !item_text(arena, "transactionId", v, &item->transaction_id, err))
         return false;
-    if (!json_present(v) || (in_transaction && item->transaction_id.n == 0)) {
+    if (!json_present(v) || item->transaction_id.n == 0) {
         char *text = arena_alloc(arena, UUID_TEXT_SIZE);
         uuid_format(&item->message_id, text);
         item->transaction_id = (struct slice){text, UUID_TEXT_SIZE};
@@ -75,7 +75,7 @@ int push_item_parse(struct request *r, struct json_iter *at, enum push_origin or
     if (status != 0)
         return status;
     item->traced = in_transaction && item_uuid(arena, id, &item->trace_id);
-    return item_transaction_id(arena, transaction_id, in_transaction, item, err) ? 0 : 400;
+    return item_transaction_id(arena, transaction_id, item, err) ? 0 : 400;
 }
 
 /* Finds items that repeat an id of the same partition inside the request: the first wins. */

@@ -33,6 +33,7 @@ struct state_op {
 };
 
 struct cycle {
+    struct push_gate gate;
     struct pg_call pg;
     struct worker *w;
     struct request *r;
@@ -342,6 +343,15 @@ static void cycle_done(struct pg_job *job, const struct pg_outcome *outcome)
     cycle_give_up(c, outcome);
 }
 
+static void cycle_gate_done(struct push_gate *gate, enum push_gate_result result)
+{
+    struct cycle *c = TABLE_OWNER(gate, struct cycle, gate);
+    if (result == GATE_TIMEOUT)
+        cycle_unavailable(c->r, "timeout", GATE_TIMEOUT_TEXT);
+    else
+        pg_call_run(&c->pg, &cycle_statement, cycle_build, cycle_done);
+}
+
 void streams_handle_cycle(const struct route_call *route)
 {
     struct worker *w = route->w;
@@ -362,5 +372,7 @@ void streams_handle_cycle(const struct route_call *route)
     c->request_id = uuid_v7();
     pg_call_init(&c->pg, w->loop, w->streams_lane, worker_deadline_ms(w));
     c->pg.job.scope = scope_text(scope_of(c->r));
-    pg_call_run(&c->pg, &cycle_statement, cycle_build, cycle_done);
+    for (size_t i = 0; i < c->sinks.segment_count; i++)
+        push_gate_add(&c->gate, w, c->sinks.segments[i].queue, c->sinks.segments[i].partition);
+    push_gate_wait(&c->gate, w, worker_deadline_ms(w), cycle_gate_done);
 }

@@ -214,6 +214,15 @@ static void run(struct transaction *t)
     pg_call_run(&t->pg, &transaction_statement, transaction_build, run_done);
 }
 
+static void gate_done(struct push_gate *gate, enum push_gate_result result)
+{
+    struct transaction *t = TABLE_OWNER(gate, struct transaction, gate);
+    if (result == GATE_TIMEOUT)
+        failed(t, &(struct pg_outcome){.status = PG_NOT_SENT, .text = GATE_TIMEOUT_TEXT});
+    else
+        run(t);
+}
+
 void transaction_handle(const struct route_call *c)
 {
     struct worker *w = c->w;
@@ -238,6 +247,8 @@ void transaction_handle(const struct route_call *c)
                !storage_refuses(w, c->r)) {
         for (size_t i = 0; i < t->cursor_count && w->settings.ack_registry; i++)
             recognise(t, t->cursors[i]);
-        run(t);
+        for (size_t i = 0; i < t->group_count; i++)
+            push_gate_add(&t->gate, w, t->groups[i].queue, t->groups[i].partition);
+        push_gate_wait(&t->gate, w, worker_deadline_ms(w), gate_done);
     }
 }

@@ -66,6 +66,7 @@ struct transaction {
         struct slice text;
     } hopeless;
 
+    struct push_gate gate;
     struct pg_call pg;
     struct txn_dead_letter *dead_letters;
     size_t dead_count, dead_cap;

@@ -1,0 +1,40 @@
+/* Waiting for the spool's drain, by polling the position that the keeper publishes. */
+#include "worker/push/push_gate.h"
+
+#include "shm/maintenance.h"
+#include "shm/spool_order.h"
+
+enum { GATE_POLL_MS = 20 };
+
+void push_gate_add(struct push_gate *gate, struct worker *w, struct slice queue,
+                   struct slice partition)
+{
+    int64_t stamp = spool_order_pending(w->shm, queue, partition);
+    if (stamp > gate->stamp)
+        gate->stamp = stamp;
+}
+
+static void push_gate_poll(struct loop_timer *timer)
+{
+    struct push_gate *gate = TABLE_OWNER(timer, struct push_gate, timer);
+    struct worker *w = gate->w;
+    uint64_t now = loop_now_ms(w->loop);
+    if (maintenance_is_on(w->shm, MAINTENANCE_PUSH))
+        gate->done(gate, GATE_MAINTENANCE);
+    else if (spool_order_reached(w->shm, gate->stamp))
+        gate->done(gate, GATE_OPEN);
+    else if (now >= gate->deadline_ms)
+        gate->done(gate, GATE_TIMEOUT);
+    else
+        loop_timer_set(w->loop, timer, now + GATE_POLL_MS);
+}
+
+void push_gate_wait(struct push_gate *gate, struct worker *w, uint64_t deadline_ms,
+                    void (*done)(struct push_gate *gate, enum push_gate_result result))
+{
+    gate->w = w;
+    gate->deadline_ms = deadline_ms;
+    gate->done = done;
+    gate->timer.fire = push_gate_poll;
+    push_gate_poll(&gate->timer);
+}
