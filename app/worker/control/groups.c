@@ -1,7 +1,7 @@
 /* Consumer groups (contract 2, section 2). SQL decides; this parses, and wakes parked pops. */
 #include "worker/control/groups.h"
 
-#include "wire/json.h"
+#include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/core/report.h"
@@ -67,7 +67,7 @@ void groups_handle_lagging(const struct route_call *c)
         request_answer_error(c->r, 400, "%s", err.text);
         return;
     }
-    report->call.number[0] = seconds < 0 ? 0 : seconds > INT32_MAX ? INT32_MAX : seconds;
+    report->call.number[0] = input_clamp("minLagSeconds", seconds, 0, INT32_MAX);
     if (report_page(report, REPORT_ROWS, REPORT_ROWS, 1))
         report_start(report);
 }
@@ -80,43 +80,15 @@ void group_handle_detail(const struct route_call *c)
         report_start(report);
 }
 
-/* A member that holds a time: text, or null and absent as ''. False: err is set. */
-static bool group_body_time(struct json_value v, const char *field, struct request *r,
-                            struct slice *out, struct err *err)
-{
-    *out = (struct slice){"", 0};
-    if (!json_present(v))
-        return true;
-    if (v.type != JSON_STRING)
-        return err_set(err, "%s must be a string, found %s", field, json_type_name(v.type));
-    if (!json_string(v, request_arena(r), out, err))
-        return false;
-    if (memchr(out->p, 0, out->n) != NULL)
-        return err_set(err, "%s holds a NUL character", field);
-    return true;
-}
-
-/* The body, an object. False: err is set. */
-static bool group_body(struct request *r, const struct json_field *fields, size_t count,
-                       struct err *err)
-{
-    struct json_value body;
-    if (!json_validate(request_body(r), &body, err))
-        return false;
-    if (body.type != JSON_OBJECT)
-        return err_set(err, "expected an object, found %s", json_type_name(body.type));
-    return json_pick(body, fields, count, err);
-}
-
 void group_handle_subscription(const struct route_call *c)
 {
     struct request *r = c->r;
     struct err err;
     struct json_value timestamp;
-    struct slice text;
+    struct slice text = {0};
     const struct json_field fields[] = {{"subscriptionTimestamp", &timestamp}};
-    if (!group_body(r, fields, 1, &err) ||
-        !group_body_time(timestamp, "subscriptionTimestamp", r, &text, &err)) {
+    if (!json_field_body(request_body(r), JSON_FIELDS(fields), &err) ||
+        !json_field_time(timestamp, "subscriptionTimestamp", request_arena(r), &text, &err)) {
         request_answer_error(r, 400, "bad body: %s", err.text);
         return;
     }
@@ -189,16 +161,14 @@ static bool seek_target(struct request *r, bool empty_is_end, struct slice *time
     *timestamp = (struct slice){"", 0};
     if (empty_is_end && request_body(r).n == 0)
         return true;
-    if (!group_body(r, fields, 2, err) || !group_body_time(time, "timestamp", r, timestamp, err)) {
-        struct err why = *err;
-        return err_set(err, "bad body: %s", why.text);
-    }
-    if (json_present(to_end) && to_end.type != JSON_TRUE && to_end.type != JSON_FALSE)
-        return err_set(err, "bad body: toEnd must be a boolean, found %s",
-                       json_type_name(to_end.type));
-    if (to_end.type == JSON_TRUE)
-        *timestamp = (struct slice){"", 0};
-    else if (timestamp->n == 0)
+    bool end = false;
+    if (!json_field_body(request_body(r), JSON_FIELDS(fields), err) ||
+        !json_field_bool(to_end, "toEnd", &end, err) ||
+        (!end && !json_field_time(time, "timestamp", request_arena(r), timestamp, err)))
+        return err_prefix(err, "bad body");
+    if (end && json_present(time) && !slice_is(time.raw, "\"\""))
+        input_warn("timestamp was ignored because toEnd is true");
+    if (!end && timestamp->n == 0)
         return err_set(err, "Must specify toEnd=true or a timestamp");
     return true;
 }

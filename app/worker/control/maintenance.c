@@ -1,7 +1,7 @@
 /* GET and POST /api/v1/system/maintenance and .../maintenance/pop (contract 2, section 9). */
 #include "worker/control/maintenance.h"
 
-#include "wire/json.h"
+#include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/core/admin.h"
 #include "worker/core/wake.h"
@@ -170,18 +170,15 @@ static int set_render(struct admin_call *admin, const PGresult *r, struct buf *b
 static void maintenance_set(struct worker *w, struct request *r, unsigned which)
 {
     struct err err;
-    struct json_value body, enabled;
+    struct json_value enabled;
     const struct json_field fields[] = {{"enabled", &enabled}};
-    bool ok = json_validate(request_body(r), &body, &err);
-    if (ok && body.type != JSON_OBJECT)
-        ok = err_set(&err, "expected an object, found %s", json_type_name(body.type));
-    ok = ok && json_pick(body, fields, 1, &err);
+    bool on = false;
+    bool ok = json_field_body(request_body(r), JSON_FIELDS(fields), &err) &&
+              json_field_bool(enabled, "enabled", &on, &err);
     if (ok && !json_present(enabled)) {
         request_answer_error(r, 400, "enabled (boolean) is required");
         return;
     }
-    if (ok && enabled.type != JSON_TRUE && enabled.type != JSON_FALSE)
-        ok = err_set(&err, "enabled must be a boolean, found %s", json_type_name(enabled.type));
     if (!ok) {
         request_answer_error(r, 400, "bad body: %s", err.text);
         return;
@@ -191,7 +188,7 @@ static void maintenance_set(struct worker *w, struct request *r, unsigned which)
     call->admin.text[0] = which == MAINTENANCE_PUSH ? SLICE_LITERAL("maintenance_mode")
                                                     : SLICE_LITERAL("pop_maintenance_mode");
     call->which = which;
-    call->enabled = enabled.type == JSON_TRUE;
+    call->enabled = on;
     call->admin.render = set_render;
     admin_call_start(&call->admin);
 }

@@ -2,8 +2,8 @@
  * call that they govern, so a change holds on every host at once. */
 #include "worker/control/switches.h"
 
-#include "wire/json.h"
-#include "wire/json_write.h"
+#include "wire/json_field.h"
+#include "wire/json_tree.h"
 #include "worker/core/admin.h"
 
 /* A GET is a POST that touches nothing. */
@@ -18,6 +18,7 @@ enum { SWITCHES = 3 };
 struct switches_call {
     struct admin_call admin;
     struct json_value wanted[SWITCHES]; /* JSON_ABSENT or JSON_NULL: untouched */
+    bool enabled[SWITCHES];
     bool changes;
 };
 
@@ -26,7 +27,7 @@ static void switches_build(struct pg_job *job, struct pg_params *params)
     const struct switches_call *call = TABLE_OWNER(job, struct switches_call, admin.pg.job);
     for (size_t i = 0; i < SWITCHES; i++) {
         if (json_present(call->wanted[i]))
-            pg_param_bool(params, call->wanted[i].type == JSON_TRUE);
+            pg_param_bool(params, call->enabled[i]);
         else
             pg_param_null(params);
     }
@@ -37,14 +38,18 @@ static int switches_render(struct admin_call *admin, const PGresult *r, struct b
     static const char *const keys[SWITCHES] = {"kvEnabled", "timersScheduleEnabled",
                                                "timersFireEnabled"};
     const struct switches_call *call = TABLE_OWNER(admin, struct switches_call, admin);
-    for (int i = 0; i < SWITCHES; i++) {
-        buf_printf(body, "%c\"%s\":", i == 0 ? '{' : ',', keys[i]);
-        json_write_bool(body, pg_get_bool(r, 0, i));
+    struct json_object *answer = json_tree_new();
+    for (int i = 0; i < SWITCHES; i++)
+        json_tree_add_bool(answer, keys[i], pg_get_bool(r, 0, i));
+    if (call->changes) {
+        json_tree_add_bool(answer, "mirrored", true);
+        json_tree_add_text(answer, "message", "Switches updated.");
+    } else {
+        json_tree_add_int(answer, "quotaTenants", 0);
+        json_tree_add(answer, "quotaAgeMs", NULL);
+        json_tree_add_bool(answer, "quotaHot", false);
     }
-    if (call->changes)
-        BUF_PUT_LITERAL(body, ",\"mirrored\":true,\"message\":\"Switches updated.\"}");
-    else
-        BUF_PUT_LITERAL(body, ",\"quotaTenants\":0,\"quotaAgeMs\":null,\"quotaHot\":false}");
+    json_tree_write(body, answer);
     return 200;
 }
 
@@ -62,21 +67,14 @@ void switches_handle_get(const struct route_call *c)
 
 static bool switches_read(struct switches_call *call, struct slice text, struct err *err)
 {
-    struct json_value body;
     const struct json_field fields[SWITCHES] = {{"kv", &call->wanted[0]},
                                                 {"timersSchedule", &call->wanted[1]},
                                                 {"timersFire", &call->wanted[2]}};
-    if (!json_validate(text, &body, err))
-        return err_prefix(err, "bad body");
-    if (body.type != JSON_OBJECT)
-        return err_set(err, "bad body: expected an object, found %s", json_type_name(body.type));
-    if (!json_pick(body, fields, SWITCHES, err))
+    if (!json_field_body(text, fields, SWITCHES, err))
         return err_prefix(err, "bad body");
     for (size_t i = 0; i < SWITCHES; i++) {
-        enum json_kind type = call->wanted[i].type;
-        if (json_present(call->wanted[i]) && type != JSON_TRUE && type != JSON_FALSE)
-            return err_set(err, "bad body: %s must be a boolean, found %s", fields[i].name,
-                           json_type_name(type));
+        if (!json_field_bool(call->wanted[i], fields[i].name, &call->enabled[i], err))
+            return err_prefix(err, "bad body");
         call->changes |= json_present(call->wanted[i]);
     }
     return call->changes ||
