@@ -1,6 +1,7 @@
 /* Key/value routes: batches, single keys, and the listings (contract 2, section 5). */
 #include "worker/kv/kv.h"
 
+#include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/core/admin.h"
@@ -173,18 +174,8 @@ static void kv_call_start(struct worker *w, struct request *r, struct json_value
 void kv_handle_batch(const struct route_call *c)
 {
     struct err err;
-    struct json_value body, operations;
-    const struct json_field fields[] = {{"operations", &operations}};
-    bool ok = json_validate(request_body(c->r), &body, &err);
-    if (ok && body.type == JSON_ARRAY)
-        operations = body;
-    else if (ok && body.type == JSON_OBJECT)
-        ok = json_pick(body, fields, 1, &err);
-    else if (ok)
-        ok = err_set(&err, "expected an array or an object, found %s", json_type_name(body.type));
-    if (ok && operations.type != JSON_ARRAY)
-        ok = err_set(&err, "operations is required and must be an array");
-    if (ok)
+    struct json_value operations;
+    if (json_field_array_body(request_body(c->r), "operations", &operations, &err))
         kv_call_start(c->w, c->r, operations, false);
     else
         kv_refuse_body(c->r, err.text);
@@ -256,17 +247,12 @@ static void kv_single_write(struct worker *w, struct request *r, const char *op,
         {"expect", &expect}, {"required", &required},      {"op", &in_op},
         {"ns", &in_ns},      {"namespace", &in_namespace}, {"key", &in_key}};
     enum { PASSED_ON = 5, FIELDS = sizeof fields / sizeof *fields };
-    struct json_value body = {JSON_OBJECT, SLICE_LITERAL("{}")};
     struct slice text = request_body(r);
     struct err err;
     if (kv_refuse_path(r, ns, key))
         return;
-    bool ok = (body_is_optional && text.n == 0) || json_validate(text, &body, &err);
-    if (ok && body_is_optional && body.type == JSON_NULL)
-        body = (struct json_value){JSON_OBJECT, SLICE_LITERAL("{}")};
-    if (ok && body.type != JSON_OBJECT)
-        ok = err_set(&err, "expected an object, found %s", json_type_name(body.type));
-    ok = ok && json_pick(body, fields, FIELDS, &err);
+    bool ok = body_is_optional ? json_field_optional_body(text, fields, FIELDS, &err)
+                               : json_field_body(text, fields, FIELDS, &err);
     if (!ok) {
         kv_refuse_body(r, err.text);
         return;
@@ -356,49 +342,25 @@ static int list_render(struct admin_call *call, const PGresult *r, struct buf *b
     return 200;
 }
 
-static bool list_text(struct json_value v, const char *name, struct arena *arena, struct slice *out,
-                      struct err *err)
-{
-    *out = (struct slice){"", 0};
-    if (!json_present(v))
-        return true;
-    if (v.type != JSON_STRING)
-        return err_set(err, "%s must be a string, found %s", name, json_type_name(v.type));
-    if (!json_string(v, arena, out, err))
-        return err_prefix(err, "%s", name);
-    return out->n == 0 || memchr(out->p, 0, out->n) == NULL ||
-           err_set(err, "%s holds a NUL character, which is not allowed", name);
-}
-
-static bool list_flag(struct json_value v, const char *name, bool *out, struct err *err)
-{
-    *out = v.type == JSON_TRUE;
-    return !json_present(v) || v.type == JSON_TRUE || v.type == JSON_FALSE ||
-           err_set(err, "%s must be true or false, found %s", name, json_type_name(v.type));
-}
-
 static bool list_parse(struct kv_call *call, struct err *err)
 {
-    struct json_value body, ns, prefix, after, limit, keys_only, expired;
+    struct json_value ns, prefix, after, limit, keys_only, expired;
     const struct json_field fields[] = {{"namespace", &ns},       {"prefix", &prefix},
                                         {"after", &after},        {"limit", &limit},
                                         {"keysOnly", &keys_only}, {"includeExpired", &expired}};
     struct arena *arena = request_arena(call->admin.r);
-    if (!json_validate(request_body(call->admin.r), &body, err))
-        return false;
-    if (body.type != JSON_OBJECT)
-        return err_set(err, "expected an object, found %s", json_type_name(body.type));
-    if (!json_pick(body, fields, sizeof fields / sizeof *fields, err) ||
-        !list_text(ns, "namespace", arena, &call->admin.text[0], err) ||
-        !list_text(prefix, "prefix", arena, &call->admin.text[1], err) ||
-        !list_text(after, "after", arena, &call->admin.text[2], err) ||
-        !list_flag(keys_only, "keysOnly", &call->keys_only, err) ||
-        !list_flag(expired, "includeExpired", &call->include_expired, err))
+    call->admin.text[0] = call->admin.text[1] = call->admin.text[2] = SLICE_LITERAL("");
+    if (!json_field_body(request_body(call->admin.r), JSON_FIELDS(fields), err) ||
+        !json_field_text(ns, "namespace", arena, &call->admin.text[0], err) ||
+        !json_field_text(prefix, "prefix", arena, &call->admin.text[1], err) ||
+        !json_field_text(after, "after", arena, &call->admin.text[2], err) ||
+        !json_field_bool(keys_only, "keysOnly", &call->keys_only, err) ||
+        !json_field_bool(expired, "includeExpired", &call->include_expired, err))
         return false;
     call->limit = 100;
-    if (json_present(limit) && !json_int64(limit, &call->limit))
-        return err_set(err, "limit must be a whole number");
-    call->limit = call->limit < 1 ? 1 : call->limit > 1000 ? 1000 : call->limit;
+    if (!json_field_int(limit, "limit", &call->limit, err))
+        return false;
+    call->limit = input_clamp("limit", call->limit, 1, 1000);
     return true;
 }
 

@@ -2,6 +2,8 @@
  * travel beside them, so that their bytes survive. */
 #include "worker/kv/kv_ops.h"
 
+#include "wire/json_field.h"
+
 /* Which JSON types a member may have before SQL sees it: a string in the wrong place could hold an
  * escape that jsonb refuses. */
 enum kv_kind { KV_TEXT, KV_TEXTS, KV_SCALAR };
@@ -63,7 +65,7 @@ static bool kv_member_fits(enum kv_kind kind, struct json_value v, struct arena 
         break;
     }
     return (v.type != JSON_STRING && v.type != JSON_ARRAY && v.type != JSON_OBJECT) ||
-           err_set(err, "cannot be of type %s", json_type_name(v.type));
+           err_set(err, "must be a number or a boolean, found %s", json_type_name(v.type));
 }
 
 static bool kv_op_is_read(struct json_value op)
@@ -83,7 +85,7 @@ static bool kv_op_parse(struct kv_ops *out, size_t index, struct json_value elem
     if (element.type != JSON_OBJECT)
         return refusal_set(refusal, 400, "kv_bad_request", "kv_bad_request",
                            "operation %zu is not an object", index);
-    if (!json_pick(element, fields, KV_MEMBERS + 1, &err))
+    if (!json_field_pick(element, fields, KV_MEMBERS + 1, &err))
         return refusal_set(refusal, 400, "kv_bad_request", "kv_bad_request", "operation %zu: %s",
                            index, err.text);
     buf_putc(text, '{');
@@ -91,6 +93,8 @@ static bool kv_op_parse(struct kv_ops *out, size_t index, struct json_value elem
     for (size_t i = 0; i < KV_MEMBERS; i++) {
         if (members[i].type == JSON_ABSENT)
             continue;
+        if (kv_members[i].kind == KV_SCALAR)
+            members[i] = json_field_unquote(members[i]);
         if (!kv_member_fits(kv_members[i].kind, members[i], arena, &err))
             return refusal_set(refusal, 400, "kv_bad_request", kv_members[i].reason,
                                "operation %zu: %s %s", index, kv_members[i].name, err.text);
