@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "shm/fifo.h"
 #include "wire/base64.h"
+#include "wire/json_field.h"
 #include "wire/json_write.h"
 
 #include <limits.h>
@@ -55,9 +56,9 @@ static bool timer_refuse_server_owned(const struct timer_parse *p, struct json_v
         if (name.n > 0 && *name.p == '_')
             return timer_bad(p, "timers_server_owned_field",
                              "a field whose name begins with _ cannot be supplied");
-        bool owned = !p->rider && slice_is(name, "delaySeconds");
+        bool owned = !p->rider && slice_is_any_case(name, "delaySeconds");
         for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-            owned |= slice_is(name, names[i]);
+            owned |= slice_is_any_case(name, names[i]);
         if (owned) {
             char text[96];
             (void)snprintf(text, sizeof text, "field %.*s is server-owned and cannot be supplied",
@@ -104,6 +105,7 @@ static bool timer_txn(const struct timer_parse *p, struct json_value v, struct t
 
 static bool timer_number(const struct timer_parse *p, struct json_value v, double *out)
 {
+    v = json_field_unquote(v);
     if (v.type != JSON_NUMBER)
         return false;
     *out = strtod(arena_cstr(p->arena, v.raw), NULL); /* the grammar was validated */
@@ -192,12 +194,12 @@ static bool timer_payload(const struct timer_parse *p, const struct timer_member
 {
     struct err err;
     struct slice text;
-    bool packed = m->payload_zstd.type == JSON_TRUE;
-    if (json_present(m->encrypted) && m->encrypted.type != JSON_FALSE)
+    bool packed = false;
+    if (json_present(m->encrypted) && json_field_unquote(m->encrypted).type != JSON_FALSE)
         return timer_bad(p, "timers_encrypted_conflict",
                          "an encrypted payload is not accepted: encryption is the server's");
-    if (json_present(m->payload_zstd) && !packed && m->payload_zstd.type != JSON_FALSE)
-        return timer_bad(p, "timers_bad_op", "payloadZstd must be true or false");
+    if (!json_field_bool(m->payload_zstd, "payloadZstd", &packed, &err))
+        return timer_bad(p, "timers_bad_op", err.text);
     if (m->payload.type == JSON_ABSENT || (!p->rider && m->payload.type == JSON_NULL))
         return refusal_set(p->refusal, 400, TIMERS_BAD, "timers_payload_required",
                            "operation %zu: payload is required", p->index);
@@ -240,7 +242,7 @@ static bool timer_op_parse(const struct timer_parse *p, struct json_value elemen
                                         {"payloadZstd", &m.payload_zstd}};
     if (element.type != JSON_OBJECT)
         return timer_bad(p, "timers_bad_op", "it is not an object");
-    if (!json_pick(element, fields, sizeof fields / sizeof *fields, &err))
+    if (!json_field_pick(element, JSON_FIELDS(fields), &err))
         return timer_bad(p, "timers_bad_op", err.text);
     if (!timer_refuse_server_owned(p, element))
         return false;

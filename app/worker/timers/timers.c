@@ -3,6 +3,7 @@
 
 #include "base/logger.h"
 #include "wire/base64.h"
+#include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/core/admin.h"
@@ -138,18 +139,8 @@ void timers_handle_batch(const struct route_call *c)
     struct request *r = c->r;
     struct err err;
     struct refusal refusal;
-    struct json_value body, operations;
-    const struct json_field fields[] = {{"operations", &operations}};
-    bool ok = json_validate(request_body(r), &body, &err);
-    if (ok && body.type == JSON_ARRAY)
-        operations = body;
-    else if (ok && body.type == JSON_OBJECT)
-        ok = json_pick(body, fields, 1, &err);
-    else if (ok)
-        ok = err_set(&err, "expected an array or an object, found %s", json_type_name(body.type));
-    if (ok && operations.type != JSON_ARRAY)
-        ok = err_set(&err, "operations is required and must be an array");
-    if (!ok) {
+    struct json_value operations;
+    if (!json_field_array_body(request_body(r), "operations", &operations, &err)) {
         timers_refuse(r, "timers_bad_body", err.text);
         return;
     }
@@ -381,7 +372,9 @@ void timers_handle_list(const struct route_call *c)
             timers_call_new(c->w, r, &list_statement, list_build, list_render);
         call->admin.text[0] = queue;
         call->admin.text[1] = after;
-        call->admin.number[0] = limit < 1 ? 1 : limit > TIMERS_MAX_LIMIT ? TIMERS_MAX_LIMIT : limit;
+        if (prefix.n > 0)
+            input_warn("prefix applies only to mode=count and was ignored");
+        call->admin.number[0] = input_clamp("limit", limit, 1, TIMERS_MAX_LIMIT);
         admin_call_start(&call->admin);
     }
 }
