@@ -7,9 +7,11 @@
 -- Locks:      none
 create or replace function queen.dlq_read_v1(p_id uuid, p_partition_id uuid, p_txn bytea)
 returns table (id uuid, queue text, partition text, consumer_group text, transaction_id bytea, payload bytea)
-language sql
+language plpgsql
 as $$
-    select queen.await_standby_v1(); -- "not found" tells a repeated replay that the first one succeeded
+#variable_conflict use_column
+begin
+    return query
     select d.id, q.name, p.name, d.consumer_group, d.transaction_id, d.payload
     from (
         (select e.* from queen.log_dlq e where e.id = p_id)
@@ -22,4 +24,8 @@ as $$
     join queen.log_partitions p on p.id = d.partition_id
     join queen.queues q on q.id = p.queue_id
     where queen.scope_has_v1(q.name);
+    if not found then -- which tells a repeated replay that the first one succeeded
+        perform queen.await_standby_v1();
+    end if;
+end
 $$;
