@@ -7,7 +7,7 @@
 #include "pg/retry.h"
 #include "shm/dedup_params.h"
 #include "shm/maintenance.h"
-#include "wire/json.h"
+#include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/core/admin.h"
 #include "worker/core/wake.h"
@@ -258,18 +258,6 @@ static struct replay *replay_new(struct worker *w, struct request *r)
     return replay;
 }
 
-static struct slice replay_trim(struct slice text)
-{
-    static const char blank[] = " \t\r\n";
-    while (text.n > 0 && memchr(blank, *text.p, sizeof blank - 1) != NULL) {
-        text.p++;
-        text.n--;
-    }
-    while (text.n > 0 && memchr(blank, text.p[text.n - 1], sizeof blank - 1) != NULL)
-        text.n--;
-    return text;
-}
-
 /* A name of the destination. Returns the HTTP status of the refusal, or 0. */
 static int replay_destination(struct arena *arena, const char *field, struct json_value v,
                               struct slice *out, struct err *err)
@@ -278,7 +266,7 @@ static int replay_destination(struct arena *arena, const char *field, struct jso
         return 0;
     if (v.type == JSON_STRING && !json_string(v, arena, out, err))
         return 400;
-    *out = replay_trim(*out);
+    *out = slice_trim(*out);
     if (out->n == 0) {
         (void)err_set(err, "%s override must be a non-empty name", field);
         return 400;
@@ -291,14 +279,11 @@ static int replay_body(struct replay *replay, struct err *err)
 {
     static const char expected[] =
         "bad body: expected {} or {\"queue\":\"...\",\"partition\":\"...\"}";
-    struct slice text = replay_trim(request_body(replay->admin.r));
     struct arena *arena = request_arena(replay->admin.r);
-    struct json_value body, queue, partition;
+    struct json_value queue, partition;
     const struct json_field fields[] = {{"queue", &queue}, {"partition", &partition}};
-    if (text.n == 0)
-        return 0;
-    if (!json_validate(text, &body, err) || !json_pick(body, fields, 2, err)) {
-        (void)err_set(err, "%s", expected);
+    if (!json_field_optional_body(request_body(replay->admin.r), JSON_FIELDS(fields), err)) {
+        (void)err_prefix(err, "%s", expected);
         return 400;
     }
     int status = replay_destination(arena, "queue", queue, &replay->queue, err);

@@ -5,7 +5,7 @@
 
 #include "base/logger.h"
 #include "log/txn_hash.h"
-#include "wire/json.h"
+#include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/core/admin.h"
 
@@ -347,27 +347,13 @@ void message_handle_delete(const struct route_call *c)
 /* The optional body: {"error":"reason"}. */
 static bool dead_letter_body(struct request *r, struct slice *reason, struct err *err)
 {
-    struct slice text = request_body(r);
-    struct json_value body, error;
+    struct json_value error;
     const struct json_field fields[] = {{"error", &error}};
-    size_t space = 0;
-    while (space < text.n && strchr(" \t\r\n", text.p[space]) != NULL && text.p[space] != '\0')
-        space++;
     *reason = SLICE_LITERAL("Moved to the dead-letter queue by request");
-    if (space == text.n)
-        return true;
-    if (!json_validate(text, &body, err))
+    if (!json_field_optional_body(request_body(r), JSON_FIELDS(fields), err))
         return false;
-    if (body.type == JSON_NULL)
-        return true;
-    if (!json_pick(body, fields, 1, err))
-        return false;
-    if (!json_present(error))
-        return true;
-    if (!json_string(error, request_arena(r), reason, err))
-        return false;
-    return memchr(reason->p, 0, reason->n) == NULL ||
-           err_set(err, "error holds a NUL character, which is not allowed");
+    json_field_prose(error, request_arena(r), reason);
+    return true;
 }
 
 void message_handle_dead_letter(const struct route_call *c)

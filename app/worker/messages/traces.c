@@ -1,7 +1,7 @@
 /* Traces: storing and listing. */
 #include "worker/messages/traces.h"
 
-#include "wire/json.h"
+#include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/core/admin.h"
@@ -123,11 +123,7 @@ static int trace_read_name(struct arena *arena, const char *field, struct json_v
 {
     if (!json_present(v))
         return 0;
-    if (v.type != JSON_STRING) {
-        (void)err_set(err, "%s must be a string, found %s", field, json_type_name(v.type));
-        return 400;
-    }
-    return json_string(v, arena, out, err) ? name_check(field, *out, err) : 400;
+    return json_field_string(v, field, arena, out, err) ? name_check(field, *out, err) : 400;
 }
 
 /* A string or an array of strings; what is neither is ignored, as existing clients rely on. */
@@ -136,8 +132,13 @@ static int trace_read_names(struct arena *arena, struct json_value v, struct tra
 {
     struct json_value element;
     size_t count = v.type == JSON_STRING;
-    for (struct json_iter it = json_iterate(v); v.type == JSON_ARRAY && json_next(&it, &element);)
+    bool ignored = json_present(v) && v.type != JSON_STRING && v.type != JSON_ARRAY;
+    for (struct json_iter it = json_iterate(v); v.type == JSON_ARRAY && json_next(&it, &element);) {
         count += element.type == JSON_STRING;
+        ignored |= element.type != JSON_STRING;
+    }
+    if (ignored)
+        input_warn("traceNames holds a value that is not a string, which was ignored");
     if (count > TRACE_MAX_NAMES) {
         (void)err_set(err, "traceNames has %zu names, the limit is %d", count, TRACE_MAX_NAMES);
         return 413;
@@ -187,7 +188,7 @@ static int trace_read_address(struct arena *arena, struct json_value transaction
 static int trace_read(struct request *r, struct traces_call *call, struct err *err)
 {
     struct arena *arena = request_arena(r);
-    struct json_value body, transaction_id, partition_id, data, group, event, names, worker_id;
+    struct json_value transaction_id, partition_id, data, group, event, names, worker_id;
     const struct json_field fields[] = {{"transactionId", &transaction_id},
                                         {"partitionId", &partition_id},
                                         {"data", &data},
@@ -195,8 +196,7 @@ static int trace_read(struct request *r, struct traces_call *call, struct err *e
                                         {"eventType", &event},
                                         {"traceNames", &names},
                                         {"workerId", &worker_id}};
-    if (!json_validate(request_body(r), &body, err) ||
-        !json_pick(body, fields, sizeof fields / sizeof *fields, err)) {
+    if (!json_field_body(request_body(r), JSON_FIELDS(fields), err)) {
         (void)err_prefix(err, "bad body");
         return 400;
     }
