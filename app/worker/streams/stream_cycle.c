@@ -5,6 +5,7 @@
 #include "pg/result.h"
 #include "shm/registry.h"
 #include "wire/json_write.h"
+#include "worker/ack/ack.h"
 #include "worker/core/wake.h"
 #include "worker/streams/stream_sinks.h"
 
@@ -79,7 +80,8 @@ static bool state_op_parse(struct json_value element, struct arena *arena, struc
     const struct json_field fields[] = {{"type", &type}, {"key", &key}, {"value", &value}};
     if (element.type != JSON_OBJECT)
         return err_set(err, "must be an object, found %s", json_type_name(element.type));
-    if (!json_pick(element, fields, 3, err) || !streams_text(type, "type", arena, &op->type, err) ||
+    if (!json_field_pick(element, JSON_FIELDS(fields), err) ||
+        !json_field_string(type, "type", arena, &op->type, err) ||
         !streams_key(key, arena, &op->key, err))
         return false;
     if (op->type.n == 0)
@@ -117,23 +119,11 @@ static int cycle_parse_ops(struct cycle *c, struct json_value array, struct err 
     return 0;
 }
 
-/* The statuses that count as completed are those of the ack routes. */
-static bool cycle_status_ok(struct json_value v, struct slice text)
-{
-    static const char *const completed[] = {"completed", "success", "acked", "ok"};
-    if (!json_present(v))
-        return true;
-    for (size_t i = 0; i < sizeof completed / sizeof *completed; i++)
-        if (slice_is(text, completed[i]))
-            return true;
-    return false;
-}
-
 static bool cycle_parse_ack(struct cycle *c, struct json_value ack, struct err *err)
 {
     struct json_value lease, status, count;
     const struct json_field fields[] = {
-        {"leaseId", &lease}, {"status", &status}, {"count", &count}};
+        {"leaseId", &lease}, {"status", &status}, {"count", &count}, {"transactionId", NULL}};
     struct arena *arena = request_arena(c->r);
     struct slice status_text = {0};
     c->lease = SLICE_LITERAL("");
@@ -141,38 +131,41 @@ static bool cycle_parse_ack(struct cycle *c, struct json_value ack, struct err *
         return true;
     if (ack.type != JSON_OBJECT)
         return err_set(err, "ack must be an object or null, found %s", json_type_name(ack.type));
-    if (!json_pick(ack, fields, 3, err) || !streams_text(lease, "leaseId", arena, &c->lease, err) ||
-        !streams_text(status, "status", arena, &status_text, err))
+    if (!json_field_pick(ack, JSON_FIELDS(fields), err) ||
+        !json_field_string(lease, "leaseId", arena, &c->lease, err) ||
+        !json_field_string(status, "status", arena, &status_text, err))
         return err_prefix(err, "ack");
     if (c->lease.n > CYCLE_LEASE_BYTES ||
         (c->lease.n > 0 && memchr(c->lease.p, 0, c->lease.n) != NULL))
         c->lease = SLICE_LITERAL(""); /* no lease of ours: refused as a foreign one */
     if (json_present(count)) {
         int64_t n;
-        if (!json_int64(count, &n) || n < 0 || n > INT32_MAX)
+        if (!json_int64(json_field_unquote(count), &n) || n < 0 || n > INT32_MAX)
             return err_set(err, "ack.count must be a whole number from 0 to %d", INT32_MAX);
         c->counted = true;
         c->count = (int32_t)n;
     }
     c->acks = true;
-    c->ok = cycle_status_ok(status, status_text);
+    c->ok = ack_status_of(status, status_text) == ACK_COMPLETED;
     return true;
 }
 
 /* Returns 0 or the HTTP status of the refusal. */
 static int cycle_parse(struct cycle *c, struct err *err)
 {
-    struct json_value body, query, partition, group, ops, items, ack, release;
+    struct json_value query, partition, group, ops, items, ack, release;
     const struct json_field fields[] = {{"query_id", &query},       {"partition_id", &partition},
                                         {"consumer_group", &group}, {"state_ops", &ops},
                                         {"push_items", &items},     {"ack", &ack},
                                         {"release_lease", &release}};
     struct arena *arena = request_arena(c->r);
-    if (!streams_body(c->r, &body, err) ||
-        !json_pick(body, fields, sizeof fields / sizeof *fields, err) ||
-        !streams_text(query, "query_id", arena, &c->query_id, err) ||
-        !streams_text(partition, "partition_id", arena, &c->partition_id, err) ||
-        !streams_text(group, "consumer_group", arena, &c->group, err))
+    if (!json_field_body(request_body(c->r), JSON_FIELDS(fields), err)) {
+        (void)err_prefix(err, "bad body");
+        return 400;
+    }
+    if (!json_field_string(query, "query_id", arena, &c->query_id, err) ||
+        !json_field_string(partition, "partition_id", arena, &c->partition_id, err) ||
+        !json_field_string(group, "consumer_group", arena, &c->group, err))
         return 400;
     if (c->query_id.n == 0 || c->partition_id.n == 0) {
         (void)err_set(err, "%s is required", c->query_id.n == 0 ? "query_id" : "partition_id");
@@ -184,7 +177,7 @@ static int cycle_parse(struct cycle *c, struct err *err)
         c->group = SLICE_LITERAL(QUEUE_MODE_GROUP);
     c->release = true;
     int status = name_check("consumer_group", c->group, err);
-    if (status == 0 && (!streams_flag(release, "release_lease", &c->release, err) ||
+    if (status == 0 && (!json_field_bool(release, "release_lease", &c->release, err) ||
                         !cycle_parse_ack(c, ack, err)))
         status = 400;
     if (status == 0)

@@ -24,25 +24,6 @@ static const struct pg_statement state_statement = {
     .types = {PG_UUID, PG_UUID, PG_TEXT_ARRAY, PG_TEXT, PG_TEXT, PG_INT4, PG_INT8}};
 enum { STATE_KEY, STATE_VALUE, STATE_UPDATED_AT };
 
-bool streams_text(struct json_value v, const char *field, struct arena *arena, struct slice *out,
-                  struct err *err)
-{
-    if (!json_present(v))
-        return true;
-    if (v.type != JSON_STRING)
-        return err_set(err, "%s must be a string, found %s", field, json_type_name(v.type));
-    return json_string(v, arena, out, err) || err_prefix(err, "%s", field);
-}
-
-bool streams_flag(struct json_value v, const char *field, bool *out, struct err *err)
-{
-    if (!json_present(v))
-        return true;
-    *out = v.type == JSON_TRUE;
-    return *out || v.type == JSON_FALSE ||
-           err_set(err, "%s must be true or false, found %s", field, json_type_name(v.type));
-}
-
 bool streams_key(struct json_value v, struct arena *arena, struct slice *out, struct err *err)
 {
     if (v.type != JSON_STRING)
@@ -55,13 +36,6 @@ bool streams_key(struct json_value v, struct arena *arena, struct slice *out, st
     if (out->n > 0 && memchr(out->p, 0, out->n) != NULL)
         return err_set(err, "key holds a NUL character, which is not allowed");
     return true;
-}
-
-bool streams_body(struct request *r, struct json_value *out, struct err *err)
-{
-    if (!json_validate(request_body(r), out, err))
-        return err_prefix(err, "bad body");
-    return out->type == JSON_OBJECT || err_set(err, "request body must be a JSON object");
 }
 
 size_t streams_count(struct json_value array)
@@ -149,16 +123,17 @@ static int register_name(struct json_value v, const char *field, struct arena *a
 
 static int register_parse(struct register_call *call, struct err *err)
 {
-    struct json_value body, name, source, sink, hash, reset;
+    struct json_value name, source, sink, hash, reset;
     const struct json_field fields[] = {{"name", &name},
                                         {"source_queue", &source},
                                         {"sink_queue", &sink},
                                         {"config_hash", &hash},
                                         {"reset", &reset}};
     struct arena *arena = request_arena(call->admin.r);
-    if (!streams_body(call->admin.r, &body, err) ||
-        !json_pick(body, fields, sizeof fields / sizeof *fields, err))
+    if (!json_field_body(request_body(call->admin.r), JSON_FIELDS(fields), err)) {
+        (void)err_prefix(err, "bad body");
         return 400;
+    }
     int status = register_name(name, "name", arena, &call->name, err);
     if (status == 0)
         status = register_name(source, "source_queue", arena, &call->source, err);
@@ -166,7 +141,7 @@ static int register_parse(struct register_call *call, struct err *err)
         status = register_name(hash, "config_hash", arena, &call->hash, err);
     if (status == 0 && json_present(sink) && !slice_is(sink.raw, "\"\""))
         status = register_name(sink, "sink_queue", arena, &call->sink, err);
-    if (status == 0 && !streams_flag(reset, "reset", &call->reset, err))
+    if (status == 0 && !json_field_bool(reset, "reset", &call->reset, err))
         status = 400;
     return status;
 }
@@ -273,6 +248,7 @@ static bool state_parse_ripe(struct state_call *call, struct json_value ripe, st
 {
     if (!json_present(ripe))
         return true;
+    ripe = json_field_unquote(ripe);
     if (ripe.type != JSON_NUMBER)
         return err_set(err, "ripe_at_or_before must be a number, found %s",
                        json_type_name(ripe.type));
@@ -287,7 +263,7 @@ static bool state_parse_ripe(struct state_call *call, struct json_value ripe, st
 /* *known: both ids are UUIDs; others name nothing, so there is no state. */
 static bool state_parse(struct state_call *call, bool *known, struct err *err)
 {
-    struct json_value body, query, partition, keys, prefix, ripe;
+    struct json_value query, partition, keys, prefix, ripe;
     const struct json_field fields[] = {{"query_id", &query},
                                         {"partition_id", &partition},
                                         {"keys", &keys},
@@ -295,10 +271,10 @@ static bool state_parse(struct state_call *call, bool *known, struct err *err)
                                         {"ripe_at_or_before", &ripe}};
     struct arena *arena = request_arena(call->admin.r);
     struct slice query_id = {0}, partition_id = {0};
-    if (!streams_body(call->admin.r, &body, err) ||
-        !json_pick(body, fields, sizeof fields / sizeof *fields, err) ||
-        !streams_text(query, "query_id", arena, &query_id, err) ||
-        !streams_text(partition, "partition_id", arena, &partition_id, err))
+    if (!json_field_body(request_body(call->admin.r), JSON_FIELDS(fields), err))
+        return err_prefix(err, "bad body");
+    if (!json_field_string(query, "query_id", arena, &query_id, err) ||
+        !json_field_string(partition, "partition_id", arena, &partition_id, err))
         return false;
     if (query_id.n == 0 || partition_id.n == 0)
         return err_set(err, "%s is required", query_id.n == 0 ? "query_id" : "partition_id");
