@@ -2,6 +2,7 @@
 #include "worker/push/push.h"
 
 #include "base/clock.h"
+#include "wire/json_field.h"
 #include "worker/push/push_spool.h"
 
 #include <stdio.h>
@@ -38,18 +39,9 @@ static int push_parse_items(struct push_request *push, struct json_value items, 
 
 static int push_parse(struct push_request *push, struct err *err)
 {
-    struct json_value body, items;
+    struct json_value items;
     const struct json_field fields[] = {{"items", &items}};
-    if (!json_validate(request_body(push->r), &body, err)) {
-        (void)err_prefix(err, "bad body");
-        return 400;
-    }
-    if (body.type != JSON_OBJECT) {
-        (void)err_set(err, "bad body: expected an object with items, found %s",
-                      json_type_name(body.type));
-        return 400;
-    }
-    if (!json_pick(body, fields, 1, err)) {
+    if (!json_field_body(request_body(push->r), JSON_FIELDS(fields), err)) {
         (void)err_prefix(err, "bad body");
         return 400;
     }

@@ -2,22 +2,14 @@
  * route, transactions and stream sinks. */
 #include "worker/push/push.h"
 
-#include "wire/json.h"
+#include "wire/json_field.h"
 
 enum { PUSH_FRAME_OVERHEAD = 23 /* bytes of a frame beside its ids and payload */ };
-
-static bool item_text(struct arena *arena, const char *field, struct json_value v,
-                      struct slice *out, struct err *err)
-{
-    if (v.type != JSON_STRING)
-        return err_set(err, "%s must be a string, found %s", field, json_type_name(v.type));
-    return json_string(v, arena, out, err) || err_prefix(err, "%s", field);
-}
 
 static bool item_transaction_id(struct arena *arena, struct json_value v, struct push_item *item,
                                 struct err *err)
 {
-    if (json_present(v) && !item_text(arena, "transactionId", v, &item->transaction_id, err))
+    if (!json_field_string(v, "transactionId", arena, &item->transaction_id, err))
         return false;
     if (!json_present(v) || item->transaction_id.n == 0) {
         char *text = arena_alloc(arena, UUID_TEXT_SIZE);
@@ -32,11 +24,15 @@ static bool item_transaction_id(struct arena *arena, struct json_value v, struct
 }
 
 /* Anything but the text of a UUID is no id. */
-static bool item_uuid(struct arena *arena, struct json_value v, struct uuid *id)
+static bool item_uuid(struct arena *arena, const char *field, struct json_value v, struct uuid *id)
 {
     struct slice text;
     struct err err;
-    return v.type == JSON_STRING && json_string(v, arena, &text, &err) && uuid_parse(text, id);
+    if (v.type == JSON_STRING && json_string(v, arena, &text, &err) && uuid_parse(text, id))
+        return true;
+    if (json_present(v) && !slice_is(v.raw, "\"\""))
+        input_warn("%s is not a UUID and was ignored", field);
+    return false;
 }
 
 int push_item_parse(struct request *r, struct json_iter *at, enum push_origin origin,
@@ -48,9 +44,10 @@ int push_item_parse(struct request *r, struct json_iter *at, enum push_origin or
     const struct json_field fields[] = {
         {"queue", &queue},     {"partition", &partition},
         {"payload", &payload}, {"transactionId", &transaction_id},
-        {"data", &data},       {in_transaction ? "traceId" : "messageId", &id}};
-    size_t count = origin == PUSH_ROUTE ? 4 : 6;
-    if (!json_next_pick(at, fields, count, err))
+        {"data", &data},       {in_transaction ? "traceId" : "messageId", &id},
+        {"type", NULL}};
+    size_t count = origin == PUSH_ROUTE ? 4 : in_transaction ? 7 : 6;
+    if (!json_field_next_pick(at, fields, count, err))
         return 400;
     if (origin == PUSH_SINK && !json_present(payload) && data.type != JSON_ABSENT)
         payload = data;
@@ -63,18 +60,17 @@ int push_item_parse(struct request *r, struct json_iter *at, enum push_origin or
     }
     item->payload = payload.raw;
     item->partition = SLICE_LITERAL("Default");
-    if (origin != PUSH_SINK || !item_uuid(arena, id, &item->message_id))
+    if (origin != PUSH_SINK || !item_uuid(arena, "messageId", id, &item->message_id))
         item->message_id = uuid_v7();
-    if (!item_text(arena, "queue", queue, &item->queue, err) ||
-        (json_present(partition) &&
-         !item_text(arena, "partition", partition, &item->partition, err)))
+    if (!json_field_string(queue, "queue", arena, &item->queue, err) ||
+        !json_field_string(partition, "partition", arena, &item->partition, err))
         return 400;
     int status = scope_queue(scope_of(r), "queue", &item->queue, err);
     if (status == 0)
         status = name_check("partition", item->partition, err);
     if (status != 0)
         return status;
-    item->traced = in_transaction && item_uuid(arena, id, &item->trace_id);
+    item->traced = in_transaction && item_uuid(arena, "traceId", id, &item->trace_id);
     return item_transaction_id(arena, transaction_id, item, err) ? 0 : 400;
 }
 
