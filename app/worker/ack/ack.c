@@ -2,7 +2,7 @@
  * and /ack/batch"). */
 #include "worker/ack/ack.h"
 
-#include "wire/json.h"
+#include "wire/json_field.h"
 #include "wire/json_write.h"
 
 enum {
@@ -18,7 +18,14 @@ enum ack_status ack_status_of(struct json_value v, struct slice text)
     for (size_t i = 0; i < sizeof completed / sizeof *completed; i++)
         if (slice_is(text, completed[i]))
             return ACK_COMPLETED;
-    return slice_is(text, "retry") ? ACK_RETRY : slice_is(text, "dlq") ? ACK_DLQ : ACK_FAILED;
+    if (slice_is(text, "retry"))
+        return ACK_RETRY;
+    if (slice_is(text, "dlq"))
+        return ACK_DLQ;
+    if (!slice_is(text, "failed"))
+        input_warn("status \"%.*s\" is not completed, failed, retry or dlq, and counts as failed",
+                   INPUT_QUOTE(text));
+    return ACK_FAILED;
 }
 
 bool ack_lease_is_plausible(struct slice lease)
@@ -29,17 +36,6 @@ bool ack_lease_is_plausible(struct slice lease)
 struct ack_fields {
     struct json_value transaction_id, partition_id, status, lease_id, reason;
 };
-
-bool ack_text(struct arena *arena, const char *field, struct json_value v, struct slice *out,
-              struct err *err)
-{
-    *out = (struct slice){"", 0};
-    if (!json_present(v))
-        return true;
-    if (v.type != JSON_STRING)
-        return err_set(err, "%s must be a string, found %s", field, json_type_name(v.type));
-    return json_string(v, arena, out, err) || err_prefix(err, "%s", field);
-}
 
 /* One partition may be spelled in two ways. */
 struct ack_key {
@@ -98,27 +94,30 @@ static struct ack_group *ack_group_get(struct ack_request *ack, struct table *ta
 }
 
 static bool ack_parse_item(struct ack_request *ack, struct table *table, struct ack_item *item,
-                           struct json_value v, struct err *err)
+                           struct json_value v, bool single, struct err *err)
 {
     struct ack_fields f;
     const struct json_field fields[] = {{"transactionId", &f.transaction_id},
                                         {"partitionId", &f.partition_id},
                                         {"status", &f.status},
                                         {"leaseId", &f.lease_id},
-                                        {"error", &f.reason}};
-    struct ack_key key = {0};
-    struct slice partition, status;
+                                        {"error", &f.reason},
+                                        {"consumerGroup", NULL}};
+    /* Only a single ack has its group beside the other fields. */
+    size_t count = sizeof fields / sizeof *fields - (single ? 0 : 1);
+    struct ack_key key = {.lease = SLICE_LITERAL("")};
+    struct slice partition = {0}, status = {0};
+    item->transaction_id = SLICE_LITERAL("");
     struct arena *arena = request_arena(ack->r);
     if (v.type != JSON_OBJECT)
         return err_set(err, "must be an object, found %s", json_type_name(v.type));
-    if (!json_pick(v, fields, sizeof fields / sizeof *fields, err) ||
-        !ack_text(arena, "transactionId", f.transaction_id, &item->transaction_id, err) ||
-        !ack_text(arena, "partitionId", f.partition_id, &partition, err) ||
-        !ack_text(arena, "status", f.status, &status, err) ||
-        !ack_text(arena, "leaseId", f.lease_id, &key.lease, err))
+    if (!json_field_pick(v, fields, count, err) ||
+        !json_field_string(f.transaction_id, "transactionId", arena, &item->transaction_id, err) ||
+        !json_field_string(f.partition_id, "partitionId", arena, &partition, err) ||
+        !json_field_string(f.status, "status", arena, &status, err) ||
+        !json_field_string(f.lease_id, "leaseId", arena, &key.lease, err))
         return false;
-    if (json_present(f.reason))
-        item->reason = json_prose(f.reason, arena);
+    json_field_prose(f.reason, arena, &item->reason);
     key.partition_is_uuid = uuid_parse(partition, &key.partition);
     if (!key.partition_is_uuid)
         key.partition = (struct uuid){0};
@@ -130,13 +129,13 @@ static bool ack_parse_item(struct ack_request *ack, struct table *table, struct 
     return true;
 }
 
-static bool ack_parse_items(struct ack_request *ack, const struct json_value *values,
+static bool ack_parse_items(struct ack_request *ack, const struct json_value *values, bool single,
                             struct err *err)
 {
     struct table table = {.equal = ack_group_equal};
     bool ok = true;
     for (size_t i = 0; ok && i < ack->count; i++) {
-        ok = ack_parse_item(ack, &table, &ack->items[i], values[i], err);
+        ok = ack_parse_item(ack, &table, &ack->items[i], values[i], single, err);
         if (!ok && ack->count > 1)
             (void)err_prefix(err, "acknowledgments[%zu]", i);
     }
@@ -238,7 +237,7 @@ static void ack_start_groups(struct ack_request *ack)
     ack_start_some(ack);
 }
 
-static void ack_run(struct ack_request *ack, const struct json_value *values)
+static void ack_run(struct ack_request *ack, const struct json_value *values, bool single)
 {
     struct err err;
     if (ack->count == 0) {
@@ -246,14 +245,14 @@ static void ack_run(struct ack_request *ack, const struct json_value *values)
         return;
     }
     ack->items = arena_zarray(request_arena(ack->r), ack->count, sizeof *ack->items);
-    if (!ack_parse_items(ack, values, &err)) {
+    if (!ack_parse_items(ack, values, single, &err)) {
         request_answer_error(ack->r, 400, "bad body: %s", err.text);
         return;
     }
     ack_start_groups(ack);
 }
 
-/* Reads what both routes share. NULL: refused and answered. */
+/* Reads what both routes share; list is NULL for a single ack. NULL: refused and answered. */
 static struct ack_request *ack_begin(struct worker *w, struct request *r, struct json_value *body,
                                      struct json_value *list)
 {
@@ -266,12 +265,11 @@ static struct ack_request *ack_begin(struct worker *w, struct request *r, struct
     ack->group_done = ack_continue;
     ack->consumer_group = SLICE_LITERAL(QUEUE_MODE_GROUP);
     WORKER_COUNT(w, ack_requests, 1);
-    bool ok = json_validate(request_body(r), body, &err);
-    if (ok && body->type != JSON_OBJECT)
-        ok = err_set(&err, "expected an object, found %s", json_type_name(body->type));
-    ok = ok && json_pick(*body, fields, sizeof fields / sizeof *fields, &err);
-    if (ok && json_present(group))
-        ok = ack_text(request_arena(r), "consumerGroup", group, &ack->consumer_group, &err);
+    bool ok =
+        json_field_document(request_body(r), body, &err) &&
+        (list != NULL ? json_field_pick(*body, JSON_FIELDS(fields), &err)
+                      : json_field_peek(*body, JSON_FIELDS(fields), &err)) &&
+        json_field_string(group, "consumerGroup", request_arena(r), &ack->consumer_group, &err);
     if (!ok) {
         request_answer_error(r, 400, "bad body: %s", err.text);
         return NULL;
@@ -286,12 +284,12 @@ static struct ack_request *ack_begin(struct worker *w, struct request *r, struct
 
 void ack_handle_single(const struct route_call *c)
 {
-    struct json_value body, list;
-    struct ack_request *ack = ack_begin(c->w, c->r, &body, &list);
+    struct json_value body;
+    struct ack_request *ack = ack_begin(c->w, c->r, &body, NULL);
     if (ack == NULL)
         return;
     ack->count = 1;
-    ack_run(ack, &body);
+    ack_run(ack, &body, true);
 }
 
 void ack_handle_batch(const struct route_call *c)
@@ -318,5 +316,5 @@ void ack_handle_batch(const struct route_call *c)
     it = json_iterate(list);
     for (size_t i = 0; json_next(&it, &element); i++)
         values[i] = element;
-    ack_run(ack, values);
+    ack_run(ack, values, false);
 }

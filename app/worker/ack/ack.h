@@ -10,10 +10,6 @@
  * is a string. */
 enum ack_status ack_status_of(struct json_value v, struct slice text);
 
-/* The text of a member that may be absent or null: then empty. */
-MUST_CHECK bool ack_text(struct arena *arena, const char *field, struct json_value v,
-                         struct slice *out, struct err *err);
-
 /* A lease id that a text column could hold; none that this server minted is longer. */
 enum { ACK_MAX_LEASE_BYTES = 128 };
 bool ack_lease_is_plausible(struct slice lease);

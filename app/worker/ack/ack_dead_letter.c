@@ -35,9 +35,6 @@ struct slice ack_dead_letter_reason(struct ack_item *const *items, size_t count)
         if (item->dlq)
             break;
     }
-    const char *nul = memchr(reason.p, 0, reason.n);
-    if (nul != NULL)
-        reason.n = (size_t)(nul - reason.p); /* a text column cannot hold it */
     return reason;
 }
 

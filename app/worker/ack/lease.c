@@ -5,7 +5,7 @@
 #include "worker/core/admin.h"
 
 #include "base/clock.h"
-#include "wire/json.h"
+#include "wire/json_field.h"
 #include "wire/json_write.h"
 
 enum { EXTEND_DEFAULT_S = 60, EXTEND_MAX_S = 30 * 86400 };
@@ -52,24 +52,29 @@ static int lease_render(struct admin_call *call, const PGresult *r, struct buf *
     return 200;
 }
 
-/* Anything that is not a whole number of seconds means the default: the route always answers 200.
- */
-static int64_t lease_seconds(struct slice text)
+static bool lease_seconds(struct slice text, int64_t *out, struct err *err)
 {
-    struct err err;
-    struct json_value body, seconds;
+    struct json_value seconds;
     const struct json_field fields[] = {{"seconds", &seconds}};
-    int64_t n;
-    if (!json_validate(text, &body, &err) || body.type != JSON_OBJECT ||
-        !json_pick(body, fields, 1, &err) || !json_int64(seconds, &n))
-        return EXTEND_DEFAULT_S;
-    return n < 1 ? 1 : n > EXTEND_MAX_S ? EXTEND_MAX_S : n;
+    *out = EXTEND_DEFAULT_S;
+    if (!json_field_optional_body(text, JSON_FIELDS(fields), err))
+        return err_prefix(err, "expected no body or {\"seconds\":60}");
+    if (!json_field_int(seconds, "seconds", out, err))
+        return false;
+    *out = input_clamp("seconds", *out, 1, EXTEND_MAX_S);
+    return true;
 }
 
 void lease_handle_extend(const struct route_call *c)
 {
     struct slice lease_id = c->names[0];
     struct uuid id;
+    struct err err;
+    int64_t seconds;
+    if (!lease_seconds(request_body(c->r), &seconds, &err)) {
+        request_answer_error(c->r, 400, "bad body: %s", err.text);
+        return;
+    }
     if (!uuid_parse(lease_id, &id)) {
         /* Not one of ours, so unknown; the answer is the same as for an expired one. */
         struct buf body = {0};
@@ -80,7 +85,7 @@ void lease_handle_extend(const struct route_call *c)
     struct admin_call *call =
         admin_call_new(c->w, c->r, c->w->ack_lane, &renew_statement, lease_build);
     call->text[0] = lease_id;
-    call->number[0] = lease_seconds(request_body(c->r));
+    call->number[0] = seconds;
     call->render = lease_render;
     admin_call_start(call);
 }

@@ -1,6 +1,8 @@
 /* The body of a transaction: operations, riders, leases (contract 1, section 5). */
 #include "worker/transaction/transaction.h"
 
+#include "wire/json_field.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -37,7 +39,8 @@ static bool count_operation(struct txn_parse *p, size_t index, struct json_value
     if (op.type != JSON_OBJECT)
         return refuse(p->refusal, 400, "operations[%zu] must be an object, found %s", index,
                       json_type_name(op.type));
-    if (!json_pick(op, fields, 2, &err) || !ack_text(p->arena, "type", type, &name, &err))
+    if (!json_field_peek(op, JSON_FIELDS(fields), &err) ||
+        !json_field_string(type, "type", p->arena, &name, &err))
         return refuse(p->refusal, 400, "operations[%zu]: %s", index, err.text);
     if (slice_is(name, "ack")) {
         p->t->ack_count++;
@@ -150,18 +153,23 @@ static bool parse_ack(struct txn_parse *p, struct json_value op, size_t index)
     struct ack_item *ack = &t->acks[t->ack_count++];
     struct txn_entry *entry = &t->entries[t->entry_count];
     struct json_value transaction_id, partition_id, status, group, lease_id, reason;
-    const struct json_field fields[] = {
-        {"transactionId", &transaction_id}, {"partitionId", &partition_id}, {"status", &status},
-        {"consumerGroup", &group},          {"leaseId", &lease_id},         {"error", &reason}};
-    struct slice partition, status_text, lease;
-    struct txn_cursor_key key;
+    const struct json_field fields[] = {{"transactionId", &transaction_id},
+                                        {"partitionId", &partition_id},
+                                        {"status", &status},
+                                        {"consumerGroup", &group},
+                                        {"leaseId", &lease_id},
+                                        {"error", &reason},
+                                        {"type", NULL}};
+    struct slice partition = {0}, status_text = {0}, lease = SLICE_LITERAL("");
+    struct txn_cursor_key key = {0};
     struct err err;
-    if (!json_pick(op, fields, sizeof fields / sizeof *fields, &err) ||
-        !ack_text(p->arena, "transactionId", transaction_id, &ack->transaction_id, &err) ||
-        !ack_text(p->arena, "partitionId", partition_id, &partition, &err) ||
-        !ack_text(p->arena, "status", status, &status_text, &err) ||
-        !ack_text(p->arena, "consumerGroup", group, &key.group, &err) ||
-        !ack_text(p->arena, "leaseId", lease_id, &lease, &err))
+    ack->transaction_id = SLICE_LITERAL("");
+    if (!json_field_pick(op, JSON_FIELDS(fields), &err) ||
+        !json_field_string(transaction_id, "transactionId", p->arena, &ack->transaction_id, &err) ||
+        !json_field_string(partition_id, "partitionId", p->arena, &partition, &err) ||
+        !json_field_string(status, "status", p->arena, &status_text, &err) ||
+        !json_field_string(group, "consumerGroup", p->arena, &key.group, &err) ||
+        !json_field_string(lease_id, "leaseId", p->arena, &lease, &err))
         return refuse(p->refusal, 400, "operations[%zu]: %s", index, err.text);
     if (key.group.n == 0)
         key.group = SLICE_LITERAL(QUEUE_MODE_GROUP);
@@ -170,8 +178,7 @@ static bool parse_ack(struct txn_parse *p, struct json_value op, size_t index)
         return refuse(p->refusal, refused, "operations[%zu]: %s", index, err.text);
     ack->hash = txn_hash_of(ack->transaction_id);
     ack->status = ack_status_of(status, status_text);
-    if (json_present(reason))
-        ack->reason = json_prose(reason, p->arena);
+    json_field_prose(reason, p->arena, &ack->reason);
     entry->ack = ack;
     name_lease(p, lease);
     if (!uuid_parse(partition, &key.partition_id)) {
@@ -198,7 +205,7 @@ static bool parse_operation(struct txn_parse *p, size_t index, struct json_value
     const struct json_field fields[] = {{"type", &type}, {"items", &items}};
     struct err err;
     char where[64];
-    if (!json_pick(op, fields, 2, &err))
+    if (!json_field_peek(op, JSON_FIELDS(fields), &err))
         return refuse(p->refusal, 400, "operations[%zu]: %s", index, err.text);
     struct slice name;
     if (!json_string(type, p->arena, &name, &err))
@@ -209,6 +216,8 @@ static bool parse_operation(struct txn_parse *p, size_t index, struct json_value
         (void)snprintf(where, sizeof where, "operations[%zu]", index);
         return parse_push(p, &(struct json_iter){op.raw.p, op.raw.p + op.raw.n}, where);
     }
+    if (!json_field_pick(op, JSON_FIELDS(fields), &err)) /* warns about members beside items */
+        return refuse(p->refusal, 400, "operations[%zu]: %s", index, err.text);
     struct json_iter it = json_iterate(items);
     for (size_t place = 0; json_more(&it); place++) {
         (void)snprintf(where, sizeof where, "operations[%zu].items[%zu]", index, place);
@@ -244,13 +253,13 @@ static bool parse_operations(struct txn_parse *p, struct json_value operations)
 static bool parse_leases(struct txn_parse *p, struct json_value leases)
 {
     struct json_value element;
-    struct slice lease;
     struct err err;
     if (json_present(leases) && leases.type != JSON_ARRAY)
         return refuse(p->refusal, 400, "requiredLeases must be an array, found %s",
                       json_type_name(leases.type));
     for (struct json_iter it = json_iterate(leases); json_next(&it, &element);) {
-        if (!ack_text(p->arena, "requiredLeases", element, &lease, &err))
+        struct slice lease = {0};
+        if (!json_field_string(element, "requiredLeases", p->arena, &lease, &err))
             return refuse(p->refusal, 400, "%s", err.text);
         name_lease(p, lease);
         if (p->t->lease_count > TXN_MAX_ENTRIES)
@@ -289,7 +298,7 @@ static bool check_kv(struct txn_parse *p, struct json_value kv)
     for (struct json_iter it = json_iterate(kv); json_next(&it, &element); index++) {
         if (element.type != JSON_OBJECT)
             return refuse(p->refusal, 400, "kv operation at index %zu is not an object", index);
-        if (!json_pick(element, fields, 2, &err))
+        if (!json_field_peek(element, JSON_FIELDS(fields), &err))
             return refuse(p->refusal, 400, "kv operation at index %zu: %s", index, err.text);
         if (op.type == JSON_STRING && json_string(op, p->arena, &name, &err) &&
             slice_is(name, "getPrefix"))
@@ -354,16 +363,13 @@ bool transaction_parse(struct transaction *t, struct txn_refusal *refusal)
                           .arena = request_arena(t->r),
                           .refusal = refusal,
                           .cursors = {.equal = cursor_equal}};
-    struct json_value body, operations, leases, kv, timers;
+    struct json_value operations, leases, kv, timers;
     const struct json_field fields[] = {
         {"operations", &operations}, {"requiredLeases", &leases}, {"kv", &kv}, {"timers", &timers}};
     struct err err;
-    bool ok = json_validate(request_body(t->r), &body, &err);
-    if (ok && body.type != JSON_OBJECT)
-        ok = err_set(&err, "expected an object, found %s", json_type_name(body.type));
-    if (!ok || !json_pick(body, fields, sizeof fields / sizeof *fields, &err))
+    if (!json_field_body(request_body(t->r), JSON_FIELDS(fields), &err))
         return refuse(refusal, 400, "bad body: %s", err.text);
-    ok = parse_riders(&p, kv, timers);
+    bool ok = parse_riders(&p, kv, timers);
     if (ok && operations.type != JSON_ARRAY &&
         (json_present(operations) || t->kv.count + t->timers.count == 0))
         ok = refuse(refusal, 400,
