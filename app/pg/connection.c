@@ -6,6 +6,7 @@
 #include "base/table.h"
 #include "pg/cancel.h"
 #include "pg/conninfo.h"
+#include "pg/primary.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +14,8 @@
 #include <sys/random.h>
 
 enum {
-    OPEN_TIMEOUT_MS = 5000, /* connecting and session set-up together */
+    OPEN_TIMEOUT_MS = 5000,  /* connecting and session set-up together */
+    PROBE_TIMEOUT_MS = 2000, /* the same for a probe */
     BACKOFF_MIN_MS = 50,
     BACKOFF_MAX_MS = 1000,
     SILENT_MS = 2000,          /* without an answer: the server may be dead */
@@ -21,15 +23,6 @@ enum {
     PARAMS_KEEP = 1024 * 1024, /* bytes of scratch that a connection keeps */
     OLDEST_SERVER = 140000,
 };
-
-/* client_min_messages: the warning that connection_notice() looks for must get through. jit: its
- * planning-time compilation costs more than any of our statements takes. */
-static const char session_sql[] =
-    "select set_config('TimeZone', 'UTC', false), set_config('jit', 'off', false),"
-    " set_config('client_min_messages', 'warning', false),"
-    " set_config('default_transaction_isolation', 'read committed', false),"
-    " pg_is_in_recovery() or current_setting('transaction_read_only') = 'on'";
-enum { SESSION_READ_ONLY = 4 };
 
 /* A statement that was sent then got no answer until its deadline. All connections of this process
  * lead to the same server: what has been silent since may be as dead, and is opened anew before it
@@ -93,9 +86,11 @@ static void connection_restart(struct connection *c)
     if (connection_is_up(c) && now - c->up_since_ms >= SETTLED_MS)
         c->failures = 0;
     if (!connection_is_up(c))
-        c->first_host++;
+        c->host++;
     connection_shut(c);
-    loop_timer_set(c->loop, &c->timer, now + backoff_ms(c->failures));
+    /* The hosts of a list are tried without a pause; the backoff lies between rounds. */
+    unsigned rounds = c->failures % c->host_count == 0 ? c->failures / c->host_count : 0;
+    loop_timer_set(c->loop, &c->timer, now + backoff_ms(rounds));
     c->failures++;
 }
 
@@ -117,7 +112,8 @@ static void connection_lost(struct connection *c, const char *why)
     }
     statement_forget(c);
     connection_restart(c);
-    lane_connection_down(c->lane, was_up, text);
+    if (c->lane != NULL)
+        lane_connection_down(c->lane, was_up, text);
     if (job == NULL)
         return;
     if (nothing_happened)
@@ -171,11 +167,7 @@ static void session_begin(struct connection *c)
     }
     c->state = CONN_SESSION;
     connection_watch(c, EPOLLIN);
-    char sql[sizeof session_sql + 192];
-    (void)snprintf(sql, sizeof sql, "%s%s%sset lock_timeout = %u; %s",
-                   c->channel != NULL ? "listen " : "", c->channel != NULL ? c->channel : "",
-                   c->channel != NULL ? "; " : "", c->lock_timeout_ms, session_sql);
-    connection_sent(c, PQsendQuery(c->pg, sql));
+    connection_sent(c, session_send(c->pg, c->lock_timeout_ms, c->channel));
 }
 
 static void session_end(struct connection *c)
@@ -186,7 +178,8 @@ static void session_end(struct connection *c)
         connection_lost(c, text);
         return;
     }
-    if (*PQgetvalue(c->rows, 0, SESSION_READ_ONLY) == 't') {
+    struct session session = session_read(c->rows);
+    if (session.read_only) {
         connection_lost(c, "the server is read-only (a standby, or default_transaction_read_only)");
         return;
     }
@@ -194,7 +187,10 @@ static void session_end(struct connection *c)
     loop_timer_cancel(c->loop, &c->timer);
     c->state = CONN_IDLE;
     c->up_since_ms = loop_now_ms(c->loop);
-    lane_connection_up(c->lane);
+    c->session = session;
+    primary_reached(c);
+    if (c->lane != NULL)
+        lane_connection_up(c->lane);
 }
 
 /* Goes on connecting. libpq may have replaced the socket by another, even of the same number. */
@@ -231,7 +227,7 @@ static void connection_notice(void *owner, const PGresult *r)
 static void opening_begin(struct connection *c)
 {
     struct err err;
-    c->pg = pg_connect_start(c->conninfo, c->application_name, c->first_host, &err);
+    c->pg = pg_connect_start(c->conninfo, c->application_name, c->host, &err);
     c->state = CONN_OPENING;
     if (c->pg == NULL) {
         connection_lost(c, err.text);
@@ -242,7 +238,8 @@ static void opening_begin(struct connection *c)
         connection_lost(c, PQerrorMessage(c->pg));
         return;
     }
-    loop_timer_set(c->loop, &c->timer, loop_now_ms(c->loop) + OPEN_TIMEOUT_MS);
+    uint64_t timeout_ms = c->lane != NULL ? OPEN_TIMEOUT_MS : PROBE_TIMEOUT_MS;
+    loop_timer_set(c->loop, &c->timer, loop_now_ms(c->loop) + timeout_ms);
     connection_watch(c, EPOLLOUT);
 }
 
@@ -263,12 +260,17 @@ static bool statement_is_prepared(const struct connection *c, const struct pg_st
     return false;
 }
 
+static void statement_types(const struct pg_statement *s, Oid types[PG_MAX_PARAMS])
+{
+    for (int i = 0; i < s->param_count; i++)
+        types[i] = (Oid)s->types[i];
+}
+
 static void statement_prepare(struct connection *c)
 {
     const struct pg_statement *s = c->job->statement;
     Oid types[PG_MAX_PARAMS];
-    for (int i = 0; i < s->param_count; i++)
-        types[i] = (Oid)s->types[i];
+    statement_types(s, types);
     c->state = CONN_PREPARING;
     connection_sent(c, PQsendPrepare(c->pg, s->name, s->sql, s->param_count, types));
 }
@@ -282,6 +284,26 @@ static bool statement_send_scope(struct connection *c)
     return PQenterPipelineMode(c->pg) == 1 &&
            PQsendQueryParams(c->pg, "select set_config('queen.scope', $1, true)", 1, NULL,
                              &c->job->scope.p, &length, &binary, 1) == 1;
+}
+
+/* Behind a pooler nothing may outlive the transaction: the statement is unnamed and travels in one
+ * pipeline with its settings. */
+static bool statement_send(struct connection *c, const char *const *values, const int *formats)
+{
+    const struct pg_statement *s = c->job->statement;
+    const struct pg_params *p = &c->params;
+    bool pooled = c->session.pooled, scoped = c->job->scope.n > 0;
+    Oid types[PG_MAX_PARAMS];
+    statement_types(s, types);
+    c->setup_pending = pooled;
+    c->scope_pending = false;
+    if ((pooled && !session_send_pooled(c->pg, c->lock_timeout_ms)) ||
+        (scoped && !statement_send_scope(c)))
+        return false;
+    int accepted =
+        pooled ? PQsendQueryParams(c->pg, s->sql, p->count, types, values, p->length, formats, 1)
+               : PQsendQueryPrepared(c->pg, s->name, p->count, values, p->length, formats, 1);
+    return accepted == 1 && (!(pooled || scoped) || PQpipelineSync(c->pg) == 1);
 }
 
 static void statement_execute(struct connection *c)
@@ -300,11 +322,7 @@ static void statement_execute(struct connection *c)
         values[i] = p->length[i] < 0 ? NULL : p->length[i] == 0 ? "" : p->bytes.p + p->offset[i];
     }
     c->state = CONN_EXECUTING;
-    bool scoped = c->job->scope.n > 0;
-    int accepted =
-        (!scoped || statement_send_scope(c)) &&
-        PQsendQueryPrepared(c->pg, s->name, p->count, values, p->length, formats, 1) == 1 &&
-        (!scoped || PQpipelineSync(c->pg) == 1);
+    bool accepted = statement_send(c, values, formats);
     if (p->bytes.cap > PARAMS_KEEP)
         pg_params_free(p);
     connection_sent(c, accepted);
@@ -313,10 +331,11 @@ static void statement_execute(struct connection *c)
 void connection_run(struct connection *c, struct pg_job *job)
 {
     c->job = job;
+    primary_watch();
     if (c->heard_ms < silent_since_ms) {
         c->unsent = true;
         connection_lost(c, "the server may have stopped answering");
-    } else if (statement_is_prepared(c, job->statement))
+    } else if (c->session.pooled || statement_is_prepared(c, job->statement))
         statement_execute(c);
     else
         statement_prepare(c);
@@ -386,7 +405,7 @@ static void statement_over(struct connection *c)
     c->job = NULL;
     c->state = CONN_IDLE;
     if (read_only) {
-        c->first_host++;
+        c->host++;
         connection_lost(c, "the server has become read-only");
     } else if (stale) {
         connection_lost(c, "a statement has to be prepared anew");
@@ -414,6 +433,13 @@ static bool pipeline_note(struct connection *c, const PGresult *r)
     ExecStatusType status = PQresultStatus(r);
     if (status == PGRES_PIPELINE_SYNC) {
         c->broken |= PQexitPipelineMode(c->pg) != 1;
+        return true;
+    }
+    if (c->setup_pending && status == PGRES_COMMAND_OK)
+        return true;
+    if (c->setup_pending && status == PGRES_TUPLES_OK) {
+        c->session.server = session_read(r).server; /* a pooler outlives its server */
+        c->setup_pending = false;
         return true;
     }
     bool of_scope = c->scope_pending && status == PGRES_TUPLES_OK;
@@ -461,7 +487,7 @@ static void connection_hear(struct connection *c)
 {
     PGnotify *heard;
     while ((heard = PQnotifies(c->pg)) != NULL) {
-        if (heard->be_pid != PQbackendPID(c->pg))
+        if (c->lane != NULL && heard->be_pid != PQbackendPID(c->pg))
             lane_notified(c->lane, heard->extra);
         PQfreemem(heard);
     }
@@ -501,6 +527,19 @@ bool connection_abandon(struct connection *c)
     return may_happen;
 }
 
+void connection_move(struct connection *c, unsigned host)
+{
+    if (connection_is_up(c)) {
+        connection_lost(c, "another server has become the primary");
+    } else {
+        statement_forget(c);
+        connection_shut(c);
+    }
+    c->host = host;
+    c->failures = 0;
+    loop_timer_set(c->loop, &c->timer, loop_now_ms(c->loop));
+}
+
 void connection_open(struct connection *c, struct pg_lane *lane, struct loop *loop,
                      const struct pg_lane_config *config)
 {
@@ -512,6 +551,9 @@ void connection_open(struct connection *c, struct pg_lane *lane, struct loop *lo
     (void)snprintf(c->application_name, sizeof c->application_name, "queen-%s", config->name);
     c->io.slot = -1;
     c->timer.fire = connection_timer;
+    c->host_count = pg_host_count(c->conninfo);
+    if (lane != NULL)
+        primary_follow(c);
     opening_begin(c);
 }
 
@@ -521,4 +563,6 @@ void connection_close(struct connection *c)
     loop_timer_cancel(c->loop, &c->timer);
     connection_shut(c);
     pg_params_free(&c->params);
+    if (c->lane != NULL)
+        primary_unfollow(c);
 }

@@ -4,6 +4,7 @@
 #define PG_CONNECTION_H
 
 #include "pg/lane.h"
+#include "pg/session.h"
 
 enum conn_state {
     CONN_DOWN,      /* timer: when to try again */
@@ -17,7 +18,8 @@ enum conn_state {
 enum { CONN_STATEMENTS = 64 };
 
 struct connection {
-    struct pg_lane *lane;
+    struct pg_lane *lane; /* NULL for the probe of primary.h */
+    LIST_ENTRY(connection) follower;
     struct loop *loop;
     const char *conninfo;
     const char *channel; /* LISTEN; NULL = none */
@@ -27,13 +29,15 @@ struct connection {
     enum conn_state state;
     struct loop_io io;
     struct loop_timer timer;
-    unsigned failures;   /* attempts since it last was up for a second */
-    unsigned first_host; /* see pg_connect_start() */
+    unsigned failures;         /* attempts since it last was up for a second */
+    unsigned host, host_count; /* see pg_connect_start() */
+    struct session session;    /* as last reported */
     uint64_t up_since_ms;
     uint64_t heard_ms; /* the server said something */
     uint64_t asked_ms; /* it was told something */
 
     struct pg_job *job; /* PREPARING, EXECUTING */
+    bool setup_pending; /* behind a pooler: the next results are those of the set-up */
     bool scope_pending; /* the next result of the pipeline answers the setting of the scope */
     bool unsent;        /* part of the current message is still in our buffer */
     /* What the server said about the current statement. It counts only once the server is ready
@@ -62,6 +66,9 @@ void connection_run(struct connection *c, struct pg_job *job);
 /* The running job's time is up: the server is told, the connection closed and opened anew. Returns
  * whether anything of the job's statement may take effect. */
 MUST_CHECK bool connection_abandon(struct connection *c);
+
+/* The primary was replaced: gives up the running job and connects to this host at once. */
+void connection_move(struct connection *c, unsigned host);
 
 /* Closes for good; no callbacks. */
 void connection_close(struct connection *c);

@@ -1,4 +1,4 @@
-/* Starting a connection: defaults, the operator's string, what we insist on, rotation of hosts. */
+/* Starting a connection: defaults, the operator's string, what we insist on, choice of a host. */
 #include "pg/conninfo.h"
 
 #include "base/buf.h"
@@ -22,20 +22,10 @@ static void list_element(struct buf *out, const char *list, size_t index)
     buf_put(out, list, strcspn(list, ","));
 }
 
-/* The list, beginning with element `first`; NUL-terminated. */
-static void list_rotate(struct buf *out, const char *list, size_t first)
-{
-    size_t n = list_length(list);
-    for (size_t i = 0; i < n; i++) {
-        if (i > 0)
-            buf_putc(out, ',');
-        list_element(out, list, (first + i) % n);
-    }
-    buf_putc(out, '\0');
-}
+enum { KEYWORDS_MAX = 128 }; /* well above the number of libpq's options */
 
 struct keywords {
-    const char *names[16], *values[16];
+    const char *names[KEYWORDS_MAX], *values[KEYWORDS_MAX];
     size_t count;
 };
 
@@ -53,27 +43,44 @@ static const char *option_value(const PQconninfoOption *options, const char *key
     return NULL;
 }
 
-/* host, hostaddr and port are parallel lists; a single port stands for all. A list of ports without
- * hosts is left alone: libpq refuses it with a text of its own. */
-static void hosts_rotate(struct keywords *k, const PQconninfoOption *options, unsigned first,
-                         struct buf rotated[3])
+static size_t hosts_listed(const PQconninfoOption *options)
 {
-    static const char *const lists[] = {"host", "hostaddr", "port"};
     const char *host = option_value(options, "host");
     const char *hostaddr = option_value(options, "hostaddr");
-    size_t n = host != NULL ? list_length(host) : hostaddr != NULL ? list_length(hostaddr) : 1;
-    if (n == 1 || first % n == 0)
-        return;
-    for (size_t i = 0; i < 3; i++) {
-        const char *list = option_value(options, lists[i]);
-        if (list == NULL || list_length(list) != n)
+    return host != NULL ? list_length(host) : hostaddr != NULL ? list_length(hostaddr) : 1;
+}
+
+unsigned pg_host_count(const char *conninfo)
+{
+    PQconninfoOption *options = PQconninfoParse(conninfo, NULL);
+    size_t n = options != NULL ? hosts_listed(options) : 1;
+    PQconninfoFree(options);
+    return (unsigned)n;
+}
+
+/* Adds the operator's options. host, hostaddr and port are parallel lists, of which one element is
+ * taken; a single port stands for all. libpq refuses lists of other lengths itself. */
+static void options_add(struct keywords *k, const PQconninfoOption *options, unsigned host,
+                        struct buf chosen[3])
+{
+    static const char *const lists[] = {"host", "hostaddr", "port"};
+    size_t n = hosts_listed(options);
+    for (const PQconninfoOption *o = options; o->keyword != NULL; o++) {
+        const char *value = o->val;
+        if (value == NULL)
             continue;
-        list_rotate(&rotated[i], list, first % n);
-        keyword_add(k, lists[i], rotated[i].p);
+        for (size_t i = 0; i < 3; i++) {
+            if (strcmp(o->keyword, lists[i]) != 0 || list_length(value) != n)
+                continue;
+            list_element(&chosen[i], value, host % n);
+            buf_putc(&chosen[i], '\0');
+            value = chosen[i].p;
+        }
+        keyword_add(k, o->keyword, value);
     }
 }
 
-PGconn *pg_connect_start(const char *conninfo, const char *application_name, unsigned first_host,
+PGconn *pg_connect_start(const char *conninfo, const char *application_name, unsigned host,
                          struct err *err)
 {
     PQconninfoOption *options = NULL;
@@ -83,22 +90,25 @@ PGconn *pg_connect_start(const char *conninfo, const char *application_name, uns
         return NULL;
     }
     struct keywords k = {.count = 0};
-    struct buf rotated[3] = {{0}};
+    struct buf chosen[3] = {{0}};
     /* libpq: later keywords win. A peer that has gone without a word is noticed within 20 s. */
     keyword_add(&k, "keepalives_idle", "10");
     keyword_add(&k, "keepalives_interval", "5");
     keyword_add(&k, "keepalives_count", "2");
     keyword_add(&k, "tcp_user_timeout", "20000");
-    keyword_add(&k, "dbname", conninfo);
+    /* For hosts that libpq finds elsewhere, such as in PGHOST. */
+    keyword_add(&k, "target_session_attrs", "read-write");
+    if (options != NULL)
+        options_add(&k, options, host, chosen);
+    else
+        keyword_add(&k, "dbname", conninfo);
     keyword_add(&k, "application_name", application_name);
     keyword_add(&k, "client_encoding", "UTF8");
-    if (options != NULL)
-        hosts_rotate(&k, options, first_host, rotated);
-    PGconn *pg = PQconnectStartParams(k.names, k.values, 1);
+    PGconn *pg = PQconnectStartParams(k.names, k.values, 0);
     if (pg == NULL)
         die("out of memory for a database connection");
     PQconninfoFree(options);
     for (size_t i = 0; i < 3; i++)
-        buf_free(&rotated[i]);
+        buf_free(&chosen[i]);
     return pg;
 }

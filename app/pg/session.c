@@ -1,0 +1,74 @@
+/* The set-up of a database session, directly or behind a pooler. */
+#include "pg/session.h"
+
+#include "base/buf.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { COLUMN_SERVER, COLUMN_POOLED, COLUMN_READ_ONLY };
+
+bool session_commit_level_is_explicit(const PGconn *pg)
+{
+    const char *options = PQoptions(pg);
+    return options != NULL && strstr(options, "synchronous_commit") != NULL;
+}
+
+/* Appends the set-up statement and a NUL.
+ *
+ * pooled: a pooler gives its clients process ids of its own.
+ * client_min_messages: the warning about a cancelled wait for standbys must get through.
+ * jit: compiling costs more than any of our statements takes.
+ * synchronous_commit: `on` is set again so that a reload of the server cannot turn it off. */
+static void session_sql(struct buf *sql, const PGconn *pg, unsigned lock_timeout_ms)
+{
+    buf_printf(sql,
+               "select (extract(epoch from pg_postmaster_start_time()) * 1000000)::int8, pooled,"
+               " pg_is_in_recovery() or current_setting('transaction_read_only') = 'on',"
+               " set_config('TimeZone', 'UTC', pooled), set_config('jit', 'off', pooled),"
+               " set_config('client_min_messages', 'warning', pooled),"
+               " set_config('default_transaction_isolation', 'read committed', pooled),"
+               " set_config('lock_timeout', '%u', pooled)",
+               lock_timeout_ms);
+    if (!session_commit_level_is_explicit(pg))
+        BUF_PUT_LITERAL(sql, ", case when current_setting('synchronous_commit') in ('off', 'on')"
+                             " then set_config('synchronous_commit', 'on', pooled) end");
+    buf_printf(sql, " from (select pg_backend_pid() <> %d as pooled) s", PQbackendPID(pg));
+    buf_putc(sql, '\0');
+}
+
+int session_send(PGconn *pg, unsigned lock_timeout_ms, const char *channel)
+{
+    struct buf sql = {0};
+    if (channel != NULL)
+        buf_printf(&sql, "listen %s; ", channel);
+    session_sql(&sql, pg, lock_timeout_ms);
+    int accepted = PQsendQuery(pg, sql.p);
+    buf_free(&sql);
+    return accepted;
+}
+
+static bool pipeline_add(PGconn *pg, const char *sql)
+{
+    return PQsendQueryParams(pg, sql, 0, NULL, NULL, NULL, NULL, 0) == 1;
+}
+
+/* Everything before a pipeline's sync is one implicit transaction. SET TRANSACTION would log a
+ * warning there; assigning the variable does the same without one. */
+bool session_send_pooled(PGconn *pg, unsigned lock_timeout_ms)
+{
+    struct buf sql = {0};
+    session_sql(&sql, pg, lock_timeout_ms);
+    bool accepted = PQenterPipelineMode(pg) == 1 &&
+                    pipeline_add(pg, "set transaction_isolation = 'read committed'") &&
+                    pipeline_add(pg, sql.p);
+    buf_free(&sql);
+    return accepted;
+}
+
+struct session session_read(const PGresult *rows)
+{
+    return (struct session){.server = strtoll(PQgetvalue(rows, 0, COLUMN_SERVER), NULL, 10),
+                            .pooled = *PQgetvalue(rows, 0, COLUMN_POOLED) == 't',
+                            .read_only = *PQgetvalue(rows, 0, COLUMN_READ_ONLY) == 't'};
+}

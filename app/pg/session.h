@@ -1,0 +1,32 @@
+/* The server settings that our statements rely on, whatever the database's defaults are.
+ *
+ * A direct connection sets them once. A pooler may run each transaction in another server session
+ * and share that session with other clients, so there they are set in every transaction. */
+#ifndef PG_SESSION_H
+#define PG_SESSION_H
+
+#include <libpq-fe.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+struct session {
+    /* Identifies the running server by its start time, in microseconds. */
+    int64_t server;
+    bool pooled;
+    bool read_only;
+};
+
+/* Sends the set-up of a new connection; channel is for LISTEN and may be NULL. Returns as
+ * PQsendQuery() does. The last result is for session_read(). */
+int session_send(PGconn *pg, unsigned lock_timeout_ms, const char *channel);
+
+/* Starts a pipeline with the set-up of one transaction. The caller adds its statement and a sync.
+ * The first result with rows is for session_read(). */
+bool session_send_pooled(PGconn *pg, unsigned lock_timeout_ms);
+
+struct session session_read(const PGresult *rows);
+
+/* Whether the connection string's `options` choose synchronous_commit. We then leave it alone. */
+bool session_commit_level_is_explicit(const PGconn *pg);
+
+#endif
