@@ -25,9 +25,9 @@ PGconn *ctl_connect(const struct settings *settings, struct err *err)
         return NULL;
     }
     PQconninfoFree(parsed);
-    const char *names[] = {"connect_timeout", "dbname", "application_name", "client_encoding",
-                           NULL};
-    const char *values[] = {"5", url, "queenctl", "UTF8", NULL};
+    const char *names[] = {"connect_timeout",      "dbname", "application_name", "client_encoding",
+                           "target_session_attrs", NULL};
+    const char *values[] = {"5", url, "queenctl", "UTF8", "read-write", NULL};
     PGconn *pg = PQconnectdbParams(names, values, 1);
     if (pg == NULL)
         die("out of memory for a database connection");

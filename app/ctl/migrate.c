@@ -1,9 +1,11 @@
 /* queenctl migrate: brings the schema to the state of this release. Safe to run any number of
- * times, by any number of hosts at once: a session advisory lock lets one in at a time, and every
- * step is one transaction. */
+ * times, by any number of hosts at once: every step is one transaction that takes an
+ * advisory lock and then looks what is left to do. Nothing outlives a transaction, so it also works
+ * behind a pooler. */
 #include "ctl/ctl.h"
 
 #include "base/logger.h"
+#include "ctl/sql.h"
 #include "ctl/sql_files.h"
 
 #include <errno.h>
@@ -29,7 +31,10 @@ static const char bootstrap_sql[] =
     "  create table queen.schema_functions (name text primary key, checksum text not null,"
     "   applied_at timestamptz not null default clock_timestamp());"
     " end if;"
-    " alter table queen.schema_functions add column if not exists revision int not null default 0;"
+    " if not exists (select from pg_attribute where attname = 'revision'"
+    "   and attrelid = to_regclass('queen.schema_functions')) then"
+    "  alter table queen.schema_functions add column revision int not null default 0;"
+    " end if;"
     " end $$";
 
 struct migration {
@@ -45,31 +50,6 @@ static void checksum_of(const char *text, char out[CHECKSUM_SIZE])
     XXH128_canonicalFromHash(&digest, XXH3_128bits(text, strlen(text)));
     for (size_t i = 0; i < sizeof digest.digest; i++)
         (void)snprintf(out + 2 * i, 3, "%02x", digest.digest[i]);
-}
-
-/* Runs SQL without rows of interest; params may be NULL when there are none. */
-static bool sql_run(PGconn *pg, const char *sql, int count, const char *const *params,
-                    struct err *err)
-{
-    PGresult *r = params == NULL ? PQexec(pg, sql)
-                                 : PQexecParams(pg, sql, count, NULL, params, NULL, NULL, 0);
-    ExecStatusType status = PQresultStatus(r);
-    bool done = status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK;
-    if (!done)
-        (void)err_set(err, "%s", PQresultErrorMessage(r));
-    PQclear(r);
-    return done;
-}
-
-/* NULL with err; the caller clears the result. */
-static PGresult *sql_rows(PGconn *pg, const char *sql, struct err *err)
-{
-    PGresult *r = PQexec(pg, sql);
-    if (PQresultStatus(r) == PGRES_TUPLES_OK)
-        return r;
-    (void)err_set(err, "%s", PQresultErrorMessage(r));
-    PQclear(r);
-    return NULL;
 }
 
 static const char *name_below(const struct sql_file *file, const char *directory)
@@ -122,8 +102,9 @@ static const struct migration *migration_find(const struct migration *known, siz
 static bool migrations_compare(PGconn *pg, struct migration *known, size_t count, bool *ahead,
                                struct err *err)
 {
-    PGresult *r = sql_rows(
-        pg, "select number, name, checksum from queen.schema_migrations order by number", err);
+    PGresult *r =
+        sql_rows(pg, "select number, name, checksum from queen.schema_migrations order by number",
+                 0, NULL, err);
     if (r == NULL)
         return false;
     int newest = count > 0 ? known[count - 1].number : 0;
@@ -150,31 +131,17 @@ static bool migrations_compare(PGconn *pg, struct migration *known, size_t count
     return fits;
 }
 
-/* A failed step leaves nothing behind. */
-static bool step_end(PGconn *pg, bool done, const char *what, struct err *err)
-{
-    if (done && sql_run(pg, "commit", 0, NULL, err))
-        return true;
-    (void)err_prefix(err, "%s", what);
-    struct err ignored; /* the connection is closed next anyway */
-    (void)sql_run(pg, "rollback", 0, NULL, &ignored);
-    return false;
-}
-
 static bool migration_apply(PGconn *pg, const struct migration *m, struct err *err)
 {
     char number[16];
     (void)snprintf(number, sizeof number, "%d", m->number);
     const char *params[] = {number, m->name, m->checksum};
-    bool done = sql_run(pg, "begin", 0, NULL, err) && sql_run(pg, m->text, 0, NULL, err) &&
+    bool done = sql_run(pg, m->text, 0, NULL, err) &&
                 sql_run(pg,
                         "insert into queen.schema_migrations (number, name, checksum)"
                         " values ($1, $2, $3)",
                         3, params, err);
-    if (!step_end(pg, done, m->name, err))
-        return false;
-    logger_info("migrate", "applied %s", m->name);
-    return true;
+    return done || err_prefix(err, "%s", m->name);
 }
 
 static bool function_apply(PGconn *pg, const char *name, const char *text, size_t *applied,
@@ -185,15 +152,10 @@ static bool function_apply(PGconn *pg, const char *name, const char *text, size_
     char revision[16];
     (void)snprintf(revision, sizeof revision, "%d", sql_revision);
     const char *params[] = {name, checksum, revision};
-    PGresult *r = PQexecParams(pg,
-                               "select from queen.schema_functions"
-                               " where name = $1 and checksum = $2",
-                               2, NULL, params, NULL, NULL, 0);
-    if (PQresultStatus(r) != PGRES_TUPLES_OK) {
-        (void)err_set(err, "%s", PQresultErrorMessage(r));
-        PQclear(r);
+    PGresult *r = sql_rows(
+        pg, "select from queen.schema_functions where name = $1 and checksum = $2", 2, params, err);
+    if (r == NULL)
         return false;
-    }
     bool current = PQntuples(r) == 1;
     PQclear(r);
     if (current)
@@ -212,7 +174,7 @@ static bool function_apply(PGconn *pg, const char *name, const char *text, size_
 /* A host of an older release must not put its functions back under the others. */
 static bool functions_are_newer(PGconn *pg, bool *newer, struct err *err)
 {
-    PGresult *r = sql_rows(pg, "select max(revision) from queen.schema_functions", err);
+    PGresult *r = sql_rows(pg, "select max(revision) from queen.schema_functions", 0, NULL, err);
     if (r == NULL)
         return false;
     *newer = atoi(PQgetvalue(r, 0, 0)) > sql_revision;
@@ -225,24 +187,61 @@ static bool functions_are_newer(PGconn *pg, bool *newer, struct err *err)
 static bool functions_apply(PGconn *pg, size_t *applied, struct err *err)
 {
     *applied = 0;
-    bool done = sql_run(pg, "begin", 0, NULL, err) &&
-                sql_run(pg, "set local check_function_bodies = off", 0, NULL, err);
+    bool done = sql_run(pg, "set local check_function_bodies = off", 0, NULL, err);
     for (const struct sql_file *f = sql_files; f->path != NULL && done; f++) {
         /* The key is the base name, so a file can change folders without being applied again. */
         if (name_below(f, "functions/") != NULL)
             done = function_apply(pg, strrchr(f->path, '/') + 1, f->text, applied, err);
     }
-    return step_end(pg, done, "functions", err);
+    return done || err_prefix(err, "functions");
 }
 
-/* One at a time. The lock is the session's, over several transactions; behind a pooler the session
- * goes on, so it is also given back. */
-static bool migrate_lock(PGconn *pg, struct err *err)
+/* READ COMMITTED: the statements after the lock must see what its last holder committed. */
+static bool step_begin(PGconn *pg, struct err *err)
 {
-    return (sql_run(pg, "set lock_timeout = '2min'", 0, NULL, err) &&
-            sql_run(pg, "select pg_advisory_lock(" LOCK_KEY ")", 0, NULL, err) &&
-            sql_run(pg, "reset lock_timeout", 0, NULL, err)) ||
-           err_prefix(err, "another migrate is at work, or a pooler has kept its lock");
+    return sql_run(pg,
+                   "begin isolation level read committed;"
+                   " set local client_min_messages = warning; set local lock_timeout = '2min';"
+                   " select set_config('synchronous_commit', 'on', true)"
+                   " where current_setting('synchronous_commit') = 'off';"
+                   " select pg_advisory_xact_lock(" LOCK_KEY "); set local lock_timeout to default",
+                   0, NULL, err) ||
+           err_prefix(err, "another migrate is at work, or a pooler has kept the lock of an older "
+                           "release (run RECONNECT in PgBouncer)");
+}
+
+/* Queen MQ's own server uses a schema of the same name. Ours is empty or records a migration. */
+static bool schema_is_ours(PGconn *pg, struct err *err)
+{
+    int64_t columns, migrations = 0;
+    if (!sql_number(pg,
+                    "select count(*) from pg_attribute where attname in ('number', 'checksum')"
+                    " and attrelid = to_regclass('queen.schema_migrations')",
+                    &columns, err))
+        return false;
+    bool bootstrapped = columns == 2;
+    if (bootstrapped &&
+        !sql_number(pg, "select count(*) from queen.schema_migrations", &migrations, err))
+        return false;
+    if (migrations > 0)
+        return true;
+    const char *own_tables = bootstrapped ? "{schema_migrations,schema_functions}" : "{}";
+    PGresult *r =
+        sql_rows(pg,
+                 "select relname from pg_class where relkind <> 'i' and relname <> all ($1)"
+                 " and relnamespace = to_regnamespace('queen') union all select proname"
+                 " from pg_proc where pronamespace = to_regnamespace('queen') limit 1",
+                 1, &own_tables, err);
+    if (r == NULL)
+        return false;
+    bool ours = PQntuples(r) == 0 ||
+                err_set(err,
+                        "the schema queen belongs to another program, such as Queen MQ's own "
+                        "server (it contains %s). Nothing was changed. Create a separate database "
+                        "and name it in QUEEN_DATABASE_URL",
+                        PQgetvalue(r, 0, 0));
+    PQclear(r);
+    return ours;
 }
 
 /* Texts are stored in the database's encoding, and names may be any. */
@@ -254,35 +253,75 @@ static bool encoding_check(PGconn *pg, struct err *err)
     return err_set(err, "the database's encoding is %s: UTF8 is needed", encoding);
 }
 
+struct progress {
+    struct migration known[MIGRATIONS_MAX];
+    size_t count;
+    const struct migration *applied; /* by the last step; NULL when none was left */
+    size_t functions;                /* files applied */
+    bool ahead;                      /* the database has migrations of a newer release */
+    bool newer;                      /* it has functions of a newer release */
+};
+
+/* Applies the first missing migration or, when there is none, the functions. */
+static bool step_apply(PGconn *pg, struct progress *p, struct err *err)
+{
+    p->applied = NULL;
+    if (!schema_is_ours(pg, err) || !sql_run(pg, bootstrap_sql, 0, NULL, err) ||
+        !migrations_compare(pg, p->known, p->count, &p->ahead, err))
+        return false;
+    if (p->ahead)
+        return true;
+    for (size_t i = 0; i < p->count; i++) {
+        if (p->known[i].text != NULL) {
+            p->applied = &p->known[i];
+            return migration_apply(pg, p->applied, err);
+        }
+    }
+    return functions_are_newer(pg, &p->newer, err) &&
+           (p->newer || functions_apply(pg, &p->functions, err));
+}
+
+/* A failed step leaves nothing behind. */
+static bool step_run(PGconn *pg, struct progress *p, struct err *err)
+{
+    if (step_begin(pg, err) && step_apply(pg, p, err) && sql_run(pg, "commit", 0, NULL, err))
+        return true;
+    int64_t restricted;
+    if (sql_number(pg,
+                   "rollback; select count(*) from pg_namespace where nspname = 'queen'"
+                   " and not has_schema_privilege(oid, 'create')",
+                   &restricted, NULL) &&
+        restricted > 0)
+        return err_prefix(err,
+                          "role %s cannot change the schema queen (run queenctl migrate as its "
+                          "owner, or use a separate database if another program owns it)",
+                          PQuser(pg));
+    return false;
+}
+
 static bool migrate_all(PGconn *pg, bool allow_newer, struct err *err)
 {
-    static struct migration known[MIGRATIONS_MAX];
-    size_t count, migrated = 0, functions = 0;
-    bool ahead, newer;
-    if (!migrations_known(known, &count, err) ||
-        !sql_run(pg, "set client_min_messages = warning", 0, NULL, err) || !migrate_lock(pg, err) ||
-        !sql_run(pg, bootstrap_sql, 0, NULL, err) ||
-        !migrations_compare(pg, known, count, &ahead, err))
+    static struct progress p;
+    size_t migrated = 0;
+    if (!migrations_known(p.known, &p.count, err))
         return false;
-    if (ahead && !allow_newer)
+    for (;; migrated++) {
+        if (!step_run(pg, &p, err))
+            return false;
+        if (p.applied == NULL)
+            break;
+        logger_info("migrate", "applied %s", p.applied->name);
+    }
+    if (p.ahead && !allow_newer)
         return err_set(err, "the database belongs to a newer release (--allow-newer leaves it as "
                             "it is)");
-    if (ahead) {
+    if (p.ahead) {
         (void)printf("the database belongs to a newer release: left as it is\n");
         return true;
     }
-    for (size_t i = 0; i < count; i++) {
-        if (known[i].text == NULL)
-            continue;
-        if (!migration_apply(pg, &known[i], err))
-            return false;
-        migrated++;
-    }
-    if (!functions_are_newer(pg, &newer, err) || (!newer && !functions_apply(pg, &functions, err)))
-        return false;
     (void)printf("schema %d: %zu migrations and %zu function files applied%s\n",
-                 count > 0 ? known[count - 1].number : 0, migrated, functions,
-                 newer ? "; the functions there belong to a newer release" : "");
+                 p.count > 0 ? p.known[p.count - 1].number : 0, migrated, p.functions,
+                 p.newer ? "; the functions there belong to a newer release" : "");
     return true;
 }
 
@@ -300,7 +339,7 @@ static void connections_warn(PGconn *pg, const struct settings *s)
                            " and coalesce(backend_type, 'client backend') = 'client backend'"
                            " and not (application_name like 'queen-%'" /* may be its own */
                            " and client_addr is not distinct from inet_client_addr())",
-                           &ignored);
+                           0, NULL, &ignored);
     int64_t needed = s->push_connections + s->pop_connections + s->ack_connections +
                      s->admin_connections + s->kv_connections + s->transaction_connections +
                      s->streams_connections + s->report_connections;
@@ -316,14 +355,11 @@ static void connections_warn(PGconn *pg, const struct settings *s)
 
 int migrate_run(const struct settings *settings, bool allow_newer)
 {
-    struct err err, ignored;
+    struct err err;
     PGconn *pg = ctl_connect(settings, &err);
-    bool locked = pg != NULL && encoding_check(pg, &err) && migrate_lock(pg, &err);
-    bool done = locked && migrate_all(pg, allow_newer, &err);
+    bool done = pg != NULL && encoding_check(pg, &err) && migrate_all(pg, allow_newer, &err);
     if (done)
         connections_warn(pg, settings);
-    if (locked)
-        (void)sql_run(pg, "select pg_advisory_unlock(" LOCK_KEY ")", 0, NULL, &ignored);
     PQfinish(pg);
     if (!done)
         logger_error("migrate", "%s", err.text);

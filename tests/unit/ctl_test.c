@@ -188,12 +188,13 @@ static void migration_fails(void **state)
     (void)state;
     schema_drop();
     ASK("create schema queen");
-    ASK("create table queen.log_segments (in_the_way int)");
+    ASK("create table queen.schema_migrations (number int, name text, checksum text)");
+    ASK("create domain queen.log_segments as int");
     assert_int_equal(ctl("migrate", NULL), 1);
     assert_true(file_has(output, "log_segments"));
     assert_int_equal(COUNT("queen.schema_migrations"), 0);
     assert_int_equal(COUNT("pg_class where relname = 'log_partitions'"), 0);
-    ASK("drop table queen.log_segments");
+    ASK("drop domain queen.log_segments");
     /* Nor does one that cannot be recorded. */
     ASK("alter table queen.schema_migrations add constraint never check (number <> 1)");
     assert_int_equal(ctl("migrate", NULL), 1);

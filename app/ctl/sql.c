@@ -1,0 +1,35 @@
+/* Blocking statements for the commands of queenctl. */
+#include "ctl/sql.h"
+
+#include <stdlib.h>
+
+PGresult *sql_rows(PGconn *pg, const char *sql, int count, const char *const *params,
+                   struct err *err)
+{
+    PGresult *r = params == NULL ? PQexec(pg, sql)
+                                 : PQexecParams(pg, sql, count, NULL, params, NULL, NULL, 0);
+    ExecStatusType status = PQresultStatus(r);
+    if (status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK)
+        return r;
+    (void)err_set(err, "%s", PQerrorMessage(pg));
+    PQclear(r);
+    return NULL;
+}
+
+bool sql_run(PGconn *pg, const char *sql, int count, const char *const *params, struct err *err)
+{
+    PGresult *r = sql_rows(pg, sql, count, params, err);
+    bool done = r != NULL;
+    PQclear(r);
+    return done;
+}
+
+bool sql_number(PGconn *pg, const char *sql, int64_t *out, struct err *err)
+{
+    PGresult *r = sql_rows(pg, sql, 0, NULL, err);
+    if (r == NULL)
+        return false;
+    *out = PQntuples(r) > 0 ? strtoll(PQgetvalue(r, 0, 0), NULL, 10) : 0;
+    PQclear(r);
+    return true;
+}
