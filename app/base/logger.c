@@ -1,19 +1,21 @@
-/* The operator's log on stderr. One write(2) a line, so lines of several processes never mix. */
+/* The operator's log. One write(2) a line, so lines of several processes never mix. */
 #include "base/logger.h"
 
 #include "base/clock.h"
-#include "base/logger_line.h"
+#include "base/logger_output.h"
+#include "base/settings.h"
 
 #include <errno.h>
 #include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 #include <xxhash.h>
 
 static const char *logger_program = "queen";
 static enum logger_level logger_max = LOGGER_INFO;
+static bool logger_json;
 
 void logger_init(const char *program, enum logger_level level)
 {
@@ -31,6 +33,32 @@ bool logger_set_level(const char *name, struct err *err)
         }
     }
     return err_set(err, "QUEEN_LOG_LEVEL=\"%s\" is not one of error, warn, info, debug", name);
+}
+
+/* A failed load may have stopped before this setting. */
+static const char *logger_setting(const char *loaded, const char *name, const char *otherwise)
+{
+    const char *value = loaded != NULL ? loaded : getenv(name);
+    return value != NULL && *value != '\0' ? value : otherwise;
+}
+
+bool logger_configure(const struct settings *s, struct err *err)
+{
+    const char *format = logger_setting(s->log_format, "QUEEN_LOG_FORMAT", "text");
+    logger_json = strcmp(format, "json") == 0;
+    if (!logger_output_open(logger_setting(s->log_output, "QUEEN_LOG_OUTPUT", "stderr"),
+                            logger_setting(s->run_dir, "QUEEN_RUN_DIR", "/run/queen"), err))
+        return false;
+    if (!logger_json && strcmp(format, "text") != 0)
+        return err_set(err, "QUEEN_LOG_FORMAT=\"%s\" is not text or json", format);
+    return s->log_level == NULL || logger_set_level(s->log_level, err);
+}
+
+bool logger_load_settings(struct settings *settings, struct err *err)
+{
+    *settings = (struct settings){0};
+    bool loaded = settings_load(settings, err);
+    return logger_configure(settings, err) && loaded;
 }
 
 /* How many lines of one kind were written lately. */
@@ -73,38 +101,48 @@ static bool logger_has_room(const char *target, const char *fmt, uint32_t *misse
     return room;
 }
 
-static void logger_emit(struct logger_entry *entry)
+bool logger_admit(struct logger_ticket *ticket, const char *kind)
+{
+    return ticket->level <= logger_max &&
+           logger_has_room(ticket->target, kind, &ticket->suppressed);
+}
+
+void logger_redeem(const struct logger_ticket *ticket, const struct logger_field *fields,
+                   size_t field_count)
 {
     int saved = errno;
     struct logger_line line;
-    entry->program = logger_program;
-    logger_line_text(&line, entry);
-    ssize_t ignored = write(STDERR_FILENO, line.text, line.n);
-    (void)ignored; /* nowhere left to report a log that cannot be written */
+    struct logger_entry entry = {.level = ticket->level,
+                                 .program = logger_program,
+                                 .target = ticket->target,
+                                 .message = ticket->message,
+                                 .fields = fields,
+                                 .field_count = field_count,
+                                 .suppressed = ticket->suppressed};
+    if (logger_json)
+        logger_line_json(&line, &entry);
+    else
+        logger_line_text(&line, &entry);
+    logger_output_write(&entry, &line);
     errno = saved;
-}
-
-static void logger_write(enum logger_level level, const char *target, const char *fmt, va_list ap)
-{
-    char text[2048];
-    struct logger_entry entry = {.level = level, .target = target, .message = text};
-    if (level > logger_max ||
-        (level <= LOGGER_WARN && !logger_has_room(target, fmt, &entry.suppressed)))
-        return;
-    (void)vsnprintf(text, sizeof text, fmt, ap);
-    logger_emit(&entry);
 }
 
 void logger_event(enum logger_level level, const char *target, const char *message,
                   const struct logger_field *fields, size_t field_count)
 {
-    struct logger_entry entry = {.level = level,
-                                 .target = target,
-                                 .message = message,
-                                 .fields = fields,
-                                 .field_count = field_count};
-    if (level <= logger_max && logger_has_room(target, message, &entry.suppressed))
-        logger_emit(&entry);
+    struct logger_ticket ticket = {.level = level, .target = target, .message = message};
+    if (logger_admit(&ticket, message))
+        logger_redeem(&ticket, fields, field_count);
+}
+
+static void logger_write(enum logger_level level, const char *target, const char *fmt, va_list ap)
+{
+    char text[2048];
+    struct logger_ticket ticket = {.level = level, .target = target, .message = text};
+    if (level > logger_max || (level <= LOGGER_WARN && !logger_admit(&ticket, fmt)))
+        return;
+    (void)vsnprintf(text, sizeof text, fmt, ap);
+    logger_redeem(&ticket, NULL, 0);
 }
 
 #define LOGGER_DEFINE(name, level)                                                                 \

@@ -97,13 +97,13 @@ void request_answer(struct request *r, int status, const char *content_type, str
     *body = (struct buf){0};
     request_input_report(r, status);
     answer_put_head(c, status, content_type, headers, r->answer.n);
+    if (s->config.answered != NULL)
+        s->config.answered(r, status, buf_slice(&r->answer), s->config.owner);
     if (status == 204 || slice_is(r->head.method, "HEAD"))
         buf_clear(&r->answer);
     /* The application is done with the body; a slow reader of the answer must not hold it. */
     buf_free(&r->body);
     body_memory_release(&s->memory, c);
-    if (s->config.answered != NULL)
-        s->config.answered(status, s->config.owner);
     if (r->answer.n > FCGI_SMALL_BYTES) {
         channel_submit(c, IO_WRITE);
         return;

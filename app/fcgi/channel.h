@@ -45,6 +45,7 @@ enum io_result {
 
 struct request {
     struct request_head head;
+    struct request_route route;
     struct buf body;
     size_t body_reserved; /* bytes of the body memory budget held */
     struct arena arena;

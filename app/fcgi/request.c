@@ -24,6 +24,16 @@ void request_add_header(struct request *r, const char *name, struct slice value)
     BUF_PUT_LITERAL(out, "\r\n");
 }
 
+void request_set_route(struct request *r, struct request_route route)
+{
+    r->route = route;
+}
+
+struct request_route request_route(const struct request *r)
+{
+    return r->route;
+}
+
 struct slice request_body(const struct request *r)
 {
     return buf_slice(&r->body);

@@ -16,6 +16,7 @@ struct request_head {
     struct slice authorization; /* header value or empty */
     struct slice id;            /* X-Request-Id: the caller's if it is usable, else generated */
     uint64_t content_length;
+    uint64_t received_us; /* clock_mono_us() when the head was read */
 };
 
 const struct request_head *request_head(const struct request *r);
@@ -28,6 +29,13 @@ struct slice request_header(const struct request *r, const char *name);
  * copied, with every byte outside printable ASCII replaced by '?'. nginx accepts 16 KiB of headers
  * in all, so callers bound what they take from users. */
 void request_add_header(struct request *r, const char *name, struct slice value);
+
+/* The route that took the request, for figures and logs. Literals; NULL until one is set. */
+struct request_route {
+    const char *method, *path;
+};
+void request_set_route(struct request *r, struct request_route route);
+struct request_route request_route(const struct request *r);
 
 /* The whole body, read before the application sees the request. */
 struct slice request_body(const struct request *r);

@@ -17,8 +17,8 @@ struct fcgi_server_config {
     uint64_t body_patience_ms; /* ... so long, and are answered 429 */
     /* A complete request. Called in the loop's thread; ends in exactly one request_answer(). */
     void (*handle)(struct request *r, void *owner);
-    /* Every answer, for counters. May be NULL. */
-    void (*answered)(int status, void *owner);
+    /* Every answer, for counters and logs, while the request can still be read. May be NULL. */
+    void (*answered)(struct request *r, int status, struct slice body, void *owner);
     /* Called once when, after fcgi_server_stop(), the last request was answered. */
     void (*drained)(void *owner);
     void *owner;

@@ -262,8 +262,7 @@ int main(int argc, char **argv)
     logger_init("queen-flusher", LOGGER_INFO);
     int signals = flusher_block_signals();
     flusher_raise_open_files();
-    if (!settings_load(&f.settings, &err) || !logger_set_level(f.settings.log_level, &err) ||
-        !flusher_start(&f, &err) ||
+    if (!logger_load_settings(&f.settings, &err) || !flusher_start(&f, &err) ||
         !loop_watch(f.loop, &f.signals, signals, EPOLLIN, flusher_signal, &err)) {
         logger_error("flusher", "cannot start: %s", err.text);
         return EXIT_FAILURE;

@@ -71,7 +71,7 @@ static bool keeper_watch_signals(struct keeper *k, struct err *err)
 
 static bool keeper_start(struct keeper *k, struct err *err)
 {
-    if (!settings_load(&k->settings, err) || !logger_set_level(k->settings.log_level, err))
+    if (!logger_load_settings(&k->settings, err))
         return false;
     k->loop = loop_new();
     if (!keeper_watch_signals(k, err) || !shm_attach(&k->settings, &k->shm, err) ||

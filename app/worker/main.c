@@ -3,6 +3,7 @@
 #include "base/program.h"
 #include "base/settings_names.h"
 #include "worker/ack/ack.h"
+#include "worker/core/observe.h"
 #include "worker/core/wake.h"
 #include "worker/pop/pop.h"
 #include "worker/push/push.h"
@@ -33,16 +34,6 @@ struct worker_process {
 static void worker_request(struct request *r, void *owner)
 {
     routes_dispatch(owner, r);
-}
-
-static void worker_answered(int status, void *owner)
-{
-    struct worker *w = owner;
-    WORKER_COUNT(w, requests, 1);
-    if (status >= 500)
-        WORKER_COUNT(w, responses_5xx, 1);
-    else if (status >= 400)
-        WORKER_COUNT(w, responses_4xx, 1);
 }
 
 static void worker_drained(void *owner)
@@ -175,7 +166,7 @@ static bool worker_start(struct worker_process *p, struct err *err)
         .max_body_memory = (size_t)s->max_memory_mb << 20,
         .body_patience_ms = (uint64_t)s->admit_hold_ms,
         .handle = worker_request,
-        .answered = worker_answered,
+        .answered = observe_answer,
         .drained = worker_drained,
         .owner = w,
     };
@@ -231,8 +222,7 @@ int main(int argc, char **argv)
         "Serves the HTTP API over FastCGI, on a listening socket that is its descriptor 0.");
     logger_init("queen-worker", LOGGER_INFO);
     int signals = worker_block_signals();
-    if (!settings_load(&p.w.settings, &err) || !logger_set_level(p.w.settings.log_level, &err) ||
-        !worker_start(&p, &err) ||
+    if (!logger_load_settings(&p.w.settings, &err) || !worker_start(&p, &err) ||
         !loop_watch(p.w.loop, &p.signals, signals, EPOLLIN, worker_signal, &err)) {
         logger_error("worker", "cannot start: %s", err.text);
         return EXIT_FAILURE;

@@ -152,6 +152,7 @@ static bool route_matches(const char *pattern, struct slice path, const struct s
 static void route_call(const struct route *route, struct worker *w, struct request *r,
                        const struct slice encoded[ROUTE_MAX_NAMES])
 {
+    request_set_route(r, (struct request_route){route->method, route->path});
     static const struct caller anyone = {.roles = ROLE_ADMIN};
     struct route_call c = {.w = w, .r = r, .caller = &anyone};
     for (int i = 0; i < ROUTE_MAX_NAMES; i++) {

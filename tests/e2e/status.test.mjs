@@ -189,11 +189,11 @@ describe('status', { concurrency: 4 }, () => {
             if (kind === 'HELP') helped = name;
             else if (kind === 'TYPE') {
                 assert.ok(name === helped && !(name in types), line);
-                assert.match(rest, name.endsWith('_total') ? /^counter$/ : /^gauge$/, line);
+                assert.match(rest, name.endsWith('_total') ? /^counter$/ : /^(gauge|histogram)$/, line);
                 types[family = name] = rest;
             } else {
                 const [, key, of, value] = line.match(/^((\w+)(?:\{\w+="(?:[^"\\]|\\["\\n])*"(?:,\w+="(?:[^"\\]|\\["\\n])*")*\})?) (\d+(?:\.\d+)?)$/) ?? [];
-                assert.ok(of === family && !(key in samples), line);
+                assert.ok((types[family] === 'histogram' ? of.replace(/_(bucket|sum|count)$/, '') : of) === family && !(key in samples), line);
                 samples[key] = Number(value);
             }
         }

@@ -4,6 +4,16 @@
 
 #include <sys/ioctl.h>
 
+/* The expected lines, followed only by a generated request id. */
+static void assert_head(const struct answer *a, const char *expected)
+{
+    int end = 0;
+    assert_int_equal(strncmp(a->head.p, expected, strlen(expected)), 0);
+    const char *rest = a->head.p + strlen(expected);
+    (void)sscanf(rest, "X-Request-Id: %*36[0-9a-f-]%n", &end);
+    assert_string_equal(rest + end, "\r\n");
+}
+
 static void a_kept_connection_is_used_again(void **state)
 {
     (void)state;
@@ -21,12 +31,12 @@ static void a_kept_connection_is_used_again(void **state)
     ask_on(fd, "/header", NULL, 0);
     struct answer a = wire_answer(fd);
     assert_int_equal(a.status, 201);
-    assert_string_equal(a.head.p, "Status: 201 Created\r\nContent-Type: application/json\r\n"
-                                  "Content-Length: 7\r\nX-One: 1\r\nX-Two: 2\r\n");
+    assert_head(&a, "Status: 201 Created\r\nContent-Type: application/json\r\n"
+                    "Content-Length: 7\r\nX-One: 1\r\nX-Two: 2\r\n");
     answer_free(&a);
     ask_on(fd, "/empty", NULL, 0);
     a = wire_answer(fd);
-    assert_string_equal(a.head.p, "Status: 204 No Content\r\n");
+    assert_head(&a, "Status: 204 No Content\r\n");
     assert_int_equal(a.body.n, 0);
     answer_free(&a);
     (void)close(fd);

@@ -154,8 +154,10 @@ static inline void echo_handle(struct request *r, void *owner)
     }
 }
 
-static inline void echo_answered(int status, void *owner)
+static inline void echo_answered(struct request *r, int status, struct slice body, void *owner)
 {
+    (void)r;
+    (void)body;
     (void)status;
     ((struct echo *)owner)->answers++;
 }

@@ -7,6 +7,7 @@
 #include "shm/maintenance.h"
 #include "shm/registry.h"
 #include "worker/status/host.h"
+#include "worker/status/prometheus_routes.h"
 
 #include <inttypes.h>
 
@@ -42,6 +43,19 @@ static void fusion_put(struct exposition *e, const char *name, uint64_t items, u
     buf_printf(e->out, "%s %.2f\n", name, (double)items / (double)batches);
 }
 
+/* A process that is stopped or hung writes no heartbeat and does not count. */
+static void processes_put(struct exposition *e, struct shm *shm)
+{
+    static const char help[] = "Live processes with a heartbeat in the last ten seconds.";
+    uint64_t live[SLOT_KEEPER + 1] = {0};
+    struct slot_info slot;
+    for (uint32_t i = 0; slot_read(shm, i, &slot); i++)
+        live[slot.kind] += slot.alive && slot.heartbeat_age_ms < 10 * SLOT_HEARTBEAT_MS;
+    sample_put(e, "queen_processes{kind=\"worker\"}", "gauge", help, live[SLOT_WORKER]);
+    sample_put(e, "queen_processes{kind=\"flusher\"}", "gauge", help, live[SLOT_FLUSHER]);
+    sample_put(e, "queen_processes{kind=\"keeper\"}", "gauge", help, live[SLOT_KEEPER]);
+}
+
 static void host_put(struct worker *w, struct buf *out)
 {
     struct exposition e = {.out = out};
@@ -72,6 +86,8 @@ static void host_put(struct worker *w, struct buf *out)
                registry.entries);
     sample_put(&e, "queen_ack_registry_evictions_total", "counter", "Entries evicted for room.",
                registry.evictions);
+    processes_put(&e, w->shm);
+    prometheus_put_routes(w->shm, out);
 }
 
 /* Scrapers wait for ten seconds as a rule; the host's figures must not be late for the rest. */

@@ -1,0 +1,24 @@
+/* What operators learn about requests: figures by route, and rate-limited log lines for failures
+ * and dead letters. Lines show a route's pattern, because a path can hold a lease id or a key. */
+#ifndef WORKER_OBSERVE_H
+#define WORKER_OBSERVE_H
+
+#include "worker/core/worker.h"
+
+/* Counts every answer, and logs one with a status of 400 or above. The server calls this. */
+void observe_answer(struct request *r, int status, struct slice body, void *worker);
+
+/* Logs a failure that the answer's status does not show. Call it before answering. */
+void observe_failure(struct request *r, int status, struct slice reason);
+
+/* Something that happened to one message. */
+struct observed_message {
+    const struct uuid *partition_id;
+    struct slice group, transaction_id, reason;
+};
+
+/* These copy what they need: the line is written once PostgreSQL has named the queue. */
+void observe_refused_ack(struct worker *w, struct request *r, struct observed_message message);
+void observe_dead_letter(struct worker *w, struct request *r, struct observed_message message);
+
+#endif

@@ -1,0 +1,55 @@
+-- metrics_backlog_v1: measures the backlog of queues and of consumer groups, for the scrapes of the next minute.
+--
+-- Parameters: p_series  how many queues, and how many groups, are kept
+--             p_probes  how many cursors may have their first pending segment looked up
+-- Returns:    {total, omitted, series: [[queue id, group or null for the whole queue, pending, age in seconds]]}.
+--             omitted counts the series that have a backlog and were not kept.
+-- Algorithm:  Counts come from watermarks and are exact. A queue's count is that of the slowest group in each
+--             partition; without a group, everything retained is pending. The cursors that lag most are probed.
+--             The others take the age of their newest message, which is a lower bound.
+--             Series are kept in turn by count and by age, so one old message is not crowded out.
+-- Tables:     log_partitions, log_consumers, log_segments (read)
+-- Locks:      none
+create or replace function queen.metrics_backlog_v1(p_series int, p_probes int)
+returns jsonb
+language sql stable
+set jit = off
+set work_mem = '32MB'
+as $$
+    with cursors as (
+        select p.queue_id, p.id, c.consumer_group, p.last_created_at, w.wanted,
+               greatest(p.last_offset - w.wanted + 1, 0) as pending
+        from queen.log_partitions p
+        left join queen.log_consumers c on c.partition_id = p.id
+        cross join lateral (select greatest(c.committed + 1, p.log_start) as wanted) as w
+    ), dated as materialized (
+        select c.queue_id, c.id, c.consumer_group, c.pending,
+               case when c.pending = 0 then null
+                    when c.place > p_probes then nullif(c.last_created_at, '-infinity')
+                    else (select h.created_at from queen.log_head_v1(c.id, c.wanted) as h) end as oldest
+        from (select x.*, row_number() over (order by x.pending desc) as place from cursors x) as c
+    ), series (queue_id, consumer_group, pending, oldest) as (
+        select d.queue_id, d.consumer_group, sum(d.pending), min(d.oldest)
+        from dated d where d.consumer_group is not null
+        group by d.queue_id, d.consumer_group
+        union all
+        select p.queue_id, null, sum(p.pending), min(p.oldest)
+        from (select d.queue_id, max(d.pending) as pending, min(d.oldest) as oldest
+              from dated d group by d.queue_id, d.id) as p
+        group by p.queue_id
+    ), ranked as (
+        select s.*, least(row_number() over (kind order by s.pending desc, s.queue_id, s.consumer_group),
+                          row_number() over (kind order by s.oldest, s.queue_id, s.consumer_group)) as rank
+        from series s
+        window kind as (partition by s.consumer_group is null)
+    ), chosen as (
+        select r.*, row_number() over (partition by r.consumer_group is null order by r.rank, r.oldest) <= p_series as kept
+        from ranked r
+    )
+    select jsonb_build_object(
+        'total', coalesce(sum(c.pending) filter (where c.consumer_group is null), 0),
+        'omitted', count(*) filter (where c.pending > 0 and not c.kept),
+        'series', coalesce(jsonb_agg(jsonb_build_array(c.queue_id, c.consumer_group, c.pending, queen.seconds_since_v1(c.oldest)))
+                               filter (where c.kept), '[]'))
+    from chosen c;
+$$;
