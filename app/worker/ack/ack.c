@@ -4,6 +4,7 @@
 
 #include "wire/json_field.h"
 #include "wire/json_write.h"
+#include "worker/core/observe.h"
 
 enum {
     ACK_MAX_ITEMS = 100000, /* bounds the memory of one request */
@@ -169,6 +170,19 @@ static void ack_write_item(struct buf *out, size_t index, const struct ack_item 
     buf_putc(out, '}');
 }
 
+/* Logs the first refused item only: the items of a batch tend to fail for one reason. */
+static void ack_log_refusal(const struct ack_request *ack)
+{
+    for (const struct ack_item *item = ack->items; item < ack->items + ack->count; item++) {
+        if (item->success)
+            continue;
+        struct observed_message message = {&item->group->partition_id, ack->consumer_group,
+                                           item->transaction_id, item->error};
+        observe_refused_ack(ack->w, ack->r, message);
+        return;
+    }
+}
+
 static void ack_answer(struct ack_request *ack)
 {
     struct buf body = {0};
@@ -179,6 +193,7 @@ static void ack_answer(struct ack_request *ack)
         return;
     }
     WORKER_COUNT(ack->w, ack_items, ack->count);
+    ack_log_refusal(ack);
     buf_reserve(&body, ack->count * 192 + 2);
     buf_putc(&body, '[');
     for (size_t i = 0; i < ack->count; i++) {

@@ -5,6 +5,7 @@
 
 #include "base/logger.h"
 #include "pg/result.h"
+#include "worker/core/observe.h"
 
 static const struct pg_statement read_statement = {
     .name = "poison",
@@ -85,7 +86,10 @@ static void dead_letter_file_done(struct pg_job *job, const struct pg_outcome *o
         return;
     }
     if (ok || g->pg.unsettled)
-        WORKER_COUNT(g->request->w, ack_dead_letters, 1);
+        observe_dead_letter(g->request->w, g->request->r,
+                            (struct observed_message){&g->partition_id, g->request->consumer_group,
+                                                      g->poison.transaction_id,
+                                                      ack_dead_letter_reason(g->items, g->count)});
     ack_group_released(g, true);
     ack_group_done(g);
 }

@@ -8,6 +8,7 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/core/admin.h"
+#include "worker/core/observe.h"
 
 enum {
     SCAN_SEGMENTS = 5000, /* most segments that a search opens */
@@ -184,7 +185,10 @@ static int dead_letter_render(struct admin_call *admin, const PGresult *r, struc
     buf_printf(body, "{\"success\":%s,", filed ? "true" : "false");
     message_write_address(body, call);
     if (filed) {
-        WORKER_COUNT(admin->w, ack_dead_letters, 1);
+        observe_dead_letter(admin->w, admin->r,
+                            (struct observed_message){.partition_id = &call->partition_id,
+                                                      .transaction_id = call->transaction_id,
+                                                      .reason = call->reason});
         BUF_PUT_LITERAL(body, ",\"dlqId\":");
         json_write_uuid(body, &call->letter_id);
         BUF_PUT_LITERAL(body, ",\"message\":\"Message moved to the dead-letter queue\"}");

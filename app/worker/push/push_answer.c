@@ -2,6 +2,7 @@
 #include "worker/push/push.h"
 
 #include "wire/json_write.h"
+#include "worker/core/observe.h"
 
 static void push_write_item(struct buf *out, size_t index, const struct push_item *item,
                             const char *failure)
@@ -59,6 +60,8 @@ static void push_answer(struct push_request *push)
     }
     buf_putc(&body, ']');
     int status = push->maintenance && tally[PUSH_FAILED] > 0 ? 500 : 201;
+    if (tally[PUSH_FAILED] > 0)
+        observe_failure(push->r, status, slice_of(push->failure));
     request_answer(push->r, status, NULL, (struct slice){0}, &body);
 }
 

@@ -6,6 +6,7 @@
 #include "shm/registry.h"
 #include "wire/json_write.h"
 #include "worker/ack/ack.h"
+#include "worker/core/observe.h"
 #include "worker/core/wake.h"
 #include "worker/streams/stream_sinks.h"
 
@@ -301,6 +302,7 @@ static void cycle_answer(struct cycle *c, const PGresult *r, int row)
     buf_put_int(&body, failed ? 0 : (int64_t)c->op_count);
     BUF_PUT_LITERAL(&body, ",\"push_results\":");
     if (failed) {
+        observe_failure(c->r, 200, pg_get_bytes(r, row, CYCLE_ERROR));
         BUF_PUT_LITERAL(&body, "[],\"ack_result\":null,\"error\":");
         json_write_string(&body, pg_get_bytes(r, row, CYCLE_ERROR));
     } else {

@@ -3,6 +3,7 @@
 
 #include "wire/hex.h"
 #include "wire/json_write.h"
+#include "worker/core/observe.h"
 #include "worker/core/wake.h"
 #include "worker/push/push_bind.h"
 
@@ -46,11 +47,23 @@ void transaction_refuse(struct transaction *t, const struct txn_refusal *refusal
 {
     struct buf body = {0};
     WORKER_COUNT(t->w, transactions_rolled_back, 1);
+    observe_failure(t->r, refusal->status, slice_of(refusal->text.text));
     write_failure(t, refusal, &body);
     if (detail.n > 0)
         write_precondition(t, detail, &body);
     buf_putc(&body, '}');
     request_answer(t->r, refusal->status, NULL, (struct slice){0}, &body);
+}
+
+static void cursor_log_dead_letter(const struct transaction *t, const struct txn_cursor *c)
+{
+    struct observed_message message = {.partition_id = &c->partition_id,
+                                       .group = c->group,
+                                       .reason = ack_dead_letter_reason(c->acks, c->count)};
+    for (size_t i = 0; i < c->count; i++)
+        if (c->acks[i]->dlq)
+            message.transaction_id = c->acks[i]->transaction_id;
+    observe_dead_letter(t->w, t->r, message);
 }
 
 /* Index of an operation, for the error text. */
@@ -213,7 +226,7 @@ static void note_acks(struct transaction *t, struct json_value acks)
         for (size_t i = 0; i < c->count; i++)
             c->acks[i]->dlq = dead && memcmp(&c->acks[i]->hash, &hash, sizeof hash) == 0;
         if (dead)
-            WORKER_COUNT(w, ack_dead_letters, 1);
+            cursor_log_dead_letter(t, c);
         struct uuid key = scope_registry_key(t->pg.job.scope, &c->partition_id);
         if (!c->recognised && w->settings.ack_registry)
             registry_drop(w->shm, &key, c->group, uuid_parse(c->lease, &lease) ? &lease : NULL);
