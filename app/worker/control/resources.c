@@ -66,7 +66,9 @@ void resources_handle_depth(const struct route_call *c)
 {
     struct report *report = report_new(c->w, c->r, &depth_statement);
     report->not_found = queue_not_found;
-    if (report_queue(report, 0, c->names[0]) && report_query_name(report, "group", 1))
+    if (!report_queue(report, 0, c->names[0]) || !report_query_name(report, "group", 1))
+        return;
+    if (report->call.text[1].n > 0 || report_query_name(report, "consumerGroup", 1))
         resources_page(report);
 }
 

@@ -1,7 +1,9 @@
 /* Filters, paging and columns of listings. */
 #include "worker/core/listing.h"
 
+#include "wire/input.h"
 #include "wire/json_write.h"
+#include "wire/timestamp.h"
 #include "wire/uri.h"
 
 bool listing_read_text(struct request *r, struct slice query, const char *name, struct slice *out)
@@ -9,6 +11,8 @@ bool listing_read_text(struct request *r, struct slice query, const char *name, 
     struct err err;
     *out = SLICE_LITERAL("");
     bool ok = uri_param_text(query, name, request_arena(r), out, &err);
+    if (ok && (strcmp(name, "from") == 0 || strcmp(name, "to") == 0))
+        ok = timestamp_normalize(name, request_arena(r), out, &err);
     int status = !ok ? 400 : out->n == 0 ? 0 : scope_field(scope_of(r), name, out, &err);
     if (status != 0)
         request_answer_error(r, status, "%s", err.text);
@@ -26,8 +30,8 @@ bool listing_read_page(struct request *r, struct slice query, int64_t default_li
         request_answer_error(r, 400, "%s", err.text);
         return false;
     }
-    *limit = *limit < 1 ? 1 : *limit > LISTING_MAX_LIMIT ? LISTING_MAX_LIMIT : *limit;
-    *offset = *offset < 0 ? 0 : *offset > INT32_MAX ? INT32_MAX : *offset;
+    *limit = input_clamp("limit", *limit, 1, LISTING_MAX_LIMIT);
+    *offset = input_clamp("offset", *offset, 0, INT32_MAX);
     return true;
 }
 

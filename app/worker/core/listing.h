@@ -7,7 +7,8 @@
 
 enum { LISTING_MAX_LIMIT = 1000 };
 
-/* A filter, checked as names are; absent and empty are ''. False: refused and answered. */
+/* A filter, checked as names are; absent and empty are ''. `from` and `to` are read as times.
+ * False: refused and answered. */
 MUST_CHECK bool listing_read_text(struct request *r, struct slice query, const char *name,
                                   struct slice *out);
 

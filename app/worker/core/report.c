@@ -1,7 +1,9 @@
 /* Calls that PostgreSQL answers. */
 #include "worker/core/report.h"
 
+#include "wire/input.h"
 #include "wire/uri.h"
+#include "worker/core/listing.h"
 
 static void report_build(struct pg_job *job, struct pg_params *params)
 {
@@ -46,22 +48,10 @@ bool report_query(struct report *report, const char *const *names, size_t count,
 {
     struct request *r = report->call.r;
     struct slice query = report_query_text(report);
-    struct err err;
-    for (size_t i = 0; i < count; i++) {
-        struct slice *value = &report->call.text[first + i];
-        bool ok = uri_param_text(query, names[i], request_arena(r), value, &err);
-        int status = !ok ? 400 : value->n > 0 ? scope_field(scope_of(r), names[i], value, &err) : 0;
-        if (status != 0) {
-            request_answer_error(r, status, "%s", err.text);
+    for (size_t i = 0; i < count; i++)
+        if (!listing_read_text(r, query, names[i], &report->call.text[first + i]))
             return false;
-        }
-    }
     return true;
-}
-
-static int64_t report_bound(int64_t value, int64_t low, int64_t high)
-{
-    return value < low ? low : value > high ? high : value;
 }
 
 bool report_page(struct report *report, int64_t dflt, int64_t most, size_t first)
@@ -74,8 +64,8 @@ bool report_page(struct report *report, int64_t dflt, int64_t most, size_t first
         request_answer_error(report->call.r, 400, "%s", err.text);
         return false;
     }
-    report->call.number[first] = report_bound(limit, 1, most);
-    report->call.number[first + 1] = report_bound(offset, 0, INT32_MAX);
+    report->call.number[first] = input_clamp("limit", limit, 1, most);
+    report->call.number[first + 1] = input_clamp("offset", offset, 0, INT32_MAX);
     return true;
 }
 
