@@ -4,14 +4,16 @@
 
 #include "worker/core/admin.h"
 
+#include "fcgi/request_input.h"
 #include "shm/board.h"
-#include "wire/json.h"
+#include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/core/wake.h"
 
 static const struct pg_statement configure_statement = {
     .name = "configure",
-    .sql = "select queen.configure_v1($1, $2::jsonb)::text",
+    .sql = "select answer::text, queen.configure_warnings_v1($2::jsonb, answer -> 'options')::text"
+           " from queen.configure_v1($1, $2::jsonb) as answer",
     .param_count = 2,
     .types = {PG_TEXT, PG_TEXT}};
 
@@ -22,29 +24,70 @@ static void configure_build(struct pg_job *job, struct pg_params *params)
     pg_param_text(params, call->text[1]);
 }
 
+static void configure_warn(struct request *r, struct slice warnings)
+{
+    struct json_value list, warning;
+    if (!json_validate(warnings, &list, NULL))
+        return;
+    for (struct json_iter it = json_iterate(list); json_next(&it, &warning);) {
+        struct slice text = json_prose(warning, request_arena(r));
+        request_warn(r, "%.*s", SLICE_ARGS(text));
+    }
+}
+
 static int configure_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     /* The next pop sees the new options (contract 2, section 1). */
     wake_send(call->w, table_hash(call->text[0], (struct slice){0}), 0, 0);
+    configure_warn(call->r, pg_get_bytes(r, 0, 1));
     buf_put_slice(body, pg_get_bytes(r, 0, 0));
     return 200;
+}
+
+/* Reads the queue's name, and the JSON that SQL takes the options from. */
+static bool configure_read(struct request *r, struct slice *name, struct slice *json,
+                           struct err *err)
+{
+    struct json_value body, queue, options, mode, namespace, task;
+    const struct json_field fields[] = {{"queue", &queue},
+                                        {"options", &options},
+                                        {"mode", &mode},
+                                        {"namespace", &namespace},
+                                        {"task", &task}};
+    if (!json_field_document(request_body(r), &body, err) ||
+        !json_field_peek(body, JSON_FIELDS(fields), err))
+        return false;
+    if (queue.type != JSON_STRING)
+        return err_set(err, "queue is required and must be a string");
+    if (!json_field_string(queue, "queue", request_arena(r), name, err))
+        return false;
+    *json = body.raw;
+    /* Without an object, the options are at the top level. PHP writes an empty object as []. */
+    if (!json_present(options) || slice_is(options.raw, "[]"))
+        return true;
+    if (options.type != JSON_OBJECT)
+        return err_set(err, "options must be an object such as {\"leaseTime\":60}, found %s",
+                       json_type_name(options.type));
+    if (!json_field_pick(body, JSON_FIELDS(fields), err))
+        return false;
+    struct buf exact = {0}; /* SQL knows the names in one letter case only */
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+        buf_printf(&exact, "%c\"%s\":", i == 0 ? '{' : ',', fields[i].name);
+        buf_put_slice(&exact,
+                      json_present(*fields[i].out) ? fields[i].out->raw : SLICE_LITERAL("null"));
+    }
+    buf_putc(&exact, '}');
+    *json = arena_copy(request_arena(r), buf_slice(&exact));
+    buf_free(&exact);
+    return true;
 }
 
 void configure_handle(const struct route_call *c)
 {
     struct request *r = c->r;
     struct err err;
-    struct json_value body, queue;
-    struct slice name;
-    const struct json_field fields[] = {{"queue", &queue}};
-    bool ok = json_validate(request_body(r), &body, &err);
-    if (ok && body.type != JSON_OBJECT)
-        ok = err_set(&err, "expected an object, found %s", json_type_name(body.type));
-    ok = ok && json_pick(body, fields, 1, &err);
-    if (ok && queue.type != JSON_STRING)
-        ok = err_set(&err, "queue is required and must be a string");
-    ok = ok && json_string(queue, request_arena(r), &name, &err);
-    if (!ok) {
+    struct slice name, body;
+    if (!configure_read(r, &name, &body, &err)) {
         request_answer_error(r, 400, "bad body: %s", err.text);
         return;
     }
@@ -57,7 +100,7 @@ void configure_handle(const struct route_call *c)
     struct admin_call *call =
         admin_call_new(c->w, r, c->w->admin_lane, &configure_statement, configure_build);
     call->text[0] = name;
-    call->text[1] = body.raw;
+    call->text[1] = body;
     call->render = configure_render;
     admin_call_start(call);
 }
