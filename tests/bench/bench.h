@@ -5,11 +5,21 @@
 #include "client.h"
 #include "histogram.h"
 
-enum bench_step { STEP_GET, STEP_PUSH, STEP_POP, STEP_ACK, STEP_DELIVERY, STEP_COUNT };
+enum bench_step {
+    STEP_GET,
+    STEP_PUSH,
+    STEP_POP,
+    STEP_ACK,
+    STEP_DELIVERY,
+    STEP_KV,
+    STEP_RENEW,
+    STEP_COUNT
+};
 
 struct bench {
     struct loop *loop;
     struct sockaddr_in address;
+    struct sockaddr_in second_address; /* of --second-port; otherwise the same */
     /* Options. */
     const char *scenario, *target;
     const char *file;   /* of lease and ack */
@@ -47,6 +57,13 @@ bool bench_pushed(struct bench *b, int status, struct slice answer);
 
 /* Appends the path of a pop. */
 void bench_pop_target(struct bench *b, struct buf *out, int queue, bool wait);
+struct bench_message {
+    struct slice id, partition, lease;
+};
+/* Reads the next message of a pop's answer, moves the answer behind it and counts the delivery. */
+bool bench_message_next(struct bench *b, struct slice *answer, struct bench_message *m);
+/* Appends the JSON members that complete the message. */
+void bench_ack_members(const struct bench_message *m, struct buf *out);
 /* Appends the body of an ack for the next messages, `most` at most, of a pop's answer; moves the
  * answer behind them and counts their delivery. Returns their number; with 0 nothing is appended.
  */
@@ -64,6 +81,7 @@ struct scenario {
     void (*start)(struct bench *b);
 };
 extern const struct scenario scenario_get, scenario_push, scenario_cycle, scenario_drain,
-    scenario_lease, scenario_ack, scenario_wake;
+    scenario_lease, scenario_ack, scenario_wake, scenario_each, scenario_last, scenario_remote,
+    scenario_step, scenario_step_kv, scenario_renew, scenario_kv;
 
 #endif

@@ -2,10 +2,11 @@
 //
 //   QUEEN_BENCH_SECONDS (5)    of a step
 //   QUEEN_BENCH_MINUTES (10)   of the mixed run
-//   QUEEN_BENCH_ONLY=a,c       these parts only, and prints only; parts: baselines, peers, a ... l, plans
+//   QUEEN_BENCH_ONLY=a,c       these parts only, and prints only; parts: baselines, peers, a ... l, patterns, plans
 //
 // Exit code 1 when a run had errors; a missed target is none.
 import { baselines } from './baselines.mjs';
+import { patterns } from './patterns.mjs';
 import { peers } from './peers.mjs';
 import { plans } from './plans.mjs';
 import { line, note, round, writePage } from './report.mjs';
@@ -51,6 +52,7 @@ const parts = {
     j: scenarios.payloads,
     k: scenarios.workers,
     l: mixed,
+    patterns: () => patterns(failed),
     plans,
 };
 

@@ -93,24 +93,38 @@ static bool bench_string(struct slice *answer, const char *key, struct slice *va
     return true;
 }
 
+bool bench_message_next(struct bench *b, struct slice *answer, struct bench_message *m)
+{
+    struct slice time; /* ends at the quote of the next key */
+    if (!bench_string(answer, "\"transactionId\":\"", &m->id) ||
+        !bench_string(answer, "{\"t\":", &time) ||
+        !bench_string(answer, "\"partitionId\":\"", &m->partition) ||
+        !bench_string(answer, "\"leaseId\":\"", &m->lease))
+        return false;
+    bench_done(b, STEP_DELIVERY, strtoull(time.p, NULL, 10), 1);
+    return true;
+}
+
+void bench_ack_members(const struct bench_message *m, struct buf *out)
+{
+    buf_printf(out,
+               "\"transactionId\":\"%.*s\",\"partitionId\":\"%.*s\",\"leaseId\":\"%.*s\","
+               "\"status\":\"completed\"",
+               SLICE_ARGS(m->id), SLICE_ARGS(m->partition), SLICE_ARGS(m->lease));
+}
+
 int bench_ack_body(struct bench *b, struct slice *answer, int most, struct buf *out)
 {
-    struct slice id, time, partition, lease;
+    struct bench_message m;
     int count = 0;
-    /* The time ends at the quote of the next key. */
-    while (count < most && bench_string(answer, "\"transactionId\":\"", &id) &&
-           bench_string(answer, "{\"t\":", &time) &&
-           bench_string(answer, "\"partitionId\":\"", &partition) &&
-           bench_string(answer, "\"leaseId\":\"", &lease)) {
-        bench_done(b, STEP_DELIVERY, strtoull(time.p, NULL, 10), 1);
+    while (count < most && bench_message_next(b, answer, &m)) {
         if (count++ == 0)
             BUF_PUT_LITERAL(out, "{\"consumerGroup\":\"bench\",\"acknowledgments\":[");
         else
             buf_putc(out, ',');
-        buf_printf(out,
-                   "{\"transactionId\":\"%.*s\",\"partitionId\":\"%.*s\",\"leaseId\":\"%.*s\","
-                   "\"status\":\"completed\"}",
-                   SLICE_ARGS(id), SLICE_ARGS(partition), SLICE_ARGS(lease));
+        buf_putc(out, '{');
+        bench_ack_members(&m, out);
+        buf_putc(out, '}');
     }
     if (count > 0)
         BUF_PUT_LITERAL(out, "]}");

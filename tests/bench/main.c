@@ -8,13 +8,15 @@
 #include <string.h>
 
 static const struct scenario *const scenarios[] = {
-    &scenario_get,   &scenario_push, &scenario_cycle, &scenario_drain,
-    &scenario_lease, &scenario_ack,  &scenario_wake};
+    &scenario_get,  &scenario_push,    &scenario_cycle, &scenario_drain, &scenario_lease,
+    &scenario_ack,  &scenario_wake,    &scenario_each,  &scenario_last,  &scenario_remote,
+    &scenario_step, &scenario_step_kv, &scenario_renew, &scenario_kv};
 
 static _Noreturn void usage(void)
 {
     fprintf(stderr, "usage: loadgen --scenario NAME [options]\n"
                     "  --port N          nginx on 127.0.0.1 (6632)\n" OPTIONS_HELP
+                    "  --second-port N   another host, for half of the producers and for remote\n"
                     "  --partitions N    spread in a queue (1)\n"
                     "  --spread N        partitions that the messages of one push go to (1)\n"
                     "  --rate R          messages a second, open loop; 0 = closed loop (0)\n"

@@ -9,19 +9,25 @@ export const loadgen = path.join(process.env.QUEEN_BUILD_DIR || path.join(checko
 export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /* {nginx, worker, flusher, keeper, postgres}: {cpu, mib} of each part. */
-export function parts(instance) {
-    const { nginx, worker, flusher, keeper, postmaster: postgres } = instance.pids();
-    return Object.fromEntries(Object.entries({ nginx, worker, flusher, keeper, postgres }).map(([name, pids]) => [name, usage(pids)]));
+export function parts(...instances) {
+    const pids = instances.map((instance) => instance.pids());
+    const kinds = { nginx: 'nginx', worker: 'worker', flusher: 'flusher', keeper: 'keeper', postgres: 'postmaster' };
+    return Object.fromEntries(Object.entries(kinds).map(([name, kind]) => [name, usage(pids.flatMap((host) => host[kind]))]));
 }
 
 /* Commits are counted by transaction ids, and WAL by its position: the statistics views learn of a
  * session's work up to ten seconds late. A commit that wrote nothing is in neither. */
 async function database(instance) {
     return JSON.parse(await instance.psql(
-        `select json_build_object('commits', pg_snapshot_xmax(pg_current_snapshot())::text::bigint, 'walBytes', pg_current_wal_insert_lsn() - '0/0',
+        `select json_build_object('xid', pg_snapshot_xmax(pg_current_snapshot())::text::bigint, 'walBytes', pg_current_wal_insert_lsn() - '0/0',
             'statements', (select sum(calls) from pg_stat_statements),
             'stored', (select coalesce(sum(last_offset + 1), 0) from queen.log_partitions),
             'consumed', (select coalesce(sum(committed + 1), 0) from queen.log_consumers))`));
+}
+
+/* Subtransactions have ids of their own, but share the time of their commit. */
+async function commitsBetween(instance, from, to) {
+    return Number(await instance.psql(`select count(distinct pg_xact_commit_timestamp(x::text::xid)) from generate_series(${from}, ${to - 1}) x`));
 }
 
 async function counters(instance) {
@@ -34,6 +40,7 @@ async function startMeasured({ modules = [], ...options }) {
     try {
         await instance.psql(`alter system set shared_preload_libraries = ${['pg_stat_statements', ...modules]}`);
         await instance.psql('alter system set max_connections = 200'); // the baselines have clients of their own
+        await instance.psql('alter system set track_commit_timestamp = on');
         await instance.down();
         await instance.up();
         await instance.psql('create extension pg_stat_statements');
@@ -126,16 +133,17 @@ export async function idle(instance, seconds) {
 
 /* Runs the load generator with the options and returns its figures with the differences of processor
  * time, of what PostgreSQL did and of the product's counters over the whole run. A run with errors
- * is no measurement: it throws. */
-export async function measure(instance, options) {
-    const before = { db: await database(instance), counters: await counters(instance), parts: parts(instance) };
+ * is no measurement: it throws. second: another host on the same database. */
+export async function measure(instance, options, second) {
+    const hosts = second ? [instance, second] : [instance];
+    const before = { db: await database(instance), counters: await Promise.all(hosts.map(counters)), parts: parts(...hosts) };
     const started = process.hrtime.bigint();
-    const load = await generate(asArguments({ port: instance.port, ...options }));
+    const load = await generate(asArguments({ port: instance.port, 'second-port': hosts.at(-1).port, ...options }));
     const seconds = Number(process.hrtime.bigint() - started) / 1e9;
     if (load.loadgen.errors > 0) throw new Error(`${load.loadgen.errors} requests failed under --scenario ${options.scenario}`);
-    const after = { parts: parts(instance), db: await database(instance), counters: await counters(instance) };
+    const after = { parts: parts(...hosts), db: await database(instance), counters: await Promise.all(hosts.map(counters)) };
     const db = (name) => after.db[name] - before.db[name];
-    const count = (name) => after.counters[name] - before.counters[name];
+    const count = (name) => hosts.reduce((sum, _, i) => sum + after.counters[i][name] - before.counters[i][name], 0);
     const { connections = 64, messages = 1, queues = 1, batch = 100 } = options;
     compare('pushed', load.loadgen.pushed, db('stored'), connections * messages);
     compare('acknowledged', load.loadgen.acked, db('consumed'), (connections + queues) * batch);
@@ -143,7 +151,7 @@ export async function measure(instance, options) {
         load,
         seconds,
         ...difference(before.parts, after.parts, seconds),
-        commits: db('commits'),
+        commits: await commitsBetween(instance, before.db.xid, after.db.xid),
         walBytes: db('walBytes'),
         statements: db('statements'),
         count,

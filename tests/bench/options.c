@@ -64,6 +64,7 @@ static void options_parse(struct options *o, int argc, char **argv, void (*usage
     struct bench *b = o->b;
     const struct option_field fields[] = {
         {"port", OPTION_INT, &o->port},
+        {"second-port", OPTION_INT, &o->second_port},
         {"scenario", OPTION_TEXT, &b->scenario},
         {"connections", OPTION_INT, &b->connections},
         {"messages", OPTION_INT, &b->messages},
@@ -116,5 +117,8 @@ void options_read(struct options *o, struct bench *b, int argc, char **argv,
     b->address = (struct sockaddr_in){.sin_family = AF_INET,
                                       .sin_port = htons((uint16_t)o->port),
                                       .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    b->second_address = b->address;
+    if (o->second_port != 0)
+        b->second_address.sin_port = htons((uint16_t)o->second_port);
     b->loop = loop_new();
 }

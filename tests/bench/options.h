@@ -6,7 +6,7 @@
 
 struct options {
     struct bench *b; /* most options are its fields */
-    int port, warmup, cpu;
+    int port, second_port, warmup, cpu;
     /* Of peer-loadgen only. */
     const char *peer;
     uint64_t expect; /* messages that are there to be consumed; 0 = unknown */

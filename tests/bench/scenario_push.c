@@ -88,7 +88,9 @@ void pushers_start(struct bench *b, int count)
         struct pusher *p = mem_zalloc(sizeof *p);
         p->b = b;
         p->number = i;
-        client_init(&p->client, b->loop, &b->address, pusher_answered, p);
+        /* Halves, not odd and even: those would never share a partition. */
+        client_init(&p->client, b->loop, 2 * i < count ? &b->address : &b->second_address,
+                    pusher_answered, p);
         if (b->rate <= 0) {
             pusher_send(p, 0);
             continue;

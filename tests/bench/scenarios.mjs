@@ -12,7 +12,7 @@ const acked = (m) => m.load.ack.msgs_per_s;
 const delivered = (m) => m.load.delivery.msgs_per_s;
 
 /* Stores so many messages, 100 a request unless told otherwise. */
-async function fill(instance, expect, options) {
+export async function fill(instance, expect, options) {
     const load = await generate(asArguments({ port: instance.port, scenario: 'push', messages: 100, seconds: 120, warmup: 0, expect, ...options }));
     if (load.loadgen.errors > 0 || load.loadgen.pushed !== expect) throw new Error(`only ${load.loadgen.pushed} of ${expect} messages could be stored`);
 }

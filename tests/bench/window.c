@@ -8,7 +8,8 @@
 #include <string.h>
 #include <sys/resource.h>
 
-static const char *const steps[STEP_COUNT] = {"get", "push", "pop", "ack", "delivery"};
+static const char *const steps[STEP_COUNT] = {"get",      "push", "pop",  "ack",
+                                              "delivery", "kv",   "renew"};
 
 static double cpu_seconds(void)
 {
