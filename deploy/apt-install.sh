@@ -43,13 +43,14 @@ apt_install_stopped() {
     } || return 1
     apt_step 'unpacking and configuring packages' install "$@" || return 1
     # Not to be started at the next boot either: a package's service has the package's name,
-    # except nginx-light's.
+    # except nginx-light's and etcd-server's.
     command -v systemctl >/dev/null || return 0
     local package
     for package in "$@"; do
         case $package in
         nginx-light) systemctl -q disable nginx || true ;;
-        postgresql | *-server) systemctl -q disable "$package" || true ;;
+        etcd-server) systemctl -q disable etcd || true ;;
+        patroni | pgbouncer | postgresql | *-server) systemctl -q disable "$package" || true ;;
         esac
     done
 }

@@ -4,15 +4,25 @@
 #include "worker/core/admin.h"
 
 #include "base/version.h"
+#include "pg/result.h"
+#include "schema_version.h"
+#include "shm/liveness.h"
+
+#include <string.h>
 
 enum { HEALTH_DEADLINE_MS = 2000 };
 
+/* The schema's version, or 0 until the first migrate has applied the functions. */
 static const struct pg_statement ping_statement = {
-    .name = "ping", .sql = "select 1", .param_count = 0};
+    .name = "ping",
+    .sql = "select coalesce(max(number), 0) from queen.schema_migrations"
+           " where exists (select from queen.schema_functions)",
+    .param_count = 0};
 
 struct health_check {
     struct pg_job job;
     struct request *r;
+    struct shm *shm;
 };
 
 static void health_build(struct pg_job *job, struct pg_params *params)
@@ -21,25 +31,39 @@ static void health_build(struct pg_job *job, struct pg_params *params)
     (void)params;
 }
 
-static void health_answer(struct request *r, bool connected)
+/* NULL when the database gave no answer about it. */
+static const char *schema_state(const struct pg_outcome *outcome)
 {
+    if (outcome->status == PG_DONE)
+        return pg_get_int4(outcome->result, 0, 0) >= QUEEN_SCHEMA_VERSION ? "ready" : "outdated";
+    if (strcmp(outcome->sqlstate, "42501") == 0) /* insufficient privilege */
+        return "forbidden";
+    return strncmp(outcome->sqlstate, "42", 2) == 0 ? "missing" : NULL;
+}
+
+/* Push, pop and ack work without the flusher and the keeper, so they do not decide the status. */
+static void health_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    const struct health_check *check = TABLE_OWNER(job, struct health_check, job);
+    const char *schema = schema_state(outcome);
+    bool healthy = schema != NULL && strcmp(schema, "ready") == 0;
     struct buf body = {0};
     buf_printf(&body,
                "{\"status\":\"%s\",\"database\":\"%s\",\"engine\":\"" QUEEN_ENGINE
-               "\",\"version\":\"" QUEEN_VERSION "\"}",
-               connected ? "healthy" : "unhealthy", connected ? "connected" : "disconnected");
-    request_answer(r, connected ? 200 : 503, NULL, (struct slice){0}, &body);
-}
-
-static void health_done(struct pg_job *job, const struct pg_outcome *outcome)
-{
-    health_answer(TABLE_OWNER(job, struct health_check, job)->r, outcome->status == PG_DONE);
+               "\",\"version\":\"" QUEEN_VERSION
+               "\",\"schema\":\"%s\",\"flusher\":\"%s\",\"keeper\":\"%s\"}",
+               healthy ? "healthy" : "unhealthy", schema != NULL ? "connected" : "disconnected",
+               schema != NULL ? schema : "unknown",
+               liveness_name(liveness_of(check->shm, SLOT_FLUSHER)),
+               liveness_name(liveness_of(check->shm, SLOT_KEEPER)));
+    request_answer(check->r, healthy ? 200 : 503, NULL, (struct slice){0}, &body);
 }
 
 void health_handle(const struct route_call *c)
 {
     struct health_check *check = arena_zarray(request_arena(c->r), 1, sizeof *check);
     check->r = c->r;
+    check->shm = c->w->shm;
     check->job.statement = &ping_statement;
     check->job.build = health_build;
     check->job.done = health_done;

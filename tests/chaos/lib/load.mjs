@@ -11,7 +11,7 @@ export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /* Short, so that a batch whose consumer never heard of it comes back soon. */
 const LEASE_SECONDS = 3;
-const GROUP = 'chaos';
+export const GROUP = 'chaos';
 
 export class Load {
     constructor(instance, { producers = 4, partitionsEach = 3, consumers = 8, itemsEach = 4, patienceMs = 30000 } = {}) {

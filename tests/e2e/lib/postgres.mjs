@@ -75,6 +75,10 @@ class Postgres {
         return psql(databaseUrl([this], login), sql);
     }
 
+    log() {
+        return fs.readFileSync(path.join(this.dir, 'log'), 'utf8');
+    }
+
     signal(name) {
         return signalPostgres(this.data, name);
     }
