@@ -12,7 +12,7 @@ CFLAGS  := -O1 -g -fno-omit-frame-pointer -fsanitize=$(SANITIZE) -fno-sanitize-r
 endif
 CPPFLAGS := -D_GNU_SOURCE -Iapp -isystem $(PG_INC) -I$(BUILD)
 ALL_CFLAGS := -std=c17 $(WARN) $(CFLAGS) -pthread -MMD -MP
-LDLIBS  := -Wl,--as-needed -lpq -lzstd -lxxhash -lfcgi -ljson-c -luuid -lsystemd -lrt
+LDLIBS  := -Wl,--as-needed -lpq -lzstd -lxxhash -lfcgi -lcrypto -lcurl -ljson-c -luuid -lsystemd -lrt
 
 # $(call show,VERB) before a command prints a short line in its place, $(Q) nothing. V=1 shows all.
 ifneq ($(V),1)
@@ -22,7 +22,7 @@ endif
 # One line for each folder that has something to compile.
 show_folder = $(if $(shown_$(<D)),$(Q),$(eval shown_$(<D) := yes)$(call show,compiling,$(<D)))
 
-LIBS    := base wire log shm pg fcgi
+LIBS    := base wire auth log shm pg fcgi
 LIB_SRC := $(foreach d,$(LIBS),$(wildcard app/$d/*.c))
 LIB_OBJ := $(LIB_SRC:%.c=$(BUILD)/%.o)
 PROGRAMS := worker flusher keeper pool ctl

@@ -55,16 +55,53 @@ static const char *settings_text(const char *name, const char *dflt)
     return v == NULL ? dflt : v;
 }
 
+enum { SECRET_MAX_BYTES = 65536 };
+
+/* Reads the file into storage as a C string, without the line break at its end. */
+static bool settings_read_secret(const char *path, struct buf *storage, struct err *err)
+{
+    FILE *file = fopen(path, "re");
+    if (file == NULL)
+        return err_set(err, "%s", strerror(errno));
+    buf_reserve(storage, SECRET_MAX_BYTES + 2);
+    size_t n = fread(storage->p, 1, SECRET_MAX_BYTES + 1, file);
+    bool whole = feof(file);
+    (void)fclose(file);
+    while (n > 0 && (storage->p[n - 1] == '\n' || storage->p[n - 1] == '\r'))
+        n--;
+    storage->p[n] = '\0';
+    return (whole && n > 0 && strlen(storage->p) == n) ||
+           err_set(err, "expected a file with 1 to %d bytes of text", SECRET_MAX_BYTES);
+}
+
+/* Replaces *value with the content of the file that file_setting names, if that is set. */
+static bool settings_secret(const char *name, const char *file_setting, struct buf *storage,
+                            const char **value, struct err *err)
+{
+    const char *path = settings_env(file_setting);
+    if (path == NULL)
+        return true;
+    if (settings_env(name) != NULL)
+        return err_set(err, "%s and %s are both set; unset one", name, file_setting);
+    if (!settings_read_secret(path, storage, err))
+        return err_prefix(err, "%s=\"%s\"", file_setting, path);
+    *value = storage->p;
+    return true;
+}
+
+bool settings_list_next(const char **list, struct slice *entry)
+{
+    static const char separators[] = ", \t\r\n";
+    *list += strspn(*list, separators);
+    *entry = (struct slice){*list, strcspn(*list, separators)};
+    *list += entry->n;
+    return entry->n > 0;
+}
+
 /* What would protect something and is not there: without it the door is open that somebody thinks
  * closed. */
 static bool settings_supported(struct err *err)
 {
-    bool jwt;
-    if (!settings_flag("JWT_ENABLED", false, &jwt, err))
-        return false;
-    if (jwt)
-        return err_set(err, "JWT_ENABLED: there is no authentication yet; unset it, and let only "
-                            "those reach the port who may do everything (QUEEN_BIND)");
     if (settings_env("QUEEN_ENCRYPTION_KEY") != NULL)
         return err_set(err, "QUEEN_ENCRYPTION_KEY: there is no encryption at rest yet; unset it, "
                             "and encrypt the file system or the payloads");
@@ -83,8 +120,12 @@ bool settings_load(struct settings *out, struct err *err)
 #define NUMBER(field, name, dflt, min, max, unit, help)                                            \
     if (!settings_number(name, (struct settings_range){dflt, min, max}, &out->field, err))         \
         return false;
-#define TEXT(field, name, dflt, help)   out->field = settings_text(name, dflt);
-#define SECRET(field, name, dflt, help) out->field = settings_text(name, dflt);
+#define TEXT(field, name, dflt, help) out->field = settings_text(name, dflt);
+#define SECRET(field, name, dflt, help)                                                            \
+    static struct buf field##_storage;                                                             \
+    out->field = settings_text(name, dflt);                                                        \
+    if (!settings_secret(name, name "_FILE", &field##_storage, &out->field, err))                  \
+        return false;
 #include "base/settings.def"
 #undef FLAG
 #undef NUMBER
@@ -126,7 +167,9 @@ void settings_describe(const struct settings *s, bool markdown, struct buf *out)
 #define TEXT(field, name, dflt, help)                                                              \
     settings_row(out, markdown, name, markdown ? "`" dflt "`" : s->field, help);
 #define SECRET(field, name, dflt, help)                                                            \
-    settings_row(out, markdown, name, markdown ? "" : *s->field ? "(set)" : "(not set)", help);
+    settings_row(out, markdown, name, markdown ? "" : *s->field ? "(set)" : "(not set)", help);    \
+    if (!markdown && settings_env(name "_FILE") != NULL)                                           \
+        settings_row(out, false, name "_FILE", settings_env(name "_FILE"), help);
 #include "base/settings.def"
 #undef FLAG
 #undef NUMBER

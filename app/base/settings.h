@@ -28,6 +28,9 @@ MUST_CHECK bool settings_load(struct settings *out, struct err *err);
 /* Database connections that one worker opens. */
 int64_t settings_worker_connections(const struct settings *s);
 
+/* Takes the next entry of a list that commas or white space separate. False at its end. */
+bool settings_list_next(const char **list, struct slice *entry);
+
 /* Appends every setting with its effective value, as `queenctl config` shows it; with markdown
  * true, the reference table of docs/configuration.md (defaults only). */
 void settings_describe(const struct settings *s, bool markdown, struct buf *out);

@@ -3,6 +3,8 @@
 #include "base/version.h"
 #include "ctl/ctl.h"
 #include "ctl/instance.h"
+#include "ctl/mint.h"
+#include "ctl/security.h"
 #include "ctl/tenant.h"
 
 #include <stdio.h>
@@ -47,6 +49,8 @@ static int config_command(const struct settings *settings, int argc, char **argv
 {
     if (!at_most("--markdown", argc, argv))
         return CTL_USAGE;
+    if (!security_check(settings))
+        return CTL_FAILED;
     struct buf out = {0};
     settings_describe(settings, argc == 2, &out);
     bool done = fwrite(out.p, 1, out.n, stdout) == out.n && fflush(stdout) == 0;
@@ -77,6 +81,10 @@ static const struct command commands[] = {
     {"tenant", "list [--json] | delete <uuid>",
      "List the tenants that have data, or delete all data of one. Deletion cannot be undone.",
      tenant_command},
+    {"token", "--role ROLE [--sub NAME] [--ttl 30d] [--queue NAME]... [--tenant TENANT]",
+     "Print a token signed with JWT_SECRET. ROLE is admin, read-write, read-only or write-only.\n"
+     "--queue confines the token to a queue, or to a prefix such as 'billing.*'.",
+     mint_command},
     {"shm-remove", "[--force]", "Remove the shared memory segment, unless a process uses it.",
      shm_remove_command},
 };

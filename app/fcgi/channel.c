@@ -201,6 +201,23 @@ void channel_read_body(struct channel *c)
     channel_body_done(c);
 }
 
+void request_admit(struct request *r)
+{
+    struct channel *c = channel_of(r);
+    if (body_memory_take(&c->server->memory, c)) {
+        channel_read_body(c);
+        return;
+    }
+    c->stage = CHANNEL_WAITING;
+    if (!channel_watch(c, EPOLLRDHUP))
+        channel_close(c);
+}
+
+void request_refuse(struct request *r, int status, const char *text)
+{
+    channel_refuse(channel_of(r), status, text);
+}
+
 static void channel_head_read(struct channel *c)
 {
     struct request *r = &c->request;
@@ -213,12 +230,11 @@ static void channel_head_read(struct channel *c)
         channel_refuse(c, 400, wrong);
     } else if (r->head.content_length > s->config.max_body_bytes) {
         channel_refuse(c, 413, "request body too large");
-    } else if (body_memory_take(&s->memory, c)) {
-        channel_read_body(c);
+    } else if (s->config.screen != NULL) {
+        c->stage = CHANNEL_OPEN;
+        s->config.screen(r, s->config.owner);
     } else {
-        c->stage = CHANNEL_WAITING;
-        if (!channel_watch(c, EPOLLRDHUP))
-            channel_close(c);
+        request_admit(r);
     }
 }
 

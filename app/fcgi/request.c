@@ -44,6 +44,16 @@ struct arena *request_arena(struct request *r)
     return &r->arena;
 }
 
+void request_set_identity(struct request *r, const void *identity)
+{
+    r->identity = identity;
+}
+
+const void *request_identity(const struct request *r)
+{
+    return r->identity;
+}
+
 void request_set_state(struct request *r, void *state)
 {
     r->state = state;

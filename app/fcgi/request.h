@@ -37,6 +37,15 @@ struct request_route {
 void request_set_route(struct request *r, struct request_route route);
 struct request_route request_route(const struct request *r);
 
+/* The two outcomes of screening (fcgi/server.h). Admitting reads the body and calls the handler.
+ * Refusing discards the body and answers {"error":text}; the text must outlive the request. */
+void request_admit(struct request *r);
+void request_refuse(struct request *r, int status, const char *text);
+
+/* Who sent the request, as the application found while screening it; NULL at first. */
+void request_set_identity(struct request *r, const void *identity);
+const void *request_identity(const struct request *r);
+
 /* The whole body, read before the application sees the request. */
 struct slice request_body(const struct request *r);
 

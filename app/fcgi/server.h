@@ -15,6 +15,9 @@ struct fcgi_server_config {
     size_t max_connections; /* accepting pauses above it */
     size_t max_body_memory; /* bytes of bodies held at a time; beyond it requests wait unread ... */
     uint64_t body_patience_ms; /* ... so long, and are answered 429 */
+    /* A request whose body is unread and holds no memory yet. Called in the loop's thread; ends, at
+     * once or later, in request_admit() or request_refuse(). NULL admits every request. */
+    void (*screen)(struct request *r, void *owner);
     /* A complete request. Called in the loop's thread; ends in exactly one request_answer(). */
     void (*handle)(struct request *r, void *owner);
     /* Every answer, for counters and logs, while the request can still be read. May be NULL. */

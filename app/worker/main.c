@@ -3,6 +3,7 @@
 #include "base/program.h"
 #include "base/settings_names.h"
 #include "worker/ack/ack.h"
+#include "worker/core/gate.h"
 #include "worker/core/observe.h"
 #include "worker/core/wake.h"
 #include "worker/pop/pop.h"
@@ -30,6 +31,11 @@ struct worker_process {
     struct loop_io signals;
     struct loop_timer heartbeat, drain_limit;
 };
+
+static void worker_screen(struct request *r, void *owner)
+{
+    routes_screen(owner, r);
+}
 
 static void worker_request(struct request *r, void *owner)
 {
@@ -142,6 +148,8 @@ static bool worker_start(struct worker_process *p, struct err *err)
     w->loop = loop_new();
     w->packer = segment_packer_new((int)s->zstd_level);
     w->unpacker = segment_unpacker_new();
+    if (!gate_start(w, err))
+        return false;
     if (!shm_attach(s, &w->shm, err) || !slot_claim(w->shm, SLOT_WORKER, &w->slot, err))
         return false;
     const struct wake_callbacks on_wake = {pop_wake, pop_answer_parked, push_fusion_turn};
@@ -165,6 +173,7 @@ static bool worker_start(struct worker_process *p, struct err *err)
         .max_connections = worker_max_connections(w),
         .max_body_memory = (size_t)s->max_memory_mb << 20,
         .body_patience_ms = (uint64_t)s->admit_hold_ms,
+        .screen = worker_screen,
         .handle = worker_request,
         .answered = observe_answer,
         .drained = worker_drained,

@@ -11,6 +11,8 @@
 #include "worker/control/queue_admin.h"
 #include "worker/control/resources.h"
 #include "worker/control/switches.h"
+#include "worker/core/cors.h"
+#include "worker/core/gate.h"
 #include "worker/kv/kv.h"
 #include "worker/messages/dlq.h"
 #include "worker/messages/messages.h"
@@ -153,8 +155,7 @@ static void route_call(const struct route *route, struct worker *w, struct reque
                        const struct slice encoded[ROUTE_MAX_NAMES])
 {
     request_set_route(r, (struct request_route){route->method, route->path});
-    static const struct caller anyone = {.roles = ROLE_ADMIN};
-    struct route_call c = {.w = w, .r = r, .caller = &anyone};
+    struct route_call c = {.w = w, .r = r, .caller = gate_caller(r)};
     for (int i = 0; i < ROUTE_MAX_NAMES; i++) {
         if (encoded[i].p != NULL && !uri_decode(encoded[i], false, request_arena(r), &c.names[i])) {
             request_answer_error(r, 400, "bad path: malformed percent escape");
@@ -182,31 +183,60 @@ static void route_answer_unknown(struct request *r, const char *allow)
     buf_free(&headers);
 }
 
-void routes_dispatch(struct worker *w, struct request *r)
+struct route_match {
+    const struct route *route;           /* NULL if no route has this path and method */
+    struct slice names[ROUTE_MAX_NAMES]; /* still encoded */
+    char allow[64];                      /* the path's methods, if route is NULL */
+};
+
+/* HEAD of a read-only page is its GET without a body; of a pop it would take messages. */
+static bool route_takes(const struct route *route, struct slice method)
 {
-    const struct request_head *head = request_head(r);
+    return slice_is(method, route->method) ||
+           (slice_is(method, "HEAD") && strcmp(route->method, "GET") == 0 &&
+            !(route->flags & ROUTE_NO_HEAD));
+}
+
+static struct route_match route_find(const struct request_head *head)
+{
+    struct route_match match = {0};
     struct slice path, query, parts[ROUTE_MAX_PARTS + 1];
     uri_split(head->target, &path, &query);
     size_t count = uri_segments(path, parts, ROUTE_MAX_PARTS);
-    char allow[64] = "";
-    bool head_only = slice_is(head->method, "HEAD");
     for (size_t i = 0; i < sizeof routes / sizeof *routes; i++) {
-        struct slice names[ROUTE_MAX_NAMES] = {{0}};
-        if (!route_matches(routes[i].path, path, parts, count, names))
+        memset(match.names, 0, sizeof match.names);
+        if (!route_matches(routes[i].path, path, parts, count, match.names))
             continue;
-        if (slice_is(head->method, routes[i].method)) {
-            route_call(&routes[i], w, r, names);
-            return;
+        if (route_takes(&routes[i], head->method)) {
+            match.route = &routes[i];
+            break;
         }
-        if (*allow != '\0')
-            strcat(allow, ", "); /* a path has at most a handful of methods of 6 letters */
-        strcat(allow, routes[i].method);
-        /* HEAD of a read-only page is its GET without a body; of a pop it would take messages. */
-        if (head_only && strcmp(routes[i].method, "GET") == 0 &&
-            !(routes[i].flags & ROUTE_NO_HEAD)) {
-            route_call(&routes[i], w, r, names);
-            return;
-        }
+        if (*match.allow != '\0')
+            strcat(match.allow, ", "); /* a path has at most a handful of methods of 6 letters */
+        strcat(match.allow, routes[i].method);
     }
-    route_answer_unknown(r, allow);
+    return match;
+}
+
+void routes_screen(struct worker *w, struct request *r)
+{
+    if (cors_screen(&w->settings, r))
+        return;
+    if (w->gate == NULL) {
+        request_admit(r);
+        return;
+    }
+    const struct route *route = route_find(request_head(r)).route;
+    if (route != NULL) /* for the log line and the metrics of a refusal */
+        request_set_route(r, (struct request_route){route->method, route->path});
+    gate_screen(w->gate, r, route != NULL ? route->access : ACCESS_READ_WRITE);
+}
+
+void routes_dispatch(struct worker *w, struct request *r)
+{
+    struct route_match match = route_find(request_head(r));
+    if (match.route != NULL)
+        route_call(match.route, w, r, match.names);
+    else
+        route_answer_unknown(r, match.allow);
 }

@@ -13,6 +13,7 @@
 #include "shm/slots.h"
 #include "worker/core/scope.h"
 
+struct gate;
 struct push_fusion;
 struct push_spool;
 struct pop_engine;
@@ -27,6 +28,7 @@ struct worker {
     struct shm *shm;
     struct slot slot;
     struct fcgi_server *server;
+    struct gate *gate; /* NULL with authentication off */
     /* One lane per kind of work, so that one kind cannot starve another. */
     struct pg_lane *push_lane, *pop_lane, *ack_lane, *admin_lane;
     struct pg_lane *kv_lane; /* key/value and timers */

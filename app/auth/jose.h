@@ -1,0 +1,25 @@
+/* The encodings that tokens and key sets share: base64url and JSON objects. */
+#ifndef AUTH_JOSE_H
+#define AUTH_JOSE_H
+
+#include "base/buf.h"
+
+#include <json-c/json_object.h>
+
+/* Base64url without padding (RFC 7515, section 2). Both append to out. */
+MUST_CHECK bool jose_decode(struct slice text, struct buf *out);
+void jose_encode(struct slice bytes, struct buf *out);
+
+/* NULL unless the text is one JSON object. Release the result with json_object_put(). */
+json_object *jose_parse(struct slice text);
+
+/* The bytes of a string, owned by the value. p is NULL for every other type. */
+struct slice jose_string(json_object *value);
+
+/* jose_string() of an object's member. */
+struct slice jose_member(json_object *object, const char *name);
+
+/* Whether the value is this string, or an array that contains it. */
+bool jose_contains(json_object *value, const char *wanted);
+
+#endif

@@ -1,0 +1,29 @@
+/* Keeps a key set up to date with JWT_JWKS_URL. Downloads run in a thread of their own, and
+ * everything else in the loop's thread. A failed download leaves the keys as they are. */
+#ifndef AUTH_JWKS_H
+#define AUTH_JWKS_H
+
+#include "auth/key_set.h"
+#include "base/loop.h"
+
+struct jwks;
+
+struct jwks_config {
+    const struct settings *settings;
+    struct key_set *keys;
+    void (*finished)(void *owner, bool keys_replaced); /* after every download */
+    void *owner;
+};
+
+/* Starts the first download. The result lives as long as the process; NULL on failure. */
+MUST_CHECK struct jwks *jwks_start(struct loop *loop, const struct jwks_config *config,
+                                   struct err *err);
+
+/* Asks for a download because a token names an unknown key. This starts at most one download in
+ * five seconds. Returns whether one is running. */
+MUST_CHECK bool jwks_demand(struct jwks *jwks);
+
+/* Whether any download has succeeded. */
+bool jwks_loaded(const struct jwks *jwks);
+
+#endif

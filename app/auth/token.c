@@ -1,0 +1,195 @@
+/* Checks a token's header, then its signature, and only then reads its claims. */
+#include "auth/token.h"
+
+#include "auth/jose.h"
+#include "wire/utf8.h"
+
+#include <math.h>
+
+const char *token_verdict_text(enum token_verdict verdict)
+{
+    static const char *const texts[] = {
+        [TOKEN_VALID] = "Valid token",
+        [TOKEN_MISSING] = "Authentication required",
+        [TOKEN_BAD_HEADER] = "Bad token header",
+        [TOKEN_BAD_ALGORITHM] = "Unsupported token algorithm",
+        [TOKEN_UNKNOWN_KEY] = "Unknown key ID",
+        [TOKEN_BAD_SIGNATURE] = "Invalid token signature",
+        [TOKEN_BAD_CLAIMS] = "Invalid token claims: expected an object with numeric exp, nbf, iat",
+        [TOKEN_EXPIRED] = "Token has expired",
+        [TOKEN_NOT_YET_VALID] = "Token not yet valid",
+        [TOKEN_ISSUED_IN_FUTURE] = "Token issued in the future",
+        [TOKEN_BAD_ISSUER] = "Invalid token issuer",
+        [TOKEN_BAD_AUDIENCE] = "Invalid token audience",
+        [TOKEN_BAD_SUBJECT] = "Invalid token claims: sub must be text of at most 1024 bytes",
+        [TOKEN_BAD_TENANT] = "Invalid token claims: the tenant must be text of at most 1024 bytes",
+        [TOKEN_BAD_QUEUES] = "Invalid token claims: queues must be an array of names and prefixes",
+    };
+    return texts[verdict];
+}
+
+static json_object *token_decode_object(struct slice part)
+{
+    struct buf json = {0};
+    json_object *object = jose_decode(part, &json) ? jose_parse(buf_slice(&json)) : NULL;
+    buf_free(&json);
+    return object;
+}
+
+/* As in Queen MQ, the setting RS256 also accepts RS384 and RS512. */
+static bool token_algorithm_allowed(const struct settings *settings, const struct algorithm *used)
+{
+    const char *allowed = settings->jwt_algorithm;
+    if (used == NULL || (used->key_type == KEY_SECRET && *settings->jwt_secret == '\0'))
+        return false;
+    return strcmp(allowed, "auto") == 0 || strcmp(allowed, used->name) == 0 ||
+           (strcmp(allowed, "RS256") == 0 && used->key_type == KEY_RSA);
+}
+
+static bool token_key_matches(const struct token_key *key, const struct algorithm *algorithm,
+                              struct slice id)
+{
+    return key->type == algorithm->key_type &&
+           (key->algorithm == NULL || key->algorithm == algorithm) &&
+           (id.n == 0 || key->id.n == 0 || slice_equal(id, buf_slice(&key->id)));
+}
+
+static enum token_verdict token_check_signature(const struct settings *settings,
+                                                const struct key_set *keys, json_object *header,
+                                                struct slice signed_text, struct slice encoded)
+{
+    /* No extension is implemented, so whatever crit lists is unknown. */
+    if (header == NULL || json_object_object_get_ex(header, "crit", NULL))
+        return TOKEN_BAD_HEADER;
+    const struct algorithm *algorithm = signature_algorithm(jose_member(header, "alg"));
+    if (!token_algorithm_allowed(settings, algorithm))
+        return TOKEN_BAD_ALGORITHM;
+    struct buf signature = {0};
+    bool decoded = jose_decode(encoded, &signature);
+    enum token_verdict verdict = decoded ? TOKEN_UNKNOWN_KEY : TOKEN_BAD_SIGNATURE;
+    for (size_t i = 0; decoded && i < keys->count && verdict != TOKEN_VALID; i++) {
+        const struct token_key *key = &keys->keys[i];
+        if (!token_key_matches(key, algorithm, jose_member(header, "kid")))
+            continue;
+        bool valid = signature_verify(algorithm, key->material, signed_text, buf_slice(&signature));
+        verdict = valid ? TOKEN_VALID : TOKEN_BAD_SIGNATURE;
+    }
+    buf_free(&signature);
+    return verdict;
+}
+
+/* Leaves out unchanged if the claim is absent. */
+static bool token_read_time(json_object *claims, const char *name, double *out)
+{
+    json_object *value;
+    if (!json_object_object_get_ex(claims, name, &value))
+        return true;
+    *out = json_object_get_double(value);
+    return json_object_is_type(value, json_type_int) ||
+           (json_object_is_type(value, json_type_double) && isfinite(*out));
+}
+
+static enum token_verdict token_check_claims(const struct settings *settings, json_object *claims,
+                                             double now, double *valid_until)
+{
+    double expires = INFINITY, not_before = 0, issued = 0, skew = (double)settings->jwt_clock_skew;
+    if (claims == NULL || !token_read_time(claims, "exp", &expires) ||
+        !token_read_time(claims, "nbf", &not_before) || !token_read_time(claims, "iat", &issued))
+        return TOKEN_BAD_CLAIMS;
+    *valid_until = expires + skew;
+    if (now >= *valid_until)
+        return TOKEN_EXPIRED;
+    if (not_before > now + skew)
+        return TOKEN_NOT_YET_VALID;
+    if (issued > now + skew)
+        return TOKEN_ISSUED_IN_FUTURE;
+    if (*settings->jwt_issuer != '\0' &&
+        !slice_is(jose_member(claims, "iss"), settings->jwt_issuer))
+        return TOKEN_BAD_ISSUER;
+    if (*settings->jwt_audience != '\0' &&
+        !jose_contains(json_object_object_get(claims, "aud"), settings->jwt_audience))
+        return TOKEN_BAD_AUDIENCE;
+    return TOKEN_VALID;
+}
+
+static unsigned token_roles(const struct settings *settings, json_object *claim)
+{
+    return (jose_contains(claim, settings->jwt_role_admin) ? ROLE_ADMIN : 0U) |
+           (jose_contains(claim, settings->jwt_role_read_write) ? ROLE_READ_WRITE : 0U) |
+           (jose_contains(claim, settings->jwt_role_read_only) ? ROLE_READ_ONLY : 0U) |
+           (jose_contains(claim, settings->jwt_role_write_only) ? ROLE_WRITE_ONLY : 0U);
+}
+
+/* Leaves out unchanged if the value is absent or null. */
+static bool token_read_text(json_object *value, struct arena *arena, struct slice *out)
+{
+    if (value == NULL)
+        return true;
+    struct slice text = jose_string(value);
+    if (text.p == NULL || text.n > TOKEN_MAX_CLAIM_BYTES || memchr(text.p, '\0', text.n) != NULL ||
+        !utf8_valid(text))
+        return false;
+    *out = arena_copy(arena, text);
+    return true;
+}
+
+static bool token_read_queues(json_object *claims, struct arena *arena, struct caller *caller)
+{
+    json_object *list;
+    caller->confined = json_object_object_get_ex(claims, "queues", &list);
+    if (!caller->confined)
+        return true;
+    if (!json_object_is_type(list, json_type_array))
+        return false;
+    caller->queue_count = json_object_array_length(list);
+    caller->queues = arena_zarray(arena, caller->queue_count, sizeof *caller->queues);
+    for (size_t i = 0; i < caller->queue_count; i++)
+        if (!token_read_text(json_object_array_get_idx(list, i), arena, &caller->queues[i]) ||
+            caller->queues[i].n == 0)
+            return false;
+    return true;
+}
+
+static enum token_verdict token_read_caller(const struct settings *settings, json_object *claims,
+                                            struct arena *arena, struct caller *caller)
+{
+    json_object *role = json_object_object_get(claims, settings->jwt_roles_claim);
+    json_object *roles = json_object_object_get(claims, settings->jwt_roles_array_claim);
+    json_object *tenant = json_object_object_get(claims, settings->jwt_tenant_claim);
+    *caller = (struct caller){.authenticated = true};
+    caller->roles = token_roles(settings, role) | token_roles(settings, roles);
+    if (!token_read_text(json_object_object_get(claims, "sub"), arena, &caller->subject))
+        return TOKEN_BAD_SUBJECT;
+    if (*settings->jwt_tenant_claim != '\0' && !token_read_text(tenant, arena, &caller->tenant))
+        return TOKEN_BAD_TENANT;
+    return token_read_queues(claims, arena, caller) ? TOKEN_VALID : TOKEN_BAD_QUEUES;
+}
+
+static struct slice token_part(const char *start, const char *end)
+{
+    return (struct slice){start, (size_t)(end - start)};
+}
+
+enum token_verdict token_verify(const struct settings *settings, const struct key_set *keys,
+                                struct slice text, double now, struct arena *arena,
+                                struct token *out)
+{
+    if (text.n == 0)
+        return TOKEN_MISSING;
+    const char *first_dot = memchr(text.p, '.', text.n), *last_dot = memrchr(text.p, '.', text.n);
+    if (first_dot == last_dot)
+        return TOKEN_BAD_HEADER;
+    json_object *header = token_decode_object(token_part(text.p, first_dot));
+    enum token_verdict verdict =
+        token_check_signature(settings, keys, header, token_part(text.p, last_dot),
+                              token_part(last_dot + 1, text.p + text.n));
+    json_object_put(header);
+    if (verdict != TOKEN_VALID)
+        return verdict;
+    json_object *claims = token_decode_object(token_part(first_dot + 1, last_dot));
+    verdict = token_check_claims(settings, claims, now, &out->valid_until);
+    if (verdict == TOKEN_VALID)
+        verdict = token_read_caller(settings, claims, arena, &out->caller);
+    json_object_put(claims);
+    return verdict;
+}

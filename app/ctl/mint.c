@@ -1,0 +1,166 @@
+/* Builds a token's claims from the command line and the settings, and signs them. */
+#include "ctl/mint.h"
+
+#include "auth/jose.h"
+#include "auth/token.h"
+#include "base/logger.h"
+#include "ctl/ctl.h"
+
+#include <getopt.h>
+#include <stdlib.h>
+#include <time.h>
+
+enum { DAY_SECONDS = 86400, MINT_DEFAULT_DAYS = 30, MINT_MAX_DAYS = 36500 };
+
+static void mint_set_text(json_object *claims, const char *name, const char *value)
+{
+    if (*value != '\0')
+        json_object_object_add(claims, name, json_object_new_string(value));
+}
+
+static bool mint_set_role(const struct settings *settings, json_object *claims, const char *role,
+                          struct err *err)
+{
+    const struct {
+        const char *name, *claimed;
+    } roles[] = {
+        {"admin", settings->jwt_role_admin},
+        {"read-write", settings->jwt_role_read_write},
+        {"read-only", settings->jwt_role_read_only},
+        {"write-only", settings->jwt_role_write_only},
+    };
+    for (size_t i = 0; i < sizeof roles / sizeof *roles; i++) {
+        if (strcmp(role, roles[i].name) == 0) {
+            mint_set_text(claims, settings->jwt_roles_claim, roles[i].claimed);
+            return true;
+        }
+    }
+    return err_set(err, "--role must be admin, read-write, read-only or write-only");
+}
+
+static void mint_add_queue(json_object *claims, const char *queue)
+{
+    if (!json_object_object_get_ex(claims, "queues", NULL))
+        json_object_object_add(claims, "queues", json_object_new_array());
+    json_object_array_add(json_object_object_get(claims, "queues"), json_object_new_string(queue));
+}
+
+static bool mint_parse_ttl(const char *text, int64_t *seconds, struct err *err)
+{
+    static const struct {
+        const char *suffix;
+        int64_t seconds;
+    } units[] = {{"s", 1}, {"m", 60}, {"h", 3600}, {"d", DAY_SECONDS}};
+    char *suffix;
+    int64_t count = strtoll(text, &suffix, 10);
+    for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
+        if (strcmp(suffix, units[i].suffix) == 0 && count > 0 &&
+            count <= (int64_t)MINT_MAX_DAYS * DAY_SECONDS / units[i].seconds) {
+            *seconds = count * units[i].seconds;
+            return true;
+        }
+    }
+    return err_set(err, "--ttl must be a whole number with s, m, h or d, from 1s to %dd",
+                   MINT_MAX_DAYS);
+}
+
+static bool mint_claims(const struct settings *settings, int argc, char **argv, json_object *claims,
+                        struct err *err)
+{
+    static const struct option options[] = {
+        {"role", required_argument, NULL, 'r'},   {"sub", required_argument, NULL, 's'},
+        {"ttl", required_argument, NULL, 'l'},    {"queue", required_argument, NULL, 'q'},
+        {"tenant", required_argument, NULL, 't'}, {0},
+    };
+    const char *role = "";
+    int64_t now = time(NULL), ttl = (int64_t)MINT_DEFAULT_DAYS * DAY_SECONDS;
+    for (int option; (option = getopt_long(argc, argv, ":", options, NULL)) != -1;) {
+        switch (option) {
+        case 'r':
+            role = optarg;
+            break;
+        case 's':
+            mint_set_text(claims, "sub", optarg);
+            break;
+        case 'q':
+            mint_add_queue(claims, optarg);
+            break;
+        case 'l':
+            if (!mint_parse_ttl(optarg, &ttl, err))
+                return false;
+            break;
+        case 't':
+            if (*settings->jwt_tenant_claim == '\0' || *optarg == '\0')
+                return err_set(err, "--tenant needs a value and the setting JWT_TENANT_CLAIM");
+            mint_set_text(claims, settings->jwt_tenant_claim, optarg);
+            break;
+        default:
+            return err_set(err, "unknown option or missing value: %s", argv[optind - 1]);
+        }
+    }
+    if (optind < argc)
+        return err_set(err, "unexpected argument: %s", argv[optind]);
+    mint_set_text(claims, "iss", settings->jwt_issuer);
+    mint_set_text(claims, "aud", settings->jwt_audience);
+    json_object_object_add(claims, "iat", json_object_new_int64(now));
+    json_object_object_add(claims, "exp", json_object_new_int64(now + ttl));
+    return mint_set_role(settings, claims, role, err);
+}
+
+static bool mint_sign(const struct settings *settings, const struct key_set *keys,
+                      json_object *claims, struct buf *token, struct err *err)
+{
+    if (keys->count == 0 || keys->keys[0].type != KEY_SECRET)
+        return err_set(err,
+                       "signing needs JWT_SECRET, with JWT_ALGORITHM HS256, HS384, HS512 or auto");
+    const char *name =
+        strcmp(settings->jwt_algorithm, "auto") == 0 ? "HS256" : settings->jwt_algorithm;
+    struct buf header = {0}, mac = {0};
+    buf_printf(&header, "{\"alg\":\"%s\",\"typ\":\"JWT\"}", name);
+    jose_encode(buf_slice(&header), token);
+    buf_putc(token, '.');
+    jose_encode(slice_of(json_object_to_json_string_ext(claims, JSON_C_TO_STRING_PLAIN)), token);
+    bool done = signature_mac(signature_algorithm(slice_of(name)), keys->keys[0].material,
+                              buf_slice(token), &mac);
+    buf_putc(token, '.');
+    jose_encode(buf_slice(&mac), token);
+    buf_free(&header);
+    buf_free(&mac);
+    return done || err_set(err, "OpenSSL cannot sign with %s", name);
+}
+
+/* Prints the token unless a worker would refuse its claims. */
+static bool mint_print(const struct settings *settings, const struct key_set *keys,
+                       struct slice text, struct err *err)
+{
+    struct arena arena = {0};
+    struct token token;
+    enum token_verdict verdict =
+        token_verify(settings, keys, text, (double)time(NULL), &arena, &token);
+    arena_free(&arena);
+    if (verdict != TOKEN_VALID)
+        return err_set(err, "%s", token_verdict_text(verdict));
+    return (printf("%.*s\n", (int)text.n, text.p) > 0 && fflush(stdout) == 0) ||
+           err_set(err, "cannot write to standard output");
+}
+
+int mint_command(const struct settings *settings, int argc, char **argv)
+{
+    json_object *claims = json_object_new_object();
+    struct key_set keys = {0};
+    struct buf token = {0};
+    struct err err;
+    int code = CTL_OK;
+    if (!mint_claims(settings, argc, argv, claims, &err))
+        code = CTL_USAGE;
+    else if (!key_set_load(&keys, settings, &err) ||
+             !mint_sign(settings, &keys, claims, &token, &err) ||
+             !mint_print(settings, &keys, buf_slice(&token), &err))
+        code = CTL_FAILED;
+    if (code != CTL_OK)
+        logger_error("token", "%s", err.text);
+    buf_free(&token);
+    key_set_free(&keys);
+    json_object_put(claims);
+    return code;
+}

@@ -1,0 +1,137 @@
+/* Joins the token cache, the keys and the JWKS into a decision about one request. */
+#include "worker/core/gate.h"
+
+#include "auth/jwks.h"
+#include "auth/token_cache.h"
+#include "base/clock.h"
+#include "wire/uri.h"
+
+#include <strings.h>
+
+/* Requests that may wait for one download. They hold connections without being authenticated. */
+enum { GATE_MAX_WAITING = 1024 };
+
+/* Existing consumers retry a 5xx only if its text contains "timeout". */
+#define GATE_NO_KEYS "timeout: the token keys have not been loaded from JWT_JWKS_URL yet"
+
+struct gate_waiter {
+    struct request *r;
+    enum access access;
+};
+
+struct gate {
+    const struct settings *settings;
+    struct key_set keys;
+    struct jwks *jwks; /* NULL with static keys */
+    struct token_cache cache;
+    struct gate_waiter waiting[GATE_MAX_WAITING];
+    size_t waiting_count;
+};
+
+/* The scheme is optional, because some clients send the bare token. */
+static struct slice gate_token_text(const struct request *r)
+{
+    struct slice header = request_head(r)->authorization, scheme = SLICE_LITERAL("Bearer ");
+    if (header.n < scheme.n || strncasecmp(header.p, scheme.p, scheme.n) != 0)
+        return header;
+    size_t start = scheme.n;
+    while (start < header.n && header.p[start] == ' ')
+        start++;
+    return (struct slice){header.p + start, header.n - start};
+}
+
+/* Sets the request's caller, who has no roles unless the token is valid. */
+static enum token_verdict gate_identify(struct gate *gate, struct request *r)
+{
+    struct slice text = gate_token_text(r);
+    struct arena *arena = request_arena(r);
+    struct caller *caller = arena_zarray(arena, 1, sizeof *caller);
+    double now = (double)clock_wall_us() / 1e6;
+    request_set_identity(r, caller);
+    if (token_cache_get(&gate->cache, text, now, arena, caller))
+        return TOKEN_VALID;
+    struct token token;
+    enum token_verdict verdict =
+        token_verify(gate->settings, &gate->keys, text, now, arena, &token);
+    if (verdict == TOKEN_VALID) {
+        token_cache_put(&gate->cache, text, &token);
+        *caller = token.caller;
+    }
+    return verdict;
+}
+
+/* Compares the path as it was sent, like the router, so that both see the same route. */
+static bool gate_skips(const struct gate *gate, const struct request *r)
+{
+    struct slice path, query, entry;
+    uri_split(request_head(r)->target, &path, &query);
+    for (const char *list = gate->settings->jwt_skip_paths; settings_list_next(&list, &entry);) {
+        bool prefix = entry.n > 1 && entry.p[entry.n - 1] == '/' && path.n > entry.n;
+        if (slice_equal(entry, (struct slice){path.p, prefix ? entry.n : path.n}))
+            return true;
+    }
+    return false;
+}
+
+static void gate_decide(const struct gate *gate, struct request *r, enum access access,
+                        enum token_verdict verdict)
+{
+    if (caller_may(gate_caller(r), access) || gate_skips(gate, r)) {
+        request_admit(r);
+    } else if (verdict == TOKEN_VALID) {
+        request_refuse(r, 403, "Insufficient permissions");
+    } else if (verdict == TOKEN_UNKNOWN_KEY && gate->jwks != NULL && !jwks_loaded(gate->jwks)) {
+        request_refuse(r, 503, GATE_NO_KEYS);
+    } else {
+        const char *challenge =
+            verdict == TOKEN_MISSING ? "Bearer" : "Bearer error=\"invalid_token\"";
+        request_add_header(r, "WWW-Authenticate", slice_of(challenge));
+        request_refuse(r, 401, token_verdict_text(verdict));
+    }
+}
+
+void gate_screen(struct gate *gate, struct request *r, enum access access)
+{
+    enum token_verdict verdict = gate_identify(gate, r);
+    bool wants_keys = verdict == TOKEN_UNKNOWN_KEY && gate->jwks != NULL && access != ACCESS_PUBLIC;
+    if (!wants_keys || !jwks_demand(gate->jwks))
+        gate_decide(gate, r, access, verdict);
+    else if (gate->waiting_count == GATE_MAX_WAITING)
+        request_refuse(r, 503, GATE_NO_KEYS);
+    else
+        gate->waiting[gate->waiting_count++] = (struct gate_waiter){r, access};
+}
+
+static void gate_download_finished(void *owner, bool keys_replaced)
+{
+    struct gate *gate = owner;
+    if (keys_replaced)
+        token_cache_clear(&gate->cache);
+    for (size_t i = 0; i < gate->waiting_count; i++) {
+        struct gate_waiter waiter = gate->waiting[i];
+        gate_decide(gate, waiter.r, waiter.access, gate_identify(gate, waiter.r));
+    }
+    gate->waiting_count = 0;
+}
+
+bool gate_start(struct worker *w, struct err *err)
+{
+    if (!w->settings.jwt_enabled)
+        return true;
+    struct gate *gate = w->gate = mem_zalloc(sizeof *gate);
+    gate->settings = &w->settings;
+    if (key_set_uses_jwks(gate->settings)) {
+        struct jwks_config config = {gate->settings, &gate->keys, gate_download_finished, gate};
+        gate->jwks = jwks_start(w->loop, &config, err);
+        if (gate->jwks == NULL)
+            return false;
+    }
+    return key_set_load(&gate->keys, gate->settings, err);
+}
+
+const struct caller *gate_caller(const struct request *r)
+{
+    static const struct caller without_authentication = {.roles = ROLE_ADMIN};
+    const struct caller *caller = request_identity(r);
+    return caller != NULL ? caller : &without_authentication;
+}
