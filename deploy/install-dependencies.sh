@@ -21,7 +21,6 @@ build_packages=(
 )
 run_packages=(
     curl
-    multiwatch
     nginx-light
     postgresql
     procps
@@ -34,6 +33,7 @@ test_packages=(
     git
     libcmocka-dev
     libtap-parser-sourcehandler-pgtap-perl
+    multiwatch
     nodejs
     npm
     openssl

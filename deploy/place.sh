@@ -110,11 +110,15 @@ place_make() {
     if [ "$(id -u)" -eq 0 ]; then
         chown root: "$dir"
     fi
-    for base in /var/tmp /tmp; do # /tmp may be emptied when the machine starts
+    base=${XDG_STATE_HOME:-${HOME:-/nonexistent}/.local/state}/queen
+    [ "$(id -u)" -ne 0 ] || base=/var/lib/queen-instances
+    for base in "$base" /var/tmp; do
+        (umask 022 && mkdir -p "$base" 2>/dev/null && [ -w "$base" ]) || continue
         RUN=$(realpath -- "$(mktemp -d "$base/queen.XXXXXX")")
         if place_fits "$RUN" && place_claim "$RUN"; then
             echo "$RUN" >"$dir/where"
             echo "user $PRODUCT_USER cannot use $dir, or its path is too long or has a space: this instance lives in $RUN" >&2
+            [ "$base" != /var/tmp ] || echo "warning: the system may clean up /var/tmp: set QUEEN_RUN_DIR to keep the data" >&2
             return 0
         fi
         rmdir "$RUN"

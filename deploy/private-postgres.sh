@@ -1,16 +1,17 @@
 #!/bin/bash
-# private-postgres.sh start|stop|status DIR: a PostgreSQL cluster of this instance's own.
+# private-postgres.sh start|stop|status|run|wait DIR: a PostgreSQL cluster of this instance's own.
 #
 # Unix socket only, in a directory of mode 0700; user queen (superuser of this cluster), database
 # queen. It lives in DIR/postgres, or, where the product's user cannot use DIR, in the directory that
 # DIR/where names. Prints the connection string. A supervisor restarts the server when it dies.
+# For systemd: run becomes the server itself, and wait returns once the database can be used.
 set -euo pipefail
 here=$(dirname "$(realpath "$0")")
 # shellcheck source=deploy/place.sh
 . "$here/place.sh"
 
 usage() {
-    echo "usage: $0 start|stop|status DIR" >&2
+    echo "usage: $0 start|stop|status|run|wait DIR" >&2
     exit 2
 }
 [ $# -eq 2 ] || usage
@@ -40,6 +41,8 @@ find_programs() {
 write_settings() {
     local workers=${QUEEN_WORKERS:-2} per_worker
     per_worker=$((${QUEEN_PUSH_CONNECTIONS:-2} + ${QUEEN_POP_CONNECTIONS:-2} + ${QUEEN_ACK_CONNECTIONS:-2} + ${QUEEN_ADMIN_CONNECTIONS:-1} + ${QUEEN_KV_CONNECTIONS:-1} + ${QUEEN_TRANSACTION_CONNECTIONS:-2} + ${QUEEN_STREAMS_CONNECTIONS:-1} + ${QUEEN_REPORT_CONNECTIONS:-1}))
+    # Room for `queenctl scale` up to one worker a core, and at least eight.
+    workers=$(printf '%s\n' "$workers" "$(nproc)" 8 | sort -n | tail -n 1)
     # Twice the workers' share: a restarted worker may connect before the old one's sessions ended.
     as_user tee "$pg/data/queen.conf" >/dev/null <<END
 # Written by private-postgres.sh at every start: changes belong into postgresql.auto.conf (ALTER SYSTEM).
@@ -88,11 +91,22 @@ answers() {
     as_user "$bin/pg_isready" -q -h "$pg" -U queen -d postgres
 }
 
-start() {
+prepare() {
     place_make "$1"
     pg=$RUN/postgres
     find_programs
     as_user mkdir -p "$RUN/bin" "$RUN/log" "$RUN/pid"
+}
+
+run() {
+    prepare "$1"
+    make_cluster
+    write_settings
+    exec "${AS_USER[@]}" "$bin/postgres" -D "$pg/data"
+}
+
+start() {
+    prepare "$1"
     if [ -n "$(processes_of "$RUN/log/postgres.log")" ] && [ -e "$RUN/pid/postgres.supervisor" ]; then
         : # started earlier; it may still be coming up
     else
@@ -107,6 +121,10 @@ start() {
             [ -n "$pid" ] && [ "$(readlink "/proc/$pid/cwd")" != "$1" ] && rm -f "$1/postmaster.pid"
             exec "$2/postgres" -D "$1"' postgres "$pg/data" "$bin"
     fi
+    await_database
+}
+
+await_database() {
     within 60 answers || die "PostgreSQL does not answer; the end of $RUN/log/postgres.log: $(tail -n 5 "$RUN/log/postgres.log")"
     if [ "$(as_user "$bin/psql" -X -h "$pg" -U queen -d postgres -Atc "select count(*) from pg_database where datname = 'queen'")" = 0 ]; then
         as_user "$bin/psql" -X -q -h "$pg" -U queen -d postgres -c 'create database queen'
@@ -142,6 +160,10 @@ status() {
 place=$(realpath -m -- "$2")
 cd / # the cluster's user may not be able to stay here
 case $1 in
-start | stop | status) "$1" "$place" ;;
+start | stop | status | run) "$1" "$place" ;;
+wait)
+    prepare "$place"
+    await_database
+    ;;
 *) usage ;;
 esac

@@ -1,28 +1,59 @@
 #!/bin/bash
-# queen.sh up|down|run|status|purge: one instance of the product, from the build to a healthy URL.
+# queen.sh up|run|reload|down|status|purge: runs one instance without systemd.
 #
 #   up      starts it in the background; says so when it is up already
 #   run     starts it, stays until Ctrl-C or TERM, stops it
+#   reload  gives it the current programs and settings file, without an outage
 #   down    stops everything of it, also what is left after a crash
 #   status  what runs; exit 0 when it is healthy
 #   purge   removes the run directory of a stopped one, with its data
 #
-# Settings: QUEEN_PORT (6632), QUEEN_BIND (all addresses), QUEEN_RUN_DIR (.run in the checkout), QUEEN_WORKERS (half the cores),
-# QUEEN_DATABASE_URL (a private cluster), QUEEN_BUILD_DIR (build); and those of the programs (docs/configuration.md).
+# Settings come from the environment and the file that QUEEN_CONFIG names (docs/configuration.md).
 set -euo pipefail
 here=$(dirname "$(realpath "$0")")
 checkout=$(dirname "$here")
 # shellcheck source=deploy/place.sh
 . "$here/place.sh"
+# shellcheck source=deploy/settings.sh
+. "$here/settings.sh"
 
-QUEEN_PORT=${QUEEN_PORT:-6632}
-QUEEN_WORKERS=${QUEEN_WORKERS:-$((($(nproc) + 1) / 2))} # decision 22
-QUEEN_BIND=${QUEEN_BIND:-}
+installed() {
+    [ -e "$here/defaults.env" ]
+}
+
+find_programs() {
+    programs=$here
+    installed || programs=$(realpath -m -- "${QUEEN_BUILD_DIR:-$checkout/build}/bin")
+}
+
+usage() {
+    sed -n '2,11s/^# \{0,1\}//p' "$here/queen.sh"
+}
+
+find_programs
+case ${1:-} in
+up | run | reload | down | status | purge) ;;
+--help) usage && exit ;;
+--version) "$programs/queenctl" --version | sed 's/queenctl/queen/'; exit ;;
+*) usage >&2 && exit 2 ;;
+esac
+
+export QUEEN_PRIVATE_CLUSTER=true
+has_settings_file=
+if installed || [ -n "${QUEEN_CONFIG:-}" ]; then
+    has_settings_file=yes
+    [ -z "${QUEEN_CONFIG:-}" ] || QUEEN_CONFIG=$(realpath -ms -- "$QUEEN_CONFIG")
+    settings_load "$programs/queenctl"
+    find_programs
+fi
+settings_default QUEEN_PORT 6632
+settings_default QUEEN_WORKERS $((($(nproc) + 1) / 2))
+settings_default QUEEN_BIND ''
 place=$(realpath -m -- "${QUEEN_RUN_DIR:-$checkout/.run}")
-build=$(realpath -m -- "${QUEEN_BUILD_DIR:-$checkout/build}")
 cd / # the instance's user may not be able to stay here
 COMPONENTS='nginx worker flusher keeper postgres' # in the order in which they stop
-MIN_OPEN_FILES=2048 RESERVED_OPEN_FILES=256         # of a worker, beside its clients (app/worker/main.c)
+PROGRAMS=(queen-worker queen-flusher queen-keeper queen-pool queenctl)
+MIN_OPEN_FILES=2048
 
 # A user that was given the capability (systemd: AmbientCapabilities=CAP_NET_BIND_SERVICE, number 10).
 may_bind_any_port() {
@@ -36,14 +67,12 @@ check_settings() {
     [[ ${QUEEN_WORKER_SLOTS:-64} =~ ^[1-9][0-9]{0,3}$ ]] || die "QUEEN_WORKER_SLOTS=$QUEEN_WORKER_SLOTS: a number is needed"
     [[ $QUEEN_WORKERS =~ ^[0-9]{1,3}$ && $QUEEN_WORKERS -ge 1 && $QUEEN_WORKERS -le ${QUEEN_WORKER_SLOTS:-64} ]] ||
         die "QUEEN_WORKERS=$QUEEN_WORKERS: a number from 1 to ${QUEEN_WORKER_SLOTS:-64} (QUEEN_WORKER_SLOTS) is needed"
-    [[ $QUEEN_BIND =~ ^[0-9a-zA-Z.:]*$ ]] || die "QUEEN_BIND=$QUEEN_BIND: an address is needed"
-    [[ ${QUEEN_MAX_CONNECTIONS:-16} =~ ^[0-9]{2,7}$ ]] || die "QUEEN_MAX_CONNECTIONS=$QUEEN_MAX_CONNECTIONS: a number from 16 is needed"
-    [[ ${QUEEN_FRONT_MAX_REQUESTS:-1} =~ ^[1-9][0-9]{0,6}$ ]] || die "QUEEN_FRONT_MAX_REQUESTS=$QUEEN_FRONT_MAX_REQUESTS: a number is needed"
     local program
-    for program in queen-worker queen-flusher queen-keeper queenctl; do
-        [ -x "$build/bin/$program" ] || die "$build/bin/$program is missing: run make first"
+    for program in "${PROGRAMS[@]}"; do
+        [ -x "$programs/$program" ] || die "$programs/$program is missing: run make first"
     done
-    for program in nginx spawn-fcgi multiwatch setpriv flock curl; do
+    for program in nginx spawn-fcgi setpriv flock curl; do
+        [ $program != nginx ] || bundled_nginx_wanted || continue
         command -v $program >/dev/null || die "$program is missing: run deploy/install-dependencies.sh"
     done
     local nofile
@@ -61,18 +90,34 @@ port_is_used() {
 }
 
 url() {
+    local scheme=http${QUEEN_TLS_CERTIFICATE:+s}
+    if ! bundled_nginx_wanted; then
+        echo "FastCGI at ${QUEEN_SOCKET:-$RUN/worker.sock}"
+        return
+    fi
     case $QUEEN_BIND in
-    '' | 0.0.0.0) echo "http://127.0.0.1:$QUEEN_PORT" ;;
-    *:*) echo "http://[$QUEEN_BIND]:$QUEEN_PORT" ;;
-    *) echo "http://$QUEEN_BIND:$QUEEN_PORT" ;;
+    '' | 0.0.0.0) echo "$scheme://127.0.0.1:$QUEEN_PORT" ;;
+    *:*) echo "$scheme://[$QUEEN_BIND]:$QUEEN_PORT" ;;
+    *) echo "$scheme://$QUEEN_BIND:$QUEEN_PORT" ;;
     esac
 }
 
 healthy() {
-    curl -gfs -m 5 -o /dev/null "$(url)/health"
+    local shown
+    if bundled_nginx_wanted; then
+        curl -gfsk -m 5 -o /dev/null "$(url)/health" # the certificate is for a name, not this address
+    else
+        shown=$(as_user "$RUN/bin/queenctl" status 2>/dev/null) && [[ $shown =~ worker\ +pid ]]
+    fi
 }
 
-# What the programs were started with, for queenctl and for `down`.
+# The pool and the keeper make these files once they are running.
+started() {
+    [[ -e $RUN/scale && -p $RUN/timers.fifo ]] && healthy
+}
+
+# What the programs were started with, for queenctl and for `down`. Withheld settings are recorded
+# under another name, so that they do not override the settings file.
 write_environment() {
     local name known
     known=$(as_user "$RUN/bin/queenctl.program" config) || die "a setting is wrong"
@@ -80,21 +125,25 @@ write_environment() {
         umask 077
         for name in ${!QUEEN_@} ${!PG@} $(sed 's/=.*//; /^QUEEN_/d' <<<"$known"); do
             case $name in QUEEN_TEST_* | *[!A-Za-z0-9_]*) continue ;; esac
-            [ -z "${!name+set}" ] || printf 'export %s=%q\n' "$name" "${!name}"
+            [ -n "${!name+set}" ] || continue
+            if [[ ${!name@a} == *x* ]]; then printf 'export '; else printf withheld_; fi
+            printf '%s=%q\n' "$name" "${!name}"
         done | as_user tee "$RUN/environment" >/dev/null
     )
 }
 
 # The programs run from here: their user may not be able to read the checkout, and a build must not
-# change what is running.
+# change what is running. Installed programs are linked instead, so that a reload finds an upgrade.
 copy_programs() {
-    local program
     as_user mkdir -p "$RUN/bin" "$RUN/log" "$RUN/pid" "$RUN/nginx"
-    for program in queen-worker queen-flusher queen-keeper; do
-        put_program "$build/bin/$program" "$program"
-    done
-    put_program "$build/bin/queenctl" queenctl.program
-    put_program "$here/supervise.sh" supervise.sh
+    if installed; then
+        as_user rm -rf "$RUN/bin/nginx"
+        as_user ln -sf "$here"/{queen-*,supervise.sh,front-end.sh,nginx} "$RUN/bin"
+        as_user ln -sf "$here/queenctl" "$RUN/bin/queenctl.program"
+    else
+        tar -ch --transform 's/^queenctl$/&.program/' -C "$programs" "${PROGRAMS[@]}" \
+            -C "$here" supervise.sh front-end.sh -C "$checkout" nginx | as_user tar -x -C "$RUN/bin"
+    fi
     # queenctl with this instance's settings, as its user: the shared memory is that user's.
     as_user rm -f "$RUN/bin/queenctl"
     as_user tee "$RUN/bin/queenctl" >/dev/null <<END
@@ -109,40 +158,20 @@ END
     as_user chmod 0755 "$RUN/bin/queenctl"
 }
 
-least() {
-    echo $(($1 < $2 ? $1 : $2))
-}
-
-# Requests at a time: what nginx has connections for, but no more than the workers take, or the rest
-# would wait for a connection instead of being refused. Each nginx process keeps some idle ones.
-render_nginx() {
-    local nofile connections listen features=() option kept held requests
-    nofile=$(ulimit -Hn)
-    [[ $nofile =~ ^[0-9]+$ && $nofile -le 20000 ]] || nofile=20000
-    connections=$((nofile * 9 / 10))
-    held=$(least $((nofile - RESERVED_OPEN_FILES)) "${QUEEN_MAX_CONNECTIONS:-16000}")
-    held=$((held * QUEEN_WORKERS))
-    kept=$(least $((connections / 18)) $((held / $(nproc) / 8 + 1)))
-    requests=$(least $((connections * $(nproc) * 3 / 8)) $((held - kept * $(nproc))))
-    [ "$requests" -ge 1 ] || requests=1
-    listen=${QUEEN_BIND:+$QUEEN_BIND:}$QUEEN_PORT
-    [[ $QUEEN_BIND == *:* ]] && listen="[$QUEEN_BIND]:$QUEEN_PORT"
-    [ -z "$QUEEN_BIND" ] && [ -s /proc/net/if_inet6 ] && features+=(IPV6)
-    option=$(nginx -V 2>&1)
-    [[ $option == *--without-http_proxy_module* ]] || features+=(PROXY)
-    [[ $option == *--without-http_uwsgi_module* ]] || features+=(UWSGI)
-    [[ $option == *--without-http_scgi_module* ]] || features+=(SCGI)
-    sed -e "$(printf 's/^@%s?//;' "${features[@]}" NONE)" -e '/^@[A-Z0-9]*?/d' \
-        -e "s|@RUN@|$RUN|g; s|@PORT@|$QUEEN_PORT|g; s|@LISTEN@|$listen|g; s|@NOFILE@|$nofile|g; s|@CONNECTIONS@|$connections|g" \
-        -e "s|@REQUESTS@|${QUEEN_FRONT_MAX_REQUESTS:-$requests}|g; s|@KEPT@|$kept|g; s|@MAX_BODY@|${QUEEN_MAX_BODY_BYTES:-67108864}|g" \
-        -e "s|@READ_TIMEOUT@|$((10#${QUEEN_POP_MAX_TIMEOUT_MS:-300000} / 1000 + 30))|g" \
-        "$checkout/nginx/nginx.conf.template" | as_user tee "$RUN/nginx.conf" >/dev/null
-    for option in queen-http.conf queen-server.conf; do
-        sed -e "s|unix:/run/queen/|unix:$RUN/|; s|keepalive 64;|keepalive $kept;|; s|67108864|${QUEEN_MAX_BODY_BYTES:-67108864}|" \
-            -e "s|read_timeout 330s|read_timeout $((10#${QUEEN_POP_MAX_TIMEOUT_MS:-300000} / 1000 + 30))s|" \
-            "$checkout/nginx/$option" | as_user tee "$RUN/nginx/$option" >/dev/null
-    done
-    as_user nginx -t -q -e stderr -p "$RUN" -c "$RUN/nginx.conf" -g 'daemon off;' || die "nginx refuses $RUN/nginx.conf"
+# A socket for another user's nginx lies in a directory of its own, and inherits that one's group.
+make_socket_directory() {
+    local directory group=${QUEEN_SOCKET_GROUP:-}
+    [ -n "${QUEEN_SOCKET:-}$group" ] || return 0
+    [[ ${QUEEN_SOCKET:-} == /?*/?* && ${#QUEEN_SOCKET} -le 107 && $QUEEN_SOCKET != "$RUN"/* ]] ||
+        die "QUEEN_SOCKET: an absolute path of at most 107 bytes outside the run directory is needed, such as /run/queen/worker.sock"
+    directory=${QUEEN_SOCKET%/*}
+    if [ ! -e "$directory" ]; then
+        install -d -m 2750 -o "$PRODUCT_USER" -g "${group:-$(id -gn "$PRODUCT_USER")}" "$directory" ||
+            die "QUEEN_SOCKET: cannot make $directory${group:+ for QUEEN_SOCKET_GROUP=$group}"
+    fi
+    as_user test -w "$directory" || die "QUEEN_SOCKET: user $PRODUCT_USER must be able to write in $directory"
+    [[ -z $group || (-g $directory && $(stat -c %G "$directory") == "$group") ]] ||
+        die "QUEEN_SOCKET_GROUP=$group: $directory must have that group and mode 2750"
 }
 
 # Pushes are promised on the strength of it.
@@ -157,9 +186,9 @@ check_spool() {
 # An instance that was started without the variables of last time would begin with an empty database.
 check_database() {
     local last
-    [ -z "${QUEEN_DATABASE_URL:-}" ] && [ -r "$RUN/environment" ] || return 0
+    [ -z "${QUEEN_DATABASE_URL:-}${QUEEN_DATABASE_URL_FILE:-}" ] && [ -r "$RUN/environment" ] || return 0
     # shellcheck disable=SC2016
-    last=$(as_user bash -c '. "$0" && echo "${QUEEN_DATABASE_URL:-}"' "$RUN/environment")
+    last=$(as_user bash -c '. "$0" && echo "$QUEEN_DATABASE_URL$withheld_QUEEN_DATABASE_URL$QUEEN_DATABASE_URL_FILE$withheld_QUEEN_DATABASE_URL_FILE"' "$RUN/environment")
     [[ -z $last || $last == host=/*/postgres\ user=queen\ dbname=queen ]] ||
         die "this instance used another PostgreSQL last time: set QUEEN_DATABASE_URL again, or remove $RUN/environment for a private one"
 }
@@ -167,13 +196,8 @@ check_database() {
 start_programs() {
     start_component flusher TERM "$RUN/bin/queen-flusher"
     start_component keeper TERM "$RUN/bin/queen-keeper"
-    # multiwatch sends QUIT for "-s TERM" in Debian 12 (its names are off by one); workers take both.
-    # It starts a worker anew when it ends, without a pause and, by default, three times only:
-    # hence the number and the pause. Workers end when multiwatch dies.
-    # shellcheck disable=SC2016
-    start_component worker TERM spawn-fcgi -n -s "$RUN/worker.sock" -M 0660 -b 4096 -- \
-        "$(command -v multiwatch)" -f "$QUEEN_WORKERS" -s TERM -r 1000000000 -- \
-        /bin/sh -c 'sleep 0.2; exec setpriv --pdeathsig TERM -- "$0"' "$RUN/bin/queen-worker"
+    start_component worker TERM spawn-fcgi -n -s "${QUEEN_SOCKET:-$RUN/worker.sock}" -M 0660 -b 4096 -- "$RUN/bin/queen-pool"
+    bundled_nginx_wanted || return 0
     start_component nginx QUIT nginx -e stderr -p "$RUN" -c "$RUN/nginx.conf" -g 'daemon off;'
 }
 
@@ -186,8 +210,14 @@ show_logs() {
     done
 }
 
-running_port() {
-    sed -n 's/^export QUEEN_PORT=//p' "$RUN/environment" 2>/dev/null || true
+# Takes over where the running instance listens, whatever this command was given.
+adopt_address() {
+    local line pattern='^(export |withheld_)(QUEEN_(PORT|BIND|NGINX|SOCKET|TLS_CERTIFICATE))=([A-Za-z0-9/._+@=:-]+)$'
+    [ -r "$RUN/environment" ] || return 0
+    QUEEN_BIND='' QUEEN_NGINX='' QUEEN_SOCKET=''
+    while read -r line; do
+        [[ ! $line =~ $pattern ]] || printf -v "${BASH_REMATCH[2]}" %s "${BASH_REMATCH[4]}"
+    done <"$RUN/environment"
 }
 
 # One script at a time works on an instance. The lock goes with this shell.
@@ -205,12 +235,19 @@ start_failed() {
 
 # Whether each program has a supervisor, which starts it again when it ends.
 supervised() {
-    local name names='nginx worker flusher keeper'
+    local name names='worker flusher keeper'
+    bundled_nginx_wanted && names+=' nginx'
     grep -qF "host=$RUN/postgres" "$RUN/environment" 2>/dev/null && names+=' postgres'
     for name in $names; do
         [ ! -e "$RUN/pid/$name.stopping" ] && [ -s "$RUN/pid/$name.supervisor" ] &&
             processes_of "$RUN/log/$name.log" | grep -qx "$(cat "$RUN/pid/$name.supervisor")" || return 1
     done
+}
+
+# A pool that this script did not start, such as systemd's, must keep its sockets and its database.
+refuse_foreign_pool() {
+    [ ! -e "$RUN/pool.lock" ] || as_user flock -w 1 "$RUN/pool.lock" true ||
+        die "the instance in $RUN was started another way: stop it that way (systemctl stop queen.target)"
 }
 
 start() {
@@ -219,8 +256,8 @@ start() {
     lock
     started_here=yes stopping=
     if [ -n "$(processes_of "$RUN/log/")" ]; then
-        QUEEN_PORT=$(running_port)
-        if supervised; then
+        if (adopt_address && supervised); then
+            adopt_address
             started_here=no
             if healthy; then
                 echo "already up: $(url) (run directory $RUN); other settings take effect after make down"
@@ -230,10 +267,13 @@ start() {
             return 3
         fi
         echo "ending what an earlier instance left in $RUN"
-        stop
-        QUEEN_PORT=${wanted_port:-$QUEEN_PORT}
+        (
+            adopt_address
+            stop
+        )
     fi
-    if port_is_used; then
+    refuse_foreign_pool
+    if bundled_nginx_wanted && port_is_used; then
         die "port $QUEEN_PORT is in use: set QUEEN_PORT to a free one"
     fi
     check_spool
@@ -242,35 +282,44 @@ start() {
     trap 'echo "interrupted: stopping what was started" >&2; exit 130' INT TERM HUP
     ulimit -n "$(ulimit -Hn)" || true
     copy_programs
-    export QUEEN_PORT QUEEN_WORKERS QUEEN_BIND QUEEN_RUN_DIR=$RUN
-    local private=
-    if [ -z "${QUEEN_DATABASE_URL:-}" ]; then
-        private=yes
-        QUEEN_DATABASE_URL=$("$here/private-postgres.sh" start "$place") || die "the private PostgreSQL does not start"
-        export QUEEN_DATABASE_URL
+    export QUEEN_RUN_DIR=$RUN
+    local private='' database
+    database=$(settings_check "$RUN/bin/queenctl.program") || die "a setting is wrong"
+    make_socket_directory
+    if bundled_nginx_wanted; then
+        as_user "$RUN/bin/front-end.sh" write
     fi
-    render_nginx
+    if private_cluster_wanted; then
+        private=yes
+        "$here/private-postgres.sh" start "$place" >/dev/null || die "the private PostgreSQL does not start"
+        settings_default QUEEN_DATABASE_URL "$(private_cluster_url)"
+    fi
     # The programs of a release work with the schema of the next one: hosts are upgraded one by one.
-    as_user rm -f "$RUN/log/migrate.log"
+    as_user rm -f "$RUN/log/migrate.log" "$RUN/scale" "$RUN/timers.fifo"
     if ! as_user "$RUN/bin/queenctl.program" migrate --allow-newer 2>&1 | as_user tee "$RUN/log/migrate.log" >/dev/null; then
         cat "$RUN/log/migrate.log" >&2
         [ -n "$private" ] || die "queenctl migrate failed on the database that QUEEN_DATABASE_URL names"
         die "queenctl migrate failed"
     fi
     grep -E '^warning|newer release' "$RUN/log/migrate.log" >&2 || true
+    [ -z "$has_settings_file" ] || settings_withhold
+    export QUEEN_RUN_DIR
     write_environment
     # Nothing runs: what a killed instance left may have another geometry.
     as_user "$RUN/bin/queenctl" shm-remove --force
     start_programs
-    if ! within 60 healthy; then
+    if ! within 60 started; then
         show_logs
         die "not healthy within 60 s"
     fi
     trap 'stopping=yes' INT TERM HUP
     trap - EXIT
     echo "Queen is up: $(url)"
-    echo "try: curl $(url)/api/v1/push -d '{\"items\":[{\"queue\":\"orders\",\"payload\":{\"total\":30}}]}'"
-    echo "     curl '$(url)/api/v1/pop/queue/orders?batch=10'"
+    echo "$database${private:+ (private cluster)}"
+    if bundled_nginx_wanted; then
+        echo "try: curl $(url)/api/v1/push -d '{\"items\":[{\"queue\":\"orders\",\"payload\":{\"total\":30}}]}'"
+        echo "     curl '$(url)/api/v1/pop/queue/orders?batch=10'"
+    fi
     echo "run directory (logs, sockets, data): $RUN"
 }
 
@@ -287,18 +336,33 @@ stop() {
     stop_end worker 12
     stop_end nginx 5
     stop_begin flusher TERM
-    stop_end flusher 10
     stop_begin keeper TERM
+    stop_end flusher 10
     stop_end keeper 10
     "$here/private-postgres.sh" stop "$place"
     if [ -x "$RUN/bin/queenctl" ] && [ -r "$RUN/environment" ]; then
         as_user "$RUN/bin/queenctl" shm-remove --force || true
     fi
-    as_user rm -f "$RUN/worker.sock" "$RUN"/*.fifo "$RUN/nginx.pid"
+    as_user rm -f "$RUN"/*.sock "$RUN"/*.fifo "$RUN/nginx.pid"
 }
 
 up() {
     start
+}
+
+reload() {
+    place_find "$place" || die "no instance in $place"
+    lock
+    [ -S "$RUN/pool.sock" ] || die "the instance in $RUN is stopped or too old to reload: make down, then make up"
+    local name
+    settings_withhold
+    for name in $(compgen -e QUEEN_); do
+        case $name in QUEEN_RUN_DIR | QUEEN_BUILD_DIR | QUEEN_PRIVATE_CLUSTER | QUEEN_TEST_*) continue ;; esac
+        grep -qxF -f <(printf 'export %s=%q\n' "$name" "${!name}") "$RUN/environment" ||
+            die "$name: a change of the environment needs a restart; a reload reads only the settings file"
+    done
+    copy_programs
+    as_user "$RUN/bin/queenctl" reload
 }
 
 down() {
@@ -309,8 +373,8 @@ down() {
     lock
     local was
     was=$(processes_of "$RUN/log/")
-    QUEEN_PORT=$(running_port)
-    QUEEN_PORT=${QUEEN_PORT:-6632}
+    [ -n "$was" ] || refuse_foreign_pool
+    adopt_address
     stop
     if [ -n "$was" ]; then echo "stopped ($RUN)"; else echo "was not running ($RUN)"; fi
 }
@@ -335,8 +399,7 @@ status() {
         echo "no instance in $place"
         return 3
     fi
-    QUEEN_PORT=$(running_port)
-    QUEEN_PORT=${QUEEN_PORT:-6632}
+    adopt_address
     local name pids
     for name in $COMPONENTS; do
         pids=$(processes_of "$RUN/log/$name.log" | tr '\n' ' ')
@@ -350,21 +413,15 @@ status() {
     fi
 }
 
-wanted_port=$QUEEN_PORT
 purge() {
     if ! place_find "$place"; then
         [ ! -e "$place/where" ] || rm -r -- "$place" # what it names is gone
         return 0
     fi
     [ -z "$(processes_of "$RUN/log/")" ] || die "still running: make down first"
+    refuse_foreign_pool
     rm -rf -- "$RUN" "$(realpath -m -- "$place")"
     echo "removed $RUN"
 }
 
-case ${1:-} in
-up | down | run | status | purge) "$1" ;;
-*)
-    sed -n '2,11s/^# \{0,1\}//p' "$here/queen.sh" >&2
-    exit 2
-    ;;
-esac
+"$1"

@@ -1,0 +1,114 @@
+#!/bin/bash
+# front-end.sh write|check|reload|run: the bundled nginx, configured from the settings in the
+# environment. Runs as the instance's user, from the directory of the programs.
+#
+#   write   writes the configuration into the run directory and tests it
+#   check   tests the configuration that write would produce, without touching the one in use
+#   reload  after check: puts that configuration to use, if it differs
+#   run     write, then become nginx
+set -euo pipefail
+PATH=$PATH:/usr/sbin:/sbin
+templates=${0%/*}/nginx
+run=$QUEEN_RUN_DIR
+staging=$run/nginx/next
+port=${QUEEN_PORT:-6632} bind=${QUEEN_BIND:-}
+certificate=${QUEEN_TLS_CERTIFICATE:-} key=${QUEEN_TLS_KEY:-}
+RESERVED_OPEN_FILES=256 # of a worker, beside its clients (app/worker/main.c)
+
+die() {
+    echo "$*" >&2
+    exit 1
+}
+
+# The numbers have been checked by queenctl. What is text there is checked here.
+check_settings() {
+    local name
+    [[ $port =~ ^[0-9]{1,5}$ ]] || die "QUEEN_PORT=$port: a port number is needed"
+    [[ $bind =~ ^[0-9a-zA-Z.:]*$ ]] || die "QUEEN_BIND=$bind: an address is needed"
+    [[ ${QUEEN_FRONT_MAX_REQUESTS:-1} =~ ^[1-9][0-9]{0,6}$ ]] || die "QUEEN_FRONT_MAX_REQUESTS=$QUEEN_FRONT_MAX_REQUESTS: a number is needed"
+    for name in QUEEN_SOCKET QUEEN_TLS_CERTIFICATE QUEEN_TLS_KEY; do
+        [[ ${!name:-/} =~ ^/[A-Za-z0-9/._+@=,-]*$ ]] || die "$name: an absolute path of letters, digits and ._+@=,- is needed"
+    done
+    [ -n "$certificate$key" ] || return 0
+    for name in QUEEN_TLS_CERTIFICATE QUEEN_TLS_KEY; do
+        [ -r "${!name:-}" ] || die "$name=${!name:-}: TLS needs a file here that user $(id -un) can read"
+    done
+}
+
+# Sets nofile, connections, kept and requests. Requests at a time are limited to what both nginx and
+# the workers have connections for, so that the rest are refused instead of waiting.
+size_limits() {
+    local cores held most=$((10#${QUEEN_MAX_CONNECTIONS:-16000}))
+    cores=$(nproc)
+    nofile=$(ulimit -Hn)
+    [[ $nofile =~ ^[0-9]+$ && $nofile -le 20000 ]] || nofile=20000
+    connections=$((nofile * 9 / 10))
+    held=$((nofile - RESERVED_OPEN_FILES))
+    held=$(((held < most ? held : most) * 10#${QUEEN_WORKERS:-$(((cores + 1) / 2))}))
+    kept=$((held / cores / 8 + 1)) most=$((connections / 18))
+    kept=$((kept < most ? kept : most))
+    requests=$((held - kept * cores)) most=$((connections * cores * 3 / 8))
+    requests=$((requests < 1 ? 1 : requests < most ? requests : most))
+}
+
+# Sets features: the names of the template's optional lines that apply.
+find_features() {
+    local built module
+    features=(NONE)
+    built=$(nginx -V 2>&1)
+    for module in proxy uwsgi scgi; do
+        [[ $built == *--without-http_${module}_module* ]] || features+=("${module^^}")
+    done
+    if [ -z "$bind" ] && [ -s /proc/net/if_inet6 ]; then features+=(IPV6); fi
+    if [ -n "$certificate" ]; then features+=(TLS); fi
+    if [ "${QUEEN_RATE_LIMIT:-0}" -gt 0 ]; then features+=(RATE); fi
+}
+
+# render DIRECTORY
+render() {
+    local file listen=${bind:+$bind:}$port checksum=''
+    local body=${QUEEN_MAX_BODY_BYTES:-67108864} timeout=$((10#${QUEEN_POP_MAX_TIMEOUT_MS:-300000} / 1000 + 30))
+    check_settings
+    size_limits
+    find_features
+    [[ $bind != *:* ]] || listen="[$bind]:$port"
+    [ -z "$certificate" ] || checksum=$(cksum <"$certificate")
+    mkdir -p "$1/nginx"
+    sed -e "$(printf 's/^@%s?//;' "${features[@]}")" -e '/^@[A-Z0-9_]*?/d' \
+        -e "s|@RUN@|$run|g; s|@PORT@|$port|g; s|@LISTEN@|$listen|g; s|@NOFILE@|$nofile|g; s|@CONNECTIONS@|$connections|g" \
+        -e "s|@REQUESTS@|${QUEEN_FRONT_MAX_REQUESTS:-$requests}|g; s|@MAX_BODY@|$body|g; s|@READ_TIMEOUT@|$timeout|g" \
+        -e "s|@SSL@|${certificate:+ ssl http2}|; s|@CERTIFICATE@|$certificate|; s|@KEY@|$key|; s|@CHECKSUM@|$checksum|" \
+        -e "s|@RATE@|${QUEEN_RATE_LIMIT:-}|; s|@BURST@|${QUEEN_RATE_BURST:-100}|" \
+        "$templates/nginx.conf.template" >"$1/nginx.conf"
+    # The include files work as they are in any nginx, so their defaults stand in for placeholders.
+    for file in queen-http.conf queen-server.conf; do
+        sed -e "s|67108864|$body|; s|keepalive 64;|keepalive $kept;|; s|read_timeout 330s|read_timeout ${timeout}s|" \
+            -e "s|/usr/share/queen/nginx|$templates|; s|/run/queen/worker.sock|${QUEEN_SOCKET:-$run/worker.sock}|" \
+            "$templates/$file" >"$1/nginx/$file"
+    done
+    nginx -t -q -e stderr -p "$run" -c "$1/nginx.conf" || die "nginx refuses $1/nginx.conf"
+}
+
+# nginx closes idle client connections when it reloads, so it is left alone if nothing changed.
+reload() {
+    local file changed=''
+    for file in nginx.conf nginx/queen-http.conf nginx/queen-server.conf; do
+        cmp -s "$staging/$file" "$run/$file" || changed=yes
+        mv "$staging/$file" "$run/$file"
+    done
+    if [ -n "$changed" ] && [ -s "$run/nginx.pid" ]; then
+        kill -HUP "$(cat "$run/nginx.pid")"
+        echo 'nginx: new configuration'
+    fi
+}
+
+case ${1:-} in
+write) render "$run" ;;
+check) render "$staging" ;;
+reload) reload ;;
+run)
+    render "$run"
+    exec nginx -e stderr -p "$run" -c "$run/nginx.conf" -g 'daemon off;'
+    ;;
+*) die "usage: $0 write|check|reload|run" ;;
+esac

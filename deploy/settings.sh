@@ -1,0 +1,54 @@
+# shellcheck shell=bash
+# The settings as the scripts need them. Sourced after place.sh.
+
+# Variables that did not come from the caller's environment.
+derived=()
+
+# settings_load QUEENCTL: exports what the settings files add to the environment.
+settings_load() {
+    local entry name
+    while IFS= read -r -d '' entry; do
+        name=${entry%%=*}
+        [[ $name =~ ^[A-Z][A-Z0-9_]*$ && -z ${!name:-} ]] || continue
+        settings_default "$name" "${entry#*=}"
+    done < <(QUEEN_PRIVATE_CLUSTER=false "$1" exec env -0)
+    wait $! || die "cannot load the settings"
+}
+
+# settings_default NAME VALUE
+settings_default() {
+    [ -z "${!1:-}" ] || return 0
+    export "$1=$2"
+    derived+=("$1")
+}
+
+# Stops exporting the derived variables. They would override the settings file at a reload.
+settings_withhold() {
+    local name
+    for name in "${derived[@]}"; do
+        export -n "${name?}"
+    done
+}
+
+bundled_nginx_wanted() {
+    local value=${QUEEN_NGINX:-true}
+    [[ ! ${value,,} =~ ^(false|0|no|off)$ ]]
+}
+
+private_cluster_url() {
+    echo "host=$RUN/postgres user=queen dbname=queen"
+}
+
+private_cluster_wanted() {
+    [ -z "${QUEEN_DATABASE_URL_FILE:-}" ] &&
+        [[ -z ${QUEEN_DATABASE_URL:-} || $QUEEN_DATABASE_URL == "$(private_cluster_url)" ]]
+}
+
+# settings_check QUEENCTL: refuses wrong settings, warns about unknown ones, prints the database.
+settings_check() {
+    if private_cluster_wanted && [ ! -e "$RUN/postgres/data/PG_VERSION" ]; then
+        as_user "$1" check --new-cluster
+    else
+        as_user "$1" check
+    fi
+}
