@@ -3,9 +3,10 @@
 
 #include "base/clock.h"
 #include "shm/maintenance.h"
+#include "wire/input.h"
 #include "wire/json_write.h"
+#include "wire/timestamp.h"
 #include "wire/uri.h"
-#include "wire/utf8.h"
 
 #include <stdlib.h>
 
@@ -41,17 +42,71 @@ static bool pop_read_wish(struct slice query, const char *name, struct arena *ar
     return true;
 }
 
+static int32_t pop_clamp(int64_t v, int64_t min, int64_t max)
+{
+    return (int32_t)(v < min ? min : v > max ? max : v);
+}
+
+static bool pop_word_in(struct slice text, const char *const *words)
+{
+    while (*words != NULL && !slice_is_any_case(text, *words))
+        words++;
+    return *words != NULL;
+}
+
+/* "now-" and up to nine digits: milliseconds before the database's present time. */
+static bool pop_is_relative_time(const char *text)
+{
+    if (strncmp(text, "now-", 4) != 0)
+        return false;
+    size_t digits = strspn(text + 4, "0123456789");
+    return digits >= 1 && digits <= 9 && text[4 + digits] == '\0';
+}
+
+/* Brings subscriptionMode and subscriptionFrom into the forms that log_subscription_v1 reads. */
+static bool pop_normalize_subscription(struct pop_params *p, struct arena *arena, struct err *err)
+{
+    static const char *const fresh[] = {"new", "new-only", "new_only", "newonly", NULL};
+    static const char *const everything[] = {"all", "beginning", "from_beginning", "earliest",
+                                             NULL};
+    struct slice mode = slice_trim(p->mode), from = slice_trim(p->from);
+    bool only_new = pop_word_in(mode, fresh);
+    if (!only_new && mode.n > 0 && from.n == 0 && !pop_word_in(mode, everything))
+        input_warn("subscriptionMode \"%.*s\" is not all or new, and counts as all",
+                   INPUT_QUOTE(mode));
+    p->mode = only_new ? SLICE_LITERAL("new") : SLICE_LITERAL("all");
+    p->from = from;
+    if (from.n == 0)
+        return true;
+    if (slice_is(p->group, QUEUE_MODE_GROUP))
+        input_warn("subscriptionFrom has no effect without consumerGroup");
+    if (slice_is_any_case(from, "now")) {
+        p->from = SLICE_LITERAL("now");
+        return true;
+    }
+    if (pop_word_in(from, everything)) {
+        p->from = SLICE_LITERAL("");
+        p->mode = SLICE_LITERAL("all");
+        return true;
+    }
+    if (slice_is_any_case(from, "infinity")) /* the group would never get a message */
+        return err_set(err, "subscriptionFrom cannot be infinity; use now or ISO 8601");
+    return (memchr(from.p, 0, from.n) == NULL && pop_is_relative_time(arena_cstr(arena, from))) ||
+           timestamp_normalize("subscriptionFrom", arena, &p->from, err);
+}
+
 static bool pop_read_params(struct worker *w, struct request *r, struct pop_params *p,
                             struct err *err)
 {
     struct slice path, q;
     struct arena *arena = request_arena(r);
     uri_split(request_head(r)->target, &path, &q);
-    *p = (struct pop_params){.batch = POP_LEFT_OUT,
-                             .partitions = POP_LEFT_OUT,
-                             .timeout = w->settings.pop_default_timeout_ms,
-                             .group = SLICE_LITERAL(QUEUE_MODE_GROUP),
-                             .mode = slice_of(w->settings.default_subscription_mode)};
+    *p = (struct pop_params){
+        .batch = POP_LEFT_OUT,
+        .partitions = POP_LEFT_OUT,
+        .timeout = pop_clamp(w->settings.pop_default_timeout_ms, 0, w->settings.pop_max_timeout_ms),
+        .group = SLICE_LITERAL(QUEUE_MODE_GROUP),
+        .mode = slice_of(w->settings.default_subscription_mode)};
     return uri_param_int(q, "batch", &p->batch, err) &&
            uri_param_int(q, "partitions", &p->partitions, err) &&
            uri_param_int(q, "leaseSeconds", &p->lease_seconds, err) &&
@@ -64,35 +119,8 @@ static bool pop_read_params(struct worker *w, struct request *r, struct pop_para
            uri_param_text(q, "subscriptionMode", arena, &p->mode, err) &&
            uri_param_text(q, "subscriptionFrom", arena, &p->from, err) &&
            uri_param_text(q, "namespace", arena, &p->namespace, err) &&
-           uri_param_text(q, "task", arena, &p->task, err);
-}
-
-/* What is no time is passed over, also what is no text for PostgreSQL. */
-static struct slice pop_normal_from(struct slice from)
-{
-    bool text = from.n == 0 || (memchr(from.p, 0, from.n) == NULL && utf8_valid(from));
-    return text ? from : (struct slice){0};
-}
-
-/* Anything that is not a spelling of "new" means all. */
-static struct slice pop_normal_mode(struct slice mode)
-{
-    static const char *const fresh[] = {"new", "new-only", "new_only", "newonly"};
-    while (mode.n > 0 && mode.p[0] == ' ') {
-        mode.p++;
-        mode.n--;
-    }
-    while (mode.n > 0 && mode.p[mode.n - 1] == ' ')
-        mode.n--;
-    for (size_t i = 0; i < sizeof fresh / sizeof *fresh; i++)
-        if (mode.n == strlen(fresh[i]) && strncasecmp(mode.p, fresh[i], mode.n) == 0)
-            return SLICE_LITERAL("new");
-    return SLICE_LITERAL("all");
-}
-
-static int32_t pop_clamp(int64_t v, int64_t min, int64_t max)
-{
-    return (int32_t)(v < min ? min : v > max ? max : v);
+           uri_param_text(q, "task", arena, &p->task, err) &&
+           pop_normalize_subscription(p, arena, err);
 }
 
 static struct slice pop_keep(char **at, struct slice s)
@@ -108,9 +136,10 @@ static void pop_set_size(struct pop_call *call, const struct pop_params *p)
 {
     int64_t batch = p->batch == POP_LEFT_OUT ? POP_DEFAULT_BATCH : p->batch;
     int64_t partitions = p->partitions == POP_LEFT_OUT ? POP_DEFAULT_PARTITIONS : p->partitions;
-    call->batch = pop_clamp(batch, 1, POP_MAX_BATCH);
-    call->partitions =
-        partitions <= 0 ? POP_MAX_PARTITIONS : pop_clamp(partitions, 1, POP_MAX_PARTITIONS);
+    call->batch = (int32_t)input_clamp("batch", batch, 1, POP_MAX_BATCH);
+    call->partitions = partitions <= 0
+                           ? POP_MAX_PARTITIONS
+                           : (int32_t)input_clamp("partitions", partitions, 1, POP_MAX_PARTITIONS);
     call->width = p->partitions == POP_LEFT_OUT ? pop_clamp(batch, 1, POP_MAX_WIDTH)
                                                 : pop_clamp(call->partitions, 1, POP_MAX_WIDTH);
 }
@@ -119,7 +148,7 @@ static struct pop_call *pop_call_new(struct worker *w, struct request *r,
                                      const struct pop_params *p, struct slice queue,
                                      struct slice partition)
 {
-    struct slice mode = pop_normal_mode(p->mode);
+
     struct slice scope = scope_text(scope_of(r));
     size_t bytes =
         scope.n + queue.n + partition.n + p->group.n + p->from.n + p->namespace.n + p->task.n;
@@ -131,21 +160,20 @@ static struct pop_call *pop_call_new(struct worker *w, struct request *r,
     call->auto_ack = p->auto_ack;
     call->conflation = p->conflation;
     pop_set_size(call, p);
-    call->lease_seconds = pop_clamp(p->lease_seconds, 0, INT32_MAX);
+    call->lease_seconds = (int32_t)input_clamp("leaseSeconds", p->lease_seconds, 0, INT32_MAX);
     call->queue = pop_keep(&at, queue);
     call->partition = pop_keep(&at, partition);
     call->group = pop_keep(&at, p->group);
-    call->from = pop_keep(&at, pop_normal_from(p->from));
+    call->from = pop_keep(&at, p->from);
     call->namespace = pop_keep(&at, p->namespace);
     call->task = pop_keep(&at, p->task);
     call->scope = pop_keep(&at, scope);
-    call->mode = mode;
+    call->mode = p->mode;
     call->lease_id = uuid_v7();
     uuid_format(&call->lease_id, call->lease_text);
     uint64_t now = loop_now_ms(w->loop);
-    uint64_t timeout = p->timeout < 0 ? 0 : (uint64_t)p->timeout;
-    if (timeout > (uint64_t)w->settings.pop_max_timeout_ms)
-        timeout = (uint64_t)w->settings.pop_max_timeout_ms;
+    uint64_t timeout =
+        (uint64_t)input_clamp("timeout", p->timeout, 0, w->settings.pop_max_timeout_ms);
     uint64_t margin = timeout / 4 < POP_MARGIN_MS ? timeout / 4 : POP_MARGIN_MS;
     if (!p->wait)
         timeout = POP_NO_CONNECTION_MS;
@@ -279,6 +307,8 @@ void pop_handle_partition(const struct route_call *c)
         return;
     struct pop_call *call = pop_call_new(c->w, r, &p, queue, partition);
     call->pinned = true;
+    if (p.partitions > 1)
+        input_warn("partitions has no effect on a pop of one partition");
     pop_start(c->w, r, p.wait, call);
 }
 
