@@ -1,6 +1,12 @@
 /* Builds JSON with json-c. */
 #include "wire/json_tree.h"
 
+#include "wire/json_write.h"
+#include "wire/utf8.h"
+
+#include <json-c/json_tokener.h>
+#include <stdio.h>
+
 static void require_memory(bool allocated)
 {
     if (!allocated)
@@ -45,9 +51,43 @@ void json_tree_add_count(struct json_object *object, const char *key, uint64_t v
     json_tree_add(object, key, checked(json_object_new_uint64(value)));
 }
 
+/* json-c would copy invalid UTF-8, which a path or a cut error text may hold, into its output. */
+static struct json_object *text_new(const char *text)
+{
+    if (utf8_valid(slice_of(text)))
+        return json_object_new_string(text);
+    struct buf repaired = {0};
+    json_write_string(&repaired, slice_of(text));
+    buf_putc(&repaired, '\0');
+    struct json_object *value = json_tokener_parse(repaired.p);
+    buf_free(&repaired);
+    return value;
+}
+
 void json_tree_add_text(struct json_object *object, const char *key, const char *text)
 {
-    json_tree_add(object, key, text == NULL ? NULL : checked(json_object_new_string(text)));
+    json_tree_add(object, key, text == NULL ? NULL : checked(text_new(text)));
+}
+
+void json_tree_add_decimal(struct json_object *object, const char *key, double value)
+{
+    char text[64];
+    (void)snprintf(text, sizeof text, "%.2f", value);
+    json_tree_add(object, key, checked(json_object_new_double_s(value, text)));
+}
+
+struct json_object *json_tree_add_array(struct json_object *object, const char *key)
+{
+    struct json_object *child = checked(json_object_new_array());
+    json_tree_add(object, key, child);
+    return child;
+}
+
+struct json_object *json_tree_append_object(struct json_object *array)
+{
+    struct json_object *child = json_tree_new();
+    require_memory(json_object_array_add(array, child) == 0);
+    return child;
 }
 
 void json_tree_write(struct buf *out, struct json_object *tree)

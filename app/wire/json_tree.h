@@ -17,8 +17,15 @@ struct json_object *json_tree_add_object(struct json_object *object, const char 
 void json_tree_add_bool(struct json_object *object, const char *key, bool value);
 void json_tree_add_int(struct json_object *object, const char *key, int64_t value);
 void json_tree_add_count(struct json_object *object, const char *key, uint64_t value);
-/* The text must be UTF-8. NULL adds null. */
+/* Invalid UTF-8 is written as U+FFFD. NULL adds null. */
 void json_tree_add_text(struct json_object *object, const char *key, const char *text);
+
+/* A number written with two decimals. */
+void json_tree_add_decimal(struct json_object *object, const char *key, double value);
+
+/* Add an empty array to an object, or an empty object to an array, and return it. */
+struct json_object *json_tree_add_array(struct json_object *object, const char *key);
+struct json_object *json_tree_append_object(struct json_object *array);
 
 /* Appends the tree as compact JSON, and releases it. */
 void json_tree_write(struct buf *out, struct json_object *tree);

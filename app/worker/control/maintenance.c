@@ -2,7 +2,7 @@
 #include "worker/control/maintenance.h"
 
 #include "wire/json_field.h"
-#include "wire/json_write.h"
+#include "wire/json_tree.h"
 #include "worker/core/admin.h"
 #include "worker/core/wake.h"
 #include "worker/pop/pop.h"
@@ -39,46 +39,41 @@ void maintenance_buffers(struct worker *w, struct maintenance_buffers *out)
                                         .healthy = atomic_load(&sum.spool_broken) == 0};
 }
 
-void maintenance_write_buffers(struct worker *w, const struct maintenance_buffers *b,
-                               struct buf *out)
+static void add_buffer_stats(struct worker *w, const struct maintenance_buffers *b,
+                             struct json_object *stats)
 {
-    buf_printf(out,
-               "{\"pendingCount\":%llu,\"failedCount\":%llu,\"dbHealthy\":%s,\"failedFiles\":{"
-               "\"count\":%llu,\"totalBytes\":%llu,\"totalMB\":%.2f,\"failoverCount\":%llu,"
-               "\"qos0Count\":0}}",
-               (unsigned long long)b->pending, (unsigned long long)b->failed_files,
-               pg_lane_connected(w->admin_lane) ? "true" : "false",
-               (unsigned long long)b->failed_files, (unsigned long long)b->failed_bytes,
-               (double)b->failed_bytes / 1048576.0, (unsigned long long)b->failed_files);
+    json_tree_add_count(stats, "pendingCount", b->pending);
+    json_tree_add_count(stats, "failedCount", b->failed_files);
+    json_tree_add_bool(stats, "dbHealthy", pg_lane_connected(w->admin_lane));
+    struct json_object *failed = json_tree_add_object(stats, "failedFiles");
+    json_tree_add_count(failed, "count", b->failed_files);
+    json_tree_add_count(failed, "totalBytes", b->failed_bytes);
+    json_tree_add_decimal(failed, "totalMB", (double)b->failed_bytes / 1048576.0);
+    json_tree_add_count(failed, "failoverCount", b->failed_files);
+    json_tree_add_count(failed, "qos0Count", 0);
 }
 
 static void write_push(struct worker *w, bool push, bool pop, const char *message, struct buf *body)
 {
     struct maintenance_buffers buffers;
     maintenance_buffers(w, &buffers);
-    BUF_PUT_LITERAL(body, "{\"maintenanceMode\":");
-    json_write_bool(body, push);
-    BUF_PUT_LITERAL(body, ",\"popMaintenanceMode\":");
-    json_write_bool(body, pop);
-    buf_printf(
-        body, ",\"bufferedMessages\":%llu,\"bufferHealthy\":", (unsigned long long)buffers.pending);
-    json_write_bool(body, buffers.healthy);
-    BUF_PUT_LITERAL(body, ",\"bufferStats\":");
-    maintenance_write_buffers(w, &buffers, body);
-    if (message != NULL) {
-        BUF_PUT_LITERAL(body, ",\"message\":");
-        json_write_string(body, slice_of(message));
-    }
-    buf_putc(body, '}');
+    struct json_object *answer = json_tree_new();
+    json_tree_add_bool(answer, "maintenanceMode", push);
+    json_tree_add_bool(answer, "popMaintenanceMode", pop);
+    json_tree_add_count(answer, "bufferedMessages", buffers.pending);
+    json_tree_add_bool(answer, "bufferHealthy", buffers.healthy);
+    add_buffer_stats(w, &buffers, json_tree_add_object(answer, "bufferStats"));
+    if (message != NULL)
+        json_tree_add_text(answer, "message", message);
+    json_tree_write(body, answer);
 }
 
 static void write_pop(bool pop, const char *message, struct buf *body)
 {
-    BUF_PUT_LITERAL(body, "{\"popMaintenanceMode\":");
-    json_write_bool(body, pop);
-    BUF_PUT_LITERAL(body, ",\"message\":");
-    json_write_string(body, slice_of(message));
-    buf_putc(body, '}');
+    struct json_object *answer = json_tree_new();
+    json_tree_add_bool(answer, "popMaintenanceMode", pop);
+    json_tree_add_text(answer, "message", message);
+    json_tree_write(body, answer);
 }
 
 static void write_state(struct maintenance_call *call, bool push, bool pop, struct buf *body)

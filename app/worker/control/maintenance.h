@@ -15,10 +15,6 @@ struct maintenance_buffers {
 };
 void maintenance_buffers(struct worker *w, struct maintenance_buffers *out);
 
-/* {"pendingCount",...,"failedFiles":{...}} of GET /api/v1/system/maintenance. */
-void maintenance_write_buffers(struct worker *w, const struct maintenance_buffers *buffers,
-                               struct buf *out);
-
 void maintenance_handle_get(const struct route_call *c);
 void maintenance_handle_set(const struct route_call *c);
 void maintenance_handle_pop_get(const struct route_call *c);
