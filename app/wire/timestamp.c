@@ -24,7 +24,7 @@ struct scan {
     int64_t microsecond;
     int offset_minutes; /* east of UTC */
     struct slice zone;  /* a tzdata name */
-    bool has_clock, has_offset, ambiguous;
+    bool has_clock, has_zone_name, has_offset, ambiguous;
 };
 
 static bool take(struct scan *s, char c)
@@ -149,8 +149,9 @@ static int name_position(struct slice word, const char *const *names)
 static bool take_zone(struct scan *s, struct slice word)
 {
     int minutes = 0;
-    if (s->zone.n > 0)
+    if (s->has_zone_name)
         return false;
+    s->has_zone_name = true;
     if (*s->p == '/') {
         s->p += strspn(s->p, LETTERS DIGITS "/_+-");
         s->zone = (struct slice){word.p, (size_t)(s->p - word.p)};
@@ -222,9 +223,10 @@ static bool parse_calendar(struct scan *s, int64_t *out)
     tm.tm_min = s->minute;
     tm.tm_sec = s->second;
     time_t seconds = timegm(&tm) - (time_t)s->offset_minutes * 60;
-    if (s->zone.n > 0 && !s->has_offset && !time_zone_convert(s->zone, tm, &seconds))
+    time_t in_zone = seconds;
+    if (s->zone.n > 0 && !time_zone_convert(s->zone, tm, &in_zone))
         return false;
-    *out = seconds * SECOND_US + s->microsecond;
+    *out = (s->has_offset ? seconds : in_zone) * SECOND_US + s->microsecond;
     return *out >= EARLIEST_US && *out < LATEST_US + SECOND_US;
 }
 

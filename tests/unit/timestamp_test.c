@@ -1,0 +1,138 @@
+/* The time parser: accepted forms, refused forms, and agreement with the time formatter. */
+#include "wire/timestamp.h"
+
+#include "base/clock.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+static void assert_reads_as(const char *text, const char *expected)
+{
+    struct err err;
+    int64_t us = 0;
+    char iso[CLOCK_ISO_SIZE];
+    if (!timestamp_parse(slice_of(text), "from", &us, &err))
+        fail_msg("%s", err.text);
+    clock_iso_utc(us, iso);
+    if (strcmp(iso, expected) != 0)
+        fail_msg("%s was read as %s", text, iso);
+}
+
+static void assert_refused(struct slice text, const char *reason)
+{
+    struct err err;
+    int64_t us;
+    if (timestamp_parse(text, "from", &us, &err))
+        fail_msg("%s was accepted", text.p);
+    assert_non_null(strstr(err.text, reason));
+    assert_non_null(strstr(err.text, "ISO 8601"));
+}
+
+static void spellings_of_one_time_agree(void **state)
+{
+    (void)state;
+    static const char *const spellings[] = {
+        "2026-03-01T10:00:00Z",
+        " 2026-03-01t10:00z\n",
+        "2026-03-01 10:00:00",
+        "2026-3-1 10:00",
+        "2026/03/01 10:00",
+        "2026-03-01T12:00:00+02:00",
+        "2026-03-01T12:00:00 02:00",
+        "2026-03-01T12:00:00.000 0200",
+        "2026-03-01 12:00:00+02",
+        "2026-03-01T04:30:00-05:30",
+        "2026-03-01 12:00:00 GMT+02:00",
+        "2026-03-01 12:00:00 GMT 02:00",
+        "2026-03-01 07:00 UTC-3",
+        "2026-03-01 11:00 CET",
+        "2026-03-01 11:00:00 +0100 CET",
+        "2026-03-01 05:00 America/New_York",
+        "2026-03-01T11:00+01:00[Europe/Rome]",
+        "20260301T100000Z",
+        "20260301100000",
+        "Sun, 01 Mar 2026 10:00:00 GMT",
+        "Sun Mar 01 2026 11:00:00 GMT+0100 (Central European Standard Time)",
+        "Sun Mar  1 10:00:00 UTC 2026",
+        "March 1, 2026 12:00 PM +02:00",
+        "01-Mar-2026 10:00 am",
+        "1772359200",
+        "1772359200000"};
+    for (size_t i = 0; i < sizeof spellings / sizeof *spellings; i++)
+        assert_reads_as(spellings[i], "2026-03-01T10:00:00.000000Z");
+}
+
+static void reads_dates_fractions_and_summer_time(void **state)
+{
+    (void)state;
+    assert_reads_as("25.12.2026", "2026-12-25T00:00:00.000000Z");
+    assert_reads_as("12/25/2026 12:05 AM", "2026-12-25T00:05:00.000000Z");
+    assert_reads_as("20240229", "2024-02-29T00:00:00.000000Z");
+    assert_reads_as("2026-02-28T24:00:00Z", "2026-03-01T00:00:00.000000Z");
+    assert_reads_as("1700000101.25", "2023-11-14T22:15:01.250000Z");
+    assert_reads_as("2026-03-01 10:00:00,123456789", "2026-03-01T10:00:00.123456Z");
+    assert_reads_as("epoch", "1970-01-01T00:00:00.000000Z");
+    assert_int_equal(setenv("TZ", "Asia/Tokyo", 1), 0);
+    assert_reads_as("2026-07-01 12:00 Europe/Rome", "2026-07-01T10:00:00.000000Z");
+    assert_string_equal(getenv("TZ"), "Asia/Tokyo");
+}
+
+static void refuses_what_it_would_have_to_guess(void **state)
+{
+    (void)state;
+    static const char *const wrong[] = {"",
+                                        "soon",
+                                        "2026",
+                                        "2026-03",
+                                        "12:00",
+                                        "-5",
+                                        "17000001010",
+                                        "1700000101000000",
+                                        "2026-02-29",
+                                        "2026-13-01",
+                                        "2026-00-10",
+                                        "2026-03-011200",
+                                        "2026-03-01T",
+                                        "2026-03-01T25:00",
+                                        "2026-03-01T12:60",
+                                        "2026-03-01 13:00 pm",
+                                        "2026-03-01 12:00+16:00",
+                                        "2026-03-01 12:00+01+01",
+                                        "2026-03-01 12:00 IST",
+                                        "2026-03-01 12:00 EST CET",
+                                        "2026-03-01 12:00 CET+1",
+                                        "2026-03-01 12:00 Europe",
+                                        "2026-03-01 12:00 Europe/../UTC",
+                                        "2026-03-01T12:00Z junk",
+                                        "2026-03-01T12:00+01:00 junk"};
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
+        assert_refused(slice_of(wrong[i]), "from does not parse");
+    assert_refused(SLICE_LITERAL("2026-03-01\0x"), "from does not parse");
+    assert_refused(SLICE_LITERAL("05.01.2026"), "from is an ambiguous date");
+    assert_refused(SLICE_LITERAL("25/12/26"), "from is an ambiguous date");
+}
+
+static void reads_what_the_product_writes(void **state)
+{
+    (void)state;
+    for (int64_t us = -INT64_C(62135596800000000); us < INT64_C(253402300799000000);
+         us += INT64_C(31415926535897)) {
+        char iso[CLOCK_ISO_SIZE];
+        clock_iso_utc(us, iso);
+        assert_reads_as(iso, iso);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(spellings_of_one_time_agree),
+        cmocka_unit_test(reads_dates_fractions_and_summer_time),
+        cmocka_unit_test(refuses_what_it_would_have_to_guess),
+        cmocka_unit_test(reads_what_the_product_writes),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
