@@ -151,6 +151,36 @@ static bool route_matches(const char *pattern, struct slice path, const struct s
     }
 }
 
+/* The query parameters of the DELETE routes. Any other is refused, because a filter that is ignored
+ * deletes more than was asked for. A route that is not listed accepts none. */
+static const struct {
+    void (*call)(const struct route_call *c);
+    const char *const *names; /* NULL: the handler refuses every query with an error of its own */
+} delete_parameters[] = {
+    {dlq_handle_purge, dlq_filters},
+    {queue_handle_clear, (const char *const[]){"partition", NULL}},
+    {group_handle_delete, (const char *const[]){"deleteMetadata", NULL}},
+    {group_handle_delete_queue, (const char *const[]){"deleteMetadata", NULL}},
+    {timers_handle_cancel, (const char *const[]){"txn", NULL}},
+    {kv_handle_delete, NULL},
+};
+
+/* False: refused and answered. */
+static bool route_check_delete(const struct route *route, struct request *r)
+{
+    const char *const *names = (const char *const[]){NULL};
+    struct slice path, query;
+    struct err err;
+    for (size_t i = 0; i < sizeof delete_parameters / sizeof *delete_parameters; i++)
+        if (delete_parameters[i].call == route->call)
+            names = delete_parameters[i].names;
+    uri_split(request_head(r)->target, &path, &query);
+    if (names == NULL || uri_params_known(query, names, request_arena(r), &err))
+        return true;
+    request_answer_error(r, 400, "%s", err.text);
+    return false;
+}
+
 static void route_call(const struct route *route, struct worker *w, struct request *r,
                        const struct slice encoded[ROUTE_MAX_NAMES])
 {
@@ -163,6 +193,8 @@ static void route_call(const struct route *route, struct worker *w, struct reque
         }
     }
     if (!request_input_begin(r))
+        return;
+    if (strcmp(route->method, "DELETE") == 0 && !route_check_delete(route, r))
         return;
     route->call(&c);
     request_input_end();

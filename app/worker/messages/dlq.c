@@ -9,6 +9,23 @@
 
 enum { DLQ_DEFAULT_LIMIT = 100 };
 
+const char *const dlq_filters[] = {"queue", "consumerGroup", "partition", "from", "to", NULL};
+
+/* False: refused and answered. */
+static bool dlq_read_filters(struct admin_call *call, struct slice query)
+{
+    for (size_t i = 0; dlq_filters[i] != NULL; i++)
+        if (!listing_read_text(call->r, query, dlq_filters[i], &call->text[i]))
+            return false;
+    return true;
+}
+
+static void dlq_bind_filters(const struct admin_call *call, struct pg_params *params)
+{
+    for (size_t i = 0; dlq_filters[i] != NULL; i++)
+        pg_param_text(params, call->text[i]);
+}
+
 static const struct pg_statement list_statement = {
     .name = "dlq_list",
     .sql = "select id, transaction_id, partition_id, queue, partition, consumer_group, error,"
@@ -34,8 +51,7 @@ enum {
 static void dlq_build(struct pg_job *job, struct pg_params *params)
 {
     const struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
-    for (int i = 0; i < 5; i++)
-        pg_param_text(params, call->text[i]);
+    dlq_bind_filters(call, params);
     pg_param_int4(params, (int32_t)call->number[0]);
     pg_param_int4(params, (int32_t)call->number[1]);
 }
@@ -86,14 +102,12 @@ static int dlq_render(struct admin_call *call, const PGresult *r, struct buf *bo
 void dlq_handle_list(const struct route_call *c)
 {
     struct request *r = c->r;
-    static const char *const names[] = {"queue", "consumerGroup", "partition", "from", "to"};
     struct slice path, query;
     struct admin_call *call =
         admin_call_new(c->w, r, c->w->report_lane, &list_statement, dlq_build);
     uri_split(request_head(r)->target, &path, &query);
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        if (!listing_read_text(r, query, names[i], &call->text[i]))
-            return;
+    if (!dlq_read_filters(call, query))
+        return;
     if (!listing_read_page(r, query, DLQ_DEFAULT_LIMIT, &call->number[0], &call->number[1]))
         return;
     call->render = dlq_render;
@@ -103,18 +117,19 @@ void dlq_handle_list(const struct route_call *c)
 /* Rows deleted in one transaction: a purge of any size keeps its locks short. */
 enum { PURGE_STEP = 10000 };
 
-static const struct pg_statement purge_statement = {.name = "dlq_purge",
-                                                    .sql = "select queen.dlq_purge_v1($1, $2, $3)",
-                                                    .param_count = 3,
-                                                    .types = {PG_TEXT, PG_TEXT, PG_INT4}};
+static const struct pg_statement purge_statement = {
+    .name = "dlq_purge",
+    .sql = "select queen.dlq_purge_v2($1, $2, $3, queen.time_parameter_v1('from', $4),"
+           " queen.time_parameter_v1('to', $5), $6)",
+    .param_count = 6,
+    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4}};
 
 enum { PURGE_QUEUE, PURGE_GROUP };
 
 static void purge_build(struct pg_job *job, struct pg_params *params)
 {
     const struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
-    pg_param_text(params, call->text[PURGE_QUEUE]);
-    pg_param_text(params, call->text[PURGE_GROUP]);
+    dlq_bind_filters(call, params);
     pg_param_int4(params, PURGE_STEP);
 }
 
@@ -144,8 +159,7 @@ void dlq_handle_purge(const struct route_call *c)
     struct admin_call *call =
         admin_call_new(c->w, r, c->w->report_lane, &purge_statement, purge_build);
     uri_split(request_head(r)->target, &path, &query);
-    if (!listing_read_text(r, query, "queue", &call->text[PURGE_QUEUE]) ||
-        !listing_read_text(r, query, "consumerGroup", &call->text[PURGE_GROUP]))
+    if (!dlq_read_filters(call, query))
         return;
     if (call->text[PURGE_QUEUE].n == 0) {
         struct buf body = {0};

@@ -5,6 +5,9 @@
 
 #include "worker/core/route_call.h"
 
+/* The query parameters that select dead letters for the listing and the purge; NULL-terminated. */
+extern const char *const dlq_filters[];
+
 /* POST /api/v1/dlq/:id/replay; the body may name a destination. */
 void dlq_handle_replay(const struct route_call *c);
 /* POST /api/v1/messages/:partitionId/:transactionId/retry: the newest of the address. */

@@ -15,13 +15,9 @@ language sql volatile -- so that it is not inlined: a malformed time is refused 
 as $$
     with page as materialized (
         select d.*, queen.name_plain_v1(q.name) as queue, p.name as partition
-        from queen.log_dlq d
+        from queen.dlq_matching_v1(p_queue, p_group, p_partition, p_from, p_to) as d
         join queen.log_partitions p on p.id = d.partition_id
         join queen.queues q on q.id = p.queue_id
-        where (coalesce(p_queue, '') = '' or q.name = p_queue) and queen.scope_has_v1(q.name)
-          and (coalesce(p_group, '') = '' or d.consumer_group = p_group)
-          and (coalesce(p_partition, '') = '' or p.name = p_partition)
-          and (p_from is null or d.failed_at >= p_from) and (p_to is null or d.failed_at <= p_to)
         order by d.failed_at desc, d.id
         limit greatest(p_limit, 0) offset greatest(p_offset, 0)
     )
