@@ -4,8 +4,8 @@
 #include "base/logger.h"
 #include "shm/board.h"
 #include "shm/registry.h"
+#include "shm/shm_json.h"
 #include "shm/slots.h"
-#include "wire/json_write.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -41,96 +41,77 @@ static void database_look(const struct settings *settings, struct database_state
     PQfinish(pg);
 }
 
-static void number_put(struct buf *out, bool json, bool first, const char *name, uint64_t value)
+static void number_put(struct buf *out, const char *name, uint64_t value)
 {
-    if (json)
-        buf_printf(out, "%s\"%s\":%" PRIu64, first ? "" : ",", name, value);
-    else
-        buf_printf(out, "  %-22s %" PRIu64 "\n", name, value);
+    buf_printf(out, "  %-22s %" PRIu64 "\n", name, value);
 }
 
-static void slots_put(struct buf *out, bool json, struct shm *shm)
+static void slots_put(struct buf *out, struct shm *shm)
 {
     struct slot_info slot;
     bool first = true;
     for (uint32_t i = 0; slot_read(shm, i, &slot); i++) {
         if (slot.kind == SLOT_FREE)
             continue;
-        if (json)
-            buf_printf(out,
-                       "%s{\"slot\":%" PRIu32 ",\"kind\":\"%s\",\"pid\":%" PRId32
-                       ",\"generation\":%" PRIu32 ",\"alive\":%s,\"heartbeatAgeMs\":%" PRIu64 "}",
-                       first ? "" : ",", slot.index, slot_kind_name(slot.kind), slot.pid,
-                       slot.generation, slot.alive ? "true" : "false", slot.heartbeat_age_ms);
-        else
-            buf_printf(out, "  %4" PRIu32 " %-8s pid %-8" PRId32 " %-6s heartbeat %" PRIu64 " ms\n",
-                       slot.index, slot_kind_name(slot.kind), slot.pid,
-                       slot.alive ? "alive" : "dead", slot.heartbeat_age_ms);
+        buf_printf(out, "  %4" PRIu32 " %-8s pid %-8" PRId32 " %-6s heartbeat %" PRIu64 " ms\n",
+                   slot.index, slot_kind_name(slot.kind), slot.pid, slot.alive ? "alive" : "dead",
+                   slot.heartbeat_age_ms);
         first = false;
     }
-    if (first && !json)
+    if (first)
         BUF_PUT_LITERAL(out, "  none\n");
 }
 
-static void counters_put(struct buf *out, bool json, struct shm *shm)
+static void counters_put(struct buf *out, struct shm *shm)
 {
     struct slot_counters c;
-    bool first = true;
     slot_counters_sum(shm, &c);
-#define COUNTER(field, prometheus, help)                                                           \
-    number_put(out, json, first, #field, c.field);                                                 \
-    first = false;
-#define GAUGE(field, prometheus, help) COUNTER(field, prometheus, help)
+#define COUNTER(field, prometheus, help) number_put(out, #field, c.field);
+#define GAUGE(field, prometheus, help)   COUNTER(field, prometheus, help)
 #include "shm/counters.def"
 #undef COUNTER
 #undef GAUGE
 }
 
-static void registry_put_stats(struct buf *out, bool json, struct shm *shm)
+static void registry_put_stats(struct buf *out, struct shm *shm)
 {
     struct registry_stats s;
     registry_stats(shm, &s);
-    number_put(out, json, true, "entries", s.entries);
-    number_put(out, json, false, "capacity", s.capacity);
-    number_put(out, json, false, "inserts", s.inserts);
-    number_put(out, json, false, "hits", s.hits);
-    number_put(out, json, false, "misses", s.misses);
-    number_put(out, json, false, "evictions", s.evictions);
-    number_put(out, json, false, "expired", s.expired);
-    number_put(out, json, false, json ? "shardsEmptied" : "shards_emptied", s.shards_emptied);
+    number_put(out, "entries", s.entries);
+    number_put(out, "capacity", s.capacity);
+    number_put(out, "inserts", s.inserts);
+    number_put(out, "hits", s.hits);
+    number_put(out, "misses", s.misses);
+    number_put(out, "evictions", s.evictions);
+    number_put(out, "expired", s.expired);
+    number_put(out, "shards_emptied", s.shards_emptied);
 }
 
-static void board_put_stats(struct buf *out, bool json, struct shm *shm)
+static void board_put_stats(struct buf *out, struct shm *shm)
 {
     struct board_stats s;
     board_stats(shm, &s);
-    number_put(out, json, true, "lists", s.lists);
-    number_put(out, json, false, "entries", s.entries);
-    number_put(out, json, false, "capacity", s.capacity);
-    number_put(out, json, false, "taken", s.taken);
-    number_put(out, json, false, "missed", s.missed);
-    number_put(out, json, false, "asked", s.asked);
-    number_put(out, json, false, "overflows", s.overflows);
-    number_put(out, json, false, json ? "shardsEmptied" : "shards_emptied", s.shards_emptied);
+    number_put(out, "lists", s.lists);
+    number_put(out, "entries", s.entries);
+    number_put(out, "capacity", s.capacity);
+    number_put(out, "taken", s.taken);
+    number_put(out, "missed", s.missed);
+    number_put(out, "asked", s.asked);
+    number_put(out, "overflows", s.overflows);
+    number_put(out, "shards_emptied", s.shards_emptied);
 }
 
 static void status_json(struct buf *out, const struct database_state *db, struct shm *shm)
 {
-    buf_printf(out, "{\"database\":{\"reachable\":%s,\"version\":%d",
-               db->reachable ? "true" : "false", db->version);
-    if (!db->reachable) {
-        BUF_PUT_LITERAL(out, ",\"error\":");
-        json_write_string(out, slice_of(db->text));
-    }
-    BUF_PUT_LITERAL(out, "},\"slots\":[");
-    slots_put(out, true, shm);
-    BUF_PUT_LITERAL(out, "],\"counters\":{");
-    counters_put(out, true, shm);
-    BUF_PUT_LITERAL(out, "},\"registry\":{");
-    registry_put_stats(out, true, shm);
-    BUF_PUT_LITERAL(out, "},\"board\":{");
-    board_put_stats(out, true, shm);
-    BUF_PUT_LITERAL(out, "}}\n");
+    struct json_object *status = json_tree_new();
+    struct json_object *database = json_tree_add_object(status, "database");
+    json_tree_add_bool(database, "reachable", db->reachable);
+    json_tree_add_int(database, "version", db->version);
+    if (!db->reachable)
+        json_tree_add_text(database, "error", db->text);
+    shm_json_add(shm, status);
+    json_tree_write(out, status);
+    buf_putc(out, '\n');
 }
 
 static void status_text(struct buf *out, const struct database_state *db, struct shm *shm)
@@ -141,13 +122,13 @@ static void status_text(struct buf *out, const struct database_state *db, struct
     else
         buf_printf(out, "database: NOT reachable: %s\n", db->text);
     BUF_PUT_LITERAL(out, "processes:\n");
-    slots_put(out, false, shm);
+    slots_put(out, shm);
     BUF_PUT_LITERAL(out, "counters:\n");
-    counters_put(out, false, shm);
+    counters_put(out, shm);
     BUF_PUT_LITERAL(out, "ack registry:\n");
-    registry_put_stats(out, false, shm);
+    registry_put_stats(out, shm);
     BUF_PUT_LITERAL(out, "ready board:\n");
-    board_put_stats(out, false, shm);
+    board_put_stats(out, shm);
 }
 
 static int print_all(struct buf *out, int code)
@@ -189,7 +170,7 @@ int registry_run(const struct settings *settings)
     struct shm *shm = shm_of(settings);
     if (shm == NULL)
         return CTL_FAILED;
-    registry_put_stats(&out, false, shm);
+    registry_put_stats(&out, shm);
     shm_detach(shm);
     return print_all(&out, CTL_OK);
 }

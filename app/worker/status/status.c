@@ -1,6 +1,7 @@
 /* Status pages and time series (contract 2, section 8). SQL answers; this reads parameters. */
 #include "worker/status/status.h"
 
+#include "wire/json_tree.h"
 #include "worker/control/maintenance.h"
 #include "worker/core/report.h"
 
@@ -120,12 +121,13 @@ void status_handle_analytics(const struct route_call *c)
 void status_handle_buffers(const struct route_call *c)
 {
     struct maintenance_buffers buffers;
-    struct buf body = {0};
+    struct json_object *answer = json_tree_new();
     maintenance_buffers(c->w, &buffers);
-    buf_printf(&body, "{\"pending\":%llu,\"failed\":%llu,\"dbHealthy\":%s,\"worker\":0}",
-               (unsigned long long)buffers.pending, (unsigned long long)buffers.failed_files,
-               pg_lane_connected(c->w->admin_lane) ? "true" : "false");
-    request_answer(c->r, 200, NULL, (struct slice){0}, &body);
+    json_tree_add_count(answer, "pending", buffers.pending);
+    json_tree_add_count(answer, "failed", buffers.failed_files);
+    json_tree_add_bool(answer, "dbHealthy", pg_lane_connected(c->w->admin_lane));
+    json_tree_add_int(answer, "worker", 0);
+    request_answer_json(c->r, 200, answer);
 }
 
 void status_handle_refresh(const struct route_call *c)
