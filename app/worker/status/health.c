@@ -7,6 +7,7 @@
 #include "pg/result.h"
 #include "schema_version.h"
 #include "shm/liveness.h"
+#include "wire/json_tree.h"
 
 #include <string.h>
 
@@ -47,16 +48,15 @@ static void health_done(struct pg_job *job, const struct pg_outcome *outcome)
     const struct health_check *check = TABLE_OWNER(job, struct health_check, job);
     const char *schema = schema_state(outcome);
     bool healthy = schema != NULL && strcmp(schema, "ready") == 0;
-    struct buf body = {0};
-    buf_printf(&body,
-               "{\"status\":\"%s\",\"database\":\"%s\",\"engine\":\"" QUEEN_ENGINE
-               "\",\"version\":\"" QUEEN_VERSION
-               "\",\"schema\":\"%s\",\"flusher\":\"%s\",\"keeper\":\"%s\"}",
-               healthy ? "healthy" : "unhealthy", schema != NULL ? "connected" : "disconnected",
-               schema != NULL ? schema : "unknown",
-               liveness_name(liveness_of(check->shm, SLOT_FLUSHER)),
-               liveness_name(liveness_of(check->shm, SLOT_KEEPER)));
-    request_answer(check->r, healthy ? 200 : 503, NULL, (struct slice){0}, &body);
+    struct json_object *answer = json_tree_new();
+    json_tree_add_text(answer, "status", healthy ? "healthy" : "unhealthy");
+    json_tree_add_text(answer, "database", schema != NULL ? "connected" : "disconnected");
+    json_tree_add_text(answer, "engine", QUEEN_ENGINE);
+    json_tree_add_text(answer, "version", QUEEN_VERSION);
+    json_tree_add_text(answer, "schema", schema != NULL ? schema : "unknown");
+    json_tree_add_text(answer, "flusher", liveness_name(liveness_of(check->shm, SLOT_FLUSHER)));
+    json_tree_add_text(answer, "keeper", liveness_name(liveness_of(check->shm, SLOT_KEEPER)));
+    request_answer_json(check->r, healthy ? 200 : 503, answer);
 }
 
 void health_handle(const struct route_call *c)
@@ -73,7 +73,8 @@ void health_handle(const struct route_call *c)
 
 void status_handle(const struct route_call *c)
 {
-    struct buf body = {0};
-    BUF_PUT_LITERAL(&body, "{\"status\":\"ok\",\"engine\":\"" QUEEN_ENGINE "\"}");
-    request_answer(c->r, 200, NULL, (struct slice){0}, &body);
+    struct json_object *answer = json_tree_new();
+    json_tree_add_text(answer, "status", "ok");
+    json_tree_add_text(answer, "engine", QUEEN_ENGINE);
+    request_answer_json(c->r, 200, answer);
 }
