@@ -1,0 +1,5 @@
+# The model test at length. Each run starts from a new seed and prints it; QUEEN_TEST_SEED repeats a run.
+.PHONY: soak
+soak: all
+	QUEEN_TEST_SEED=$${QUEEN_TEST_SEED:-$$(date +%s)} QUEEN_TEST_WALKS=$${QUEEN_TEST_WALKS:-120} \
+	    QUEEN_TEST_STEPS=$${QUEEN_TEST_STEPS:-1000} node --test --test-reporter=spec tests/e2e/queue_model.test.mjs
