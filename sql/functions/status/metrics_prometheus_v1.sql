@@ -5,11 +5,12 @@
 --             every few seconds. Each queue's latest minute within five, of 1,000 queues: five minutes hold at
 --             most five rows a queue, so the newest 5,000 rows are enough. Overdue timers and expired keys are
 --             counted up to 10,000.
--- Tables:     stats, queue_metrics_minute, queues, log_timers, kv (read)
+-- Tables:     stats, queue_metrics_minute, queues, log_timers, kv, pg_stat_activity, pg_prepared_xacts (read)
 -- Locks:      none
 create or replace function queen.metrics_prometheus_v1()
 returns text
 language sql stable
+set jit = off
 as $$
     with families (family, type, help) as (values
         ('queen_cluster_push_requests_total', 'counter', 'Push requests to all hosts.'),
@@ -27,6 +28,14 @@ as $$
         ('queen_queue_ack_per_minute', 'gauge', 'Messages consumed in the latest minute with work, over all groups.'),
         ('queen_queue_pop_lag_milliseconds', 'gauge', 'Age of the oldest unconsumed message, over partitions and groups, of the queues that lag most.'),
         ('queen_queue_metrics_age_seconds', 'gauge', 'Time since that minute began.'),
+        ('queen_cluster_pending_messages', 'gauge', 'Messages that some group has not acknowledged, in all queues.'),
+        ('queen_queue_pending_messages', 'gauge', 'Messages that some group of the queue has not acknowledged.'),
+        ('queen_queue_oldest_pending_age_seconds', 'gauge', 'Age of the oldest pending message of the queue.'),
+        ('queen_group_pending_messages', 'gauge', 'Messages that the group has not acknowledged.'),
+        ('queen_group_oldest_pending_age_seconds', 'gauge', 'Age of the oldest pending message of the group.'),
+        ('queen_backlog_omitted_series', 'gauge', 'Queues and groups with a backlog that exceed the limit of 1,000 each.'),
+        ('queen_backlog_measurement_age_seconds', 'gauge', 'Time since the backlog was measured.'),
+        ('queen_database_oldest_transaction_age_seconds', 'gauge', 'Age of the oldest open or prepared transaction in the database.'),
         ('queen_dlq_depth', 'gauge', 'Dead letters, counted once a minute.'),
         ('queen_dlq_depth_by_queue', 'gauge', 'Dead letters of the queues that have most, counted once a minute.'),
         ('queen_timers_due', 'gauge', 'Timers that are due and not fired yet, up to 10,000.'),
@@ -36,7 +45,7 @@ as $$
         ('queen_kv_expired_not_pruned_capped', 'gauge', 'Whether there may be more.'),
         ('queen_kv_expiry_lag_seconds', 'gauge', 'How long ago the oldest of them expired.')
     ), minutes as (
-        select queen.prometheus_label_v1('queue', q.name) as queue, m.minute,
+        select queen.prometheus_queue_v1(q.name) as queue, m.minute,
                round(m.pushed * 60 / greatest(m.seconds, 60))::bigint as pushed,
                round(m.consumed * 60 / greatest(m.seconds, 60))::bigint as consumed
         from (select distinct on (n.queue_id) n.*
@@ -45,6 +54,14 @@ as $$
               order by n.queue_id, n.minute desc) as m
         join queen.queues q on q.id = m.queue_id
         limit 1000
+    ), backlog as materialized (
+        select case when e.value ->> 1 is null then 'queen_queue_' else 'queen_group_' end as prefix,
+               '{' || concat_ws(',', queen.prometheus_queue_v1(q.name), queen.prometheus_label_v1('group', e.value ->> 1)) || '}' as labels,
+               (e.value ->> 2)::bigint as pending, (e.value ->> 3)::bigint as age
+        from queen.stats s
+        cross join lateral jsonb_array_elements(s.value -> 'series') as e
+        join queen.queues q on q.id = (e.value ->> 0)::uuid
+        where s.topic = 'backlog'
     ), late (what, number, seconds) as (
         select 'timers', count(*), coalesce(extract(epoch from now() - min(t.visible_at)), 0)
         from (select x.visible_at from queen.log_timers x where x.visible_at <= now() order by x.visible_at limit 10000) as t
@@ -76,7 +93,7 @@ as $$
             ('queen_queue_ack_per_minute', ',result="success"', m.consumed),
             ('queen_queue_metrics_age_seconds', '', extract(epoch from now() - m.minute)::bigint)) as v (family, more, value)
         union all -- not from the minutes: who is stuck does no work
-        select 'queen_queue_pop_lag_milliseconds', '{' || queen.prometheus_label_v1('queue', q.name) || v.stat || '}',
+        select 'queen_queue_pop_lag_milliseconds', '{' || queen.prometheus_queue_v1(q.name) || v.stat || '}',
                (e.value ->> v.place)::bigint
         from queen.stats s
         cross join lateral jsonb_each(s.value) as e
@@ -84,10 +101,27 @@ as $$
         cross join (values (0, ',stat="avg"'), (1, ',stat="max"')) as v (place, stat)
         where s.topic = 'queue_lag'
         union all
+        select b.prefix || 'pending_messages', b.labels, b.pending from backlog b
+        union all
+        select b.prefix || 'oldest_pending_age_seconds', b.labels, b.age from backlog b
+        union all
+        select v.family, v.labels, v.value
+        from queen.stats s
+        cross join lateral (values
+            ('queen_cluster_pending_messages', '{scope="cluster"}', queen.json_number_v1(s.value, 'total')),
+            ('queen_backlog_omitted_series', '', queen.json_number_v1(s.value, 'omitted')),
+            ('queen_backlog_measurement_age_seconds', '', queen.seconds_since_v1(s.measured_at))) as v (family, labels, value)
+        where s.topic = 'backlog'
+        union all
+        select 'queen_database_oldest_transaction_age_seconds', '', queen.seconds_since_v1(least(
+            (select min(a.xact_start) from pg_stat_activity a
+             where a.datname = current_database() and a.backend_type = 'client backend'),
+            (select min(x.prepared) from pg_prepared_xacts x where x.database = current_database())))
+        union all
         select 'queen_dlq_depth', '{scope="cluster"}', queen.json_number_v1(s.value, 'total')
         from queen.stats s where s.topic = 'dead_letters'
         union all
-        select 'queen_dlq_depth_by_queue', '{' || queen.prometheus_label_v1('queue', q.name) || '}', e.value::bigint
+        select 'queen_dlq_depth_by_queue', '{' || queen.prometheus_queue_v1(q.name) || '}', e.value::bigint
         from queen.stats s
         cross join lateral jsonb_each_text(s.value -> 'queues') as e
         join queen.queues q on q.id = e.key::uuid

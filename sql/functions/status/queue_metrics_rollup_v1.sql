@@ -9,7 +9,7 @@
 --             written nor consumed gets no row in the series, and what did not change is not written again. What was there before the first look at a
 --             queue counts only when the queue is young:
 --             made since the last look at any, or in the last five minutes.
--- Tables:     queues, log_segments (sample), log_dlq, those of queue_load_v1 (read), queue_usage,
+-- Tables:     queues, log_segments (sample), log_dlq, those of queue_load_v1 and metrics_backlog_v1 (read), queue_usage,
 --             queue_metrics_minute, stats (insert, update), queue_usage (delete)
 -- Locks:      advisory (try)
 create or replace function queen.queue_metrics_rollup_v1(p_min_age_s int, out queues bigint, out partitions bigint)
@@ -120,6 +120,10 @@ begin
             consumed = excluded.consumed, measured_at = excluded.measured_at
     )
     select count(*), coalesce(sum(k.partitions), 0)::bigint into queues, partitions from look k;
+
+    insert into queen.stats (topic, value, measured_at)
+    values ('backlog', queen.metrics_backlog_v1(1000, c_cursors::int), v_now)
+    on conflict (topic) do update set value = excluded.value, measured_at = excluded.measured_at;
 
     delete from queen.queue_usage u where not exists (select 1 from queen.queues q where q.id = u.queue_id);
 end

@@ -1,0 +1,113 @@
+# Alert rules for Queen. They expect a scrape job named "queen"; see docs/monitoring.md.
+groups:
+  - name: queen
+    rules:
+      - alert: QueenDown
+        expr: up{job="queen"} == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer scrapes."
+          runbook_url: docs/troubleshooting.md#queendown
+
+      - alert: QueenProcessMissing
+        expr: queen_processes == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no live {{ $labels.kind }}."
+          runbook_url: docs/troubleshooting.md#queenprocessmissing
+
+      - alert: QueenDatabaseUnreachable
+        expr: queen_file_buffer_db_healthy == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has no connection to PostgreSQL."
+          runbook_url: docs/troubleshooting.md#queendatabaseunreachable
+
+      - alert: QueenRequestsFailing
+        expr: >-
+          sum by (job, instance) (rate(queen_http_route_requests_total{status=~"5.."}[5m]))
+          / sum by (job, instance) (rate(queen_http_route_requests_total[5m])) > 0.05
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "More than 5% of the requests to {{ $labels.instance }} fail."
+          runbook_url: docs/troubleshooting.md#queenrequestsfailing
+
+      - alert: QueenRequestsSlow
+        expr: >-
+          histogram_quantile(0.99, sum by (job, instance, route, le) (rate(
+          queen_http_request_duration_seconds_bucket{long_poll="false", route=~"/api/v1/(push|pop|ack|transaction).*"}[5m]
+          ))) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The 99th percentile of {{ $labels.route }} is above one second."
+          runbook_url: docs/troubleshooting.md#queenrequestsslow
+
+      - alert: QueenConsumerLagging
+        expr: max by (job, tenant, queue, group) (queen_group_oldest_pending_age_seconds) > 600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} is more than ten minutes behind on {{ $labels.queue }}."
+          runbook_url: docs/troubleshooting.md#queenconsumerlagging
+
+      - alert: QueenAcksRefused
+        expr: rate(queen_ack_failed_total[5m]) / rate(queen_process_ack_messages_total[5m]) > 0.05
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 5% of the acks on {{ $labels.instance }} are refused."
+          runbook_url: docs/troubleshooting.md#queenacksrefused
+
+      - alert: QueenDeadLetters
+        expr: sum by (job) (increase(queen_ack_dead_letters_total[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Messages were dead-lettered in the last 15 minutes."
+          runbook_url: docs/troubleshooting.md#queendeadletters
+
+      - alert: QueenSpoolNotDraining
+        expr: queen_file_buffer_pending > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Messages have waited in the spool of {{ $labels.instance }} for 15 minutes."
+          runbook_url: docs/troubleshooting.md#queenspoolnotdraining
+
+      - alert: QueenSpoolFailing
+        expr: queen_spool_broken + queen_file_buffer_failed > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The spool of {{ $labels.instance }} cannot be written or has failed files."
+          runbook_url: docs/troubleshooting.md#queenspoolfailing
+
+      - alert: QueenOldTransaction
+        expr: max by (job) (queen_database_oldest_transaction_age_seconds) > 300
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A PostgreSQL transaction has been open for more than five minutes."
+          runbook_url: docs/troubleshooting.md#queenoldtransaction
+
+      - alert: QueenTimersLate
+        expr: max by (job) (queen_timers_oldest_late_seconds) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Timers are more than a minute overdue."
+          runbook_url: docs/troubleshooting.md#queentimerslate
+
+      - alert: QueenBacklogUnmeasured
+        expr: >-
+          queen_backlog_measurement_age_seconds > 900
+          or (queen_file_buffer_db_healthy == 1 unless queen_backlog_measurement_age_seconds)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports no current backlog figures."
+          runbook_url: docs/troubleshooting.md#queenbacklogunmeasured

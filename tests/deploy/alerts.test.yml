@@ -1,0 +1,196 @@
+# For `promtool test rules`. In each case the input is healthy at 20m and broken at 40m.
+rule_files: [../../deploy/monitoring/alerts.yml]
+tests:
+  - interval: 1m
+    input_series:
+      - series: up{instance="a", job="queen"}
+        values: 1x20 0x20
+    alert_rule_test:
+      - {alertname: QueenDown, eval_time: 20m, exp_alerts: []}
+      - alertname: QueenDown
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {instance: a, job: queen, severity: critical}
+            exp_annotations:
+              summary: a does not answer scrapes.
+              runbook_url: docs/troubleshooting.md#queendown
+
+  - interval: 1m
+    input_series:
+      - series: queen_processes{instance="a", job="queen", kind="keeper"}
+        values: 1x20 0x20
+    alert_rule_test:
+      - {alertname: QueenProcessMissing, eval_time: 20m, exp_alerts: []}
+      - alertname: QueenProcessMissing
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {instance: a, job: queen, kind: keeper, severity: warning}
+            exp_annotations:
+              summary: a has no live keeper.
+              runbook_url: docs/troubleshooting.md#queenprocessmissing
+
+  - interval: 1m
+    input_series:
+      - series: queen_file_buffer_db_healthy{instance="a", job="queen"}
+        values: 1x20 0x20
+    alert_rule_test:
+      - {alertname: QueenDatabaseUnreachable, eval_time: 20m, exp_alerts: []}
+      - alertname: QueenDatabaseUnreachable
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {instance: a, job: queen, severity: critical}
+            exp_annotations:
+              summary: a has no connection to PostgreSQL.
+              runbook_url: docs/troubleshooting.md#queendatabaseunreachable
+
+  - interval: 1m
+    input_series:
+      - series: queen_http_route_requests_total{instance="a", job="queen", status="400"}
+        values: 0+100x41
+      - series: queen_http_route_requests_total{instance="a", job="queen", status="503"}
+        values: 0x20 0+20x20
+    alert_rule_test:
+      - {alertname: QueenRequestsFailing, eval_time: 20m, exp_alerts: []}
+      - alertname: QueenRequestsFailing
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {instance: a, job: queen, severity: critical}
+            exp_annotations:
+              summary: More than 5% of the requests to a fail.
+              runbook_url: docs/troubleshooting.md#queenrequestsfailing
+
+  - interval: 1m
+    input_series:
+      - series: queen_http_request_duration_seconds_bucket{instance="a", job="queen", route="/api/v1/push", long_poll="false", le="1"}
+        values: 0+100x20 2000x20
+      - series: queen_http_request_duration_seconds_bucket{instance="a", job="queen", route="/api/v1/push", long_poll="false", le="10"}
+        values: 0+100x41
+      - series: queen_http_request_duration_seconds_bucket{instance="a", job="queen", route="/api/v1/push", long_poll="false", le="+Inf"}
+        values: 0+100x41
+    alert_rule_test:
+      - {alertname: QueenRequestsSlow, eval_time: 20m, exp_alerts: []}
+      - alertname: QueenRequestsSlow
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {instance: a, job: queen, route: /api/v1/push, severity: warning}
+            exp_annotations:
+              summary: The 99th percentile of /api/v1/push is above one second.
+              runbook_url: docs/troubleshooting.md#queenrequestsslow
+
+  - interval: 1m
+    input_series:
+      - series: queen_group_oldest_pending_age_seconds{instance="a", job="queen", queue="orders", group="billing"}
+        values: 5x20 700x20
+    alert_rule_test:
+      - {alertname: QueenConsumerLagging, eval_time: 20m, exp_alerts: []}
+      - alertname: QueenConsumerLagging
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {job: queen, queue: orders, group: billing, severity: warning}
+            exp_annotations:
+              summary: Group billing is more than ten minutes behind on orders.
+              runbook_url: docs/troubleshooting.md#queenconsumerlagging
+
+  - interval: 1m
+    input_series:
+      - series: queen_ack_failed_total{instance="a", job="queen"}
+        values: 0x20 0+50x20
+      - series: queen_process_ack_messages_total{instance="a", job="queen"}
+        values: 0+100x41
+    alert_rule_test:
+      - {alertname: QueenAcksRefused, eval_time: 20m, exp_alerts: []}
+      - alertname: QueenAcksRefused
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {instance: a, job: queen, severity: warning}
+            exp_annotations:
+              summary: More than 5% of the acks on a are refused.
+              runbook_url: docs/troubleshooting.md#queenacksrefused
+
+  - interval: 1m
+    input_series:
+      - series: queen_ack_dead_letters_total{instance="a", job="queen"}
+        values: 7x30 8x10
+    alert_rule_test:
+      - {alertname: QueenDeadLetters, eval_time: 20m, exp_alerts: []}
+      - alertname: QueenDeadLetters
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {job: queen, severity: warning}
+            exp_annotations:
+              summary: Messages were dead-lettered in the last 15 minutes.
+              runbook_url: docs/troubleshooting.md#queendeadletters
+
+  - interval: 1m
+    input_series:
+      - series: queen_file_buffer_pending{instance="a", job="queen"}
+        values: 0x20 9x20
+    alert_rule_test:
+      - {alertname: QueenSpoolNotDraining, eval_time: 20m, exp_alerts: []}
+      - alertname: QueenSpoolNotDraining
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {instance: a, job: queen, severity: warning}
+            exp_annotations:
+              summary: Messages have waited in the spool of a for 15 minutes.
+              runbook_url: docs/troubleshooting.md#queenspoolnotdraining
+
+  - interval: 1m
+    input_series:
+      - series: queen_spool_broken{instance="a", job="queen"}
+        values: 0x41
+      - series: queen_file_buffer_failed{instance="a", job="queen"}
+        values: 0x20 1x20
+    alert_rule_test:
+      - {alertname: QueenSpoolFailing, eval_time: 20m, exp_alerts: []}
+      - alertname: QueenSpoolFailing
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {instance: a, job: queen, severity: critical}
+            exp_annotations:
+              summary: The spool of a cannot be written or has failed files.
+              runbook_url: docs/troubleshooting.md#queenspoolfailing
+
+  - interval: 1m
+    input_series:
+      - series: queen_database_oldest_transaction_age_seconds{instance="a", job="queen"}
+        values: 0x20 0+60x20
+    alert_rule_test:
+      - {alertname: QueenOldTransaction, eval_time: 20m, exp_alerts: []}
+      - alertname: QueenOldTransaction
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {job: queen, severity: warning}
+            exp_annotations:
+              summary: A PostgreSQL transaction has been open for more than five minutes.
+              runbook_url: docs/troubleshooting.md#queenoldtransaction
+
+  - interval: 1m
+    input_series:
+      - series: queen_timers_oldest_late_seconds{instance="a", job="queen"}
+        values: 0x20 0+60x20
+    alert_rule_test:
+      - {alertname: QueenTimersLate, eval_time: 20m, exp_alerts: []}
+      - alertname: QueenTimersLate
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {job: queen, severity: warning}
+            exp_annotations:
+              summary: Timers are more than a minute overdue.
+              runbook_url: docs/troubleshooting.md#queentimerslate
+
+  - interval: 1m
+    input_series:
+      - series: queen_backlog_measurement_age_seconds{instance="a", job="queen"}
+        values: 30x20 stale
+      - series: queen_file_buffer_db_healthy{instance="a", job="queen"}
+        values: 1x41
+    alert_rule_test:
+      - {alertname: QueenBacklogUnmeasured, eval_time: 20m, exp_alerts: []}
+      - alertname: QueenBacklogUnmeasured
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {instance: a, job: queen, severity: warning}
+            exp_annotations:
+              summary: a reports no current backlog figures.
+              runbook_url: docs/troubleshooting.md#queenbacklogunmeasured

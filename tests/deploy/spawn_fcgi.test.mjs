@@ -1,0 +1,79 @@
+// Workers under plain `spawn-fcgi -F N`, which points their stderr at /dev/null.
+// An ordinary instance supplies the database, the programs and an nginx configuration to copy.
+import assert from 'node:assert/strict';
+import { spawn, spawnSync } from 'node:child_process';
+import fs from 'node:fs';
+import os from 'node:os';
+import { after, describe, it } from 'node:test';
+import { freePort, signal } from '../e2e/lib/instance.mjs';
+import { Queen, until, useQueen } from '../e2e/lib/queen.mjs';
+
+const read = (file) => (fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : '');
+const logged = (file, pattern) => until(() => pattern.test(read(file)), `${pattern} in ${file}`);
+
+describe('plain spawn-fcgi', () => {
+    const hosts = [];
+    after(() => {
+        for (const { dir, env, pids } of hosts) {
+            signal(pids, 'SIGKILL');
+            spawnSync(program('queenctl.program'), ['shm-remove', '--force'], { env: { PATH: env.PATH, QUEEN_RUN_DIR: dir } });
+            fs.rmSync(dir, { recursive: true, maxRetries: 5 });
+        }
+    });
+    const c = useQueen({ workers: 1 });
+    const program = (name) => `${c.instance.runDir}/bin/${name}`;
+
+    function spawnWorkers(count, settings = () => ({})) {
+        const dir = fs.mkdtempSync(`${os.tmpdir()}/queen-spawn-`);
+        const env = {
+            PATH: `${process.env.PATH}:/usr/sbin`,
+            QUEEN_RUN_DIR: dir,
+            QUEEN_DATABASE_URL: `host=${c.instance.runDir}/postgres user=queen dbname=queen`,
+            ...settings(dir),
+        };
+        spawnSync('spawn-fcgi', ['-F', count, '-s', `${dir}/worker.sock`, '-M', '0660', '-b', '4096', '-P', `${dir}/workers.pid`, '--', program('queen-worker')], { env });
+        hosts.push({ dir, env, pids: read(`${dir}/workers.pid`).split('\n').filter(Boolean).map(Number) });
+        return hosts.at(-1);
+    }
+
+    async function startFront({ dir, env, pids }) {
+        const { runDir } = c.instance;
+        const port = await freePort();
+        fs.mkdirSync(`${dir}/nginx`);
+        const includes = fs.readdirSync(`${runDir}/nginx`).filter((name) => name.endsWith('.conf')).map((name) => `nginx/${name}`);
+        for (const file of ['nginx.conf', ...includes]) {
+            fs.writeFileSync(`${dir}/${file}`, read(`${runDir}/${file}`).replaceAll(runDir, dir).replaceAll(`:${c.instance.port}`, `:${port}`));
+        }
+        pids.push(spawn('nginx', ['-e', 'stderr', '-c', `${dir}/nginx.conf`, '-g', 'daemon off; master_process off;'], { env, stdio: 'ignore' }).pid);
+        const queen = new Queen({ url: `http://127.0.0.1:${port}` });
+        await until(() => queen.get('/health').then((answer) => answer.status === 200, () => false), 'health');
+        return queen;
+    }
+
+    it('serves push, pop and ack, and logs to the run directory', async () => {
+        const host = spawnWorkers(2);
+        for (const name of ['queen-flusher', 'queen-keeper']) host.pids.push(spawn(program(name), { env: host.env, stdio: 'ignore' }).pid);
+        const queen = await startFront(host);
+        await queen.push('orders', ['a']);
+        await (await queen.take('orders', ['a'])).complete();
+        await queen.pop('orders', { batch: 'many' });
+        queen.close();
+        await logged(`${host.dir}/queen.log`, /request failed request_id="\w+" .* queue="orders"/);
+        for (const pid of host.pids.slice(0, 4)) await logged(`${host.dir}/queen.log`, new RegExp(`INFO queen-\\w+\\[${pid}\\]`));
+    });
+
+    it('logs to a chosen file and follows its rotation', async () => {
+        const { dir, pids } = spawnWorkers(1, (run) => ({ QUEEN_LOG_OUTPUT: `${run}/chosen.log` }));
+        await logged(`${dir}/chosen.log`, /serving/);
+        fs.renameSync(`${dir}/chosen.log`, `${dir}/chosen.log.1`);
+        signal(pids, 'SIGTERM');
+        await logged(`${dir}/chosen.log`, /stopping/);
+    });
+
+    for (const [name, value] of [['QUEEN_MAX_BODY_BYTES', 'big'], ['QUEEN_LOG_FORMAT', 'xml'], ['QUEEN_LOG_OUTPUT', 'relative'], ['QUEEN_LOG_OUTPUT', '/nonexistent/log']]) {
+        it(`logs the start-up error for ${name}=${value}`, async () => {
+            const { dir } = spawnWorkers(1, () => ({ [name]: value }));
+            await logged(`${dir}/queen.log`, new RegExp(`cannot start: ${name}.*${value}`));
+        });
+    }
+});
