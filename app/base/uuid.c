@@ -1,10 +1,10 @@
-/* UUIDs: version 7 minting, text form, parsing. libuuid of Debian 12 has no version 7 and formats
- * through printf, which costs more than the rest of a push. */
+/* UUIDs. libuuid formats and parses them; Debian 12's has no version 7, so they are minted here. */
 #include "base/uuid.h"
 
 #include "base/clock.h"
 
 #include <sys/random.h>
+#include <uuid/uuid.h>
 
 struct uuid uuid_v7(void)
 {
@@ -34,40 +34,12 @@ struct uuid uuid_v7(void)
 
 void uuid_format(const struct uuid *u, char out[UUID_TEXT_SIZE])
 {
-    static const char hex[] = "0123456789abcdef";
-    char *p = out;
-    for (int i = 0; i < 16; i++) {
-        if (i == 4 || i == 6 || i == 8 || i == 10)
-            *p++ = '-';
-        *p++ = hex[u->bytes[i] >> 4];
-        *p++ = hex[u->bytes[i] & 15];
-    }
+    char text[UUID_STR_LEN];
+    uuid_unparse_lower(u->bytes, text);
+    memcpy(out, text, UUID_TEXT_SIZE);
 }
 
-static int uuid_hex_value(char c)
+bool uuid_read(struct slice text, struct uuid *out)
 {
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if (c >= 'a' && c <= 'f')
-        return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F')
-        return c - 'A' + 10;
-    return -1;
-}
-
-bool uuid_parse(struct slice text, struct uuid *out)
-{
-    if (text.n != UUID_TEXT_SIZE)
-        return false;
-    const char *p = text.p;
-    for (int i = 0; i < 16; i++) {
-        if ((i == 4 || i == 6 || i == 8 || i == 10) && *p++ != '-')
-            return false;
-        int hi = uuid_hex_value(p[0]), lo = uuid_hex_value(p[1]);
-        if (hi < 0 || lo < 0)
-            return false;
-        out->bytes[i] = (uint8_t)(hi << 4 | lo);
-        p += 2;
-    }
-    return true;
+    return text.n == UUID_TEXT_SIZE && uuid_parse_range(text.p, text.p + text.n, out->bytes) == 0;
 }

@@ -67,7 +67,7 @@ int tenant_command(const struct settings *settings, int argc, char **argv)
     struct err err;
     if (!list && (argc != 3 || strcmp(argv[1], "delete") != 0))
         return CTL_USAGE;
-    if (!list && !uuid_parse(slice_of(argv[2]), &tenant)) {
+    if (!list && !uuid_read(slice_of(argv[2]), &tenant)) {
         logger_error("tenant", "the tenant must be a UUID, found \"%s\"", argv[2]);
         return CTL_USAGE;
     }

@@ -121,7 +121,7 @@ static void journal_read(struct spool_files *s)
     if (in == NULL)
         return;
     bool ok = fgets(line, sizeof line, in) != NULL &&
-              uuid_parse((struct slice){line, strcspn(line, "\n")}, &s->batch_id);
+              uuid_read((struct slice){line, strcspn(line, "\n")}, &s->batch_id);
     while (ok && fgets(line, sizeof line, in) != NULL)
         ok = journal_line(s, line);
     (void)fclose(in);

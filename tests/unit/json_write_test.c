@@ -92,7 +92,7 @@ static void uuids_and_times(void **state)
 {
     struct uuid u;
     (void)state;
-    assert_true(uuid_parse(SLICE_LITERAL("0195f3c2-7b1a-7e50-9f4e-00deadbeef01"), &u));
+    assert_true(uuid_read(SLICE_LITERAL("0195f3c2-7b1a-7e50-9f4e-00deadbeef01"), &u));
     buf_free(&out); /* grows from nothing */
     json_write_uuid(&out, &u);
     json_write_time(&out, INT64_C(1796096400123456));

@@ -20,15 +20,15 @@ static void text_form(void **state)
     struct uuid u;
     char text[UUID_TEXT_SIZE];
     (void)state;
-    assert_true(uuid_parse(SLICE_LITERAL(TEXT), &u));
+    assert_true(uuid_read(SLICE_LITERAL(TEXT), &u));
     assert_memory_equal(u.bytes, bytes, 16);
     uuid_format(&u, text);
     assert_memory_equal(text, TEXT, UUID_TEXT_SIZE);
-    assert_true(uuid_parse(SLICE_LITERAL("0195F3C2-7B1A-7E50-9F4E-00DEADBEEF01"), &u));
+    assert_true(uuid_read(SLICE_LITERAL("0195F3C2-7B1A-7E50-9F4E-00DEADBEEF01"), &u));
     assert_memory_equal(u.bytes, bytes, 16);
     uuid_format(&u, text); /* always lower case */
     assert_memory_equal(text, TEXT, UUID_TEXT_SIZE);
-    assert_true(uuid_parse(SLICE_LITERAL("00000000-0000-0000-0000-000000000000"), &u));
+    assert_true(uuid_read(SLICE_LITERAL("00000000-0000-0000-0000-000000000000"), &u));
 }
 
 static void every_byte_value_survives(void **state)
@@ -39,7 +39,7 @@ static void every_byte_value_survives(void **state)
         char text[UUID_TEXT_SIZE];
         memset(u.bytes, (int)v, sizeof u.bytes);
         uuid_format(&u, text);
-        assert_true(uuid_parse((struct slice){text, sizeof text}, &back));
+        assert_true(uuid_read((struct slice){text, sizeof text}, &back));
         assert_true(uuid_equal(&u, &back));
         back.bytes[v % 16] ^= 1;
         assert_false(uuid_equal(&u, &back));
@@ -61,8 +61,8 @@ static void other_forms_are_refused(void **state)
     struct uuid u;
     (void)state;
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
-        assert_false(uuid_parse(slice_of(bad[i]), &u));
-    assert_false(uuid_parse((struct slice){NULL, 0}, &u));
+        assert_false(uuid_read(slice_of(bad[i]), &u));
+    assert_false(uuid_read((struct slice){NULL, 0}, &u));
     /* Every wrong byte at every position, from a heap copy without a NUL behind it. */
     char *text = malloc(UUID_TEXT_SIZE);
     assert_non_null(text);
@@ -72,7 +72,7 @@ static void other_forms_are_refused(void **state)
             bool dash = text[at] == '-';
             bool hex = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
             text[at] = (char)c;
-            assert_int_equal(uuid_parse((struct slice){text, UUID_TEXT_SIZE}, &u),
+            assert_int_equal(uuid_read((struct slice){text, UUID_TEXT_SIZE}, &u),
                              dash ? c == '-' : hex);
         }
     }

@@ -62,7 +62,7 @@ static bool ack_group_equal(const struct table_node *node, const void *key)
 static bool ack_lease_is_minted(struct slice lease, struct uuid *id)
 {
     char text[UUID_TEXT_SIZE];
-    if (!uuid_parse(lease, id))
+    if (!uuid_read(lease, id))
         return false;
     uuid_format(id, text);
     return slice_equal(lease, (struct slice){text, sizeof text});
@@ -119,7 +119,7 @@ static bool ack_parse_item(struct ack_request *ack, struct table *table, struct 
         !json_field_string(f.lease_id, "leaseId", arena, &key.lease, err))
         return false;
     json_field_prose(f.reason, arena, &item->reason);
-    key.partition_is_uuid = uuid_parse(partition, &key.partition);
+    key.partition_is_uuid = uuid_read(partition, &key.partition);
     if (!key.partition_is_uuid)
         key.partition = (struct uuid){0};
     item->hash = txn_hash_of(item->transaction_id);

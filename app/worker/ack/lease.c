@@ -75,7 +75,7 @@ void lease_handle_extend(const struct route_call *c)
         request_answer_error(c->r, 400, "bad body: %s", err.text);
         return;
     }
-    if (!uuid_parse(lease_id, &id)) {
+    if (!uuid_read(lease_id, &id)) {
         /* Not one of ours, so unknown; the answer is the same as for an expired one. */
         struct buf body = {0};
         lease_write(&body, lease_id, 0, NULL);

@@ -306,7 +306,7 @@ void dlq_handle_replay(const struct route_call *c)
     if (status != 0)
         replay_answer_bad(c->r, status, err.text);
     else
-        replay_start(replay, uuid_parse(id, &replay->id));
+        replay_start(replay, uuid_read(id, &replay->id));
 }
 
 void dlq_handle_retry(const struct route_call *c)
@@ -317,5 +317,5 @@ void dlq_handle_retry(const struct route_call *c)
     struct replay *replay = replay_new(c->w, c->r);
     replay->partition_id_text = partition_id;
     replay->transaction_id = c->names[1];
-    replay_start(replay, uuid_parse(partition_id, &replay->partition_id));
+    replay_start(replay, uuid_read(partition_id, &replay->partition_id));
 }

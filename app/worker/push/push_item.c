@@ -28,7 +28,7 @@ static bool item_uuid(struct arena *arena, const char *field, struct json_value 
 {
     struct slice text;
     struct err err;
-    if (v.type == JSON_STRING && json_string(v, arena, &text, &err) && uuid_parse(text, id))
+    if (v.type == JSON_STRING && json_string(v, arena, &text, &err) && uuid_read(text, id))
         return true;
     if (json_present(v) && !slice_is(v.raw, "\"\""))
         input_warn("%s is not a UUID and was ignored", field);

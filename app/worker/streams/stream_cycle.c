@@ -172,8 +172,8 @@ static int cycle_parse(struct cycle *c, struct err *err)
         (void)err_set(err, "%s is required", c->query_id.n == 0 ? "query_id" : "partition_id");
         return 400;
     }
-    c->query_known = uuid_parse(c->query_id, &c->query_uuid);
-    c->partition_known = uuid_parse(c->partition_id, &c->partition_uuid);
+    c->query_known = uuid_read(c->query_id, &c->query_uuid);
+    c->partition_known = uuid_read(c->partition_id, &c->partition_uuid);
     if (c->group.n == 0)
         c->group = SLICE_LITERAL(QUEUE_MODE_GROUP);
     c->release = true;
@@ -264,7 +264,7 @@ static void cycle_released(struct cycle *c, struct slice queue)
     const struct slice none = {0};
     struct uuid lease;
     struct uuid key = scope_registry_key(c->pg.job.scope, &c->partition_uuid);
-    if (uuid_parse(c->lease, &lease))
+    if (uuid_read(c->lease, &lease))
         registry_drop(c->w->shm, &key, c->group, &lease);
     wake_released(c->w, table_hash(queue, none), c->group, &c->partition_uuid, !c->ok);
 }

@@ -40,7 +40,7 @@ static void recognise(struct transaction *t, struct txn_cursor *c)
     for (size_t i = 0; i < count && tried < TXN_LEASES_TRIED && !c->recognised; i++) {
         struct uuid lease;
         tried++;
-        if (!uuid_parse(leases[i], &lease))
+        if (!uuid_read(leases[i], &lease))
             continue;
         struct uuid key = scope_registry_key(t->pg.job.scope, &c->partition_id);
         c->recognised = registry_take(w->shm, &key, c->group, &lease, &fingerprint, &c->batch);

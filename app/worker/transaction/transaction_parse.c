@@ -181,7 +181,7 @@ static bool parse_ack(struct txn_parse *p, struct json_value op, size_t index)
     json_field_prose(reason, p->arena, &ack->reason);
     entry->ack = ack;
     name_lease(p, lease);
-    if (!uuid_parse(partition, &key.partition_id)) {
+    if (!uuid_read(partition, &key.partition_id)) {
         hopeless(t, t->entry_count++, ACK_UNRESOLVABLE);
         return true;
     }

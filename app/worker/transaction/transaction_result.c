@@ -173,7 +173,7 @@ static bool read_push(const struct transaction *t, struct json_value push, struc
     struct err err;
     *news = (struct dedup_news){0};
     if (!json_pick(push, fields, 6, &err) || !json_string(id, request_arena(t->r), &text, &err) ||
-        !uuid_parse(text, &news->partition_id) || !json_int64(base, &news->base))
+        !uuid_read(text, &news->partition_id) || !json_int64(base, &news->base))
         die("log_transaction_wire_v1 does not say where a push went");
     news->accepted = accepted.type == JSON_TRUE;
     news->behind = behind.type == JSON_TRUE;
@@ -229,7 +229,7 @@ static void note_acks(struct transaction *t, struct json_value acks)
             cursor_log_dead_letter(t, c);
         struct uuid key = scope_registry_key(t->pg.job.scope, &c->partition_id);
         if (!c->recognised && w->settings.ack_registry)
-            registry_drop(w->shm, &key, c->group, uuid_parse(c->lease, &lease) ? &lease : NULL);
+            registry_drop(w->shm, &key, c->group, uuid_read(c->lease, &lease) ? &lease : NULL);
         if (released.type == JSON_TRUE)
             wake_released(w, table_hash(name, (struct slice){0}), c->group, &c->partition_id,
                           !c->all_completed || !t->names_leases);
