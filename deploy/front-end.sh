@@ -26,6 +26,7 @@ check_settings() {
     [[ $port =~ ^[0-9]{1,5}$ ]] || die "QUEEN_PORT=$port: a port number is needed"
     [[ $bind =~ ^[0-9a-zA-Z.:]*$ ]] || die "QUEEN_BIND=$bind: an address is needed"
     [[ ${QUEEN_FRONT_MAX_REQUESTS:-1} =~ ^[1-9][0-9]{0,6}$ ]] || die "QUEEN_FRONT_MAX_REQUESTS=$QUEEN_FRONT_MAX_REQUESTS: a number is needed"
+    [[ ${QUEEN_LOG_FORMAT:-text} =~ ^(text|json)$ ]] || die "QUEEN_LOG_FORMAT=$QUEEN_LOG_FORMAT: text or json is needed"
     for name in QUEEN_SOCKET QUEEN_TLS_CERTIFICATE QUEEN_TLS_KEY; do
         [[ ${!name:-/} =~ ^/[A-Za-z0-9/._+@=,-]*$ ]] || die "$name: an absolute path of letters, digits and ._+@=,- is needed"
     done
@@ -62,6 +63,7 @@ find_features() {
     if [ -z "$bind" ] && [ -s /proc/net/if_inet6 ]; then features+=(IPV6); fi
     if [ -n "$certificate" ]; then features+=(TLS); fi
     if [ "${QUEEN_RATE_LIMIT:-0}" -gt 0 ]; then features+=(RATE); fi
+    if grep -qixE 'true|1|yes|on' <<<"${QUEEN_ACCESS_LOG:-}"; then features+=(ACCESSLOG); fi
 }
 
 # render DIRECTORY
@@ -78,7 +80,7 @@ render() {
         -e "s|@RUN@|$run|g; s|@PORT@|$port|g; s|@LISTEN@|$listen|g; s|@NOFILE@|$nofile|g; s|@CONNECTIONS@|$connections|g" \
         -e "s|@REQUESTS@|${QUEEN_FRONT_MAX_REQUESTS:-$requests}|g; s|@MAX_BODY@|$body|g; s|@READ_TIMEOUT@|$timeout|g" \
         -e "s|@SSL@|${certificate:+ ssl http2}|; s|@CERTIFICATE@|$certificate|; s|@KEY@|$key|; s|@CHECKSUM@|$checksum|" \
-        -e "s|@RATE@|${QUEEN_RATE_LIMIT:-}|; s|@BURST@|${QUEEN_RATE_BURST:-100}|" \
+        -e "s|@RATE@|${QUEEN_RATE_LIMIT:-}|; s|@BURST@|${QUEEN_RATE_BURST:-100}|; s|@LOG_FORMAT@|${QUEEN_LOG_FORMAT:-text}|" \
         "$templates/nginx.conf.template" >"$1/nginx.conf"
     # The include files work as they are in any nginx, so their defaults stand in for placeholders.
     for file in queen-http.conf queen-server.conf; do

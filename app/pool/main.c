@@ -28,8 +28,8 @@ int main(int argc, char **argv)
                     "Keeps QUEEN_WORKERS workers running on a socket from spawn-fcgi or systemd,\n"
                     "and carries out `queenctl scale` and `queenctl reload`.");
     logger_init("queen-pool", LOGGER_INFO);
-    if (!take_socket(&err) || !generation_load(&first, &err) ||
-        !logger_set_level(first.settings.log_level, &err) ||
+    bool loaded = take_socket(&err) && generation_load(&first, &err);
+    if (!logger_configure(&first.settings, &err) || !loaded ||
         !pool_open(&pool, first.settings.run_dir, &err) || !pool_replace(&pool, &first, &err)) {
         logger_error("pool", "cannot start: %s", err.text);
         return EXIT_FAILURE;
