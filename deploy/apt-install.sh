@@ -50,7 +50,7 @@ apt_install_stopped() {
         case $package in
         nginx-light) systemctl -q disable nginx || true ;;
         etcd-server) systemctl -q disable etcd || true ;;
-        patroni | pgbouncer | postgresql | *-server) systemctl -q disable "$package" || true ;;
+        patroni | pgbouncer | postgresql | prometheus | *-server) systemctl -q disable "$package" || true ;;
         esac
     done
 }

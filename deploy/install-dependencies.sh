@@ -38,6 +38,7 @@ test_packages=(
     npm
     openssl
     shellcheck
+    prometheus
     systemd
 )
 packaging_packages=(
