@@ -1,0 +1,63 @@
+# make install, make deb and make test-package.
+PREFIX ?= /usr/local
+# Settings, data and the socket are in /etc, /var and /run for the system's prefixes, else in PREFIX.
+STATE_ROOT    := $(filter-out /usr /usr/local,$(PREFIX))
+SYSCONFDIR    ?= $(STATE_ROOT)/etc
+LOCALSTATEDIR ?= $(STATE_ROOT)/var
+RUNSTATEDIR   ?= $(STATE_ROOT)/run
+UNITDIR       ?= $(PREFIX)/lib/systemd/system
+
+TO_LIB      = $(DESTDIR)$(PREFIX)/lib/queen
+TO_SHARE    = $(DESTDIR)$(PREFIX)/share/queen
+TO_DOC      = $(DESTDIR)$(PREFIX)/share/doc/queen
+TO_SYSUSERS = $(DESTDIR)$(PREFIX)/lib/sysusers.d/queen.conf
+TO_SETTINGS = $(DESTDIR)$(SYSCONFDIR)/queen/queen.env
+
+# $(call install_text,SOURCES,TARGET,MODE). The sources name the package's paths; these are replaced.
+install_text = sed -e 's|/usr/\([a-z]*\)/queen|$(PREFIX)/\1/queen|g; s|/etc/queen|$(SYSCONFDIR)/queen|g' \
+    -e 's|/var/lib/queen|$(LOCALSTATEDIR)/lib/queen|g; s|/run/queen|$(RUNSTATEDIR)/queen|g' $1 | \
+    install -D -m $(or $3,644) /dev/stdin "$2"
+
+# Further files get a target of their own and are added here.
+INSTALL_PARTS := install-programs install-nginx install-systemd install-settings install-docs
+.PHONY: install $(INSTALL_PARTS)
+install: $(INSTALL_PARTS)
+	$(Q)if [ -z "$(DESTDIR)" ] && [ "$$(id -u)" -eq 0 ]; then \
+	    { id queen >/dev/null 2>&1 || useradd --system --user-group --home-dir "$(LOCALSTATEDIR)/lib/queen" --shell /usr/sbin/nologin queen; } && \
+	    chgrp queen "$(TO_SETTINGS)" && install -d -m 700 -o queen -g queen "$(LOCALSTATEDIR)/lib/queen"; fi
+
+install-programs: all
+	$(call show,installing,$(TO_LIB))install -D -t "$(TO_LIB)" $(BINS) \
+	    $(patsubst %,deploy/%.sh,queen private-postgres service supervise)
+	$(Q)install -m 644 -t "$(TO_LIB)" deploy/place.sh deploy/settings.sh
+	$(Q)$(call install_text,deploy/front-end.sh,$(TO_LIB)/front-end.sh,755)
+	$(Q)$(call install_text,deploy/installed.env,$(TO_LIB)/defaults.env)
+	$(Q)ln -sfn ../../share/queen/nginx "$(TO_LIB)/nginx"
+	$(Q)test -d "$(DESTDIR)$(PREFIX)/bin" || install -d "$(DESTDIR)$(PREFIX)/bin"
+	$(Q)ln -sf ../lib/queen/queenctl "$(DESTDIR)$(PREFIX)/bin/queenctl"
+	$(Q)ln -sf ../lib/queen/queen.sh "$(DESTDIR)$(PREFIX)/bin/queen"
+
+install-nginx:
+	$(call show,installing,$(TO_SHARE))set -e; for file in nginx/*.conf nginx/*.template; do \
+	    $(call install_text,$$file,$(TO_SHARE)/$$file); done
+
+install-systemd:
+	$(call show,installing,$(DESTDIR)$(UNITDIR))set -e; for file in deploy/systemd/queen.*; do \
+	    $(call install_text,$$file,$(DESTDIR)$(UNITDIR)/$${file##*/}); done
+	$(Q)set -e; for file in deploy/systemd/*.service; do \
+	    $(call install_text,$$file deploy/systemd/common.conf,$(DESTDIR)$(UNITDIR)/$${file##*/}); done
+	$(Q)$(call install_text,deploy/systemd/sysusers.conf,$(TO_SYSUSERS))
+
+install-settings:
+	$(Q)test -e "$(TO_SETTINGS)" || $(call install_text,deploy/queen.env,$(TO_SETTINGS),640)
+
+install-docs:
+	$(Q)install -D -m 644 -t "$(TO_DOC)" docs/*.md
+
+.PHONY: deb test-package
+deb:
+	@deploy/install-dependencies.sh package
+	@V=$(V) deploy/build-deb.sh $(BUILD)
+test-package:
+	@deploy/install-dependencies.sh package
+	tests/package/run.sh

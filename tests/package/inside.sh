@@ -1,0 +1,72 @@
+#!/bin/bash
+# Runs in the root that run.sh made, with the package installed and a network of its own.
+set -euo pipefail
+[ -e /first.deb ] || exit 2
+trap 'echo "failed in line $LINENO: $BASH_COMMAND" >&2' ERR
+set -E
+ip link set lo up
+api=http://127.0.0.1:6632/api/v1
+
+push() {
+    [[ $(curl -fsS "$api/push" -d '{"items":[{"queue":"'"$1"'","payload":"for '"$1"'"}]}') == *'"queued"'* ]]
+}
+
+# Pops the queue's message and acks it.
+consume() {
+    local answer field fields=''
+    answer=$(curl -fsS "$api/pop/queue/$1?wait=true&timeout=120000")
+    [[ $answer == *"\"for $1\""* ]]
+    for field in transactionId partitionId leaseId; do
+        [[ $answer =~ \"$field\":\"[^\"]+\" ]]
+        fields+=${BASH_REMATCH[0]},
+    done
+    [[ $(curl -fsS "$api/ack" -d "{$fields\"status\":\"completed\"}") == *'"success":true'* ]]
+}
+
+echo '== push, pop and ack on the private cluster, on loopback only'
+[ "$(stat -c '%U %G %a' /etc/queen/queen.env)" = 'root queen 640' ]
+[ -L /etc/systemd/system/multi-user.target.wants/queen.target ]
+echo QUEEN_WORKERS=2 >>/etc/queen/queen.env
+queen up
+[ "$(ss -Hltn | awk '{ print $4 }')" = 127.0.0.1:6632 ]
+push orders
+consume orders
+push kept
+
+echo '== upgrade under a parked poll'
+consume parked &
+poll=$!
+dpkg -i /next.deb
+push parked
+wait $poll
+grep -qx QUEEN_WORKERS=2 /etc/queen/queen.env
+for program in flusher keeper; do
+    [ "/proc/$(cat /var/lib/queen/pid/$program.pid)/exe" -ef /usr/lib/queen/queen-$program ]
+done
+[ "$(grep -c retiring /var/lib/queen/log/worker.log)" -eq 2 ]
+
+echo '== removal stops it and keeps the data'
+dpkg --purge queen
+[[ ! -e /usr/lib/queen && ! -e /etc/queen && -z $(ss -Hltn) ]]
+dpkg -i /next.deb
+queen up
+consume kept
+queen down
+
+echo "== Debian's PostgreSQL and nginx in place of the bundled ones"
+service postgresql start
+runuser -u postgres -- createuser queen
+runuser -u postgres -- createdb --owner queen --encoding UTF8 --template template0 queen
+printf '%s\n' QUEEN_DATABASE_URL=postgresql:///queen QUEEN_NGINX=false QUEEN_SOCKET_GROUP=www-data >>/etc/queen/queen.env
+chgrp www-data /run/queen
+ln -s /usr/share/queen/nginx/queen-http.conf /etc/nginx/conf.d/
+# shellcheck disable=SC2016
+sed -i 's|^\tserver_name _;|& set $queen_prefix /mq; include /usr/share/queen/nginx/queen-server.conf;|' /etc/nginx/sites-available/default
+queen up
+nginx
+api=http://127.0.0.1/mq/api/v1
+push external
+consume external
+[ ! -e /var/lib/queen/postgres/data/postmaster.pid ]
+queen down
+echo 'package: all passed'
