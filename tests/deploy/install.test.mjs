@@ -1,0 +1,162 @@
+// make install, and the installed product: under its systemd units, and behind Debian's stock nginx.
+import assert from 'node:assert/strict';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import { after, before, describe, it } from 'node:test';
+import { checkout, freePort, run } from '../e2e/lib/instance.mjs';
+import { until } from '../e2e/lib/queen.mjs';
+import { assertRoundTrip, asUser, curl, isRoot, makeCertificate, scratchDirectory } from './lib/setup.mjs';
+
+const SERVICES = ['postgres', 'migrate', 'flusher', 'keeper', 'workers', 'nginx']; // in the order of their start
+const env = { PATH: `${process.env.PATH}:/usr/sbin` };
+const make = (...args) => run('make', ['--no-print-directory', '-C', checkout, ...args], { env });
+const install = (...args) => make('--old-file=all', 'install', ...args);
+
+describe('an installed Queen', { timeout: 300000 }, () => {
+    const prefix = scratchDirectory();
+    const units = `${prefix}/lib/systemd/system`, settings = `${prefix}/etc/queen/queen.env`, socket = `${prefix}/run/queen/worker.sock`;
+    const queen = (command) => run(`${prefix}/bin/queen`, [command], { env });
+    const directive = (service, name) => fs.readFileSync(`${units}/queen-${service}.service`, 'utf8').match(new RegExp(`^${name}=(.*)`, 'm'))?.[1];
+
+    before(() => install(`PREFIX=${prefix}`));
+    after(() => fs.rmSync(prefix, { recursive: true }));
+
+    it('make prints short lines unless V=1', async () => {
+        const target = [`BUILD=${prefix}/build`, '-B', `${prefix}/build/app/wire/hex.o`];
+        assert.equal(await make(...target), '  compiling app/wire\n');
+        assert.match(await make('V=1', ...target), /-Wall .* app\/wire\/hex\.c/);
+    });
+
+    it('DESTDIR stays out of the files, and a second install keeps the settings', async () => {
+        const stage = `${prefix}/stage`;
+        fs.mkdirSync(`${stage}/etc/queen`, { recursive: true });
+        fs.writeFileSync(`${stage}/etc/queen/queen.env`, 'QUEEN_WORKERS=3');
+        await install(`DESTDIR=${stage}`);
+        assert.equal(fs.readFileSync(`${stage}/etc/queen/queen.env`, 'utf8'), 'QUEEN_WORKERS=3');
+        assert.match(fs.readFileSync(`${stage}/usr/local/lib/queen/defaults.env`, 'utf8'), /^QUEEN_RUN_DIR=\/var\/lib\/queen$/m);
+        assert.equal(spawnSync('grep', ['-rF', stage, stage]).status, 1);
+    });
+
+    it('every program has --version and --help', async () => {
+        for (const program of ['bin/queen', 'bin/queenctl', ...['worker', 'flusher', 'keeper', 'pool'].map((name) => `lib/queen/queen-${name}`)]) {
+            assert.match(await run(`${prefix}/${program}`, ['--version']), /^queen\S* \d+\.\d+\.\d+\n$/);
+            assert.match(await run(`${prefix}/${program}`, ['--help']), /settings/i);
+            assert.equal(spawnSync(`${prefix}/${program}`, ['--nonsense']).status, 2);
+        }
+    });
+
+    it('systemd accepts the units, and rates the exposure of each below 3', async (t) => {
+        const verified = spawnSync('systemd-analyze', ['verify', ...fs.readdirSync(units).map((name) => `${units}/${name}`)], { encoding: 'utf8' });
+        assert.equal(verified.status, 0, verified.stderr);
+        assert.doesNotMatch(verified.stderr, /queen/);
+        for (const service of SERVICES) {
+            const report = await run('systemd-analyze', ['security', '--offline=true', '--threshold=29', `${units}/queen-${service}.service`]);
+            t.diagnostic(report.trim().split('\n').at(-1));
+        }
+    });
+
+    it("the units' commands start, report readiness, serve, reload and stop", async () => {
+        const port = await freePort(), user = await asUser('queen');
+        fs.writeFileSync(settings, `QUEEN_PORT=${port}\nQUEEN_WORKERS=1\n`);
+        fs.mkdirSync(`${prefix}/run/queen`, { recursive: true });
+        if (isRoot) fs.chownSync(`${prefix}/run/queen`, user.uid, user.gid);
+        const NOTIFY_SOCKET = `${prefix}/run/queen/notify`, options = { env, cwd: '/', ...user };
+        const step = async (service, name) => directive(service, name) && run('sh', ['-c', directive(service, name)], options);
+
+        let notifications = '', log = '', stopping = false;
+        const listener = spawn('systemd-socket-activate', ['--datagram', '--inetd', '-l', NOTIFY_SOCKET, 'sh', '-c', 'exec cat >&2'], options);
+        listener.stderr.on('data', (data) => { notifications += data; });
+        const running = new Map();
+        const start = (service) => {
+            const activator = service === 'workers' ? ['systemd-socket-activate', '-E', 'NOTIFY_SOCKET', '-l', socket] : [];
+            const [program, ...args] = [...activator, ...directive(service, 'ExecStart').split(' ')];
+            const child = spawn(program, args, { ...options, env: { ...env, NOTIFY_SOCKET } });
+            child.stderr.on('data', (data) => { log += data; });
+            running.set(service, child);
+            child.on('exit', (code) => code === 0 && !stopping && directive(service, 'Restart') === 'always' && start(service));
+        };
+        try {
+            await until(() => fs.existsSync(NOTIFY_SOCKET), 'the notification socket');
+            for (const service of SERVICES) {
+                notifications = '';
+                await step(service, 'ExecCondition');
+                await step(service, 'ExecStartPre');
+                if (directive(service, 'Type') === 'oneshot') await step(service, 'ExecStart');
+                else start(service);
+                if (service === 'workers') await until(() => fs.existsSync(socket), 'the socket'); // the first request starts them
+                else if (directive(service, 'Type') === 'notify') await until(() => notifications.includes('READY=1'), `${service} is ready`, 90000);
+                await step(service, 'ExecStartPost');
+            }
+            await assertRoundTrip(`http://127.0.0.1:${port}`, 'before');
+            await until(() => notifications === `READY=1\nMAINPID=${running.get('workers').pid}`, 'the pool is ready');
+            assert.equal((await curl(`http://127.0.0.2:${port}/health`)).status, 0, 'listens on 127.0.0.1 only');
+            fs.appendFileSync(settings, 'QUEEN_WORKERS=2\n');
+            assert.match(await step('workers', 'ExecReload'), /workers: 2 .*reloaded/s);
+            await assertRoundTrip(`http://127.0.0.1:${port}`, 'after');
+            assert.match(await run(`${prefix}/bin/queenctl`, ['status'], { env }), /worker +pid/);
+            await assert.rejects(queen('purge'), /started another way/);
+        } catch (error) {
+            throw new Error(`${error.message}\n${log}`, { cause: error });
+        } finally {
+            stopping = true;
+            listener.kill();
+            for (const [service, child] of [...running].reverse()) {
+                if (child.kill(directive(service, 'KillSignal'))) await once(child, 'exit');
+            }
+            await run(`${prefix}/bin/queenctl`, ['shm-remove', '--force'], { env });
+            fs.rmSync(`${prefix}/run`, { recursive: true });
+        }
+        assert.deepEqual([...running.values()].map((child) => child.exitCode), [0, 0, 0, 0, 0]);
+        fs.writeFileSync(settings, 'QUEEN_NGINX=off\nQUEEN_DATABASE_URL=host=/nowhere\n');
+        for (const service of ['postgres', 'nginx']) await assert.rejects(step(service, 'ExecCondition'));
+    });
+
+    it("serves under a prefix of another site in Debian's stock nginx, with TLS and HTTP/2", { skip: !isRoot }, async () => {
+        const site = `${prefix}/site`, port = await freePort(), url = `https://127.0.0.1:${port}`;
+        for (const name of ['conf.d', 'sites-enabled']) fs.mkdirSync(`${site}/${name}`, { recursive: true });
+        const { certificate, key } = await makeCertificate(site), trust = ['--cacert', certificate];
+        fs.writeFileSync(`${site}/nginx.conf`, fs.readFileSync('/etc/nginx/nginx.conf', 'utf8')
+            .replace(/\/etc\/nginx(?=\/conf\.d|\/sites-enabled)|\/var\/log\/nginx|\/run(?=\/nginx\.pid)/g, site));
+        fs.symlinkSync(`${prefix}/share/queen/nginx/queen-http.conf`, `${site}/conf.d/queen-http.conf`);
+        fs.writeFileSync(`${site}/sites-enabled/shop`, `server {
+            listen 127.0.0.1:${port} ssl http2;
+            ssl_certificate ${certificate};
+            ssl_certificate_key ${key};
+            client_body_temp_path ${site}/body;
+            include /etc/nginx/fastcgi_params;
+            set $queen_prefix /mq;
+            include ${prefix}/share/queen/nginx/queen-server.conf;
+            location / { return 200 shop; }
+            location ~ \\.php$ { return 200 shop; }
+            location ~ /\\. { deny all; }
+            location = /health { fastcgi_pass unix:${socket}; }
+        }`);
+        fs.writeFileSync(`${site}/large`, JSON.stringify({ items: [{ queue: 'large', payload: 'x'.repeat(2 << 20) }] }));
+        const pushLarge = () => curl(`${url}/mq/api/v1/push`, '-d', `@${site}/large`, ...trust);
+        fs.writeFileSync(settings, 'QUEEN_NGINX=false\nQUEEN_SOCKET_GROUP=www-data\nQUEEN_WORKERS=1\n');
+        const nginx = spawn('nginx', ['-e', 'stderr', '-c', `${site}/nginx.conf`, '-g', 'daemon off;'], { env, stdio: ['ignore', 'ignore', 'inherit'] });
+        try {
+            await until(async () => (await curl(url, ...trust)).status === 200, 'nginx');
+            const refused = await pushLarge();
+            assert.deepEqual([refused.status, refused.type, JSON.parse(refused.text).code], [503, 'application/json', 'unavailable']);
+
+            assert.match(await queen('up'), /^Queen is up: FastCGI at .*\ndatabase: host=\S+\/var\/lib\/queen\/postgres .*private cluster/);
+            assert.match(await queen('status'), /^nginx +not running/);
+            for (const queue of ['a/b', 'a%2Fb', '..', 'index.php']) await assertRoundTrip(`${url}/mq`, queue, ...trust);
+            const large = await pushLarge();
+            assert.deepEqual([large.status, large.version], [201, '2']);
+            for (const other of ['/api/v1/push', '/mqx/health', '/index.php']) assert.equal((await curl(url + other, ...trust)).text, 'shop');
+            assert.match((await curl(`${url}/health`, ...trust)).text, /"healthy"/, 'with the stock fastcgi_params alone');
+
+            const may = async (name, ...test) => spawnSync('test', test, await asUser(name)).status === 0;
+            assert.deepEqual(fs.readdirSync(`${prefix}/run/queen`), ['worker.sock']);
+            assert.equal(await may('www-data', '-w', socket), true);
+            assert.equal(await may('nobody', '-w', socket), false);
+            assert.equal(await may('www-data', '-x', `${prefix}/var/lib/queen`, '-o', '-r', settings), false);
+        } finally {
+            if (nginx.kill()) await once(nginx, 'exit');
+            await queen('down');
+        }
+    });
+});

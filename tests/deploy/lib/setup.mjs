@@ -1,0 +1,49 @@
+// What the tests of installation and operation share: a directory, a certificate, and curl.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { run } from '../../e2e/lib/instance.mjs';
+
+export const isRoot = process.getuid() === 0;
+
+/* A new directory that the instance's user may read. */
+export function scratchDirectory() {
+    const dir = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), 'queen-setup-')));
+    fs.chmodSync(dir, 0o755);
+    return dir;
+}
+
+/* The options that make a child process run as that user; none unless the tests run as root. */
+export async function asUser(name) {
+    return isRoot ? { uid: Number(await run('id', ['-u', name])), gid: Number(await run('id', ['-g', name])) } : {};
+}
+
+/* Writes a new self-signed certificate for 127.0.0.1. */
+export async function makeCertificate(dir) {
+    const certificate = `${dir}/certificate.pem`, key = `${dir}/key.pem`;
+    await run('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes',
+        '-subj', '/CN=test', '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', key, '-out', certificate]);
+    fs.chmodSync(key, 0o644);
+    return { certificate, key };
+}
+
+/* Resolves to {status, version, type, text}; the status is 0 when no answer came. */
+export async function curl(url, ...options) {
+    const format = '\n%{http_code} %{http_version} %{content_type}';
+    const output = await run('curl', ['-s', '--path-as-is', '-w', format, ...options, url]).catch(() => '\n0');
+    const end = output.lastIndexOf('\n');
+    const [status, version, type] = output.slice(end + 1).split(' ');
+    return { status: Number(status), version, type, text: output.slice(0, end) };
+}
+
+/* Pushes, pops and acks one message. */
+export async function assertRoundTrip(base, queue, ...options) {
+    const post = (route, body) => curl(`${base}/api/v1/${route}`, '-d', JSON.stringify(body), ...options);
+    assert.equal((await post('push', { items: [{ queue, payload: { queue } }] })).status, 201);
+    const popped = await curl(`${base}/api/v1/pop/queue/${encodeURIComponent(queue)}?wait=true`, ...options);
+    assert.equal(popped.status, 200, popped.text);
+    const [{ data, transactionId, partitionId, leaseId }] = JSON.parse(popped.text).messages;
+    assert.deepEqual(data, { queue });
+    assert.match((await post('ack', { transactionId, partitionId, leaseId, status: 'completed' })).text, /"success":true/);
+}

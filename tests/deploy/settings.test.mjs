@@ -1,0 +1,57 @@
+// The settings file, and what is said about variables that have no effect.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import fs from 'node:fs';
+import { after, describe, it } from 'node:test';
+import { checkout, startInstance } from '../e2e/lib/instance.mjs';
+import { scratchDirectory } from './lib/setup.mjs';
+
+describe('settings', () => {
+    const dir = scratchDirectory();
+    after(() => fs.rmSync(dir, { recursive: true }));
+
+    function queenctl(args, text, env = {}) {
+        fs.writeFileSync(`${dir}/queen.env`, text);
+        return spawnSync(`${checkout}/build/bin/queenctl`, args, { env: { QUEEN_CONFIG: `${dir}/queen.env`, ...env }, encoding: 'utf8' });
+    }
+
+    it('the environment overrides the file, whose values are taken literally', () => {
+        const text = '# note\n\nQUEEN_PORT=1\n export QUEEN_PORT = "2"\r\nQUEEN_WORKERS=3\nPGPASSWORD=$HOME `id` #\\\'x';
+        const shown = queenctl(['exec', 'printenv', 'QUEEN_PORT', 'QUEEN_WORKERS', 'PGPASSWORD'], text, { QUEEN_WORKERS: '5' });
+        assert.equal(shown.stdout, '2\n5\n$HOME `id` #\\\'x\n');
+    });
+
+    it('a bad line is named by its number and not quoted; a named file must exist', () => {
+        for (const line of ['hunter2', '=hunter2', 'QUEEN_PORT hunter2', 'QUEEN_PORT="hunter2', 'QUEEN_PORT="']) {
+            const { status, stderr } = queenctl(['config'], `\n${line}\n`);
+            assert.equal(status, 1);
+            assert.match(stderr, /queen\.env, line 2: /);
+            assert.doesNotMatch(stderr, /hunter2/);
+        }
+        for (const QUEEN_CONFIG of [`${dir}/missing`, dir]) assert.match(queenctl(['config'], '', { QUEEN_CONFIG }).stderr, /cannot read the settings file/);
+    });
+
+    it('unknown names and those of Queen MQ get a warning with ours', () => {
+        const { status, stderr } = queenctl(['check'], 'QUEEN_WORKRES=2\nRETENTION_INTERVALL=9', { PG_HOST: 'a', PORT: '1', NUM_WORKERS: '2', EDITOR: 'vi', QUEEN_PORT: '1' });
+        assert.equal(status, 0);
+        assert.deepEqual(stderr.trim().split('\n').sort(), [
+            'warning: NUM_WORKERS is ignored: use QUEEN_WORKERS',
+            'warning: PG_HOST is ignored: use QUEEN_DATABASE_URL',
+            'warning: PORT is ignored: use QUEEN_PORT',
+            'warning: QUEEN_WORKRES is not a setting; the nearest name is QUEEN_WORKERS',
+            'warning: RETENTION_INTERVALL is not a setting; the nearest name is RETENTION_INTERVAL',
+        ]);
+    });
+
+    it('the database is named without its password', () => {
+        assert.equal(queenctl(['check'], 'QUEEN_DATABASE_URL=postgresql://app:hunter2@127.0.0.1:1/mq').stdout, 'database: host=127.0.0.1 port=1 dbname=mq user=app\n');
+    });
+
+    it('a near miss of QUEEN_DATABASE_URL stops a first start', async () => {
+        await assert.rejects(startInstance({ env: { QUEEN_DATABASE_URL: '', QUEEN_DATABSE_URL: 'x' } }), /QUEEN_DATABSE_URL looks like a misspelled/);
+        for (const name of ['QUEEN_DATABASE', 'QUEEN_DB_URL', 'QUEN_DATABASE_URI', 'queen_database_url']) {
+            assert.equal(queenctl(['check', '--new-cluster'], '', { [name]: 'x' }).status, 1, name);
+            assert.equal(queenctl(['check'], '', { [name]: 'x' }).status, 0, name);
+        }
+    });
+});
