@@ -1,11 +1,10 @@
 #!/bin/bash
-# front-end.sh write|check|reload|run: the bundled nginx, configured from the settings in the
+# front-end.sh write|check|reload: the bundled nginx, configured from the settings in the
 # environment. Runs as the instance's user, from the directory of the programs.
 #
 #   write   writes the configuration into the run directory and tests it
 #   check   tests the configuration that write would produce, without touching the one in use
 #   reload  after check: puts that configuration to use, if it differs
-#   run     write, then become nginx
 set -euo pipefail
 PATH=$PATH:/usr/sbin:/sbin
 templates=${0%/*}/nginx
@@ -108,9 +107,5 @@ case ${1:-} in
 write) render "$run" ;;
 check) render "$staging" ;;
 reload) reload ;;
-run)
-    render "$run"
-    exec nginx -e stderr -p "$run" -c "$run/nginx.conf" -g 'daemon off;'
-    ;;
-*) die "usage: $0 write|check|reload|run" ;;
+*) die "usage: $0 write|check|reload" ;;
 esac
