@@ -46,6 +46,10 @@ static struct fold_row *fold_row_new(struct fold_batch *b, const struct fold_key
     row->partition_id = key->record->partition_id;
     row->lease_id = key->record->lease_id;
     row->group = arena_copy(&b->arena, key->group);
+    const char *scope = key->group.p + key->group.n, *hashes = scope + key->record->scope_length;
+    row->scope = arena_copy(&b->arena, (struct slice){scope, key->record->scope_length});
+    row->hashes = arena_copy(&b->arena, (struct slice){hashes, key->record->hashes_length});
+    row->queue = 0;
     row->batch_end = key->record->batch_end;
     row->message_count = (int32_t)key->record->message_count;
     STAILQ_INIT(&row->waiters);
@@ -70,11 +74,11 @@ static void fold_row_extend(struct fold_row *row, const struct ack_record *recor
         row->message_count = INT32_MAX;
 }
 
-bool fold_add(struct fold_batch *b, const struct ack_record *record, struct slice group)
+bool fold_add(struct fold_batch *b, const struct ack_record *record, struct slice tail)
 {
-    struct fold_key key = {record, group};
+    struct fold_key key = {record, {tail.p, tail.n - record->scope_length - record->hashes_length}};
     uint64_t hash = fold_key_hash(&key);
-    struct table_node *node = table_find(&b->by_key, hash, &key);
+    struct table_node *node = record->hashes_length > 0 ? NULL : table_find(&b->by_key, hash, &key);
     struct fold_row *row;
     if (node != NULL) {
         row = TABLE_OWNER(node, struct fold_row, by_key);
@@ -85,6 +89,7 @@ bool fold_add(struct fold_batch *b, const struct ack_record *record, struct slic
         return false;
     }
     struct fold_waiter *w = arena_alloc(&b->arena, sizeof *w);
+    w->row = row;
     w->ticket = record->ticket;
     w->worker_slot = record->worker_slot;
     w->worker_generation = record->worker_generation;

@@ -15,19 +15,21 @@ enum { FOLD_ROWS_MAX = 1000 };
 
 struct fold_waiter {
     STAILQ_ENTRY(fold_waiter) link;
+    const struct fold_row *row;
     uint64_t ticket;
     uint32_t worker_slot, worker_generation;
 };
 
 /* One (partition, group, lease). A cursor advance is monotone, so that all who wait for the row
  * get the verdict on the greatest end. Another lease on the same partition and group is another
- * row: each is validated for itself. */
+ * row: each is validated for itself. Every ack by hash has a row of its own. */
 struct fold_row {
     struct table_node by_key;
     struct uuid partition_id, lease_id;
-    struct slice group; /* in the batch's arena */
+    struct slice group, scope, hashes; /* in the batch's arena */
     int64_t batch_end;
     int32_t message_count;
+    uint64_t queue; /* for the verdict */
     STAILQ_HEAD(fold_waiter_list, fold_waiter)
     waiters; /* in order of arrival; empty once answered */
 };
@@ -36,6 +38,7 @@ struct fold_batch {
     TAILQ_ENTRY(fold_batch) link; /* the owner's, */
     uint64_t deadline_ms;         /* this too */
     struct fold_row *rows[FOLD_ROWS_MAX];
+    bool by_hash;   /* the owner keeps the two kinds of ack apart */
     size_t count;   /* rows */
     size_t waiting; /* waiters without an answer */
     struct table by_key;
@@ -46,7 +49,7 @@ struct fold_batch *fold_batch_new(void);
 void fold_batch_free(struct fold_batch *b);
 
 /* Adds the record. False when it needs a new row and the batch is full: nothing was added. */
-MUST_CHECK bool fold_add(struct fold_batch *b, const struct ack_record *record, struct slice group);
+MUST_CHECK bool fold_add(struct fold_batch *b, const struct ack_record *record, struct slice tail);
 
 typedef void fold_answer(const struct fold_waiter *waiter, enum ack_verdict verdict, void *owner);
 

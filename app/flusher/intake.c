@@ -24,7 +24,7 @@ struct intake {
     struct loop_io io;
     int fd;
     uint32_t worker_slots;
-    bool (*take)(const struct ack_record *record, struct slice group, void *owner);
+    bool (*take)(const struct ack_record *record, struct slice tail, void *owner);
     void *owner;
     bool paused, stopped;
     bool lost;       /* framing was lost: everything up to the next empty FIFO is thrown away */
@@ -52,11 +52,11 @@ static void intake_parse(struct intake *in)
 {
     struct slice rest = {in->bytes, in->have};
     struct ack_record record;
-    struct slice group;
+    struct slice tail;
     for (;;) {
-        switch (record_next(&rest, in->worker_slots, &record, &group)) {
+        switch (record_next(&rest, in->worker_slots, &record, &tail)) {
         case RECORD_OK:
-            if (!in->take(&record, group, in->owner))
+            if (!in->take(&record, tail, in->owner))
                 intake_pause(in);
             continue;
         case RECORD_INVALID:
@@ -104,7 +104,7 @@ static void intake_ready(struct loop_io *io, uint32_t events)
 }
 
 struct intake *intake_new(struct loop *loop, const char *run_dir, uint32_t worker_slots,
-                          bool (*take)(const struct ack_record *record, struct slice group,
+                          bool (*take)(const struct ack_record *record, struct slice tail,
                                        void *owner),
                           void *owner, struct err *err)
 {

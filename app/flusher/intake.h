@@ -11,7 +11,7 @@ struct intake;
  * no more for now: reading stops until intake_resume(), and writers that find the FIFO full go
  * their own way. NULL with err. */
 struct intake *intake_new(struct loop *loop, const char *run_dir, uint32_t worker_slots,
-                          bool (*take)(const struct ack_record *record, struct slice group,
+                          bool (*take)(const struct ack_record *record, struct slice tail,
                                        void *owner),
                           void *owner, struct err *err);
 /* Closing tells every worker that the flusher is gone. */

@@ -85,13 +85,13 @@ static bool flusher_is_busy(const struct flusher *f)
 
 /* While every shard has a commit on its way, acks gather in the FIFO: reading each as it comes
  * would only cost wake-ups. */
-static bool flusher_take(const struct ack_record *record, struct slice group, void *owner)
+static bool flusher_take(const struct ack_record *record, struct slice tail, void *owner)
 {
     struct flusher *f = owner;
     struct slice partition = {(const char *)record->partition_id.bytes, sizeof(struct uuid)};
     size_t shard = table_hash(partition, (struct slice){0}) % f->shard_count;
     slot_count(&f->slot.counters->flusher_requests, 1);
-    shard_add(&f->shards[shard], record, group);
+    shard_add(&f->shards[shard], record, tail);
     loop_task_queue(f->loop, &f->flush);
     flusher_hold_arm(f);
     if (f->shared.pending >= PENDING_MAX && !f->flooded) {

@@ -1,8 +1,10 @@
 /* Ack records: framing and checks. */
 #include "flusher/record.h"
 
+#include "log/txn_hash.h"
+
 enum record_result record_next(struct slice *bytes, uint32_t worker_slots, struct ack_record *out,
-                               struct slice *group)
+                               struct slice *tail)
 {
     static const uint8_t zero[sizeof out->reserved];
     uint32_t length;
@@ -14,9 +16,10 @@ enum record_result record_next(struct slice *bytes, uint32_t worker_slots, struc
     if (bytes->n < length)
         return RECORD_SHORT;
     memcpy(out, bytes->p, sizeof *out);
-    *group = (struct slice){bytes->p + sizeof *out, length - sizeof *out};
+    *tail = (struct slice){bytes->p + sizeof *out, length - sizeof *out};
     *bytes = (struct slice){bytes->p + length, bytes->n - length};
-    if (out->group_length != group->n || out->worker_slot >= worker_slots ||
+    if ((size_t)out->group_length + out->scope_length + out->hashes_length != tail->n ||
+        out->hashes_length % TXN_HASH_SIZE != 0 || out->worker_slot >= worker_slots ||
         out->worker_generation == 0 || out->batch_end < 0 || out->message_count > INT32_MAX ||
         memcmp(out->reserved, zero, sizeof zero) != 0)
         return RECORD_INVALID;

@@ -11,9 +11,9 @@ enum record_result {
     RECORD_LOST,    /* its length makes no sense: where the next one begins is not known */
 };
 
-/* Takes the record at the start of *bytes and moves *bytes behind it. `group` points into the
- * bytes. worker_slots bounds the slot number. */
+/* Takes the record at the start of *bytes and moves *bytes behind it. `tail` is what follows the
+ * header. worker_slots bounds the slot number. */
 MUST_CHECK enum record_result record_next(struct slice *bytes, uint32_t worker_slots,
-                                          struct ack_record *out, struct slice *group);
+                                          struct ack_record *out, struct slice *tail);
 
 #endif

@@ -13,27 +13,37 @@
 static const struct pg_statement ack_multi = {
     .name = "ack_multi",
     .sql = "select ordinal::int4, ok, error::text"
-           " from queen.log_ack_multi_v1($1::uuid[], $2::text[], $3::int8[], $4::text[],"
+           " from queen.log_ack_multi_v1($1::uuid[], $2::text[], $4::int8[], $3::text[],"
            " $5::int4[])",
     .param_count = 5,
-    .types = {PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY}};
+    .types = {PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_INT4_ARRAY}};
+
+static const struct pg_statement ack_completed = {
+    .name = "ack_completed",
+    .sql = "select ordinal, released, queue from queen.log_ack_completed_v1($1, $2, $3, $4, $5)",
+    .param_count = 5,
+    .types = {PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_TEXT_ARRAY}};
 
 static struct fold_batch *shard_first(struct shard *s)
 {
     return TAILQ_FIRST(&s->batches);
 }
 
-void shard_add(struct shard *s, const struct ack_record *record, struct slice group)
+void shard_add(struct shard *s, const struct ack_record *record, struct slice tail)
 {
     struct fold_batch *b = TAILQ_LAST(&s->batches, fold_batch_list);
+    bool by_hash = record->hashes_length > 0;
+    while (b != NULL && b->by_hash != by_hash)
+        b = TAILQ_PREV(b, fold_batch_list, link);
     bool sealed = b == shard_first(s) && s->sealed;
     s->shared->pending++;
-    if (b != NULL && !sealed && fold_add(b, record, group))
+    if (b != NULL && !sealed && fold_add(b, record, tail))
         return;
     b = fold_batch_new();
+    b->by_hash = by_hash;
     b->deadline_ms = loop_now_ms(s->shared->loop) + s->shared->patience_ms;
     TAILQ_INSERT_TAIL(&s->batches, b, link);
-    if (!fold_add(b, record, group))
+    if (!fold_add(b, record, tail))
         die("an empty batch took no record");
 }
 
@@ -44,6 +54,24 @@ static void shard_range(struct shard *s, size_t *from, size_t *end)
     *end = s->one_by_one ? s->row + 1 : shard_first(s)->count;
 }
 
+static void shard_put_lease(struct pg_params *params, const struct uuid *id)
+{
+    char lease[UUID_TEXT_SIZE];
+    uuid_format(id, lease);
+    pg_array_bytes(params, (struct slice){lease, UUID_TEXT_SIZE});
+}
+
+/* An array parameter of shard_build(); value may use `row`. */
+#define SHARD_COLUMN(oid, append, value)                                                           \
+    do {                                                                                           \
+        pg_array_begin(params, oid);                                                               \
+        for (size_t i = from; i < end; i++) {                                                      \
+            const struct fold_row *row = b->rows[i];                                               \
+            append(params, value);                                                                 \
+        }                                                                                          \
+        pg_array_end(params);                                                                      \
+    } while (0)
+
 static void shard_build(struct pg_job *job, struct pg_params *params)
 {
     struct shard *s = TABLE_OWNER(job, struct shard, job);
@@ -52,40 +80,29 @@ static void shard_build(struct pg_job *job, struct pg_params *params)
     /* Until now records could still join; from here on a repeat must be of the same rows. */
     s->sealed = true;
     shard_range(s, &from, &end);
-    pg_array_begin(params, PG_UUID);
-    for (size_t i = from; i < end; i++)
-        pg_array_uuid(params, &b->rows[i]->partition_id);
-    pg_array_end(params);
-    pg_array_begin(params, PG_TEXT);
-    for (size_t i = from; i < end; i++)
-        pg_array_bytes(params, b->rows[i]->group);
-    pg_array_end(params);
-    pg_array_begin(params, PG_INT8);
-    for (size_t i = from; i < end; i++)
-        pg_array_int8(params, b->rows[i]->batch_end);
-    pg_array_end(params);
-    pg_array_begin(params, PG_TEXT);
-    for (size_t i = from; i < end; i++) {
-        char lease[UUID_TEXT_SIZE];
-        uuid_format(&b->rows[i]->lease_id, lease);
-        pg_array_bytes(params, (struct slice){lease, UUID_TEXT_SIZE});
+    SHARD_COLUMN(PG_UUID, pg_array_uuid, &row->partition_id);
+    SHARD_COLUMN(PG_TEXT, pg_array_bytes, row->group);
+    SHARD_COLUMN(PG_TEXT, shard_put_lease, &row->lease_id);
+    if (b->by_hash) {
+        SHARD_COLUMN(PG_BYTEA, pg_array_bytes, row->hashes);
+        SHARD_COLUMN(PG_TEXT, pg_array_bytes, row->scope);
+    } else {
+        SHARD_COLUMN(PG_INT8, pg_array_int8, row->batch_end);
+        SHARD_COLUMN(PG_INT4, pg_array_int4, row->message_count);
     }
-    pg_array_end(params);
-    pg_array_begin(params, PG_INT4);
-    for (size_t i = from; i < end; i++)
-        pg_array_int4(params, b->rows[i]->message_count);
-    pg_array_end(params);
 }
 
 static void shard_answer(const struct fold_waiter *w, enum ack_verdict verdict, void *owner)
 {
     struct shard *s = owner;
     s->shared->pending--;
-    verdict_send(s->shared->verdicts, w->worker_slot, w->worker_generation, w->ticket, verdict);
+    verdict_send(s->shared->verdicts, w->worker_slot, w->worker_generation, w->ticket, verdict,
+                 w->row->queue);
 }
 
 static void shard_submit(struct shard *s)
 {
+    s->job.statement = shard_first(s)->by_hash ? &ack_completed : &ack_multi;
     s->job.deadline_ms = shard_first(s)->deadline_ms;
     pg_lane_submit(s->shared->lane, &s->job);
 }
@@ -128,6 +145,23 @@ static void shard_answer_range(struct shard *s, enum ack_verdict verdict)
         (void)fold_answer_row(shard_first(s), i, verdict, shard_answer, s);
 }
 
+static enum ack_verdict positional_verdict(const PGresult *r, int i)
+{
+    if (!pg_is_null(r, i, 1) && pg_get_bool(r, i, 1))
+        return ACK_COMMITTED;
+    if (!pg_is_null(r, i, 2))
+        logger_debug("ack-fusion", "row refused: %.*s", SLICE_ARGS(pg_get_bytes(r, i, 2)));
+    return ACK_REJECTED;
+}
+
+static enum ack_verdict hash_verdict(const PGresult *r, int i, struct fold_row *row)
+{
+    if (!pg_get_bool(r, i, 1))
+        return ACK_ADVANCED;
+    row->queue = table_hash(pg_get_bytes(r, i, 2), (struct slice){0});
+    return ACK_COMMITTED;
+}
+
 static void shard_committed(struct shard *s, const PGresult *r)
 {
     struct shard_shared *shared = s->shared;
@@ -137,17 +171,16 @@ static void shard_committed(struct shard *s, const PGresult *r)
     uint64_t advanced = 0;
     for (int i = 0; i < PQntuples(r); i++) {
         int32_t ordinal = pg_get_int4(r, i, 0);
-        bool ok = !pg_is_null(r, i, 1) && pg_get_bool(r, i, 1);
         if (ordinal < 1 || (size_t)ordinal > end - from)
             continue;
-        advanced += ok;
-        if (!ok && !pg_is_null(r, i, 2))
-            logger_debug("ack-fusion", "row refused: %.*s", SLICE_ARGS(pg_get_bytes(r, i, 2)));
-        (void)fold_answer_row(b, from + (size_t)ordinal - 1, ok ? ACK_COMMITTED : ACK_REJECTED,
-                              shard_answer, s);
+        size_t index = from + (size_t)ordinal - 1;
+        enum ack_verdict verdict =
+            b->by_hash ? hash_verdict(r, i, b->rows[index]) : positional_verdict(r, i);
+        advanced += verdict != ACK_REJECTED;
+        (void)fold_answer_row(b, index, verdict, shard_answer, s);
     }
     /* A row that the statement says nothing about: its worker asks for itself. */
-    shard_answer_range(s, ACK_UNKNOWN);
+    shard_answer_range(s, b->by_hash && !s->unsettled ? ACK_REJECTED : ACK_UNKNOWN);
     shared->commits++;
     shared->rows += advanced;
     slot_count(&shared->counters->flusher_commits, 1);
@@ -215,7 +248,7 @@ static void shard_done(struct pg_job *job, const struct pg_outcome *outcome)
 void shard_init(struct shard *s, struct shard_shared *shared)
 {
     *s = (struct shard){.shared = shared,
-                        .job = {.statement = &ack_multi, .build = shard_build, .done = shard_done},
+                        .job = {.build = shard_build, .done = shard_done},
                         .again = {.fire = shard_again}};
     TAILQ_INIT(&s->batches);
 }

@@ -40,7 +40,7 @@ struct shard {
 void shard_init(struct shard *s, struct shard_shared *shared);
 
 /* Adds a record: to a batch that is not sealed, or to a new one. */
-void shard_add(struct shard *s, const struct ack_record *record, struct slice group);
+void shard_add(struct shard *s, const struct ack_record *record, struct slice tail);
 
 /* Sends the next batch when there is one and none is in flight. */
 void shard_flush(struct shard *s);

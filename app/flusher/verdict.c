@@ -161,7 +161,7 @@ static void verdict_compact(struct verdict_writer *w)
 }
 
 void verdict_send(struct verdict_box *box, uint32_t worker_slot, uint32_t generation,
-                  uint64_t ticket, enum ack_verdict verdict)
+                  uint64_t ticket, enum ack_verdict verdict, uint64_t queue)
 {
     if (worker_slot >= box->count || slot_generation(box->shm, worker_slot) != generation)
         return;
@@ -174,8 +174,10 @@ void verdict_send(struct verdict_box *box, uint32_t worker_slot, uint32_t genera
         w->overflowed = true;
         return;
     }
-    struct verdict_record record = {
-        .ticket = ticket, .worker_generation = generation, .verdict = (uint32_t)verdict};
+    struct verdict_record record = {.ticket = ticket,
+                                    .worker_generation = generation,
+                                    .verdict = (uint32_t)verdict,
+                                    .queue = queue};
     verdict_compact(w);
     buf_put(&w->queue, &record, sizeof record);
     box->queued++;

@@ -20,7 +20,7 @@ void verdict_box_free(struct verdict_box *box);
  * room again. Dropped when the worker is gone (its slot has another generation, nobody reads its
  * FIFO) or lets too many pile up: a worker that gets no verdict asks PostgreSQL itself. */
 void verdict_send(struct verdict_box *box, uint32_t worker_slot, uint32_t generation,
-                  uint64_t ticket, enum ack_verdict verdict);
+                  uint64_t ticket, enum ack_verdict verdict, uint64_t queue);
 
 bool verdict_box_empty(const struct verdict_box *box);
 

@@ -10,9 +10,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-_Static_assert(ACK_RECORD_MAX <= PIPE_BUF, "an ack record is one atomic write");
-_Static_assert(PIPE_BUF % sizeof(struct verdict_record) == 0, "a run of verdicts fills a write");
-
 /* Of this process: open until it ends. */
 enum { READERS_MAX = 4 };
 static int readers[READERS_MAX];

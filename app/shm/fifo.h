@@ -7,10 +7,12 @@
 #include "base/slice.h"
 #include "base/uuid.h"
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Worker to flusher: advance one cursor. Followed by group_length bytes of group name. */
+/* Worker to flusher: advance one cursor. Followed by group_length bytes of group name.
+ * An ack by hash has no batch_end and message_count; its scope and its hashes follow the group. */
 struct ack_record {
     uint32_t length; /* of the whole record, this header included */
     uint32_t worker_slot;
@@ -21,9 +23,11 @@ struct ack_record {
     struct uuid partition_id;
     struct uuid lease_id;
     uint16_t group_length; /* 0..512 */
-    uint8_t reserved[6];
+    uint16_t scope_length;
+    uint16_t hashes_length; /* bytes; 0 = a positional ack */
+    uint8_t reserved[2];
 };
-#define ACK_RECORD_MAX (sizeof(struct ack_record) + 512)
+#define ACK_RECORD_MAX PIPE_BUF
 
 enum ack_verdict {
     ACK_COMMITTED = 1, /* the cursor is durable, the lease released */
@@ -31,6 +35,7 @@ enum ack_verdict {
     ACK_FLUSH_ERROR, /* the whole flush failed and nothing was committed */
     ACK_UNKNOWN,   /* the connection broke after the commit was sent and it could not be settled */
     ACK_NOT_TRIED, /* nothing happened: rows are locked, or the flusher's time was up */
+    ACK_ADVANCED,  /* by hash: the cursor is durable, and the lease still holds messages */
 };
 
 /* Flusher to worker. */
@@ -38,6 +43,7 @@ struct verdict_record {
     uint64_t ticket;
     uint32_t worker_generation;
     uint32_t verdict; /* enum ack_verdict */
+    uint64_t queue;   /* ACK_COMMITTED by hash: as in struct wake_record; otherwise 0 */
 };
 
 /* Any process to a worker, or a worker to the keeper: look again, there may be work. Hashes are

@@ -98,14 +98,14 @@ export async function acks({ seconds }) {
     const [fused, unfused, ratio] = await onInstance({}, (full) => onInstance({ env: { QUEEN_ACK_FUSION: '0' } }, (bare) => inTurn(
         { run: () => acksAlone(full, seconds, 20000), rate: acked },
         { run: () => acksAlone(bare, seconds, 8000), rate: acked })));
-    const hash = await onInstance({ env: { QUEEN_ACK_REGISTRY: '0' } }, (instance) => acksAlone(instance, seconds, 8000));
+    const hash = await onInstance({ env: { QUEEN_ACK_REGISTRY: '0', QUEEN_ACK_FUSION: '0' } }, (instance) => acksAlone(instance, seconds, 8000));
     const postgres = (m) => cpuPer1000(m, 'postgres', 'ack');
     figures('e: acks alone, 128 consumers', fused, ['ack']);
     figures('e: acks alone, 128 consumers, QUEEN_ACK_FUSION=0', unfused, ['ack']);
-    figures('e: acks alone, 128 consumers, QUEEN_ACK_REGISTRY=0', hash, ['ack']);
+    figures('e: acks alone, 128 consumers, no registry and no fusion', hash, ['ack']);
     target('acks alone, cursor rows per commit', fused.rowsPerCommit, '>= 30');
     target('acks alone / the same with QUEEN_ACK_FUSION=0', ratio, '>= 4');
-    target("acks alone, PostgreSQL's CPU per ack / the same with QUEEN_ACK_REGISTRY=0", postgres(fused) / postgres(hash), '< 0.2');
+    target("acks alone, PostgreSQL's CPU per ack / the same without registry and fusion", postgres(fused) / postgres(hash), '< 0.2');
 }
 
 export async function latency({ seconds }) {

@@ -72,6 +72,19 @@ describe('ack fast path', () => {
         });
     }
 
+    it('acks of parts of a batch are committed by the flusher, and the last one frees the partition', async () => {
+        const { queue, batch } = await leased(['a', 'b', 'c', 'd', 'e', 'f'], { batch: 5 });
+        const moved = await counted(async () => {
+            for (const [ids, released] of [[['a'], false], [['c', 'b'], false], [['e'], true]]) {
+                for (const r of await batch.ack(ids.map((id) => [id, 'completed']))) {
+                    assert.deepEqual([r.success, r.leaseReleased, r.noop], [true, released, false]);
+                }
+            }
+        });
+        if (fusion()) assert.ok(moved.flusher_rows >= 3, JSON.stringify(moved));
+        await c.queen.take(queue, ['f']);
+    });
+
     it('order and repetition of the items do not matter to it', async () => {
         const { queue, batch } = await leased(['a', 'b', 'c']);
         const moved = await counted(async () => {

@@ -109,7 +109,7 @@ static void damage_group(struct ack_record *r)
 }
 static void damage_reserved(struct ack_record *r)
 {
-    r->reserved[5] = 1;
+    r->reserved[1] = 1;
 }
 
 static void test_damaged_fields(void **state)

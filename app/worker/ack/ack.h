@@ -30,7 +30,7 @@ MUST_CHECK bool ack_pipe_start(struct worker *w, struct err *err);
 void ack_pipe_stop(struct worker *w);
 /* Every heartbeat: gives up a flusher that has none. */
 void ack_pipe_check(struct worker *w);
-/* False: no flusher, or its FIFO is full. */
+/* False: no flusher, its FIFO is full, or the group does not fit into a record. */
 MUST_CHECK bool ack_pipe_send(struct ack_group *g);
 
 /* Route handlers. */

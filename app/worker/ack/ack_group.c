@@ -20,13 +20,14 @@ void ack_group_fail(struct ack_group *g, struct slice text)
     ack_group_done(g);
 }
 
-void ack_group_committed(struct ack_group *g)
+void ack_group_committed(struct ack_group *g, bool released)
 {
     for (size_t i = 0; i < g->count; i++) {
         g->items[i]->success = true;
-        g->items[i]->lease_released = true;
+        g->items[i]->lease_released = released;
     }
-    ack_group_released(g, false);
+    if (released)
+        ack_group_released(g, false);
     ack_group_done(g);
 }
 

@@ -35,6 +35,7 @@ struct ack_group {
     struct loop_timer timer; /* the flusher's deadline */
     struct table_node ticket_node;
     uint64_t ticket;
+    bool by_hash;      /* the flusher gets its hashes instead of a position */
     int64_t batch_end; /* of a recognised batch */
     uint32_t message_count;
     int32_t conflated; /* undelivered messages that this ack retires too; -1 = not conflated */
@@ -68,8 +69,8 @@ void ack_group_done(struct ack_group *g);
 void ack_group_fail(struct ack_group *g, struct slice text);
 /* The same after a statement has failed for good. refused: the error if PostgreSQL refused it. */
 void ack_group_give_up(struct ack_group *g, const struct pg_outcome *outcome, struct slice refused);
-/* Every item succeeded and the lease is released: the recognised whole batch. */
-void ack_group_committed(struct ack_group *g);
+/* Every item succeeded. released: the batch is complete, and its lease has ended. */
+void ack_group_committed(struct ack_group *g, bool released);
 /* After a release. again: messages of the batch are to be delivered once more. */
 void ack_group_released(struct ack_group *g, bool again);
 

@@ -36,6 +36,14 @@ static void ack_ticket_end(struct ack_pipe *pipe, struct ack_group *g)
     loop_timer_cancel(pipe->w->loop, &g->timer);
 }
 
+static void ack_commit_here(struct ack_group *g)
+{
+    if (g->by_hash)
+        ack_hash_start(g);
+    else
+        ack_positional_start(g);
+}
+
 /* The flusher is gone or stuck: what it had not answered may be committed or not. Advancing the
  * cursor to the same place again under the same lease is answered as the first time, so this worker
  * asks for every open ticket itself. */
@@ -55,7 +63,7 @@ static void ack_pipe_lost(struct ack_pipe *pipe)
                 TABLE_OWNER(pipe->tickets.buckets[i], struct ack_group, ticket_node);
             ack_ticket_end(pipe, g);
             g->pg.unsettled = true; /* the flusher may have committed it */
-            ack_positional_start(g);
+            ack_commit_here(g);
         }
     }
 }
@@ -102,7 +110,7 @@ static void ack_ticket_late(struct loop_timer *timer)
     struct ack_group *g = TABLE_OWNER(timer, struct ack_group, timer);
     ack_ticket_end(g->request->w->ack, g);
     g->pg.unsettled = true; /* the flusher may have committed it, or still be at it */
-    ack_positional_start(g);
+    ack_commit_here(g);
 }
 
 bool ack_pipe_send(struct ack_group *g)
@@ -110,22 +118,31 @@ bool ack_pipe_send(struct ack_group *g)
     struct worker *w = g->request->w;
     struct ack_pipe *pipe = w->ack;
     struct slice group = g->request->consumer_group;
-    struct {
-        struct ack_record record;
-        char group[NAME_MAX_BYTES];
-    } message = {.record = {.length = (uint32_t)(sizeof(struct ack_record) + group.n),
-                            .worker_slot = w->slot.index,
-                            .worker_generation = w->slot.generation,
-                            .message_count = g->message_count,
-                            .ticket = ++pipe->next_ticket,
-                            .batch_end = g->batch_end,
-                            .partition_id = g->partition_id,
-                            .lease_id = g->lease_id,
-                            .group_length = (uint16_t)group.n}};
-    memcpy(message.group, group.p, group.n);
+    struct slice scope = g->by_hash ? g->pg.job.scope : (struct slice){0};
+    size_t hashes = g->by_hash ? g->count : 0;
+    size_t length = sizeof(struct ack_record) + group.n + scope.n + hashes * TXN_HASH_SIZE;
+    if (length > ACK_RECORD_MAX)
+        return false;
+    struct ack_record record = {.length = (uint32_t)length,
+                                .worker_slot = w->slot.index,
+                                .worker_generation = w->slot.generation,
+                                .message_count = g->message_count,
+                                .ticket = ++pipe->next_ticket,
+                                .batch_end = g->batch_end,
+                                .partition_id = g->partition_id,
+                                .lease_id = g->lease_id,
+                                .group_length = (uint16_t)group.n,
+                                .scope_length = (uint16_t)scope.n,
+                                .hashes_length = (uint16_t)(hashes * TXN_HASH_SIZE)};
+    char message[ACK_RECORD_MAX], *at = mempcpy(message, &record, sizeof record);
+    at = mempcpy(at, group.p, group.n);
+    if (scope.n > 0)
+        at = mempcpy(at, scope.p, scope.n);
+    for (size_t i = 0; i < hashes; i++)
+        at = mempcpy(at, g->items[i]->hash.bytes, TXN_HASH_SIZE);
     if (!ack_pipe_open(pipe))
         return false;
-    switch (fifo_write(pipe->out_fd, &message, message.record.length)) {
+    switch (fifo_write(pipe->out_fd, message, length)) {
     case FIFO_FULL:
         return false;
     case FIFO_GONE:
@@ -139,7 +156,7 @@ bool ack_pipe_send(struct ack_group *g)
     g->timer.fire = ack_ticket_late;
     loop_timer_set(w->loop, &g->timer,
                    loop_now_ms(w->loop) + (uint64_t)w->settings.ack_verdict_timeout_ms);
-    WORKER_COUNT(w, ack_fused, 1);
+    WORKER_COUNT(w, ack_fused, !g->by_hash);
     return true;
 }
 
@@ -156,21 +173,29 @@ static void ack_verdict(struct ack_pipe *pipe, const struct verdict_record *v)
     ack_ticket_end(pipe, g);
     switch ((enum ack_verdict)v->verdict) {
     case ACK_COMMITTED:
-        ack_group_committed(g);
+    case ACK_ADVANCED:
+        if (g->by_hash) {
+            WORKER_COUNT(pipe->w, ack_hash, 1);
+            g->queue = v->queue;
+        }
+        ack_group_committed(g, v->verdict == ACK_COMMITTED);
         break;
     case ACK_REJECTED:
-        WORKER_COUNT(pipe->w, ack_rejected, 1);
+        WORKER_COUNT(pipe->w, ack_rejected, !g->by_hash);
         ack_hash_start(g);
         break;
     case ACK_FLUSH_ERROR:
-        ack_group_fail(g, ACK_FLUSH_FAILED);
+        if (g->by_hash)
+            ack_hash_start(g);
+        else
+            ack_group_fail(g, ACK_FLUSH_FAILED);
         break;
     case ACK_NOT_TRIED:
-        ack_positional_start(g);
+        ack_commit_here(g);
         break;
     case ACK_UNKNOWN:
         g->pg.unsettled = true;
-        ack_positional_start(g);
+        ack_commit_here(g);
         break;
     }
 }

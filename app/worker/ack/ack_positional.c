@@ -31,7 +31,7 @@ static void ack_positional_done(struct pg_job *job, const struct pg_outcome *out
     }
     if (PQntuples(outcome->result) == 1 && pg_get_bool(outcome->result, 0, 0)) {
         WORKER_COUNT(g->request->w, ack_positional, 1);
-        ack_group_committed(g);
+        ack_group_committed(g, true);
         return;
     }
     WORKER_COUNT(g->request->w, ack_rejected, 1);

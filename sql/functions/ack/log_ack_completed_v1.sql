@@ -1,0 +1,117 @@
+-- log_ack_completed_v1: many acks by hash whose items are all completed, in one statement.
+--
+-- Parameters: one element per ack, aligned, in order of arrival
+--             p_pids, p_groups  the cursor
+--             p_workers         lease id
+--             p_hashes          distinct hashes, 16 bytes each
+--             p_scopes          the caller's scope (scope_v1); '' = none
+-- Returns:    a row for each ack that advanced its cursor, with the effect that log_ack_by_hash_v1 would have
+--             had. Any other ack has changed nothing, and the caller passes it to that function.
+-- Algorithm:  an ack advances when its lease is live and not conflated, and all its hashes lie in the open part
+--             of the batch. A single hash is searched row by row, so an ack in turn reads one row. Several are
+--             searched among the next c_reach messages. A further ack of the same cursor advances only if it
+--             lies wholly behind the earlier ones. The update skips a cursor that changed after it was read.
+-- Tables:     log_consumers (update), log_partitions, queues, log_txns (read)
+-- Locks, in order: log_consumers FOR NO KEY UPDATE ascending by (partition_id, consumer_group). Fails with 55P03
+--             instead of waiting long, as log_ack_multi_v1 does.
+create or replace function queen.log_ack_completed_v1(p_pids uuid[], p_groups text[], p_workers text[],
+                                                      p_hashes bytea[], p_scopes text[])
+returns table (ordinal int, released boolean, queue text)
+language plpgsql
+set enable_seqscan = off
+set enable_bitmapscan = off
+set enable_hashjoin = off
+set enable_mergejoin = off
+set plan_cache_mode = force_generic_plan
+set jit = off
+set lock_timeout = '200ms'
+as $$
+#variable_conflict use_column
+declare
+    c_reach constant int := 1024;
+begin
+    return query
+    with leased as (
+        select u.*, c.committed, c.batch_end, p.queue_id, p.low,
+               coalesce((select t.base_offset from queen.log_txns t
+                         where t.partition_id = u.pid and t.base_offset <= p.low
+                         order by t.base_offset desc limit 1), p.low) as head
+        from unnest(p_pids, p_groups, p_workers, p_hashes, p_scopes) with ordinality
+             as u (pid, consumer_group, worker, hashes, scope, ord)
+        cross join lateral (
+            select x.committed, x.batch_end from queen.log_consumers x
+            where x.partition_id = u.pid and x.consumer_group = u.consumer_group and x.worker_id = u.worker
+            limit 1) as c
+        cross join lateral (
+            select x.queue_id, greatest(c.committed + 1, x.txns_start) as low from queen.log_partitions x
+            where x.id = u.pid
+            limit 1) as p
+        where u.scope = '' or queen.scope_owns_as_v1(u.scope, u.pid)
+    ), resolved as (
+        select l.*, f.lowest, f.highest,
+               coalesce(max(f.highest) over (partition by l.pid, l.consumer_group order by l.ord
+                                             rows between unbounded preceding and 1 preceding),
+                        l.committed) as before
+        from leased l
+        cross join lateral (
+            (select r.start + r.place / 16 as lowest, r.start + r.place / 16 as highest
+             from (select greatest(t.base_offset, l.low) as start,
+                          position(l.hashes in substring(t.hashes from 16 * (l.low - t.base_offset)::int + 1)) as place
+                   from queen.log_txns t
+                   where length(l.hashes) = 16
+                     and t.partition_id = l.pid and t.base_offset between l.head and l.batch_end
+                   order by t.base_offset
+                   offset 0) as r
+             where r.place % 16 = 1
+             limit 1)
+            union all
+            select min(r.start + r.place / 16), max(r.start + r.place / 16)
+            from (select s.start, position(substring(l.hashes from k.i for 16) in s.hashes) as place
+                  from (select greatest(min(t.base_offset), l.low) as start,
+                               string_agg(substring(t.hashes from 16 * (l.low - t.base_offset)::int + 1
+                                                    for 16 * c_reach), '' order by t.base_offset) as hashes
+                        from queen.log_txns t
+                        where t.partition_id = l.pid and t.end_offset >= l.low
+                          and t.base_offset between l.head and least(l.batch_end, l.low + c_reach)) as s
+                  cross join generate_series(1, length(l.hashes), 16) as k (i)
+                  where length(l.hashes) > 16
+                  offset 0) as r
+            having every(r.place % 16 = 1)) as f
+        where f.highest <= l.batch_end
+    ), advanced as (
+        update queen.log_consumers c
+        set committed = a.upto,
+            total_consumed = c.total_consumed + a.upto - c.committed,
+            batch_end = case when a.open then c.batch_end end,
+            worker_id = case when a.open then c.worker_id end,
+            lease_expires_at = case when a.open then c.lease_expires_at end,
+            lease_acquired_at = case when a.open then c.lease_acquired_at end,
+            handoff_from = case when a.open then c.handoff_from end,
+            batch_retry_count = case when a.open then c.batch_retry_count else 0 end,
+            attempt_offset = case when a.open then c.attempt_offset end,
+            attempt_count = case when a.open then c.attempt_count else 0 end,
+            released_worker = case when a.open then c.released_worker else a.worker end,
+            released_from = case when a.open then c.released_from else a.before + 1 end,
+            released_end = case when a.open then c.released_end else a.upto end,
+            released_upto = case when a.open then c.released_upto else a.upto end,
+            released_signal = case when a.open then c.released_signal end,
+            released_offset = case when a.open then c.released_offset end,
+            released_at = case when a.open then c.released_at else clock_timestamp() end
+        from (select r.pid, r.consumer_group, r.worker, r.committed, r.batch_end, r.queue_id,
+                     max(r.highest) as upto, max(r.highest) < r.batch_end as open,
+                     coalesce((array_agg(r.highest order by r.ord desc))[2], r.committed) as before,
+                     array_agg(r.ord) as ords, max(r.ord) as last
+              from resolved r
+              where r.lowest > r.before
+              group by r.pid, r.consumer_group, r.worker, r.committed, r.batch_end, r.queue_id
+              order by r.pid, r.consumer_group) as a
+        where c.partition_id = a.pid and c.consumer_group = a.consumer_group
+          and c.worker_id = a.worker and c.committed = a.committed and c.batch_end = a.batch_end
+          and c.lease_expires_at >= clock_timestamp() and not c.lease_conflated
+        returning a.ords, a.last, a.open, a.queue_id
+    )
+    select o.ord::int, not a.open and o.ord = a.last,
+           case when not a.open then (select q.name from queen.queues q where q.id = a.queue_id) end
+    from advanced a cross join unnest(a.ords) as o (ord);
+end
+$$;
