@@ -25,6 +25,9 @@ struct settings {
  * start with a setting that the operator did not mean. */
 MUST_CHECK bool settings_load(struct settings *out, struct err *err);
 
+/* Files that a worker opens besides its client connections: database, FIFOs, logs. */
+enum { RESERVED_DESCRIPTORS = 256 };
+
 /* Database connections that one worker opens. */
 int64_t settings_worker_connections(const struct settings *s);
 

@@ -18,6 +18,9 @@ enum ctl_exit {
 /* Applies the SQL that was compiled in. allow_newer: a database that is ahead is left alone. */
 int migrate_run(const struct settings *settings, bool allow_newer);
 
+int doctor_command(const struct settings *settings, int argc, char **argv);
+int grant_command(const struct settings *settings, int argc, char **argv);
+
 int status_run(const struct settings *settings, bool json);
 int registry_run(const struct settings *settings);
 int shm_remove_run(const struct settings *settings, bool force);

@@ -61,6 +61,10 @@ static int config_command(const struct settings *settings, int argc, char **argv
 static const struct command commands[] = {
     {"status", "[--json]", "Show processes, counters, the ack registry and the database.",
      status_command},
+    {"doctor", "[--older-than SECONDS]",
+     "Check this host and the database, and say what to change. Errors give exit code 1.\n"
+     "Open transactions are reported from an age of SECONDS (60).",
+     doctor_command},
     {"registry", "", "Show the ack registry only.", registry_command},
     {"config", "[--markdown]", "Show the effective settings, or their reference table.",
      config_command},
@@ -85,6 +89,9 @@ static const struct command commands[] = {
      "Print a token signed with JWT_SECRET. ROLE is admin, read-write, read-only or write-only.\n"
      "--queue confines the token to a queue, or to a prefix such as 'billing.*'.",
      mint_command},
+    {"grant", "ROLE",
+     "Let a database role that owns nothing run the broker. Run once, as the schema's owner.",
+     grant_command},
     {"shm-remove", "[--force]", "Remove the shared memory segment, unless a process uses it.",
      shm_remove_command},
 };

@@ -5,11 +5,11 @@
 #include "ctl/ctl.h"
 
 #include "base/logger.h"
+#include "ctl/doctor/database.h"
 #include "ctl/sql.h"
 #include "ctl/sql_files.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -325,41 +325,13 @@ static bool migrate_all(PGconn *pg, bool allow_newer, struct err *err)
     return true;
 }
 
-/* The instance works with fewer as well, but badly: what finds no connection waits. QUEEN_WORKERS
- * is queen.sh's setting. */
-static void connections_warn(PGconn *pg, const struct settings *s)
-{
-    enum { KEEPER_CONNECTIONS = 7 };
-    const char *workers = getenv("QUEEN_WORKERS");
-    struct err ignored;
-    PGresult *r = sql_rows(pg,
-                           "select current_setting('max_connections')::int"
-                           " - current_setting('superuser_reserved_connections')::int - count(*)"
-                           " from pg_stat_activity where pid <> pg_backend_pid()"
-                           " and coalesce(backend_type, 'client backend') = 'client backend'"
-                           " and not (application_name like 'queen-%'" /* may be its own */
-                           " and client_addr is not distinct from inet_client_addr())",
-                           0, NULL, &ignored);
-    int64_t needed = s->push_connections + s->pop_connections + s->ack_connections +
-                     s->admin_connections + s->kv_connections + s->transaction_connections +
-                     s->streams_connections + s->report_connections;
-    needed = needed * (workers != NULL ? atoi(workers) : 1) + s->flusher_connections +
-             KEEPER_CONNECTIONS;
-    if (r != NULL && needed > atoi(PQgetvalue(r, 0, 0)))
-        (void)printf("warning: this instance needs %" PRId64
-                     " connections to PostgreSQL, which has "
-                     "room for %s: raise its max_connections\n",
-                     needed, PQgetvalue(r, 0, 0));
-    PQclear(r);
-}
-
 int migrate_run(const struct settings *settings, bool allow_newer)
 {
     struct err err;
     PGconn *pg = ctl_connect(settings, &err);
     bool done = pg != NULL && encoding_check(pg, &err) && migrate_all(pg, allow_newer, &err);
     if (done)
-        connections_warn(pg, settings);
+        doctor_warn_at_start(pg, settings);
     PQfinish(pg);
     if (!done)
         logger_error("migrate", "%s", err.text);

@@ -23,7 +23,6 @@
 
 enum {
     DRAIN_MS = 8000,           /* a stopping worker waits so long for what is on its way */
-    RESERVED_DESCRIPTORS = 256 /* beside client connections: database, FIFOs, logs */
 };
 
 struct worker_process {

@@ -1,0 +1,229 @@
+/* The checks of the database: schema, durability, connections, pooler, standbys, transactions. */
+#include "ctl/doctor/database.h"
+
+#include "ctl/ctl.h"
+#include "ctl/sql.h"
+#include "pg/session.h"
+#include "schema_version.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+enum { KEEPER_CONNECTIONS = 7 };
+
+/* A check that is one query. Each row is the text of a problem. */
+struct query_check {
+    const char *name;
+    enum severity severity;
+    const char *sql;
+    const char *fine; /* said when there is no row */
+};
+
+static const struct query_check privileges = {
+    .name = "privileges",
+    .severity = SEVERITY_ERROR,
+    .sql =
+        "select format('role %I cannot use queen.%I. Run queenctl grant %1$s as the owner.',"
+        " current_user, name) from ("
+        "  select relname from pg_class, unnest('{select,insert,update,delete}'::text[]) privilege"
+        "  where relnamespace = to_regnamespace('queen') and relkind = 'r'"
+        "   and relname not like 'schema%' and not has_table_privilege(oid, privilege)"
+        "  union all select proname from pg_proc where pronamespace = to_regnamespace('queen')"
+        "   and not has_function_privilege(oid, 'execute')) missing (name) limit 1",
+    .fine = "the role can use every table and function",
+};
+
+/* $1: whether the connection string chooses synchronous_commit. */
+static const struct query_check durability = {
+    .name = "durability",
+    .severity = SEVERITY_WARNING,
+    .sql = "select name || ' is off, so a power loss can corrupt the database. Turn it on.'"
+           " from pg_settings where name in ('fsync', 'full_page_writes') and setting = 'off'"
+           " union all select 'the connection options turn synchronous_commit off, so a crash"
+           " loses acknowledged work. Remove that option.'"
+           " where $1 and current_setting('synchronous_commit') = 'off'"
+           " union all select 'synchronous_commit is local, so a failover loses acknowledged work."
+           " Set it to on.' where current_setting('synchronous_commit') = 'local'"
+           "  and current_setting('synchronous_standby_names') <> ''"
+           " union all select 'replication is asynchronous, so a failover loses acknowledged work."
+           " Set synchronous_standby_names, or synchronous_mode in Patroni.'"
+           " where current_setting('synchronous_standby_names') = ''"
+           "  and exists (select from pg_stat_replication)",
+    .fine = "commits are durable before they are acknowledged",
+};
+
+/* sync_state is NULL for a role without pg_read_all_stats. */
+static const struct query_check standbys = {
+    .name = "standby waits",
+    .severity = SEVERITY_ERROR,
+    .sql = "select 'no synchronous standby is connected, so every commit waits. Start one, or"
+           " correct synchronous_standby_names.'"
+           " where current_setting('synchronous_standby_names') <> '' and not exists"
+           "  (select from pg_stat_replication where sync_state is distinct from 'async')"
+           " union all select format('%s commits have waited for a standby for up to %s s. Check"
+           " the standbys in pg_stat_replication.', count(*),"
+           "  extract(epoch from now() - min(query_start))::int) from pg_stat_activity"
+           " where wait_event = 'SyncRep' and query_start < now() - interval '1 s'"
+           " having count(*) > 0",
+    .fine = "no commit is stuck waiting for a standby",
+};
+
+/* $1: seconds. */
+static const struct query_check transactions = {
+    .name = "open transactions",
+    .severity = SEVERITY_WARNING,
+    .sql = "select format('pid %s (role %I, application %L) has had one open for %s s, which"
+           " blocks vacuum. End it: select pg_terminate_backend(%1$s)', pid, usename,"
+           "  application_name, extract(epoch from now() - xact_start)::int) from pg_stat_activity"
+           " where backend_type = 'client backend' and xact_start < now() - $1 * interval '1 s'"
+           "  and (datname = current_database() or backend_xid is not null)"
+           " union all select format('prepared transaction %L blocks vacuum. Commit it or roll it"
+           " back.', gid) from pg_prepared_xacts where prepared < now() - $1 * interval '1 s'"
+           " union all select format('pid %s (role %I) has one open whose age is hidden. To see it:"
+           " grant pg_read_all_stats to %I', pid, usename, current_user) from pg_stat_activity"
+           " where backend_type is null and usename is not null and datname = current_database()"
+           "  and coalesce(backend_xid, backend_xmin) is not null",
+    .fine = "none is old",
+};
+
+static void check_failed(struct findings *f, const struct err *err)
+{
+    finding(f, SEVERITY_WARNING, "cannot be checked: %s", err->text);
+}
+
+static void query_check(struct findings *f, PGconn *pg, const struct query_check *check,
+                        const char *param)
+{
+    struct err err;
+    f->check = check->name;
+    PGresult *r = sql_rows(pg, check->sql, param != NULL, &param, &err);
+    if (r == NULL) {
+        check_failed(f, &err);
+        return;
+    }
+    if (PQntuples(r) == 0)
+        finding(f, SEVERITY_OK, "%s", check->fine);
+    for (int row = 0; row < PQntuples(r); row++)
+        finding(f, check->severity, "%s", PQgetvalue(r, row, 0));
+    PQclear(r);
+}
+
+static void schema_check(struct findings *f, PGconn *pg)
+{
+    int64_t version;
+    f->check = "schema";
+    if (!sql_number(pg,
+                    "select max(number) from queen.schema_migrations"
+                    " where exists (select from queen.schema_functions)",
+                    &version, NULL))
+        finding(f, SEVERITY_ERROR, "missing or not readable. Run queenctl migrate.");
+    else if (version < QUEEN_SCHEMA_VERSION)
+        finding(f, SEVERITY_ERROR,
+                "version %" PRId64 ", but this release needs %d. Run queenctl migrate.", version,
+                QUEEN_SCHEMA_VERSION);
+    else if (version > QUEEN_SCHEMA_VERSION)
+        finding(f, SEVERITY_WARNING,
+                "version %" PRId64 " is newer than this release's %d. Upgrade this host.", version,
+                QUEEN_SCHEMA_VERSION);
+    else
+        finding(f, SEVERITY_OK, "version %" PRId64, version);
+}
+
+/* The server process that runs a statement now; 0 on failure. */
+static int64_t backend_pid(PGconn *pg)
+{
+    int64_t pid;
+    return sql_number(pg, "select pg_backend_pid()", &pid, NULL) ? pid : 0;
+}
+
+static bool is_pooled(PGconn *pg)
+{
+    return backend_pid(pg) != PQbackendPID(pg);
+}
+
+/* In transaction mode, a client's server process changes, or another client gets the same one. */
+static void pooler_check(struct findings *f, PGconn *pg, const struct settings *s)
+{
+    struct err err;
+    f->check = "pooler";
+    if (!is_pooled(pg)) {
+        finding(f, SEVERITY_OK, "none");
+        return;
+    }
+    PGconn *other = ctl_connect(s, &err);
+    int64_t pid = backend_pid(pg);
+    if (other == NULL)
+        finding(f, SEVERITY_WARNING, "a second connection failed. Enlarge the pool. %s", err.text);
+    else if (backend_pid(pg) != pid || backend_pid(other) == pid)
+        finding(f, SEVERITY_WARNING,
+                "transaction mode: a poll sees another host's push up to %" PRId64
+                " ms late. Use session mode if that matters.",
+                s->fallback_poll_ms);
+    else
+        finding(f, SEVERITY_OK, "session mode");
+    PQfinish(other);
+}
+
+/* The instance works with fewer connections too, but requests then wait for one. */
+static void connections_check(struct findings *f, PGconn *pg, const struct settings *s,
+                              int64_t workers)
+{
+    struct err err;
+    int64_t room;
+    f->check = "connections";
+    if (workers == 0)
+        workers = *s->workers != '\0' ? strtol(s->workers, NULL, 10) : 1;
+    int64_t needed =
+        workers * settings_worker_connections(s) + s->flusher_connections + KEEPER_CONNECTIONS;
+    if (is_pooled(pg))
+        finding(f, SEVERITY_OK,
+                "this instance needs %" PRId64 "; the pooler's limits are not checked", needed);
+    else if (!sql_number(pg,
+                         "select current_setting('max_connections')::int"
+                         " - current_setting('superuser_reserved_connections')::int - count(*)"
+                         " from pg_stat_activity where pid <> pg_backend_pid()"
+                         " and coalesce(backend_type = 'client backend', datname is not null)"
+                         " and not (application_name like 'queen-%'" /* may be its own */
+                         " and client_addr is not distinct from inet_client_addr())",
+                         &room, &err))
+        check_failed(f, &err);
+    else
+        finding(f, needed > room ? SEVERITY_WARNING : SEVERITY_OK,
+                "this instance needs %" PRId64
+                " connections to PostgreSQL, which has room for %" PRId64 "%s",
+                needed, room, needed > room ? ": raise its max_connections" : "");
+}
+
+static void durability_check(struct findings *f, PGconn *pg)
+{
+    query_check(f, pg, &durability, session_commit_level_is_explicit(pg) ? "true" : "false");
+}
+
+void doctor_warn_at_start(PGconn *pg, const struct settings *s)
+{
+    struct findings f = {.quiet = true};
+    durability_check(&f, pg);
+    connections_check(&f, pg, s, 0);
+}
+
+void doctor_database(struct findings *f, const struct settings *s, int workers,
+                     const char *older_than)
+{
+    struct err err;
+    f->check = "database";
+    PGconn *pg = ctl_connect(s, &err);
+    if (pg == NULL) {
+        finding(f, SEVERITY_ERROR,
+                "no primary answers. Start it, or correct QUEEN_DATABASE_URL. %s", err.text);
+        return;
+    }
+    finding(f, SEVERITY_OK, "%s on %s:%s as role %s", PQdb(pg), PQhost(pg), PQport(pg), PQuser(pg));
+    schema_check(f, pg);
+    query_check(f, pg, &privileges, NULL);
+    durability_check(f, pg);
+    connections_check(f, pg, s, workers);
+    pooler_check(f, pg, s);
+    query_check(f, pg, &standbys, NULL);
+    query_check(f, pg, &transactions, older_than);
+    PQfinish(pg);
+}

@@ -1,0 +1,27 @@
+/* queenctl doctor: runs the checks of the host and of the database. */
+#include "ctl/ctl.h"
+#include "ctl/doctor/database.h"
+#include "ctl/doctor/host.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static bool is_seconds(const char *text)
+{
+    enum { DIGITS_MAX = 9 };
+    size_t digits = strspn(text, "0123456789");
+    return digits > 0 && digits <= DIGITS_MAX && text[digits] == '\0';
+}
+
+int doctor_command(const struct settings *settings, int argc, char **argv)
+{
+    bool has_age = argc == 3 && strcmp(argv[1], "--older-than") == 0 && is_seconds(argv[2]);
+    if (argc != 1 && !has_age)
+        return CTL_USAGE;
+    struct findings f = {0};
+    int workers = doctor_host(&f, settings);
+    doctor_database(&f, settings, workers, has_age ? argv[2] : "60");
+    (void)printf("\nErrors: %u. Warnings: %u.\n", f.count[SEVERITY_ERROR],
+                 f.count[SEVERITY_WARNING]);
+    return f.count[SEVERITY_ERROR] > 0 ? CTL_FAILED : CTL_OK;
+}

@@ -1,0 +1,200 @@
+/* The checks of this host: processes, file limits, the socket, disk space and the port. */
+#include "ctl/doctor/host.h"
+
+#include "shm/liveness.h"
+
+#include <errno.h>
+#include <grp.h>
+#include <inttypes.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+/* NULL when there is none. shm_attach() alone would create the segment. */
+static struct shm *segment_find(const struct settings *s, struct err *err)
+{
+    char name[SHM_NAME_SIZE], path[PATH_MAX];
+    struct shm *shm = NULL;
+    if (!shm_name(s, name, err))
+        return NULL;
+    (void)snprintf(path, sizeof path, "/dev/shm%s", name);
+    bool found = access(path, F_OK) == 0
+                     ? shm_attach(s, &shm, err)
+                     : err_set(err, "this user has no instance in %s", s->run_dir);
+    return found ? shm : NULL;
+}
+
+static void service_check(struct findings *f, enum liveness state, const char *program,
+                          const char *consequence)
+{
+    if (state == LIVENESS_RUNNING)
+        finding(f, SEVERITY_OK, "%s is running", program);
+    else
+        finding(f, SEVERITY_ERROR, "%s is %s, so %s. Read its log and restart it.", program,
+                liveness_name(state), consequence);
+}
+
+/* Returns the number of running workers, and one of them in `worker`. */
+static int processes_check(struct findings *f, const struct settings *s, pid_t *worker)
+{
+    struct err err;
+    struct slot_info slot;
+    int workers = 0;
+    f->check = "processes";
+    struct shm *shm = segment_find(s, &err);
+    if (shm == NULL) {
+        finding(f, SEVERITY_ERROR,
+                "%s. Start the instance, or run queenctl as its user and with its settings.",
+                err.text);
+        return 0;
+    }
+    for (uint32_t i = 0; slot_read(shm, i, &slot); i++) {
+        enum liveness state = slot.kind == SLOT_WORKER ? liveness_of_slot(&slot) : LIVENESS_STOPPED;
+        if (state == LIVENESS_STALLED)
+            finding(f, SEVERITY_ERROR,
+                    "worker %" PRId32 " is stalled. Kill it so that it is replaced.", slot.pid);
+        if (state == LIVENESS_RUNNING) {
+            *worker = slot.pid;
+            workers++;
+        }
+    }
+    if (workers > 0)
+        finding(f, SEVERITY_OK, "%d %s running", workers,
+                workers == 1 ? "worker is" : "workers are");
+    else
+        finding(f, SEVERITY_ERROR, "no worker is running. Read the workers' log and start them.");
+    if (s->ack_fusion)
+        service_check(f, liveness_of(shm, SLOT_FLUSHER), "queen-flusher", "acks are slower");
+    service_check(f, liveness_of(shm, SLOT_KEEPER), "queen-keeper",
+                  "timers, retention and the spool wait");
+    shm_detach(shm);
+    return workers;
+}
+
+/* Without a running worker (pid 0), the limit that one would inherit from here is checked. */
+static void file_limit_check(struct findings *f, const struct settings *s, pid_t worker)
+{
+    struct rlimit limit;
+    uint64_t needed = (uint64_t)s->max_connections + RESERVED_DESCRIPTORS;
+    f->check = "file limit";
+    if (prlimit(worker, RLIMIT_NOFILE, NULL, &limit) != 0)
+        finding(f, SEVERITY_WARNING,
+                "cannot be read: %s. Run queenctl as the workers' user and group.",
+                strerror(errno));
+    else if (limit.rlim_max < needed)
+        finding(f, SEVERITY_WARNING,
+                "a worker may open %" PRIu64 " files. Raise LimitNOFILE or ulimit -Hn to %" PRIu64
+                ", or lower QUEEN_MAX_CONNECTIONS.",
+                (uint64_t)limit.rlim_max, needed);
+    else
+        finding(f, SEVERITY_OK, "a worker may open %" PRIu64 " files", (uint64_t)limit.rlim_max);
+}
+
+/* The directory above `path` that the group cannot enter, or NULL. Overwrites `path`. */
+static const char *directory_closed_to(gid_t group, char *path)
+{
+    struct stat st;
+    for (char *dir = dirname(path); strlen(dir) > 1; dir = dirname(dir))
+        if (stat(dir, &st) == 0 && (st.st_mode & (st.st_gid == group ? S_IXGRP : S_IXOTH)) == 0)
+            return dir;
+    return NULL;
+}
+
+static void socket_check(struct findings *f, const struct settings *s)
+{
+    char path[PATH_MAX], scratch[PATH_MAX];
+    struct stat st;
+    f->check = "socket";
+    if (*s->socket != '\0')
+        (void)snprintf(path, sizeof path, "%s", s->socket);
+    else
+        (void)snprintf(path, sizeof path, "%s/worker.sock", s->run_dir);
+    if (stat(path, &st) != 0 || !S_ISSOCK(st.st_mode)) {
+        finding(f, SEVERITY_ERROR,
+                "there is none at %s. Start the workers, or set QUEEN_SOCKET to their socket.",
+                path);
+        return;
+    }
+    const struct group *entry = getgrgid(st.st_gid);
+    const char *group = entry != NULL ? entry->gr_name : "(unnamed)";
+    bool wants_group = *s->socket_group != '\0';
+    bool shared = wants_group || !s->nginx;
+    const char *closed = directory_closed_to(st.st_gid, memcpy(scratch, path, sizeof path));
+    if ((st.st_mode & S_IWOTH) != 0)
+        finding(f, SEVERITY_WARNING,
+                "%s is open to every local user. Give it mode 0660 (spawn-fcgi -M 0660).", path);
+    else if (wants_group && strcmp(group, s->socket_group) != 0)
+        finding(f, SEVERITY_ERROR,
+                "%s has group %s, but QUEEN_SOCKET_GROUP is %s. Change its group.", path, group,
+                s->socket_group);
+    else if (shared && (st.st_mode & S_IWGRP) == 0)
+        finding(f, SEVERITY_WARNING, "group %s cannot connect to %s. Give it mode 0660.", group,
+                path);
+    else if (shared && closed != NULL)
+        finding(f, SEVERITY_WARNING,
+                "group %s cannot enter %s. Set QUEEN_SOCKET to a path that nginx can reach.", group,
+                closed);
+    else
+        finding(f, SEVERITY_OK, "%s has mode %04o and group %s", path, st.st_mode & ALLPERMS,
+                group);
+}
+
+static void disk_check(struct findings *f, const struct settings *s, const char *dir)
+{
+    struct statvfs fs;
+    f->check = "disk space";
+    if (statvfs(dir, &fs) != 0) {
+        finding(f, SEVERITY_WARNING, "%s: %s. Check the path and its permissions.", dir,
+                strerror(errno));
+        return;
+    }
+    uint64_t used = fs.f_blocks - fs.f_bfree, all = used + fs.f_bavail;
+    int percent = all > 0 ? (int)(100 * used / all) : 0;
+    bool full = percent >= s->disk_high_pct;
+    finding(f, full ? SEVERITY_WARNING : SEVERITY_OK,
+            "%s is %d%% full, with %" PRIu64 " MiB free%s", dir, percent,
+            ((uint64_t)fs.f_bavail * fs.f_frsize) >> 20,
+            full ? ". Free or add space to stay below QUEEN_DISK_HIGH_PCT." : "");
+}
+
+static bool is_loopback(const char *address)
+{
+    return strncmp(address, "127.", 4) == 0 || strcmp(address, "localhost") == 0 ||
+           strcmp(address, "::1") == 0 || strcmp(address, "[::1]") == 0;
+}
+
+static void authentication_check(struct findings *f, const struct settings *s)
+{
+    f->check = "authentication";
+    if (s->jwt_enabled)
+        finding(f, SEVERITY_OK, "requests need a token");
+    else if (!s->nginx)
+        finding(f, SEVERITY_WARNING,
+                "off. Set JWT_ENABLED=true, unless your nginx restricts access.");
+    else if (is_loopback(s->bind))
+        finding(f, SEVERITY_OK, "off, and port %s is on loopback only", s->port);
+    else
+        finding(f, SEVERITY_WARNING,
+                "anyone who reaches port %s can read and delete everything. Set JWT_ENABLED=true "
+                "or QUEEN_BIND=127.0.0.1.",
+                s->port);
+}
+
+int doctor_host(struct findings *f, const struct settings *s)
+{
+    pid_t worker = 0;
+    int workers = processes_check(f, s, &worker);
+    file_limit_check(f, s, worker);
+    socket_check(f, s);
+    const char *const dirs[] = {s->run_dir, s->spool_dir, s->data_dir, "/dev/shm"};
+    for (size_t i = 0; i < sizeof dirs / sizeof *dirs; i++)
+        if (*dirs[i] != '\0')
+            disk_check(f, s, dirs[i]);
+    authentication_check(f, s);
+    return workers;
+}
