@@ -1,5 +1,5 @@
 #!/bin/bash
-# install-dependencies.sh [run|test|package|fuzz]: the packages needed on Debian 12 (or a derivative) to
+# install-dependencies.sh [run|test|failover|package|fuzz]: the packages needed on Debian 12 (or a derivative) to
 # build and run the product, to test it as well (the default), to package it, or to fuzz it.
 #
 # Nothing missing: says nothing, changes nothing. Root: installs what is missing by apt, without
@@ -35,11 +35,18 @@ test_packages=(
     libtap-parser-sourcehandler-pgtap-perl
     multiwatch
     nodejs
+    pgbouncer
     npm
     openssl
     shellcheck
     prometheus
     systemd
+)
+failover_packages=(
+    etcd-server
+    nodejs
+    patroni
+    python3-etcd
 )
 packaging_packages=(
     build-essential
@@ -53,10 +60,11 @@ purpose=${1:-test}
 case $purpose in
 run) packages=("${build_packages[@]}" "${run_packages[@]}") ;;
 test) packages=("${build_packages[@]}" "${run_packages[@]}" "${test_packages[@]}") ;;
+failover) packages=("${build_packages[@]}" "${run_packages[@]}" "${failover_packages[@]}") ;;
 package) packages=("${build_packages[@]}" "${packaging_packages[@]}") ;;
 fuzz) packages=("${build_packages[@]}" clang libclang-rt-dev) ;;
 *)
-    echo "usage: $0 [run|test|package|fuzz]" >&2
+    echo "usage: $0 [run|test|failover|package|fuzz]" >&2
     exit 2
     ;;
 esac

@@ -1,0 +1,52 @@
+// The primary of a Patroni cluster is switched over, killed and frozen while two broker hosts are under load.
+// Nothing acknowledged may be lost, undone, doubled or reordered. Recovery times are printed, not asserted.
+import { after, before, describe, it } from 'node:test';
+import { startInstance } from '../e2e/lib/instance.mjs';
+import { until } from '../e2e/lib/queen.mjs';
+import { Cluster } from './lib/cluster.mjs';
+import { PATIENCE_MS, StrictLoad } from './lib/strict_load.mjs';
+
+const seconds = (ms) => `${(ms / 1000).toFixed(1)} s`;
+
+describe('Patroni failover', () => {
+    const cluster = new Cluster();
+    const hosts = [];
+    before(async () => {
+        await cluster.start();
+        // Requests outlast a failover, so the broker's own retries settle every one of them.
+        for (const nodes of [cluster.nodes, [...cluster.nodes].reverse()]) {
+            hosts.push(await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL: cluster.url('queen', nodes), QUEEN_REQUEST_TIMEOUT_MS: String(PATIENCE_MS) } }));
+        }
+    });
+    after(() => Promise.all(hosts.map((host) => host.stop())).finally(() => cluster.remove()));
+
+    /* The load goes on until the old primary has rejoined as a standby. */
+    async function scenario(t, { strike, repair }) {
+        const { primary, standby } = await cluster.whole();
+        const loads = [new StrictLoad(hosts[0], hosts[1]), new StrictLoad(hosts[1], hosts[0])];
+        const each = (step) => Promise.all(loads.map(step));
+        try {
+            await each((load) => load.configure());
+            await each((load) => load.start());
+            await until(() => loads.every(({ counts }) => counts.acks > 30), 'a running load', PATIENCE_MS);
+            const struckAt = Date.now();
+            const recovery = async () => {
+                const promotedAt = await cluster.promoted(primary);
+                await each((load) => load.servesAgain(promotedAt, PATIENCE_MS));
+                t.diagnostic(`new primary after ${seconds(promotedAt - struckAt)}; both hosts push, pop and ack ${seconds(Date.now() - promotedAt)} later`);
+            };
+            await Promise.all([strike(primary, standby), recovery()]);
+            await repair?.(primary);
+            await cluster.whole();
+            for (const counts of await each((load) => load.finish())) t.diagnostic(JSON.stringify(counts));
+        } finally {
+            await each((load) => load.abort());
+        }
+    }
+
+    it('a switchover', (t) => scenario(t, { strike: (primary, standby) => cluster.switchover(primary, standby) }));
+
+    it('the primary node is killed', (t) => scenario(t, { strike: (node) => node.kill(), repair: (node) => node.start() }));
+
+    it('the primary freezes, and thaws after the failover', (t) => scenario(t, { strike: (node) => node.signal('SIGSTOP'), repair: (node) => node.signal('SIGCONT') }));
+});
