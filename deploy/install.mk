@@ -19,7 +19,7 @@ install_text = sed -e 's|/usr/\([a-z]*\)/queen|$(PREFIX)/\1/queen|g; s|/etc/quee
     install -D -m $(or $3,644) /dev/stdin "$2"
 
 # Further files get a target of their own and are added here.
-INSTALL_PARTS := install-programs install-nginx install-systemd install-settings install-docs
+INSTALL_PARTS := install-programs install-nginx install-systemd install-settings install-docs install-monitoring
 .PHONY: install $(INSTALL_PARTS)
 install: $(INSTALL_PARTS)
 	$(Q)if [ -z "$(DESTDIR)" ] && [ "$$(id -u)" -eq 0 ]; then \
@@ -50,6 +50,9 @@ install-systemd:
 
 install-settings:
 	$(Q)test -e "$(TO_SETTINGS)" || $(call install_text,deploy/queen.env,$(TO_SETTINGS),640)
+
+install-monitoring:
+	$(Q)install -D -m 644 -t "$(TO_SHARE)/monitoring" deploy/monitoring/*
 
 install-docs:
 	$(Q)install -D -m 644 -t "$(TO_DOC)" docs/*.md
