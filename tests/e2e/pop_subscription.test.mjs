@@ -63,12 +63,12 @@ describe('pop subscription', { concurrency: 8 }, () => {
         assert.deepEqual(await all(queue, { consumerGroup: 'c', subscriptionMode: 'all' }), ['old1', 'old2', 'x']);
     });
 
-    it('a subscriptionFrom that is no text is passed over', async () => {
+    it('a subscriptionFrom that is no text is refused', async () => {
         for (const from of ['%ff', '%00', '2020-01-01%00']) {
             const queue = unique();
             await c.queen.push(queue, ['a']);
             const answer = await c.queen.get(`/api/v1/pop/queue/${queue}?consumerGroup=g&subscriptionFrom=${from}`);
-            assert.equal(answer.status, 200, answer.text);
+            assert.equal(answer.status, 400, answer.text);
         }
     });
 
@@ -99,11 +99,13 @@ describe('pop subscription', { concurrency: 8 }, () => {
         assert.deepEqual(await all(queue, { consumerGroup: 'future' }), ['e'], 'the seed was the last offset');
     });
 
-    it('an unparsable subscriptionFrom is ignored', async () => {
-        for (const from of ['yesterday-ish', '2020-13-45', '{}', "'; select 1", '']) {
-            assert.deepEqual(await all(await old(), { subscriptionFrom: from }), ['old1', 'old2'], from);
+    it('an unparsable subscriptionFrom is refused and subscribes nothing', async () => {
+        const queue = await old();
+        for (const from of ['yesterday-ish', '2020-13-45', '{}', "'; select 1"]) {
+            const answer = await c.queen.pop(queue, { consumerGroup: 'g', subscriptionFrom: from, subscriptionMode: 'new' });
+            assert.equal(answer.status, 400, from);
         }
-        assert.deepEqual(await all(await old(), { subscriptionFrom: 'garbage', subscriptionMode: 'new' }), []);
+        assert.deepEqual(await all(queue, { subscriptionFrom: '' }), ['old1', 'old2']);
     });
 
     it('a partition born after the subscription is delivered whole', async () => {

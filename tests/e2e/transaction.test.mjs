@@ -299,7 +299,7 @@ describe('transaction', () => {
                 const b = await batch(queue, ['a', 'b']);
                 const [r] = await committed({ operations: [ackOp(b.messages[0], { status: 'failed', error: 'no\u0000more' })], requiredLeases: [b.leaseId] });
                 assert.equal(r.dlq, !off);
-                assert.deepEqual((await c.queen.dlq({ queue })).json.messages.map((m) => m.errorMessage), off ? [] : ['no']);
+                assert.deepEqual((await c.queen.dlq({ queue })).json.messages.map((m) => m.errorMessage), off ? [] : ['no\ufffdmore']);
                 await c.queen.take(queue, ['b'], { batch: 10 });
             }
         });
