@@ -25,6 +25,7 @@ run_packages=(
     postgresql
     procps
     spawn-fcgi
+    tzdata
     util-linux
 )
 test_packages=(
