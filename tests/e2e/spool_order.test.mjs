@@ -78,6 +78,7 @@ describe('order behind the spool', { timeout: 180000 }, () => {
         });
         try {
             await allReport('buffered');
+            await queen.pushItems([1, 2, 3].map((n) => ({ queue: 'several-segments', payload: { n, text: 'x'.repeat(1 << 20) } })));
             await postgres('start');
             await allReport('queued');
             await until(async () => (await queen.get('/api/v1/system/maintenance')).json.bufferedMessages === 0, 'the spool is empty');
@@ -85,6 +86,7 @@ describe('order behind the spool', { timeout: 180000 }, () => {
             running = false;
             await Promise.all(load);
         }
+        assert.deepEqual((await delivered('several-segments', 3)).map((p) => p.n), [1, 2, 3]);
         const payloads = await delivered(queue, producers.reduce((sum, producer) => sum + producer.sent, 0));
         for (const { id, accepted } of producers) assert.deepEqual(payloads.filter((p) => p.id === id).map((p) => p.n), accepted);
     });

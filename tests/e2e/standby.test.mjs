@@ -97,7 +97,7 @@ const CALLS = {
         check: noDeadLetters,
     },
     'dead-letter-replay': {
-        statement: /dlq_move/,
+        statement: /dlq_(move|read)/,
         prepare: deadLetter,
         send: (_, { id }) => queen.post(`/api/v1/dlq/${id}/replay`, {}),
         check: (queue, { id }) => holds(queue, ['b', `dlq:${id}`]),
