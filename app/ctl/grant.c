@@ -36,11 +36,11 @@ static bool grant_is_possible(PGconn *pg, const char *role, struct err *err)
     return possible;
 }
 
-/* The statements are sent as one string, which makes them one transaction. */
 static bool grant_apply(PGconn *pg, const char *role, struct err *err)
 {
     PGresult *r = sql_rows(pg, statements_sql, 1, &role, err);
-    bool done = r != NULL && sql_run(pg, PQgetvalue(r, 0, 0), 0, NULL, err);
+    bool done = r != NULL && sql_begin(pg, err) && sql_run(pg, PQgetvalue(r, 0, 0), 0, NULL, err) &&
+                sql_run(pg, "commit", 0, NULL, err);
     PQclear(r);
     return done;
 }

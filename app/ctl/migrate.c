@@ -199,11 +199,10 @@ static bool functions_apply(PGconn *pg, size_t *applied, struct err *err)
 /* READ COMMITTED: the statements after the lock must see what its last holder committed. */
 static bool step_begin(PGconn *pg, struct err *err)
 {
+    if (!sql_begin(pg, err))
+        return false;
     return sql_run(pg,
-                   "begin isolation level read committed;"
-                   " set local client_min_messages = warning; set local lock_timeout = '2min';"
-                   " select set_config('synchronous_commit', 'on', true)"
-                   " where current_setting('synchronous_commit') = 'off';"
+                   "set local client_min_messages = warning; set local lock_timeout = '2min';"
                    " select pg_advisory_xact_lock(" LOCK_KEY "); set local lock_timeout to default",
                    0, NULL, err) ||
            err_prefix(err, "another migrate is at work, or a pooler has kept the lock of an older "

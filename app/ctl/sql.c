@@ -24,6 +24,15 @@ bool sql_run(PGconn *pg, const char *sql, int count, const char *const *params, 
     return done;
 }
 
+bool sql_begin(PGconn *pg, struct err *err)
+{
+    return sql_run(pg,
+                   "begin isolation level read committed;"
+                   " select set_config('synchronous_commit', 'on', true)"
+                   " where current_setting('synchronous_commit') = 'off'",
+                   0, NULL, err);
+}
+
 bool sql_number(PGconn *pg, const char *sql, int64_t *out, struct err *err)
 {
     PGresult *r = sql_rows(pg, sql, 0, NULL, err);

@@ -14,6 +14,10 @@ bool sql_run(PGconn *pg, const char *sql, int count, const char *const *params, 
 MUST_CHECK PGresult *sql_rows(PGconn *pg, const char *sql, int count, const char *const *params,
                               struct err *err);
 
+/* Begins a transaction that is READ COMMITTED and durable, whatever the database's defaults are.
+ * Every write of queenctl belongs in one. */
+MUST_CHECK bool sql_begin(PGconn *pg, struct err *err);
+
 /* Runs a query for one integer. NULL or no row gives 0. */
 MUST_CHECK bool sql_number(PGconn *pg, const char *sql, int64_t *out, struct err *err);
 

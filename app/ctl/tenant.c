@@ -4,17 +4,18 @@
 #include "base/logger.h"
 #include "base/uuid.h"
 #include "ctl/ctl.h"
+#include "ctl/sql.h"
 
 #include <stdio.h>
 
 /* tenant is $1, or NULL when the statement has no parameter. Returns NULL after logging why. */
 static PGresult *tenant_query(PGconn *pg, const char *sql, const char *tenant)
 {
-    PGresult *rows = PQexecParams(pg, sql, tenant != NULL, NULL, &tenant, NULL, NULL, 0);
-    if (PQresultStatus(rows) == PGRES_TUPLES_OK)
+    struct err err;
+    PGresult *rows = sql_begin(pg, &err) ? sql_rows(pg, sql, tenant != NULL, &tenant, &err) : NULL;
+    if (rows != NULL && sql_run(pg, "commit", 0, NULL, &err))
         return rows;
-    const char *why = PQresultErrorField(rows, PG_DIAG_MESSAGE_PRIMARY);
-    logger_error("tenant", "%s", why != NULL ? why : PQerrorMessage(pg));
+    logger_error("tenant", "%s", err.text);
     PQclear(rows);
     return NULL;
 }
