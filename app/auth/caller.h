@@ -24,12 +24,13 @@ enum access {
 /* With authentication off, every caller is an admin without claims. With it on, a request to a
  * public route that has no valid token has no roles. All text is UTF-8 without NUL. */
 struct caller {
-    bool authenticated;   /* a token was verified */
-    unsigned roles;       /* enum role */
-    struct slice subject; /* the sub claim, or empty */
-    struct slice tenant;  /* the claim that JWT_TENANT_CLAIM names, or empty */
-    bool confined;        /* the token has a queues claim, which may be an empty list */
-    struct slice *queues; /* names; one that ends in '*' is a prefix */
+    bool authenticated;        /* a token was verified */
+    unsigned roles;            /* enum role */
+    struct slice subject;      /* the sub claim, or empty */
+    struct slice subject_json; /* the same as a JSON string, or empty */
+    struct slice tenant;       /* the claim that JWT_TENANT_CLAIM names, or empty */
+    bool confined;             /* the token has a queues claim, which may be an empty list */
+    struct slice *queues;      /* names; one that ends in '*' is a prefix */
     size_t queue_count;
 };
 

@@ -2,6 +2,7 @@
 #include "auth/token.h"
 
 #include "auth/jose.h"
+#include "wire/json_write.h"
 #include "wire/utf8.h"
 
 #include <math.h>
@@ -21,7 +22,7 @@ const char *token_verdict_text(enum token_verdict verdict)
         [TOKEN_ISSUED_IN_FUTURE] = "Token issued in the future",
         [TOKEN_BAD_ISSUER] = "Invalid token issuer",
         [TOKEN_BAD_AUDIENCE] = "Invalid token audience",
-        [TOKEN_BAD_SUBJECT] = "Invalid token claims: sub must be text of at most 1024 bytes",
+        [TOKEN_BAD_SUBJECT] = "Invalid token claims: sub must be text of at most 255 bytes",
         [TOKEN_BAD_TENANT] = "Invalid token claims: the tenant must be text of at most 1024 bytes",
         [TOKEN_BAD_QUEUES] = "Invalid token claims: queues must be an array of names and prefixes",
     };
@@ -133,6 +134,19 @@ static bool token_read_text(json_object *value, struct arena *arena, struct slic
     return true;
 }
 
+static bool token_read_subject(json_object *claims, struct arena *arena, struct caller *caller)
+{
+    if (!token_read_text(json_object_object_get(claims, "sub"), arena, &caller->subject) ||
+        caller->subject.n > TOKEN_MAX_SUBJECT_BYTES)
+        return false;
+    struct buf json = {0};
+    if (caller->subject.n > 0)
+        json_write_string(&json, caller->subject);
+    caller->subject_json = arena_copy(arena, buf_slice(&json));
+    buf_free(&json);
+    return true;
+}
+
 static bool token_read_queues(json_object *claims, struct arena *arena, struct caller *caller)
 {
     json_object *list;
@@ -158,7 +172,7 @@ static enum token_verdict token_read_caller(const struct settings *settings, jso
     json_object *tenant = json_object_object_get(claims, settings->jwt_tenant_claim);
     *caller = (struct caller){.authenticated = true};
     caller->roles = token_roles(settings, role) | token_roles(settings, roles);
-    if (!token_read_text(json_object_object_get(claims, "sub"), arena, &caller->subject))
+    if (!token_read_subject(claims, arena, caller))
         return TOKEN_BAD_SUBJECT;
     if (*settings->jwt_tenant_claim != '\0' && !token_read_text(tenant, arena, &caller->tenant))
         return TOKEN_BAD_TENANT;

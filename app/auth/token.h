@@ -6,8 +6,10 @@
 #include "auth/key_set.h"
 #include "base/arena.h"
 
-/* Limits sub, the tenant claim and each entry of queues. sub is stored with every message. */
-enum { TOKEN_MAX_CLAIM_BYTES = 1024 };
+enum {
+    TOKEN_MAX_SUBJECT_BYTES = 255, /* as in OpenID Connect; it is stored with every message */
+    TOKEN_MAX_CLAIM_BYTES = 1024,  /* the tenant, and each entry of queues */
+};
 
 enum token_verdict {
     TOKEN_VALID,

@@ -14,6 +14,7 @@ static struct caller caller_copy(const struct caller *caller, struct arena *aren
 {
     struct caller copy = *caller;
     copy.subject = arena_copy(arena, caller->subject);
+    copy.subject_json = arena_copy(arena, caller->subject_json);
     copy.tenant = arena_copy(arena, caller->tenant);
     copy.queues = arena_zarray(arena, caller->queue_count, sizeof *copy.queues);
     for (size_t i = 0; i < caller->queue_count; i++)

@@ -98,21 +98,9 @@ bool settings_list_next(const char **list, struct slice *entry)
     return entry->n > 0;
 }
 
-/* What would protect something and is not there: without it the door is open that somebody thinks
- * closed. */
-static bool settings_supported(struct err *err)
-{
-    if (settings_env("QUEEN_ENCRYPTION_KEY") != NULL)
-        return err_set(err, "QUEEN_ENCRYPTION_KEY: there is no encryption at rest yet; unset it, "
-                            "and encrypt the file system or the payloads");
-    return true;
-}
-
 bool settings_load(struct settings *out, struct err *err)
 {
     if (!settings_file_apply(err))
-        return false;
-    if (!settings_supported(err))
         return false;
 #define FLAG(field, name, dflt, help)                                                              \
     if (!settings_flag(name, dflt, &out->field, err))                                              \

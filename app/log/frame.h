@@ -3,7 +3,8 @@
  * Layout, little-endian (data-plane detail, section 8.1):
  *   u32 body length | u8 flags | 16 B message id | [16 B trace id, flags & 1]
  *   | u16 transaction id length | transaction id | [u16 length | producer sub, flags & 2] | payload
- * The body length counts from the flags byte. flags & 4: the payload is an encryption envelope. */
+ * The body length counts from the flags byte. Workers set no flag: the payload itself carries
+ * attributes (attributes.h) and encryption (cipher.h). Older segments may have a trace id. */
 #ifndef LOG_FRAME_H
 #define LOG_FRAME_H
 
@@ -21,7 +22,7 @@ struct frame {
     uint8_t flags;
     struct slice transaction_id; /* at most FRAME_MAX_TRANSACTION_ID bytes; checked at the edge */
     struct slice producer_sub;   /* only with FRAME_PRODUCER */
-    struct slice payload;        /* JSON bytes as they were sent */
+    struct slice payload;        /* as stored; worker/core/payload.h opens it */
 };
 
 /* Appends the frame. Dies when a length does not fit its field: the edge checks first. */

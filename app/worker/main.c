@@ -2,7 +2,9 @@
 #include "base/logger.h"
 #include "base/program.h"
 #include "base/settings_names.h"
+#include "log/cipher.h"
 #include "worker/ack/ack.h"
+#include "worker/core/encrypted_queues.h"
 #include "worker/core/gate.h"
 #include "worker/core/observe.h"
 #include "worker/core/wake.h"
@@ -22,7 +24,7 @@
 #include <unistd.h>
 
 enum {
-    DRAIN_MS = 8000,           /* a stopping worker waits so long for what is on its way */
+    DRAIN_MS = 8000, /* a stopping worker waits so long for what is on its way */
 };
 
 struct worker_process {
@@ -147,7 +149,8 @@ static bool worker_start(struct worker_process *p, struct err *err)
     w->loop = loop_new();
     w->packer = segment_packer_new((int)s->zstd_level);
     w->unpacker = segment_unpacker_new();
-    if (!gate_start(w, err))
+    w->cipher = cipher_new(s, err);
+    if (w->cipher == NULL || !gate_start(w, err))
         return false;
     if (!shm_attach(s, &w->shm, err) || !slot_claim(w->shm, SLOT_WORKER, &w->slot, err))
         return false;
@@ -165,6 +168,7 @@ static bool worker_start(struct worker_process *p, struct err *err)
     w->streams_lane = worker_lane(w, "streams", s->streams_connections, 0, NULL);
     w->report_lane = worker_lane(w, "report", s->report_connections, 0, NULL);
     w->timers_fifo = -1;
+    encrypted_queues_start(w);
     struct fcgi_server_config config = {
         .listen_fd = 0, /* spawn-fcgi and systemd hand the listening socket over as stdin */
         .io_threads = (int)s->io_threads,

@@ -8,11 +8,13 @@
 #include "shm/board.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
+#include "worker/core/encrypted_queues.h"
 #include "worker/core/wake.h"
 
 static const struct pg_statement configure_statement = {
     .name = "configure",
     .sql = "select answer::text, queen.configure_warnings_v1($2::jsonb, answer -> 'options')::text"
+           ", answer -> 'options' -> 'encryptionEnabled' = 'true'"
            " from queen.configure_v1($1, $2::jsonb) as answer",
     .param_count = 2,
     .types = {PG_TEXT, PG_TEXT}};
@@ -40,6 +42,13 @@ static int configure_render(struct admin_call *call, const PGresult *r, struct b
     /* The next pop sees the new options (contract 2, section 1). */
     wake_send(call->w, table_hash(call->text[0], (struct slice){0}), 0, 0);
     configure_warn(call->r, pg_get_bytes(r, 0, 1));
+    bool encrypted = pg_get_bool(r, 0, 2);
+    if (encrypted && call->w->encrypted_queues != NULL) {
+        encrypted_queues_confirm(call->w, call->r, pg_get_bytes(r, 0, 0));
+        return 0;
+    }
+    if (encrypted)
+        request_warn(call->r, "encryptionEnabled needs QUEEN_ENCRYPTION_KEY: nothing is encrypted");
     buf_put_slice(body, pg_get_bytes(r, 0, 0));
     return 200;
 }

@@ -13,6 +13,8 @@
 #include "shm/slots.h"
 #include "worker/core/scope.h"
 
+struct cipher;
+struct encrypted_queues;
 struct gate;
 struct push_fusion;
 struct push_spool;
@@ -43,6 +45,9 @@ struct worker {
     struct wake_out *wake;
     struct segment_packer *packer;
     struct segment_unpacker *unpacker;
+    struct cipher *cipher;
+    struct encrypted_queues *encrypted_queues; /* NULL without an encryption key */
+    struct buf sealing;                        /* scratch: the payload being sealed */
     struct buf hashes;              /* scratch: transaction hashes of the segment being written */
     struct dedup_suspects suspects; /* scratch: of the statement being built */
     enum storage storage;           /* of QUEEN_DATA_DIR */

@@ -6,6 +6,7 @@
 #include "wire/uri.h"
 #include "worker/core/admin.h"
 #include "worker/core/listing.h"
+#include "worker/core/payload.h"
 
 enum { DLQ_DEFAULT_LIMIT = 100 };
 
@@ -56,7 +57,19 @@ static void dlq_build(struct pg_job *job, struct pg_params *params)
     pg_param_int4(params, (int32_t)call->number[1]);
 }
 
-static void dlq_write_row(struct buf *body, const PGresult *r, int row)
+static void dlq_write_payload(struct worker *w, struct buf *body, const struct frame *frame)
+{
+    struct payload payload;
+    payload_open(frame, &payload);
+    payload_write_data(w, &payload, body);
+    payload_write_member(body, "producerSub", payload.attributes.producer);
+    payload_write_optional(body, "traceId", payload.attributes.trace_id);
+    payload_write_optional(body, "headers", payload.attributes.headers);
+    if (payload.encrypted)
+        BUF_PUT_LITERAL(body, ",\"isEncrypted\":true");
+}
+
+static void dlq_write_row(struct worker *w, struct buf *body, const PGresult *r, int row)
 {
     struct uuid id = pg_get_uuid(r, row, DLQ_ID);
     struct uuid partition_id = pg_get_uuid(r, row, DLQ_PARTITION_ID);
@@ -71,15 +84,10 @@ static void dlq_write_row(struct buf *body, const PGresult *r, int row)
     listing_write_text(body, "errorMessage", r, row, DLQ_ERROR);
     BUF_PUT_LITERAL(body, ",\"retryCount\":");
     buf_put_int(body, pg_get_int4(r, row, DLQ_RETRY_COUNT));
-    BUF_PUT_LITERAL(body, ",\"data\":");
-    struct slice payload = {0};
+    struct frame frame = {0};
     if (!pg_is_null(r, row, DLQ_PAYLOAD))
-        payload = pg_get_bytes(r, row, DLQ_PAYLOAD);
-    if (payload.n > 0)
-        buf_put_slice(body, payload); /* the message's own JSON bytes */
-    else
-        BUF_PUT_LITERAL(body, "null");
-    BUF_PUT_LITERAL(body, ",\"producerSub\":null");
+        frame.payload = pg_get_bytes(r, row, DLQ_PAYLOAD);
+    dlq_write_payload(w, body, &frame);
     /* Of the dead letter, as clients know it, not of the message. */
     listing_write_time(body, "createdAt", r, row, DLQ_FAILED);
     listing_write_time(body, "failedAt", r, row, DLQ_FAILED);
@@ -92,7 +100,7 @@ static int dlq_render(struct admin_call *call, const PGresult *r, struct buf *bo
     for (int row = 0; row < PQntuples(r); row++) {
         if (row > 0)
             buf_putc(body, ',');
-        dlq_write_row(body, r, row);
+        dlq_write_row(call->w, body, r, row);
     }
     buf_printf(body, "],\"pagination\":{\"limit\":%lld,\"offset\":%lld},\"total\":%d}",
                (long long)call->number[0], (long long)call->number[1], PQntuples(r));

@@ -10,6 +10,7 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/core/admin.h"
+#include "worker/core/payload.h"
 #include "worker/core/wake.h"
 
 #define REPLAY_ID_PREFIX "dlq:"
@@ -184,7 +185,7 @@ static void replay_pack(struct replay *replay, struct slice payload)
     replay->request_id = uuid_v7();
     struct frame frame = {.message_id = replay->message_id,
                           .transaction_id = {replay->new_id, REPLAY_ID_SIZE},
-                          .payload = payload};
+                          .payload = payload_reseal(w, arena, replay->queue, payload)};
     segment_append(w->packer, &frame);
     replay->blob = arena_copy(arena, segment_finish(w->packer));
 }

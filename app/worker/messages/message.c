@@ -149,7 +149,7 @@ static void detail_write(struct buf *body, const struct message_call *call, cons
     if (m.leased)
         m.lease_us = pg_get_time_us(r, 0, DETAIL_LEASE);
     buf_putc(body, '{');
-    message_write(body, &m);
+    message_write(call->admin.w, body, &m);
     BUF_PUT_LITERAL(body, ",\"errorMessage\":");
     if (pg_is_null(r, 0, DETAIL_ERROR))
         BUF_PUT_LITERAL(body, "null");

@@ -8,6 +8,7 @@
 #include "wire/uri.h"
 #include "worker/core/admin.h"
 #include "worker/core/listing.h"
+#include "worker/core/payload.h"
 
 enum { MESSAGES_DEFAULT_LIMIT = 200, MESSAGES_MAX_OFFSET = 10000 };
 /* A page whose messages are larger than this shows the others without payload. */
@@ -94,18 +95,23 @@ static void message_write_identity(struct buf *body, const struct frame *f)
     buf_putc(body, '"');
 }
 
-static void message_write_payload(struct buf *body, const char *key, const struct frame *f)
+/* Clients read either `data` or `payload`. */
+static void message_write_payload(struct worker *w, struct buf *body, const struct payload *payload)
 {
-    buf_printf(body, ",\"%s\":", key);
-    if (f != NULL && f->payload.n > 0)
-        buf_put_slice(body, f->payload); /* the message's own JSON bytes */
-    else
-        BUF_PUT_LITERAL(body, "null");
+    payload_write_optional(body, "headers", payload->attributes.headers);
+    payload_write_data(w, payload, body);
+    BUF_PUT_LITERAL(body, ",\"payload\":");
+    payload_write_json(w, payload, body, NULL);
+    BUF_PUT_LITERAL(body, ",\"isEncrypted\":");
+    json_write_bool(body, payload->encrypted);
 }
 
-void message_write(struct buf *body, const struct message_view *m)
+void message_write(struct worker *w, struct buf *body, const struct message_view *m)
 {
     const struct frame *f = m->frame;
+    struct payload payload = {0};
+    if (f != NULL)
+        payload_open(f, &payload);
     message_write_identity(body, f);
     BUF_PUT_LITERAL(body, ",\"partitionId\":");
     json_write_uuid(body, &m->partition_id);
@@ -116,18 +122,10 @@ void message_write(struct buf *body, const struct message_view *m)
     message_write_member(body, "task", m->task);
     message_write_member(body, "status", m->status);
     message_write_member(body, "queueStatus", m->status);
-    buf_printf(body,
-               ",\"busStatus\":{\"consumedBy\":%d,\"totalGroups\":%d},\"traceId\":", m->consumed_by,
+    buf_printf(body, ",\"busStatus\":{\"consumedBy\":%d,\"totalGroups\":%d}", m->consumed_by,
                m->total_groups);
-    if (f != NULL && (f->flags & FRAME_TRACE))
-        json_write_uuid(body, &f->trace_id);
-    else
-        BUF_PUT_LITERAL(body, "null");
-    BUF_PUT_LITERAL(body, ",\"producerSub\":");
-    if (f != NULL && (f->flags & FRAME_PRODUCER))
-        json_write_string(body, f->producer_sub);
-    else
-        BUF_PUT_LITERAL(body, "null");
+    payload_write_member(body, "traceId", payload.attributes.trace_id);
+    payload_write_member(body, "producerSub", payload.attributes.producer);
     buf_printf(body, ",\"queuePriority\":%d,\"payloadAvailable\":", m->priority);
     json_write_bool(body, f != NULL);
     buf_printf(body, ",\"segment\":{\"seq\":%lld,\"frameIdx\":%lld},\"createdAt\":",
@@ -138,10 +136,7 @@ void message_write(struct buf *body, const struct message_view *m)
         json_write_time(body, m->lease_us);
     else
         BUF_PUT_LITERAL(body, "null");
-    message_write_payload(body, "data", f);
-    message_write_payload(body, "payload", f);
-    BUF_PUT_LITERAL(body, ",\"isEncrypted\":");
-    json_write_bool(body, f != NULL && (f->flags & FRAME_ENCRYPTED));
+    message_write_payload(w, body, &payload);
 }
 
 static void list_build(struct pg_job *job, struct pg_params *params)
@@ -179,7 +174,8 @@ static bool list_frame(const struct buf *places, int64_t index, struct frame *fr
     return segment_next(&it, frame);
 }
 
-static void list_write_row(const PGresult *r, int row, const struct buf *places, struct buf *body)
+static void list_write_row(struct worker *w, const PGresult *r, int row, const struct buf *places,
+                           struct buf *body)
 {
     struct frame frame;
     struct message_view m = {
@@ -202,7 +198,7 @@ static void list_write_row(const PGresult *r, int row, const struct buf *places,
     if (body->n < MESSAGES_MAX_BYTES && list_frame(places, m.offset - m.base_offset, &frame))
         m.frame = &frame;
     buf_putc(body, '{');
-    message_write(body, &m);
+    message_write(w, body, &m);
     buf_putc(body, '}');
 }
 
@@ -224,7 +220,7 @@ static int list_render(struct admin_call *call, const PGresult *r, struct buf *b
         open_base = base;
         if (count++ > 0)
             buf_putc(body, ',');
-        list_write_row(r, row, &places, body);
+        list_write_row(call->w, r, row, &places, body);
     }
     BUF_PUT_LITERAL(body, "],\"mode\":");
     message_write_mode(body, pg_get_bool(r, 0, LIST_QUEUE_MODE),

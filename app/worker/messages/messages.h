@@ -25,7 +25,7 @@ struct message_view {
 };
 
 /* Writes the members without braces. */
-void message_write(struct buf *body, const struct message_view *m);
+void message_write(struct worker *w, struct buf *body, const struct message_view *m);
 
 /* {"hasQueueMode":...} */
 void message_write_mode(struct buf *body, bool queue_mode, int64_t bus_groups);

@@ -2,6 +2,7 @@
 #include "worker/pop/pop.h"
 
 #include "shm/maintenance.h"
+#include "worker/pop/pop_settle.h"
 
 #include <stdlib.h>
 
@@ -222,13 +223,23 @@ void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int l
         return;
     }
     struct buf body = {0};
-    size_t messages = pop_render(call, r, first, last, &body);
+    struct err err;
+    ssize_t messages = pop_render(call, r, first, last, &body, &err);
+    if (messages < 0) {
+        buf_free(&body);
+        pop_settle_undo(call, r, first, last, err.text);
+        pop_call_free(call);
+        return;
+    }
     if (messages == 0) { /* none can be read: nothing to acknowledge */
         buf_free(&body);
         pop_call_answer_empty(call);
         return;
     }
-    WORKER_COUNT(call->w, pop_messages, messages);
-    request_answer(call->r, 200, NULL, (struct slice){0}, &body);
+    WORKER_COUNT(call->w, pop_messages, (size_t)messages);
+    if (call->commits_late)
+        pop_settle_commit(call, r, first, last, &body);
+    else
+        request_answer(call->r, 200, NULL, (struct slice){0}, &body);
     pop_call_free(call);
 }

@@ -60,6 +60,7 @@ struct pop_call {
     uint64_t claim_until_ms; /* no claim starts later: the caller may be gone before its answer */
     /* The request, copied: the call may outlive it. Slices point into text. */
     bool wait, auto_ack, discovery, pinned;
+    bool commits_late;         /* autoAck by way of a lease, so auto_ack is false: pop_settle.h */
     int32_t batch, partitions; /* 0: SQL chooses (autopilot) */
     int32_t lease_seconds;
     int32_t width; /* partitions, when the group conflates */
@@ -88,6 +89,7 @@ struct pop_engine {
     struct table gates; /* by queue hash; discovery sets hang on the gate of queue 0 */
     uint64_t waiting;   /* calls with wait=true, for the gauge that other workers look at */
     uint64_t keeper_looks, keeper_looked_ms; /* slot_keeper_looks(), and when it last moved */
+    bool decryption_failed;                  /* in any pop so far: pop_settle.h */
 };
 
 void pop_engine_start(struct worker *w);
@@ -206,8 +208,9 @@ void pop_ready_deliver(struct pop_call *call, const PGresult *r, int first, int 
 void pop_ready_leased(const struct pop_call *call, const PGresult *r, int row, bool more);
 
 /* Renders the delivered rows, registers the leases; body gets the whole JSON answer. Returns the
- * number of messages. */
-size_t pop_render(struct pop_call *call, const PGresult *r, int first, int last, struct buf *body);
+ * number of messages, or -1 with err if one of them cannot be decrypted. */
+ssize_t pop_render(struct pop_call *call, const PGresult *r, int first, int last, struct buf *body,
+                   struct err *err);
 /* The answer of a call that got nothing, when it has a policy to tell; false: it has not. */
 bool pop_render_empty(const struct pop_call *call, struct buf *body);
 

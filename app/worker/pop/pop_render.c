@@ -7,6 +7,7 @@
 #include "log/txn_hash.h"
 #include "shm/registry.h"
 #include "wire/json_write.h"
+#include "worker/core/payload.h"
 
 #include <stdlib.h>
 
@@ -19,6 +20,8 @@ struct pop_rendering {
     struct pop_call *call;
     const PGresult *r;
     struct buf *body;
+    bool undecryptable; /* err says why */
+    struct err *err;
     size_t messages;   /* written so far */
     struct buf tail;   /* the part of every message that is the same in its partition */
     struct buf hashes; /* struct txn_hash of the partition's delivered messages */
@@ -36,7 +39,7 @@ static void pop_render_tail(struct pop_rendering *p, int row)
     BUF_PUT_LITERAL(tail, ",\"partition\":");
     json_write_string(tail, pg_get_bytes(p->r, row, POP_PARTITION));
     BUF_PUT_LITERAL(tail, ",\"leaseId\":\"");
-    if (!call->auto_ack)
+    if (!call->auto_ack && !call->commits_late)
         buf_put(tail, call->lease_text, UUID_TEXT_SIZE);
     BUF_PUT_LITERAL(tail, "\",\"consumerGroup\":");
     json_write_string(tail, call->group);
@@ -55,21 +58,14 @@ static void pop_render_message(struct pop_rendering *p, const struct frame *f,
     json_write_uuid(out, &f->message_id);
     BUF_PUT_LITERAL(out, ",\"transactionId\":");
     json_write_string(out, f->transaction_id);
-    BUF_PUT_LITERAL(out, ",\"traceId\":");
-    if (f->flags & FRAME_TRACE)
-        json_write_uuid(out, &f->trace_id);
-    else
-        BUF_PUT_LITERAL(out, "null");
+    struct payload payload;
+    payload_open(f, &payload);
+    payload_write_member(out, "traceId", payload.attributes.trace_id);
     BUF_PUT_LITERAL(out, ",\"data\":");
-    if (f->payload.n > 0)
-        buf_put_slice(out, f->payload);
-    else
-        BUF_PUT_LITERAL(out, "null");
-    BUF_PUT_LITERAL(out, ",\"producerSub\":");
-    if (f->flags & FRAME_PRODUCER)
-        json_write_string(out, f->producer_sub);
-    else
-        BUF_PUT_LITERAL(out, "null");
+    if (!payload_write_json(p->call->w, &payload, out, p->err))
+        p->undecryptable = true;
+    payload_write_member(out, "producerSub", payload.attributes.producer);
+    payload_write_optional(out, "headers", payload.attributes.headers);
     BUF_PUT_LITERAL(out, ",\"createdAt\":\"");
     buf_put(out, created, CLOCK_ISO_SIZE - 1);
     buf_putc(out, '"');
@@ -117,7 +113,8 @@ static void pop_register(struct pop_rendering *p, int row)
 {
     const struct pop_call *call = p->call;
     size_t count = p->hashes.n / sizeof(struct txn_hash), distinct;
-    if (p->lost.n > 0 || count == 0 || call->auto_ack || !call->w->settings.ack_registry)
+    if (p->lost.n > 0 || count == 0 || call->auto_ack || call->commits_late ||
+        !call->w->settings.ack_registry)
         return;
     struct txn_hash fingerprint =
         txn_hash_fingerprint((struct txn_hash *)(void *)p->hashes.p, count, &distinct);
@@ -214,16 +211,17 @@ static void pop_render_head(struct pop_rendering *p, int first)
     BUF_PUT_LITERAL(out, ",\"partitionId\":");
     json_write_uuid(out, &id);
     BUF_PUT_LITERAL(out, ",\"leaseId\":\"");
-    if (!call->auto_ack)
+    if (!call->auto_ack && !call->commits_late)
         buf_put(out, call->lease_text, UUID_TEXT_SIZE);
     BUF_PUT_LITERAL(out, "\",\"consumerGroup\":");
     json_write_string(out, call->group);
     BUF_PUT_LITERAL(out, ",\"messages\":[");
 }
 
-size_t pop_render(struct pop_call *call, const PGresult *r, int first, int last, struct buf *body)
+ssize_t pop_render(struct pop_call *call, const PGresult *r, int first, int last, struct buf *body,
+                   struct err *err)
 {
-    struct pop_rendering p = {.call = call, .r = r, .body = body};
+    struct pop_rendering p = {.call = call, .r = r, .body = body, .err = err};
     int partitions = 0;
     pop_render_head(&p, first);
     for (int row = first; row < last;) {
@@ -238,6 +236,8 @@ size_t pop_render(struct pop_call *call, const PGresult *r, int first, int last,
                 break;
             pop_render_segment(&p, row);
         }
+        if (p.undecryptable)
+            break;
         pop_register(&p, begin);
         partitions += p.hashes.n > 0;
         if (p.lost.n > 0)
@@ -253,5 +253,5 @@ size_t pop_render(struct pop_call *call, const PGresult *r, int first, int last,
     buf_free(&p.tail);
     buf_free(&p.hashes);
     buf_free(&p.lost);
-    return p.messages;
+    return p.undecryptable ? -1 : (ssize_t)p.messages;
 }

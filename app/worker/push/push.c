@@ -28,7 +28,7 @@ static int push_parse_items(struct push_request *push, struct json_value items, 
             push_grow(push);
         struct push_item *item = &push->items[push->count];
         item->request = push;
-        int status = push_item_parse(push->r, &it, PUSH_ROUTE, item, err);
+        int status = push_item_parse(push->w, push->r, &it, PUSH_ROUTE, item, err);
         if (status != 0) {
             (void)err_prefix(err, "bad body: items[%zu]", push->count);
             return status;

@@ -21,10 +21,9 @@ struct push_request;
 /* One item of a request. In the request's arena; slices point into its body. */
 struct push_item {
     struct push_request *request; /* NULL in a transaction or stream cycle */
-    struct slice queue, partition, transaction_id, payload;
+    struct slice queue, partition, transaction_id;
+    struct slice payload;   /* from payload_seal() */
     struct uuid message_id; /* minted */
-    struct uuid trace_id;   /* when traced */
-    bool traced;
     struct txn_hash hash;
     enum push_status status;
     int64_t offset;           /* in a stream cycle: where it, or its original, is stored */
@@ -52,14 +51,14 @@ enum { PUSH_MAX_ITEMS = 100000 };
  * is {}. */
 enum push_origin {
     PUSH_ROUTE,
-    PUSH_TRANSACTION, /* a traceId is kept */
-    PUSH_SINK,        /* `data` replaces a null payload too, and a messageId is kept */
+    PUSH_TRANSACTION,
+    PUSH_SINK, /* `data` replaces a null payload too, and a messageId is kept */
 };
 
 /* Reads the item at the iterator, which must have one, and moves behind it. Returns 0, or the HTTP
  * status of the refusal with a text that does not say which item. */
-MUST_CHECK int push_item_parse(struct request *r, struct json_iter *at, enum push_origin origin,
-                               struct push_item *item, struct err *err);
+MUST_CHECK int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
+                               enum push_origin origin, struct push_item *item, struct err *err);
 
 /* Sets the leader of every item that repeats an earlier one's id and partition. */
 void push_items_mark_repeats(struct arena *arena, struct push_item *items, size_t count);

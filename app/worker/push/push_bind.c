@@ -11,8 +11,6 @@ static void bind_blobs(struct worker *w, const struct push_group *groups, size_t
         for (size_t k = 0; k < g->count; k++) {
             const struct push_item *item = g->items[k];
             struct frame frame = {.message_id = item->message_id,
-                                  .flags = item->traced ? FRAME_TRACE : 0,
-                                  .trace_id = item->trace_id,
                                   .transaction_id = item->transaction_id,
                                   .payload = item->payload};
             segment_append(w->packer, &frame);

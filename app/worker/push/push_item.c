@@ -3,6 +3,7 @@
 #include "worker/push/push.h"
 
 #include "wire/json_field.h"
+#include "worker/core/payload.h"
 
 enum { PUSH_FRAME_OVERHEAD = 23 /* bytes of a frame beside its ids and payload */ };
 
@@ -23,30 +24,18 @@ static bool item_transaction_id(struct arena *arena, struct json_value v, struct
     return true;
 }
 
-/* Anything but the text of a UUID is no id. */
-static bool item_uuid(struct arena *arena, const char *field, struct json_value v, struct uuid *id)
-{
-    struct slice text;
-    struct err err;
-    if (v.type == JSON_STRING && json_string(v, arena, &text, &err) && uuid_read(text, id))
-        return true;
-    if (json_present(v) && !slice_is(v.raw, "\"\""))
-        input_warn("%s is not a UUID and was ignored", field);
-    return false;
-}
-
-int push_item_parse(struct request *r, struct json_iter *at, enum push_origin origin,
-                    struct push_item *item, struct err *err)
+int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
+                    enum push_origin origin, struct push_item *item, struct err *err)
 {
     struct arena *arena = request_arena(r);
-    bool in_transaction = origin == PUSH_TRANSACTION;
-    struct json_value queue, partition, payload, data, id, transaction_id;
+    struct json_value queue, partition, payload, data, id, transaction_id, trace_id, headers;
+    struct attributes attributes;
     const struct json_field fields[] = {
-        {"queue", &queue},     {"partition", &partition},
-        {"payload", &payload}, {"transactionId", &transaction_id},
-        {"data", &data},       {in_transaction ? "traceId" : "messageId", &id},
-        {"type", NULL}};
-    size_t count = origin == PUSH_ROUTE ? 4 : in_transaction ? 7 : 6;
+        {"queue", &queue},      {"partition", &partition},
+        {"payload", &payload},  {"transactionId", &transaction_id},
+        {"traceId", &trace_id}, {"headers", &headers},
+        {"data", &data},        {origin == PUSH_SINK ? "messageId" : "type", &id}};
+    size_t count = origin == PUSH_ROUTE ? 6 : 8;
     if (!json_field_next_pick(at, fields, count, err))
         return 400;
     if (origin == PUSH_SINK && !json_present(payload) && data.type != JSON_ABSENT)
@@ -58,9 +47,8 @@ int push_item_parse(struct request *r, struct json_iter *at, enum push_origin or
         (void)err_set(err, "%s is required", json_present(queue) ? "payload" : "queue");
         return 400;
     }
-    item->payload = payload.raw;
     item->partition = SLICE_LITERAL("Default");
-    if (origin != PUSH_SINK || !item_uuid(arena, "messageId", id, &item->message_id))
+    if (origin != PUSH_SINK || !payload_read_id(arena, "messageId", id, &item->message_id))
         item->message_id = uuid_v7();
     if (!json_field_string(queue, "queue", arena, &item->queue, err) ||
         !json_field_string(partition, "partition", arena, &item->partition, err))
@@ -70,7 +58,9 @@ int push_item_parse(struct request *r, struct json_iter *at, enum push_origin or
         status = name_check("partition", item->partition, err);
     if (status != 0)
         return status;
-    item->traced = in_transaction && item_uuid(arena, "traceId", id, &item->trace_id);
+    if (!payload_read_attributes(r, trace_id, headers, &attributes, err))
+        return 400;
+    item->payload = payload_seal(w, arena, item->queue, payload.raw, &attributes);
     return item_transaction_id(arena, transaction_id, item, err) ? 0 : 400;
 }
 
@@ -140,8 +130,7 @@ static struct push_group_node *push_group_of(struct arena *arena, struct table *
 
 size_t push_item_bytes(const struct push_item *item)
 {
-    return item->payload.n + item->transaction_id.n + PUSH_FRAME_OVERHEAD +
-           (item->traced ? sizeof item->trace_id : 0);
+    return item->payload.n + item->transaction_id.n + PUSH_FRAME_OVERHEAD;
 }
 
 struct push_group *push_items_group(struct arena *arena, struct push_item *items, size_t count,

@@ -184,7 +184,7 @@ static int cycle_parse(struct cycle *c, struct err *err)
     if (status == 0)
         status = cycle_parse_ops(c, ops, err);
     if (status == 0)
-        status = stream_sinks_parse(items, c->r, &c->sinks, err);
+        status = stream_sinks_parse(c->w, items, c->r, &c->sinks, err);
     return status;
 }
 

@@ -8,8 +8,8 @@
 
 enum { SINK_QUEUED = 1, SINK_DUPLICATE = 2 }; /* status, as log_push_multi_v1 has it */
 
-int stream_sinks_parse(struct json_value array, struct request *r, struct stream_sinks *out,
-                       struct err *err)
+int stream_sinks_parse(struct worker *w, struct json_value array, struct request *r,
+                       struct stream_sinks *out, struct err *err)
 {
     struct arena *arena = request_arena(r);
     *out = (struct stream_sinks){.count = streams_count(array)};
@@ -25,7 +25,7 @@ int stream_sinks_parse(struct json_value array, struct request *r, struct stream
     out->items = arena_zarray(arena, out->count, sizeof *out->items);
     struct json_iter it = json_iterate(array);
     for (size_t i = 0; i < out->count && json_more(&it); i++) {
-        int status = push_item_parse(r, &it, PUSH_SINK, &out->items[i], err);
+        int status = push_item_parse(w, r, &it, PUSH_SINK, &out->items[i], err);
         if (status != 0) {
             (void)err_prefix(err, "push_items[%zu]", i);
             return status;

@@ -13,7 +13,7 @@ struct stream_sinks {
 };
 
 /* push_items of a cycle, from a validated text; absent = none. Returns 0 or the HTTP status. */
-MUST_CHECK int stream_sinks_parse(struct json_value array, struct request *r,
+MUST_CHECK int stream_sinks_parse(struct worker *w, struct json_value array, struct request *r,
                                   struct stream_sinks *out, struct err *err);
 
 /* Makes the segments of what is not known to be a duplicate. */

@@ -6,6 +6,7 @@
 #include "wire/base64.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
+#include "worker/core/payload.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -16,11 +17,12 @@
 
 struct timer_members {
     struct json_value op, queue, timer_key, key, partition, delay_ms, delay_seconds, txn, payload,
-        payload_zstd, encrypted;
+        payload_zstd, encrypted, trace_id, headers;
 };
 
 struct timer_parse {
     struct worker *w;
+    struct request *r;
     struct arena *arena;
     struct scope *scope;
     struct refusal *refusal;
@@ -238,6 +240,8 @@ static bool timer_op_parse(const struct timer_parse *p, struct json_value elemen
                                         {"txn", &m.txn},
                                         {"payload", &m.payload},
                                         {"delaySeconds", &m.delay_seconds},
+                                        {"traceId", &m.trace_id},
+                                        {"headers", &m.headers},
                                         {"encrypted", &m.encrypted},
                                         {"payloadZstd", &m.payload_zstd}};
     if (element.type != JSON_OBJECT)
@@ -269,6 +273,10 @@ static bool timer_op_parse(const struct timer_parse *p, struct json_value elemen
         return false;
     if (!timer_delay(p, &m, op) || !timer_payload(p, &m, op))
         return false;
+    struct attributes attributes;
+    if (!payload_read_attributes(p->r, m.trace_id, m.headers, &attributes, &err))
+        return timer_bad(p, "timers_bad_op", err.text);
+    op->payload = payload_seal(p->w, p->arena, op->queue, op->payload, &attributes);
     op->message_id = uuid_v7();
     op->hash = txn_hash_of(op->txn);
     return true;
@@ -279,7 +287,7 @@ bool timer_ops_parse(struct worker *w, struct json_value array, bool rider, stru
 {
     struct arena *arena = request_arena(r);
     struct timer_parse p = {
-        .w = w, .scope = scope_of(r), .arena = arena, .refusal = refusal, .rider = rider};
+        .w = w, .r = r, .scope = scope_of(r), .arena = arena, .refusal = refusal, .rider = rider};
     struct json_value element;
     *out = (struct timer_ops){0};
     for (struct json_iter it = json_iterate(array); json_next(&it, &element);)

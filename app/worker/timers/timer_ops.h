@@ -18,7 +18,7 @@ struct timer_op {
     int64_t delay_us;            /* not negative */
     struct uuid message_id;
     struct txn_hash hash;
-    struct slice payload; /* JSON; in the arena or the request */
+    struct slice payload; /* from payload_seal(); in the arena or the request */
 };
 
 struct timer_ops {

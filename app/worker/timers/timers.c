@@ -7,6 +7,7 @@
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/core/admin.h"
+#include "worker/core/payload.h"
 #include "worker/timers/timer_ops.h"
 
 enum { TIMERS_DEFAULT_LIMIT = 100, TIMERS_MAX_LIMIT = 1000, TIMERS_PREFIX_BYTES = 128 };
@@ -30,7 +31,7 @@ static const struct pg_statement get_statement = {
 static const struct pg_statement list_statement = {
     .name = "timers_list",
     .sql = "select timer_key, partition, deliver_at, txn, message_id, attempts, last_error,"
-           " created_at, updated_at from queen.log_timers_page_v1($1, $2, $3)",
+           " created_at, updated_at, blob from queen.log_timers_page_v2($1, $2, $3)",
     .param_count = 3,
     .types = {PG_TEXT, PG_TEXT, PG_INT4}};
 
@@ -203,7 +204,19 @@ static void timers_write_name(struct buf *body, const char *key, struct slice te
     json_write_string(body, text);
 }
 
-static void timers_write_row(struct buf *body, struct slice queue, const PGresult *r, int row)
+static void timers_open_payload(struct worker *w, const PGresult *r, int row, struct payload *out)
+{
+    struct err err;
+    struct frame frame;
+    *out = (struct payload){0};
+    if (segment_read_frame(w->unpacker, pg_get_bytes(r, row, TIMER_BLOB), 0, &frame, &err))
+        payload_open(&frame, out);
+    else
+        logger_error("timers", "the message of a timer cannot be read");
+}
+
+static void timers_write_row(struct buf *body, struct slice queue, const PGresult *r, int row,
+                             const struct payload *payload)
 {
     struct uuid id = pg_get_uuid(r, row, TIMER_MESSAGE_ID);
     timers_write_name(body, "queue", scope_plain_name(queue));
@@ -217,7 +230,11 @@ static void timers_write_row(struct buf *body, struct slice queue, const PGresul
     timers_write_name(body, "txn", pg_get_bytes(r, row, TIMER_TXN));
     BUF_PUT_LITERAL(body, ",\"messageId\":");
     json_write_uuid(body, &id);
-    BUF_PUT_LITERAL(body, ",\"payloadZstd\":false,\"encrypted\":false,\"producerSub\":null");
+    BUF_PUT_LITERAL(body, ",\"payloadZstd\":false,\"encrypted\":");
+    json_write_bool(body, payload->encrypted);
+    payload_write_member(body, "producerSub", payload->attributes.producer);
+    payload_write_optional(body, "traceId", payload->attributes.trace_id);
+    payload_write_optional(body, "headers", payload->attributes.headers);
     buf_printf(body, ",\"attempts\":%d,\"lastError\":", (int)pg_get_int4(r, row, TIMER_ATTEMPTS));
     if (pg_is_null(r, row, TIMER_LAST_ERROR))
         BUF_PUT_LITERAL(body, "null");
@@ -236,19 +253,22 @@ static void get_build(struct pg_job *job, struct pg_params *params)
     pg_param_text(params, call->text[1]);
 }
 
-static void get_write_payload(struct worker *w, const PGresult *r, struct buf *body)
+static void get_write_payload(struct worker *w, const struct payload *payload, struct buf *body)
 {
     struct err err;
-    struct frame frame;
+    struct buf json = {0};
     BUF_PUT_LITERAL(body, ",\"payload\":");
-    if (!segment_read_frame(w->unpacker, pg_get_bytes(r, 0, TIMER_BLOB), 0, &frame, &err)) {
-        logger_error("timers", "the message of a timer cannot be read");
+    if (payload->content.p == NULL) {
         BUF_PUT_LITERAL(body, "null");
-        return;
+    } else if (payload_write_json(w, payload, &json, &err)) {
+        buf_putc(body, '"');
+        base64_encode(buf_slice(&json), body);
+        buf_putc(body, '"');
+    } else {
+        BUF_PUT_LITERAL(body, "null,");
+        timers_write_name(body, "decryptionError", slice_of(err.text));
     }
-    buf_putc(body, '"');
-    base64_encode(frame.payload, body);
-    buf_putc(body, '"');
+    buf_free(&json);
 }
 
 static int get_render(struct admin_call *call, const PGresult *r, struct buf *body)
@@ -260,8 +280,10 @@ static int get_render(struct admin_call *call, const PGresult *r, struct buf *bo
         timers_write_name(body, "timerKey", call->text[1]);
     } else {
         BUF_PUT_LITERAL(body, "{\"found\":true,");
-        timers_write_row(body, call->text[0], r, 0);
-        get_write_payload(call->w, r, body);
+        struct payload payload;
+        timers_open_payload(call->w, r, 0, &payload);
+        timers_write_row(body, call->text[0], r, 0, &payload);
+        get_write_payload(call->w, &payload, body);
     }
     buf_putc(body, '}');
     return 200;
@@ -289,16 +311,18 @@ static void list_build(struct pg_job *job, struct pg_params *params)
 
 static int list_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
-    int count = PQntuples(r);
-    bool truncated = count > call->number[0];
-    if (truncated)
-        count--;
+    int count = 0;
+    while (count < PQntuples(r) && count < call->number[0] && !pg_is_null(r, count, TIMER_BLOB))
+        count++;
+    bool truncated = count < PQntuples(r);
     BUF_PUT_LITERAL(body, "{\"rows\":[");
     for (int row = 0; row < count; row++) {
         if (row > 0)
             buf_putc(body, ',');
         buf_putc(body, '{');
-        timers_write_row(body, call->text[0], r, row);
+        struct payload payload;
+        timers_open_payload(call->w, r, row, &payload);
+        timers_write_row(body, call->text[0], r, row, &payload);
         buf_putc(body, '}');
     }
     BUF_PUT_LITERAL(body, "],\"truncated\":");

@@ -71,7 +71,7 @@ static bool parse_push(struct txn_parse *p, struct json_iter *at, const char *wh
     struct transaction *t = p->t;
     struct push_item *item = &t->pushes[t->push_count++];
     struct err err;
-    int status = push_item_parse(t->r, at, PUSH_TRANSACTION, item, &err);
+    int status = push_item_parse(t->w, t->r, at, PUSH_TRANSACTION, item, &err);
     if (status != 0)
         return refuse(p->refusal, status, "%s: %s", where, err.text);
     t->entries[t->entry_count++].push = item;

@@ -1,0 +1,30 @@
+/* A message's trace id, producer and headers. They are stored as a trailer of its payload:
+ *
+ *   payload LF ,"_queen":{"traceId":"...","producerSub":"...","headers":{...}} LF
+ *
+ * Segments, spool records, timers and dead letters treat the payload as bytes, so all of them carry
+ * the trailer without knowing it. A message without attributes has none, and no JSON text ends like
+ * one. A worker of the previous release copies the trailer into its answer, where it is one more
+ * member of the message; a new frame flag would make that worker discard the message as damaged. */
+#ifndef LOG_ATTRIBUTES_H
+#define LOG_ATTRIBUTES_H
+
+#include "base/buf.h"
+
+/* Each is JSON text without a line break, or empty if the message does not have it. */
+struct attributes {
+    struct slice trace_id, producer, headers;
+};
+
+static inline bool attributes_any(const struct attributes *attributes)
+{
+    return attributes->trace_id.n + attributes->producer.n + attributes->headers.n > 0;
+}
+
+/* Appends the trailer, or nothing if there are no attributes. */
+void attributes_append(struct buf *out, const struct attributes *attributes);
+
+/* Returns the payload without its trailer. The results point into `stored`. */
+struct slice attributes_split(struct slice stored, struct attributes *out);
+
+#endif

@@ -1,0 +1,166 @@
+/* Validates message attributes, and seals and opens stored payloads. */
+#include "worker/core/payload.h"
+
+#include "log/cipher.h"
+#include "wire/json_field.h"
+#include "wire/json_write.h"
+#include "worker/core/encrypted_queues.h"
+#include "worker/core/gate.h"
+
+enum {
+    HEADERS_MAX_COUNT = 64,
+    HEADERS_MAX_BYTES = 8192, /* names and values together */
+    HEADER_NAME_MAX_BYTES = 64,
+    SCRATCH_KEPT_BYTES = 1 << 20, /* a larger scratch buffer is freed after use */
+};
+
+/* Moves the buffer's bytes into the arena. */
+static struct slice payload_keep(struct arena *arena, struct buf *bytes)
+{
+    struct slice kept = arena_copy(arena, buf_slice(bytes));
+    buf_free(bytes);
+    return kept;
+}
+
+static struct slice payload_quote_id(const struct uuid *id, char text[UUID_TEXT_SIZE + 2])
+{
+    text[0] = text[UUID_TEXT_SIZE + 1] = '"';
+    uuid_format(id, text + 1);
+    return (struct slice){text, UUID_TEXT_SIZE + 2};
+}
+
+bool payload_read_id(struct arena *arena, const char *field, struct json_value value,
+                     struct uuid *id)
+{
+    struct slice text;
+    if (value.type == JSON_STRING && json_string(value, arena, &text, NULL) && uuid_read(text, id))
+        return true;
+    if (json_present(value) && !slice_is(value.raw, "\"\""))
+        input_warn("%s is not a UUID and was ignored", field);
+    return false;
+}
+
+static bool header_check_name(struct slice name, const struct slice *earlier, size_t count,
+                              struct err *err)
+{
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789._-", reserved[] = "queen-";
+    bool valid = name.n > 0 && name.n <= HEADER_NAME_MAX_BYTES;
+    for (size_t i = 0; valid && i < name.n; i++)
+        valid = memchr(allowed, name.p[i], strlen(allowed)) != NULL;
+    if (!valid)
+        return err_set(err,
+                       "the name \"%.*s\" must be 1 to %d characters of a-z, 0-9, '.', '_' and '-'",
+                       INPUT_QUOTE(name), HEADER_NAME_MAX_BYTES);
+    if (name.n >= strlen(reserved) && memcmp(name.p, reserved, strlen(reserved)) == 0)
+        return err_set(err, "names that begin with %s are reserved", reserved);
+    for (size_t i = 0; i < count; i++)
+        if (slice_equal(name, earlier[i]))
+            return err_set(err, "%.*s appears twice", SLICE_ARGS(name));
+    return true;
+}
+
+/* Writes the object without white space, or nothing if it is empty. */
+static bool headers_compact(struct arena *arena, struct json_value headers, struct buf *out,
+                            struct err *err)
+{
+    struct slice names[HEADERS_MAX_COUNT], name, text;
+    struct json_value key, value;
+    size_t count = 0, bytes = 0;
+    if (headers.type != JSON_OBJECT)
+        return err_set(err, "expected an object of strings, found %s",
+                       json_type_name(headers.type));
+    for (struct json_iter it = json_iterate(headers); json_next_member(&it, &key, &value);) {
+        if (count == HEADERS_MAX_COUNT)
+            return err_set(err, "the limit is %d headers", HEADERS_MAX_COUNT);
+        if (!json_string(key, arena, &name, err) || !header_check_name(name, names, count, err))
+            return false;
+        if (!json_string(value, arena, &text, err))
+            return err_prefix(err, "%.*s", SLICE_ARGS(name));
+        bytes += name.n + text.n;
+        if (bytes > HEADERS_MAX_BYTES)
+            return err_set(err, "the limit is %d bytes of names and values", HEADERS_MAX_BYTES);
+        buf_putc(out, count == 0 ? '{' : ',');
+        buf_put_slice(out, key.raw);
+        buf_putc(out, ':');
+        buf_put_slice(out, value.raw);
+        names[count++] = name;
+    }
+    if (count > 0)
+        buf_putc(out, '}');
+    return true;
+}
+
+bool payload_read_attributes(struct request *r, struct json_value trace_id,
+                             struct json_value headers, struct attributes *out, struct err *err)
+{
+    struct arena *arena = request_arena(r);
+    struct uuid id;
+    *out = (struct attributes){.producer = gate_caller(r)->subject_json};
+    if (payload_read_id(arena, "traceId", trace_id, &id))
+        out->trace_id = payload_quote_id(&id, arena_alloc(arena, UUID_TEXT_SIZE + 2));
+    /* PHP writes an empty object as []. */
+    if (!json_present(headers) || slice_is(headers.raw, "[]"))
+        return true;
+    struct buf compact = {0};
+    bool valid = headers_compact(arena, headers, &compact, err);
+    out->headers = payload_keep(arena, &compact);
+    return valid || err_prefix(err, "headers");
+}
+
+struct slice payload_seal(struct worker *w, struct arena *arena, struct slice queue,
+                          struct slice json, const struct attributes *attributes)
+{
+    bool encrypt = encrypted_queues_include(w, queue);
+    if (!encrypt && !attributes_any(attributes))
+        return json;
+    struct buf *stored = &w->sealing;
+    buf_clear(stored);
+    if (encrypt)
+        cipher_seal(w->cipher, json, stored);
+    else
+        buf_put_slice(stored, json);
+    attributes_append(stored, attributes);
+    return stored->n > SCRATCH_KEPT_BYTES ? payload_keep(arena, stored)
+                                          : arena_copy(arena, buf_slice(stored));
+}
+
+struct slice payload_reseal(struct worker *w, struct arena *arena, struct slice queue,
+                            struct slice stored)
+{
+    if (stored.n == 0 || cipher_is_envelope(stored))
+        return stored;
+    struct attributes attributes;
+    struct slice json = attributes_split(stored, &attributes);
+    return payload_seal(w, arena, queue, json, &attributes);
+}
+
+void payload_open(const struct frame *frame, struct payload *out)
+{
+    out->content = attributes_split(frame->payload, &out->attributes);
+    out->encrypted = cipher_is_envelope(out->content);
+    if (frame->flags & FRAME_TRACE) /* where the first release stored it */
+        out->attributes.trace_id = payload_quote_id(&frame->trace_id, out->trace_text);
+}
+
+bool payload_write_json(struct worker *w, const struct payload *payload, struct buf *out,
+                        struct err *err)
+{
+    if (!payload->encrypted) {
+        buf_put_slice(out, payload->content.n > 0 ? payload->content : SLICE_LITERAL("null"));
+        return true;
+    }
+    if (cipher_open(w->cipher, payload->content, out, err))
+        return true;
+    BUF_PUT_LITERAL(out, "null");
+    return false;
+}
+
+void payload_write_data(struct worker *w, const struct payload *payload, struct buf *out)
+{
+    struct err err;
+    BUF_PUT_LITERAL(out, ",\"data\":");
+    if (payload_write_json(w, payload, out, &err))
+        return;
+    BUF_PUT_LITERAL(out, ",\"decryptionError\":");
+    json_write_string(out, slice_of(err.text));
+}

@@ -1,0 +1,63 @@
+/* The way between a payload as clients know it and its stored bytes, which may be encrypted
+ * (log/cipher.h) and may end in attributes (log/attributes.h). Every route that accepts or shows a
+ * message goes through here. Everything in between copies the stored bytes unchanged. */
+#ifndef WORKER_PAYLOAD_H
+#define WORKER_PAYLOAD_H
+
+#include "log/attributes.h"
+#include "wire/json.h"
+#include "worker/core/worker.h"
+
+/* Checks a message's traceId and headers members, and takes the producer from the request's token.
+ * A malformed trace id only warns. The attributes live as long as the request. */
+MUST_CHECK bool payload_read_attributes(struct request *r, struct json_value trace_id,
+                                        struct json_value headers, struct attributes *out,
+                                        struct err *err);
+
+/* Reads an optional id. Anything but a UUID counts as absent, with a warning. */
+MUST_CHECK bool payload_read_id(struct arena *arena, const char *field, struct json_value value,
+                                struct uuid *id);
+
+/* The bytes to store in the queue (a stored name): `json` itself, or a copy in the arena. */
+struct slice payload_seal(struct worker *w, struct arena *arena, struct slice queue,
+                          struct slice json, const struct attributes *attributes);
+
+/* The same for stored bytes that move to a queue. What is encrypted stays so and needs no key. */
+struct slice payload_reseal(struct worker *w, struct arena *arena, struct slice queue,
+                            struct slice stored);
+
+/* A stored payload, taken apart. It points into the frame and into itself, so do not copy it. */
+struct payload {
+    struct slice content; /* JSON, or an envelope */
+    bool encrypted;
+    struct attributes attributes;
+    char trace_text[UUID_TEXT_SIZE + 2];
+};
+
+/* For bytes that are stored outside a segment, pass a frame that has only its payload set. */
+void payload_open(const struct frame *frame, struct payload *out);
+
+/* Appends the client's JSON. If that cannot be decrypted, appends null and returns false. */
+bool payload_write_json(struct worker *w, const struct payload *payload, struct buf *out,
+                        struct err *err);
+
+/* For listings: appends ,"data":... and, if that cannot be decrypted, ,"decryptionError":"...". */
+void payload_write_data(struct worker *w, const struct payload *payload, struct buf *out);
+
+/* Appends ,"name":json, with null for empty text. */
+static inline void payload_write_member(struct buf *out, const char *name, struct slice json)
+{
+    BUF_PUT_LITERAL(out, ",\"");
+    buf_put_slice(out, slice_of(name));
+    BUF_PUT_LITERAL(out, "\":");
+    buf_put_slice(out, json.n > 0 ? json : SLICE_LITERAL("null"));
+}
+
+/* The same, but appends nothing for empty text. */
+static inline void payload_write_optional(struct buf *out, const char *name, struct slice json)
+{
+    if (json.n > 0)
+        payload_write_member(out, name, json);
+}
+
+#endif

@@ -1,0 +1,143 @@
+/* Runs one more statement between a pop's claim and its answer. */
+#include "worker/pop/pop_settle.h"
+
+#include "base/logger.h"
+#include "wire/json_write.h"
+#include "worker/core/wake.h"
+
+/* Parameters: partitions, group, lease, and each batch's first offset, last offset and size. */
+#define SETTLE_STATEMENT(statement_name, text)                                                     \
+    {                                                                                              \
+        .name = (statement_name), .sql = (text), .param_count = 6, .types = {                      \
+            PG_UUID_ARRAY,                                                                         \
+            PG_TEXT,                                                                               \
+            PG_TEXT,                                                                               \
+            PG_INT8_ARRAY,                                                                         \
+            PG_INT8_ARRAY,                                                                         \
+            PG_INT4_ARRAY                                                                          \
+        }                                                                                          \
+    }
+
+static const struct pg_statement return_statement =
+    SETTLE_STATEMENT("settle_return", "select queen.log_pop_return_v1($1, $2, $3)");
+static const struct pg_statement rewind_statement =
+    SETTLE_STATEMENT("settle_rewind", "select queen.log_pop_rewind_v1($1, $2, $4)");
+static const struct pg_statement commit_statement = SETTLE_STATEMENT(
+    "settle_commit",
+    "select ok from queen.log_ack_multi_v1($1, array_fill($2, array[cardinality($1)]), $5,"
+    " array_fill($3, array[cardinality($1)]), $6)");
+
+struct settled_batch {
+    struct uuid partition;
+    uint64_t queue; /* hash */
+    int64_t first, last;
+    int32_t size;
+};
+
+/* In the request's arena. */
+struct pop_settle {
+    struct pg_call pg;
+    struct worker *w;
+    struct request *r;
+    struct slice group, lease;
+    struct settled_batch *batches;
+    size_t count;
+    int status;
+    struct buf body;
+};
+
+#define SETTLE_COLUMN(type, put)                                                                   \
+    do {                                                                                           \
+        pg_array_begin(params, (type));                                                            \
+        for (size_t i = 0; i < settle->count; i++)                                                 \
+            (put);                                                                                 \
+        pg_array_end(params);                                                                      \
+    } while (0)
+
+static void settle_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct pop_settle *settle = TABLE_OWNER(job, struct pop_settle, pg.job);
+    SETTLE_COLUMN(PG_UUID, pg_array_uuid(params, &settle->batches[i].partition));
+    pg_param_text(params, settle->group);
+    pg_param_text(params, settle->lease);
+    SETTLE_COLUMN(PG_INT8, pg_array_int8(params, settle->batches[i].first));
+    SETTLE_COLUMN(PG_INT8, pg_array_int8(params, settle->batches[i].last));
+    SETTLE_COLUMN(PG_INT4, pg_array_int4(params, settle->batches[i].size));
+}
+
+static void settle_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct pop_settle *settle = TABLE_OWNER(job, struct pop_settle, pg.job);
+    if (outcome->status != PG_DONE)
+        logger_error("pop", "%s failed for group %.*s: %s", job->statement->name,
+                     SLICE_ARGS(settle->group), outcome->text);
+    for (size_t i = 0; i < settle->count; i++) {
+        const struct settled_batch *batch = &settle->batches[i];
+        wake_released(settle->w, batch->queue, settle->group, &batch->partition, true);
+        if (job->statement == &rewind_statement) /* the ready board's cursor is ahead now */
+            wake_send(settle->w, batch->queue, 0, 0);
+    }
+    request_answer(settle->r, settle->status, NULL, (struct slice){0}, &settle->body);
+}
+
+/* The rows of one partition follow each other. */
+static void settle_add_row(struct pop_settle *settle, const PGresult *r, int row)
+{
+    struct uuid partition = pg_get_uuid(r, row, POP_PARTITION_ID);
+    if (settle->count == 0 ||
+        !uuid_equal(&partition, &settle->batches[settle->count - 1].partition))
+        settle->batches[settle->count++] = (struct settled_batch){
+            .partition = partition,
+            .queue = table_hash(pg_get_bytes(r, row, POP_QUEUE), (struct slice){0}),
+            .first = pg_get_int8(r, row, POP_BASE) + pg_get_int4(r, row, POP_START),
+            .last = pg_get_int8(r, row, POP_BATCH_END),
+        };
+    settle->batches[settle->count - 1].size += pg_get_int4(r, row, POP_TAKE);
+}
+
+static struct pop_settle *settle_new(const struct pop_call *call, const PGresult *r, int first,
+                                     int last)
+{
+    struct worker *w = call->w;
+    struct arena *arena = request_arena(call->r);
+    struct pop_settle *settle = arena_alloc(arena, sizeof *settle);
+    *settle = (struct pop_settle){
+        .w = w,
+        .r = call->r,
+        .group = arena_copy(arena, call->group),
+        .lease = arena_copy(arena, (struct slice){call->lease_text, UUID_TEXT_SIZE}),
+        .batches = arena_zarray(arena, (size_t)(last - first), sizeof *settle->batches),
+    };
+    for (int row = first; row < last; row++)
+        settle_add_row(settle, r, row);
+    request_unpark(call->r);
+    pg_call_init(&settle->pg, w->loop, w->ack_lane, loop_now_ms(w->loop) + POP_CLEANUP_MS);
+    return settle;
+}
+
+void pop_settle_undo(const struct pop_call *call, const PGresult *r, int first, int last,
+                     const char *reason)
+{
+    struct pop_settle *settle = settle_new(call, r, first, last);
+    struct err err;
+    call->w->pop->decryption_failed = true;
+    /* Existing consumers stop for good on a 5xx whose text does not contain "timeout". */
+    err_set(&err, "%s; nothing was consumed, retry as after a timeout", reason);
+    settle->status = 503;
+    request_add_header(call->r, "Retry-After", slice_of("5"));
+    BUF_PUT_LITERAL(&settle->body, "{\"error\":");
+    json_write_string(&settle->body, slice_of(err.text));
+    BUF_PUT_LITERAL(&settle->body, ",\"code\":\"decryption_failed\"}");
+    pg_call_run(&settle->pg, call->auto_ack ? &rewind_statement : &return_statement, settle_build,
+                settle_done);
+}
+
+void pop_settle_commit(const struct pop_call *call, const PGresult *r, int first, int last,
+                       struct buf *body)
+{
+    struct pop_settle *settle = settle_new(call, r, first, last);
+    settle->status = 200;
+    settle->body = *body;
+    *body = (struct buf){0};
+    pg_call_run(&settle->pg, &commit_statement, settle_build, settle_done);
+}
