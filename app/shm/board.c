@@ -9,7 +9,8 @@
 enum {
     BOARD_LIST_MOST = 4, /* pushes fill at most one part in four of a shard with one list */
     BOARD_FEW = 1000,    /* ready partitions: with fewer, the next part of a queue is asked for */
-    BOARD_REST = 16,     /* a complete answer counts for so many times what it took PostgreSQL */
+    BOARD_FREED_SHARE = 16,
+    BOARD_REST = 16, /* a complete answer counts for so many times what it took PostgreSQL */
 };
 
 #define MS   UINT64_C(1000)
@@ -44,8 +45,8 @@ static int64_t list_pause_ms(const struct board_list *list, bool sure, uint64_t 
 static bool list_sure(const struct board_list *list, uint64_t doubted, uint64_t trust, uint64_t now)
 {
     uint64_t rest = BOARD_REST * list->worked;
-    return list->reached == BOARD_END && list->began > list->doubted && list->began > doubted &&
-           now - list->began < (rest > trust ? rest : trust);
+    return list->reached == BOARD_END && !list->acked_elsewhere && list->began > list->doubted &&
+           list->began > doubted && now - list->began < (rest > trust ? rest : trust);
 }
 
 /* doubted: of every list. */
@@ -69,7 +70,8 @@ static void list_take(const struct board_visit *v, struct board_list *list, uint
     e = serves ? board_entry_at(v, ready->first) : NULL;
     bool partial = list->reached != BOARD_END;
     bool enough = list->closed || ready->length >= (partial ? BOARD_FEW : 1);
-    bool next = partial && list->looked > list->asked; /* the last part has been answered */
+    /* The last question has been answered, and the next one is likely to bring more. */
+    bool next = (partial || list->acked_elsewhere) && list->looked > list->asked;
     turn->ask = list_asks(list, sure, enough ? trust : next ? 0 : SOON, now);
     turn->from = partial ? list->reached : BOARD_START;
     if (least > 1 && ready->length < least)
@@ -252,6 +254,7 @@ static bool list_enter(const struct board_visit *v, struct board_list *list,
                        const struct board_look *look)
 {
     bool front = look->from == BOARD_START;
+    size_t freed = 0;
     for (size_t i = 0; i < look->count; i++) {
         const struct uuid *partition = &look->partitions[front ? look->count - 1 - i : i];
         struct board_entry *e = board_entry_find(v, list, partition);
@@ -259,10 +262,14 @@ static bool list_enter(const struct board_visit *v, struct board_list *list,
             e = board_entry_new(v, list, partition, ENTRY_READY);
         if (e == NULL)
             return false;
+        freed += e->state == ENTRY_LEASED && e->since < look->asked_us;
         if ((e->state == ENTRY_READY && front) ||
             (e->state >= ENTRY_LEASED && e->since < look->asked_us))
             board_entry_move(v, e, ENTRY_READY, front);
     }
+    /* Asking again and again pays only while an answer frees a good part of the leases. */
+    list->acked_elsewhere = front && look->reached == BOARD_END && freed > 1 &&
+                            freed * BOARD_FREED_SHARE >= list->queues[ENTRY_LEASED].length;
     struct board_entry *gone;
     while ((gone = board_entry_at(v, list->queues[ENTRY_GONE].first)) != NULL)
         board_entry_free(v, gone);

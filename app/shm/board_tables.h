@@ -50,8 +50,9 @@ struct board_list {
     uint64_t used;    /* board_take(); 0 = free */
     struct board_queue queues[ENTRY_STATES];
     uint32_t entries;
-    board_ref next; /* in its bucket, or in the free list */
-    bool closed;    /* SQL searches for it; it has no partitions */
+    board_ref next;       /* in its bucket, or in the free list */
+    bool closed;          /* SQL searches for it; it has no partitions */
+    bool acked_elsewhere; /* the last answer named partitions that were leased here */
 };
 
 struct board_shard {

@@ -425,6 +425,26 @@ static void test_several_for_one_call(void **state)
     assert_int_equal(take(A), 2);
 }
 
+static void test_acks_on_another_host(void **state)
+{
+    (void)state;
+    open_list(A);
+    for (int round = 0; round < 2; round++) {
+        pass_ms(1);
+        answer(A, clock_mono_us(), 0, 2, LEASE_MS);
+        for (int i = 0; i < 2; i++) {
+            assert_int_equal(take(A), i);
+            served(A, (uint64_t)i, round, true);
+        }
+        assert_int_equal(take(A), NOTHING);
+        assert_int_equal(last.ask, round == 1);
+    }
+    pass_ms(1);
+    answer(A, clock_mono_us(), 0, 0, LEASE_MS);
+    assert_int_equal(take(A), NOTHING);
+    assert_false(last.ask);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(test_##name, set_up, tear_down)
@@ -451,6 +471,7 @@ int main(void)
         TEST(a_queue_in_parts),
         TEST(an_answer_that_is_late),
         TEST(several_for_one_call),
+        TEST(acks_on_another_host),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
