@@ -122,5 +122,14 @@ select pg_temp.reads('{m7,n7,m8,n8}', 1200, '{0,4,14}', 4, 'duplicate 0@14 1@15 
 select pg_temp.push('q', 'long', '{elsewhere}') \g /dev/null
 select pg_temp.reads('{newer}', 1200, null, 40, 'queued 1202');
 
+-- A short gap without a duplicate needs no search.
+select pg_temp.configure('q', '{"dedupWindowSeconds":3600}');
+select pg_temp.push('q', 'gap', '{a,b}'), pg_temp.push('q', 'gap', '{c}'), pg_temp.push('q', 'gap', '{d,e}');
+select is(pg_temp.vouched('{x,e}', 0, 1, p_partition => 'gap'), 'duplicate 1@4, told cde', 'a duplicate in a short gap');
+select alike(pg_temp.vouched('{a}', 0, 1, p_at => '2000-01-01', p_partition => 'gap'), 'duplicate 0@0, another log%', 'a gap in another log');
+select alike(pg_temp.vouched('{a}', 2, 2, p_unknown => now(), p_partition => 'gap'), 'duplicate 0@0%', 'a gap, and a duplicate below the vouch');
+drop function queen.log_push_search_v1;
+select is(pg_temp.vouched('{x,y}', 0, 1, p_partition => 'gap'), 'queued 5, told cde', 'a clean gap is settled without the search');
+
 select * from finish();
 rollback;

@@ -282,6 +282,7 @@ static size_t push_search_verdicts(struct push_flush *flush, const PGresult *r,
                                    struct push_segment **stored)
 {
     size_t count = 0;
+    bool contested = false;
     for (int row = 0; row < PQntuples(r); row++) {
         struct push_segment *s = push_flush_take(flush, pg_get_int4(r, row, PUSH_ORDINAL));
         struct push_group group = push_segment_group(s);
@@ -292,8 +293,10 @@ static size_t push_search_verdicts(struct push_flush *flush, const PGresult *r,
             WORKER_COUNT(flush->w, dedup_false_suspects, s->vouch.suspects - found);
         if (duplicate)
             group.count = 0;
-        if (dedup_news_read(r, row, PUSH_PARTITION_ID, &news))
+        if (dedup_news_read(r, row, PUSH_PARTITION_ID, &news)) {
             push_note(flush->w, &group, &s->vouch, &news);
+            contested |= news.accepted && news.told.n > 0;
+        }
         if (duplicate) {
             push_segment_duplicates(flush->w, s, r, row);
             continue;
@@ -305,6 +308,8 @@ static size_t push_search_verdicts(struct push_flush *flush, const PGresult *r,
     for (size_t i = 0; i < flush->count; i++)
         if (flush->segments[i] != NULL)
             die("log_push_multi_v1 gave no verdict for ordinal %zu", i + 1);
+    if (contested)
+        push_fusion_contested(flush->w);
     return count;
 }
 

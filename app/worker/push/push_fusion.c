@@ -16,6 +16,7 @@ enum {
     FLUSH_FULL_BYTES = 128 * 1024,      /* waiting: larger flushes save nothing more */
     FLUSH_MAX_BYTES = 16 * 1024 * 1024, /* frames of one transaction; one segment may be larger */
     SEGMENT_FUSE_BYTES = 1024 * 1024,   /* a segment this big takes no further request's items */
+    CONTESTED_MS = 100,                 /* see push_fusion_contested() */
     EXPIRY_CHECK_MS = 250,
     TURN_PATIENCE_MS = 50, /* for another worker; then PostgreSQL's locks decide */
     TURN_YIELD_MS = 1,     /* for the next worker to take its turn */
@@ -31,6 +32,7 @@ struct push_fusion {
     struct push_partition *last_small; /* behind it, those of bulk requests; NULL: all are */
     struct loop_task fire_task;
     struct fuse fuse;
+    uint64_t contested_until_ms;
     size_t waiting_bytes;           /* frames of all waiting segments */
     struct loop_timer turn_timer;   /* armed while another worker has a partition's turn */
     uint64_t waiting_slots;         /* workers to be told that a turn has ended */
@@ -247,9 +249,14 @@ void push_segment_again(struct worker *w, struct push_segment *s)
     push_partition_ready(w->push, p);
 }
 
+void push_fusion_contested(struct worker *w)
+{
+    w->push->contested_until_ms = loop_now_ms(w->loop) + CONTESTED_MS;
+}
+
 static bool push_segment_is_known(struct worker *w, struct push_segment *s)
 {
-    if (s->search || !w->settings.dedup_cache)
+    if (s->search || !w->settings.dedup_cache || loop_now_ms(w->loop) < w->push->contested_until_ms)
         return false;
     struct push_group group = push_segment_group(s);
     s->vouch = push_vouch(w, &group);

@@ -68,6 +68,9 @@ void push_segment_landed(struct worker *w, struct push_segment *s);
 void push_fusion_fire(struct worker *w);
 /* Another worker's turn has ended. */
 void push_fusion_turn(struct worker *w);
+/* Others are writing to the same partitions. For a moment, flushes skip the attempt without a
+ * search, which would be turned down. */
+void push_fusion_contested(struct worker *w);
 /* Puts it back at the head of its partition: some items are left to be stored. */
 void push_segment_again(struct worker *w, struct push_segment *s);
 /* Settles all its items. */

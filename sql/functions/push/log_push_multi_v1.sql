@@ -54,6 +54,7 @@ as $$
 #variable_conflict use_column
 declare
     c_retry_horizon constant interval := interval '10 minutes';
+    c_gap_pairs constant int := 4096;   -- pushed times unseen hashes; the search is faster for more
     v_count constant int := coalesce(cardinality(p_queues), 0);
     v_ids uuid[];           -- by ordinal; NULL once the segment is decided
     v_all uuid[];           -- by ordinal, as are:
@@ -157,6 +158,35 @@ begin
         where v_ids[s.segment] is not null and v_complete[s.segment] is not null
           and substring(t.hashes from (16 * (o.off - t.base_offset))::int + 1 for 16)
               = substring(t.pushed from (16 * (s.item + o.off - s.off))::int + 1 for 16);
+    end if;
+
+    -- Hosts that share a partition miss a few of each other's rows at every push. One statement clears all such
+    -- segments with the result of log_push_search_v1, and leaves any possible duplicate to that function.
+    if p_tell > 0 and false = any (v_complete) then
+        for v_row in
+            select u.ord, g.told
+            from unnest(v_ids, v_complete, v_windows, p_hashes, p_verified, p_verified_from, p_verified_ids,
+                        p_verified_at, p_unverified_at)
+                 with ordinality as u (id, complete, secs, hashes, upto, start, vouched_id, upto_at, unverified_at, ord)
+            join queen.log_partitions p on p.id = u.id
+            cross join lateral (
+                select string_agg(t.hashes, ''::bytea order by t.base_offset) filter (where t.base_offset > u.upto) as told,
+                       bool_or(t.end_offset = u.upto and t.created_at = u.upto_at) as same_log
+                from queen.log_txns t
+                where p.last_offset - u.upto between 1 and least(p_tell, c_gap_pairs * 16 / length(u.hashes))
+                  and t.partition_id = u.id
+                  and t.base_offset >= (select x.base_offset from queen.log_txns x
+                                        where x.partition_id = u.id and x.base_offset <= u.upto
+                                        order by x.base_offset desc limit 1)) as g
+            where not u.complete and u.vouched_id = u.id and g.same_log
+              and (u.start <= p.txns_start or u.unverified_at < clock_timestamp() - make_interval(secs => u.secs))
+              and (select every(position(substring(u.hashes from k.i for 16) in g.told) = 0)
+                   from generate_series(1, length(u.hashes), 16) as k (i))
+        loop
+            v_complete[v_row.ord] := true;
+            v_accepted[v_row.ord] := true;
+            v_told[v_row.ord] := v_row.told;
+        end loop;
     end if;
 
     for i in 1 .. v_count loop
