@@ -14,26 +14,24 @@ struct scope {
     struct arena *arena;
     struct slice text; /* begins with the tenant's UUID */
     bool default_tenant;
-    const struct slice *queues;
-    size_t queue_count;
+    const struct caller *caller;
     struct slice last_stored; /* reused, because the items of a batch mostly name one queue */
 };
 
 const struct uuid scope_default_tenant = {.bytes = {[15] = 1}};
 
-void scope_attach(struct request *r, const struct uuid *tenant, const struct slice *queues,
-                  size_t queue_count)
+void scope_attach(struct request *r, const struct uuid *tenant, const struct caller *caller)
 {
     char id[UUID_TEXT_SIZE];
     struct buf text = {0};
     uuid_format(tenant, id);
     buf_put(&text, id, sizeof id);
-    if (queues != NULL) {
+    if (caller->confined) {
         buf_putc(&text, '[');
-        for (size_t i = 0; i < queue_count; i++) {
+        for (size_t i = 0; i < caller->queue_count; i++) {
             if (i > 0)
                 buf_putc(&text, ',');
-            json_write_string(&text, queues[i]);
+            json_write_string(&text, caller->queues[i]);
         }
         buf_putc(&text, ']');
     }
@@ -42,8 +40,7 @@ void scope_attach(struct request *r, const struct uuid *tenant, const struct sli
     *scope = (struct scope){.arena = arena,
                             .text = arena_copy(arena, buf_slice(&text)),
                             .default_tenant = uuid_equal(tenant, &scope_default_tenant),
-                            .queues = queues,
-                            .queue_count = queue_count};
+                            .caller = caller};
     buf_free(&text);
     request_set_scope(r, scope);
 }
@@ -55,7 +52,7 @@ struct scope *scope_of(const struct request *r)
 
 bool scope_is_confined(const struct scope *scope)
 {
-    return scope != NULL && scope->queues != NULL;
+    return scope != NULL && scope->caller->confined;
 }
 
 struct slice scope_text(const struct scope *scope)
@@ -65,8 +62,8 @@ struct slice scope_text(const struct scope *scope)
 
 static bool scope_claims(const struct scope *scope, struct slice name)
 {
-    for (size_t i = 0; i < scope->queue_count; i++) {
-        struct slice pattern = scope->queues[i], compared = name;
+    for (size_t i = 0; i < scope->caller->queue_count; i++) {
+        struct slice pattern = scope->caller->queues[i], compared = name;
         if (pattern.n > 0 && pattern.p[pattern.n - 1] == '*') {
             pattern.n--;
             if (compared.n > pattern.n)

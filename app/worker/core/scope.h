@@ -4,6 +4,7 @@
 #ifndef WORKER_SCOPE_H
 #define WORKER_SCOPE_H
 
+#include "auth/caller.h"
 #include "base/uuid.h"
 #include "fcgi/request.h"
 
@@ -11,10 +12,8 @@ struct scope;
 
 extern const struct uuid scope_default_tenant;
 
-/* Gives the request a scope, which lives as long as the request. queues: names, or prefixes that
- * end in '*', which must live as long; NULL = every queue of the tenant. */
-void scope_attach(struct request *r, const struct uuid *tenant, const struct slice *queues,
-                  size_t queue_count);
+/* Gives the request a scope, which lives as long as the request. */
+void scope_attach(struct request *r, const struct uuid *tenant, const struct caller *caller);
 
 struct scope *scope_of(const struct request *r);
 

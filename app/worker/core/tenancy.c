@@ -1,0 +1,67 @@
+/* Which tenant a request acts for, and which routes it may then call. */
+#include "worker/core/tenancy.h"
+
+static bool tenancy_refuse(const struct route_call *c, int status, const char *text)
+{
+    request_answer_error(c->r, status, "%s", text);
+    return false;
+}
+
+static bool tenancy_by_claim(const struct route_call *c)
+{
+    return *c->w->settings.jwt_tenant_claim != '\0';
+}
+
+static bool tenancy_read_header(const struct route_call *c, struct slice header,
+                                struct uuid *tenant)
+{
+    return header.n == 0 || uuid_read(header, tenant) ||
+           tenancy_refuse(c, 400, "invalid x-queen-tenant header (must be a UUID)");
+}
+
+/* named: the header has set *tenant. Only an admin's token may lack the claim. */
+static bool tenancy_read_claim(const struct route_call *c, bool named, struct uuid *tenant)
+{
+    struct uuid claimed;
+    if (c->caller->tenant.n == 0 && caller_may(c->caller, ACCESS_ADMIN))
+        return true;
+    if (!uuid_read(c->caller->tenant, &claimed)) {
+        request_answer_error(c->r, 403, "a token whose %s claim is a UUID is required",
+                             c->w->settings.jwt_tenant_claim);
+        return false;
+    }
+    if (named && !uuid_equal(&claimed, tenant))
+        return tenancy_refuse(c, 403, "x-queen-tenant differs from the token's tenant");
+    *tenant = claimed;
+    return true;
+}
+
+static bool tenancy_is_operator(const struct caller *caller, const struct uuid *tenant)
+{
+    return caller_may(caller, ACCESS_ADMIN) && caller->tenant.n == 0 &&
+           uuid_equal(tenant, &scope_default_tenant);
+}
+
+bool tenancy_admit(const struct route_call *c, unsigned route_flags)
+{
+    const struct caller *caller = c->caller;
+    bool on = tenancy_by_claim(c);
+    if (!on && !caller->confined)
+        return true;
+    struct uuid tenant = scope_default_tenant;
+    struct slice header = on ? request_header(c->r, "X-Queen-Tenant") : (struct slice){0};
+    if (!tenancy_read_header(c, header, &tenant))
+        return false;
+    if (route_flags & NO_DATA)
+        return true;
+    if (caller->confined && !(route_flags & BY_QUEUE))
+        return tenancy_refuse(c, 403, "this route is not available to a token with a queues claim");
+    if (!(route_flags & (BY_QUEUE | BY_TENANT)))
+        return tenancy_is_operator(caller, &tenant) ||
+               tenancy_refuse(c, 403,
+                              "this route spans tenants and needs an admin without a tenant");
+    if (tenancy_by_claim(c) && !tenancy_read_claim(c, header.n > 0, &tenant))
+        return false;
+    scope_attach(c->r, &tenant, caller);
+    return true;
+}

@@ -1,0 +1,18 @@
+/* Decides a request's scope from its token and its X-Queen-Tenant header. */
+#ifndef WORKER_TENANCY_H
+#define WORKER_TENANCY_H
+
+#include "worker/core/route_call.h"
+
+/* What a route's handler keeps apart. These are flags of the route table. A route with none of them
+ * spans tenants, and only an admin who acts for no tenant may call it when tenancy is on. */
+enum reach {
+    BY_QUEUE = 0x100,  /* honours the tenant and the queues claim */
+    BY_TENANT = 0x200, /* honours the tenant; a token with a queues claim is refused */
+    NO_DATA = 0x400,   /* shows and changes nothing of any tenant */
+};
+
+/* Attaches the scope to the request. False: refused and answered. */
+MUST_CHECK bool tenancy_admit(const struct route_call *c, unsigned route_flags);
+
+#endif
