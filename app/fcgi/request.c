@@ -36,6 +36,7 @@ struct request_route request_route(const struct request *r)
 
 struct slice request_body(const struct request *r)
 {
+    channel_of(r)->request.input.body_unread = false;
     return buf_slice(&r->body);
 }
 

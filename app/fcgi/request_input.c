@@ -23,6 +23,9 @@ bool request_input_begin(struct request *r)
     }
     r->input.arena = &r->arena;
     uri_split(r->head.target, &path, &r->input.query);
+    struct slice content = slice_trim(request_body(r));
+    r->input.body_unread = content.n > 0 && !slice_is(content, "{}") && !slice_is(content, "[]") &&
+                           !slice_is(content, "null");
     input_set_current(&r->input);
     return true;
 }
@@ -58,6 +61,8 @@ void request_input_report(struct request *r, int status)
     /* A handler that refuses a request may not have read all of it. */
     if (status < 300 && r->input.query.n > 0)
         warn_about_unread_parameters(r);
+    if (status < 300 && r->input.body_unread)
+        request_warn(r, "the body is not used here and was ignored");
     for (size_t i = 0; i < r->input.warning_count; i++) {
         struct slice path, query, warning = slice_of(r->input.warnings[i]);
         uri_split(r->head.target, &path, &query);

@@ -2,7 +2,7 @@
  *
  * The router makes a request's input the current one while its handler runs. The readers of fields
  * and query parameters report to it, so a route needs no code to warn about what it does not read.
- * A handler must therefore read all its query parameters before it returns. */
+ * A handler must therefore read its body and all its query parameters before it returns. */
 #ifndef WIRE_INPUT_H
 #define WIRE_INPUT_H
 
@@ -16,6 +16,7 @@ enum { INPUT_MAX_WARNINGS = 8, INPUT_MAX_PARAMETERS = 64 };
 
 struct input {
     struct arena *arena; /* holds the warnings */
+    bool body_unread;
     struct slice query;
     uint64_t parameters_read;                 /* one bit for each position in the query */
     const char *warnings[INPUT_MAX_WARNINGS]; /* distinct, printable ASCII */

@@ -193,6 +193,11 @@ describe('input', () => {
         assertQuiet(await c.queen.pop(queue, { batch: 1, wait: 'False', timeout: 30000, consumerGroup: 'g', autopilot: true }));
     });
 
+    it('warns about a body on a route that reads none', async () => {
+        assertWarns(await c.queen.pop(unique(), {}, { body: '{"consumerGroup":"g"}' }), /body is not used/);
+        assertQuiet(await c.queen.post('/api/v1/stats/refresh', {}));
+    });
+
     it('takes consumerGroup for group in a depth', async () => {
         const queue = await filledQueue();
         await (await c.queen.take(queue, ['a'], { consumerGroup: 'g', subscriptionMode: 'all' })).complete();
