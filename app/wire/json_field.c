@@ -165,16 +165,13 @@ bool json_field_text(struct json_value v, const char *name, struct arena *arena,
             err_set(err, "%s holds a NUL character, which is not allowed", name));
 }
 
-struct json_value json_field_unquote(struct json_value v)
+/* The number inside a string such as "600". Any other value is returned unchanged. */
+static struct json_value unquote_number(struct json_value v)
 {
     struct json_value inner;
     if (v.type != JSON_STRING)
         return v;
-    struct slice text = slice_trim((struct slice){v.raw.p + 1, v.raw.n - 2});
-    if (slice_is_any_case(text, "true"))
-        return (struct json_value){JSON_TRUE, SLICE_LITERAL("true")};
-    if (slice_is_any_case(text, "false"))
-        return (struct json_value){JSON_FALSE, SLICE_LITERAL("false")};
+    struct slice text = {v.raw.p + 1, v.raw.n - 2};
     return json_validate(text, &inner, NULL) && inner.type == JSON_NUMBER ? inner : v;
 }
 
@@ -182,17 +179,15 @@ bool json_field_bool(struct json_value v, const char *name, bool *out, struct er
 {
     if (!json_present(v))
         return true;
-    enum json_kind type = json_field_unquote(v).type;
-    if (type != JSON_TRUE && type != JSON_FALSE)
-        return err_set(err, "%s must be a boolean (true or false), found %s", name,
-                       json_type_name(v.type));
-    *out = type == JSON_TRUE;
+    if (v.type != JSON_TRUE && v.type != JSON_FALSE)
+        return err_set(err, "%s must be true or false, found %s", name, json_type_name(v.type));
+    *out = v.type == JSON_TRUE;
     return true;
 }
 
 bool json_field_int(struct json_value v, const char *name, int64_t *out, struct err *err)
 {
-    return !json_present(v) || json_int64(json_field_unquote(v), out) ||
+    return !json_present(v) || json_int64(unquote_number(v), out) ||
            err_set(err, "%s must be a whole number, such as 60 or \"60\", found %.*s", name,
                    INPUT_QUOTE(v.raw));
 }

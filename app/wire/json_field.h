@@ -49,7 +49,6 @@ MUST_CHECK bool json_field_string(struct json_value v, const char *name, struct 
 MUST_CHECK bool json_field_text(struct json_value v, const char *name, struct arena *arena,
                                 struct slice *out, struct err *err);
 
-/* true or false, quoted or not. */
 MUST_CHECK bool json_field_bool(struct json_value v, const char *name, bool *out, struct err *err);
 
 /* A whole number, quoted or not. */
@@ -62,8 +61,5 @@ MUST_CHECK bool json_field_time(struct json_value v, const char *name, struct ar
 
 /* Any value as text for people, such as a failure reason. NUL becomes U+FFFD. */
 void json_field_prose(struct json_value v, struct arena *arena, struct slice *out);
-
-/* The number or boolean inside a string such as "600". Any other value is returned unchanged. */
-struct json_value json_field_unquote(struct json_value v);
 
 #endif

@@ -176,8 +176,8 @@ bool uri_param_bool(struct slice query, const char *name, bool *out, struct err 
         return false;
     if (!found)
         return true;
-    *out = strcasecmp(text, "true") == 0 || strcmp(text, "1") == 0;
-    if (!*out && strcasecmp(text, "false") != 0 && strcmp(text, "0") != 0)
+    *out = strcmp(text, "true") == 0 || strcmp(text, "1") == 0;
+    if (!*out && strcmp(text, "false") != 0 && strcmp(text, "0") != 0)
         return err_set(err, "query parameter %s: \"%s\" is not a boolean (true, false, 1 or 0)",
                        name, text);
     return true;

@@ -190,7 +190,7 @@ describe('input', () => {
         assert.equal(answer.json.consumerGroup, '__QUEUE_MODE__');
         assertWarns(await c.queen.pop(queue, { wait: true, timeout: 50, group: 'g', subscriptionMode: 'latest' }), /"group"/, /"latest"/);
         assertWarns(await c.queen.get(`/api/v1/pop/queue/${queue}?batch=1&batch=2`), /batch has several values/);
-        assertQuiet(await c.queen.pop(queue, { batch: 1, wait: 'False', timeout: 30000, consumerGroup: 'g', autopilot: true }));
+        assertQuiet(await c.queen.pop(queue, { batch: 1, wait: false, timeout: 30000, consumerGroup: 'g', autopilot: true }));
     });
 
     it('warns about a body on a route that reads none', async () => {

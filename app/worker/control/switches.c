@@ -73,8 +73,8 @@ static bool switches_read(struct switches_call *call, struct slice text, struct 
     if (!json_field_body(text, fields, SWITCHES, err))
         return err_prefix(err, "bad body");
     for (size_t i = 0; i < SWITCHES; i++) {
-        if (!json_field_bool(call->wanted[i], fields[i].name, &call->enabled[i], err))
-            return err_prefix(err, "bad body");
+        if (!json_field_bool(call->wanted[i], fields[i].name, &call->enabled[i], NULL))
+            return err_set(err, "bad body: %s must be a boolean, true or false", fields[i].name);
         call->changes |= json_present(call->wanted[i]);
     }
     return call->changes ||

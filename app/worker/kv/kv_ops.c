@@ -93,8 +93,6 @@ static bool kv_op_parse(struct kv_ops *out, size_t index, struct json_value elem
     for (size_t i = 0; i < KV_MEMBERS; i++) {
         if (members[i].type == JSON_ABSENT)
             continue;
-        if (kv_members[i].kind == KV_SCALAR)
-            members[i] = json_field_unquote(members[i]);
         if (!kv_member_fits(kv_members[i].kind, members[i], arena, &err))
             return refusal_set(refusal, 400, "kv_bad_request", kv_members[i].reason,
                                "operation %zu: %s %s", index, kv_members[i].name, err.text);

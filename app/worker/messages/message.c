@@ -354,7 +354,8 @@ static bool dead_letter_body(struct request *r, struct slice *reason, struct err
     struct json_value error;
     const struct json_field fields[] = {{"error", &error}};
     *reason = SLICE_LITERAL("Moved to the dead-letter queue by request");
-    if (!json_field_optional_body(request_body(r), JSON_FIELDS(fields), err))
+    if (!json_field_optional_body(request_body(r), JSON_FIELDS(fields), err) ||
+        !json_field_string(error, "error", request_arena(r), reason, err))
         return false;
     json_field_prose(error, request_arena(r), reason);
     return true;

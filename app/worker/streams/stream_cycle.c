@@ -141,7 +141,7 @@ static bool cycle_parse_ack(struct cycle *c, struct json_value ack, struct err *
         c->lease = SLICE_LITERAL(""); /* no lease of ours: refused as a foreign one */
     if (json_present(count)) {
         int64_t n;
-        if (!json_int64(json_field_unquote(count), &n) || n < 0 || n > INT32_MAX)
+        if (!json_int64(count, &n) || n < 0 || n > INT32_MAX)
             return err_set(err, "ack.count must be a whole number from 0 to %d", INT32_MAX);
         c->counted = true;
         c->count = (int32_t)n;
@@ -160,11 +160,8 @@ static int cycle_parse(struct cycle *c, struct err *err)
                                         {"push_items", &items},     {"ack", &ack},
                                         {"release_lease", &release}};
     struct arena *arena = request_arena(c->r);
-    if (!json_field_body(request_body(c->r), JSON_FIELDS(fields), err)) {
-        (void)err_prefix(err, "bad body");
-        return 400;
-    }
-    if (!json_field_string(query, "query_id", arena, &c->query_id, err) ||
+    if (!streams_read_body(c->r, JSON_FIELDS(fields), err) ||
+        !json_field_string(query, "query_id", arena, &c->query_id, err) ||
         !json_field_string(partition, "partition_id", arena, &c->partition_id, err) ||
         !json_field_string(group, "consumer_group", arena, &c->group, err))
         return 400;

@@ -38,6 +38,17 @@ bool streams_key(struct json_value v, struct arena *arena, struct slice *out, st
     return true;
 }
 
+bool streams_read_body(struct request *r, const struct json_field *fields, size_t count,
+                       struct err *err)
+{
+    struct json_value body;
+    if (!json_field_document(request_body(r), &body, err))
+        return err_prefix(err, "bad body");
+    if (body.type != JSON_OBJECT)
+        return err_set(err, "request body must be a JSON object");
+    return json_field_pick(body, fields, count, err);
+}
+
 size_t streams_count(struct json_value array)
 {
     size_t n = 0;
@@ -130,10 +141,8 @@ static int register_parse(struct register_call *call, struct err *err)
                                         {"config_hash", &hash},
                                         {"reset", &reset}};
     struct arena *arena = request_arena(call->admin.r);
-    if (!json_field_body(request_body(call->admin.r), JSON_FIELDS(fields), err)) {
-        (void)err_prefix(err, "bad body");
+    if (!streams_read_body(call->admin.r, JSON_FIELDS(fields), err))
         return 400;
-    }
     int status = register_name(name, "name", arena, &call->name, err);
     if (status == 0)
         status = register_name(source, "source_queue", arena, &call->source, err);
@@ -248,7 +257,6 @@ static bool state_parse_ripe(struct state_call *call, struct json_value ripe, st
 {
     if (!json_present(ripe))
         return true;
-    ripe = json_field_unquote(ripe);
     if (ripe.type != JSON_NUMBER)
         return err_set(err, "ripe_at_or_before must be a number, found %s",
                        json_type_name(ripe.type));
@@ -271,9 +279,8 @@ static bool state_parse(struct state_call *call, bool *known, struct err *err)
                                         {"ripe_at_or_before", &ripe}};
     struct arena *arena = request_arena(call->admin.r);
     struct slice query_id = {0}, partition_id = {0};
-    if (!json_field_body(request_body(call->admin.r), JSON_FIELDS(fields), err))
-        return err_prefix(err, "bad body");
-    if (!json_field_string(query, "query_id", arena, &query_id, err) ||
+    if (!streams_read_body(call->admin.r, JSON_FIELDS(fields), err) ||
+        !json_field_string(query, "query_id", arena, &query_id, err) ||
         !json_field_string(partition, "partition_id", arena, &partition_id, err))
         return false;
     if (query_id.n == 0 || partition_id.n == 0)

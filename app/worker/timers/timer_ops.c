@@ -107,7 +107,6 @@ static bool timer_txn(const struct timer_parse *p, struct json_value v, struct t
 
 static bool timer_number(const struct timer_parse *p, struct json_value v, double *out)
 {
-    v = json_field_unquote(v);
     if (v.type != JSON_NUMBER)
         return false;
     *out = strtod(arena_cstr(p->arena, v.raw), NULL); /* the grammar was validated */
@@ -197,7 +196,7 @@ static bool timer_payload(const struct timer_parse *p, const struct timer_member
     struct err err;
     struct slice text;
     bool packed = false;
-    if (json_present(m->encrypted) && json_field_unquote(m->encrypted).type != JSON_FALSE)
+    if (json_present(m->encrypted) && m->encrypted.type != JSON_FALSE)
         return timer_bad(p, "timers_encrypted_conflict",
                          "an encrypted payload is not accepted: encryption is the server's");
     if (!json_field_bool(m->payload_zstd, "payloadZstd", &packed, &err))
