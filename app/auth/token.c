@@ -23,7 +23,7 @@ const char *token_verdict_text(enum token_verdict verdict)
         [TOKEN_BAD_ISSUER] = "Invalid token issuer",
         [TOKEN_BAD_AUDIENCE] = "Invalid token audience",
         [TOKEN_BAD_SUBJECT] = "Invalid token claims: sub must be text of at most 255 bytes",
-        [TOKEN_BAD_TENANT] = "Invalid token claims: the tenant must be text of at most 1024 bytes",
+        [TOKEN_BAD_TENANT] = "Invalid token claims: the tenant must be a UUID",
         [TOKEN_BAD_QUEUES] = "Invalid token claims: queues must be an array of names and prefixes",
     };
     return texts[verdict];
@@ -174,7 +174,9 @@ static enum token_verdict token_read_caller(const struct settings *settings, jso
     caller->roles = token_roles(settings, role) | token_roles(settings, roles);
     if (!token_read_subject(claims, arena, caller))
         return TOKEN_BAD_SUBJECT;
-    if (*settings->jwt_tenant_claim != '\0' && !token_read_text(tenant, arena, &caller->tenant))
+    /* An empty claim must not pass for a missing one, which lets an admin act for any tenant. */
+    if (*settings->jwt_tenant_claim != '\0' && tenant != NULL &&
+        (!token_read_text(tenant, arena, &caller->tenant) || caller->tenant.n == 0))
         return TOKEN_BAD_TENANT;
     return token_read_queues(claims, arena, caller) ? TOKEN_VALID : TOKEN_BAD_QUEUES;
 }

@@ -8,6 +8,10 @@ enum { SECRET_ADVISED_BYTES = 32 }; /* RFC 7518, section 3.2 */
 
 static bool security_check_tokens(const struct settings *settings, struct err *err)
 {
+    if (!settings->jwt_enabled && *settings->jwt_tenant_claim != '\0')
+        return err_set(
+            err,
+            "JWT_TENANT_CLAIM is set, but JWT_ENABLED is off: tenants would not be kept apart");
     if (!settings->jwt_enabled) {
         if (*settings->jwt_secret || *settings->jwt_public_key || *settings->jwt_jwks_url)
             logger_warn("settings",

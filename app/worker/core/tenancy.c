@@ -45,7 +45,7 @@ static bool tenancy_is_operator(const struct caller *caller, const struct uuid *
 bool tenancy_admit(const struct route_call *c, unsigned route_flags)
 {
     const struct caller *caller = c->caller;
-    bool on = tenancy_by_claim(c);
+    bool on = c->w->settings.tenancy_header || tenancy_by_claim(c);
     if (!on && !caller->confined)
         return true;
     struct uuid tenant = scope_default_tenant;
