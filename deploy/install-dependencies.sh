@@ -11,15 +11,18 @@ build_packages=(
     gcc
     make
     libc6-dev
+    libcurl4-openssl-dev
     libfcgi-dev
     libjson-c-dev
     libpq-dev
+    libssl-dev
     libsystemd-dev
     libxxhash-dev
     libzstd-dev
     uuid-dev
 )
 run_packages=(
+    ca-certificates
     curl
     nginx-light
     postgresql
@@ -42,6 +45,7 @@ test_packages=(
     shellcheck
     prometheus
     systemd
+    zstd
 )
 failover_packages=(
     etcd-server

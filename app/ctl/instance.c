@@ -5,6 +5,7 @@
 #include "base/logger.h"
 #include "base/settings_file.h"
 #include "base/settings_names.h"
+#include "ctl/security.h"
 
 #include <errno.h>
 #include <grp.h>
@@ -94,6 +95,9 @@ int check_command(const struct settings *settings, int argc, char **argv)
     if (argc == 2 && !settings_names_check_database(&err))
         return failed(&err);
     settings_names_check(print_warning);
+    if (!security_check_keys(settings, &err))
+        return failed(&err);
+    security_warn(settings, print_warning);
     print_database(settings->database_url);
     return CTL_OK;
 }

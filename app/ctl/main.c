@@ -4,7 +4,6 @@
 #include "ctl/ctl.h"
 #include "ctl/instance.h"
 #include "ctl/mint.h"
-#include "ctl/security.h"
 #include "ctl/tenant.h"
 
 #include <stdio.h>
@@ -49,8 +48,6 @@ static int config_command(const struct settings *settings, int argc, char **argv
 {
     if (!at_most("--markdown", argc, argv))
         return CTL_USAGE;
-    if (!security_check(settings))
-        return CTL_FAILED;
     struct buf out = {0};
     settings_describe(settings, argc == 2, &out);
     bool done = fwrite(out.p, 1, out.n, stdout) == out.n && fflush(stdout) == 0;

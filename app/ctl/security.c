@@ -1,38 +1,45 @@
-/* Finds bad key material before any worker is started. */
+/* Finds bad key material and unsafe settings before any worker is started. */
 #include "ctl/security.h"
 
 #include "auth/key_set.h"
-#include "base/logger.h"
+#include "log/cipher.h"
+
+#include <arpa/inet.h>
 
 enum { SECRET_ADVISED_BYTES = 32 }; /* RFC 7518, section 3.2 */
 
-static bool security_check_tokens(const struct settings *settings, struct err *err)
+static bool security_is_loopback(const char *address)
 {
-    if (!settings->jwt_enabled && *settings->jwt_tenant_claim != '\0')
-        return err_set(
-            err,
-            "JWT_TENANT_CLAIM is set, but JWT_ENABLED is off: tenants would not be kept apart");
-    if (!settings->jwt_enabled) {
-        if (*settings->jwt_secret || *settings->jwt_public_key || *settings->jwt_jwks_url)
-            logger_warn("settings",
-                        "a JWT key is set, but JWT_ENABLED is off: no token is checked");
-        return true;
-    }
-    if (*settings->jwt_secret != '\0' && strlen(settings->jwt_secret) < SECRET_ADVISED_BYTES)
-        logger_warn("settings",
-                    "JWT_SECRET has fewer than %d bytes and may be guessed from a token",
-                    SECRET_ADVISED_BYTES);
-    struct key_set keys;
-    bool loaded = key_set_load(&keys, settings, err);
-    key_set_free(&keys);
-    return loaded;
+    struct in_addr v4;
+    struct in6_addr v6;
+    if (inet_pton(AF_INET, address, &v4) == 1)
+        return ntohl(v4.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+    if (inet_pton(AF_INET6, address, &v6) == 1)
+        return IN6_IS_ADDR_LOOPBACK(&v6);
+    return strcmp(address, "localhost") == 0;
 }
 
-bool security_check(const struct settings *settings)
+void security_warn(const struct settings *settings, void (*warn)(const char *text))
 {
-    struct err err;
-    bool usable = security_check_tokens(settings, &err);
-    if (!usable)
-        logger_error("settings", "%s", err.text);
-    return usable;
+    if (settings->jwt_enabled) {
+        if (*settings->jwt_secret != 0 && strlen(settings->jwt_secret) < SECRET_ADVISED_BYTES)
+            warn("JWT_SECRET has fewer than 32 bytes and may be guessed from a token");
+        return;
+    }
+    if (*settings->jwt_secret || *settings->jwt_public_key || *settings->jwt_jwks_url)
+        warn("a JWT key is set, but JWT_ENABLED is off: no token is checked");
+    if (settings->nginx && !security_is_loopback(settings->bind))
+        warn("listening beyond loopback without authentication: anyone who reaches the port can "
+             "read "
+             "and delete everything. Set JWT_ENABLED=true or QUEEN_BIND=127.0.0.1");
+}
+
+bool security_check_keys(const struct settings *settings, struct err *err)
+{
+    struct key_set keys = {0};
+    struct cipher *cipher = cipher_new(settings, err);
+    bool loaded = cipher != NULL && (!settings->jwt_enabled || key_set_load(&keys, settings, err));
+    cipher_free(cipher);
+    key_set_free(&keys);
+    return loaded;
 }

@@ -1,11 +1,13 @@
-/* The part of queenctl that checks key material. */
+/* The security part of `queenctl check`. */
 #ifndef CTL_SECURITY_H
 #define CTL_SECURITY_H
 
 #include "base/settings.h"
 
-/* Loads the configured keys as a worker does, and logs what is wrong or weak. Returns false if a
- * worker would not start. */
-MUST_CHECK bool security_check(const struct settings *settings);
+/* Loads the token and encryption keys as a worker does. */
+MUST_CHECK bool security_check_keys(const struct settings *settings, struct err *err);
+
+/* Reports settings that work but are unsafe. */
+void security_warn(const struct settings *settings, void (*warn)(const char *text));
 
 #endif

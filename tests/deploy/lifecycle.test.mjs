@@ -127,8 +127,8 @@ describe('life of an instance', () => {
         await refused({ QUEEN_WORKER_SLOTS: 'many' }, /QUEEN_WORKER_SLOTS=many/);
         await refused({ FILE_BUFFER_DIR: 'spool' }, /FILE_BUFFER_DIR=spool: an absolute path/);
         await refused({ FILE_BUFFER_DIR: '/proc/spool' }, /FILE_BUFFER_DIR=.*must be able to write/);
-        await refused({ JWT_ENABLED: 'true' }, /JWT_ENABLED: there is no authentication/);
-        await refused({ QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32) }, /QUEEN_ENCRYPTION_KEY: there is no encryption/);
+        await refused({ JWT_ENABLED: 'true' }, /needs JWT_SECRET/);
+        await refused({ QUEEN_ENCRYPTION_KEY: 'ab'.repeat(31) }, /QUEEN_ENCRYPTION_KEY: a key must be 32 bytes/);
         await refused({ QUEEN_DATABASE_URL: 'postgresql://queen@127.0.0.1:1/queen' }, /QUEEN_DATABASE_URL/);
         const port = spawnSync(script, ['up'], { env: { ...process.env, QUEEN_PORT: '80' }, encoding: 'utf8' });
         const free = Number(fs.readFileSync('/proc/sys/net/ipv4/ip_unprivileged_port_start', 'utf8')) <= 80;

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
 import fs from 'node:fs';
+import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { after, test } from 'node:test';
@@ -21,6 +22,7 @@ const context = useQueen({
     env: {
         JWT_ENABLED: 'true', JWT_SECRET_FILE: secretFile, JWT_ISSUER: 'issuer', JWT_AUDIENCE: 'queen',
         JWT_SKIP_PATHS: '/api/v1/kv/open/, /api/v1/kv/one/key,/', QUEEN_CORS_ORIGINS: `https://other.example, ${ORIGIN}`,
+        QUEEN_MAX_MEMORY_MB: '64', QUEEN_ADMIT_HOLD_MS: '100',
     },
 });
 const CLAIMS = { iss: 'issuer', aud: 'queen', role: 'admin' };
@@ -110,7 +112,7 @@ test('an invalid token is refused with its reason', async () => {
         [await token({ iss: undefined }), /^Invalid token issuer$/],
         [await token({ aud: ['other'] }), /^Invalid token audience$/],
         [await token({ exp: 'never' }), /numeric exp/],
-        [await token({ sub: 'x'.repeat(1025) }), /sub .* 1024 bytes/],
+        [await token({ sub: 'x'.repeat(256) }), /sub .* 255 bytes/],
         [await token({ sub: 'a\0b' }), /sub must be text/],
         [await token({ queues: 'orders' }), /queues must be an array/],
         [await token({ queues: null }), /queues must be an array/],
@@ -149,6 +151,19 @@ test('a large body without a token is refused, and the next request is served', 
     const body = { items: [{ queue: unique(), payload: 'x'.repeat(1500000) }] };
     assert.equal((await context.queen.post('/api/v1/push', body)).status, 401);
     assert.equal((await context.queen.post('/api/v1/push', body, bearer(await token({})))).status, 201);
+});
+
+test('a body without a token takes no admission memory', async (t) => {
+    // nginx passes complete requests only, so the unfinished one is written in FastCGI records.
+    const record = (type, body) => Buffer.concat([Buffer.from([1, type, 0, 1, body.length >> 8, body.length & 255, 0, 0]), Buffer.from(body)]);
+    const parameters = Object.entries({ REQUEST_METHOD: 'POST', REQUEST_URI: '/api/v1/push', CONTENT_LENGTH: `${64 << 20}` })
+        .map(([name, value]) => String.fromCharCode(name.length, value.length) + name + value).join('');
+    const socket = net.connect(path.join(context.instance.runDir, 'worker.sock'));
+    t.after(() => socket.destroy());
+    // This exceeds the socket's buffer, so the write ends only when the worker is past the head.
+    const records = [record(1, [0, 1, 0, 0, 0, 0, 0, 0]), record(4, parameters), record(4, ''), ...Array(64).fill(record(5, Buffer.alloc(32768)))];
+    assert.ifError(await new Promise((resolve) => { socket.write(Buffer.concat(records), resolve); }));
+    assert.equal((await context.queen.post('/api/v1/push', { items: [] }, bearer(await token({})))).status, 201);
 });
 
 test('JWT_SKIP_PATHS opens exact paths and prefixes', async () => {
@@ -195,15 +210,23 @@ test('bad key material is named at start', () => {
         [{ JWT_SECRET_FILE: `${secretFile}.missing` }, /JWT_SECRET_FILE.*No such file/],
         [{ JWT_SECRET_FILE: '/dev/null' }, /JWT_SECRET_FILE.*1 to 65536 bytes/],
         [{ JWT_SECRET_FILE: secretFile, JWT_SECRET: SECRET }, /both set/],
+        [{ JWT_SECRET: SECRET, QUEEN_ENCRYPTION_KEY: 'short' }, /QUEEN_ENCRYPTION_KEY: a key must be 32 bytes/],
         [rsa('nonsense'), /must be a PEM public key/],
         [rsa(pem(weak.publicKey)), /at least 2048 bits/],
         [rsa(pem(weak.privateKey)), /holds a private key/],
         [rsa(pem(generateKeyPairSync('ed25519').publicKey)), /not a key for JWT_ALGORITHM=RS256/],
     ]) {
-        for (const [program, ...args] of [['queenctl', 'config'], ['queen-worker']]) {
+        for (const [program, ...args] of [['queenctl', 'check'], ['queen-worker']]) {
             const result = spawnSync(path.join(checkout, 'build/bin', program), args, { env: { JWT_ENABLED: 'true', ...env }, encoding: 'utf8' });
             assert.equal(result.status, 1);
             assert.match(result.stderr, message);
         }
     }
+});
+
+test('an address beyond loopback without authentication causes a warning', () => {
+    const warns = (env) => /without authentication/.test(spawnSync(path.join(checkout, 'build/bin/queenctl'), ['check'], { env }).stderr);
+    for (const QUEEN_BIND of ['', '0.0.0.0', '::', '192.0.2.1']) assert.ok(warns({ QUEEN_BIND }), QUEEN_BIND);
+    for (const QUEEN_BIND of ['127.0.0.1', '127.1.2.3', '::1', 'localhost']) assert.ok(!warns({ QUEEN_BIND }), QUEEN_BIND);
+    assert.ok(!warns({ JWT_ENABLED: 'true', JWT_SECRET: SECRET }));
 });

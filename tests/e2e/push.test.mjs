@@ -36,14 +36,14 @@ describe('push', { concurrency: 4 }, () => {
         assert.deepEqual(batch.messages.map((m) => m.id), answer.json.map((r) => r.message_id));
     });
 
-    it('ignores unknown keys, at the top and in items; data and traceId are unknown here', async () => {
+    it('ignores unknown keys, at the top and in items; data is unknown here', async () => {
         const queue = unique();
         const answer = await c.queen.post('/api/v1/push', { other: { items: 1 },
             items: [{ queue, payload: 'p', data: 'd', traceId: '0198f2c1-9a7b-7d20-8e31-4c5d6e7f8a90', transactionId: 't', nested: [{}] }] });
         assert.equal(answer.status, 201, answer.text);
         const batch = await c.queen.take(queue, ['t']);
         assert.equal(batch.messages[0].data, 'p');
-        assert.equal(batch.messages[0].traceId, null);
+        assert.equal(batch.messages[0].traceId, '0198f2c1-9a7b-7d20-8e31-4c5d6e7f8a90');
         assert.equal(batch.messages[0].producerSub, null);
     });
 
