@@ -7,6 +7,14 @@
 #include <string.h>
 #include <strings.h>
 
+static struct buf authorization; /* a header line, or empty */
+
+void client_set_token(const char *token)
+{
+    if (token != NULL)
+        buf_printf(&authorization, "Authorization: Bearer %s\r\n", token);
+}
+
 void client_send(struct client *c, const char *method, struct slice target, struct slice body,
                  uint64_t due_us)
 {
@@ -17,6 +25,7 @@ void client_send(struct client *c, const char *method, struct slice target, stru
     buf_putc(out, ' ');
     buf_put_slice(out, target);
     BUF_PUT_LITERAL(out, " HTTP/1.1\r\nHost: bench\r\n");
+    buf_put_slice(out, buf_slice(&authorization));
     if (body.n > 0 || strcmp(method, "POST") == 0) {
         BUF_PUT_LITERAL(out, "Content-Type: application/json\r\nContent-Length: ");
         buf_put_int(out, (int64_t)body.n);

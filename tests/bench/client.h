@@ -13,6 +13,9 @@ struct client {
     void *owner;
 };
 
+/* The bearer token that all clients send; NULL = none. */
+void client_set_token(const char *token);
+
 void client_init(struct client *c, struct loop *loop, const struct sockaddr_in *address,
                  void (*answered)(struct client *, int, struct slice), void *owner);
 /* Sends a request; the answer comes to answered(). body may be empty. due_us: the time the latency

@@ -1,5 +1,6 @@
 /* The load generator's scenarios. One process, one thread, one core (--cpu). */
 #include "bench.h"
+#include "client.h"
 #include "options.h"
 #include "window.h"
 
@@ -17,6 +18,7 @@ static _Noreturn void usage(void)
     fprintf(stderr, "usage: loadgen --scenario NAME [options]\n"
                     "  --port N          nginx on 127.0.0.1 (6632)\n" OPTIONS_HELP
                     "  --second-port N   another host, for half of the producers and for remote\n"
+                    "  --token T         bearer token of every request\n"
                     "  --partitions N    spread in a queue (1)\n"
                     "  --spread N        partitions that the messages of one push go to (1)\n"
                     "  --rate R          messages a second, open loop; 0 = closed loop (0)\n"
@@ -37,6 +39,7 @@ int main(int argc, char **argv)
     struct window window;
     const struct scenario *s = NULL;
     options_read(&o, b, argc, argv, usage);
+    client_set_token(o.token);
     for (size_t i = 0; b->scenario != NULL && i < sizeof scenarios / sizeof *scenarios; i++)
         if (strcmp(b->scenario, scenarios[i]->name) == 0)
             s = scenarios[i];

@@ -65,6 +65,7 @@ static void options_parse(struct options *o, int argc, char **argv, void (*usage
     const struct option_field fields[] = {
         {"port", OPTION_INT, &o->port},
         {"second-port", OPTION_INT, &o->second_port},
+        {"token", OPTION_TEXT, &o->token},
         {"scenario", OPTION_TEXT, &b->scenario},
         {"connections", OPTION_INT, &b->connections},
         {"messages", OPTION_INT, &b->messages},
