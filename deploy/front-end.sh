@@ -7,7 +7,7 @@
 #   reload  after check: puts that configuration to use, if it differs
 set -euo pipefail
 PATH=$PATH:/usr/sbin:/sbin
-templates=${0%/*}/nginx
+templates=$(realpath "${0%/*}/nginx")
 run=$QUEEN_RUN_DIR
 staging=$run/nginx/next
 port=${QUEEN_PORT:-6632} bind=${QUEEN_BIND:-}
@@ -74,7 +74,7 @@ render() {
     find_features
     [[ $bind != *:* ]] || listen="[$bind]:$port"
     [ -z "$certificate" ] || checksum=$(cksum <"$certificate")
-    mkdir -p "$1/nginx" "$run/log"
+    mkdir -p "$1/nginx" "$run/log" "$run/log"
     sed -e "$(printf 's/^@%s?//;' "${features[@]}")" -e '/^@[A-Z0-9_]*?/d' \
         -e "s|@RUN@|$run|g; s|@PORT@|$port|g; s|@LISTEN@|$listen|g; s|@NOFILE@|$nofile|g; s|@CONNECTIONS@|$connections|g" \
         -e "s|@REQUESTS@|${QUEEN_FRONT_MAX_REQUESTS:-$requests}|g; s|@MAX_BODY@|$body|g; s|@READ_TIMEOUT@|$timeout|g" \

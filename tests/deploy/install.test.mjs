@@ -28,6 +28,17 @@ describe('an installed Queen', { timeout: 300000 }, () => {
         assert.match(await make('V=1', ...target), /-Wall .* app\/wire\/hex\.c/);
     });
 
+    it('running needs no test tools, and the package declares every library that the build needs', async () => {
+        // With an empty package database, an ordinary user is told what is missing.
+        const options = { env: { ...env, DPKG_ADMINDIR: prefix }, cwd: '/', encoding: 'utf8', ...await asUser('nobody') };
+        const input = fs.readFileSync(`${checkout}/deploy/install-dependencies.sh`);
+        const missing = (purpose) => spawnSync('bash', ['-s', purpose], { ...options, input }).stderr;
+        assert.match(missing('test'), /cmocka.*pgtap/);
+        assert.doesNotMatch(missing('run'), /cmocka|pgtap/);
+        const declared = fs.readFileSync(`${checkout}/deploy/debian/control`, 'utf8');
+        assert.deepEqual(missing('run').match(/\S+-dev/g).filter((name) => name !== 'libc6-dev' && !declared.includes(name)), []);
+    });
+
     it('DESTDIR stays out of the files, and a second install keeps the settings', async () => {
         const stage = `${prefix}/stage`;
         fs.mkdirSync(`${stage}/etc/queen`, { recursive: true });

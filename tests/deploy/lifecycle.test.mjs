@@ -414,6 +414,7 @@ describe('life of an instance', () => {
         try {
             await run(script, ['up'], { env });
             const where = fs.readFileSync(path.join(place, 'where'), 'utf8').trim();
+            assert.equal(path.dirname(where), '/var/lib/queen-instances');
             assert.match(await run(script, ['status'], { env }), new RegExp(`healthy: .*${where}`));
             await run(script, ['down'], { env });
             assert.deepEqual(processes(where), []);

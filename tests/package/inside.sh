@@ -36,7 +36,12 @@ push kept
 echo '== upgrade under a parked poll'
 consume parked &
 poll=$!
-dpkg -i /next.deb
+until [[ $(curl -fsS http://127.0.0.1:6632/metrics/prometheus) == *'queen_parked_long_polls 1'* ]]; do
+    kill -0 $poll
+    sleep 0.1
+done
+output=$(dpkg -i /next.deb)
+[[ $output == *reloaded* && $output != *'nginx: new configuration'* ]]
 push parked
 wait $poll
 grep -qx QUEEN_WORKERS=2 /etc/queen/queen.env
