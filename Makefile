@@ -45,6 +45,7 @@ help:
 	@echo 'make test         the linters and all tests; make check: a quick selection'
 	@echo '  unit, unit-sanitize, test-sql, test-deploy, test-e2e, test-instances, test-chaos: each alone'
 	@echo 'make soak         the model test of push, pop and ack at length, from a new seed'
+	@echo 'make test-failover  a Patroni cluster whose primary is switched over, killed and frozen under load'
 	@echo 'make bench-smoke  a ten-second run, one line of figures; make bench: all scenarios, to docs/performance.md'
 	@echo 'make all          build only; V=1 shows every command'
 	@echo 'make deps         install what is missing (root), or say what is missing'
