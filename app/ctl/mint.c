@@ -4,6 +4,7 @@
 #include "auth/jose.h"
 #include "auth/token.h"
 #include "base/logger.h"
+#include "base/uuid.h"
 #include "ctl/ctl.h"
 
 #include <getopt.h>
@@ -90,8 +91,9 @@ static bool mint_claims(const struct settings *settings, int argc, char **argv, 
                 return false;
             break;
         case 't':
-            if (*settings->jwt_tenant_claim == '\0' || *optarg == '\0')
-                return err_set(err, "--tenant needs a value and the setting JWT_TENANT_CLAIM");
+            if (*settings->jwt_tenant_claim == '\0' ||
+                !uuid_read(slice_of(optarg), &(struct uuid){0}))
+                return err_set(err, "--tenant needs a UUID and the setting JWT_TENANT_CLAIM");
             mint_set_text(claims, settings->jwt_tenant_claim, optarg);
             break;
         default:

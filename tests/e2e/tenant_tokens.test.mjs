@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { before, describe, it } from 'node:test';
+import { startInstance } from './lib/instance.mjs';
 import { assertError, unique, useQueen } from './lib/queen.mjs';
 import {
     ack, assertApart, byQueue, byTenant, caller, item, measure, methodOf, onlyReads, populate, put, sendChanged, sendTo, snapshot, spanning,
@@ -92,6 +93,17 @@ describe('the tenant claim', () => {
         await assertApart('GET api/v1/dlq', own, [other]);
         await assertApart('GET api/v1/dlq', { ...own, ...await holder(c, { org, queues: ['shop.*'] }) }, [other]);
         assert.equal((await letters({ org, queues: ['else'] })).json.total, 0);
+    });
+
+    it('is minted by queenctl from a UUID only', async () => {
+        const mint = (id) => c.instance.queenctl('token', '--role', 'read-only', '--tenant', id);
+        assert.equal((await letters({}, { authorization: `Bearer ${(await mint(org)).trim()}` })).json.messages[0].id, own.letterId);
+        await assert.rejects(mint('acme'), /--tenant needs a UUID/);
+    });
+
+    it('stops the start without authentication', async () => {
+        const started = startInstance({ env: { JWT_TENANT_CLAIM: 'org' } });
+        await assert.rejects(started.then((instance) => instance.stop()), /JWT_ENABLED is off/);
     });
 
     it('cannot be overridden by the header', async () => {

@@ -87,6 +87,16 @@ describe('tenants', () => {
         assert.equal(await counter('ack_registry_hits'), hits + 1);
     });
 
+    it('checks each ack when those of several tenants share a commit', async () => {
+        const w = await populate(tenant());
+        const { messages } = await w.ok('GET', `/api/v1/pop/queue/${w.queue}?batch=3`);
+        for (const { transactionId, partitionId, leaseId } of messages) {
+            const senders = [named, unnamed, w, named, unnamed];
+            const answers = await Promise.all(senders.map((who) => who.ok('POST', '/api/v1/ack', { transactionId, partitionId, leaseId })));
+            assert.deepEqual(answers.map(([r]) => r.success), senders.map((who) => who === w));
+        }
+    });
+
     it('deduplicates within a tenant only', async () => {
         for (const who of [tenant(), tenant(), unnamed]) {
             for (const status of ['queued', 'duplicate']) assert.equal((await push(who, 'dedup', 1))[0].status, status);
