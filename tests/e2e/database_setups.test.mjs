@@ -24,8 +24,8 @@ describe('database set-ups', () => {
         return databaseUrl([through], { database });
     }
 
-    async function withBroker(url, body) {
-        const instance = await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL: url } });
+    async function withBroker(url, body, env = {}) {
+        const instance = await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL: url, ...env } });
         const queen = new Queen(instance);
         try {
             await body(queen, instance);
@@ -74,7 +74,12 @@ describe('database set-ups', () => {
             await endSessions('pooled');
             await queen.push('q', ['a', 'b']);
             await (await queen.take('q', ['a', 'b'], { batch: 2 })).complete();
-        });
+
+            // The tenant is a setting of the transaction too.
+            const queues = async (headers) => (await queen.get('/api/v1/resources/queues', { headers })).json.queues.length;
+            assert.equal(await queues({ 'x-queen-tenant': '11111111-1111-4111-8111-111111111111' }), 0);
+            assert.equal(await queues({}), 2);
+        }, { QUEEN_TENANCY_HEADER: 'true' });
     });
 
     it('leaves a foreign schema queen untouched', async () => {
