@@ -8,7 +8,7 @@
 
 enum { SECRET_ADVISED_BYTES = 32 }; /* RFC 7518, section 3.2 */
 
-static bool security_is_loopback(const char *address)
+bool security_is_loopback(const char *address)
 {
     struct in_addr v4;
     struct in6_addr v6;

@@ -10,4 +10,7 @@ MUST_CHECK bool security_check_keys(const struct settings *settings, struct err 
 /* Reports settings that work but are unsafe. */
 void security_warn(const struct settings *settings, void (*warn)(const char *text));
 
+/* Whether a value of QUEEN_BIND can be reached from this host only. */
+bool security_is_loopback(const char *address);
+
 #endif

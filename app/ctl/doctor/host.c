@@ -1,6 +1,7 @@
 /* The checks of this host: processes, file limits, the socket, disk space and the port. */
 #include "ctl/doctor/host.h"
 
+#include "ctl/security.h"
 #include "shm/liveness.h"
 
 #include <errno.h>
@@ -162,12 +163,6 @@ static void disk_check(struct findings *f, const struct settings *s, const char 
             full ? ". Free or add space to stay below QUEEN_DISK_HIGH_PCT." : "");
 }
 
-static bool is_loopback(const char *address)
-{
-    return strncmp(address, "127.", 4) == 0 || strcmp(address, "localhost") == 0 ||
-           strcmp(address, "::1") == 0 || strcmp(address, "[::1]") == 0;
-}
-
 static void authentication_check(struct findings *f, const struct settings *s)
 {
     f->check = "authentication";
@@ -176,7 +171,7 @@ static void authentication_check(struct findings *f, const struct settings *s)
     else if (!s->nginx)
         finding(f, SEVERITY_WARNING,
                 "off. Set JWT_ENABLED=true, unless your nginx restricts access.");
-    else if (is_loopback(s->bind))
+    else if (security_is_loopback(s->bind))
         finding(f, SEVERITY_OK, "off, and port %s is on loopback only", s->port);
     else
         finding(f, SEVERITY_WARNING,
