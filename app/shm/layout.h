@@ -46,6 +46,7 @@ struct slot_table {
 
 struct turn_cell {
     _Atomic uint32_t owner;   /* slot index + 1; 0 = nobody */
+    _Atomic uint32_t last;    /* see turn_alternates(); as owner */
     _Atomic uint64_t waiting; /* see turn_end() */
 };
 

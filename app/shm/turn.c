@@ -41,3 +41,9 @@ uint64_t turn_end(struct shm *shm, uint64_t partition, const struct slot *slot)
         atomic_fetch_or(&cell->waiting, slot_bit(slot));
     return others;
 }
+
+bool turn_alternates(struct shm *shm, unsigned kind, const struct slot *slot)
+{
+    uint32_t me = slot->index + 1, last = atomic_exchange(&turn_cell(shm, kind)->last, me);
+    return last != 0 && last != me;
+}

@@ -15,4 +15,8 @@ void turn_seize(struct shm *shm, uint64_t partition, const struct slot *slot);
  * one of them is next, and the caller waits like them. */
 MUST_CHECK uint64_t turn_end(struct shm *shm, uint64_t partition, const struct slot *slot);
 
+/* Records that this worker did some kind of work. True when another worker did it last. Takes no
+ * turn. */
+MUST_CHECK bool turn_alternates(struct shm *shm, unsigned kind, const struct slot *slot);
+
 #endif

@@ -13,7 +13,11 @@ struct fuse {
     struct loop_task *task; /* fires the next statement */
     struct loop_timer overlap_timer;
     unsigned in_flight;
-    uint64_t fired_at_ms;
+    uint64_t fired_at_ms, fired_at_us;
+    /* See fuse_gather(). */
+    uint64_t gather_until_us;
+    size_t usual;    /* the largest recent statement, in requests */
+    size_t expected; /* arrivals that end the wait */
 };
 
 void fuse_init(struct fuse *f, struct worker *w, struct pg_lane **lane, struct loop_task *task);
@@ -25,5 +29,14 @@ void fuse_ask(struct fuse *f);
 void fuse_fired(struct fuse *f);
 /* A statement counted by fuse_fired() is over, retries included. */
 void fuse_ended(struct fuse *f);
+
+enum fuse_kind { FUSE_PUSH, FUSE_CLAIM };
+
+/* A statement has served this many requests. While several workers share a load, each sees only a
+ * part of it and would commit that more often. The next statement then waits until the usual number
+ * of requests has arrived, at most twice as long as this one took. A lone worker, a light load and
+ * a large batch never wait. */
+void fuse_gather(struct fuse *f, enum fuse_kind kind, size_t requests);
+void fuse_arrived(struct fuse *f, size_t requests);
 
 #endif

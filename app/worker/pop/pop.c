@@ -38,6 +38,7 @@ void pop_call_queue(struct pop_call *call, struct pop_line *line, bool first)
 {
     call->state = POP_QUEUED;
     call->line = line;
+    fuse_arrived(&line->fuse, 1);
     if (first)
         TAILQ_INSERT_HEAD(&line->calls, call, link);
     else

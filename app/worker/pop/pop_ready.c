@@ -327,6 +327,7 @@ static void claim_done(struct pg_job *job, const struct pg_outcome *outcome)
     struct pop_line *line = &claim->engine->named;
     const PGresult *r = outcome->result;
     int row = 0, rows = r == NULL ? 0 : PQntuples(r);
+    fuse_gather(&line->fuse, FUSE_CLAIM, claim->count);
     fuse_ended(&line->fuse);
     ready_fire(&line->fire_task); /* PostgreSQL works on the next claims while these are answered */
     if (outcome->status == PG_DONE)

@@ -322,6 +322,10 @@ static void push_flush_verdicts(struct push_flush *flush, const PGresult *r)
     WORKER_COUNT(w, push_fused, flush->count);
     size_t count = flush->known ? push_known_verdicts(flush, r, stored)
                                 : push_search_verdicts(flush, r, stored);
+    size_t messages = 0;
+    for (size_t i = 0; i < count; i++)
+        messages += stored[i]->count;
+    fuse_gather(push_fuse(w), FUSE_PUSH, messages);
     push_flush_free(flush);
     push_fusion_fire(w); /* PostgreSQL works on the next flush while these are answered */
     if (handover != NULL)

@@ -189,6 +189,7 @@ static void fusion_add_part(struct worker *w, const struct push_group *group)
         TAILQ_INSERT_TAIL(&p->waiting, s, link);
     }
     push_segment_append(s, group->items, group->count);
+    fuse_arrived(&fusion->fuse, group->count);
     s->bytes += group->bytes;
     fusion->waiting_bytes += group->bytes;
     push_partition_ready(fusion, p);
