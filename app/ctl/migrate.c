@@ -5,7 +5,7 @@
 #include "ctl/ctl.h"
 
 #include "base/logger.h"
-#include "ctl/doctor/database.h"
+#include "ctl/doctor_database.h"
 #include "ctl/sql.h"
 #include "ctl/sql_files.h"
 

@@ -3,7 +3,7 @@
 #define CTL_DOCTOR_DATABASE_H
 
 #include "base/settings.h"
-#include "ctl/doctor/findings.h"
+#include "ctl/doctor_findings.h"
 
 #include <libpq-fe.h>
 

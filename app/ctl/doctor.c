@@ -1,7 +1,7 @@
 /* queenctl doctor: runs the checks of the host and of the database. */
 #include "ctl/ctl.h"
-#include "ctl/doctor/database.h"
-#include "ctl/doctor/host.h"
+#include "ctl/doctor_database.h"
+#include "ctl/doctor_host.h"
 
 #include <stdio.h>
 #include <string.h>

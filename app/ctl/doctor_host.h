@@ -3,7 +3,7 @@
 #define CTL_DOCTOR_HOST_H
 
 #include "base/settings.h"
-#include "ctl/doctor/findings.h"
+#include "ctl/doctor_findings.h"
 
 /* Returns the number of workers that run. */
 int doctor_host(struct findings *f, const struct settings *s);

@@ -1,5 +1,5 @@
 /* The checks of this host: processes, file limits, the socket, disk space and the port. */
-#include "ctl/doctor/host.h"
+#include "ctl/doctor_host.h"
 
 #include "ctl/security.h"
 #include "shm/liveness.h"

@@ -1,5 +1,5 @@
 /* Prints the findings of queenctl doctor. */
-#include "ctl/doctor/findings.h"
+#include "ctl/doctor_findings.h"
 
 #include <ctype.h>
 #include <stdarg.h>

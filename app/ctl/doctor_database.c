@@ -1,5 +1,5 @@
 /* The checks of the database: schema, durability, connections, pooler, standbys, transactions. */
-#include "ctl/doctor/database.h"
+#include "ctl/doctor_database.h"
 
 #include "ctl/ctl.h"
 #include "ctl/sql.h"
