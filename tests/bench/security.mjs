@@ -2,6 +2,7 @@
 // The instances take turns, and each ratio is the median of its rounds. QUEEN_BENCH_SECONDS sets the
 // length of a push run and QUEEN_BENCH_ROUNDS the number of rounds.
 import { generateKeyPairSync, randomBytes, randomUUID } from 'node:crypto';
+import { fileURLToPath } from 'node:url';
 import { sign } from '../e2e/lib/tokens.mjs';
 import { configure, measure, onInstance } from './measure.mjs';
 import { line, round, target } from './report.mjs';
@@ -51,4 +52,6 @@ function withInstances(started) {
     return onInstance({ env: variants[started.length].env }, (instance) => withInstances([...started, instance]));
 }
 
-await withInstances([]);
+export const security = () => withInstances([]);
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) await security();

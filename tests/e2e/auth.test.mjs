@@ -22,7 +22,7 @@ const context = useQueen({
     env: {
         JWT_ENABLED: 'true', JWT_SECRET_FILE: secretFile, JWT_ISSUER: 'issuer', JWT_AUDIENCE: 'queen',
         JWT_SKIP_PATHS: '/api/v1/kv/open/, /api/v1/kv/one/key,/', QUEEN_CORS_ORIGINS: `https://other.example, ${ORIGIN}`,
-        QUEEN_MAX_MEMORY_MB: '64', QUEEN_ADMIT_HOLD_MS: '100',
+        QUEEN_WORKER_MEMORY_MB: '64', QUEEN_ADMIT_HOLD_MS: '100',
     },
 });
 const CLAIMS = { iss: 'issuer', aud: 'queen', role: 'admin' };
