@@ -2,6 +2,7 @@
 #include "worker/pop/pop.h"
 
 #include "shm/maintenance.h"
+#include "worker/pop/pop_exhausted.h"
 #include "worker/pop/pop_settle.h"
 
 #include <stdlib.h>
@@ -207,8 +208,18 @@ void pop_call_failed(struct pop_call *call)
     pop_answer_unavailable(call);
 }
 
+static void pop_call_search_again(struct pop_call *call)
+{
+    pop_call_again(call, &call->w->pop->searched);
+}
+
 void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int last)
 {
+    if (pg_get_int4(r, first, POP_TAKE) == 0) {
+        pop_exhausted_file(call, r, first, first + 1 == last ? pop_call_search_again : NULL);
+        if (++first == last)
+            return;
+    }
     call->state = POP_IDLE;
     if (call->set != NULL)
         pop_park_served(call->set);

@@ -49,6 +49,8 @@ declare
     v_new bigint;
     v_lists jsonb;
     v_dead jsonb;
+    v_queue queen.queues;    -- read only for a failure
+    v_pause interval := '0';
     v_limit int;
     v_dlq_on boolean;
     v_lease_free boolean := false;
@@ -74,10 +76,7 @@ begin
         v_cursor := v_row.released_from - 1;
     end if;
 
-    select p.txns_start, q.retry_limit, q.dead_letter_queue or q.dlq_after_max_retries
-    into v_start, v_limit, v_dlq_on
-    from queen.log_partitions p join queen.queues q on q.id = p.queue_id
-    where p.id = p_partition_id;
+    select p.txns_start into v_start from queen.log_partitions p where p.id = p_partition_id;
     v_low := greatest(v_cursor + 1, v_start);
     v_high := case when v_repeat then v_row.released_end when v_live then v_row.batch_end end;
     if v_row.lease_conflated then
@@ -173,11 +172,20 @@ begin
     if v_signal is not null and (v_row.batch_end is null or v_off > v_row.batch_end) then
         v_signal := null;    -- nothing is leased there: it changes nothing
     end if;
+    if v_signal in ('failed', 'dlq') then
+        select q.* into v_queue
+        from queen.log_partitions p join queen.queues q on q.id = p.queue_id
+        where p.id = p_partition_id;
+        v_limit := v_queue.retry_limit;
+        v_dlq_on := v_queue.dead_letter_queue or v_queue.dlq_after_max_retries;
+        v_row.batch_retry_count := queen.retry_budget_used_v1(v_queue, v_row, v_off);
+        v_row.failed_offset := v_off;
+    end if;
 
     if v_signal = 'dlq' or (v_signal = 'failed' and v_row.batch_retry_count >= v_limit and v_dlq_on) then
         update queen.log_consumers c
         set committed = v_new, total_consumed = c.total_consumed + v_new - v_row.committed,
-            handoff_from = v_row.committed + 1
+            handoff_from = v_row.committed + 1, batch_retry_count = v_row.batch_retry_count
         where c.partition_id = p_partition_id and c.consumer_group = p_group;
         return v_result || jsonb_build_object('dlq', true, 'off', v_off, 'dlqHashes', v_dead);
     end if;
@@ -186,6 +194,7 @@ begin
     if v_signal = 'failed' and v_row.batch_retry_count < v_limit then
         v_lease_free := true;
         v_retry := v_row.batch_retry_count + 1;
+        v_pause := queen.retry_pause_v1(v_queue, v_retry);
     elsif v_signal = 'failed' then
         v_lease_free := true;
         v_retry := 0;
@@ -213,13 +222,13 @@ begin
     end if;
     update queen.log_consumers c
     set committed = v_new, total_consumed = c.total_consumed + v_new - v_row.committed,
-        batch_retry_count = v_retry,
+        batch_retry_count = v_retry, failed_offset = v_row.failed_offset,
         attempt_offset = case when v_signal is null or v_signal = 'dropped' then null else c.attempt_offset end,
         attempt_count = case when v_signal is null or v_signal = 'dropped' then 0 else c.attempt_count end,
         batch_end = null, worker_id = null, lease_expires_at = null, lease_acquired_at = null,
         released_worker = nullif(p_worker, ''), released_from = v_row.committed + 1,
         released_end = greatest(v_row.batch_end, v_new), released_signal = v_signal, released_offset = v_off,
-        released_upto = v_new, released_at = v_now, handoff_from = null
+        released_upto = v_new, released_at = v_now + v_pause, handoff_from = null
     where c.partition_id = p_partition_id and c.consumer_group = p_group;
     return v_result || jsonb_build_object('leaseReleased', true);
 end

@@ -22,6 +22,7 @@ declare
     v_new jsonb;
     v_spec record;
     v_value jsonb;
+    v_type text;
     v_id uuid;
 begin
     if v_mode not in ('merge', 'replace') then
@@ -48,15 +49,20 @@ begin
         if v_value is null or v_value = 'null' then
             v_value := v_spec.default_value;
         end if;
+        v_type := jsonb_typeof(v_spec.default_value);
+        if v_type = 'null' and v_value <> 'null' then
+            perform queen.configure_choice_v1(v_spec.option, v_value);
+            v_type := case when v_spec.high > 0 then 'number' else jsonb_typeof(v_value) end;
+        end if;
         -- Clients also send numbers and booleans as text, and 0 and 1 for booleans.
-        if jsonb_typeof(v_spec.default_value) = 'number' and v_value #>> '{}' ~ '^-?[0-9]{1,18}$' then
+        if v_type = 'number' and v_value #>> '{}' ~ '^-?[0-9]{1,18}$' then
             v_value := to_jsonb((v_value #>> '{}')::bigint);
-        elsif jsonb_typeof(v_spec.default_value) = 'boolean'
+        elsif v_type = 'boolean'
               and lower(v_value #>> '{}') in ('true', 'false', 'yes', 'no', 'on', 'off', '1', '0') then
             v_value := to_jsonb((v_value #>> '{}')::boolean);
         end if;
-        if jsonb_typeof(v_value) <> jsonb_typeof(v_spec.default_value) then
-            raise exception '% must be a %, found %', v_spec.option, jsonb_typeof(v_spec.default_value),
+        if jsonb_typeof(v_value) <> v_type then
+            raise exception '% must be a %, found %', v_spec.option, v_type,
                 left(v_value::text, 64) using errcode = '22023';
         end if;
         if jsonb_typeof(v_value) = 'number' then
@@ -85,12 +91,14 @@ begin
     set (namespace, task, lease_time, retry_limit, retry_delay, dead_letter_queue, dlq_after_max_retries,
          delayed_processing, window_buffer, min_pop_wait_time, retention_enabled, retention_seconds,
          completed_retention_seconds, max_wait_time_seconds, encryption_enabled, dedup_window_seconds,
-         priority, ttl, max_size, retention_sink_hold, retention_sink_hold_max_seconds)
+         priority, ttl, max_size, retention_sink_hold, retention_sink_hold_max_seconds,
+         enforce, retry_scope, retry_backoff, retry_delay_max, max_deliveries)
         = (select n.namespace, n.task, n.lease_time, n.retry_limit, n.retry_delay, n.dead_letter_queue,
                   n.dlq_after_max_retries, n.delayed_processing, n.window_buffer, n.min_pop_wait_time,
                   n.retention_enabled, n.retention_seconds, n.completed_retention_seconds,
                   n.max_wait_time_seconds, n.encryption_enabled, n.dedup_window_seconds, n.priority, n.ttl,
-                  n.max_size, n.retention_sink_hold, n.retention_sink_hold_max_seconds
+                  n.max_size, n.retention_sink_hold, n.retention_sink_hold_max_seconds,
+                  n.enforce, n.retry_scope, n.retry_backoff, n.retry_delay_max, n.max_deliveries
            from jsonb_populate_record(null::queen.queues, v_new) as n)
     where q.id = v_id;
 
@@ -100,6 +108,6 @@ begin
                               'storage', 'segments',
                               'options', (select jsonb_object_agg(s.option, v_new -> s.col)
                                           from queen.queue_options_v1() as s
-                                          where s.option not in ('namespace', 'task')));
+                                          where s.option not in ('namespace', 'task') and v_new -> s.col <> 'null'));
 end
 $$;

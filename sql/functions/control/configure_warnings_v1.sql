@@ -15,7 +15,9 @@ as $$
                               else p_body - 'mode' - 'options' end) as sent
     left join queen.queue_options_v1() as spec on spec.option = sent.key
     cross join lateral (
-        select case when jsonb_typeof(spec.default_value) = 'number' then sent.value::numeric end as number
+        select case when jsonb_typeof(spec.default_value) = 'number' then sent.value::numeric end as number,
+               case when sent.key in ('priority', 'maxSize') then sent.key
+                    when sent.key in ('retryDelay', 'retryBackoff', 'retryDelayMax') then 'retryDelay' end as needs
     ) as n
     cross join lateral (
         select case
@@ -29,8 +31,11 @@ as $$
             when n.number > spec.high then
                 format('%s %s was lowered to the maximum, %s', sent.key, n.number, spec.high)
             when p_stored -> sent.key in (spec.default_value, '0') then null
-            when sent.key in ('priority', 'ttl', 'maxSize', 'retryDelay', 'retentionSinkHold',
-                              'retentionSinkHoldMaxSeconds') then
+            when n.needs is not null and not queen.options_enforce_v1(p_stored, n.needs) then
+                format('option %s has no effect until enforce lists %s', sent.key, n.needs)
+            when sent.key = 'ttl' then
+                'option ttl is stored but has no effect; maxWaitTimeSeconds deletes old messages'
+            when sent.key in ('retentionSinkHold', 'retentionSinkHoldMaxSeconds') then
                 format('option %s is stored but has no effect', sent.key)
             when sent.key in ('retentionSeconds', 'completedRetentionSeconds')
                  and p_stored -> 'retentionEnabled' = 'false' then

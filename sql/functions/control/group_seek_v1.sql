@@ -52,7 +52,7 @@ begin
                          when p.oldest_live_at >= v_moment then p.log_start - 1
                          else queen.log_offset_at_v1(p.id, v_moment) end,
         batch_end = null, worker_id = null, lease_expires_at = null, lease_acquired_at = null,
-        batch_retry_count = 0, attempt_offset = null, attempt_count = 0, handoff_from = null,
+        batch_retry_count = 0, attempt_offset = null, attempt_count = 0, handoff_from = null, expiries = null,
         released_at = clock_timestamp()
     from queen.log_partitions p
     where p.id = c.partition_id and c.partition_id = any (v_ids) and c.consumer_group = p_group;

@@ -2,6 +2,8 @@
 --
 -- Returns:    per option one row; refuse: a value outside the range or the pattern is an error, else a
 --             number is clamped into the range. The default's JSON type is the option's type.
+--             An option whose default is null is a number or a choice (configure_choice_v1), and is
+--             reported only when set.
 -- Tables:     none
 -- Locks:      none
 create or replace function queen.queue_options_v1()
@@ -14,6 +16,11 @@ as $$
         ('leaseTime', 'lease_time', '300', 1, 2147483647, false),
         ('retryLimit', 'retry_limit', '3', 0, 2147483647, false),
         ('retryDelay', 'retry_delay', '1000', 0, 2147483647, false),
+        ('retryBackoff', 'retry_backoff', 'null', 1, 100, true),
+        ('retryDelayMax', 'retry_delay_max', 'null', 1, 2147483647, true),
+        ('retryScope', 'retry_scope', 'null', 0, 0, true),
+        ('maxDeliveries', 'max_deliveries', 'null', 0, 1000000, true),
+        ('enforce', 'enforce', 'null', 0, 0, true),
         ('deadLetterQueue', 'dead_letter_queue', 'true', 0, 0, false),
         ('dlqAfterMaxRetries', 'dlq_after_max_retries', 'true', 0, 0, false),
         ('delayedProcessing', 'delayed_processing', '0', 0, 2147483647, false),

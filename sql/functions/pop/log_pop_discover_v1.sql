@@ -3,7 +3,7 @@
 -- Parameters: p_namespace, p_task  '' = any; the rest as log_pop_multi_v1
 -- Returns:    as log_pop_multi_v1, claim = 1; conflation is NULL when the policies of the queues differ
 -- Algorithm:  registers the group on each matching queue, then claims as log_pop_multi_v1 does, from the
---             partitions of all of them, oldest claimable first. Each queue is served by the group's
+--             partitions of all of them, by priority, then oldest claimable first. Each queue is served by the group's
 --             policy there; when all of them conflate, the number of partitions is the only limit.
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments, log_consumers
 -- Locks, in order: those of log_group_register_v1, then log_consumers FOR UPDATE SKIP LOCKED.
@@ -29,6 +29,7 @@ as $$
 declare
     c_soon constant int := 20;      -- ms
     v_ids uuid[];
+    v_ranked boolean;
     v_known uuid[];
     v_partitions uuid[];
     v_newest_queues uuid[];
@@ -38,7 +39,8 @@ declare
     v_max_partitions int := p_max_partitions;
     v_served boolean := false;
 begin
-    select array_agg(q.id) into v_ids
+    select array_agg(q.id), bool_or(q.priority <> 0 and queen.queue_enforces_v1(q.enforce, 'priority'))
+    into v_ids, v_ranked
     from queen.queues q
     where (p_namespace = '' or q.namespace = p_namespace) and (p_task = '' or q.task = p_task) and queen.scope_has_v1(q.name);
     if v_ids is not null then
@@ -56,9 +58,13 @@ begin
             v_budget := 2147483647;
             v_max_partitions := coalesce(p_width, 1);
         end if;
-        select array_agg(t.partition_id) into v_partitions
-        from queen.log_pop_take_v1(array(select 1 from unnest(v_known)), v_known, array[null::text],
-                                   array[p_group], array[1], array[v_budget], array[v_max_partitions]) as t;
+        if v_ranked then
+            v_partitions := queen.log_pop_take_ranked_v1(v_known, p_group, v_budget, v_max_partitions);
+        else
+            select array_agg(t.partition_id) into v_partitions
+            from queen.log_pop_take_v1(array(select 1 from unnest(v_known)), v_known, array[null::text],
+                                       array[p_group], array[1], array[v_budget], array[v_max_partitions]) as t;
+        end if;
         if v_newest_queues is not null then
             select array_agg(p.id order by u.ord) filter (where p.queue_id <> all (v_newest_queues)),
                    array_agg(p.id order by u.ord) filter (where p.queue_id = any (v_newest_queues))

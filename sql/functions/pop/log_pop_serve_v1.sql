@@ -13,6 +13,8 @@
 --             are checked again, for the cursor may have moved before it was locked. Then, in the same
 --             statement: autoAck commits what is delivered, else the batch is leased. A delivery from the
 --             same start as the last one is the next attempt.
+--             A message that maxDeliveries isolates (lease_expiries_v1) counts as the whole budget, and is served
+--             only as the first of its claim. An exhausted one is leased with take = 0, for log_dlq_exhausted_v1.
 --             A row that is locked here is read as it is then, all else as it was when the statement began:
 --             what was pushed in between is not in the batch, nor counted by `more`.
 -- Tables:     queues, log_partitions, log_segments (read), log_consumers (update)
@@ -46,16 +48,20 @@ begin
                     else q.lease_time end as lease_seconds,
                make_interval(secs => q.delayed_processing) as delay,
                greatest(c.committed + 1, h.base_offset) as wanted, h.base_offset as head,
-               c.attempt_offset, c.attempt_count
+               c.attempt_offset, c.attempt_count,
+               case when coalesce(c.batch_end, (c.expiries).head) is not null and not p_auto_ack[u.claim]
+                    then queen.lease_expiries_v1(c.expiries, q.max_deliveries, greatest(c.committed + 1, h.base_offset),
+                                                 c.attempt_offset, c.batch_end, p_budgets[u.claim]) end as expiries
         from (
             select t.*, row_number() over (partition by t.partition_id, t.consumer_group order by t.rank) as nth
             from unnest(p_claims, p_partition_ids, p_groups) with ordinality
                  as t (claim, partition_id, consumer_group, rank)
         ) as u
         cross join lateral (
-            select x.committed, x.attempt_offset, x.attempt_count from queen.log_consumers x
+            select x.committed, x.attempt_offset, x.attempt_count, x.batch_end, x.expiries from queen.log_consumers x
             where x.partition_id = u.partition_id and x.consumer_group = u.consumer_group
               and (x.batch_end is null or x.lease_expires_at < v_now)
+              and not queen.retry_paused_v1(x.released_signal, x.released_at, v_now)
             limit 1
             for update skip locked) as c
         join queen.log_partitions p on p.id = u.partition_id
@@ -70,6 +76,7 @@ begin
                                where m.queue_id = q.id and m.consumer_group = u.consumer_group and not m.conflation)))
     ), offered as (
         select k.*, s.base_offset, s.created_at, s.blob, greatest(s.base_offset, k.wanted) as low,
+               (k.expiries).single_upto is not null as single,
                s.end_offset - greatest(s.base_offset, k.wanted) + 1 as frames
         from cursors k
         cross join lateral ( -- limit: a range of the index, not a join that reads the whole partition
@@ -79,17 +86,16 @@ begin
             limit k.budget) as s
         where s.created_at <= v_now - k.delay
     ), counted as (
-        select o.*, sum(o.frames) over w - o.frames as before,
+        select o.*, coalesce(sum(case when o.single then o.budget else o.frames end) over w, 0)::bigint as before,
                -- one that fills the claim by itself is the last anyway
-               coalesce(sum(case when o.frames < o.budget then queen.log_segment_size_v1(o.blob) end)
-                            over (w rows between unbounded preceding and 1 preceding), 0) as bytes
+               coalesce(sum(case when o.frames < o.budget then queen.log_segment_size_v1(o.blob) end) over w, 0) as bytes
         from offered o
-        window w as (partition by o.claim order by o.rank, o.base_offset)
+        window w as (partition by o.claim order by o.rank, o.base_offset rows between unbounded preceding and 1 preceding)
     ), served as materialized (
-        select c.*, least(c.frames, c.budget - c.before) as take,
-               (max(c.low + least(c.frames, c.budget - c.before) - 1) over (partition by c.rank))::bigint as batch_end
+        select c.*, t.take, max(c.low + t.take - 1) over (partition by c.rank) as batch_end
         from counted c
-        where c.before < c.budget and c.bytes < c_bytes
+        cross join lateral (select case when c.single then 1 else least(c.frames, c.budget - c.before) end as take) as t
+        where c.before < c.budget and c.bytes < c_bytes and (c.before = 0 or not c.single)
     ), claimed as (
         update queen.log_consumers c
         set committed = case when b.auto_ack then b.batch_end else c.committed end,
@@ -105,17 +111,19 @@ begin
                                  else 1 end,
             released_at = case when b.auto_ack then v_now else c.released_at end,
             handoff_from = null,
+            expiries = b.expiries,
             total_consumed = c.total_consumed + case when b.auto_ack then b.messages else 0 end
         from (select s.id, s.consumer_group, s.auto_ack, s.worker, s.lease_seconds, s.wanted, s.batch_end,
-                     sum(s.take) as messages
+                     s.expiries, sum(s.take) as messages
               from served s
-              group by s.id, s.consumer_group, s.auto_ack, s.worker, s.lease_seconds, s.wanted, s.batch_end) as b
+              group by s.id, s.consumer_group, s.auto_ack, s.worker, s.lease_seconds, s.wanted, s.batch_end,
+                       s.expiries) as b
         where c.partition_id = b.id and c.consumer_group = b.consumer_group
     )
     select s.claim, s.rank, s.queue, s.id, s.name, s.batch_end, s.lease_seconds,
            case when not s.auto_ack and s.attempt_offset = s.wanted then s.attempt_count + 1 else 1 end,
-           s.base_offset, (s.low - s.base_offset)::int, s.take::int, s.created_at, s.blob,
-           s.last_offset > s.batch_end
+           s.base_offset, (s.low - s.base_offset)::int, case when (s.expiries).exhausted then 0 else s.take::int end,
+           s.created_at, s.blob, s.last_offset > s.batch_end
     from served s;
 end
 $$;

@@ -107,6 +107,7 @@ begin
                 select 1 from queen.log_consumers x
                 where x.partition_id = v_ids[d.candidate] and x.consumer_group = p_groups[v_targets[d.candidate]]
                   and (x.batch_end is null or x.lease_expires_at < v_now)
+                  and not queen.retry_paused_v1(x.released_signal, x.released_at, v_now)
                 limit 1
                 for update skip locked) as c
             order by d.ord

@@ -1,0 +1,7 @@
+-- options_enforce_v1: queue_enforces_v1 for the options in an answer of configure_v1.
+create or replace function queen.options_enforce_v1(p_options jsonb, p_option text)
+returns boolean
+language sql stable
+as $$
+    select coalesce(p_options -> 'enforce' ? p_option, queen.queue_enforces_v1(null, p_option));
+$$;

@@ -1,0 +1,22 @@
+-- log_dlq_exhausted_v1: retires a message that has used up maxDeliveries, and that log_pop_serve_v1 leased for this.
+--
+-- Parameters: as log_dlq_head_v1
+-- Returns:    whether a dead letter was filed. A queue with dead letters off drops the message.
+-- Tables:     those of log_dlq_head_v1; queues, log_partitions (read)
+-- Locks:      the log_consumers row FOR UPDATE
+create or replace function queen.log_dlq_exhausted_v1(p_partition_id uuid, p_group text, p_worker text,
+                                                      p_off bigint, p_message_id uuid, p_txn bytea,
+                                                      p_payload bytea, p_error text)
+returns boolean
+language plpgsql
+as $$
+declare
+    c_id constant uuid := queen.log_dlq_head_v1(p_partition_id, p_group, p_worker, p_off, p_message_id, p_txn,
+                                                p_payload, p_error) ->> 'id';
+begin
+    delete from queen.log_dlq d
+    using queen.log_partitions p join queen.queues q on q.id = p.queue_id
+    where d.id = c_id and p.id = p_partition_id and not (q.dead_letter_queue or q.dlq_after_max_retries);
+    return c_id is not null and not found;
+end
+$$;
