@@ -19,14 +19,14 @@ const token = await sign({ role: 'admin', sub: producerSub });
 
 class SignedQueen extends Queen {
     request(method, target, options) {
-        return super.request(method, target, { ...options, ...bearer(token) });
+        return super.request(method, target, { ...options, headers: { ...options?.headers, ...bearer(token).headers } });
     }
 }
 
 // Two hosts on one database. The second one is restarted with other keys.
 let queen, second;
 before(async () => {
-    const env = { JWT_ENABLED: 'true', JWT_SECRET: SECRET, QUEEN_ENCRYPTION_KEY: KEY, QUEEN_PUSH_SPOOL_AFTER_MS: '0' };
+    const env = { JWT_ENABLED: 'true', JWT_SECRET: SECRET, QUEEN_ENCRYPTION_KEY: KEY, QUEEN_PUSH_SPOOL_AFTER_MS: '0', QUEEN_TENANCY_HEADER: 'true' };
     queen = new SignedQueen(await startInstance({ workers: 1, env }));
     env.QUEEN_DATABASE_URL = `host=${queen.instance.runDir}/postgres user=queen dbname=queen`;
     second = new SignedQueen(await startInstance({ workers: 1, env }));
@@ -152,6 +152,14 @@ test('another host encrypts as soon as configure has answered', async () => {
     await second.pushItems([item(queue)]);
     assert.ok(!(await stored(queue)).includes(MARKER));
     await takeWhole(queue);
+});
+
+test("a tenant's queue is encrypted too", async () => {
+    const queue = unique(), tenant = { headers: { 'x-queen-tenant': randomUUID() } };
+    await queen.post('/api/v1/configure', { queue, options: { encryptionEnabled: true } }, tenant);
+    await queen.post('/api/v1/push', { items: [item(queue)] }, tenant);
+    assertWhole((await queen.pop(queue, {}, tenant)).json.messages[0]);
+    assert.equal((await queen.get(`/api/v1/messages?queue=${queue}`, tenant)).json.messages[0].isEncrypted, true);
 });
 
 test('a body cannot set the producer, and a malformed traceId only warns', async () => {

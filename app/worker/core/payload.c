@@ -46,7 +46,7 @@ static bool header_check_name(struct slice name, const struct slice *earlier, si
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789._-", reserved[] = "queen-";
     bool valid = name.n > 0 && name.n <= HEADER_NAME_MAX_BYTES;
     for (size_t i = 0; valid && i < name.n; i++)
-        valid = memchr(allowed, name.p[i], strlen(allowed)) != NULL;
+        valid = name.p[i] != '\0' && strchr(allowed, name.p[i]) != NULL;
     if (!valid)
         return err_set(err,
                        "the name \"%.*s\" must be 1 to %d characters of a-z, 0-9, '.', '_' and '-'",
