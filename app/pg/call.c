@@ -15,7 +15,8 @@ static void call_tried(struct pg_job *job, const struct pg_outcome *outcome)
     struct pg_call *call = TABLE_OWNER(job, struct pg_call, job);
     bool unknown = outcome->status == PG_UNKNOWN;
     call->unsettled |= unknown && !call->reads;
-    if (pg_outcome_may_pass(outcome) && !(call->once && unknown)) {
+    bool gives_up = (call->once && unknown) || (job->impatient && !call->unsettled);
+    if (pg_outcome_may_pass(outcome) && !gives_up) {
         uint64_t again_ms = loop_now_ms(call->loop) + pg_retry_ms(&call->tries);
         if (again_ms < job->deadline_ms) {
             loop_timer_set(call->loop, &call->timer, again_ms);
@@ -40,6 +41,7 @@ void pg_call_run(struct pg_call *call, const struct pg_statement *statement,
                                 .build = build,
                                 .done = call_tried,
                                 .scope = call->job.scope,
+                                .impatient = call->job.impatient,
                                 .deadline_ms = call->job.deadline_ms};
     call->done = done;
     pg_lane_submit(call->lane, &call->job);

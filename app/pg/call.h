@@ -1,4 +1,5 @@
-/* A statement that is retried until it has a final outcome or its deadline passes. */
+/* A statement that is retried until it has a final outcome or its deadline passes. An impatient
+ * job is retried only while its outcome is unknown. */
 #ifndef PG_CALL_H
 #define PG_CALL_H
 

@@ -275,15 +275,17 @@ static void statement_prepare(struct connection *c)
     connection_sent(c, PQsendPrepare(c->pg, s->name, s->sql, s->param_count, types));
 }
 
-/* Opens a pipeline with the job's scope. A pipeline is one transaction and one round trip, so the
- * setting cannot outlast the statement that follows, even behind a pooler. */
+/* Opens a pipeline with the job's scope and lock timeout. A pipeline is one transaction and one
+ * round trip, so the setting cannot outlast the statement that follows, even behind a pooler. */
 static bool statement_send_scope(struct connection *c)
 {
     const int length = (int)c->job->scope.n, binary = 1;
+    const char *sql = c->job->impatient ? "select set_config('queen.scope', $1, true),"
+                                          " set_config('lock_timeout', '100ms', true)"
+                                        : "select set_config('queen.scope', $1, true)";
     c->scope_pending = true;
     return PQenterPipelineMode(c->pg) == 1 &&
-           PQsendQueryParams(c->pg, "select set_config('queen.scope', $1, true)", 1, NULL,
-                             &c->job->scope.p, &length, &binary, 1) == 1;
+           PQsendQueryParams(c->pg, sql, 1, NULL, &c->job->scope.p, &length, &binary, 1) == 1;
 }
 
 /* Behind a pooler nothing may outlive the transaction: the statement is unnamed and travels in one
@@ -292,7 +294,7 @@ static bool statement_send(struct connection *c, const char *const *values, cons
 {
     const struct pg_statement *s = c->job->statement;
     const struct pg_params *p = &c->params;
-    bool pooled = c->session.pooled, scoped = c->job->scope.n > 0;
+    bool pooled = c->session.pooled, scoped = c->job->scope.n > 0 || c->job->impatient;
     Oid types[PG_MAX_PARAMS];
     statement_types(s, types);
     c->setup_pending = pooled;

@@ -49,6 +49,8 @@ struct pg_job {
     uint64_t deadline_ms;
     /* Unless empty, the value of the setting queen.scope during the statement's transaction. */
     struct slice scope;
+    /* Refused with 55P03 after waiting 100 ms for a lock: it serves requests that need not wait. */
+    bool impatient;
 
     /* Private; all zero at first. */
     TAILQ_ENTRY(pg_job) link;

@@ -5,6 +5,7 @@
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/core/admin.h"
+#include "worker/core/group_commit.h"
 #include "worker/kv/kv_ops.h"
 
 enum { KV_MAX_OPS = 256, KV_MAX_NAMESPACES = 1000, KV_LIST_BYTES = 4 * 1024 * 1024 };
@@ -35,10 +36,23 @@ enum { LIST_ROWS, LIST_TRUNCATED, LIST_LAST_KEY, LIST_BYTES };
 struct kv_call {
     struct admin_call admin;
     struct kv_ops ops;
+    struct group_member member;
     bool single;   /* one key in the path: the answer is the result itself */
     int64_t limit; /* of a listing, as are these: */
     bool keys_only, include_expired;
 };
+
+/* Calls that write, merged into one for a shared commit. In the group's arena. */
+struct kv_merged {
+    struct pg_call pg;
+    struct group *group;
+    struct kv_ops ops;
+};
+
+static void kv_run_alone(struct group_member *member);
+static void kv_run_group(struct group *group);
+static struct group_commit kv_commits = {
+    .run_alone = kv_run_alone, .run_group = kv_run_group, .max_kv_count = KV_MAX_OPS};
 
 static struct kv_call *kv_call_of(struct admin_call *call)
 {
@@ -48,6 +62,7 @@ static struct kv_call *kv_call_of(struct admin_call *call)
 static void kv_fail(struct admin_call *call, const struct pg_outcome *outcome)
 {
     struct refusal refusal;
+    group_commit_ended(&kv_commits, &kv_call_of(call)->member);
     refusal_from_outcome(&refusal, "kv", outcome, call->pg.unsettled);
     refusal_answer(call->r, &refusal);
 }
@@ -110,21 +125,21 @@ static void kv_render_lost(const PGresult *r, struct buf *body)
     buf_putc(body, '}');
 }
 
-static void kv_render_result(const PGresult *r, int row, struct buf *body)
+static void kv_render_result(const PGresult *r, int first, int index, struct buf *body)
 {
-    struct slice result = pg_get_bytes(r, row, CALL_RESULT);
-    buf_printf(body, "{\"index\":%d,", (int)pg_get_int4(r, row, CALL_INDEX));
+    struct slice result = pg_get_bytes(r, first + index, CALL_RESULT);
+    buf_printf(body, "{\"index\":%d,", index);
     buf_put(body, result.p + 1, result.n - 1);
 }
 
 /* ETag of the key as it is now: found, or written. */
-static void kv_set_etag(struct admin_call *call, const PGresult *r)
+static void kv_set_etag(struct admin_call *call, const PGresult *r, int row)
 {
     struct json_value result, op, found, applied, version;
     const struct json_field fields[] = {
         {"op", &op}, {"found", &found}, {"applied", &applied}, {"version", &version}};
     struct err err;
-    if (!json_validate(pg_get_bytes(r, 0, CALL_RESULT), &result, &err) ||
+    if (!json_validate(pg_get_bytes(r, row, CALL_RESULT), &result, &err) ||
         !json_pick(result, fields, 4, &err))
         die("kv_call_v1 gave a result that cannot be read: %s", err.text);
     if (found.type != JSON_TRUE && (applied.type != JSON_TRUE || slice_is(op.raw, "\"delete\"")))
@@ -135,25 +150,94 @@ static void kv_set_etag(struct admin_call *call, const PGresult *r)
     buf_free(&header);
 }
 
-static int kv_call_render(struct admin_call *call, const PGresult *r, struct buf *body)
+/* The call's results are the rows from `first` on. */
+static void kv_render_results(struct kv_call *call, const PGresult *r, int first, struct buf *body)
 {
-    if (PQntuples(r) > 0 && pg_is_null(r, 0, CALL_INDEX)) {
-        kv_render_lost(r, body);
-        return 200;
-    }
-    if (kv_call_of(call)->single) {
-        kv_set_etag(call, r);
-        kv_render_result(r, 0, body);
-        return 200;
+    if (call->single) {
+        kv_set_etag(&call->admin, r, first);
+        kv_render_result(r, first, 0, body);
+        return;
     }
     BUF_PUT_LITERAL(body, "{\"results\":[");
-    for (int row = 0; row < PQntuples(r); row++) {
-        if (row > 0)
+    for (int i = 0; i < (int)call->ops.count; i++) {
+        if (i > 0)
             buf_putc(body, ',');
-        kv_render_result(r, row, body);
+        kv_render_result(r, first, i, body);
     }
     BUF_PUT_LITERAL(body, "]}");
+}
+
+static bool kv_is_lost(const PGresult *r)
+{
+    return PQntuples(r) > 0 && pg_is_null(r, 0, CALL_INDEX);
+}
+
+static int kv_call_render(struct admin_call *call, const PGresult *r, struct buf *body)
+{
+    group_commit_ended(&kv_commits, &kv_call_of(call)->member);
+    if (kv_is_lost(r))
+        kv_render_lost(r, body);
+    else
+        kv_render_results(kv_call_of(call), r, 0, body);
     return 200;
+}
+
+static void kv_run_alone(struct group_member *member)
+{
+    admin_call_start(&TABLE_OWNER(member, struct kv_call, member)->admin);
+}
+
+static void kv_merged_build(struct pg_job *job, struct pg_params *params)
+{
+    kv_ops_bind(&TABLE_OWNER(job, struct kv_merged, pg.job)->ops, params);
+}
+
+/* The member whose precondition was lost. */
+static const struct group_member *kv_culprit(const struct group *group, const PGresult *r)
+{
+    struct json_value lost, index;
+    const struct json_field fields[] = {{"index", &index}};
+    struct err err;
+    int64_t at;
+    bool named = json_validate(pg_get_bytes(r, 0, CALL_RESULT), &lost, &err) &&
+                 json_pick(lost, fields, 1, &err) && json_int64(index, &at);
+    return named ? group_member_of_kv(group, (size_t)at) : NULL;
+}
+
+static void kv_merged_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    const struct kv_merged *merged = TABLE_OWNER(job, struct kv_merged, pg.job);
+    struct group *group = merged->group;
+    bool done = outcome->status == PG_DONE;
+    if (done ? kv_is_lost(outcome->result) : !merged->pg.unsettled) {
+        group_dissolve(group, done ? kv_culprit(group, outcome->result) : NULL);
+        return;
+    }
+    for (size_t i = 0, row = 0; i < group->count; i++) {
+        struct kv_call *call = TABLE_OWNER(group->members[i], struct kv_call, member);
+        if (done) {
+            struct buf body = {0};
+            kv_render_results(call, outcome->result, (int)row, &body);
+            row += call->ops.count;
+            request_answer(call->admin.r, 200, NULL, call->admin.headers, &body);
+        } else {
+            call->admin.pg.unsettled = true;
+            kv_fail(&call->admin, outcome);
+        }
+    }
+    group_free(group);
+}
+
+static void kv_run_group(struct group *group)
+{
+    const struct kv_ops *parts[GROUP_MAX_MEMBERS];
+    for (size_t i = 0; i < group->count; i++)
+        parts[i] = &TABLE_OWNER(group->members[i], struct kv_call, member)->ops;
+    struct kv_merged *merged = arena_alloc(&group->arena, sizeof *merged);
+    merged->group = group;
+    merged->ops = kv_ops_merge(parts, group->count, &group->arena);
+    group_call_init(group, &merged->pg);
+    pg_call_run(&merged->pg, &call_statement, kv_merged_build, kv_merged_done);
 }
 
 /* Sends the operations of a JSON array. */
@@ -168,7 +252,15 @@ static void kv_call_start(struct worker *w, struct request *r, struct json_value
     call->single = single;
     call->admin.pg.once = call->ops.writes;
     WORKER_COUNT(w, kv_operations, call->ops.count);
-    admin_call_start(&call->admin);
+    call->member = (struct group_member){.call = &call->admin.pg,
+                                         .marks = call->ops.marks,
+                                         .mark_count = call->ops.count,
+                                         .bytes = request_body(r).n,
+                                         .kv_count = call->ops.count};
+    if (call->ops.writes && !call->ops.unmarked)
+        group_commit_add(&kv_commits, w->loop, &call->member);
+    else
+        admin_call_start(&call->admin);
 }
 
 void kv_handle_batch(const struct route_call *c)

@@ -2,6 +2,7 @@
  * travel beside them, so that their bytes survive. */
 #include "worker/kv/kv_ops.h"
 
+#include "base/table.h"
 #include "wire/json_field.h"
 
 /* Which JSON types a member may have before SQL sees it: a string in the wrong place could hold an
@@ -32,7 +33,14 @@ static const struct kv_member {
     {"tenantId", KV_SCALAR, "kv_tenant_not_an_input"},
     {"_tenant", KV_SCALAR, "kv_tenant_not_an_input"},
 };
-enum { KV_MEMBERS = sizeof kv_members / sizeof *kv_members, KV_OP = 0 };
+enum {
+    KV_MEMBERS = sizeof kv_members / sizeof *kv_members,
+    KV_OP = 0,
+    KV_NS,
+    KV_KEY,
+    KV_KEYS,
+    KV_PREFIX
+};
 
 static bool kv_text_is_storable(struct json_value v, struct arena *arena, struct err *err)
 {
@@ -73,6 +81,19 @@ static bool kv_op_is_read(struct json_value op)
     return op.raw.n > 4 && memcmp(op.raw.p, "\"get", 4) == 0;
 }
 
+static bool kv_op_mark(const struct json_value *members, struct arena *arena, uint64_t *mark)
+{
+    struct slice ns, key;
+    struct err err;
+    if (members[KV_NS].type != JSON_STRING || members[KV_KEY].type != JSON_STRING ||
+        json_present(members[KV_KEYS]) || json_present(members[KV_PREFIX]) ||
+        !json_string(members[KV_NS], arena, &ns, &err) ||
+        !json_string(members[KV_KEY], arena, &key, &err))
+        return false;
+    *mark = table_hash(ns, key);
+    return true;
+}
+
 static bool kv_op_parse(struct kv_ops *out, size_t index, struct json_value element,
                         struct arena *arena, struct buf *text, struct refusal *refusal)
 {
@@ -101,6 +122,7 @@ static bool kv_op_parse(struct kv_ops *out, size_t index, struct json_value elem
         first = false;
     }
     buf_putc(text, '}');
+    out->unmarked |= !kv_op_mark(members, arena, &out->marks[index]);
     out->writes |= !kv_op_is_read(members[KV_OP]);
     return true;
 }
@@ -115,6 +137,7 @@ bool kv_ops_parse(struct json_value array, size_t max, struct arena *arena, stru
     if (out->count > max)
         return refusal_set(refusal, 400, "kv_bad_request", "kv_too_many_ops",
                            "%zu operations, the limit is %zu", out->count, max);
+    out->marks = arena_zarray(arena, out->count, sizeof *out->marks);
     out->values = arena_zarray(arena, out->count, sizeof *out->values);
     struct buf text = {0};
     bool ok = true;
@@ -129,6 +152,30 @@ bool kv_ops_parse(struct json_value array, size_t max, struct arena *arena, stru
     out->ops = arena_copy(arena, buf_slice(&text));
     buf_free(&text);
     return ok;
+}
+
+struct kv_ops kv_ops_merge(const struct kv_ops *const *parts, size_t count, struct arena *arena)
+{
+    size_t total = 0;
+    for (size_t i = 0; i < count; i++)
+        total += parts[i]->count;
+    struct kv_ops all = {.values = arena_zarray(arena, total, sizeof *all.values)};
+    struct buf text = {0};
+    buf_putc(&text, '[');
+    for (size_t i = 0; i < count; i++) {
+        const struct kv_ops *part = parts[i];
+        if (part->count == 0)
+            continue;
+        if (all.count > 0)
+            buf_putc(&text, ',');
+        buf_put(&text, part->ops.p + 1, part->ops.n - 2); /* without its brackets */
+        memcpy(all.values + all.count, part->values, part->count * sizeof *all.values);
+        all.count += part->count;
+    }
+    buf_putc(&text, ']');
+    all.ops = arena_copy(arena, buf_slice(&text));
+    buf_free(&text);
+    return all;
 }
 
 void kv_ops_bind(const struct kv_ops *ops, struct pg_params *params)

@@ -12,11 +12,16 @@ struct kv_ops {
     struct slice ops;          /* JSON array without the values; in the arena */
     struct json_value *values; /* spans of the request; JSON_ABSENT = none */
     bool writes;               /* some operation is no read */
+    uint64_t *marks;           /* for group commit: a hash of each operation's namespace and key */
+    bool unmarked;             /* some operation is not about a single key */
 };
 
 /* array: of operations, from a validated text. max: most operations. */
 MUST_CHECK bool kv_ops_parse(struct json_value array, size_t max, struct arena *arena,
                              struct kv_ops *out, struct refusal *refusal);
+
+/* The operations of several requests as one list, for kv_ops_bind(). */
+struct kv_ops kv_ops_merge(const struct kv_ops *const *parts, size_t count, struct arena *arena);
 
 /* Appends two parameters, p_ops (PG_TEXT, to be cast to jsonb) and p_values (PG_TEXT_ARRAY). */
 void kv_ops_bind(const struct kv_ops *ops, struct pg_params *params);

@@ -24,6 +24,14 @@ enum { READ_MAX = 16 }; /* dead letters at a time: each brings its segment */
 static void run(struct transaction *t);
 static void read_dead_letters(struct transaction *t);
 
+static void run_alone(struct group_member *member)
+{
+    run(transaction_of_member(member));
+}
+
+static struct group_commit commits = {
+    .run_alone = run_alone, .run_group = transaction_group_run, .max_kv_count = TXN_MAX_KV_OPS};
+
 /* An acked whole batch that this host delivered: SQL may take it by position. */
 static void recognise(struct transaction *t, struct txn_cursor *c)
 {
@@ -44,14 +52,8 @@ static void recognise(struct transaction *t, struct txn_cursor *c)
             continue;
         struct uuid key = scope_registry_key(t->pg.job.scope, &c->partition_id);
         c->recognised = registry_take(w->shm, &key, c->group, &lease, &fingerprint, &c->batch);
+        c->batch_lease = leases[i];
     }
-}
-
-static void answer_unavailable(struct transaction *t, const char *code, const char *text)
-{
-    struct buf body = {0};
-    buf_printf(&body, "{\"error\":\"%s: %s\",\"code\":\"%s\"}", code, text, code);
-    request_answer(t->r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
 }
 
 static void failed(struct transaction *t, const struct pg_outcome *outcome)
@@ -73,10 +75,9 @@ static void failed(struct transaction *t, const struct pg_outcome *outcome)
         transaction_refuse(t, &refusal, (struct slice){0});
     } else if (t->pg.unsettled) { /* a refusal for another reason says nothing about the earlier try
                                    */
-        answer_unavailable(t, "outcome_unknown",
-                           "the transaction may or may not have been committed");
+        transaction_answer_unknown(t);
     } else if (!refused) {
-        answer_unavailable(t, "timeout", "the database is not available; nothing was done");
+        transaction_answer_timeout(t);
     } else {
         if (strcmp(outcome->sqlstate, "QT000") == 0)
             (void)snprintf(refusal.reason, sizeof refusal.reason, "misaligned");
@@ -193,6 +194,7 @@ static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
     const PGresult *r = outcome->result;
+    group_commit_ended(&commits, &t->member);
     if (outcome->status != PG_DONE) {
         failed(t, outcome);
         return;
@@ -219,6 +221,8 @@ static void gate_done(struct push_gate *gate, enum push_gate_result result)
     struct transaction *t = TABLE_OWNER(gate, struct transaction, gate);
     if (result == GATE_TIMEOUT)
         failed(t, &(struct pg_outcome){.status = PG_NOT_SENT, .text = GATE_TIMEOUT_TEXT});
+    else if (transaction_group_prepare(t))
+        group_commit_add(&commits, t->w->loop, &t->member);
     else
         run(t);
 }

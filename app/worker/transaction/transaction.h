@@ -4,10 +4,13 @@
 
 #include "shm/registry.h"
 #include "worker/ack/ack.h"
+#include "worker/core/group_commit.h"
 #include "worker/core/route_call.h"
 #include "worker/kv/kv_ops.h"
 #include "worker/push/push.h"
 #include "worker/timers/timer_ops.h"
+
+enum { TXN_MAX_KV_OPS = 64 };
 
 /* The acks of one (partition, group): one cursor, so one decision. */
 struct txn_cursor {
@@ -20,6 +23,7 @@ struct txn_cursor {
     bool all_completed;
     bool recognised; /* the acks are the whole batch: */
     struct registry_batch batch;
+    struct slice batch_lease; /* its lease id as the request spells it */
 };
 
 /* One flattened operation: a pushed item or an ack. */
@@ -66,12 +70,20 @@ struct transaction {
         struct slice text;
     } hopeless;
 
+    struct group_member member;
+    /* Set in a merged transaction, which borrows the first member's request for its arena. */
+    struct group *group;
     struct push_gate gate;
     struct pg_call pg;
     struct txn_dead_letter *dead_letters;
     size_t dead_count, dead_cap;
     size_t dead_read; /* those from here on are being read */
 };
+
+static inline struct transaction *transaction_of_member(struct group_member *member)
+{
+    return TABLE_OWNER(member, struct transaction, member);
+}
 
 /* Why a transaction is not done: reason is one of contract 1, section 5. */
 struct txn_refusal {
@@ -88,6 +100,13 @@ extern const struct pg_statement transaction_statement;
 enum { TXN_OUTCOME, TXN_STATE, TXN_ERROR, TXN_DETAIL }; /* columns */
 void transaction_build(struct pg_job *job, struct pg_params *params);
 
+/* Fills t->member. False if the transaction has to run alone. */
+MUST_CHECK bool transaction_group_prepare(struct transaction *t);
+void transaction_group_run(struct group *group);
+
+/* Answers of status 503. */
+void transaction_answer_unknown(struct transaction *t);
+void transaction_answer_timeout(struct transaction *t);
 /* After the commit: wake-ups, what this host remembers, and the answer. */
 void transaction_committed(struct transaction *t, struct slice outcome);
 /* The answer of one that was rolled back or never begun. detail: of a lost precondition, or empty.

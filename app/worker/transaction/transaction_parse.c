@@ -6,7 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-enum { TXN_MAX_ENTRIES = PUSH_MAX_ITEMS, TXN_MAX_KV_OPS = 64, TXN_MAX_KV_KEYS = 256 };
+enum { TXN_MAX_ENTRIES = PUSH_MAX_ITEMS, TXN_MAX_KV_KEYS = 256 };
 
 static bool refuse(struct txn_refusal *out, int status, const char *fmt, ...) PRINTF_LIKE(3, 4);
 static bool refuse(struct txn_refusal *out, int status, const char *fmt, ...)

@@ -9,6 +9,23 @@
 
 #include <stdio.h>
 
+static void answer_unavailable(struct transaction *t, const char *code, const char *text)
+{
+    struct buf body = {0};
+    buf_printf(&body, "{\"error\":\"%s: %s\",\"code\":\"%s\"}", code, text, code);
+    request_answer(t->r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
+}
+
+void transaction_answer_unknown(struct transaction *t)
+{
+    answer_unavailable(t, "outcome_unknown", "the transaction may or may not have been committed");
+}
+
+void transaction_answer_timeout(struct transaction *t)
+{
+    answer_unavailable(t, "timeout", "the database is not available; nothing was done");
+}
+
 static void write_failure(const struct transaction *t, const struct txn_refusal *refusal,
                           struct buf *body)
 {
@@ -154,8 +171,9 @@ void transaction_refused(struct transaction *t, struct slice state, struct slice
     transaction_refuse(t, &refusal, (struct slice){0});
 }
 
+/* The results that no answer has used yet. */
 struct committed {
-    struct json_value kv, timers, pushes, acks;
+    struct json_iter kv, timers, acks;
 };
 
 /* Where a push went. Returns whether the dedup index may learn from it: not from the record of an
@@ -207,19 +225,18 @@ static bool dead_hash(struct json_value list, struct txn_hash *hash)
     return json_next(&it, &token) && read_hash(token, hash);
 }
 
-static void note_acks(struct transaction *t, struct json_value acks)
+static void note_acks(struct transaction *t, struct json_iter *it)
 {
     struct worker *w = t->w;
     struct json_value element, queue, released, dlq;
     const struct json_field fields[] = {{"queue", &queue}, {"released", &released}, {"dlq", &dlq}};
-    struct json_iter it = json_iterate(acks);
     for (size_t at = 0; at < t->cursor_count; at++) {
         struct txn_cursor *c = t->cursors[at];
         struct slice name;
         struct txn_hash hash;
         struct uuid lease;
         struct err err;
-        if (!json_next(&it, &element) || !json_pick(element, fields, 3, &err) ||
+        if (!json_next(it, &element) || !json_pick(element, fields, 3, &err) ||
             !json_string(queue, request_arena(t->r), &name, &err))
             die("log_transaction_wire_v1 does not say what came of cursor %zu", at);
         bool dead = dead_hash(dlq, &hash);
@@ -267,14 +284,13 @@ static void write_rider_head(struct buf *body, size_t index, size_t place, const
 }
 
 /* A result of kv_apply_v1 is the text of an object that is not empty. */
-static void write_kv(const struct transaction *t, struct json_value results, struct buf *body)
+static void write_kv(const struct transaction *t, struct json_iter *it, struct buf *body)
 {
     struct json_value element;
-    struct json_iter it = json_iterate(results);
     for (size_t i = 0; i < t->kv.count; i++) {
         struct slice text;
         struct err err;
-        if (!json_next(&it, &element) || !json_string(element, request_arena(t->r), &text, &err) ||
+        if (!json_next(it, &element) || !json_string(element, request_arena(t->r), &text, &err) ||
             text.n < 2)
             die("log_transaction_wire_v1 has no result of kv operation %zu", i);
         write_rider_head(body, t->entry_count + i, i, "kv");
@@ -282,18 +298,17 @@ static void write_kv(const struct transaction *t, struct json_value results, str
     }
 }
 
-static void write_timers(const struct transaction *t, struct json_value results, struct buf *body)
+static void write_timers(const struct transaction *t, struct json_iter *it, struct buf *body)
 {
     struct json_value element, status, deliver, txn;
     const struct json_field fields[] = {
         {"status", &status}, {"deliverUs", &deliver}, {"txn", &txn}};
     struct arena *arena = request_arena(t->r);
-    struct json_iter it = json_iterate(results);
     for (size_t i = 0; i < t->timers.count; i++) {
         struct slice word, hex, id = {0};
         struct err err;
         int64_t deliver_us = 0;
-        if (!json_next(&it, &element) || !json_pick(element, fields, 3, &err) ||
+        if (!json_next(it, &element) || !json_pick(element, fields, 3, &err) ||
             !json_string(status, arena, &word, &err) ||
             (json_present(deliver) && !json_int64(deliver, &deliver_us)))
             die("log_transaction_wire_v1 has no result of timer operation %zu", i);
@@ -308,21 +323,12 @@ static void write_timers(const struct transaction *t, struct json_value results,
     }
 }
 
-void transaction_committed(struct transaction *t, struct slice outcome)
+static void answer_committed(struct transaction *t, struct committed *c)
 {
-    struct committed c;
-    struct json_value whole;
-    const struct json_field fields[] = {
-        {"kv", &c.kv}, {"timers", &c.timers}, {"pushes", &c.pushes}, {"acks", &c.acks}};
     struct buf body = {0};
-    struct err err;
-    if (!json_validate(outcome, &whole, &err) || !json_pick(whole, fields, 4, &err))
-        die("log_transaction_wire_v1 answered something else than its JSON: %s", err.text);
-    note_pushes(t, c.pushes);
-    note_acks(t, c.acks);
+    note_acks(t, &c->acks);
     WORKER_COUNT(t->w, kv_operations, t->kv.count);
     WORKER_COUNT(t->w, timer_operations, t->timers.count);
-    timer_ops_tell_keeper(t->w, &t->timers);
 
     buf_reserve(&body, t->entry_count * 192 + 128);
     BUF_PUT_LITERAL(&body, "{\"transactionId\":");
@@ -333,8 +339,27 @@ void transaction_committed(struct transaction *t, struct slice outcome)
             buf_putc(&body, ',');
         write_entry(&body, i, &t->entries[i]);
     }
-    write_kv(t, c.kv, &body);
-    write_timers(t, c.timers, &body);
+    write_kv(t, &c->kv, &body);
+    write_timers(t, &c->timers, &body);
     BUF_PUT_LITERAL(&body, "]}");
     request_answer(t->r, 200, NULL, (struct slice){0}, &body);
+}
+
+void transaction_committed(struct transaction *t, struct slice outcome)
+{
+    struct json_value whole, kv, timers, pushes, acks;
+    const struct json_field fields[] = {
+        {"kv", &kv}, {"timers", &timers}, {"pushes", &pushes}, {"acks", &acks}};
+    struct err err;
+    if (!json_validate(outcome, &whole, &err) || !json_pick(whole, fields, 4, &err))
+        die("log_transaction_wire_v1 answered something else than its JSON: %s", err.text);
+    note_pushes(t, pushes);
+    timer_ops_tell_keeper(t->w, &t->timers);
+    struct committed c = {json_iterate(kv), json_iterate(timers), json_iterate(acks)};
+    if (t->group == NULL) {
+        answer_committed(t, &c);
+        return;
+    }
+    for (size_t i = 0; i < t->group->count; i++)
+        answer_committed(transaction_of_member(t->group->members[i]), &c);
 }

@@ -1,0 +1,157 @@
+/* Group commit of transactions: several are merged into one, which takes the same statement and
+ * the same locks as any other. Its outcome is recorded and retried under an id of its own. */
+#include "worker/transaction/transaction.h"
+
+#include "pg/result.h"
+
+/* The lease that a cursor's acks need; empty if none or unknown. A merged transaction states it
+ * for each cursor, so that no member acks with a lease that only its neighbour named. */
+static struct slice cursor_lease(const struct transaction *t, const struct txn_cursor *c)
+{
+    if (c->lease.n > 0)
+        return c->lease;
+    if (c->recognised)
+        return c->batch_lease;
+    return t->lease_count == 1 ? t->leases[0] : (struct slice){0};
+}
+
+static bool transaction_can_merge(const struct transaction *t)
+{
+    for (size_t i = 0; i < t->cursor_count; i++) {
+        const struct txn_cursor *c = t->cursors[i];
+        if (!c->all_completed || (t->names_leases && cursor_lease(t, c).n == 0))
+            return false;
+    }
+    return !t->kv.unmarked;
+}
+
+static void transaction_mark(struct transaction *t)
+{
+    size_t count = t->kv.count + t->timers.count + t->push_count + t->cursor_count;
+    uint64_t *mark = arena_zarray(request_arena(t->r), count, sizeof *mark);
+    t->member = (struct group_member){.call = &t->pg,
+                                      .marks = mark,
+                                      .mark_count = count,
+                                      .bytes = request_body(t->r).n,
+                                      .kv_count = t->kv.count};
+    for (size_t i = 0; i < t->kv.count; i++)
+        *mark++ = t->kv.marks[i];
+    for (size_t i = 0; i < t->timers.count; i++)
+        *mark++ = table_hash(t->timers.list[i].queue, t->timers.list[i].key);
+    for (size_t i = 0; i < t->push_count; i++)
+        *mark++ = table_hash(t->pushes[i].partition, t->pushes[i].transaction_id);
+    for (size_t i = 0; i < t->cursor_count; i++) {
+        const struct uuid *id = &t->cursors[i]->partition_id;
+        *mark++ = table_hash((struct slice){(const char *)id->bytes, sizeof id->bytes},
+                             t->cursors[i]->group);
+    }
+}
+
+static void merged_add(struct transaction *merged, const struct transaction *t)
+{
+    for (size_t i = 0; i < t->timers.count; i++)
+        merged->timers.list[merged->timers.count++] = t->timers.list[i];
+    for (size_t i = 0; i < t->push_count; i++)
+        merged->pushes[merged->push_count++] = t->pushes[i];
+    for (size_t i = 0; i < t->cursor_count; i++) {
+        struct txn_cursor *c = arena_alloc(&merged->group->arena, sizeof *c);
+        *c = *t->cursors[i];
+        c->lease = cursor_lease(t, c);
+        merged->cursors[merged->cursor_count++] = c;
+    }
+}
+
+static struct transaction *merged_new(struct group *group)
+{
+    struct arena *arena = &group->arena;
+    const struct kv_ops *kv[GROUP_MAX_MEMBERS];
+    size_t timers = 0, pushes = 0, cursors = 0;
+    for (size_t i = 0; i < group->count; i++) {
+        const struct transaction *t = transaction_of_member(group->members[i]);
+        kv[i] = &t->kv;
+        timers += t->timers.count;
+        pushes += t->push_count;
+        cursors += t->cursor_count;
+    }
+    const struct transaction *first = transaction_of_member(group->members[0]);
+    struct transaction *merged = arena_alloc(arena, sizeof *merged);
+    *merged = (struct transaction){.w = first->w, .r = first->r, .id = uuid_v7(), .group = group};
+    merged->kv = kv_ops_merge(kv, group->count, arena);
+    merged->timers.list = arena_zarray(arena, timers, sizeof(struct timer_op));
+    merged->pushes = arena_zarray(arena, pushes, sizeof(struct push_item));
+    merged->cursors = arena_zarray(arena, cursors, sizeof(struct txn_cursor *));
+    for (size_t i = 0; i < group->count; i++)
+        merged_add(merged, transaction_of_member(group->members[i]));
+    merged->groups = push_items_group(arena, merged->pushes, pushes, &merged->group_count);
+    return merged;
+}
+
+/* The member that sent the group's push, or else cursor, number `index`. */
+static const struct group_member *member_of(const struct group *group, bool push, size_t index)
+{
+    for (size_t i = 0; i < group->count; i++) {
+        const struct transaction *t = transaction_of_member(group->members[i]);
+        size_t count = push ? t->push_count : t->cursor_count;
+        if (index < count)
+            return group->members[i];
+        index -= count;
+    }
+    return NULL;
+}
+
+/* The member that the detail of a refusal points to, or NULL. */
+static const struct group_member *merged_culprit(const struct transaction *merged,
+                                                 struct slice detail)
+{
+    struct json_value whole, ack, push, index;
+    const struct json_field fields[] = {{"ack", &ack}, {"push", &push}, {"index", &index}};
+    struct err err;
+    int64_t at, segment;
+    if (!json_validate(detail, &whole, &err) || !json_pick(whole, fields, 3, &err))
+        return NULL;
+    if (json_int64(ack, &at))
+        return member_of(merged->group, false, (size_t)at);
+    if (!json_int64(index, &at))
+        return NULL;
+    if (!json_int64(push, &segment))
+        return group_member_of_kv(merged->group, (size_t)at);
+    if ((size_t)segment >= merged->group_count || (size_t)at >= merged->groups[segment].count)
+        return NULL;
+    const struct push_item *item = merged->groups[segment].items[at];
+    return member_of(merged->group, true, (size_t)(item - merged->pushes));
+}
+
+static void merged_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct transaction *merged = TABLE_OWNER(job, struct transaction, pg.job);
+    struct group *group = merged->group;
+    const PGresult *r = outcome->result;
+    if (outcome->status == PG_DONE && !pg_is_null(r, 0, TXN_OUTCOME)) {
+        transaction_committed(merged, pg_get_bytes(r, 0, TXN_OUTCOME));
+        group_free(group);
+    } else if (outcome->status == PG_DONE) {
+        /* A refused retry is recorded, so an earlier try can no longer commit. */
+        group_dissolve(group, merged_culprit(merged, pg_get_bytes(r, 0, TXN_DETAIL)));
+    } else if (!merged->pg.unsettled) {
+        group_dissolve(group, NULL);
+    } else {
+        for (size_t i = 0; i < group->count; i++)
+            transaction_answer_unknown(transaction_of_member(group->members[i]));
+        group_free(group);
+    }
+}
+
+void transaction_group_run(struct group *group)
+{
+    struct transaction *merged = merged_new(group);
+    group_call_init(group, &merged->pg);
+    pg_call_run(&merged->pg, &transaction_statement, transaction_build, merged_done);
+}
+
+bool transaction_group_prepare(struct transaction *t)
+{
+    if (!transaction_can_merge(t))
+        return false;
+    transaction_mark(t);
+    return true;
+}
