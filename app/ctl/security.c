@@ -36,6 +36,10 @@ void security_warn(const struct settings *settings, void (*warn)(const char *tex
 
 bool security_check_keys(const struct settings *settings, struct err *err)
 {
+    if (!settings->jwt_enabled && *settings->jwt_tenant_claim != '\0')
+        return err_set(
+            err,
+            "JWT_TENANT_CLAIM is set, but JWT_ENABLED is off: tenants would not be kept apart");
     struct key_set keys = {0};
     struct cipher *cipher = cipher_new(settings, err);
     bool loaded = cipher != NULL && (!settings->jwt_enabled || key_set_load(&keys, settings, err));
