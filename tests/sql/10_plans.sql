@@ -59,6 +59,12 @@ select pg_temp.cheap($$select queen.log_txns_purge_v1(100, 1000)::text$$, 5, 'a 
 select pg_temp.age('small', 'p', interval '2 hours') \g /dev/null
 select ok((pg_temp.cost($$select queen.log_txns_purge_v1(100, 1000)::text$$)).fetched < 40, 'a purge of one partition among 2001');
 
+select ok(c.answer = '1' and c.scans = 0 and c.fetched <= 15, 'a claim of one message')
+from pg_temp.cost($$select count(*)::text from queen.log_pop_one_v1('{1}', array[pg_temp.pid('big', 'p1500')], '{g}', '{1}', '{0}', '{w6}', '{f}', '{big}')$$) as c;
+select ok(c.answer = '1' and c.scans = 0 and c.fetched <= 20, 'a fused ack by hash')
+from pg_temp.cost($$select count(*)::text from queen.log_txns_between_v1(pg_temp.pid('big', 'p1500'), 0, 0) as t,
+                    queen.log_ack_completed_v1(array[pg_temp.pid('big', 'p1500')], '{g}', '{w6}', array[t.hash], '{""}')$$) as c;
+
 -- Statistics that know one queue only must not lead past the index of a queue's partitions.
 analyze queen.log_partitions, queen.log_consumers, queen.queues;
 select cmp_ok((pg_temp.cost($$select pg_temp.push('big', 'newer', '{z}')$$)).fetched, '<=', 30::bigint, 'after analyze: a push that makes a partition');

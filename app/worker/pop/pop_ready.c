@@ -27,6 +27,14 @@ static const struct pg_statement ready_statement = {
     .param_count = 8,
     .types = {PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
               PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY}};
+static const struct pg_statement one_statement = {
+    .name = "ready_one",
+    .sql = "select claim, " POP_SERVED_COLUMNS ", rank"
+           " from queen.log_pop_one_v1($1, $2, $3, $4, $5, $6, $7, $8) order by claim, rank,"
+           " base_offset",
+    .param_count = 8,
+    .types = {PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
+              PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY}};
 enum { READY_RANK = POP_MORE + 1 };
 
 static const struct pg_statement look_statement = {
@@ -210,6 +218,14 @@ static void look_fire(struct pop_engine *engine)
 }
 
 /* --- claims --- */
+
+static bool claim_leases_singles(const struct ready_claim *claim)
+{
+    for (size_t i = 0; i < claim->count; i++)
+        if (claim->calls[i]->batch != 1 || claim->calls[i]->auto_ack)
+            return false;
+    return true;
+}
 
 static void claim_build(struct pg_job *job, struct pg_params *params)
 {
@@ -417,7 +433,7 @@ static void ready_fire(struct loop_task *task)
         }
         WORKER_COUNT(w, pop_claims, claim->count);
         claim->engine = w->pop;
-        claim->job.statement = &ready_statement;
+        claim->job.statement = claim_leases_singles(claim) ? &one_statement : &ready_statement;
         claim->job.build = claim_build;
         claim->job.done = claim_done;
         fuse_fired(&line->fuse);

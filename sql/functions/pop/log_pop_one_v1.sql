@@ -1,0 +1,70 @@
+-- log_pop_one_v1: log_pop_serve_v1 for claims that each lease one message of one named partition.
+--
+-- Parameters and result: as log_pop_serve_v1, with one row a claim, every budget 1 and no autoAck
+-- Algorithm:  a first delivery from a queue without delays needs no budgets or windows, so one plain statement
+--             serves it. Every other claim is passed to log_pop_serve_v1, which holds all the rules.
+-- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments (read), log_consumers (update)
+-- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED: never waits.
+create or replace function queen.log_pop_one_v1(p_claims int[], p_partition_ids uuid[], p_groups text[],
+                                                p_budgets int[], p_lease_seconds int[], p_workers text[],
+                                                p_auto_ack boolean[], p_queues text[])
+returns table (claim int, rank bigint, queue text, partition_id uuid, partition text, batch_end bigint,
+               lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
+               created_at timestamptz, blob bytea, more boolean)
+language plpgsql
+set enable_seqscan = off
+set enable_hashjoin = off
+set enable_mergejoin = off
+set plan_cache_mode = force_generic_plan
+set jit = off
+as $$
+#variable_conflict use_column
+declare
+    v_now constant timestamptz := clock_timestamp();
+    v_served int;
+begin
+    return query
+    update queen.log_consumers c
+    set batch_end = k.wanted, worker_id = u.worker, lease_acquired_at = v_now,
+        lease_expires_at = v_now + make_interval(secs => q.lease_seconds), lease_conflated = false,
+        attempt_offset = k.wanted, attempt_count = 1, handoff_from = null
+    from unnest(p_partition_ids, p_groups, p_workers) with ordinality as u (id, consumer_group, worker, rank)
+    cross join lateral (
+        select x.ctid as place, x.committed + 1 as wanted from queen.log_consumers x
+        where x.partition_id = u.id and x.consumer_group = u.consumer_group
+          and x.batch_end is null and x.attempt_offset is null and x.released_signal is null
+          and x.expiries is null
+        limit 1
+        for update skip locked) as k
+    cross join lateral (
+        select x.queue_id, x.name, x.last_offset from queen.log_partitions x
+        where x.id = u.id and x.log_start <= k.wanted
+        limit 1) as p
+    cross join lateral (
+        select x.name, coalesce(nullif(greatest(p_lease_seconds[u.rank], 0), 0), x.lease_time) as lease_seconds
+        from queen.queues x
+        join queen.consumer_groups_metadata m on m.queue_id = x.id and m.consumer_group = u.consumer_group
+        where x.id = p.queue_id and x.name = p_queues[u.rank] and not m.conflation
+          and x.delayed_processing = 0 and x.window_buffer = 0 and x.min_pop_wait_time = 0
+        limit 1) as q
+    cross join lateral (
+        select x.base_offset, x.end_offset, x.created_at, x.blob from queen.log_segments x
+        where x.partition_id = u.id and x.base_offset <= k.wanted
+        order by x.base_offset desc
+        limit 1) as s
+    where c.ctid = k.place and s.end_offset >= k.wanted and s.created_at <= v_now
+    returning u.rank::int, u.rank, q.name, u.id, p.name, k.wanted, q.lease_seconds, 1, s.base_offset,
+              (k.wanted - s.base_offset)::int, 1, s.created_at, s.blob, p.last_offset > k.wanted;
+    get diagnostics v_served = row_count;
+    if v_served < cardinality(p_claims) then
+        return query
+        select * from queen.log_pop_serve_v1(p_claims,
+            array(select case when not exists (select 1 from queen.log_consumers c
+                                               where c.partition_id = u.id and c.consumer_group = u.consumer_group
+                                                 and c.lease_acquired_at = v_now) then u.id end
+                  from unnest(p_partition_ids, p_groups) with ordinality as u (id, consumer_group, rank)
+                  order by u.rank),
+            p_groups, p_budgets, p_lease_seconds, p_workers, p_auto_ack, p_queues);
+    end if;
+end
+$$;

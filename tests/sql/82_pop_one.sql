@@ -1,0 +1,52 @@
+-- log_pop_one_v1 against its authority, log_pop_serve_v1.
+begin;
+\ir helpers.psql
+select no_plan();
+
+-- Claims one message of each partition for the group named like the function. Partition a is named twice.
+create function pg_temp.claim(p_function text, p_queue text default 'q') returns text language sql as $$
+    select pg_temp.rows(format($q$select * from queen.%I('{1,2,3}', %L, %L, '{1,1,1}', '{0,77,0}', '{w,w,w}', '{f,f,f}', %L) order by 1$q$,
+        p_function, array[pg_temp.pid('q', 'a'), pg_temp.pid('q', 'b'), pg_temp.pid('q', 'a')],
+        array_fill(p_function, '{3}'), array_fill(p_queue, '{3}'))) $$;
+
+create function pg_temp.compare(p_rounds int) returns int language plpgsql as $$
+declare
+    c_groups constant text[] := '{log_pop_one_v1,log_pop_serve_v1}';
+    c_options constant text[] := '{delayedProcessing,windowBuffer,minPopWaitTime,maxDeliveries}';
+    v_answer text;
+    v_chance float;
+    v_served int := 0;
+begin
+    perform setseed(0.3), pg_temp.configure('q', '{}');
+    perform pg_temp.pop('q', 'w', 1, 1, g) from unnest(c_groups) as g;
+    for i in 1 .. p_rounds loop
+        perform pg_temp.configure('q', (select jsonb_object_agg(o, case when random() < 0.08 then 900 else 0 end) from unnest(c_options) as o));
+        perform pg_temp.push('q', p, array[i || 'x', i || 'y']) from unnest('{a,b}'::text[]) as p where i = 1 or random() < 0.25;
+        assert pg_temp.claim(c_groups[1], 'another queue') is null;
+        v_answer := pg_temp.claim(c_groups[1]);
+        assert v_answer is not distinct from pg_temp.claim(c_groups[2]), 'the answers differ in round ' || i;
+        assert (select count(distinct (select jsonb_object_agg(key, case when key like '%\_at' then to_jsonb(value = 'null') else value end)
+                                       from jsonb_each(to_jsonb(c) - 'consumer_group')))
+                from queen.log_consumers c) = 2, 'the cursors differ in round ' || i;
+        v_served := v_served + (v_answer is not null)::int;
+        v_chance := random();
+        if v_chance < 0.15 then
+            perform pg_temp.expire('q', g) from unnest(c_groups) as g;
+        elsif v_chance < 0.9 then
+            perform queen.log_ack_by_hash_v1(c.partition_id, c.consumer_group, 'w', array[t.hash],
+                                             array[case when v_chance < 0.3 then 'retry' else 'completed' end])
+            from queen.log_consumers c, queen.log_txns_between_v1(c.partition_id, c.batch_end, c.batch_end) as t;
+        end if;
+    end loop;
+    return v_served;
+end $$;
+select cmp_ok(pg_temp.compare(120), '>', 40, 'random claims get the same rows and leave the same cursors');
+
+select pg_temp.push('plain', 'p', '{a,b}'), pg_temp.pop('plain', 'w', 1), pg_temp.ack('plain', 'w', 'a:completed') \g /dev/null
+drop function queen.log_pop_serve_v1;
+select is((select pg_temp.served(blob, start_idx, take)
+           from queen.log_pop_one_v1('{1}', array[pg_temp.pid('plain')], '{g}', '{1}', '{0}', '{w}', '{f}', '{plain}')),
+          'b', 'a first delivery does not need the authority');
+
+select * from finish();
+rollback;
