@@ -40,7 +40,12 @@ async function run(instance, step, options, second) {
 
 // A load is a function that makes one run.
 const push = (instance, second) => () => run(instance, 'push', { scenario: 'push', prefix: 'push', partitions: 100 }, second);
-const cycle = (instance) => () => run(instance, 'delivery', { scenario: 'cycle', queues: 100 });
+
+/** The runs share their queues, so only the first one pays for creating them. */
+const cycle = (instance, seconds = SECONDS) => async () => {
+  await expireLeases(instance);
+  return run(instance, 'delivery', { scenario: 'cycle', prefix: 'cycle', queues: 100, seconds });
+};
 
 function consume(instance, scenario, batch, { second, ...pushes } = {}) {
   return async () => {
@@ -87,18 +92,13 @@ async function renewAmongMany(few, many) {
   return compare(renew(many), renew(few), 'cpu');
 }
 
-/** The runs share their queues, because it is their rows whose old versions pile up. */
 async function cycleUnderSnapshot(plain, held) {
-  const sameQueues = (instance, seconds = SECONDS) => async () => {
-    await expireLeases(instance);
-    return run(instance, 'delivery', { scenario: 'cycle', prefix: 'cycle', queues: 100, seconds });
-  };
   const session = spawn('psql', ['-XqAt', '-d', database(held)], { stdio: ['pipe', 'pipe', 'inherit'] });
   try {
     session.stdin.write('begin isolation level repeatable read; select 1;\n');
     await once(session.stdout, 'data');
-    await sameQueues(held, SNAPSHOT_SECONDS)();
-    return await compare(sameQueues(held), sameQueues(plain));
+    await cycle(held, SNAPSHOT_SECONDS)();
+    return await compare(cycle(held), cycle(plain));
   } finally {
     session.stdin.end();
   }
