@@ -98,6 +98,21 @@ bool settings_list_next(const char **list, struct slice *entry)
     return entry->n > 0;
 }
 
+static bool settings_check_queue_defaults(const struct settings *s, struct err *err)
+{
+    struct slice word;
+    for (const char *list = s->default_enforce; settings_list_next(&list, &word);)
+        if (!slice_is(word, "retryDelay") && !slice_is(word, "maxSize") &&
+            !slice_is(word, "priority"))
+            return err_set(err,
+                           "QUEEN_DEFAULT_ENFORCE: \"%.*s\" is not retryDelay, maxSize or priority",
+                           SLICE_ARGS(word));
+    word = slice_of(s->default_retry_scope);
+    return slice_is(word, "batch") || slice_is(word, "message") ||
+           err_set(err, "QUEEN_DEFAULT_RETRY_SCOPE=\"%s\": expected batch or message",
+                   s->default_retry_scope);
+}
+
 bool settings_load(struct settings *out, struct err *err)
 {
     if (!settings_file_apply(err))
@@ -119,7 +134,7 @@ bool settings_load(struct settings *out, struct err *err)
 #undef NUMBER
 #undef TEXT
 #undef SECRET
-    return true;
+    return settings_check_queue_defaults(out, err);
 }
 
 int64_t settings_worker_connections(const struct settings *s)

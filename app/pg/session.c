@@ -8,6 +8,25 @@
 
 enum { COLUMN_SERVER, COLUMN_POOLED, COLUMN_READ_ONLY };
 
+static const struct settings *queue_defaults;
+
+void session_use_queue_defaults(const struct settings *settings)
+{
+    queue_defaults = settings;
+}
+
+/* settings_load() admits only fixed words, so the texts need no quoting. */
+static void session_sql_defaults(struct buf *sql, const struct settings *s)
+{
+    if (*s->default_enforce != '\0')
+        buf_printf(sql, ", set_config('queen.enforce', '%s', pooled)", s->default_enforce);
+    if (strcmp(s->default_retry_scope, "message") == 0)
+        BUF_PUT_LITERAL(sql, ", set_config('queen.retry_scope', 'message', pooled)");
+    if (s->default_max_deliveries > 0)
+        buf_printf(sql, ", set_config('queen.max_deliveries', '%d', pooled)",
+                   (int)s->default_max_deliveries);
+}
+
 bool session_commit_level_is_explicit(const PGconn *pg)
 {
     const char *options = PQoptions(pg);
@@ -33,6 +52,8 @@ static void session_sql(struct buf *sql, const PGconn *pg, unsigned lock_timeout
     if (!session_commit_level_is_explicit(pg))
         BUF_PUT_LITERAL(sql, ", case when current_setting('synchronous_commit') in ('off', 'on')"
                              " then set_config('synchronous_commit', 'on', pooled) end");
+    if (queue_defaults != NULL)
+        session_sql_defaults(sql, queue_defaults);
     buf_printf(sql, " from (select pg_backend_pid() <> %d as pooled) s", PQbackendPID(pg));
     buf_putc(sql, '\0');
 }

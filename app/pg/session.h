@@ -5,6 +5,8 @@
 #ifndef PG_SESSION_H
 #define PG_SESSION_H
 
+#include "base/settings.h"
+
 #include <libpq-fe.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -15,6 +17,10 @@ struct session {
     bool pooled;
     bool read_only;
 };
+
+/* Makes this process's sessions carry the host's defaults of queue options, for host_default_v1.
+ * Call it before the first connection; the settings must stay valid. */
+void session_use_queue_defaults(const struct settings *settings);
 
 /* Sends the set-up of a new connection; channel is for LISTEN and may be NULL. Returns as
  * PQsendQuery() does. The last result is for session_read(). */

@@ -3,10 +3,11 @@
 #include "base/program.h"
 #include "base/settings_names.h"
 #include "log/cipher.h"
+#include "pg/session.h"
 #include "worker/ack/ack.h"
-#include "worker/core/encrypted_queues.h"
 #include "worker/core/gate.h"
 #include "worker/core/observe.h"
+#include "worker/core/queue_list.h"
 #include "worker/core/wake.h"
 #include "worker/pop/pop.h"
 #include "worker/push/push.h"
@@ -159,6 +160,7 @@ static bool worker_start(struct worker_process *p, struct err *err)
     push_fusion_start(w);
     if (!ack_pipe_start(w, err) || !wake_start(w, on_wake, err) || !push_spool_start(w, err))
         return false;
+    session_use_queue_defaults(s);
     w->push_lane = worker_lane(w, "push", s->push_connections, PUSH_LOCK_MS, push_fusion_lane_idle);
     w->pop_lane = worker_lane(w, "pop", s->pop_connections, 0, pop_lane_idle);
     w->ack_lane = worker_lane(w, "ack", s->ack_connections, 0, NULL);
@@ -168,7 +170,7 @@ static bool worker_start(struct worker_process *p, struct err *err)
     w->streams_lane = worker_lane(w, "streams", s->streams_connections, 0, NULL);
     w->report_lane = worker_lane(w, "report", s->report_connections, 0, NULL);
     w->timers_fifo = -1;
-    encrypted_queues_start(w);
+    queue_lists_start(w);
     struct fcgi_server_config config = {
         .listen_fd = 0, /* spawn-fcgi and systemd hand the listening socket over as stdin */
         .io_threads = (int)s->io_threads,

@@ -1,6 +1,8 @@
-// Retry pauses, the budget per message, maxDeliveries and priorities.
+// Retry pauses, the budget per message, maxDeliveries, maxSize and priorities.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { useFarHost } from './lib/far_host.mjs';
+import { queenctl } from './lib/queenctl.mjs';
 import { assertError, unique, useQueen } from './lib/queen.mjs';
 
 const HOUR = 3600000;
@@ -139,6 +141,44 @@ describe('failing work', { concurrency: 4 }, () => {
         for (const id of ['high', 'plain', 'low']) assert.deepEqual(ids(await c.queen.popDiscover({ namespace })), [id]);
         assert.equal((await c.queen.popDiscover({ namespace })).status, 204);
         assert.deepEqual(ids(await c.queen.popDiscover({ namespace, consumerGroup: 'g', partitions: 2 })), ['high', 'plain']);
+    });
+
+    it('maxSize refuses a whole request until consumers make room', async () => {
+        const queue = await make(['a', 'b'], { enforce: ['maxSize'], maxSize: 3 });
+        const free = await make(['a', 'b'], { maxSize: 1 });
+        const items = [{ queue: free, payload: 1 }, { queue, payload: 1 }, { queue, partition: 'other', payload: 1 }];
+        const batch = await c.queen.take(queue, ['a', 'b']);
+        for (const answer of await Promise.all(Array.from({ length: 8 }, () => c.queen.pushItems(items)))) {
+            assertError(answer, 429, /2 pending and 2 new messages exceed maxSize 3/);
+            assert.deepEqual([answer.headers['retry-after'], answer.json.queue], ['1', queue]);
+        }
+        await c.queen.take(free, ['a', 'b']);
+        await batch.complete();
+        await c.queen.nothing(queue);
+        assertError(await c.queen.pushItems([...items, ...items]), 413, /split the request/);
+        await c.queen.push(queue, ['c', 'd', 'e']);
+    });
+
+    describe('defaults of a host', () => {
+        const env = { QUEEN_DEFAULT_ENFORCE: 'retryDelay, maxSize', QUEEN_DEFAULT_RETRY_SCOPE: 'message', QUEEN_DEFAULT_MAX_DELIVERIES: '1' };
+        const far = useFarHost(c, { workers: 1, env });
+
+        it('apply to queues that do not choose', async () => {
+            const queue = await make(['a', 'poison'], { retryDelay: HOUR, retryLimit: 1 });
+            await far.queen.configure(queue, { maxSize: 2 });
+            assertError(await far.queen.pushItems([{ queue, payload: 1 }]), 429);
+            assert.equal(await endPause(await fail(queue, ['a', 'poison'], {}, far.queen)), 1);
+            await far.queen.configure(queue, { enforce: [] });
+            await (await far.queen.take(queue, ['a', 'poison'])).ack([['a', 'completed'], ['poison', 'failed']]);
+            assert.deepEqual(await drain(queue, { batch: 1 }, far.queen), ['poison']);
+        });
+
+        it('are checked', async () => {
+            for (const name of Object.keys(env)) {
+                const { code, output } = await queenctl('', ['config'], { [name]: "it's" });
+                assert.ok(code !== 0 && output.includes(name), output);
+            }
+        });
     });
 
     it('options are checked, reported when set, and warned about when not in effect', async () => {

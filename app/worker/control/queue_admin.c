@@ -8,13 +8,15 @@
 #include "shm/board.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
-#include "worker/core/encrypted_queues.h"
+#include "worker/core/queue_list.h"
 #include "worker/core/wake.h"
 
 static const struct pg_statement configure_statement = {
     .name = "configure",
     .sql = "select answer::text, queen.configure_warnings_v1($2::jsonb, answer -> 'options')::text"
            ", answer -> 'options' -> 'encryptionEnabled' = 'true'"
+           ", answer -> 'options' -> 'maxSize' <> '0'"
+           " and queen.options_enforce_v1(answer -> 'options', 'maxSize')"
            " from queen.configure_v1($1, $2::jsonb) as answer",
     .param_count = 2,
     .types = {PG_TEXT, PG_TEXT}};
@@ -42,13 +44,14 @@ static int configure_render(struct admin_call *call, const PGresult *r, struct b
     /* The next pop sees the new options (contract 2, section 1). */
     wake_send(call->w, table_hash(call->text[0], (struct slice){0}), 0, 0);
     configure_warn(call->r, pg_get_bytes(r, 0, 1));
-    bool encrypted = pg_get_bool(r, 0, 2);
-    if (encrypted && call->w->encrypted_queues != NULL) {
-        encrypted_queues_confirm(call->w, call->r, pg_get_bytes(r, 0, 0));
+    bool encrypted = pg_get_bool(r, 0, 2), limited = pg_get_bool(r, 0, 3);
+    bool has_key = call->w->encrypted_queues != NULL;
+    if (encrypted && !has_key)
+        request_warn(call->r, "encryptionEnabled needs QUEEN_ENCRYPTION_KEY: nothing is encrypted");
+    if (limited || (encrypted && has_key)) {
+        queue_list_confirm(call->w, call->r, pg_get_bytes(r, 0, 0));
         return 0;
     }
-    if (encrypted)
-        request_warn(call->r, "encryptionEnabled needs QUEEN_ENCRYPTION_KEY: nothing is encrypted");
     buf_put_slice(body, pg_get_bytes(r, 0, 0));
     return 200;
 }

@@ -4,8 +4,8 @@
 #include "log/cipher.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
-#include "worker/core/encrypted_queues.h"
 #include "worker/core/gate.h"
+#include "worker/core/queue_list.h"
 
 enum {
     HEADERS_MAX_COUNT = 64,
@@ -110,7 +110,7 @@ bool payload_read_attributes(struct request *r, struct json_value trace_id,
 struct slice payload_seal(struct worker *w, struct arena *arena, struct slice queue,
                           struct slice json, const struct attributes *attributes)
 {
-    bool encrypt = encrypted_queues_include(w, queue);
+    bool encrypt = queue_list_may_have(w->encrypted_queues, queue);
     if (!encrypt && !attributes_any(attributes))
         return json;
     struct buf *stored = &w->sealing;

@@ -14,7 +14,7 @@
 #include "worker/core/scope.h"
 
 struct cipher;
-struct encrypted_queues;
+struct queue_list;
 struct gate;
 struct push_fusion;
 struct push_spool;
@@ -46,8 +46,9 @@ struct worker {
     struct segment_packer *packer;
     struct segment_unpacker *unpacker;
     struct cipher *cipher;
-    struct encrypted_queues *encrypted_queues; /* NULL without an encryption key */
-    struct buf sealing;                        /* scratch: the payload being sealed */
+    struct queue_list *limited_queues;   /* maxSize is in effect */
+    struct queue_list *encrypted_queues; /* NULL without an encryption key */
+    struct buf sealing;                  /* scratch: the payload being sealed */
     struct buf hashes;              /* scratch: transaction hashes of the segment being written */
     struct dedup_suspects suspects; /* scratch: of the statement being built */
     enum storage storage;           /* of QUEEN_DATA_DIR */

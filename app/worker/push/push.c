@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "wire/json_field.h"
+#include "worker/push/push_limit.h"
 #include "worker/push/push_spool.h"
 
 #include <stdio.h>
@@ -90,8 +91,9 @@ static void push_gate_done(struct push_gate *gate, enum push_gate_result result)
  * keeper's polling interval, or steady load would keep the spool from emptying. */
 enum { DRAIN_WAIT_MS = 2000 };
 
-static void push_follow_spool(struct push_request *push)
+static void push_follow_spool(void *owner)
 {
+    struct push_request *push = owner;
     struct worker *w = push->w;
     int64_t wait_ms =
         pg_lane_connected(w->push_lane) ? DRAIN_WAIT_MS : w->settings.push_spool_after_ms;
@@ -128,5 +130,12 @@ void push_handle(const struct route_call *c)
     }
     push_items_mark_repeats(request_arena(r), push->items, push->count);
     push->groups = push_items_group(request_arena(r), push->items, push->count, &push->group_count);
-    push_follow_spool(push);
+    if (push_limit_applies(w, push->groups, push->group_count))
+        push_limit_check(w, r,
+                         (struct push_limit){.groups = push->groups,
+                                             .group_count = push->group_count,
+                                             .admitted = push_follow_spool,
+                                             .owner = push});
+    else
+        push_follow_spool(push);
 }

@@ -1,5 +1,5 @@
-/* Polls the names of the encrypted queues and keeps their hashes. */
-#include "worker/core/encrypted_queues.h"
+/* Polls lists of queue names and keeps their hashes. */
+#include "worker/core/queue_list.h"
 
 #include "base/clock.h"
 #include "base/logger.h"
@@ -7,21 +7,27 @@
 
 #include <stdlib.h>
 
-enum { POLL_MS = ENCRYPTED_QUEUES_TRUST_MS / 4 };
+enum { POLL_MS = QUEUE_LIST_TRUST_MS / 4 };
 
-struct encrypted_queues {
+struct queue_list {
     struct worker *w;
     struct loop_timer timer;
     struct pg_job poll;
     uint64_t asked_ms, trusted_until_ms;
     int64_t digest;   /* of the list; 0 for the empty one */
-    uint64_t *hashes; /* sorted; a collision only encrypts one queue more */
+    uint64_t *hashes; /* sorted; a collision only lists one queue more */
     size_t count;
 };
 
-static const struct pg_statement poll_statement = {
+static const struct pg_statement encrypted_statement = {
     .name = "encrypted_queues",
     .sql = "select digest, name from queen.queues_encrypted_v1($1)",
+    .param_count = 1,
+    .types = {PG_INT8}};
+
+static const struct pg_statement limited_statement = {
+    .name = "limited_queues",
+    .sql = "select digest, name from queen.queues_limited_v1($1)",
     .param_count = 1,
     .types = {PG_INT8}};
 
@@ -35,12 +41,12 @@ static int hash_compare(const void *left, const void *right)
 
 static void poll_build(struct pg_job *job, struct pg_params *params)
 {
-    struct encrypted_queues *queues = TABLE_OWNER(job, struct encrypted_queues, poll);
+    struct queue_list *queues = TABLE_OWNER(job, struct queue_list, poll);
     queues->asked_ms = clock_mono_ms();
     pg_param_int8(params, queues->digest);
 }
 
-static void poll_replace_list(struct encrypted_queues *queues, const PGresult *result)
+static void poll_replace_list(struct queue_list *queues, const PGresult *result)
 {
     int rows = PQntuples(result);
     queues->digest = pg_get_int8(result, 0, POLL_DIGEST);
@@ -54,48 +60,56 @@ static void poll_replace_list(struct encrypted_queues *queues, const PGresult *r
 
 static void poll_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct encrypted_queues *queues = TABLE_OWNER(job, struct encrypted_queues, poll);
+    struct queue_list *queues = TABLE_OWNER(job, struct queue_list, poll);
     struct loop *loop = queues->w->loop;
     loop_timer_set(loop, &queues->timer, loop_now_ms(loop) + POLL_MS);
     if (outcome->status == PG_REFUSED)
-        logger_error("encryption", "cannot list the encrypted queues: %s", outcome->text);
+        logger_error("worker", "cannot poll %s: %s", job->statement->name, outcome->text);
     if (outcome->status != PG_DONE)
         return;
     if (PQntuples(outcome->result) > 0)
         poll_replace_list(queues, outcome->result);
-    queues->trusted_until_ms = queues->asked_ms + ENCRYPTED_QUEUES_TRUST_MS;
+    queues->trusted_until_ms = queues->asked_ms + QUEUE_LIST_TRUST_MS;
 }
 
 /* The ack lane has only short statements, so the poll rarely waits there. */
 static void poll_submit(struct loop_timer *timer)
 {
-    struct encrypted_queues *queues = TABLE_OWNER(timer, struct encrypted_queues, timer);
+    struct queue_list *queues = TABLE_OWNER(timer, struct queue_list, timer);
     pg_lane_submit(queues->w->ack_lane, &queues->poll);
 }
 
-void encrypted_queues_start(struct worker *w)
+static struct queue_list *queue_list_new(struct worker *w, const struct pg_statement *statement)
 {
-    if (*w->settings.encryption_key == '\0')
-        return;
-    w->encrypted_queues = mem_alloc(sizeof *w->encrypted_queues);
-    *w->encrypted_queues = (struct encrypted_queues){
+    struct queue_list *list = mem_alloc(sizeof *list);
+    *list = (struct queue_list){
         .w = w,
         .timer.fire = poll_submit,
-        .poll = {.statement = &poll_statement, .build = poll_build, .done = poll_done},
+        .poll = {.statement = statement, .build = poll_build, .done = poll_done},
     };
-    poll_submit(&w->encrypted_queues->timer);
+    poll_submit(&list->timer);
+    return list;
 }
 
-bool encrypted_queues_include(const struct worker *w, struct slice queue)
+void queue_lists_start(struct worker *w)
 {
-    const struct encrypted_queues *queues = w->encrypted_queues;
-    if (queues == NULL)
-        return false;
-    if (clock_mono_ms() >= queues->trusted_until_ms)
-        return true;
+    w->limited_queues = queue_list_new(w, &limited_statement);
+    if (*w->settings.encryption_key != '\0')
+        w->encrypted_queues = queue_list_new(w, &encrypted_statement);
+}
+
+bool queue_list_had(const struct queue_list *list, struct slice queue)
+{
+    if (list->count == 0)
+        return list->trusted_until_ms == 0;
     uint64_t hash = table_hash(queue, (struct slice){0});
-    return queues->count > 0 &&
-           bsearch(&hash, queues->hashes, queues->count, sizeof hash, hash_compare) != NULL;
+    return bsearch(&hash, list->hashes, list->count, sizeof hash, hash_compare) != NULL;
+}
+
+bool queue_list_may_have(const struct queue_list *list, struct slice queue)
+{
+    return list != NULL &&
+           (clock_mono_ms() >= list->trusted_until_ms || queue_list_had(list, queue));
 }
 
 struct confirmation {
@@ -110,11 +124,11 @@ static void confirmation_send(struct loop_timer *timer)
     request_answer(confirmation->r, 200, NULL, (struct slice){0}, &confirmation->body);
 }
 
-void encrypted_queues_confirm(struct worker *w, struct request *r, struct slice body)
+void queue_list_confirm(struct worker *w, struct request *r, struct slice body)
 {
     struct confirmation *confirmation = arena_alloc(request_arena(r), sizeof *confirmation);
     *confirmation = (struct confirmation){.timer.fire = confirmation_send, .r = r};
     buf_put_slice(&confirmation->body, body);
     /* One more, because the clock rounds down. */
-    loop_timer_set(w->loop, &confirmation->timer, clock_mono_ms() + ENCRYPTED_QUEUES_TRUST_MS + 1);
+    loop_timer_set(w->loop, &confirmation->timer, clock_mono_ms() + QUEUE_LIST_TRUST_MS + 1);
 }

@@ -1,0 +1,25 @@
+/* The queues that have some option, known without a statement per push.
+ *
+ * Each worker polls the list, which is current for QUEUE_LIST_TRUST_MS from the moment it asked. A
+ * configure call that adds a queue delays its answer by the same time. After that answer, every
+ * worker on every host either has the queue in its list or knows that its list is old. */
+#ifndef WORKER_QUEUE_LIST_H
+#define WORKER_QUEUE_LIST_H
+
+#include "worker/core/worker.h"
+
+enum { QUEUE_LIST_TRUST_MS = 1000 };
+
+/* Sets w->limited_queues, and w->encrypted_queues if QUEEN_ENCRYPTION_KEY is set. */
+void queue_lists_start(struct worker *w);
+
+/* Whether the queue (a stored name) was in the last answer; true before the first one. */
+bool queue_list_had(const struct queue_list *list, struct slice queue);
+
+/* The same, but true for every queue while the list is old, as in an outage. False for NULL. */
+bool queue_list_may_have(const struct queue_list *list, struct slice queue);
+
+/* Answers a configure call with 200 and this body, after the delay. */
+void queue_list_confirm(struct worker *w, struct request *r, struct slice body);
+
+#endif

@@ -1,0 +1,89 @@
+/* Asks PostgreSQL whether a request fits into its queues. */
+#include "worker/push/push_limit.h"
+
+#include "pg/result.h"
+#include "wire/json_write.h"
+#include "worker/core/queue_list.h"
+
+#include <inttypes.h>
+
+/* The check may use one part in this many of the request's time. */
+enum { CHECK_TIME_SHARE = 4 };
+
+static const struct pg_statement check_statement = {
+    .name = "queue_overflow",
+    .sql = "select queue, max_size, pending, pushed from queen.queue_overflow_v1($1, $2, $3)",
+    .param_count = 3,
+    .types = {PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_UUID_ARRAY}};
+enum { CHECK_QUEUE, CHECK_MAX_SIZE, CHECK_PENDING, CHECK_PUSHED };
+
+struct limit_check {
+    struct pg_job job;
+    struct request *r;
+    struct push_limit limit;
+};
+
+bool push_limit_applies(const struct worker *w, const struct push_group *groups, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (queue_list_had(w->limited_queues, groups[i].queue))
+            return pg_lane_connected(w->push_lane);
+    return false;
+}
+
+static void check_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct push_limit *limit = &TABLE_OWNER(job, struct limit_check, job)->limit;
+    pg_array_begin(params, PG_TEXT);
+    for (size_t i = 0; i < limit->group_count; i++)
+        pg_array_bytes(params, limit->groups[i].queue);
+    pg_array_end(params);
+    pg_array_begin(params, PG_INT4);
+    for (size_t i = 0; i < limit->group_count; i++)
+        pg_array_int4(params, (int32_t)limit->groups[i].count);
+    pg_array_end(params);
+    pg_array_begin(params, PG_UUID);
+    for (size_t i = 0; i < limit->acked_count; i++)
+        pg_array_uuid(params, &limit->acked[i]);
+    pg_array_end(params);
+}
+
+static void check_refuse(struct request *r, const PGresult *overflow)
+{
+    int64_t max_size = pg_get_int8(overflow, 0, CHECK_MAX_SIZE);
+    int64_t pushed = pg_get_int8(overflow, 0, CHECK_PUSHED);
+    bool can_fit = pushed <= max_size;
+    struct buf body = {0};
+    buf_printf(&body,
+               "{\"error\":\"%s: %" PRId64 " pending and %" PRId64 " new messages exceed maxSize"
+               " %" PRId64 "\",\"code\":\"queue_full\",\"queue\":",
+               can_fit ? "the queue is full" : "split the request",
+               pg_get_int8(overflow, 0, CHECK_PENDING), pushed, max_size);
+    json_write_string(&body, pg_get_bytes(overflow, 0, CHECK_QUEUE));
+    buf_putc(&body, '}');
+    if (can_fit)
+        request_add_header(r, "Retry-After", slice_of("1"));
+    request_answer(r, can_fit ? 429 : 413, NULL, (struct slice){0}, &body);
+}
+
+static void check_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct limit_check *check = TABLE_OWNER(job, struct limit_check, job);
+    if (outcome->status == PG_DONE && PQntuples(outcome->result) > 0)
+        check_refuse(check->r, outcome->result);
+    else
+        check->limit.admitted(check->limit.owner);
+}
+
+void push_limit_check(struct worker *w, struct request *r, struct push_limit limit)
+{
+    struct limit_check *check = arena_alloc(request_arena(r), sizeof *check);
+    *check = (struct limit_check){
+        .job = {.statement = &check_statement, .build = check_build, .done = check_done},
+        .r = r,
+        .limit = limit,
+    };
+    check->job.deadline_ms =
+        loop_now_ms(w->loop) + (uint64_t)w->settings.request_timeout_ms / CHECK_TIME_SHARE;
+    pg_lane_submit(w->push_lane, &check->job);
+}
