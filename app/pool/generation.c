@@ -90,6 +90,15 @@ static bool generation_find_size(struct generation *g, struct err *err)
     return true;
 }
 
+/* Copies what the next load overwrites: the environment, and a URL that was read from a file. */
+static void generation_detach(struct generation *g)
+{
+    size_t size = strlen(g->settings.database_url) + 1;
+    g->database_url = memcpy(mem_alloc(size), g->settings.database_url, size);
+    g->settings.database_url = g->database_url;
+    g->environment = environment_copy();
+}
+
 bool generation_load(struct generation *out, struct err *err)
 {
     static char **original;
@@ -100,7 +109,7 @@ bool generation_load(struct generation *out, struct err *err)
     if (!settings_load(&out->settings, err) || !generation_find_size(out, err))
         return false;
     (void)setenv("QUEEN_CONFIG", "/dev/null", 1);
-    out->environment = environment_copy();
+    generation_detach(out);
     return true;
 }
 
@@ -108,12 +117,13 @@ void generation_copy(struct generation *out, const struct generation *from)
 {
     generation_enter(from);
     *out = *from;
-    out->environment = environment_copy();
+    generation_detach(out);
 }
 
 void generation_free(struct generation *g)
 {
     free(g->environment);
+    free(g->database_url);
     *g = (struct generation){0};
 }
 

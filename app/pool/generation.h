@@ -9,6 +9,7 @@
 
 struct generation {
     struct settings settings;
+    char *database_url; /* owned; settings points here */
     char **environment; /* the array is owned; its strings live as long as the process */
     size_t configured;  /* workers by QUEEN_WORKERS */
     size_t size;        /* workers to run: differs after `queenctl scale` */

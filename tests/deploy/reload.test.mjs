@@ -16,7 +16,7 @@ describe('changing a running instance', { timeout: 300000 }, () => {
     before(async () => {
         dir = scratchDirectory();
         configure();
-        instance = await startInstance({ env: { QUEEN_CONFIG: `${dir}/queen.env`, QUEEN_WORKERS: '' } });
+        instance = await startInstance({ env: { QUEEN_CONFIG: `${dir}/queen.env`, QUEEN_WORKERS: '', QUEEN_DATABASE_URL: '' } });
         client = new Client(instance.url, { timeoutMs: 200000 });
     });
     after(async () => {
@@ -106,6 +106,16 @@ describe('changing a running instance', { timeout: 300000 }, () => {
         await assert.rejects(instance.queenctl('reload'), /new workers did not start/);
         fs.renameSync(`${program}.away`, program);
         assert.deepEqual(instance.pids().worker, worker);
+    });
+
+    it('notices another database in QUEEN_DATABASE_URL_FILE', async () => {
+        fs.writeFileSync(`${dir}/url`, `host=${instance.runDir}/postgres user=queen dbname=queen`);
+        configure(`QUEEN_DATABASE_URL_FILE=${dir}/url`);
+        await instance.queenctl('reload');
+        fs.writeFileSync(`${dir}/url`, 'host=/nowhere');
+        await assert.rejects(instance.queenctl('reload'), /need a full restart: QUEEN_DATABASE_URL/);
+        configure();
+        await instance.queenctl('reload');
     });
 
     it('replaces a killed worker with the settings in use, not those of an edited file', async () => {
