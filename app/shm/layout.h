@@ -11,7 +11,7 @@
 /* "QUEENSHM": stored last when a segment is made, so a half-made one has 0 here. */
 #define SHM_MAGIC UINT64_C(0x515545454e53484d)
 /* Raise it with every change of a struct in the segment. */
-#define SHM_LAYOUT_VERSION 9u
+#define SHM_LAYOUT_VERSION 10u
 
 #define SHM_ALIGN 128u /* two cache lines: the processor fetches them in pairs */
 
@@ -20,6 +20,7 @@ enum {
     REGISTRY_SHARDS = 64,
     BOARD_SHARDS = 16,
     TURN_CELLS = 16384,
+    LEASE_CELLS = 32768,
     SPOOL_MARKS = 4096,
 };
 
@@ -58,6 +59,13 @@ struct spool_order {
     _Atomic int64_t marks[SPOOL_MARKS];
 };
 
+struct lease_index {
+    _Atomic uint32_t tags[LEASE_CELLS]; /* apart from the cells, for a fast scan; 0 = free */
+    struct {
+        _Atomic uint64_t partition[2], checksum;
+    } cells[LEASE_CELLS];
+};
+
 struct registry_shard; /* registry.c */
 struct dedup_index;    /* dedup.c */
 struct dedup_tables;   /* dedup_tables.h */
@@ -80,6 +88,7 @@ struct shm_header {
     char run_dir[PATH_MAX];
     _Alignas(SHM_ALIGN) struct route_stats routes[ROUTE_STATS_CELLS];
     struct spool_order spool;
+    struct lease_index leases;
     _Alignas(SHM_ALIGN) char end[];
 };
 

@@ -53,7 +53,7 @@ select pg_temp.push('n', 'p' || i, '{a}') from generate_series(1, 3) i;
 select pg_temp.pop('n', 'w', 9, 2, 'g', null, 30);
 select pg_temp.pop('n', 'v', 9, 1, 'g', null, 30);
 create function pg_temp.renew(p_worker text, p_seconds int) returns text language sql as $$
-    select r.renewed || ' ' || coalesce(round(extract(epoch from r.expires_at - clock_timestamp()))::text, '-') from queen.log_renew_lease_v1(p_worker, p_seconds) r $$;
+    select r.renewed || ' ' || coalesce(round(extract(epoch from r.expires_at - clock_timestamp()))::text, '-') from queen.log_renew_lease_v2(p_worker, p_seconds) r $$;
 select is(pg_temp.renew('w', 100), '2 100', 'every row of the lease id');
 select is(pg_temp.renew('w', 10), '2 100', 'never shortens');
 select is(pg_temp.renew('w', -5), '2 100', 'at least a second');

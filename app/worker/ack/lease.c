@@ -5,6 +5,7 @@
 #include "worker/core/admin.h"
 
 #include "base/clock.h"
+#include "shm/lease_index.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 
@@ -12,15 +13,33 @@ enum { EXTEND_DEFAULT_S = 60, EXTEND_MAX_S = 30 * 86400 };
 
 static const struct pg_statement renew_statement = {
     .name = "renew",
-    .sql = "select renewed, expires_at from queen.log_renew_lease_v1($1, $2)",
-    .param_count = 2,
-    .types = {PG_TEXT, PG_INT4}};
+    .sql = "select renewed, expires_at, consumer_group, partition_ids"
+           " from queen.log_renew_lease_v2($1, $2, $3)",
+    .param_count = 3,
+    .types = {PG_TEXT, PG_INT4, PG_UUID_ARRAY}};
+
+/* Of a call's texts. The partitions are those in the lease index; empty = unknown. */
+enum { TEXT_LEASE, TEXT_PARTITIONS };
+
+static uint64_t lease_key(const struct admin_call *call)
+{
+    return lease_index_key(call->text[TEXT_LEASE], call->pg.job.scope);
+}
 
 static void lease_build(struct pg_job *job, struct pg_params *params)
 {
     const struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
-    pg_param_text(params, call->text[0]);
+    pg_param_text(params, call->text[TEXT_LEASE]);
     pg_param_int4(params, (int32_t)call->number[0]);
+    struct slice ids = call->text[TEXT_PARTITIONS];
+    if (ids.n == 0) {
+        pg_param_null(params);
+        return;
+    }
+    pg_array_begin(params, PG_UUID);
+    for (size_t at = 0; at < ids.n; at += sizeof(struct uuid))
+        pg_array_bytes(params, (struct slice){ids.p + at, sizeof(struct uuid)});
+    pg_array_end(params);
 }
 
 static void lease_write(struct buf *body, struct slice lease_id, int32_t renewed,
@@ -48,7 +67,10 @@ static int lease_render(struct admin_call *call, const PGresult *r, struct buf *
     int32_t renewed = PQntuples(r) == 0 ? 0 : pg_get_int4(r, 0, 0);
     if (renewed > 0)
         clock_iso_utc(pg_get_time_us(r, 0, 1), expires);
-    lease_write(body, call->text[0], renewed, renewed > 0 ? expires : NULL);
+    if (renewed > 0 && call->text[TEXT_PARTITIONS].n == 0)
+        lease_index_put(call->w->shm, lease_key(call), pg_get_bytes(r, 0, 2),
+                        pg_get_bytes(r, 0, 3));
+    lease_write(body, call->text[TEXT_LEASE], renewed, renewed > 0 ? expires : NULL);
     return 200;
 }
 
@@ -84,7 +106,11 @@ void lease_handle_extend(const struct route_call *c)
     }
     struct admin_call *call =
         admin_call_new(c->w, c->r, c->w->ack_lane, &renew_statement, lease_build);
-    call->text[0] = lease_id;
+    call->text[TEXT_LEASE] = lease_id;
+    struct buf partitions = {0};
+    if (lease_index_find(c->w->shm, lease_key(call), &partitions))
+        call->text[TEXT_PARTITIONS] = arena_copy(request_arena(c->r), buf_slice(&partitions));
+    buf_free(&partitions);
     call->number[0] = seconds;
     call->render = lease_render;
     admin_call_start(call);

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/logger.h"
 #include "log/txn_hash.h"
+#include "shm/lease_index.h"
 #include "shm/registry.h"
 #include "wire/json_write.h"
 #include "worker/core/payload.h"
@@ -222,11 +223,13 @@ ssize_t pop_render(struct pop_call *call, const PGresult *r, int first, int last
                    struct err *err)
 {
     struct pop_rendering p = {.call = call, .r = r, .body = body, .err = err};
+    struct buf leased = {0}; /* struct uuid of each partition */
     int partitions = 0;
     pop_render_head(&p, first);
     for (int row = first; row < last;) {
         struct uuid id = pg_get_uuid(r, row, POP_PARTITION_ID);
         int begin = row;
+        buf_put(&leased, &id, sizeof id);
         buf_clear(&p.lost);
         buf_clear(&p.hashes);
         pop_render_tail(&p, row);
@@ -250,6 +253,10 @@ ssize_t pop_render(struct pop_call *call, const PGresult *r, int first, int last
     if (!echo.conflates)
         pop_render_autopilot(&p, first);
     buf_putc(body, '}');
+    if (!call->auto_ack && !p.undecryptable)
+        lease_index_put(call->w->shm, lease_index_key(pop_call_lease(call), call->scope),
+                        call->group, buf_slice(&leased));
+    buf_free(&leased);
     buf_free(&p.tail);
     buf_free(&p.hashes);
     buf_free(&p.lost);
