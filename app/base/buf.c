@@ -11,6 +11,12 @@ void buf_free(struct buf *b)
     *b = (struct buf){0};
 }
 
+void buf_trim(struct buf *b)
+{
+    if (b->cap > 1u << 20)
+        buf_free(b);
+}
+
 void buf_reserve(struct buf *b, size_t more)
 {
     if (more <= b->cap - b->n)

@@ -17,6 +17,9 @@ struct buf {
 
 void buf_free(struct buf *b);
 
+/* For a scratch buffer between uses: frees it if it has grown beyond 1 MiB. */
+void buf_trim(struct buf *b);
+
 /* Makes room for `more` further bytes; afterwards p[n .. n+more) may be written directly. */
 void buf_reserve(struct buf *b, size_t more);
 

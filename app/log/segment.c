@@ -1,6 +1,7 @@
 /* Segments: frames compressed together with zstd. */
 #include "log/segment.h"
 
+#include <endian.h>
 #include <stdlib.h>
 #define XXH_INLINE_ALL
 #include <xxhash.h>
@@ -18,12 +19,18 @@ enum {
      */
     SEGMENT_LARGE_MIN = 256 * 1024,
     SEGMENT_LARGE_LEVEL = 6,
+    SEGMENT_PIECE_BYTES = 32 * 1024, /* a piece ends with the frame that reaches this size */
+    PIECE_HEADER_BYTES = 16,
 };
+
+static const unsigned char piece_magic[] = {0x5a, 0x2a, 0x4d, 0x18, 8, 0, 0, 0};
 
 struct segment_packer {
     int level;
     ZSTD_CCtx *context; /* keeps its memory and flags from one segment to the next */
     struct buf frames, blob;
+    uint32_t frame_count; /* in `frames` */
+    size_t packed;        /* bytes of frames in the pieces of the unfinished blob */
 };
 
 struct segment_packer *segment_packer_new(int zstd_level)
@@ -47,6 +54,12 @@ void segment_packer_free(struct segment_packer *p)
     buf_free(&p->frames);
     buf_free(&p->blob);
     free(p);
+}
+
+void segment_packer_trim(struct segment_packer *p)
+{
+    buf_trim(&p->frames);
+    buf_trim(&p->blob);
 }
 
 /* A zstd frame of one raw block (RFC 8878, section 3.1.1), as zstd itself would write what does not
@@ -76,8 +89,9 @@ static int segment_level(const struct segment_packer *p, size_t size)
 {
     if (size <= SEGMENT_QUICK_MAX)
         return SEGMENT_QUICK_LEVEL;
-    return size >= SEGMENT_LARGE_MIN && p->level > SEGMENT_LARGE_LEVEL ? SEGMENT_LARGE_LEVEL
-                                                                       : p->level;
+    return p->packed + size >= SEGMENT_LARGE_MIN && p->level > SEGMENT_LARGE_LEVEL
+               ? SEGMENT_LARGE_LEVEL
+               : p->level;
 }
 
 void segment_pack(struct segment_packer *p, struct slice frames, struct buf *out)
@@ -96,17 +110,36 @@ void segment_pack(struct segment_packer *p, struct slice frames, struct buf *out
     out->n += n;
 }
 
+static void segment_pack_piece(struct segment_packer *p)
+{
+    uint32_t sizes[] = {htobe32(p->frame_count), 0};
+    buf_put(&p->blob, piece_magic, sizeof piece_magic);
+    buf_put(&p->blob, sizes, sizeof sizes);
+    size_t start = p->blob.n;
+    segment_pack(p, buf_slice(&p->frames), &p->blob);
+    sizes[1] = htobe32((uint32_t)(p->blob.n - start));
+    memcpy(p->blob.p + start - sizeof sizes, sizes, sizeof sizes);
+    p->packed += p->frames.n;
+    p->frame_count = 0;
+    buf_clear(&p->frames);
+}
+
 void segment_append(struct segment_packer *p, const struct frame *frame)
 {
+    if (p->frames.n >= SEGMENT_PIECE_BYTES)
+        segment_pack_piece(p);
     frame_append(&p->frames, frame);
+    p->frame_count++;
 }
 
 struct slice segment_finish(struct segment_packer *p)
 {
+    size_t unused = p->packed == 0 ? PIECE_HEADER_BYTES : 0; /* a single piece needs no header */
+    segment_pack_piece(p);
+    struct slice blob = {p->blob.p + unused, p->blob.n - unused};
     buf_clear(&p->blob);
-    segment_pack(p, buf_slice(&p->frames), &p->blob);
-    buf_clear(&p->frames);
-    return buf_slice(&p->blob);
+    p->packed = 0;
+    return blob;
 }
 
 struct segment_unpacker {
@@ -130,6 +163,11 @@ void segment_unpacker_free(struct segment_unpacker *u)
     (void)ZSTD_freeDCtx(u->context);
     buf_free(&u->frames);
     free(u);
+}
+
+void segment_unpacker_trim(struct segment_unpacker *u)
+{
+    buf_trim(&u->frames);
 }
 
 /* A blob of which some frame does not say its size grows the output step by step, to the limit. */
@@ -187,6 +225,8 @@ static bool segment_size(struct slice blob, size_t *size, bool *known, struct er
     do {
         size_t length = 0;
         unsigned long long content = 0;
+        if (blob.n > PIECE_HEADER_BYTES && memcmp(blob.p, piece_magic, sizeof piece_magic) == 0)
+            blob = (struct slice){blob.p + PIECE_HEADER_BYTES, blob.n - PIECE_HEADER_BYTES};
         if (!segment_measure(blob, &length, &content, err))
             return false;
         if (content == ZSTD_CONTENTSIZE_UNKNOWN)

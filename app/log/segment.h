@@ -13,13 +13,20 @@
 struct segment_packer;
 struct segment_packer *segment_packer_new(int zstd_level);
 void segment_packer_free(struct segment_packer *p);
+/* Between segments: frees what a large one has left behind. */
+void segment_packer_trim(struct segment_packer *p);
 
 /* Compresses concatenated frames (at most SEGMENT_MAX_BYTES) and appends the blob, one zstd frame
  * with content size and checksum, to out. */
 void segment_pack(struct segment_packer *p, struct slice frames, struct buf *out);
 
 /* Writing a segment: append its frames, then finish it. The blob is valid until the packer's next
- * segment_finish(). */
+ * use.
+ *
+ * A pop fetches whole segments, so a large blob is split into pieces, which log_allocate_v1 stores
+ * as separate segments. Each piece follows a skippable zstd frame (magic 0x184D2A5A) with two
+ * big-endian 32-bit numbers: its frames and its compressed bytes. A split blob can be opened too.
+ */
 void segment_append(struct segment_packer *p, const struct frame *frame);
 struct slice segment_finish(struct segment_packer *p);
 
@@ -27,6 +34,7 @@ struct slice segment_finish(struct segment_packer *p);
 struct segment_unpacker;
 struct segment_unpacker *segment_unpacker_new(void);
 void segment_unpacker_free(struct segment_unpacker *u);
+void segment_unpacker_trim(struct segment_unpacker *u);
 
 /* Decompresses a blob into out (cleared first). False with err on corrupt data, on anything beside
  * zstd frames, and on a size above SEGMENT_MAX_BYTES. Accepts zstd frames without content size or

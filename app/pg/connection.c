@@ -21,6 +21,8 @@ enum {
     SILENT_MS = 2000,          /* without an answer: the server may be dead */
     SETTLED_MS = 1000,         /* up this long: the next loss is a new event, tried again at once */
     PARAMS_KEEP = 1024 * 1024, /* bytes of scratch that a connection keeps */
+    BLOAT_BYTES = 4 * 1024 * 1024,
+    BLOAT_KEEP_MS = 3000, /* after the last message of that size */
     OLDEST_SERVER = 140000,
 };
 
@@ -77,6 +79,7 @@ static void connection_shut(struct connection *c)
     c->state = CONN_DOWN;
     c->job = NULL;
     c->prepared_count = 0;
+    c->bloated = false;
 }
 
 /* Closes and plans the next attempt. */
@@ -100,7 +103,8 @@ static void connection_lost(struct connection *c, const char *why)
     char text[256];
     text_copy(text, why);
     struct pg_job *job = c->job;
-    bool was_up = connection_is_up(c);
+    bool was_up = connection_is_up(c) || c->renewing;
+    c->renewing = false;
     bool nothing_happened = c->state == CONN_PREPARING || c->unsent || c->replan;
     struct pg_outcome outcome = {.status = PG_UNKNOWN, .text = text};
     char refusal[256];
@@ -189,8 +193,11 @@ static void session_end(struct connection *c)
     c->up_since_ms = loop_now_ms(c->loop);
     c->session = session;
     primary_reached(c);
-    if (c->lane != NULL)
+    if (c->renewing)
+        lane_connection_renewed(c->lane);
+    else if (c->lane != NULL)
         lane_connection_up(c->lane);
+    c->renewing = false;
 }
 
 /* Goes on connecting. libpq may have replaced the socket by another, even of the same number. */
@@ -243,11 +250,31 @@ static void opening_begin(struct connection *c)
     connection_watch(c, EPOLLOUT);
 }
 
+static void connection_note_size(struct connection *c, size_t bytes)
+{
+    if (bytes < BLOAT_BYTES || c->channel != NULL) /* a listener would miss notifications */
+        return;
+    c->bloated = true;
+    loop_timer_set(c->loop, &c->timer, loop_now_ms(c->loop) + BLOAT_KEEP_MS);
+}
+
+/* libpq never shrinks its buffers: only a new connection gives their memory back. */
+static void connection_renew_if_due(struct connection *c)
+{
+    if (!c->bloated || c->state != CONN_IDLE || loop_timer_armed(&c->timer))
+        return;
+    connection_shut(c);
+    c->renewing = true;
+    opening_begin(c);
+}
+
 static void connection_timer(struct loop_timer *timer)
 {
     struct connection *c = TABLE_OWNER(timer, struct connection, timer);
     if (c->state == CONN_DOWN)
         opening_begin(c);
+    else if (connection_is_up(c))
+        connection_renew_if_due(c);
     else
         connection_lost(c, "no session within 5 s");
 }
@@ -325,6 +352,7 @@ static void statement_execute(struct connection *c)
     }
     c->state = CONN_EXECUTING;
     bool accepted = statement_send(c, values, formats);
+    connection_note_size(c, p->bytes.n);
     if (p->bytes.cap > PARAMS_KEEP)
         pg_params_free(p);
     connection_sent(c, accepted);
@@ -350,6 +378,7 @@ static void statement_note(struct connection *c, PGresult *r)
     if (status == PGRES_TUPLES_OK || status == PGRES_COMMAND_OK) {
         PQclear(c->rows);
         c->rows = r;
+        connection_note_size(c, PQresultMemorySize(r));
         return;
     }
     const char *state = PQresultErrorField(r, PG_DIAG_SQLSTATE);
@@ -412,6 +441,7 @@ static void statement_over(struct connection *c)
     } else if (stale) {
         connection_lost(c, "a statement has to be prepared anew");
     }
+    connection_renew_if_due(c);
     lane_job_over(c->lane, job, &outcome);
     PQclear(rows);
 }

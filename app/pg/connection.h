@@ -32,6 +32,8 @@ struct connection {
     unsigned failures;         /* attempts since it last was up for a second */
     unsigned host, host_count; /* see pg_connect_start() */
     struct session session;    /* as last reported */
+    bool bloated;              /* a large message has grown the buffers of libpq */
+    bool renewing;             /* being reopened to free them; its lane still counts it as up */
     uint64_t up_since_ms;
     uint64_t heard_ms; /* the server said something */
     uint64_t asked_ms; /* it was told something */
@@ -75,6 +77,7 @@ void connection_close(struct connection *c);
 
 /* What a connection tells its lane (lane.c). */
 void lane_connection_up(struct pg_lane *lane);
+void lane_connection_renewed(struct pg_lane *lane);
 void lane_connection_down(struct pg_lane *lane, bool was_up, const char *why);
 /* Another session's NOTIFY. */
 void lane_notified(struct pg_lane *lane, const char *payload);

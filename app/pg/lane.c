@@ -179,6 +179,11 @@ void lane_connection_up(struct pg_lane *lane)
     lane_freed(lane);
 }
 
+void lane_connection_renewed(struct pg_lane *lane)
+{
+    lane_freed(lane);
+}
+
 void lane_connection_down(struct pg_lane *lane, bool was_up, const char *why)
 {
     uint64_t now = loop_now_ms(lane->loop);

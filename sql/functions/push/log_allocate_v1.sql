@@ -11,6 +11,7 @@
 --             is not stored.
 -- Algorithm:  one statement: advance last_offset, insert the segment and its hash row. created_at is
 --             the clock, and never earlier than the partition's last one.
+--             A blob that its writer has split becomes several segments with the same created_at.
 --             last_write_at is indexed, so it moves at most once a second.
 -- Tables:     log_partitions (update), log_segments, log_txns (insert), queues (read, with p_known_*)
 -- Locks, in order: log_partitions FOR NO KEY UPDATE in the order of p_partition_ids: whoever does not hold
@@ -52,16 +53,22 @@ begin
                         or p_unknown_at[u.ord] < clock_timestamp() - make_interval(
                                secs => (select q.dedup_window_seconds from queen.queues q where q.id = p.queue_id)))))
         returning u.ord, p.id, p.last_offset - u.count + 1 as base, p.last_offset as last,
-                  p.last_created_at as created
+                  p.last_created_at as created, queen.log_is_split_v1(p_blobs[u.ord]) as split
     ), segments as (
         insert into queen.log_segments (partition_id, base_offset, end_offset, created_at, blob)
         select a.id, a.base, a.last, a.created, p_blobs[a.ord]
         from allocated a
+        where not a.split
     ), txns as (
         insert into queen.log_txns (partition_id, base_offset, end_offset, created_at, request_id, hashes)
         select a.id, a.base, a.last, a.created, p_request_id, p_hashes[a.ord]
         from allocated a
+        where not a.split
     )
-    select a.ord::int, a.base, a.created from allocated a;
+    select a.ord::int, a.base, a.created
+    from allocated a
+    where case when a.split
+               then queen.log_store_pieces_v1(a.id, a.base, a.created, p_request_id, p_hashes[a.ord], p_blobs[a.ord])
+               else true end;
 end
 $$;
