@@ -28,13 +28,13 @@ select is(pg_temp.push('q', 'p2', '{y}'), 'queued 1', 'push');
 -- list
 select is((select string_agg(concat_ws(' ', g ->> 'name', g ->> 'queueName', g ->> 'members', g ->> 'partitionsWithLag', g ->> 'totalLag', g ->> 'maxTimeLag', g ->> 'state',
                                        g ->> 'subscriptionMode', g ->> 'conflation'), '; ')
-           from json_array_elements(queen.groups_list_v1(10, 0)::json) g), 'g q 2 2 3 0 Stable all false', 'list');
+           from json_array_elements(queen.groups_list_v2('', '', '', '', 10, 0, false)::json) g), 'g q 2 2 3 0 Stable all false', 'list');
 select pg_temp.age('q', 'p', '10 minutes');
-select is((select g ->> 'state' from json_array_elements(queen.groups_list_v1(10, 0)::json) g), 'Lagging', 'above 300 s');
-select is(queen.groups_list_v1(10, 1), '[]', 'behind the end');
+select is((select g ->> 'state' from json_array_elements(queen.groups_list_v2('', '', '', '', 10, 0, false)::json) g), 'Lagging', 'above 300 s');
+select is(queen.groups_list_v2('', '', '', '', 10, 1, false), '[]', 'behind the end');
 update queen.log_consumers set total_consumed = 0;
 select pg_temp.age('q', 'p', '-10 minutes');
-select is((select g ->> 'state' from json_array_elements(queen.groups_list_v1(10, 0)::json) g), 'Dead', 'never consumed');
+select is((select g ->> 'state' from json_array_elements(queen.groups_list_v2('', '', '', '', 10, 0, false)::json) g), 'Dead', 'never consumed');
 
 -- lagging
 select pg_temp.age('q', 'p', '90 minutes');

@@ -54,17 +54,17 @@ select is((select extract(epoch from clock_timestamp() - (p ->> 'oldestMessage')
 select is(queen.queue_get_v1('dot.ted.q', 1, 0), null, 'not yet');
 select is(pg_temp.push('dot.ted.q', 'p', '{m}'), 'queued 0', 'a dotted name');
 select is((select string_agg(concat_ws(' ', q ->> 'name', q ->> 'partitions', q -> 'messages' ->> 'total', q -> 'messages' ->> 'pending', q -> 'segments' ->> 'messages'), ', ')
-           from json_array_elements(queen.queues_list_v1(10, 0)::json -> 'queues') q), 'dot.ted.q 1 1 1 1, q 2 3 3 3', 'queues by name');
-select is((select string_agg(q ->> 'name', ' ') from json_array_elements(queen.queues_list_v1(1, 1)::json -> 'queues') q), 'q', 'a page');
+           from json_array_elements(queen.queues_list_v2('', '', 10, 0, false)::json -> 'queues') q), 'dot.ted.q 1 1 1 1, q 2 3 3 3', 'queues by name');
+select is((select string_agg(q ->> 'name', ' ') from json_array_elements(queen.queues_list_v2('', '', 1, 1, false)::json -> 'queues') q), 'q', 'a page');
 select is(queen.queue_labels_v1('namespace', 10, 0)::jsonb, '{"namespaces":[{"namespace":"dot","queues":1,"partitions":1,"messages":{"total":1,"pending":1}}]}', 'namespaces');
 select is(queen.queue_labels_v1('task', 10, 0)::jsonb, '{"tasks":[{"task":"ted","queues":1,"partitions":1,"messages":{"total":1,"pending":1}}]}', 'tasks');
 select is(queen.queue_labels_v1('task', 10, 1)::jsonb, '{"tasks":[]}', 'a page');
 select is((select string_agg(concat_ws(' ', p ->> 'queue', p ->> 'name', p ->> 'lastOffset', p ->> 'logStart'), ', ')
-           from json_array_elements(queen.partitions_list_v1('', 10, 0)::json -> 'partitions') p), 'dot.ted.q p 0 0, q p 3 3, q r 1 0', 'partitions');
-select is((select string_agg(p ->> 'name', ' ') from json_array_elements(queen.partitions_list_v1('q', 1, 1)::json -> 'partitions') p), 'r', 'of one queue, a page');
-select is(queen.partitions_list_v1('none', 1, 0)::jsonb, '{"partitions":[]}', 'of no queue');
+           from json_array_elements(queen.partitions_list_v2('', '', '', 10, 0, false)::json -> 'partitions') p), 'dot.ted.q p 0 0, q p 3 3, q r 1 0', 'partitions');
+select is((select string_agg(p ->> 'name', ' ') from json_array_elements(queen.partitions_list_v2('q', '', '', 1, 1, false)::json -> 'partitions') p), 'r', 'of one queue, a page');
+select is(queen.partitions_list_v2('none', '', '', 1, 0, false)::jsonb, '{"partitions":[]}', 'of no queue');
 update queen.log_partitions set last_write_at = '-infinity' where id = pg_temp.pid('q');
-select is(queen.partitions_list_v1('q', 1, 0)::json -> 'partitions' -> 0 ->> 'lastWriteAt', null, 'never written');
+select is(queen.partitions_list_v2('q', '', '', 1, 0, false)::json -> 'partitions' -> 0 ->> 'lastWriteAt', null, 'never written');
 
 -- overview
 select queen.stats_refresh_v1();

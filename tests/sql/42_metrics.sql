@@ -60,7 +60,7 @@ select is(pg_temp.queue_series('q'), '3 2 1', 'consumed');
 select is(pg_temp.queue_series('old'), '2 0 1', 'pushed');
 select is((select value -> 'offset' from queen.stats where topic = 'lag'), '{"avg":1,"median":1,"min":1,"max":1}', 'lag');
 select is(queen.overview_v1()::jsonb -> 'lag' -> 'offset' ->> 'max', '1', 'in the overview');
-select is((queen.queues_list_v1(10, 0)::jsonb -> 'queues' -> 1 ->> 'retainedBytes')::int, 5, 'bytes in the list');
+select is((queen.queues_list_v2('', '', 10, 0, false)::jsonb -> 'queues' -> 1 ->> 'retainedBytes')::int, 5, 'bytes in the list');
 update queen.queue_usage set consumed = 100;
 select is(queen.queue_metrics_rollup_v1(0) is null, false, 'totals that went down');
 select is(pg_temp.queue_series('q'), '3 2 1', 'are no news');

@@ -118,10 +118,10 @@ select is((select count(*) from queen.dlq_read_v1(null, pg_temp.pid('w', 'a'), '
 select is(queen.message_delete_v1(pg_temp.pid('w', 'a'), 't'), 0::bigint, 'nothing to delete');
 select is(queen.message_delete_v1(pg_temp.pid('w', 'a'), 't\\0'::bytea), 2::bigint, 'every group''s is deleted');
 insert into queen.log_dlq (partition_id, consumer_group, "offset", error) select pg_temp.pid('w', p), g, i, 'x' from generate_series(1, 3) i, unnest('{a,b}'::text[]) p, unnest('{g,h}'::text[]) g;
-select is(queen.dlq_purge_v2('w', 'g', '', null, null, 4), 4::bigint, 'a step of a purge');
-select is(queen.dlq_purge_v2('w', 'g', '', null, null, 4), 2::bigint, 'its last step');
-select is(queen.dlq_purge_v2('w', '', '', null, null, 100), 6::bigint, 'every group');
-select is(queen.dlq_purge_v2('nobody', '', '', null, null, 100), 0::bigint, 'an unknown queue');
+select is(queen.dlq_purge_v2('w', 'g', '', null, null, '', 4), 4::bigint, 'a step of a purge');
+select is(queen.dlq_purge_v2('w', 'g', '', null, null, '', 4), 2::bigint, 'its last step');
+select is(queen.dlq_purge_v2('w', '', '', null, null, '', 100), 6::bigint, 'every group');
+select is(queen.dlq_purge_v2('nobody', '', '', null, null, '', 100), 0::bigint, 'an unknown queue');
 select cmp_ok((select count(*) from queen.log_dlq where partition_id = pg_temp.pid('q')), '>', 0::bigint, 'another queue keeps its own');
 
 -- Traces

@@ -9,10 +9,11 @@
 
 enum { LAGGING_DEFAULT_SECONDS = 3600 };
 
-static const struct pg_statement list_statement = {.name = "groups_list",
-                                                   .sql = "select queen.groups_list_v1($1, $2)",
-                                                   .param_count = 2,
-                                                   .types = {PG_INT4, PG_INT4}};
+static const struct pg_statement list_statement = {
+    .name = "groups_list",
+    .sql = "select queen.groups_list_v2($1, $2, $3, $4, $5, $6, $7 <> 0)",
+    .param_count = 7,
+    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4}};
 
 static const struct pg_statement lagging_statement = {
     .name = "groups_lagging",
@@ -39,6 +40,13 @@ static const struct pg_statement seek_statement = {
     .param_count = 4,
     .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT}};
 
+static const struct pg_statement preview_statement = {
+    .name = "group_seek_preview",
+    .sql =
+        "select queen.group_seek_preview_v1($1, $2, $3, queen.time_parameter_v1('timestamp', $4))",
+    .param_count = 4,
+    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT}};
+
 static const struct pg_statement delete_statement = {
     .name = "group_delete",
     .sql = "select cursors, subscriptions from queen.group_delete_v1($1, nullif($2, ''), $3 <> 0)",
@@ -51,8 +59,9 @@ enum { GROUP, QUEUE, PARTITION, TIMESTAMP };
 
 void groups_handle_list(const struct route_call *c)
 {
+    static const char *const filters[] = {"queue", "consumerGroup"};
     struct report *report = report_new(c->w, c->r, &list_statement);
-    if (report_page(report, REPORT_ROWS, REPORT_ROWS, 0))
+    if (report_query(report, filters, 2, 0) && report_search(report, 2))
         report_start(report);
 }
 
@@ -152,18 +161,27 @@ static int seek_render(struct admin_call *call, const PGresult *r, struct buf *b
     return 200;
 }
 
+static int preview_render(struct admin_call *call, const PGresult *r, struct buf *body)
+{
+    if (pg_is_null(r, 0, 0))
+        return seek_render_missing(call, body);
+    buf_put_slice(body, pg_get_bytes(r, 0, 0));
+    return 200;
+}
+
 /* Where to: an empty *timestamp is the end. False: err is set. */
 static bool seek_target(struct request *r, bool empty_is_end, struct slice *timestamp,
-                        struct err *err)
+                        bool *dry_run, struct err *err)
 {
-    struct json_value to_end, time;
-    const struct json_field fields[] = {{"toEnd", &to_end}, {"timestamp", &time}};
+    struct json_value to_end, time, dry;
+    const struct json_field fields[] = {{"toEnd", &to_end}, {"timestamp", &time}, {"dryRun", &dry}};
     *timestamp = (struct slice){"", 0};
     if (empty_is_end && request_body(r).n == 0)
         return true;
     bool end = false;
     if (!json_field_body(request_body(r), JSON_FIELDS(fields), err) ||
         !json_field_bool(to_end, "toEnd", &end, err) ||
+        !json_field_bool(dry, "dryRun", dry_run, err) ||
         (!end && !json_field_time(time, "timestamp", request_arena(r), timestamp, err)))
         return err_prefix(err, "bad body");
     if (end && json_present(time) && !slice_is(time.raw, "\"\""))
@@ -179,13 +197,14 @@ static void seek_start(struct worker *w, struct request *r, struct slice group, 
 {
     struct err err;
     struct slice timestamp;
-    if (!seek_target(r, partition != NULL, &timestamp, &err)) {
+    bool dry_run = false;
+    if (!seek_target(r, partition != NULL, &timestamp, &dry_run, &err)) {
         request_answer_error(r, 400, "%s", err.text);
         return;
     }
-    struct report *report = report_new(w, r, &seek_statement);
+    struct report *report = report_new(w, r, dry_run ? &preview_statement : &seek_statement);
     report->call.text[TIMESTAMP] = timestamp;
-    report->call.render = seek_render;
+    report->call.render = dry_run ? preview_render : seek_render;
     if (report_name(report, GROUP, "consumerGroup", group) &&
         report_name(report, QUEUE, "queue", queue) &&
         (partition == NULL || report_name(report, PARTITION, "partition", *partition)))

@@ -7,10 +7,11 @@
 
 static const char queue_not_found[] = "Queue not found";
 
-static const struct pg_statement queues_statement = {.name = "queues_list",
-                                                     .sql = "select queen.queues_list_v1($1, $2)",
-                                                     .param_count = 2,
-                                                     .types = {PG_INT4, PG_INT4}};
+static const struct pg_statement queues_statement = {
+    .name = "queues_list",
+    .sql = "select queen.queues_list_v2($1, $2, $3, $4, $5 <> 0)",
+    .param_count = 5,
+    .types = {PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4}};
 
 static const struct pg_statement queue_statement = {.name = "queue_get",
                                                     .sql = "select queen.queue_get_v1($1, $2, $3)",
@@ -34,9 +35,9 @@ static const struct pg_statement labels_statement = {.name = "queue_labels",
 
 static const struct pg_statement partitions_statement = {
     .name = "partitions_list",
-    .sql = "select queen.partitions_list_v1($1, $2, $3)",
-    .param_count = 3,
-    .types = {PG_TEXT, PG_INT4, PG_INT4}};
+    .sql = "select queen.partitions_list_v2($1, $2, $3, $4, $5, $6 <> 0)",
+    .param_count = 6,
+    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4}};
 
 static const struct pg_statement clear_statement = {.name = "queue_clear",
                                                     .sql = "select queen.queue_clear_v1($1, $2)",
@@ -51,7 +52,9 @@ static void resources_page(struct report *report)
 
 void resources_handle_queues(const struct route_call *c)
 {
-    resources_page(report_new(c->w, c->r, &queues_statement));
+    struct report *report = report_new(c->w, c->r, &queues_statement);
+    if (report_search(report, 0))
+        report_start(report);
 }
 
 void resources_handle_queue(const struct route_call *c)
@@ -95,8 +98,8 @@ void resources_handle_partitions(const struct route_call *c)
 {
     static const char *const names[] = {"queue"};
     struct report *report = report_new(c->w, c->r, &partitions_statement);
-    if (report_query(report, names, 1, 0))
-        resources_page(report);
+    if (report_query(report, names, 1, 0) && report_search(report, 1))
+        report_start(report);
 }
 
 static int clear_render(struct admin_call *call, const PGresult *r, struct buf *body)

@@ -69,6 +69,23 @@ bool report_page(struct report *report, int64_t dflt, int64_t most, size_t first
     return true;
 }
 
+bool report_search(struct report *report, size_t first)
+{
+    static const char *const names[] = {"search", "sort"};
+    struct err err;
+    bool count = false;
+    if (!report_query(report, names, 2, first))
+        return false;
+    /* Released versions ignored these parameters, so an unknown value only warns. */
+    struct slice sort = report->call.text[first + 1];
+    if (sort.n > 0 && !slice_is(sort, "name") && !slice_is(sort, "pending"))
+        input_warn("sort was ignored: it must be name or pending");
+    if (!uri_param_bool(report_query_text(report), "count", &count, &err))
+        input_warn("count was ignored: it must be true or false");
+    report->call.number[2] = count;
+    return report_page(report, REPORT_ROWS, REPORT_ROWS, 0);
+}
+
 bool report_name(struct report *report, size_t at, const char *field, struct slice name)
 {
     struct err err;

@@ -27,6 +27,10 @@ MUST_CHECK bool report_query(struct report *report, const char *const *names, si
  * and answered. */
 MUST_CHECK bool report_page(struct report *report, int64_t dflt, int64_t most, size_t first);
 
+/* Reads search and sort into call.text[first] and [first + 1], and limit, offset and count into
+ * call.number. False: refused and answered. */
+MUST_CHECK bool report_search(struct report *report, size_t first);
+
 /* A name that may be absent, then it is '', but not empty: a call about one partition or group must
  * not become one about all. False: refused and answered. */
 MUST_CHECK bool report_query_name(struct report *report, const char *name, size_t at);

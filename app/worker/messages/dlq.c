@@ -7,10 +7,12 @@
 #include "worker/core/admin.h"
 #include "worker/core/listing.h"
 #include "worker/core/payload.h"
+#include "worker/core/report.h"
 
 enum { DLQ_DEFAULT_LIMIT = 100 };
 
-const char *const dlq_filters[] = {"queue", "consumerGroup", "partition", "from", "to", NULL};
+const char *const dlq_filters[] = {"queue", "consumerGroup", "partition", "from",
+                                   "to",    "reason",        NULL};
 
 /* False: refused and answered. */
 static bool dlq_read_filters(struct admin_call *call, struct slice query)
@@ -21,7 +23,7 @@ static bool dlq_read_filters(struct admin_call *call, struct slice query)
     return true;
 }
 
-static void dlq_bind_filters(const struct admin_call *call, struct pg_params *params)
+void dlq_bind_filters(const struct admin_call *call, struct pg_params *params)
 {
     for (size_t i = 0; dlq_filters[i] != NULL; i++)
         pg_param_text(params, call->text[i]);
@@ -31,10 +33,23 @@ static const struct pg_statement list_statement = {
     .name = "dlq_list",
     .sql = "select id, transaction_id, partition_id, queue, partition, consumer_group, error,"
            " retry_count, payload, failed_at"
-           " from queen.dlq_list_v1($1, $2, $3, queen.time_parameter_v1('from', $4),"
-           " queen.time_parameter_v1('to', $5), $6, $7)",
-    .param_count = 7,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4}};
+           " from queen.dlq_list_v2(" DLQ_FILTER_SQL ", $7, $8)",
+    .param_count = 8,
+    .types = {DLQ_FILTER_TYPES, PG_INT4, PG_INT4}};
+
+static const struct pg_statement count_statement = {
+    .name = "dlq_count",
+    .sql = "select count(*) from queen.dlq_matching_v1(" DLQ_FILTER_SQL ")",
+    .param_count = 6,
+    .types = {DLQ_FILTER_TYPES}};
+
+static const struct pg_statement reasons_statement = {
+    .name = "dlq_reasons",
+    .sql = "select queen.dlq_reasons_v1(" DLQ_FILTER_SQL ", $7, $8)",
+    .param_count = 8,
+    .types = {DLQ_FILTER_TYPES, PG_INT4, PG_INT4}};
+
+enum { DLQ_TOTAL = 2 }; /* in call.number: the matching dead letters; 0 unless count=true */
 
 enum {
     DLQ_ID,
@@ -102,9 +117,23 @@ static int dlq_render(struct admin_call *call, const PGresult *r, struct buf *bo
             buf_putc(body, ',');
         dlq_write_row(call->w, body, r, row);
     }
-    buf_printf(body, "],\"pagination\":{\"limit\":%lld,\"offset\":%lld},\"total\":%d}",
-               (long long)call->number[0], (long long)call->number[1], PQntuples(r));
+    int64_t total = call->number[DLQ_TOTAL] > PQntuples(r) ? call->number[DLQ_TOTAL] : PQntuples(r);
+    buf_printf(body, "],\"pagination\":{\"limit\":%lld,\"offset\":%lld},\"total\":%lld}",
+               (long long)call->number[0], (long long)call->number[1], (long long)total);
     return 200;
+}
+
+static void count_build(struct pg_job *job, struct pg_params *params)
+{
+    dlq_bind_filters(TABLE_OWNER(job, struct admin_call, pg.job), params);
+}
+
+static int count_render(struct admin_call *call, const PGresult *r, struct buf *body)
+{
+    (void)body;
+    call->number[DLQ_TOTAL] = pg_get_int8(r, 0, 0);
+    admin_call_next(call, &list_statement, dlq_build, dlq_render);
+    return 0;
 }
 
 void dlq_handle_list(const struct route_call *c)
@@ -118,8 +147,23 @@ void dlq_handle_list(const struct route_call *c)
         return;
     if (!listing_read_page(r, query, DLQ_DEFAULT_LIMIT, &call->number[0], &call->number[1]))
         return;
+    struct err err;
+    bool count = false;
     call->render = dlq_render;
-    admin_call_start(call);
+    if (!uri_param_bool(query, "count", &count, &err))
+        request_answer_error(r, 400, "%s", err.text);
+    else if (count)
+        admin_call_next(call, &count_statement, count_build, count_render);
+    else
+        admin_call_start(call);
+}
+
+void dlq_handle_reasons(const struct route_call *c)
+{
+    struct report *report = report_new(c->w, c->r, &reasons_statement);
+    if (report_query(report, dlq_filters, DLQ_FILTERS, 0) &&
+        report_page(report, DLQ_DEFAULT_LIMIT, LISTING_MAX_LIMIT, 0))
+        report_start(report);
 }
 
 /* Rows deleted in one transaction: a purge of any size keeps its locks short. */
@@ -127,12 +171,9 @@ enum { PURGE_STEP = 10000 };
 
 static const struct pg_statement purge_statement = {
     .name = "dlq_purge",
-    .sql = "select queen.dlq_purge_v2($1, $2, $3, queen.time_parameter_v1('from', $4),"
-           " queen.time_parameter_v1('to', $5), $6)",
-    .param_count = 6,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4}};
-
-enum { PURGE_QUEUE, PURGE_GROUP };
+    .sql = "select queen.dlq_purge_v2(" DLQ_FILTER_SQL ", $7)",
+    .param_count = 7,
+    .types = {DLQ_FILTER_TYPES, PG_INT4}};
 
 static void purge_build(struct pg_job *job, struct pg_params *params)
 {
@@ -150,10 +191,10 @@ static int purge_render(struct admin_call *call, const PGresult *r, struct buf *
         return 0;
     }
     buf_printf(body, "{\"success\":true,\"deleted\":%lld,\"queue\":", (long long)call->number[0]);
-    json_write_string(body, scope_plain_name(call->text[PURGE_QUEUE]));
+    json_write_string(body, scope_plain_name(call->text[DLQ_FILTER_QUEUE]));
     BUF_PUT_LITERAL(body, ",\"consumerGroup\":");
-    if (call->text[PURGE_GROUP].n > 0)
-        json_write_string(body, call->text[PURGE_GROUP]);
+    if (call->text[DLQ_FILTER_GROUP].n > 0)
+        json_write_string(body, call->text[DLQ_FILTER_GROUP]);
     else
         BUF_PUT_LITERAL(body, "null");
     buf_putc(body, '}');
@@ -169,7 +210,7 @@ void dlq_handle_purge(const struct route_call *c)
     uri_split(request_head(r)->target, &path, &query);
     if (!dlq_read_filters(call, query))
         return;
-    if (call->text[PURGE_QUEUE].n == 0) {
+    if (call->text[DLQ_FILTER_QUEUE].n == 0) {
         struct buf body = {0};
         BUF_PUT_LITERAL(&body, "{\"success\":false,\"error\":\"queue is required\",\"message\":"
                                "\"Bulk DLQ purge requires an exact queue name\"}");

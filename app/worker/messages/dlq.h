@@ -3,15 +3,42 @@
 #ifndef WORKER_DLQ_H
 #define WORKER_DLQ_H
 
+#include "worker/core/admin.h"
 #include "worker/core/route_call.h"
 
-/* The query parameters that select dead letters for the listing and the purge; NULL-terminated. */
+/* The query parameters that select dead letters for listing, purge and replay; NULL-terminated. */
 extern const char *const dlq_filters[];
+
+/* Their places in dlq_filters and in admin_call.text. */
+enum {
+    DLQ_FILTER_QUEUE,
+    DLQ_FILTER_GROUP,
+    DLQ_FILTER_PARTITION,
+    DLQ_FILTER_FROM,
+    DLQ_FILTER_TO,
+    DLQ_FILTER_REASON,
+    DLQ_FILTERS
+};
+
+/* The filters as the first parameters of a statement. */
+#define DLQ_FILTER_SQL                                                                             \
+    "$1, $2, $3, queen.time_parameter_v1('from', $4), queen.time_parameter_v1('to', $5), $6"
+#define DLQ_FILTER_TYPES PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT
+void dlq_bind_filters(const struct admin_call *call, struct pg_params *params);
+
+/* The message that a dead letter becomes in `queue`. It may point into `payload`. */
+struct frame dlq_replay_frame(const struct admin_call *call, const struct uuid *id,
+                              struct slice queue, struct slice payload);
+
+/* True during push maintenance; the request is then answered. */
+MUST_CHECK bool dlq_replay_paused(struct worker *w, struct request *r);
 
 /* POST /api/v1/dlq/:id/replay; the body may name a destination. */
 void dlq_handle_replay(const struct route_call *c);
 /* POST /api/v1/messages/:partitionId/:transactionId/retry: the newest of the address. */
 void dlq_handle_retry(const struct route_call *c);
+void dlq_handle_bulk_replay(const struct route_call *c);
+void dlq_handle_reasons(const struct route_call *c);
 void dlq_handle_list(const struct route_call *c);
 void dlq_handle_purge(const struct route_call *c);
 

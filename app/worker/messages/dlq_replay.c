@@ -46,7 +46,7 @@ struct replay {
     struct slice group, original_id;
     bool has_original_id;
     /* Of the new message. */
-    char new_id[REPLAY_ID_SIZE];
+    struct slice new_id;
     struct uuid message_id, request_id;
     struct slice blob;
     bool moving; /* the move was sent: from then on its outcome counts */
@@ -120,7 +120,7 @@ static void move_build(struct pg_job *job, struct pg_params *params)
 {
     const struct replay *replay = replay_of_job(job);
     struct worker *w = replay->admin.w;
-    struct txn_hash hash = txn_hash_of((struct slice){replay->new_id, REPLAY_ID_SIZE});
+    struct txn_hash hash = txn_hash_of(replay->new_id);
     struct dedup_vouch vouch = {.from = 0, .upto = -1};
     w->suspects.count = 0;
     w->suspects.segment = 1;
@@ -166,7 +166,7 @@ static int move_render(struct admin_call *admin, const PGresult *r, struct buf *
         BUF_PUT_LITERAL(body, ",\"originalTransactionId\":null");
     BUF_PUT_LITERAL(body, ",\"replayedAs\":{\"index\":0,\"message_id\":");
     json_write_uuid(body, moved ? &replay->message_id : &nobody);
-    replay_write_text(body, "transaction_id", (struct slice){replay->new_id, REPLAY_ID_SIZE});
+    replay_write_text(body, "transaction_id", replay->new_id);
     replay_write_text(body, "queueName", scope_plain_name(replay->queue));
     buf_printf(body, ",\"status\":\"%s\",\"offset\":%lld},\"dlqRowRemoved\":%s}",
                moved ? "queued" : "duplicate", (long long)pg_get_int8(r, 0, MOVE_OFFSET),
@@ -174,18 +174,27 @@ static int move_render(struct admin_call *admin, const PGresult *r, struct buf *
     return 200;
 }
 
+struct frame dlq_replay_frame(const struct admin_call *call, const struct uuid *id,
+                              struct slice queue, struct slice payload)
+{
+    struct arena *arena = request_arena(call->r);
+    char new_id[REPLAY_ID_SIZE] = REPLAY_ID_PREFIX;
+    uuid_format(id, new_id + sizeof REPLAY_ID_PREFIX - 1);
+    return (struct frame){.message_id = uuid_v7(),
+                          .transaction_id =
+                              arena_copy(arena, (struct slice){new_id, sizeof new_id}),
+                          .payload = payload_reseal(call->w, arena, queue, payload)};
+}
+
 /* The row as a segment of one frame, in the arena. */
 static void replay_pack(struct replay *replay, struct slice payload)
 {
     struct worker *w = replay->admin.w;
     struct arena *arena = request_arena(replay->admin.r);
-    memcpy(replay->new_id, REPLAY_ID_PREFIX, sizeof REPLAY_ID_PREFIX - 1);
-    uuid_format(&replay->id, replay->new_id + sizeof REPLAY_ID_PREFIX - 1);
-    replay->message_id = uuid_v7();
+    struct frame frame = dlq_replay_frame(&replay->admin, &replay->id, replay->queue, payload);
+    replay->new_id = frame.transaction_id;
+    replay->message_id = frame.message_id;
     replay->request_id = uuid_v7();
-    struct frame frame = {.message_id = replay->message_id,
-                          .transaction_id = {replay->new_id, REPLAY_ID_SIZE},
-                          .payload = payload_reseal(w, arena, replay->queue, payload)};
     segment_append(w->packer, &frame);
     replay->blob = arena_copy(arena, segment_finish(w->packer));
 }
@@ -231,25 +240,32 @@ static void read_build(struct pg_job *job, struct pg_params *params)
     }
 }
 
+bool dlq_replay_paused(struct worker *w, struct request *r)
+{
+    struct buf body = {0};
+    if (!maintenance_is_on(w->shm, MAINTENANCE_PUSH))
+        return false;
+    BUF_PUT_LITERAL(&body, "{\"success\":false,\"result\":\"maintenance\",\"error\":\"push "
+                           "maintenance is on\",\"dlqRowRemoved\":false,\"message\":\"Nothing "
+                           "was replayed: try again when push maintenance is over\"}");
+    request_answer(r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
+    return true;
+}
+
 /* known: the id or address has the form of one. */
 static void replay_start(struct replay *replay, bool known)
 {
-    struct buf body = {0};
-    int status = 503;
-    if (maintenance_is_on(replay->admin.w->shm, MAINTENANCE_PUSH)) {
-        BUF_PUT_LITERAL(&body, "{\"success\":false,\"result\":\"maintenance\",\"error\":\"push "
-                               "maintenance is on\",\"dlqRowRemoved\":false,\"message\":\"Nothing "
-                               "was replayed: try again when push maintenance is over\"}");
-    } else if (!known) {
-        status = replay_not_found(replay, &body);
-    } else {
-        replay->admin.render = read_render;
-        replay->admin.fail = replay_fail;
-        admin_call_start(&replay->admin);
+    if (dlq_replay_paused(replay->admin.w, replay->admin.r))
+        return;
+    if (!known) {
+        struct buf body = {0};
+        int status = replay_not_found(replay, &body);
+        request_answer(replay->admin.r, status, NULL, (struct slice){0}, &body);
         return;
     }
-    request_answer(replay->admin.r, status, NULL,
-                   status == 503 ? SLICE_LITERAL("Retry-After: 1\r\n") : (struct slice){0}, &body);
+    replay->admin.render = read_render;
+    replay->admin.fail = replay_fail;
+    admin_call_start(&replay->admin);
 }
 
 static struct replay *replay_new(struct worker *w, struct request *r)

@@ -1,12 +1,12 @@
 -- dlq_purge_v2: deletes the dead letters that a filter selects, as many as one transaction should.
 --
--- Parameters: p_queue .. p_to  as for dlq_matching_v1
+-- Parameters: p_queue .. p_reason  as for dlq_matching_v1
 --             p_limit  most rows; call again as long as that many were deleted
 -- Returns:    how many were deleted; rows that another transaction is deleting are skipped
 -- Tables:     log_dlq (delete), log_partitions, queues (read)
 -- Locks:      the rows, never waiting
 create or replace function queen.dlq_purge_v2(p_queue text, p_group text, p_partition text,
-                                              p_from timestamptz, p_to timestamptz, p_limit int)
+                                              p_from timestamptz, p_to timestamptz, p_reason text, p_limit int)
 returns bigint
 language plpgsql
 set plan_cache_mode = force_custom_plan
@@ -17,7 +17,7 @@ begin
     delete from queen.log_dlq gone
     where gone.id = any (array(
         select d.id
-        from queen.dlq_matching_v1(p_queue, p_group, p_partition, p_from, p_to) as m
+        from queen.dlq_matching_v1(p_queue, p_group, p_partition, p_from, p_to, p_reason) as m
         join queen.log_dlq d on d.id = m.id
         limit p_limit
         for update of d skip locked));

@@ -1,0 +1,81 @@
+/* The diagnosis of a queue. SQL describes the cursors; this file adds their head messages. */
+#include "worker/control/why.h"
+
+#include "wire/json_write.h"
+#include "worker/core/listing.h"
+#include "worker/core/payload.h"
+#include "worker/core/report.h"
+
+enum {
+    WHY_DEFAULT_LIMIT = 20,
+    WHY_MAX_LIMIT = 100,
+    WHY_MAX_BYTES = 16 << 20, /* beyond this size, an answer gives only the place of each head */
+};
+
+static const struct pg_statement why_statement = {
+    .name = "why_queue",
+    .sql = "select entry, head, created_at, base_offset, blob"
+           " from queen.why_queue_v1($1, $2, $3, $4, $5)",
+    .param_count = 5,
+    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4}};
+
+enum { WHY_ENTRY, WHY_HEAD, WHY_CREATED, WHY_BASE, WHY_BLOB };
+
+/* Writes the row's JSON object without its closing brace. */
+static void why_open_entry(const PGresult *r, int row, struct buf *body)
+{
+    struct slice entry = pg_get_bytes(r, row, WHY_ENTRY);
+    buf_put(body, entry.p, entry.n - 1);
+}
+
+static void why_write_head(struct worker *w, const PGresult *r, int row, struct buf *body)
+{
+    int64_t offset = pg_get_int8(r, row, WHY_HEAD);
+    struct frame frame;
+    struct err err;
+    buf_printf(body, ",\"head\":{\"offset\":%lld", (long long)offset);
+    listing_write_time(body, "createdAt", r, row, WHY_CREATED);
+    if (body->n < WHY_MAX_BYTES && !pg_is_null(r, row, WHY_BLOB) &&
+        segment_read_frame(w->unpacker, pg_get_bytes(r, row, WHY_BLOB),
+                           offset - pg_get_int8(r, row, WHY_BASE), &frame, &err)) {
+        struct payload payload;
+        payload_open(&frame, &payload);
+        BUF_PUT_LITERAL(body, ",\"id\":");
+        json_write_uuid(body, &frame.message_id);
+        BUF_PUT_LITERAL(body, ",\"transactionId\":");
+        json_write_string(body, frame.transaction_id);
+        payload_write_data(w, &payload, body);
+        payload_write_optional(body, "traceId", payload.attributes.trace_id);
+        payload_write_optional(body, "headers", payload.attributes.headers);
+    }
+    buf_putc(body, '}');
+}
+
+static int why_render(struct admin_call *call, const PGresult *r, struct buf *body)
+{
+    if (PQntuples(r) == 0) {
+        BUF_PUT_LITERAL(body, "{\"error\":\"Queue not found\"}");
+        return 404;
+    }
+    why_open_entry(r, 0, body);
+    BUF_PUT_LITERAL(body, ",\"partitions\":[");
+    for (int row = 1; row < PQntuples(r); row++) {
+        if (row > 1)
+            buf_putc(body, ',');
+        why_open_entry(r, row, body);
+        why_write_head(call->w, r, row, body);
+        buf_putc(body, '}');
+    }
+    BUF_PUT_LITERAL(body, "]}");
+    return 200;
+}
+
+void why_handle(const struct route_call *c)
+{
+    static const char *const filters[] = {"consumerGroup", "partition"};
+    struct report *report = report_new(c->w, c->r, &why_statement);
+    report->call.render = why_render;
+    if (report_queue(report, 0, c->names[0]) && report_query(report, filters, 2, 1) &&
+        report_page(report, WHY_DEFAULT_LIMIT, WHY_MAX_LIMIT, 0))
+        report_start(report);
+}

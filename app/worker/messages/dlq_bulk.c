@@ -1,0 +1,253 @@
+/* POST /api/v1/dlq/replay: one step of replaying the dead letters that a filter selects.
+ * The step is read, packed into one segment per partition and committed as a whole. If another
+ * request removed one of its dead letters in between, it is read again. */
+#include "worker/messages/dlq.h"
+
+#include "log/txn_hash.h"
+#include "wire/json_field.h"
+#include "wire/json_write.h"
+#include "wire/uri.h"
+#include "worker/core/wake.h"
+
+enum { BULK_DEFAULT_LIMIT = 500, BULK_MAX_LIMIT = 1000 };
+
+static const struct pg_statement plan_statement = {
+    .name = "dlq_replay_plan",
+    .sql = "select replayable, unreadable, upto, groups, id, partition_id, payload"
+           " from queen.dlq_replay_plan_v1(" DLQ_FILTER_SQL ", $7)",
+    .param_count = 7,
+    .types = {DLQ_FILTER_TYPES, PG_INT4}};
+
+enum {
+    PLAN_REPLAYABLE,
+    PLAN_UNREADABLE,
+    PLAN_UPTO,
+    PLAN_GROUPS,
+    PLAN_ID,
+    PLAN_PARTITION,
+    PLAN_PAYLOAD
+};
+
+static const struct pg_statement step_statement = {
+    .name = "dlq_replay_step",
+    .sql = "select queen.dlq_replay_step_v1($1, $2, $3, $4, $5)",
+    .param_count = 5,
+    .types = {PG_UUID_ARRAY, PG_UUID_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY}};
+
+struct bulk_segment {
+    struct uuid partition_id;
+    size_t first, count; /* its dead letters in the step */
+    struct slice blob;
+};
+
+struct bulk {
+    struct admin_call admin; /* text[] holds the filters */
+    int64_t limit;
+    bool dry_run;
+    /* The current plan, in the request's arena. */
+    int64_t replayable, unreadable, upto_us;
+    struct slice groups; /* a JSON array */
+    struct uuid *ids;
+    struct txn_hash *hashes;
+    struct bulk_segment *segments;
+    size_t letter_count, segment_count;
+};
+
+static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *body);
+
+static int bulk_answer(const struct bulk *bulk, struct buf *body)
+{
+    BUF_PUT_LITERAL(body, "{\"success\":true,\"dryRun\":");
+    json_write_bool(body, bulk->dry_run);
+    buf_printf(body, ",\"replayed\":%zu,\"remaining\":%lld,\"unreadable\":%lld,\"to\":",
+               bulk->letter_count, (long long)bulk->replayable - (long long)bulk->letter_count,
+               (long long)bulk->unreadable);
+    json_write_time(body, bulk->upto_us);
+    BUF_PUT_LITERAL(body, ",\"groups\":");
+    buf_put_slice(body, bulk->groups);
+    BUF_PUT_LITERAL(body, ",\"note\":\"Every consumer group of the queue receives a replayed "
+                          "message again, including groups that already completed it.\"}");
+    return 200;
+}
+
+static void plan_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct bulk *bulk = TABLE_OWNER(job, struct bulk, admin.pg.job);
+    dlq_bind_filters(&bulk->admin, params);
+    pg_param_int4(params, bulk->dry_run ? 0 : (int32_t)bulk->limit);
+}
+
+static void step_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct bulk *bulk = TABLE_OWNER(job, struct bulk, admin.pg.job);
+    const struct bulk_segment *end = bulk->segments + bulk->segment_count;
+    pg_array_begin(params, PG_UUID);
+    for (size_t i = 0; i < bulk->letter_count; i++)
+        pg_array_uuid(params, &bulk->ids[i]);
+    pg_array_end(params);
+    pg_array_begin(params, PG_UUID);
+    for (const struct bulk_segment *s = bulk->segments; s < end; s++)
+        pg_array_uuid(params, &s->partition_id);
+    pg_array_end(params);
+    pg_array_begin(params, PG_INT4);
+    for (const struct bulk_segment *s = bulk->segments; s < end; s++)
+        pg_array_int4(params, (int32_t)s->count);
+    pg_array_end(params);
+    pg_array_begin(params, PG_BYTEA);
+    for (const struct bulk_segment *s = bulk->segments; s < end; s++)
+        pg_array_bytes(params, (struct slice){(const char *)&bulk->hashes[s->first],
+                                              s->count * TXN_HASH_SIZE});
+    pg_array_end(params);
+    pg_array_begin(params, PG_BYTEA);
+    for (const struct bulk_segment *s = bulk->segments; s < end; s++)
+        pg_array_bytes(params, s->blob);
+    pg_array_end(params);
+}
+
+static int step_render(struct admin_call *admin, const PGresult *r, struct buf *body)
+{
+    const struct bulk *bulk = TABLE_OWNER(admin, struct bulk, admin);
+    if (!pg_get_bool(r, 0, 0)) {
+        admin->pg.once = false;
+        admin_call_next(admin, &plan_statement, plan_build, plan_render);
+        return 0;
+    }
+    WORKER_COUNT(admin->w, push_messages, bulk->letter_count);
+    wake_send(admin->w, table_hash(admin->text[DLQ_FILTER_QUEUE], (struct slice){0}), 0, 0);
+    return bulk_answer(bulk, body);
+}
+
+/* Packs the dead letters from number `first` on that are in the same partition. */
+static struct bulk_segment bulk_pack_segment(struct bulk *bulk, const PGresult *r, size_t first)
+{
+    struct admin_call *admin = &bulk->admin;
+    struct bulk_segment segment = {.partition_id = pg_get_uuid(r, (int)first + 1, PLAN_PARTITION),
+                                   .first = first};
+    for (size_t i = first; i < bulk->letter_count; i++, segment.count++) {
+        int row = (int)i + 1;
+        struct uuid partition_id = pg_get_uuid(r, row, PLAN_PARTITION);
+        if (!uuid_equal(&partition_id, &segment.partition_id))
+            break;
+        bulk->ids[i] = pg_get_uuid(r, row, PLAN_ID);
+        struct frame frame = dlq_replay_frame(admin, &bulk->ids[i], admin->text[DLQ_FILTER_QUEUE],
+                                              pg_get_bytes(r, row, PLAN_PAYLOAD));
+        bulk->hashes[i] = txn_hash_of(frame.transaction_id);
+        segment_append(admin->w->packer, &frame);
+    }
+    segment.blob = arena_copy(request_arena(admin->r), segment_finish(admin->w->packer));
+    return segment;
+}
+
+static void bulk_pack(struct bulk *bulk, const PGresult *r)
+{
+    struct arena *arena = request_arena(bulk->admin.r);
+    bulk->ids = arena_zarray(arena, bulk->letter_count, sizeof *bulk->ids);
+    bulk->hashes = arena_zarray(arena, bulk->letter_count, sizeof *bulk->hashes);
+    bulk->segments = arena_zarray(arena, bulk->letter_count, sizeof *bulk->segments);
+    bulk->segment_count = 0;
+    for (size_t next = 0; next < bulk->letter_count;) {
+        struct bulk_segment segment = bulk_pack_segment(bulk, r, next);
+        bulk->segments[bulk->segment_count++] = segment;
+        next += segment.count;
+    }
+}
+
+static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *body)
+{
+    struct bulk *bulk = TABLE_OWNER(admin, struct bulk, admin);
+    if (PQntuples(r) == 0) {
+        BUF_PUT_LITERAL(body, "{\"error\":\"Queue not found\"}");
+        return 404;
+    }
+    bulk->replayable = pg_get_int8(r, 0, PLAN_REPLAYABLE);
+    bulk->unreadable = pg_get_int8(r, 0, PLAN_UNREADABLE);
+    bulk->upto_us = pg_get_time_us(r, 0, PLAN_UPTO);
+    bulk->groups = arena_copy(request_arena(admin->r), pg_get_bytes(r, 0, PLAN_GROUPS));
+    bulk->letter_count = (size_t)PQntuples(r) - 1;
+    if (bulk->letter_count == 0)
+        return bulk_answer(bulk, body);
+    bulk_pack(bulk, r);
+    admin->pg.once = true; /* retrying a committed step would go on to the next, beyond the limit */
+    admin_call_next(admin, &step_statement, step_build, step_render);
+    return 0;
+}
+
+/* A misspelled filter or dryRun would replay more than was asked for, so it is an error. */
+static bool bulk_fields_known(struct json_value body, const struct json_field *fields, size_t count,
+                              struct arena *arena, struct err *err)
+{
+    struct json_iter it = json_iterate(body);
+    struct json_value key, value;
+    while (json_next_member(&it, &key, &value)) {
+        struct slice name = json_prose(key, arena);
+        size_t i = 0;
+        while (i < count && !slice_is(name, fields[i].name))
+            i++;
+        if (i == count)
+            return err_set(err, "unknown field %.*s", (int)key.raw.n, key.raw.p);
+    }
+    return true;
+}
+
+/* Returns the HTTP status of a refusal, or 0. */
+static int bulk_read_filter(struct admin_call *admin, size_t filter, struct json_value value,
+                            struct err *err)
+{
+    struct arena *arena = request_arena(admin->r);
+    const char *name = dlq_filters[filter];
+    struct slice *out = &admin->text[filter];
+    *out = SLICE_LITERAL("");
+    if (filter == DLQ_FILTER_FROM || filter == DLQ_FILTER_TO)
+        return json_field_time(value, name, arena, out, err) ? 0 : 400;
+    if (!json_field_text(value, name, arena, out, err))
+        return 400;
+    if (out->n == 0 && filter == DLQ_FILTER_QUEUE) {
+        (void)err_set(err, "queue is required");
+        return 400;
+    }
+    return out->n == 0 ? 0 : scope_field(scope_of(admin->r), name, out, err);
+}
+
+/* Returns the HTTP status of a refusal, or 0. */
+static int bulk_read(struct bulk *bulk, struct err *err)
+{
+    struct request *r = bulk->admin.r;
+    struct slice path, query;
+    struct json_value body, limit, dry_run, filters[DLQ_FILTERS];
+    struct json_field fields[DLQ_FILTERS + 2] = {[DLQ_FILTERS] = {"limit", &limit},
+                                                 {"dryRun", &dry_run}};
+    for (size_t i = 0; i < DLQ_FILTERS; i++)
+        fields[i] = (struct json_field){dlq_filters[i], &filters[i]};
+    uri_split(request_head(r)->target, &path, &query);
+    if (query.n > 0) {
+        (void)err_set(err, "the filters and dryRun of a replay go in the body, not in the query");
+        return 400;
+    }
+    bulk->limit = BULK_DEFAULT_LIMIT;
+    if (!json_field_document(request_body(r), &body, err) ||
+        !json_field_peek(body, JSON_FIELDS(fields), err) ||
+        !bulk_fields_known(body, JSON_FIELDS(fields), request_arena(r), err) ||
+        !json_field_int(limit, "limit", &bulk->limit, err) ||
+        !json_field_bool(dry_run, "dryRun", &bulk->dry_run, err)) {
+        (void)err_prefix(err, "bad body");
+        return 400;
+    }
+    bulk->limit = input_clamp("limit", bulk->limit, 1, BULK_MAX_LIMIT);
+    int status = 0;
+    for (size_t i = 0; i < DLQ_FILTERS && status == 0; i++)
+        status = bulk_read_filter(&bulk->admin, i, filters[i], err);
+    return status;
+}
+
+void dlq_handle_bulk_replay(const struct route_call *c)
+{
+    struct bulk *bulk = arena_zarray(request_arena(c->r), 1, sizeof *bulk);
+    struct err err;
+    admin_call_init(&bulk->admin, c->w, c->r, c->w->report_lane, &plan_statement, plan_build);
+    bulk->admin.render = plan_render;
+    int status = bulk_read(bulk, &err);
+    if (status != 0)
+        request_answer_error(c->r, status, "%s", err.text);
+    else if (bulk->dry_run || !(storage_refuses(c->w, c->r) || dlq_replay_paused(c->w, c->r)))
+        admin_call_start(&bulk->admin);
+}

@@ -1,0 +1,53 @@
+-- queues_list_v2: the queues with their message counts.
+--
+-- Parameters: p_search  see listing_finds_v1
+--             p_sort    'pending' = largest backlog first; otherwise by name
+--             p_limit, p_offset
+--             p_count   adds the total, and each queue's dead letters and oldest pending message
+-- Returns:    the answer of GET /api/v1/resources/queues, as text
+-- Algorithm:  only the partitions of the page are read, unless it is sorted by backlog
+-- Tables:     queues, queue_usage, log_segments, those of partition_load_v1 (read)
+-- Locks:      none
+create or replace function queen.queues_list_v2(p_search text, p_sort text, p_limit int, p_offset int, p_count boolean)
+returns text
+language plpgsql stable
+set plan_cache_mode = force_custom_plan
+as $$
+declare
+    v_found constant uuid[] := array(
+        select q.id from queen.queues q
+        where queen.scope_has_v1(q.name) and queen.listing_finds_v1(queen.name_plain_v1(q.name), p_search)
+        order by q.name);
+    v_page constant uuid[] := array(
+        select f.id
+        from unnest(v_found) with ordinality as f (id, place)
+        left join queen.queue_load_v1(v_found) as l on p_sort = 'pending' and l.queue_id = f.id
+        order by coalesce(l.pending, 0) desc, f.place
+        limit p_limit offset p_offset);
+begin
+    return (
+        select queen.json_extend_v1(json_build_object('queues', coalesce(json_agg(queen.json_extend_v1(
+            json_build_object(
+                'id', q.id, 'name', queen.name_plain_v1(q.name), 'namespace', q.namespace, 'task', q.task,
+                'createdAt', queen.time_text_v1(q.created_at)::json,
+                'partitions', coalesce(l.partitions, 0), 'retainedBytes', coalesce(u.bytes, 0),
+                'segments', json_build_object('segments', coalesce(u.segments, 0), 'messages', coalesce(l.total, 0)),
+                'messages', queen.json_extend_v1(
+                    json_build_object('total', coalesce(l.total, 0), 'pending', coalesce(l.pending, 0),
+                                      'processing', coalesce(l.processing, 0)),
+                    case when p_count then json_build_object('deadLetter', coalesce(l.dead, 0)) end)),
+            case when p_count then json_build_object('oldestSeconds', queen.seconds_since_v1(l.oldest)) end)
+            order by g.place), '[]')),
+            case when p_count then json_build_object('total', cardinality(v_found)) end)::text
+        from unnest(v_page) with ordinality as g (id, place)
+        join queen.queues q on q.id = g.id
+        left join queen.queue_usage u on u.queue_id = q.id
+        left join (
+            select x.queue_id, count(*) as partitions, sum(x.total) as total, sum(x.pending) as pending,
+                   sum(x.processing) as processing, sum(x.dead) as dead,
+                   min((select h.created_at from queen.log_head_v1(x.partition_id, x.wanted) as h))
+                       filter (where x.pending > 0) as oldest
+            from queen.partition_load_v1(v_page) as x
+            group by x.queue_id) as l on l.queue_id = q.id);
+end
+$$;

@@ -1,0 +1,90 @@
+-- why_queue_v1: why a queue's messages are not moving.
+--
+-- Parameters: p_queue
+--             p_group, p_partition  select cursors; '' = all. The summary always covers the whole queue.
+--             p_limit, p_offset     of the cursors with pending messages: failing ones first, then the oldest
+-- Returns:    no row if the queue does not exist. Otherwise the summary, then a row per cursor.
+--             entry: a JSON object. The other columns locate a cursor's head message; blob is NULL once the
+--             rows before it hold 32 MiB.
+-- Algorithm:  a group holds back the messages that every other group has consumed: in each partition, its
+--             distance to the second slowest cursor.
+-- Tables:     those of why_cursors_v1, log_dlq, system_state (read)
+-- Locks:      none
+create or replace function queen.why_queue_v1(p_queue text, p_group text, p_partition text, p_limit int, p_offset int)
+returns table (entry text, head bigint, created_at timestamptz, base_offset bigint, blob bytea)
+language plpgsql stable
+set plan_cache_mode = force_custom_plan
+set work_mem = '32MB'
+as $$
+#variable_conflict use_column
+declare
+    c_blob_bytes constant bigint := 32 << 20;
+    v_now constant timestamptz := clock_timestamp();
+    v_queue queen.queues;
+    v_maintenance record;
+begin
+    select * into v_queue from queen.queues q where q.name = p_queue;
+    if not found then
+        return;
+    end if;
+    select * into v_maintenance from queen.maintenance_get_v1();
+    return query
+    with cursors as materialized (
+        select c.*, case when row_number() over w = 1 then c.pending - lead(c.pending) over w end as holds_back
+        from queen.why_cursors_v1(v_queue.id, v_now) as c
+        window w as (partition by c.partition_id order by c.pending desc)
+    ), by_group as (
+        select c.consumer_group, sum(c.pending) as pending, json_build_object(
+            'name', c.consumer_group, 'queueMode', c.consumer_group = '__QUEUE_MODE__', 'pending', sum(c.pending),
+            'partitionsPending', count(*) filter (where c.pending > 0), 'leases', count(c.leased_until),
+            'oldestSeconds', queen.seconds_since_v1(min(c.oldest)),
+            'lastActiveAt', queen.time_text_v1(max(c.active_at))::json,
+            'holdsBack', coalesce(sum(c.holds_back), 0),
+            'holdsRetention', (v_queue.retention_enabled and v_queue.completed_retention_seconds > 0
+                and min(c.oldest) < v_now - make_interval(secs => v_queue.completed_retention_seconds)) is true) as entry
+        from cursors c
+        group by c.consumer_group
+    ), behind as not materialized (
+        select c.*, c.attempts > 1 or c.retries_used > 0 or c.lease_expired as failing
+        from cursors c
+        where c.pending > 0 and p_group in ('', c.consumer_group) and p_partition in ('', c.partition)
+    ), page as (
+        select b.*, row_number() over (order by b.failing desc, b.oldest, b.partition, b.consumer_group) as place,
+               case when v_maintenance.pop then 'maintenance'
+                    when b.leased_until is not null then 'leased'
+                    when b.paused_until is not null then 'retry_pause'
+                    when b.delayed_until is not null then 'delayed'
+                    when b.buffered_until is not null then 'window_buffer'
+                    when b.lease_expired then 'lease_expired'
+                    when b.attempts > 0 then 'retrying'
+                    else 'waiting' end as state
+        from (select * from behind x order by x.failing desc, x.oldest, x.partition, x.consumer_group
+              limit p_limit offset p_offset) as b
+    ), entries (place, entry, head, created_at, base_offset, blob) as (
+        select 0, json_build_object(
+            'queue', queen.name_plain_v1(v_queue.name),
+            'pending', coalesce((select l.pending from queen.queue_load_v1(array[v_queue.id]) as l), 0),
+            'deadLetters', (select count(*) from queen.dlq_matching_v1(p_queue, '', '', null, null, '')),
+            'maintenance', json_build_object('push', v_maintenance.push, 'pop', v_maintenance.pop),
+            'heldBackBy', (select g.consumer_group from by_group g where g.pending > 0
+                           order by g.pending desc, g.consumer_group limit 1),
+            'groups', (select coalesce(json_agg(g.entry order by g.pending desc, g.consumer_group), '[]') from by_group g),
+            'total', (select count(*) from behind)), null, null, null, null
+        union all
+        select g.place, json_build_object(
+            'partition', g.partition, 'partitionId', g.partition_id, 'consumerGroup', g.consumer_group,
+            'state', g.state, 'explanation', a.explanation, 'remedy', a.remedy,
+            'pending', g.pending, 'oldestSeconds', queen.seconds_since_v1(g.oldest),
+            'leasedUntil', queen.time_text_v1(g.leased_until)::json,
+            'pausedUntil', queen.time_text_v1(g.paused_until)::json,
+            'delayedUntil', queen.time_text_v1(greatest(g.delayed_until, g.buffered_until))::json,
+            'attempts', g.attempts, 'retriesUsed', g.retries_used, 'retryLimit', v_queue.retry_limit),
+            g.head, g.oldest, s.base_offset,
+            case when sum(length(s.blob)) over (order by g.place) - length(s.blob) < c_blob_bytes then s.blob end
+        from page g
+        join queen.why_advice_v1() as a on a.state = g.state
+        left join lateral queen.log_segments_at_v1(array[g.partition_id], array[g.head]) as s on true
+    )
+    select e.entry::text, e.head, e.created_at, e.base_offset, e.blob from entries e order by e.place;
+end
+$$;

@@ -1,0 +1,29 @@
+-- dlq_replay_step_v1: deletes dead letters and appends their messages to their partitions, or does nothing.
+--
+-- Parameters: p_ids  the dead letters
+--             p_partition_ids, p_counts, p_hashes, p_blobs  their messages, as for log_allocate_v1
+-- Returns:    false if one of the dead letters or partitions is gone; the caller then plans again
+-- Algorithm:  deleting the rows in the same transaction stores each message once, so deduplication is skipped.
+-- Tables:     log_dlq (delete); those of log_allocate_v1
+-- Locks, in order: log_partitions FOR NO KEY UPDATE ascending by id, the log_dlq rows
+create or replace function queen.dlq_replay_step_v1(p_ids uuid[], p_partition_ids uuid[], p_counts int[],
+                                                    p_hashes bytea[], p_blobs bytea[])
+returns boolean
+language plpgsql
+as $$
+declare
+    v_partitions bigint;
+    v_letters bigint;
+begin
+    perform from queen.log_partitions p where p.id = any (p_partition_ids) order by p.id for no key update;
+    get diagnostics v_partitions = row_count;
+    perform from queen.log_dlq d where d.id = any (p_ids) order by d.id for update;
+    get diagnostics v_letters = row_count;
+    if v_partitions < cardinality(p_partition_ids) or v_letters < cardinality(p_ids) then
+        return false;
+    end if;
+    delete from queen.log_dlq d where d.id = any (p_ids);
+    perform from queen.log_allocate_v1(p_partition_ids, p_counts, p_hashes, p_blobs, null);
+    return true;
+end
+$$;

@@ -1,0 +1,21 @@
+-- retention_traces_v1: one bounded step of deleting old traces.
+--
+-- Parameters: p_max_rows; p_days  how long they are kept
+-- Returns:    rows deleted
+-- Tables:     message_traces, message_trace_names (delete)
+-- Locks:      message_traces rows, never waiting
+create or replace function queen.retention_traces_v1(p_max_rows int, p_days int)
+returns bigint
+language sql
+as $$
+    with gone as (
+        delete from queen.message_traces t
+        where t.id = any (array(select x.id from queen.message_traces x
+                                where x.created_at < now() - make_interval(days => p_days)
+                                order by x.created_at
+                                limit p_max_rows
+                                for update skip locked))
+        returning 1
+    )
+    select count(*) from gone;
+$$;
