@@ -11,6 +11,7 @@
 #include "worker/control/queue_admin.h"
 #include "worker/control/resources.h"
 #include "worker/control/switches.h"
+#include "worker/control/why.h"
 #include "worker/core/cors.h"
 #include "worker/core/gate.h"
 #include "worker/core/tenancy.h"
@@ -56,10 +57,13 @@ static const struct route routes[] = {
     {"DELETE", "api/v1/resources/queues/:", ACCESS_ADMIN, queue_handle_delete, BY_QUEUE},
     {"GET", "api/v1/dlq", ACCESS_READ, dlq_handle_list, BY_QUEUE},
     {"DELETE", "api/v1/dlq", ACCESS_ADMIN, dlq_handle_purge, BY_QUEUE},
+    {"GET", "api/v1/dlq/reasons", ACCESS_READ, dlq_handle_reasons, BY_QUEUE},
+    {"POST", "api/v1/dlq/replay", ACCESS_READ_WRITE, dlq_handle_bulk_replay, BY_QUEUE},
     {"POST", "api/v1/dlq/:/replay", ACCESS_READ_WRITE, dlq_handle_replay, BY_QUEUE},
     {"GET", "api/v1/resources/queues", ACCESS_READ, resources_handle_queues, BY_QUEUE},
     {"GET", "api/v1/resources/queues/:", ACCESS_READ, resources_handle_queue, BY_QUEUE},
     {"GET", "api/v1/resources/queues/:/depth", ACCESS_READ, resources_handle_depth, BY_QUEUE},
+    {"GET", "api/v1/resources/queues/:/why", ACCESS_READ, why_handle, BY_QUEUE},
     {"DELETE", "api/v1/queues/:/clear", ACCESS_ADMIN, queue_handle_clear, BY_QUEUE},
     {"GET", "api/v1/resources/overview", ACCESS_READ, resources_handle_overview, BY_QUEUE},
     {"GET", "api/v1/resources/namespaces", ACCESS_READ, resources_handle_namespaces, BY_QUEUE},
