@@ -30,7 +30,7 @@ select pg_temp.pop('l' || i, 'w', 9, 9) from generate_series(1, 2) i;
 select pg_temp.file('l' || i, 'w', 0, 'l' || i || k, 'g', 'p' || k) from generate_series(1, 2) i, generate_series(1, 2) k;
 update queen.log_dlq set failed_at = timestamptz '2026-01-01' + make_interval(days => substring(error from 2)::int) where error like 'l%';
 create function pg_temp.list(p_queue text, p_group text, p_partition text, p_from text default null, p_to text default null, p_limit int default 100, p_offset int default 0) returns text language sql as $$
-    select string_agg(d.error, ' ') from queen.dlq_list_v1(p_queue, p_group, p_partition, p_from::timestamptz, p_to::timestamptz, p_limit, p_offset) d $$;
+    select string_agg(d.error, ' ') from queen.dlq_list_v2(p_queue, p_group, p_partition, p_from::timestamptz, p_to::timestamptz, '', p_limit, p_offset) d $$;
 select is(pg_temp.list('', '', ''), 'unreadable because l22 l21 l12 l11', 'all, newest first');
 select is(pg_temp.list(null, null, null, null, null, 2, 2), 'l22 l21', 'a page');
 select is(pg_temp.list('l1', '', ''), 'l12 l11', 'a queue');
@@ -39,7 +39,7 @@ select is(pg_temp.list('', '', 'p1'), 'l21 l11', 'a partition of any queue');
 select is(pg_temp.list('l1', 'other', ''), null, 'another group');
 select is(pg_temp.list('', 'g', '', '2026-01-13', '2026-01-22'), 'l21 l12', 'a time range, inclusive');
 select is(pg_temp.list('', '', '', null, null, -1, -1), null, 'silly bounds');
-select is(pg_temp.rows($$select queue, partition, consumer_group, retry_count, convert_from(payload, 'UTF8'), created_at is not null from queen.dlq_list_v1('l2', '', 'p2', null, null, 5, 0)$$),
+select is(pg_temp.rows($$select queue, partition, consumer_group, retry_count, convert_from(payload, 'UTF8'), created_at is not null from queen.dlq_list_v2('l2', '', 'p2', null, null, '', 5, 0)$$),
           '(l2,p2,g,0,"{""a"":1.0}",t)', 'columns');
 
 -- Ids that are minted here tell their time
@@ -79,9 +79,9 @@ select is(pg_temp.again('w2', 0), 'false false', 'nor by another lease');
 -- A page of any size would be too much for clients, a shorter one would pass for the last.
 insert into queen.log_dlq (partition_id, consumer_group, "offset", payload, error, failed_at)
 select pg_temp.pid('q'), 'large', i, convert_to(repeat('a', 25 << 20), 'UTF8'), 'large', now() - i * interval '1 s' from generate_series(1, 6) i;
-select throws_ok($$select * from queen.dlq_list_v1('', 'large', '', null, null, 100, 0)$$, '54000',
+select throws_ok($$select * from queen.dlq_list_v2('', 'large', '', null, null, '', 100, 0)$$, '54000',
                  'limit: this page has 157286400 bytes of data, the most is 134217728: ask for fewer at a time', 'a page that is too large');
-select is((select count(*) from queen.dlq_list_v1('', 'large', '', null, null, 5, 0)), 5::bigint, 'fewer at a time');
+select is((select count(*) from queen.dlq_list_v2('', 'large', '', null, null, '', 5, 0)), 5::bigint, 'fewer at a time');
 
 select * from finish();
 rollback;
