@@ -14,6 +14,7 @@ struct keeper {
     struct shm *shm;
     struct slot slot;
     struct pg_lane *lane;
+    struct outbox *outbox;
     struct loop_timer heartbeat_timer, sweep_timer;
     struct loop_io signals;
     bool stopping; /* outcomes of jobs that the exit cut short are no news */

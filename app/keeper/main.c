@@ -9,6 +9,7 @@
 #include "keeper/keeper.h"
 #include "keeper/maintenance.h"
 #include "keeper/metrics.h"
+#include "keeper/outbox.h"
 #include "keeper/spool.h"
 #include "keeper/timers.h"
 #include "keeper/upkeep.h"
@@ -80,6 +81,9 @@ static bool keeper_start(struct keeper *k, struct err *err)
     struct pg_lane_config lane = {.name = "keeper",
                                   .conninfo = k->settings.database_url,
                                   .connections = CONNECTIONS,
+                                  .channel = OUTBOX_CHANNEL,
+                                  .notified = outbox_notified,
+                                  .owner = k,
                                   .statement_timeout_ms =
                                       (uint64_t)k->settings.statement_timeout_ms};
     k->lane = pg_lane_new(k->loop, &lane);
@@ -107,6 +111,7 @@ int main(int argc, char **argv)
         logger_error("keeper", "cannot start: %s", err.text);
         return EXIT_FAILURE;
     }
+    k.outbox = outbox_new(&k, hints);
     struct upkeep *upkeep = upkeep_new(&k);
     struct metrics *metrics = metrics_new(&k);
     struct timers *timers = timers_new(&k, hints, &err);
@@ -127,6 +132,7 @@ int main(int argc, char **argv)
     timers_free(timers);
     metrics_finish(metrics);
     pg_lane_free(k.lane);
+    outbox_free(k.outbox);
     maintenance_free(maintenance);
     metrics_free(metrics);
     upkeep_free(upkeep);

@@ -4,7 +4,7 @@
 #include "keeper/spool.h"
 
 #include "base/logger.h"
-#include "keeper/spool_batch.h"
+#include "keeper/batch_store.h"
 #include "keeper/spool_files.h"
 #include "pg/result.h"
 #include "pg/retry.h"
@@ -21,7 +21,6 @@ enum {
     BATCH_BYTES = 8 * 1024 * 1024, /* one larger record makes a batch of its own */
     BATCH_SEGMENTS = 256,
     REFUSED_PATIENCE_MS = 10 * 60 * 1000,
-    WAKES_MAX = PIPE_BUF / sizeof(struct wake_record),
 };
 
 struct spool {
@@ -29,15 +28,12 @@ struct spool {
     struct hints *hints;
     const struct maintenance *maintenance;
     struct pg_lane *lane; /* its own: a long drain must hold up nothing else */
-    struct segment_packer *packer;
+    struct batch_store storing;
     struct loop_timer timer;
     struct spool_files files;
     struct spool_batch batch;
     struct pg_job store;
     struct batch_segment **sent; /* segments of the statement that runs */
-    struct dedup_vouch *vouches; /* for them */
-    struct dedup_suspects suspects;
-    struct buf hashes; /* scratch */
     size_t sent_count;
     int64_t horizon;     /* every record that was durable at this stamp is in an open file */
     bool retry;          /* an earlier try of this batch may have committed */
@@ -53,16 +49,9 @@ struct spool {
 
 static const struct pg_statement store_statement = {
     .name = "spool_store",
-    .sql = "select ordinal, status, dup_index,"
-           " partition_id, base_offset, created_at, accepted, told, unknown_at, behind"
-           " from queen.log_push_multi_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13,"
-           " $14, $15, $16, $17)",
+    .sql = "select " STORE_COLUMNS " from queen.log_push_multi_v1(" STORE_PARAMS ")",
     .param_count = 17,
-    .types = {PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_INT8_ARRAY,
-              PG_BYTEA_ARRAY, PG_UUID, PG_BOOL, PG_INT8_ARRAY, PG_UUID_ARRAY, DEDUP_TIMES_TYPES,
-              DEDUP_SUSPECTS_TYPES, PG_INT4}};
-enum { STORE_ORDINAL, STORE_STATUS, STORE_DUP_INDEX, STORE_NEWS };
-enum { VERDICT_DUPLICATE = 2 };
+    .types = {STORE_TYPES}};
 
 static void spool_look_again(struct spool *spool, uint64_t after_ms)
 {
@@ -114,24 +103,6 @@ static void batch_gather(struct spool *spool)
     }
 }
 
-static void batch_wake(struct spool *spool)
-{
-    struct wake_record records[WAKES_MAX];
-    size_t count = 0;
-    for (size_t i = 0; i < spool->batch.count; i++) {
-        const struct batch_segment *s = spool->batch.segments[i];
-        records[count++] =
-            (struct wake_record){.queue = table_hash(s->queue, (struct slice){0}),
-                                 .partition = table_hash(s->partition, (struct slice){0})};
-        if (count == WAKES_MAX) {
-            hints_wake(spool->hints, records, count);
-            count = 0;
-        }
-    }
-    if (count > 0)
-        hints_wake(spool->hints, records, count);
-}
-
 static void segment_put_aside(struct spool *spool, struct batch_segment *s, const char *why);
 static void batch_send(struct spool *spool);
 
@@ -179,7 +150,7 @@ static void batch_send(struct spool *spool)
     }
     spool->refused_ms = 0;
     spool->others = spool->sure = false;
-    batch_wake(spool);
+    batch_store_wake(spool->hints, b);
     slot_count(&spool->keeper->slot.counters->spool_drained, b->records);
     spool_files_commit(&spool->files);
     spool_batch_clear(b);
@@ -193,39 +164,8 @@ static void batch_send(struct spool *spool)
 static void store_build(struct pg_job *job, struct pg_params *params)
 {
     struct spool *spool = TABLE_OWNER(job, struct spool, store);
-    size_t count = spool->sent_count;
-    bool cache = spool->keeper->settings.dedup_cache;
-    spool->suspects.count = 0;
-    for (size_t i = 0; i < count; i++) {
-        const struct batch_segment *s = spool->sent[i];
-        struct slice hashes = spool_segment_hashes(s, &spool->hashes);
-        spool->suspects.segment = (int32_t)i + 1;
-        spool->vouches[i] = (struct dedup_vouch){.from = 0, .upto = -1};
-        if (cache)
-            spool->vouches[i] = dedup_ask(spool->keeper->shm, s->queue, s->partition,
-                                          (const struct txn_hash *)(const void *)hashes.p,
-                                          hashes.n / TXN_HASH_SIZE, &spool->suspects);
-    }
-    spool_batch_build(spool->sent, spool->vouches, count, spool->packer, params);
-    pg_param_uuid(params, &spool->files.batch_id);
-    pg_param_bool(params, spool->retry);
-    dedup_put_from(spool->vouches, count, params);
-    dedup_put_ids(spool->vouches, count, params);
-    dedup_put_times(spool->vouches, count, params);
-    dedup_put_suspects(&spool->suspects, params);
-    pg_param_int4(params, cache ? DEDUP_TELL_MAX : 0);
-}
-
-/* Before the verdict strips the segment. */
-static void segment_note(struct spool *spool, size_t i, const PGresult *r, int row, bool stored)
-{
-    const struct batch_segment *s = spool->sent[i];
-    struct dedup_news news;
-    if (!spool->keeper->settings.dedup_cache || !dedup_news_read(r, row, STORE_NEWS, &news))
-        return;
-    if (stored)
-        news.stored = spool_segment_hashes(s, &spool->hashes);
-    dedup_note(spool->keeper->shm, s->queue, s->partition, &spool->vouches[i], &news);
+    batch_store_bind(&spool->storing, spool->sent, spool->sent_count, &spool->files.batch_id,
+                     spool->retry, params);
 }
 
 /* The index counts the items that were sent. */
@@ -248,13 +188,10 @@ static void segment_strip(struct batch_segment *s, const PGresult *r, int row)
 static void store_committed(struct spool *spool, const PGresult *r)
 {
     spool->others = spool->refused_ms != 0;
+    batch_store_note(&spool->storing, r);
     for (int row = 0; row < PQntuples(r); row++) {
         size_t i = (size_t)pg_get_int4(r, row, STORE_ORDINAL) - 1;
-        if (i >= spool->sent_count)
-            die("log_push_multi_v1 answered ordinal %zu of %zu", i + 1, spool->sent_count);
-        bool duplicate = pg_get_int4(r, row, STORE_STATUS) == VERDICT_DUPLICATE;
-        segment_note(spool, i, r, row, !duplicate);
-        if (duplicate)
+        if (pg_get_int4(r, row, STORE_STATUS) == VERDICT_DUPLICATE)
             segment_strip(spool->sent[i], r, row);
         else
             spool->sent[i]->settled = true;
@@ -344,7 +281,6 @@ static void spool_next_batch(struct spool *spool)
         return;
     }
     spool->sent = mem_realloc(spool->sent, spool->batch.count * sizeof(struct batch_segment *));
-    spool->vouches = mem_realloc(spool->vouches, spool->batch.count * sizeof *spool->vouches);
     /* A full disk must not keep the spool from being emptied: without the journal, a crash now
      * leaves it to the dedup windows to tell what is stored. */
     if (!spool_files_plan(&spool->files, &err))
@@ -387,7 +323,7 @@ struct spool *spool_new(struct keeper *keeper, struct hints *hints,
     spool->keeper = keeper;
     spool->hints = hints;
     spool->maintenance = maintenance;
-    spool->packer = segment_packer_new((int)keeper->settings.zstd_level);
+    batch_store_init(&spool->storing, keeper);
     spool->store =
         (struct pg_job){.statement = &store_statement, .build = store_build, .done = store_done};
     struct pg_lane_config lane = {.name = "spool",
@@ -407,10 +343,7 @@ void spool_free(struct spool *spool)
     loop_timer_cancel(spool->keeper->loop, &spool->timer);
     spool_batch_clear(&spool->batch);
     spool_files_close(&spool->files);
-    segment_packer_free(spool->packer);
+    batch_store_free(&spool->storing);
     free(spool->sent);
-    free(spool->vouches);
-    free(spool->suspects.at);
-    buf_free(&spool->hashes);
     free(spool);
 }

@@ -1,9 +1,9 @@
 -- tenant_delete_step_v1: deletes a part of a tenant's data. Call it, one transaction each, until it returns false.
 --
 -- Returns:    whether anything was deleted
--- Algorithm:  timers go first, because a timer that fires would create its queue again. A step deletes one
+-- Algorithm:  the outbox and timers go first, because they would create a queue again. A step deletes one
 --             kind of data and at most one queue, so it keeps the lock order.
--- Tables:     log_timers, those of queue_delete_v1, kv, message_traces, stream_queries (delete)
+-- Tables:     outbox, log_timers, those of queue_delete_v1, kv, message_traces, stream_queries (delete)
 -- Locks:      the rows of that one kind
 create or replace function queen.tenant_delete_step_v1(p_tenant uuid)
 returns boolean
@@ -17,6 +17,11 @@ declare
 begin
     if c_tenant = queen.tenant_default_v1() then
         raise exception 'the default tenant cannot be deleted' using errcode = '22023';
+    end if;
+    delete from queen.outbox o
+    where o.id in (select x.id from queen.outbox x where queen.name_tenant_v1(x.queue) = c_tenant order by x.id for update);
+    if found then
+        return true;
     end if;
     v_queue := coalesce((select t.queue from queen.log_timers t
                          where t.queue >= c_low and t.queue < c_high and queen.name_tenant_v1(t.queue) = c_tenant limit 1),

@@ -1,0 +1,160 @@
+/* The drain reads the oldest rows, packs them, and stores and deletes them in one statement. It
+ * keeps no state between rounds, so a crash, a lost answer or a race with another host's keeper
+ * only costs another read. */
+#include "keeper/outbox.h"
+
+#include "base/logger.h"
+#include "keeper/batch_store.h"
+#include "pg/result.h"
+
+#include <stdlib.h>
+
+enum { FAILED_PAUSE_MS = 500 };
+
+struct outbox {
+    struct keeper *keeper;
+    struct hints *hints;
+    struct loop_timer timer; /* armed while no statement runs */
+    struct pg_job read, move;
+    struct spool_batch batch;
+    struct batch_store store;
+    struct buf ids, repeats; /* int64_t, as outbox_store_v1 takes them */
+    bool notified;           /* since the last read began */
+    bool failing;            /* logged already */
+};
+
+static const struct pg_statement read_statement = {
+    .name = "outbox_read",
+    .sql = "select id, message_id, queue, partition, transaction_id, payload, dedups"
+           " from queen.outbox_read_v1()"};
+enum { ROW_ID, ROW_MESSAGE_ID, ROW_QUEUE, ROW_PARTITION, ROW_TXN, ROW_PAYLOAD, ROW_DEDUPS };
+
+static const struct pg_statement move_statement = {
+    .name = "outbox_store",
+    .sql = "select " STORE_COLUMNS " from queen.outbox_store_v1(" STORE_PARAMS ", $18, $19)",
+    .param_count = 19,
+    .types = {STORE_TYPES, PG_INT8_ARRAY, PG_INT8_ARRAY}};
+
+static void outbox_read_after(struct outbox *o, int64_t ms)
+{
+    loop_timer_set(o->keeper->loop, &o->timer, loop_now_ms(o->keeper->loop) + (uint64_t)ms);
+}
+
+static void outbox_failed(struct outbox *o, const struct pg_outcome *outcome)
+{
+    if (!o->failing && !o->keeper->stopping)
+        logger_warn("outbox", "cannot drain, still trying: %s", outcome->text);
+    o->failing = true;
+    outbox_read_after(o, FAILED_PAUSE_MS);
+}
+
+static void outbox_tick(struct loop_timer *timer)
+{
+    struct outbox *o = TABLE_OWNER(timer, struct outbox, timer);
+    spool_batch_clear(&o->batch);
+    buf_clear(&o->ids);
+    buf_clear(&o->repeats);
+    pg_lane_submit(o->keeper->lane, &o->read);
+}
+
+static void read_build(struct pg_job *job, struct pg_params *params)
+{
+    (void)params;
+    TABLE_OWNER(job, struct outbox, read)->notified = false;
+}
+
+static void outbox_gather(struct outbox *o, const PGresult *r)
+{
+    for (int row = 0; row < PQntuples(r); row++) {
+        int64_t id = pg_get_int8(r, row, ROW_ID);
+        struct spool_record record = {.message_id = pg_get_uuid(r, row, ROW_MESSAGE_ID),
+                                      .queue = pg_get_bytes(r, row, ROW_QUEUE),
+                                      .partition = pg_get_bytes(r, row, ROW_PARTITION),
+                                      .transaction_id = pg_get_bytes(r, row, ROW_TXN),
+                                      .payload = pg_get_bytes(r, row, ROW_PAYLOAD)};
+        if (spool_batch_add(&o->batch, &record))
+            buf_put(&o->ids, &id, sizeof id);
+        else if (pg_get_bool(r, row, ROW_DEDUPS))
+            buf_put(&o->repeats, &id, sizeof id);
+        else
+            return; /* a segment holds an id once: the repeat starts the next batch */
+    }
+}
+
+static void read_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct outbox *o = TABLE_OWNER(job, struct outbox, read);
+    if (outcome->status != PG_DONE) {
+        outbox_failed(o, outcome);
+    } else if (PQntuples(outcome->result) > 0) {
+        outbox_gather(o, outcome->result);
+        pg_lane_submit(o->keeper->lane, &o->move);
+    } else {
+        o->failing = false;
+        outbox_read_after(o, o->notified ? 0 : o->keeper->settings.fallback_poll_ms);
+    }
+}
+
+static void put_ids(const struct buf *ids, struct pg_params *params)
+{
+    pg_array_begin(params, PG_INT8);
+    for (size_t i = 0; i < ids->n / sizeof(int64_t); i++)
+        pg_array_int8(params, ((const int64_t *)(const void *)ids->p)[i]);
+    pg_array_end(params);
+}
+
+static void move_build(struct pg_job *job, struct pg_params *params)
+{
+    struct outbox *o = TABLE_OWNER(job, struct outbox, move);
+    struct uuid request_id = uuid_v7();
+    batch_store_bind(&o->store, o->batch.segments, o->batch.count, &request_id, false, params);
+    put_ids(&o->ids, params);
+    put_ids(&o->repeats, params);
+}
+
+static void move_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct outbox *o = TABLE_OWNER(job, struct outbox, move);
+    if (outcome->status != PG_DONE) {
+        outbox_failed(o, outcome);
+        return;
+    }
+    o->failing = false;
+    batch_store_note(&o->store, outcome->result);
+    batch_store_wake(o->hints, &o->batch);
+    outbox_read_after(o, 0);
+}
+
+void outbox_notified(void *keeper, const char *payload)
+{
+    (void)payload;
+    struct outbox *o = ((struct keeper *)keeper)->outbox;
+    o->notified = true;
+    if (loop_timer_armed(&o->timer) && !o->failing)
+        outbox_read_after(o, 0);
+}
+
+struct outbox *outbox_new(struct keeper *keeper, struct hints *hints)
+{
+    struct outbox *o = mem_alloc(sizeof *o);
+    *o = (struct outbox){
+        .keeper = keeper,
+        .hints = hints,
+        .timer.fire = outbox_tick,
+        .read = {.statement = &read_statement, .build = read_build, .done = read_done},
+        .move = {.statement = &move_statement, .build = move_build, .done = move_done},
+    };
+    batch_store_init(&o->store, keeper);
+    outbox_read_after(o, 0);
+    return o;
+}
+
+void outbox_free(struct outbox *outbox)
+{
+    loop_timer_cancel(outbox->keeper->loop, &outbox->timer);
+    spool_batch_clear(&outbox->batch);
+    batch_store_free(&outbox->store);
+    buf_free(&outbox->ids);
+    buf_free(&outbox->repeats);
+    free(outbox);
+}

@@ -1,0 +1,41 @@
+-- push_as: queen.push for any tenant. It is a function of its own so that it needs a grant of its own.
+--
+-- Parameters: payload  json, jsonb or text. Other types are refused before any cast, because a cast may be
+--                      the caller's code, and would run here with the owner's rights.
+-- Returns:    the message id
+-- Tables:     queues (read), outbox (insert)
+-- Locks:      none but the new row
+create or replace function queen.push_as(tenant uuid, queue text, partition text, payload anycompatible,
+                                         transaction_id text default null)
+returns uuid
+language plpgsql
+security definer
+set search_path = pg_catalog, pg_temp
+as $$
+declare
+    c_id constant uuid := queen.uuid_v7_v1();
+    v_queue text;
+    v_payload text;
+begin
+    if tenant is null then
+        raise exception 'tenant is required' using errcode = '22023';
+    end if;
+    if pg_typeof(payload) <> all ('{json,jsonb,text,varchar}'::regtype[]) then
+        raise exception 'payload must be json, jsonb or text, found %', pg_typeof(payload) using errcode = '22023';
+    end if;
+    v_payload := queen.outbox_field_v1('payload', btrim(payload::text, e' \t\r\n'), 16 << 20)::json;
+    v_queue := queen.name_stored_v1(tenant::text, queen.outbox_field_v1('queue', queue, 512));
+    if exists (select from queen.queues q where q.name = v_queue and q.encryption_enabled) then
+        raise exception 'queue "%" is encrypted, and the database has no key: push over HTTP', queue
+            using errcode = '22023';
+    end if;
+    insert into queen.outbox (message_id, queue, partition, transaction_id, payload)
+    values (c_id, v_queue, queen.outbox_field_v1('partition', coalesce(partition, 'Default'), 512),
+            queen.outbox_field_v1('transaction_id', coalesce(nullif(transaction_id, ''), c_id::text), 1024), v_payload);
+    if current_setting('queen.notify', true) is distinct from 'off' then
+        notify queen_outbox;
+    end if;
+    return c_id;
+end
+$$;
+revoke execute on function queen.push_as from public;
