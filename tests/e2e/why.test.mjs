@@ -49,6 +49,19 @@ describe('finding what is stuck', { concurrency: 4 }, () => {
         assert.deepEqual((await why(queue, { partition: 'Default' })).partitions.map((p) => p.state), ['leased']);
     });
 
+    it("dead-letters a named group's head by request, which ends its pause", async () => {
+        const queue = await filled({ enforce: ['retryDelay'], retryDelay: 600000 });
+        const batch = await c.queen.take(queue, ['a'], G);
+        const remove = (id, consumerGroup) => c.queen.post(`/api/v1/messages/${batch.partitionId}/${id}/dlq`, { consumerGroup });
+        assertError(await remove('a', 'g'), 409, /leased/);
+        await batch.ack([['a', 'failed']]);
+        assertError(await remove('b', 'g'), 409, /another message/);
+        assertError(await remove('a', 'other'), 409, /does not consume/);
+        assert.equal((await remove('a', 'g')).status, 200);
+        await c.queen.take(queue, ['b'], G, { waitMs: 10000 });
+        assert.deepEqual((await c.queen.dlq({ queue })).json.messages.map((m) => m.consumerGroup), ['g']);
+    });
+
     for (const [option, state] of [['delayedProcessing', 'delayed'], ['windowBuffer', 'window_buffer']]) {
         it(`shows until when ${option} holds the head`, async () => {
             const queue = await filled({ [option]: 600 });

@@ -9,6 +9,7 @@
 #include "wire/json_write.h"
 #include "worker/core/admin.h"
 #include "worker/core/observe.h"
+#include "worker/core/wake.h"
 
 enum {
     SCAN_SEGMENTS = 5000, /* most segments that a search opens */
@@ -39,10 +40,10 @@ static const struct pg_statement delete_statement = {.name = "message_delete",
 
 static const struct pg_statement dead_letter_statement = {
     .name = "message_dead_letter",
-    .sql = "select queen.message_dead_letter_v1($1, $2, $3, $4, $5, $6,"
-           " timestamptz 'epoch' + $7 * interval '1 microsecond', $8)",
-    .param_count = 8,
-    .types = {PG_UUID, PG_UUID, PG_INT8, PG_UUID, PG_BYTEA, PG_BYTEA, PG_INT8, PG_TEXT}};
+    .sql = "select queen.message_dead_letter_v2($1, $2, $3, $4, $5, $6,"
+           " timestamptz 'epoch' + $7 * interval '1 microsecond', $8, $9)",
+    .param_count = 9,
+    .types = {PG_UUID, PG_UUID, PG_INT8, PG_UUID, PG_BYTEA, PG_BYTEA, PG_INT8, PG_TEXT, PG_TEXT}};
 
 enum {
     DETAIL_PARTITION,
@@ -70,6 +71,7 @@ struct message_call {
     struct admin_call admin;
     struct uuid partition_id;
     struct slice transaction_id;
+    struct slice group; /* whose dead letter it becomes */
     struct txn_hash hash;
     int64_t offset;     /* -1 = not known yet */
     int64_t scan_below; /* the search goes on below this offset */
@@ -176,6 +178,7 @@ static void dead_letter_build(struct pg_job *job, struct pg_params *params)
     pg_param_bytea(params, call->payload);
     pg_param_int8(params, call->created_us);
     pg_param_text(params, call->reason);
+    pg_param_text(params, call->group);
 }
 
 static int dead_letter_render(struct admin_call *admin, const PGresult *r, struct buf *body)
@@ -185,6 +188,7 @@ static int dead_letter_render(struct admin_call *admin, const PGresult *r, struc
     buf_printf(body, "{\"success\":%s,", filed ? "true" : "false");
     message_write_address(body, call);
     if (filed) {
+        wake_send(admin->w, 0, 0, table_hash(call->group, (struct slice){0}));
         observe_dead_letter(admin->w, admin->r,
                             (struct observed_message){.partition_id = &call->partition_id,
                                                       .transaction_id = call->transaction_id,
@@ -348,14 +352,18 @@ void message_handle_delete(const struct route_call *c)
         admin_call_next(&call->admin, &delete_statement, delete_build, delete_render);
 }
 
-/* The optional body: {"error":"reason"}. */
-static bool dead_letter_body(struct request *r, struct slice *reason, struct err *err)
+/* The optional body: {"error":"reason","consumerGroup":"name"}. */
+static bool dead_letter_body(struct request *r, struct slice *reason, struct slice *group,
+                             struct err *err)
 {
-    struct json_value error;
-    const struct json_field fields[] = {{"error", &error}};
+    struct json_value error, name;
+    const struct json_field fields[] = {{"error", &error}, {"consumerGroup", &name}};
+    *group = SLICE_LITERAL("__QUEUE_MODE__");
     *reason = SLICE_LITERAL("Moved to the dead-letter queue by request");
     if (!json_field_optional_body(request_body(r), JSON_FIELDS(fields), err) ||
-        !json_field_string(error, "error", request_arena(r), reason, err))
+        !json_field_string(error, "error", request_arena(r), reason, err) ||
+        !json_field_text(name, "consumerGroup", request_arena(r), group, err) ||
+        name_check("consumerGroup", *group, err) != 0)
         return false;
     json_field_prose(error, request_arena(r), reason);
     return true;
@@ -364,8 +372,8 @@ static bool dead_letter_body(struct request *r, struct slice *reason, struct err
 void message_handle_dead_letter(const struct route_call *c)
 {
     struct err err;
-    struct slice reason;
-    if (!dead_letter_body(c->r, &reason, &err)) {
+    struct slice reason, group;
+    if (!dead_letter_body(c->r, &reason, &group, &err)) {
         request_answer_error(c->r, 400, "bad body: %s", err.text);
         return;
     }
@@ -374,6 +382,7 @@ void message_handle_dead_letter(const struct route_call *c)
         return;
     call->dead_letter = true;
     call->reason = reason;
+    call->group = group;
     call->letter_id = uuid_v7();
     admin_call_next(&call->admin, &detail_statement, detail_build, detail_render);
 }

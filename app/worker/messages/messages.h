@@ -9,7 +9,7 @@
 void messages_handle_list(const struct route_call *c);
 void message_handle_get(const struct route_call *c);
 void message_handle_delete(const struct route_call *c);
-/* POST .../dlq: the next message of queue mode becomes a dead letter by request. */
+/* POST .../dlq: the next message of a group becomes a dead letter by request. */
 void message_handle_dead_letter(const struct route_call *c);
 
 /* A message as the listing and the detail show it. */

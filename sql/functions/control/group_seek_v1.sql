@@ -48,9 +48,7 @@ begin
     where c.partition_id = any (v_ids) and c.consumer_group = p_group
     order by c.partition_id for update;
     update queen.log_consumers c
-    set committed = case when p_to_end or p.last_created_at < v_moment then p.last_offset
-                         when p.oldest_live_at >= v_moment then p.log_start - 1
-                         else queen.log_offset_at_v1(p.id, v_moment) end,
+    set committed = queen.group_seek_target_v1(p, v_moment),
         batch_end = null, worker_id = null, lease_expires_at = null, lease_acquired_at = null,
         batch_retry_count = 0, attempt_offset = null, attempt_count = 0, handoff_from = null, expiries = null,
         released_at = clock_timestamp()

@@ -1,38 +1,43 @@
--- message_dead_letter_v1: dead-letters a message by request, if it is the next one of queue mode.
+-- message_dead_letter_v2: dead-letters a message by request, if it is the next one of a group.
 --
 -- Parameters: p_id  of the dead letter to be; a repeat of the call finds it and is answered as the first
 --             p_partition_id, p_off  the message's place
 --             p_message_id, p_txn, p_payload, p_created_at  its snapshot
 --             p_error  the reason
+--             p_group  whose cursor moves
 -- Returns:    NULL when it was filed, else why not
--- Algorithm:  the next message is the first stored one behind the queue-mode cursor; a live lease may
+-- Algorithm:  the next message is the first stored one behind the group's cursor; a live lease may
 --             hold it, then it is its consumer's. The cursor moves past the one message, an expired
 --             lease and the retry state go. Where nobody has consumed yet, the first stored message is
 --             the next, and the queue mode is registered, as a first pop does. Where only named groups
 --             consume, it is not: a cursor that nobody moves would keep everything pending.
 -- Tables:     log_partitions, log_segments (read), log_consumers (update), log_dlq (insert); those of
 --             log_group_register_v1
--- Locks, in order: those of log_group_register_v1, when it is needed; the queue-mode log_consumers row FOR
+-- Locks, in order: those of log_group_register_v1, when it is needed; the group's log_consumers row FOR
 --             UPDATE
-create or replace function queen.message_dead_letter_v1(p_id uuid, p_partition_id uuid, p_off bigint, p_message_id uuid,
+create or replace function queen.message_dead_letter_v2(p_id uuid, p_partition_id uuid, p_off bigint, p_message_id uuid,
                                                         p_txn bytea, p_payload bytea, p_created_at timestamptz,
-                                                        p_error text)
+                                                        p_error text, p_group text)
 returns text
 language plpgsql
 as $$
 declare
-    c_not_next constant text := 'another message is next: one can be dead-lettered only at the queue-mode cursor';
+    c_named constant boolean := p_group <> '__QUEUE_MODE__';
+    c_cursor constant text := case when c_named then 'the group''s cursor' else 'the queue-mode cursor' end;
+    c_not_next constant text := 'another message is next: one can be dead-lettered only at ' || c_cursor;
     v_row queen.log_consumers;
     v_next bigint;
 begin
     perform queen.log_group_register_v1(array[p.queue_id], '{__QUEUE_MODE__}', '{all}', '{""}', '{null}')
     from queen.log_partitions p
-    where p.id = p_partition_id
+    where p.id = p_partition_id and not c_named
       and not exists (select 1 from queen.log_consumers c where c.partition_id = p.id)
       and p_off = (select min(s.base_offset) from queen.log_segments s where s.partition_id = p.id);
     select * into v_row from queen.log_consumers c
-    where c.partition_id = p_partition_id and c.consumer_group = '__QUEUE_MODE__' for update;
-    if not found and exists (select 1 from queen.log_consumers c where c.partition_id = p_partition_id) then
+    where c.partition_id = p_partition_id and c.consumer_group = p_group for update;
+    if not found and c_named then
+        return 'the group does not consume this partition';
+    elsif not found and exists (select 1 from queen.log_consumers c where c.partition_id = p_partition_id) then
         return 'only named groups consume this partition';
     elsif not found then
         return c_not_next;
@@ -41,7 +46,7 @@ begin
         return null;
     end if;
     if p_off <= v_row.committed then
-        return 'the queue-mode cursor is past this message';
+        return c_cursor || ' is past this message';
     end if;
     if v_row.batch_end is not null and v_row.lease_expires_at >= clock_timestamp() then
         return 'the next messages are leased to a consumer';
@@ -60,13 +65,14 @@ begin
     end if;
     insert into queen.log_dlq (id, partition_id, consumer_group, "offset", message_id, transaction_id, payload,
                                error, retry_count, created_at, failed_at)
-    values (p_id, p_partition_id, '__QUEUE_MODE__', p_off, p_message_id, p_txn, p_payload, p_error,
+    values (p_id, p_partition_id, p_group, p_off, p_message_id, p_txn, p_payload, p_error,
             v_row.batch_retry_count, p_created_at, clock_timestamp());
     update queen.log_consumers c
     set committed = p_off, total_consumed = c.total_consumed + 1,
         batch_end = null, worker_id = null, lease_expires_at = null, lease_acquired_at = null,
-        batch_retry_count = 0, attempt_offset = null, attempt_count = 0, handoff_from = null
-    where c.partition_id = p_partition_id and c.consumer_group = '__QUEUE_MODE__';
+        batch_retry_count = 0, attempt_offset = null, attempt_count = 0, handoff_from = null,
+        released_at = clock_timestamp() -- ends a retry pause
+    where c.partition_id = p_partition_id and c.consumer_group = p_group;
     return null;
 end
 $$;
