@@ -51,7 +51,7 @@ within() {
     shift
     until "$@"; do
         [ $SECONDS -lt $until ] || return 1
-        sleep 0.1
+        sleep 0.05
     done
 }
 

@@ -288,12 +288,13 @@ start() {
     make_socket_directory
     if bundled_nginx_wanted; then
         as_user "$RUN/bin/front-end.sh" write
-    fi
+    fi & # while PostgreSQL starts
     if private_cluster_wanted; then
         private=yes
         "$here/private-postgres.sh" start "$place" >/dev/null || die "the private PostgreSQL does not start"
         settings_default QUEEN_DATABASE_URL "$(private_cluster_url)"
     fi
+    wait $!
     # The programs of a release work with the schema of the next one: hosts are upgraded one by one.
     as_user rm -f "$RUN/log/migrate.log" "$RUN/scale" "$RUN/timers.fifo"
     if ! as_user "$RUN/bin/queenctl.program" migrate --allow-newer 2>&1 | as_user tee "$RUN/log/migrate.log" >/dev/null; then
