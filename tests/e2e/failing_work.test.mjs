@@ -48,7 +48,7 @@ describe('failing work', { concurrency: 4 }, () => {
         const queue = await make(['a'], { ...PAUSED, namespace });
         await fail(queue, ['a']);
         await c.queen.push(queue, ['b']);
-        for (const parameters of [{}, { autoAck: true }, { partitions: 5 }, { wait: true, timeout: 200 }]) await c.queen.nothing(queue, parameters);
+        for (const parameters of [{ batch: 1 }, {}, { autoAck: true }, { partitions: 5 }, { wait: true, timeout: 200 }]) await c.queen.nothing(queue, parameters);
         assert.equal((await c.queen.popPartition(queue, 'Default')).status, 204);
         assert.equal((await c.queen.popDiscover({ namespace })).status, 204);
         const conflating = { consumerGroup: 'g', conflation: true };
@@ -157,6 +157,16 @@ describe('failing work', { concurrency: 4 }, () => {
         await c.queen.nothing(queue);
         assertError(await c.queen.pushItems([...items, ...items]), 413, /split the request/);
         await c.queen.push(queue, ['c', 'd', 'e']);
+    });
+
+    it('maxSize refuses a transaction, unless it also acks from that queue', async () => {
+        const queue = await make(['a'], { enforce: ['maxSize'], maxSize: 1 });
+        const operations = [{ type: 'push', queue, payload: 1, transactionId: 'b' }];
+        assertError(await c.queen.post('/api/v1/transaction', { operations }), 429);
+        const { partitionId, leaseId } = await c.queen.take(queue, ['a']);
+        operations.push({ type: 'ack', transactionId: 'a', partitionId, leaseId });
+        await c.queen.post('/api/v1/transaction', { operations });
+        await c.queen.take(queue, ['b']);
     });
 
     describe('defaults of a host', () => {

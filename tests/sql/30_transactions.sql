@@ -40,7 +40,7 @@ begin
         v_d_acks := v_d_acks || split_part(v_one, '@', 1)::int;
         v_d_offs := v_d_offs || split_part(v_one, '@', 2)::bigint;
     end loop;
-    select * into r from queen.log_transaction_call_v1(
+    select * into r from queen.log_transaction_call_v2(
         p_request, p_retry, p_kv::jsonb, p_kv_values,
         array_fill('schedule'::text, array[cardinality(p_timers)]), array_fill('tq'::text, array[cardinality(p_timers)]), p_timers,
         array_fill('p'::text, array[cardinality(p_timers)]), array_fill(3600000000::bigint, array[cardinality(p_timers)]),

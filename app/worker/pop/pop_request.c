@@ -7,6 +7,7 @@
 #include "wire/json_write.h"
 #include "wire/timestamp.h"
 #include "wire/uri.h"
+#include "worker/core/subscription.h"
 
 #include <stdlib.h>
 
@@ -47,13 +48,6 @@ static int32_t pop_clamp(int64_t v, int64_t min, int64_t max)
     return (int32_t)(v < min ? min : v > max ? max : v);
 }
 
-static bool pop_word_in(struct slice text, const char *const *words)
-{
-    while (*words != NULL && !slice_is_any_case(text, *words))
-        words++;
-    return *words != NULL;
-}
-
 /* "now-" and up to nine digits: milliseconds before the database's present time. */
 static bool pop_is_relative_time(const char *text)
 {
@@ -66,12 +60,9 @@ static bool pop_is_relative_time(const char *text)
 /* Brings subscriptionMode and subscriptionFrom into the forms that log_subscription_v1 reads. */
 static bool pop_normalize_subscription(struct pop_params *p, struct arena *arena, struct err *err)
 {
-    static const char *const fresh[] = {"new", "new-only", "new_only", "newonly", NULL};
-    static const char *const everything[] = {"all", "beginning", "from_beginning", "earliest",
-                                             NULL};
     struct slice mode = slice_trim(p->mode), from = slice_trim(p->from);
-    bool only_new = pop_word_in(mode, fresh);
-    if (!only_new && mode.n > 0 && from.n == 0 && !pop_word_in(mode, everything))
+    bool only_new = subscription_is_new(mode);
+    if (!only_new && mode.n > 0 && from.n == 0 && !subscription_is_all(mode))
         input_warn("subscriptionMode \"%.*s\" is not all or new, and counts as all",
                    INPUT_QUOTE(mode));
     p->mode = only_new ? SLICE_LITERAL("new") : SLICE_LITERAL("all");
@@ -84,7 +75,7 @@ static bool pop_normalize_subscription(struct pop_params *p, struct arena *arena
         p->from = SLICE_LITERAL("now");
         return true;
     }
-    if (pop_word_in(from, everything)) {
+    if (subscription_is_all(from)) {
         p->from = SLICE_LITERAL("");
         p->mode = SLICE_LITERAL("all");
         return true;
@@ -93,6 +84,23 @@ static bool pop_normalize_subscription(struct pop_params *p, struct arena *arena
         return err_set(err, "subscriptionFrom cannot be infinity; use now or ISO 8601");
     return (memchr(from.p, 0, from.n) == NULL && pop_is_relative_time(arena_cstr(arena, from))) ||
            timestamp_normalize("subscriptionFrom", arena, &p->from, err);
+}
+
+/* commitOnDelivery is the newer name of autoAck. */
+static bool pop_read_auto_ack(struct slice query, bool *auto_ack, struct err *err)
+{
+    bool commits = false;
+    bool ok = uri_param_bool(query, "autoAck", auto_ack, err) &&
+              uri_param_bool(query, "commitOnDelivery", &commits, err);
+    *auto_ack |= commits;
+    return ok;
+}
+
+static bool pop_is_unfiltered(struct slice query, struct arena *arena, struct err *err)
+{
+    struct slice where = {0};
+    return uri_param_text(query, "where", arena, &where, err) &&
+           (where.n == 0 || err_set(err, "where (filtered groups) is not supported"));
 }
 
 static bool pop_read_params(struct worker *w, struct request *r, struct pop_params *p,
@@ -111,9 +119,8 @@ static bool pop_read_params(struct worker *w, struct request *r, struct pop_para
            uri_param_int(q, "partitions", &p->partitions, err) &&
            uri_param_int(q, "leaseSeconds", &p->lease_seconds, err) &&
            uri_param_int(q, "timeout", &p->timeout, err) &&
-           uri_param_bool(q, "wait", &p->wait, err) &&
-           uri_param_bool(q, "autoAck", &p->auto_ack, err) &&
-           uri_param_bool(q, "autopilot", &p->autopilot, err) &&
+           uri_param_bool(q, "wait", &p->wait, err) && pop_read_auto_ack(q, &p->auto_ack, err) &&
+           pop_is_unfiltered(q, arena, err) && uri_param_bool(q, "autopilot", &p->autopilot, err) &&
            pop_read_wish(q, "conflation", arena, &p->conflation, err) &&
            uri_param_text(q, "consumerGroup", arena, &p->group, err) &&
            uri_param_text(q, "subscriptionMode", arena, &p->mode, err) &&

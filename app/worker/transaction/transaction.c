@@ -7,7 +7,7 @@
 #include "base/logger.h"
 #include "pg/result.h"
 #include "wire/hex.h"
-#include "worker/push/push.h"
+#include "worker/push/push_limit.h"
 
 #include <stdio.h>
 
@@ -227,6 +227,27 @@ static void gate_done(struct push_gate *gate, enum push_gate_result result)
         run(t);
 }
 
+static void admitted(void *owner)
+{
+    struct transaction *t = owner;
+    struct worker *w = t->w;
+    for (size_t i = 0; i < t->cursor_count && w->settings.ack_registry; i++)
+        recognise(t, t->cursors[i]);
+    for (size_t i = 0; i < t->group_count; i++)
+        push_gate_add(&t->gate, w, t->groups[i].queue, t->groups[i].partition);
+    push_gate_wait(&t->gate, w, t->pg.job.deadline_ms, gate_done);
+}
+
+static void check_limits(struct transaction *t)
+{
+    struct uuid *acked = arena_zarray(request_arena(t->r), t->cursor_count, sizeof *acked);
+    for (size_t i = 0; i < t->cursor_count; i++)
+        acked[i] = t->cursors[i]->partition_id;
+    push_limit_check(
+        t->w, t->r,
+        (struct push_limit){t->groups, t->group_count, acked, t->cursor_count, admitted, t});
+}
+
 void transaction_handle(const struct route_call *c)
 {
     struct worker *w = c->w;
@@ -245,14 +266,13 @@ void transaction_handle(const struct route_call *c)
         (void)err_set(&refusal.text, "operation %zu: %.*s", t->hopeless.index,
                       SLICE_ARGS(t->hopeless.text));
         transaction_refuse(t, &refusal, (struct slice){0});
-    } else if (t->entry_count + t->kv.count + t->timers.count == 0) {
+    } else if (t->entry_count + t->kv.count + t->timers.count + t->positions.count == 0) {
         transaction_committed(t, SLICE_LITERAL("{}"));
     } else if ((t->push_count == 0 && !timer_ops_schedule(&t->timers)) ||
                !storage_refuses(w, c->r)) {
-        for (size_t i = 0; i < t->cursor_count && w->settings.ack_registry; i++)
-            recognise(t, t->cursors[i]);
-        for (size_t i = 0; i < t->group_count; i++)
-            push_gate_add(&t->gate, w, t->groups[i].queue, t->groups[i].partition);
-        push_gate_wait(&t->gate, w, worker_deadline_ms(w), gate_done);
+        if (push_limit_applies(w, t->groups, t->group_count))
+            check_limits(t);
+        else
+            admitted(t);
     }
 }

@@ -64,6 +64,11 @@ struct transaction {
     bool names_leases; /* even if none of them could be a lease id */
     struct kv_ops kv;
     struct timer_ops timers;
+    struct {
+        size_t count;
+        struct slice json; /* for positions_rows_v1 */
+        uint64_t *queues;  /* table_hash() of each one's queue */
+    } positions;
     /* The first ack that cannot be right, whatever the database says; text.p NULL = none. */
     struct {
         size_t index;
@@ -94,8 +99,10 @@ struct txn_refusal {
 
 /* Reads the body, gathers items and acks. */
 MUST_CHECK bool transaction_parse(struct transaction *t, struct txn_refusal *refusal);
+MUST_CHECK bool transaction_parse_positions(struct transaction *t, struct json_value list,
+                                            struct txn_refusal *refusal);
 
-/* The call of log_transaction_call_v1. */
+/* The call of log_transaction_call_v2. */
 extern const struct pg_statement transaction_statement;
 enum { TXN_OUTCOME, TXN_STATE, TXN_ERROR, TXN_DETAIL }; /* columns */
 void transaction_build(struct pg_job *job, struct pg_params *params);

@@ -1,14 +1,14 @@
-/* A transaction as one statement: its parameters, in the order of log_transaction_call_v1. */
+/* A transaction as one statement: its parameters, in the order of log_transaction_call_v2. */
 #include "worker/push/push_bind.h"
 #include "worker/transaction/transaction.h"
 
 const struct pg_statement transaction_statement = {
     .name = "transaction",
-    .sql = "select outcome, state, error, detail from queen.log_transaction_call_v1("
+    .sql = "select outcome, state, error, detail from queen.log_transaction_call_v2("
            "$1, $2, $3::jsonb, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18,"
            " $19, $20, $21, $22, $23, $24, $25, $26, $27, $28, $29, $30, $31, $32, $33, $34, $35,"
-           " $36, $37, $38, $39, $40, $41)",
-    .param_count = 41,
+           " $36, $37, $38, $39, $40, $41, $42::jsonb)",
+    .param_count = 42,
     .types = {PG_UUID, PG_BOOL, PG_TEXT, PG_TEXT_ARRAY, TIMER_PARAM_TYPES,
               /* pushes */
               PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_INT8_ARRAY,
@@ -20,7 +20,9 @@ const struct pg_statement transaction_statement = {
               PG_INT4_ARRAY, PG_INT8_ARRAY, PG_UUID_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY,
               PG_TEXT_ARRAY,
               /* what the vouches for the pushes say besides */
-              DEDUP_TIMES_TYPES, DEDUP_SUSPECTS_TYPES}};
+              DEDUP_TIMES_TYPES, DEDUP_SUSPECTS_TYPES,
+              /* positions */
+              PG_TEXT}};
 
 static void build_pushes(struct transaction *t, struct pg_params *params)
 {
@@ -142,4 +144,8 @@ void transaction_build(struct pg_job *job, struct pg_params *params)
     build_dead_letters(t, params);
     dedup_put_times(t->vouches, t->group_count, params);
     dedup_put_suspects(&t->w->suspects, params);
+    if (t->positions.count > 0)
+        pg_param_text(params, t->positions.json);
+    else
+        pg_param_null(params);
 }

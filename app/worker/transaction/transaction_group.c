@@ -22,7 +22,7 @@ static bool transaction_can_merge(const struct transaction *t)
         if (!c->all_completed || (t->names_leases && cursor_lease(t, c).n == 0))
             return false;
     }
-    return !t->kv.unmarked;
+    return !t->kv.unmarked && t->positions.count == 0;
 }
 
 static void transaction_mark(struct transaction *t)

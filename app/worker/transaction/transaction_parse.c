@@ -363,15 +363,18 @@ bool transaction_parse(struct transaction *t, struct txn_refusal *refusal)
                           .arena = request_arena(t->r),
                           .refusal = refusal,
                           .cursors = {.equal = cursor_equal}};
-    struct json_value operations, leases, kv, timers;
-    const struct json_field fields[] = {
-        {"operations", &operations}, {"requiredLeases", &leases}, {"kv", &kv}, {"timers", &timers}};
+    struct json_value operations, leases, kv, timers, positions;
+    const struct json_field fields[] = {{"operations", &operations},
+                                        {"requiredLeases", &leases},
+                                        {"kv", &kv},
+                                        {"timers", &timers},
+                                        {"positions", &positions}};
     struct err err;
     if (!json_field_body(request_body(t->r), JSON_FIELDS(fields), &err))
         return refuse(refusal, 400, "bad body: %s", err.text);
-    bool ok = parse_riders(&p, kv, timers);
+    bool ok = parse_riders(&p, kv, timers) && transaction_parse_positions(t, positions, refusal);
     if (ok && operations.type != JSON_ARRAY &&
-        (json_present(operations) || t->kv.count + t->timers.count == 0))
+        (json_present(operations) || t->kv.count + t->timers.count + t->positions.count == 0))
         ok = refuse(refusal, 400,
                     "transaction requires an operations array (or a top-level kv/timers array)");
     ok = ok && parse_operations(&p, operations) && parse_leases(&p, leases);

@@ -134,7 +134,7 @@ static void duplicate_text(const struct transaction *t, const struct refused_det
     if (!json_int64(d->push, &push) || !json_int64(d->index, &index) ||
         !json_int64(d->off, &offset) || push < 0 || (size_t)push >= t->group_count || index < 0 ||
         (size_t)index >= t->groups[push].count)
-        die("log_transaction_wire_v1 names a duplicate that was not pushed");
+        die("log_transaction_wire_v2 names a duplicate that was not pushed");
     const struct push_item *item = t->groups[push].items[index];
     (void)err_set(
         text,
@@ -151,13 +151,15 @@ void transaction_refused(struct transaction *t, struct slice state, struct slice
     struct txn_refusal refusal = {.status = 200, .reason = "kv_precondition"};
     struct refused_detail d;
     int64_t place;
+    if (slice_is(state, "QT004"))
+        (void)snprintf(refusal.reason, sizeof refusal.reason, "queue_not_found");
     if (!slice_is(state, "QT001") && !slice_is(state, "QT002")) {
         (void)err_set(&refusal.text, "%.*s", SLICE_ARGS(error));
         transaction_refuse(t, &refusal, detail);
         return;
     }
     if (!read_detail(detail, &d))
-        die("log_transaction_wire_v1 refuses with something else than JSON");
+        die("log_transaction_wire_v2 refuses with something else than JSON");
     if (slice_is(state, "QT001")) {
         (void)snprintf(refusal.reason, sizeof refusal.reason, "duplicate");
         duplicate_text(t, &d, &refusal.text);
@@ -192,7 +194,7 @@ static bool read_push(const struct transaction *t, struct json_value push, struc
     *news = (struct dedup_news){0};
     if (!json_pick(push, fields, 6, &err) || !json_string(id, request_arena(t->r), &text, &err) ||
         !uuid_read(text, &news->partition_id) || !json_int64(base, &news->base))
-        die("log_transaction_wire_v1 does not say where a push went");
+        die("log_transaction_wire_v2 does not say where a push went");
     news->accepted = accepted.type == JSON_TRUE;
     news->behind = behind.type == JSON_TRUE;
     return !t->pg.unsettled && json_present(accepted) && json_int64(created, &news->created_us) &&
@@ -238,7 +240,7 @@ static void note_acks(struct transaction *t, struct json_iter *it)
         struct err err;
         if (!json_next(it, &element) || !json_pick(element, fields, 3, &err) ||
             !json_string(queue, request_arena(t->r), &name, &err))
-            die("log_transaction_wire_v1 does not say what came of cursor %zu", at);
+            die("log_transaction_wire_v2 does not say what came of cursor %zu", at);
         bool dead = dead_hash(dlq, &hash);
         for (size_t i = 0; i < c->count; i++)
             c->acks[i]->dlq = dead && memcmp(&c->acks[i]->hash, &hash, sizeof hash) == 0;
@@ -292,7 +294,7 @@ static void write_kv(const struct transaction *t, struct json_iter *it, struct b
         struct err err;
         if (!json_next(it, &element) || !json_string(element, request_arena(t->r), &text, &err) ||
             text.n < 2)
-            die("log_transaction_wire_v1 has no result of kv operation %zu", i);
+            die("log_transaction_wire_v2 has no result of kv operation %zu", i);
         write_rider_head(body, t->entry_count + i, i, "kv");
         buf_put(body, text.p + 1, text.n - 1);
     }
@@ -311,7 +313,7 @@ static void write_timers(const struct transaction *t, struct json_iter *it, stru
         if (!json_next(it, &element) || !json_pick(element, fields, 3, &err) ||
             !json_string(status, arena, &word, &err) ||
             (json_present(deliver) && !json_int64(deliver, &deliver_us)))
-            die("log_transaction_wire_v1 has no result of timer operation %zu", i);
+            die("log_transaction_wire_v2 has no result of timer operation %zu", i);
         if (json_present(txn) && json_string(txn, arena, &hex, &err)) {
             char *bytes = arena_alloc(arena, hex.n / 2 + 1);
             if (hex_decode(hex, (uint8_t *)bytes))
@@ -323,10 +325,26 @@ static void write_timers(const struct transaction *t, struct json_iter *it, stru
     }
 }
 
+static void note_positions(const struct transaction *t)
+{
+    for (size_t i = 0; i < t->positions.count; i++)
+        if (i == 0 || t->positions.queues[i] != t->positions.queues[i - 1])
+            wake_send(t->w, t->positions.queues[i], 0, 0);
+}
+
+static void write_positions(const struct transaction *t, struct buf *body)
+{
+    for (size_t i = 0; i < t->positions.count; i++) {
+        write_rider_head(body, t->entry_count + t->kv.count + t->timers.count + i, i, "position");
+        BUF_PUT_LITERAL(body, "\"success\":true}");
+    }
+}
+
 static void answer_committed(struct transaction *t, struct committed *c)
 {
     struct buf body = {0};
     note_acks(t, &c->acks);
+    note_positions(t);
     WORKER_COUNT(t->w, kv_operations, t->kv.count);
     WORKER_COUNT(t->w, timer_operations, t->timers.count);
 
@@ -341,6 +359,7 @@ static void answer_committed(struct transaction *t, struct committed *c)
     }
     write_kv(t, &c->kv, &body);
     write_timers(t, &c->timers, &body);
+    write_positions(t, &body);
     BUF_PUT_LITERAL(&body, "]}");
     request_answer(t->r, 200, NULL, (struct slice){0}, &body);
 }
@@ -352,7 +371,7 @@ void transaction_committed(struct transaction *t, struct slice outcome)
         {"kv", &kv}, {"timers", &timers}, {"pushes", &pushes}, {"acks", &acks}};
     struct err err;
     if (!json_validate(outcome, &whole, &err) || !json_pick(whole, fields, 4, &err))
-        die("log_transaction_wire_v1 answered something else than its JSON: %s", err.text);
+        die("log_transaction_wire_v2 answered something else than its JSON: %s", err.text);
     note_pushes(t, pushes);
     timer_ops_tell_keeper(t->w, &t->timers);
     struct committed c = {json_iterate(kv), json_iterate(timers), json_iterate(acks)};

@@ -1,4 +1,4 @@
--- log_transaction_wire_v1: a client's transaction: key/value, timers, pushes and acks, all or an exception.
+-- log_transaction_wire_v2: a client's transaction: key/value, timers, pushes and acks, all or an exception.
 --
 -- Parameters: p_request_id  the request, not recorded yet
 --             p_kv_ops, p_kv_values  as of kv_apply_v1; NULL = none
@@ -6,6 +6,7 @@
 --             p_queues .. p_verified_ids, p_verified_at .. p_suspect_offsets  as of log_push_multi_v1, each
 --                           (queue, partition) once
 --             p_leases .. p_dead_errors   as of log_transaction_acks_v1
+--             p_positions   as of positions_rows_v1; NULL = none. They are applied after the acks.
 -- Returns:    {"kv":[result as a JSON text],"timers":[{status,deliverUs,txn (hex)}],
 --             "pushes":[{id,base,atUs,accepted,unknownUs,behind}],"acks":[as of log_transaction_acks_v1]}, in the order of the parameters
 -- Raises:     as kv_apply_v1, log_timers_apply_v1, log_transaction_acks_v1; QT001 with
@@ -14,16 +15,7 @@
 -- Tables:     those of the functions called; request_outcomes (insert)
 -- Locks, in order: kv ascending by (namespace, key), log_timers ascending by (queue, timer_key), those of
 --             log_push_multi_v1 (queues, log_partitions ascending by id), log_consumers ascending by (partition_id, consumer_group).
-drop function if exists queen.log_transaction_wire_v1(
-    uuid, boolean, jsonb, text[], text[], text[], text[], text[], bigint[], bytea[], uuid[],
-    bytea[], bytea[], text[], text[], int[], bytea[], bigint[], bytea[], bigint[], uuid[], text[], uuid[], text[], text[],
-    bigint[], int[], bytea[], text[], int[], bigint[], uuid[], bytea[], bytea[], text[]);
-drop function if exists queen.log_transaction_wire_v1(
-    uuid, boolean, jsonb, text[], text[], text[], text[], text[], bigint[], bytea[], uuid[],
-    bytea[], bytea[], text[], text[], int[], bytea[], bigint[], bytea[], bigint[], uuid[], text[], uuid[], text[], text[],
-    bigint[], int[], bytea[], text[], int[], bigint[], uuid[], bytea[], bytea[], text[], timestamptz[], timestamptz[],
-    int[], int[], int[], bigint[]);
-create or replace function queen.log_transaction_wire_v1(
+create or replace function queen.log_transaction_wire_v2(
     p_request_id uuid,
     p_kv_ops jsonb, p_kv_values text[],
     p_timer_ops text[], p_timer_queues text[], p_timer_keys text[], p_timer_partitions text[],
@@ -36,7 +28,7 @@ create or replace function queen.log_transaction_wire_v1(
     p_dead_errors text[],
     p_verified_at timestamptz[] default null, p_unverified_at timestamptz[] default null,
     p_suspect_segments int[] default null, p_suspect_items int[] default null, p_suspect_counts int[] default null,
-    p_suspect_offsets bigint[] default null)
+    p_suspect_offsets bigint[] default null, p_positions jsonb default null)
 returns jsonb
 language plpgsql
 as $$
@@ -62,6 +54,10 @@ begin
                                        p_timer_blobs, null) as t;
     end if;
 
+    if p_positions is not null then
+        perform queen.positions_prepare_v1(p_positions, p_queues, p_partitions);
+    end if;
+
     if cardinality(p_queues) > 0 then
         select jsonb_agg(jsonb_build_object(
                    'id', m.partition_id, 'base', m.base_offset, 'accepted', m.accepted, 'behind', m.behind,
@@ -79,9 +75,15 @@ begin
         end if;
     end if;
 
+    if p_positions is not null then
+        perform queen.positions_lock_v1(p_positions, p_ack_pids, p_ack_groups);
+    end if;
     v_acks := queen.log_transaction_acks_v1(p_leases, p_ack_pids, p_ack_groups, p_ack_workers, p_ack_ends,
                                             p_ack_counts, p_ack_hashes, p_ack_statuses, p_dead_acks,
                                             p_dead_offsets, p_dead_ids, p_dead_txns, p_dead_payloads, p_dead_errors);
+    if p_positions is not null then
+        perform queen.positions_apply_v1(p_positions);
+    end if;
 
     v_outcome := jsonb_build_object('kv', coalesce(to_jsonb(v_kv), '[]'), 'timers', coalesce(v_timers, '[]'),
                                     'pushes', coalesce(v_pushes, '[]'), 'acks', coalesce(v_acks, '[]'));

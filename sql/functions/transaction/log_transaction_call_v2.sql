@@ -1,19 +1,15 @@
--- log_transaction_call_v1: log_transaction_wire_v1 as a call that can be repeated. What the contract rolls back
+-- log_transaction_call_v2: log_transaction_wire_v2 as a call that can be repeated. What the contract rolls back
 -- for is an answer, not an error: nothing was written, and keys and values do not reach the server's log.
 --
 -- Parameters: p_request_id  the request; p_retry  an earlier try under this id may have committed, or may still
---             come; the others as log_transaction_wire_v1
+--             come; the others as log_transaction_wire_v2
 -- Returns:    one row: the outcome (JSON), or why it was rolled back: SQLSTATE, text, detail (JSON)
 -- Algorithm:  a lock on the request id makes a repeat wait for the try before it, which then is either
 --             recorded, and answered from the record, or did nothing. A refused repeat is recorded too: an
 --             earlier try that arrives later fails on the primary key. Not so QT003, which another try follows.
--- Tables:     request_outcomes (read, insert), those of log_transaction_wire_v1
--- Locks, in order: advisory (request id), those of log_transaction_wire_v1
-drop function if exists queen.log_transaction_call_v1(
-    uuid, boolean, jsonb, text[], text[], text[], text[], text[], bigint[], bytea[], uuid[],
-    bytea[], bytea[], text[], text[], int[], bytea[], bigint[], bytea[], bigint[], uuid[], text[], uuid[], text[], text[],
-    bigint[], int[], bytea[], text[], int[], bigint[], uuid[], bytea[], bytea[], text[]);
-create or replace function queen.log_transaction_call_v1(
+-- Tables:     request_outcomes (read, insert), those of log_transaction_wire_v2
+-- Locks, in order: advisory (request id), those of log_transaction_wire_v2
+create or replace function queen.log_transaction_call_v2(
     p_request_id uuid, p_retry boolean,
     p_kv_ops jsonb, p_kv_values text[],
     p_timer_ops text[], p_timer_queues text[], p_timer_keys text[], p_timer_partitions text[],
@@ -26,7 +22,7 @@ create or replace function queen.log_transaction_call_v1(
     p_dead_errors text[],
     p_verified_at timestamptz[] default null, p_unverified_at timestamptz[] default null,
     p_suspect_segments int[] default null, p_suspect_items int[] default null, p_suspect_counts int[] default null,
-    p_suspect_offsets bigint[] default null)
+    p_suspect_offsets bigint[] default null, p_positions jsonb default null)
 returns table (outcome text, state text, error text, detail text)
 language plpgsql
 as $$
@@ -45,15 +41,15 @@ begin
         end if;
     end if;
     begin
-        outcome := queen.log_transaction_wire_v1(
+        outcome := queen.log_transaction_wire_v2(
             p_request_id, p_kv_ops, p_kv_values, p_timer_ops, p_timer_queues, p_timer_keys,
             p_timer_partitions, p_timer_delays_us, p_timer_txns, p_timer_ids, p_timer_hashes, p_timer_blobs,
             p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_verified_from, p_verified_ids,
             p_leases, p_ack_pids, p_ack_groups, p_ack_workers, p_ack_ends, p_ack_counts, p_ack_hashes,
             p_ack_statuses, p_dead_acks, p_dead_offsets, p_dead_ids, p_dead_txns, p_dead_payloads, p_dead_errors,
             p_verified_at, p_unverified_at, p_suspect_segments, p_suspect_items, p_suspect_counts,
-            p_suspect_offsets)::text;
-    exception when check_violation or sqlstate 'QT001' or sqlstate 'QT002' or sqlstate 'QT003' then
+            p_suspect_offsets, p_positions)::text;
+    exception when check_violation or sqlstate 'QT001' or sqlstate 'QT002' or sqlstate 'QT003' or sqlstate 'QT004' then
         get stacked diagnostics state = returned_sqlstate, error = message_text, detail = pg_exception_detail;
         if p_retry and state <> 'QT003' then
             insert into queen.request_outcomes (request_id, outcome)

@@ -1,0 +1,109 @@
+/* The `positions` of a transaction: read into the JSON that positions_rows_v1 takes. */
+#include "worker/transaction/transaction.h"
+
+#include "wire/json_field.h"
+#include "wire/json_write.h"
+#include "worker/core/subscription.h"
+
+enum { POSITIONS_MAX = 16384, METADATA_MAX_BYTES = 4096 };
+
+#define OFFSET_MAX ((INT64_C(1) << 53) - 1) /* exact in every client's JSON */
+
+struct position {
+    struct slice queue, partition, group, mode;
+    struct slice metadata; /* p is NULL when there is none */
+    bool removes;
+    int64_t offset;
+};
+
+static bool position_read(struct json_iter *it, struct arena *arena, struct position *p,
+                          struct err *err)
+{
+    struct json_value queue, partition, group, mode, offset, metadata;
+    const struct json_field fields[] = {{"queue", &queue},         {"partition", &partition},
+                                        {"consumerGroup", &group}, {"subscriptionMode", &mode},
+                                        {"offset", &offset},       {"metadata", &metadata}};
+    if (!json_field_next_pick(it, JSON_FIELDS(fields), err) ||
+        !json_field_string(queue, "queue", arena, &p->queue, err) ||
+        !json_field_string(partition, "partition", arena, &p->partition, err) ||
+        !json_field_string(group, "consumerGroup", arena, &p->group, err) ||
+        !json_field_string(mode, "subscriptionMode", arena, &p->mode, err) ||
+        !json_field_text(metadata, "metadata", arena, &p->metadata, err) ||
+        !json_field_int(offset, "offset", &p->offset, err))
+        return false;
+    if (offset.type == JSON_ABSENT || p->offset < 0 || p->offset > OFFSET_MAX)
+        return err_set(err, "offset is required: null, or 0 to %lld", (long long)OFFSET_MAX);
+    p->removes = !json_present(offset);
+    if (json_present(mode) && !subscription_is_new(p->mode) && !subscription_is_all(p->mode))
+        return err_set(err, "subscriptionMode must be all or new");
+    return name_check("partition", p->partition, err) == 0 &&
+           name_check("consumerGroup", p->group, err) == 0;
+}
+
+static void position_write(const struct position *p, struct buf *json)
+{
+    buf_printf(json, "{\"mode\":\"%s\",\"queue\":", subscription_is_new(p->mode) ? "new" : "all");
+    json_write_string(json, p->queue);
+    BUF_PUT_LITERAL(json, ",\"partition\":");
+    json_write_string(json, p->partition);
+    BUF_PUT_LITERAL(json, ",\"group\":");
+    json_write_string(json, p->group);
+    if (!p->removes)
+        buf_printf(json, ",\"offset\":%lld", (long long)p->offset);
+    if (p->metadata.p != NULL) {
+        BUF_PUT_LITERAL(json, ",\"metadata\":");
+        json_write_string(json, p->metadata);
+    }
+    buf_putc(json, '}');
+}
+
+static bool position_add(struct transaction *t, struct json_iter *it, struct buf *json,
+                         struct txn_refusal *refusal)
+{
+    struct position p = {.partition = SLICE_LITERAL("Default"),
+                         .mode = slice_of(t->w->settings.default_subscription_mode)};
+    if (!position_read(it, request_arena(t->r), &p, &refusal->text))
+        return false;
+    int status = scope_queue(scope_of(t->r), "queue", &p.queue, &refusal->text);
+    if (status == 403)
+        refusal->status = status;
+    if (status != 0)
+        return false;
+    if (p.metadata.n > METADATA_MAX_BYTES) {
+        *refusal = (struct txn_refusal){.status = 200, .reason = "too_large"};
+        return err_set(&refusal->text, "metadata has %zu bytes, the limit is %d", p.metadata.n,
+                       METADATA_MAX_BYTES);
+    }
+    buf_putc(json, t->positions.count == 0 ? '[' : ',');
+    position_write(&p, json);
+    t->positions.queues[t->positions.count++] = table_hash(p.queue, (struct slice){0});
+    return true;
+}
+
+bool transaction_parse_positions(struct transaction *t, struct json_value list,
+                                 struct txn_refusal *refusal)
+{
+    if (!json_present(list))
+        return true;
+    *refusal = (struct txn_refusal){.status = 400, .reason = "bad_request"};
+    if (list.type != JSON_ARRAY)
+        return err_set(&refusal->text, "positions must be an array, found %s",
+                       json_type_name(list.type));
+    size_t count = 0;
+    struct json_value element;
+    for (struct json_iter it = json_iterate(list); json_next(&it, &element);)
+        count++;
+    if (count > POSITIONS_MAX)
+        return err_set(&refusal->text, "positions has %zu elements, the limit is %d", count,
+                       POSITIONS_MAX);
+    refusal->status = 200; /* a malformed element is reported as a rollback */
+    t->positions.queues = arena_zarray(request_arena(t->r), count, sizeof *t->positions.queues);
+    struct buf json = {0};
+    bool ok = true;
+    for (struct json_iter it = json_iterate(list); ok && json_more(&it);)
+        ok = position_add(t, &it, &json, refusal);
+    buf_putc(&json, ']');
+    t->positions.json = arena_copy(request_arena(t->r), buf_slice(&json));
+    buf_free(&json);
+    return ok || err_prefix(&refusal->text, "positions[%zu]", t->positions.count);
+}

@@ -1,0 +1,61 @@
+-- positions_prepare_v1: creates the partitions, subscriptions and cursors that a transaction's positions name.
+--
+-- Parameters: p_queues, p_partitions  of the transaction's pushes, which are provisioned here too to keep the lock order
+-- Raises:     QT004 for an unknown queue
+-- Tables:     those of log_provision_v1; consumer_groups_metadata (insert)
+-- Locks, in order: new queues rows; queues ascending by id, FOR UPDATE if a group is new and KEY SHARE otherwise;
+--             new partitions and cursor rows
+create or replace function queen.positions_prepare_v1(p_positions jsonb, p_queues text[], p_partitions text[])
+returns void
+language plpgsql
+as $$
+declare
+    v_registers boolean;
+    v_unknown record;
+    v_ids uuid[];
+    v_groups text[];
+begin
+    perform queen.log_queue_create_v1(p_queues);
+    select p_queues || array_agg(r.queue), p_partitions || array_agg(r.partition), bool_or(m.queue_id is null)
+    into p_queues, p_partitions, v_registers
+    from queen.positions_rows_v1(p_positions) as r
+    left join queen.consumer_groups_metadata m using (queue_id, consumer_group);
+    if v_registers then
+        perform from queen.queues q where q.name = any (p_queues) order by q.id for update;
+    else
+        perform from queen.queues q where q.name = any (p_queues) order by q.id for key share;
+    end if;
+    select r.place, r.queue into v_unknown
+    from queen.positions_rows_v1(p_positions) as r where r.queue_id is null order by r.place limit 1;
+    if found then
+        raise exception 'positions[%]: queue "%" does not exist', v_unknown.place,
+            left(queen.name_plain_v1(v_unknown.queue), 100) using errcode = 'QT004';
+    end if;
+    perform queen.log_provision_v1(p_queues, p_partitions);
+
+    with registered as (
+        insert into queen.consumer_groups_metadata (queue_id, consumer_group, subscription_mode, subscription_timestamp)
+        select r.queue_id, r.consumer_group, s.mode, s.moment
+        from queen.positions_rows_v1(p_positions) as r
+        cross join lateral queen.log_subscription_v1(r.consumer_group, r.mode, '') as s
+        where not exists (select from queen.consumer_groups_metadata m
+                          where m.queue_id = r.queue_id and m.consumer_group = r.consumer_group)
+        order by r.place
+        on conflict do nothing
+        returning queue_id, consumer_group
+    )
+    select array_agg(n.queue_id), array_agg(n.consumer_group) into v_ids, v_groups from registered n;
+    if v_ids is not null and not v_registers then
+        raise exception 'a consumer group was deleted meanwhile' using errcode = '40001';
+    end if;
+    perform queen.log_consumers_seed_v1(v_ids, v_groups);
+
+    insert into queen.log_consumers (partition_id, consumer_group)
+    select r.partition_id, r.consumer_group
+    from queen.positions_rows_v1(p_positions) as r
+    where not exists (select from queen.log_consumers c
+                      where c.partition_id = r.partition_id and c.consumer_group = r.consumer_group)
+    order by r.partition_id, r.consumer_group
+    on conflict do nothing;
+end
+$$;
