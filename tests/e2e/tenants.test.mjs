@@ -6,7 +6,7 @@ import { before, describe, it } from 'node:test';
 import { checkout } from './lib/instance.mjs';
 import { assertError, until, useQueen } from './lib/queen.mjs';
 import {
-    ack, assertApart, byQueue, byTenant, caller, measure, noData, onlyReads, populate, put, sendTo, snapshot, spanning, timer,
+    ack, assertApart, byQueue, byTenant, caller, measure, noData, onlyReads, populate, put, sendChanged, sendTo, snapshot, spanning, timer,
 } from './lib/tenant_routes.mjs';
 
 const DEFAULT = '00000000-0000-0000-0000-000000000001';
@@ -165,5 +165,11 @@ describe('tenants', () => {
         await c.instance.up();
         assert.deepEqual(await snapshot({ ...unnamed, ...tenant('ignored') }), unnamed.before);
         await assertApart('GET api/v1/dlq', unnamed, [named]);
+        for (const route of scoped.filter((name) => name !== 'POST api/v1/traces')) { // it accepts any id, into the caller's own traces
+            for (const keys of [['partitionId'], ['partitionId', 'leaseId', 'letterId', 'queryId']]) {
+                const withIds = (id) => sendChanged(route, unnamed, Object.fromEntries(keys.map((key) => [key, id(key)])));
+                assert.deepEqual([route, await withIds((key) => named[key])], [route, await withIds(() => randomUUID())]);
+            }
+        }
     });
 });

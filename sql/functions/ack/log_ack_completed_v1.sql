@@ -46,7 +46,9 @@ begin
             select x.queue_id, greatest(c.committed + 1, x.txns_start) as low from queen.log_partitions x
             where x.id = u.pid
             limit 1) as p
-        where u.scope = '' or queen.scope_owns_as_v1(u.scope, u.pid)
+        where case when u.scope <> '' then queen.scope_owns_as_v1(u.scope, u.pid)
+                   else (select queen.name_tenant_v1(q.name) = queen.tenant_default_v1()
+                         from queen.queues q where q.id = p.queue_id) end
     ), resolved as (
         select l.*, f.lowest, f.highest,
                coalesce(max(f.highest) over (partition by l.pid, l.consumer_group order by l.ord

@@ -66,10 +66,9 @@ begin
     if v_count = 0 then
         return null;
     end if;
-    if queen.scope_v1() is not null then
-        p_pids := array(select queen.scope_partition_v1(u.pid)
-                        from unnest(p_pids) with ordinality as u (pid, ord) order by u.ord);
-    end if;
+    for i in 1 .. v_count loop
+        p_pids[i] := queen.scope_partition_v1(p_pids[i]);
+    end loop;
 
     select array_agg(l.ord), array_agg(l.worker_id order by l.ord), array_agg(l.lease_expires_at order by l.ord),
            array_agg(l.batch_end order by l.ord)
