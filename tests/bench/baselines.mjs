@@ -1,5 +1,5 @@
 // What to compare with, measured on the same machine in the same run: nginx alone, nginx with a FastCGI
-// worker that does nothing, one-row durable updates, and a SKIP LOCKED table queue in SQL.
+// worker that does nothing, and a SKIP LOCKED table queue in SQL.
 import { spawn } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
@@ -10,7 +10,7 @@ import { line, note, target } from './report.mjs';
 
 const build = process.env.QUEEN_BUILD_DIR || path.join(checkout, 'build');
 
-note('Baselines', `pgbench and the table queue speak to PostgreSQL without HTTP. The table queue is one table with \`for update skip locked\`, and does what
+note('Baselines', `The table queue speaks to PostgreSQL without HTTP. It is one table with \`for update skip locked\`, and does what
 pgmq's send_batch, read and delete do. It has the number of clients that suits it best.`);
 
 /* A line of the page; returns the rate. */
@@ -82,14 +82,6 @@ async function pgbench(instance, clients, seconds, script, variables = {}) {
     }
 }
 
-/* Durable updates of one row a second, by 64 clients that share so many rows. */
-export const updates = (instance, seconds, rows) =>
-    pgbench(instance, 64, seconds, `\\set id random(1, ${rows})\nupdate baseline.rows set n = n + 1 where id = :id;\n`);
-
-export const prepareUpdates = (instance) => instance.psql(`create schema baseline;
-    create table baseline.rows (id int primary key, n bigint not null) with (fillfactor = 50);
-    insert into baseline.rows select i, 0 from generate_series(1, 10000) i;`);
-
 /* The table queue: what pgmq's send_batch, read and delete do, without the functions around it. */
 const message = JSON.stringify({ t: 1234567890, f: 'x'.repeat(100) });
 const messages = (n) => `{${Array(n).fill(JSON.stringify(message)).join(',')}}`;
@@ -99,8 +91,7 @@ const readDelete = (n) => `with m as (select id from baseline.queue where vt <= 
   select array_agg(id) as ids, string_agg(message::text, ',') as messages from u \\gset
 delete from baseline.queue where id = any (:ids::bigint[]);\n`;
 
-/* Each the middle of three: {update: {rows: one-row updates a second, spread over so many rows},
- * send100, read1, read100: messages a second of the table queue}. */
+/* Each the middle of three: {send100, read1, read100: messages a second of the table queue}. */
 function sqlBaselines(seconds) {
     return onInstance({}, async (instance) => {
         const rate = async (what, clients, size, ...script) =>
@@ -109,20 +100,16 @@ function sqlBaselines(seconds) {
             await instance.psql(`truncate baseline.queue; insert into baseline.queue (message) select '${message}' from generate_series(1, ${n})`);
             await instance.psql('vacuum analyze baseline.queue');
         };
-        await prepareUpdates(instance);
+        await instance.psql('create schema baseline');
         await instance.psql(`create table baseline.queue (id bigserial primary key, read_ct int not null default 0, vt timestamptz not null default clock_timestamp(), message jsonb not null);
             create index on baseline.queue (vt);`);
-        const update = {};
-        for (const rows of [1, 100, 10000]) {
-            update[rows] = baseline(`pgbench, durable update of one of ${rows} rows, 64 clients`, await middle(() => updates(instance, seconds, rows), Number));
-        }
         await rate('table queue, send 1', 64, 1, send, { messages: messages(1) });
         const send100 = await rate('table queue, messages, send 100', 8, 100, send, { messages: messages(100) });
         await fill(100000 * seconds);
         const read1 = await rate('table queue, read and delete 1', 16, 1, readDelete(1));
         await fill(600000 * seconds);
         const read100 = await rate('table queue, messages, read and delete 100', 8, 100, readDelete(100));
-        return { update, send100, read1, read100 };
+        return { send100, read1, read100 };
     });
 }
 

@@ -1,69 +1,71 @@
-// make bench: every scenario, with baselines and other brokers in the same run, to docs/performance.md.
+// make bench: measures the published parts and writes docs/performance.md.
 //
-//   QUEEN_BENCH_SECONDS (5)    of a step
-//   QUEEN_BENCH_MINUTES (10)   of the mixed run
-//   QUEEN_BENCH_ONLY=a,c       these parts only, and prints only; parts: baselines, peers, a ... l, patterns, plans
+//   QUEEN_BENCH_ONLY=queen,kv         runs these parts (parts.mjs) and only prints
+//   QUEEN_BENCH_RESUME=1              keeps the parts that the last run finished
+//   QUEEN_BENCH_LIMIT_SECONDS (3600)  of the whole run; the page names what did not fit
+//   QUEEN_BENCH_SECONDS (3)           of a load
+//   QUEEN_BENCH_MINUTES (10)          of the mixed run
+//   QUEEN_BENCH_OUTPUT (docs)         the directory of the page
 //
-// Exit code 1 when a run had errors; a missed target is none.
-import { baselines } from './baselines.mjs';
-import { patterns } from './patterns.mjs';
-import { peers } from './peers.mjs';
-import { plans } from './plans.mjs';
-import { line, note, round, writePage } from './report.mjs';
-import * as scenarios from './scenarios.mjs';
-import { mixed } from './soak.mjs';
+// Exit code 1 when a part failed. A missed goal is not a failure.
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import path from 'node:path';
+import { checkout } from '../e2e/lib/instance.mjs';
+import { writePage } from './page.mjs';
+import { GROUPS, PARTS, PUBLISHED } from './parts.mjs';
 
-const only = process.env.QUEEN_BENCH_ONLY?.split(',');
-const context = {
-    seconds: Number(process.env.QUEEN_BENCH_SECONDS || 5),
-    minutes: Number(process.env.QUEEN_BENCH_MINUTES || 10),
-    write: !only,
-    base: null,
-    peers: null,
-};
+const { env } = process;
+const context = { seconds: Number(env.QUEEN_BENCH_SECONDS || 3), minutes: Number(env.QUEEN_BENCH_MINUTES || 10), base: null };
+const RESULTS = path.join(env.QUEEN_BUILD_DIR || path.join(checkout, 'build'), 'bench-results.json');
+const PART_LIMIT_MS = 100_000 * Math.max(context.seconds, 3);
 
-function failed(part, error) {
-    line('Runs that failed', ['part', 'error'], [part, error.split('\n')[0]]);
+async function print(names) {
+    const unknown = names.filter((name) => !(name in PARTS));
+    if (unknown.length > 0) throw new Error(`there is no part ${unknown}; the parts are ${Object.keys(PARTS)}`);
+    for (const name of names) {
+        try {
+            await PARTS[name](context);
+        } catch (error) {
+            console.error(`${name} failed: ${error.message}`);
+            process.exitCode = 1;
+        }
+    }
+}
+
+/* A part runs in a process of its own, so that a crash or a hang costs only that part. */
+async function runPart(name, limitMs) {
+    const started = Date.now();
+    const child = fork(process.argv[1], { env: { ...env, QUEEN_BENCH_ONLY: name }, timeout: limitMs });
+    const lines = [];
+    child.on('message', (line) => lines.push(line));
+    const [code] = await once(child, 'close');
+    console.log(`-- ${name}: ${code === 0 ? 'finished' : 'FAILED'} after ${Math.round((Date.now() - started) / 1000)} s`);
+    return { lines, finished: code === 0 };
+}
+
+async function publish() {
+    const deadline = Date.now() + 1000 * Number(env.QUEEN_BENCH_LIMIT_SECONDS || 3600);
+    const results = env.QUEEN_BENCH_RESUME === '1' ? JSON.parse(fs.readFileSync(RESULTS, 'utf8')) : {};
+    const names = Object.keys(PUBLISHED);
+    const missing = () => names.filter((name) => !results[name]?.finished);
+    const save = () => {
+        fs.writeFileSync(RESULTS, JSON.stringify(results));
+        const lines = names.flatMap((name) => results[name]?.lines ?? []);
+        writePage(env.QUEEN_BENCH_OUTPUT || path.join(checkout, 'docs'), { lines, missing: missing(), seconds: context.seconds });
+    };
+    save();
+    for (const name of missing()) {
+        const leftMs = deadline - Date.now();
+        if (leftMs <= 0) break;
+        results[name] = await runPart(name, Math.min(leftMs, PART_LIMIT_MS));
+        save();
+    }
+    if (missing().length === 0) return;
+    console.error(`Not finished: ${missing().join(', ')}. QUEEN_BENCH_RESUME=1 make bench repeats only these.`);
     process.exitCode = 1;
 }
 
-async function otherBrokers() {
-    const rows = await peers(context);
-    context.peers = rows.filter((r) => !r.problem);
-    note('Other brokers', [...new Set(context.peers.map((r) => `${r.peer} ${r.version}: ${r.durability}.`))].join('\n'));
-    for (const { problem, version, durability, ...row } of rows) {
-        if (problem) failed(`peers: ${row.peer}`, problem);
-        else line('Other brokers', Object.keys(row), Object.values(row).map((v) => (typeof v === 'number' ? round(v) : v)));
-    }
-}
-
-const parts = {
-    baselines: async ({ seconds }) => (context.base = await baselines(seconds)),
-    peers: otherBrokers,
-    a: scenarios.push1,
-    b: scenarios.push100,
-    c: scenarios.thinCycle,
-    d: scenarios.popAck,
-    e: scenarios.acks,
-    f: scenarios.latency,
-    g: scenarios.idling,
-    h: scenarios.partitions,
-    i: scenarios.dedup,
-    j: scenarios.payloads,
-    k: scenarios.workers,
-    l: mixed,
-    patterns: () => patterns(failed),
-    plans,
-};
-
-const unknown = only?.filter((name) => !(name in parts));
-if (unknown?.length > 0) throw new Error(`QUEEN_BENCH_ONLY: there is no ${unknown}`);
-for (const [name, run] of Object.entries(parts)) {
-    if (only && !only.includes(name)) continue;
-    try {
-        await run(context);
-    } catch (error) {
-        failed(name, error.message);
-    }
-}
-if (context.write) writePage(context);
+if (env.QUEEN_BENCH_ONLY) await print(env.QUEEN_BENCH_ONLY.split(',').flatMap((name) => GROUPS[name] ?? name));
+else await publish();

@@ -2,3 +2,5 @@
 .PHONY: bench-patterns
 bench-patterns: all $(BUILD)/bin/loadgen
 	QUEEN_BENCH_ONLY=patterns node tests/bench/bench.mjs
+
+bench bench-patterns: test-tools

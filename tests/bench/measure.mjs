@@ -51,20 +51,27 @@ async function startMeasured({ modules = [], ...options }) {
     return instance;
 }
 
-/* Resolves to what body(instance) does with an instance of its own, which is removed also when this
- * program is interrupted. */
-export async function onInstance(options, body) {
-    const started = startMeasured({ workers: '', ...options });
+const stops = new Set(); // of the running instances
+const interrupted = () => Promise.allSettled([...stops].map((stop) => stop())).then(() => process.exit(1));
+
+async function using(started, body) {
     let stopped;
     const stop = () => (stopped ??= started.then((instance) => instance.stop()));
-    const interrupted = () => stop().finally(() => process.exit(1));
-    process.once('SIGINT', interrupted).once('SIGTERM', interrupted);
+    if (stops.add(stop).size === 1) process.once('SIGINT', interrupted).once('SIGTERM', interrupted);
     try {
         return await body(await started);
     } finally {
-        await stop().finally(() => process.off('SIGINT', interrupted).off('SIGTERM', interrupted));
+        await stop().finally(() => stops.delete(stop));
+        if (stops.size === 0) process.off('SIGINT', interrupted).off('SIGTERM', interrupted);
     }
 }
+
+/* Resolves to what body(instance) does with an instance of its own, which is removed also when this
+ * program is interrupted. */
+export const onInstance = (options, body) => using(startMeasured({ workers: '', ...options }), body);
+
+/* The same for an instance whose options name the database of another. */
+export const onSecondHost = (options, body) => using(startInstance(options), body);
 
 /* Creates the partitions that the load generator pushes to, in each of its queues. */
 export function provision(instance, { prefix, queues = 1, partitions }) {
@@ -159,12 +166,9 @@ export async function measure(instance, options, second) {
     };
 }
 
-export const spreads = []; // by how much the best of three runs was above the worst
-
 /* The one in the middle of three runs, by rate(run). */
 function inMiddle(runs, rate) {
     runs.sort((a, b) => rate(a) - rate(b));
-    spreads.push(rate(runs[2]) / rate(runs[0]) - 1);
     return runs[1];
 }
 

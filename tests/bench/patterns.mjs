@@ -7,13 +7,12 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
-import { startInstance } from '../e2e/lib/instance.mjs';
-import { measure, onInstance, provision } from './measure.mjs';
-import { line, note, round } from './report.mjs';
+import { measure, onInstance, onSecondHost, provision } from './measure.mjs';
+import { line, round } from './report.mjs';
 import { fill } from './scenarios.mjs';
 
-const RUNS = Number(process.env.QUEEN_BENCH_RUNS || 3);
-const SECONDS = Number(process.env.QUEEN_BENCH_SECONDS || 2);
+export const RUNS = Number(process.env.QUEEN_BENCH_RUNS || 3);
+export const SECONDS = Number(process.env.QUEEN_BENCH_SECONDS || 2);
 const SNAPSHOT_SECONDS = Number(process.env.QUEEN_BENCH_SNAPSHOT_SECONDS || 120);
 const HEADER = ['load', 'reference', 'ratio', 'goal', 'msg/s', 'commits/request', 'commits/msg', 'CPU µs/msg', 'of that PostgreSQL'];
 
@@ -73,14 +72,7 @@ async function compare(load, reference, figure = 'rate') {
   return pairs.sort((a, b) => a.ratio - b.ratio)[Math.floor(RUNS / 2)];
 }
 
-async function withSecondHost(instance, body) {
-  const second = await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL: database(instance) } });
-  try {
-    return await body(second);
-  } finally {
-    await second.stop();
-  }
-}
+const withSecondHost = (instance, body) => onSecondHost({ workers: 1, env: { QUEEN_DATABASE_URL: database(instance) } }, body);
 
 async function renewAmongMany(few, many) {
   await fetch(`${many.url}/api/v1/pop/queue/idle-0?consumerGroup=bench`);
@@ -125,21 +117,11 @@ const ROWS = {
     (i) => withWorkers(1, (held) => cycleUnderSnapshot(i, held))],
 };
 
-/** A row that fails is passed to failed(name, message), and the others still run. */
-export async function patterns(failed) {
-  const names = process.env.QUEEN_BENCH_ROWS?.split(',') ?? Object.keys(ROWS);
-  const unknown = names.filter((name) => !(name in ROWS));
-  if (unknown.length > 0) throw new Error(`QUEEN_BENCH_ROWS: there is no ${unknown}; the rows are ${Object.keys(ROWS)}`);
-  note('Patterns', "64 clients, 100 partitions, 100 B payloads. The reference's figures are in parentheses.");
-  console.log(HEADER.join(' | '));
-  for (const name of names) {
-    const [title, referenceTitle, goal, measurement] = ROWS[name];
-    try {
-      const { ratio, load, reference } = await withWorkers(1, measurement);
-      const figures = Object.keys(load).map((figure) => `${round(load[figure])} (${round(reference[figure])})`);
-      line('Patterns', HEADER, [title, referenceTitle, round(ratio, 2), goal, ...figures]);
-    } catch (error) {
-      failed(name, error.message);
-    }
-  }
+async function reportRow([title, referenceTitle, goal, measurement]) {
+  const { ratio, load, reference } = await withWorkers(1, measurement);
+  const figures = Object.keys(load).map((figure) => `${round(load[figure])} (${round(reference[figure])})`);
+  line('Patterns', HEADER, [title, referenceTitle, round(ratio, 2), goal, ...figures]);
 }
+
+/** A part of the benchmark for each row. */
+export const patterns = Object.fromEntries(Object.entries(ROWS).map(([name, row]) => [name, () => reportRow(row)]));

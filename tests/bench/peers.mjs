@@ -1,31 +1,17 @@
-// Other brokers under the load of our scenarios, each with durable settings, alone on the machine and in the
-// same way: peers() for make bench; node tests/bench/peers.mjs [redis|nats|amqp ...] prints the figures.
+// Other brokers under the loads of loads.mjs, each with durable settings and alone on the machine.
 import { spawn } from 'node:child_process';
 import fs from 'node:fs';
 import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { checkout, freePort, run } from '../e2e/lib/instance.mjs';
+import { LOADS, reportLoad } from './loads.mjs';
 import { brokers } from './peers/brokers.mjs';
-import { diskFlushes, usage } from './usage.mjs';
+import { line } from './report.mjs';
+import { usage } from './usage.mjs';
 
 const program = path.join(process.env.QUEEN_BUILD_DIR || path.join(checkout, 'build'), 'bin', 'peer-loadgen');
-
-/* The figures are those of `step`. Queues of the same prefix are the same: drains empty what pushes filled. One
- * connection alone shows what is on disk when it is answered: nobody else's flush can stand in for its own. */
-const one = { queues: 1, connections: 1 };
-const many = { queues: 100, connections: 64 };
-const SCENARIOS = [
-    { name: 'push 1, 1 connection', step: 'push', load: { scenario: 'push', prefix: 'one', ...one } },
-    { name: 'pop+ack 1, 1 connection', step: 'pop', load: { scenario: 'drain', prefix: 'one', batch: 1, ...one } },
-    { name: 'push 1', step: 'push', load: { scenario: 'push', prefix: 'single', ...many } },
-    { name: 'push 100', step: 'push', load: { scenario: 'push', prefix: 'batch', messages: 100, ...many } },
-    { name: 'cycle, 100 queues', step: 'delivery', load: { scenario: 'cycle', prefix: 'cycle', ...many } },
-    { name: 'pop+ack 1', step: 'pop', load: { scenario: 'drain', prefix: 'single', batch: 1, ...many } },
-    { name: 'pop+ack 100', step: 'pop', load: { scenario: 'drain', prefix: 'batch', batch: 100, ...many } },
-];
 
 async function generate(peer, port, options) {
     const args = Object.entries({ peer, port, ...options }).flatMap(([k, v]) => [`--${k}`, String(v)]);
@@ -92,52 +78,29 @@ async function check({ broker, ports, env }, expected) {
 }
 
 /* Runs a scenario; `held` has the number of messages not acked of each prefix. */
-async function measure(it, { name, step, load }, held, seconds) {
-    const ask = (options) => generate(it.broker.peer, it.ports[0], { ...load, seconds, ...options });
-    const use = () => ({ ...usage([it.pid]), flushes: diskFlushes(it.dir), ms: performance.now() });
+async function measure(it, { name, options: load }, held, seconds) {
+    const ask = (options) => generate(it.broker.peer, it.ports[0], { queues: 100, connections: 64, ...load, seconds, ...options });
+    const use = () => ({ ...usage([it.pid]), ms: performance.now() });
     const before = held[load.prefix] ?? 0;
     if (before === 0) await ask({ connections: 0 });
     const start = use();
-    const { total, loadgen, ...steps } = await ask(before > 0 ? { warmup: 0, expect: before } : {});
+    const { total, ...steps } = await ask(before > 0 ? { warmup: 0, expect: before } : {});
     const end = use();
     held[load.prefix] = before + total.confirmed - total.consumed;
     await check(it, Object.values(held).reduce((a, b) => a + b));
-    return {
-        scenario: name,
-        msgs_per_s: steps[step].msgs_per_s,
-        p50_ms: steps[step].p50_ms,
-        p99_ms: steps[step].p99_ms,
-        cores: (1000 * (end.cpu - start.cpu)) / (end.ms - start.ms),
-        mib: end.mib,
-        flushes_per_msg: (end.flushes - start.flushes) / Math.max(total.confirmed, total.consumed),
-        generator: loadgen.cpu_share,
-    };
+    const step = { push: 'push', cycle: 'delivery' }[load.scenario] ?? 'pop';
+    const cores = (1000 * (end.cpu - start.cpu)) / (end.ms - start.ms);
+    if (name) reportLoad(it.broker.name, name, { rate: steps[step].msgs_per_s, cores, mib: end.mib });
 }
 
-/* A row for each broker and scenario. A broker that is missing or fails has one row, with `problem`. */
-export async function peers({ seconds = 5, only = [] } = {}) {
-    const rows = [];
-    for (const broker of brokers.filter((b) => only.length === 0 || only.includes(b.peer))) {
-        try {
-            if (!fs.existsSync(broker.program)) throw new Error('not installed; tests/bench/install-peers.sh does it');
-            await withBroker(broker, async (it) => {
-                const held = {};
-                const about = { peer: broker.name, version: broker.version(), durability: it.durability };
-                for (const scenario of SCENARIOS) rows.push({ ...about, ...(await measure(it, scenario, held, seconds)) });
-            });
-        } catch (error) {
-            rows.push({ peer: broker.name, problem: error.message });
-        }
-    }
-    return rows;
+async function runLoads(broker, seconds) {
+    if (!fs.existsSync(broker.program)) throw new Error('not installed; run tests/bench/install-peers.sh');
+    await withBroker(broker, async (it) => {
+        const held = {};
+        line('Durability', ['broker', 'version', 'durability'], [broker.name, broker.version(), it.durability]);
+        for (const load of LOADS) await measure(it, load, held, seconds);
+    });
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
-    const rows = await peers({ seconds: Number(process.env.QUEEN_BENCH_SECONDS || 5), only: process.argv.slice(2) });
-    for (const { peer, problem, version, durability, scenario, ...figures } of rows) {
-        if (problem) console.log(`${peer}: ${problem}`);
-        else console.log(`${peer} ${version}, ${scenario}: ${Object.entries(figures).map(([k, v]) => `${k} ${Number(v.toPrecision(4))}`).join(', ')}`);
-        if (problem) process.exitCode = 1;
-    }
-    for (const text of new Set(rows.filter((r) => !r.problem).map((r) => `${r.peer}: ${r.durability}`))) console.log(text);
-}
+/* A part of the benchmark for each broker: redis, nats, amqp. */
+export const peers = Object.fromEntries(brokers.map((broker) => [broker.peer, ({ seconds }) => runLoads(broker, seconds)]));

@@ -38,19 +38,18 @@ function collect(found, log) {
     return found;
 }
 
-export async function plans({ write }) {
+export async function plans() {
     const found = collect(collect(new Map(), await logged({})), await logged({ QUEEN_ACK_REGISTRY: '0' }));
     const hot = [...found].filter(([, list]) => list.length >= 20).sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
     if (hot.length === 0) throw new Error('no plans in the log of PostgreSQL');
     console.log(`plans of ${hot.length} statements`);
-    if (!write) return;
     const sections = hot.map(([place, list]) => {
         const { ms, plan } = list.sort((a, b) => a.ms - b.ms)[list.length >> 1];
         return `## ${place}\n\n${list.length} seen; the one in the middle took ${ms} ms:\n\n\`\`\`\n${plan}\n\`\`\`\n`;
     });
     fs.writeFileSync(path.join(checkout, 'build', 'plans.md'), `# Plans of the hot statements
 
-Written by \`make bench\`: a tenth of what PostgreSQL ran for 1,000 msg/s through 100 queues with 10 partitions each (push, pop, ack; once more
+Written by \`QUEEN_BENCH_ONLY=plans make bench\`: a tenth of what PostgreSQL ran for 1,000 msg/s through 100 queues with 10 partitions each (push, pop, ack; once more
 with \`QUEEN_ACK_REGISTRY=0\`), explained while it ran. A statement is named by its function, which is in \`sql/functions/\`, and the line
 counted from its \`as $$\`. Those seen less than 20 times are left out.
 

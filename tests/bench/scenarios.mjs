@@ -1,11 +1,10 @@
 // The scenarios of make bench that take seconds; a function each, with instances of their own.
-// seconds: of a step. base, peers: the baselines and other brokers' figures of this run, null when they were not asked for.
+// seconds: of a step. base: the baselines of this run, null when they were not asked for.
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { prepareUpdates, updates } from './baselines.mjs';
 import { asArguments, configure, generate, idle, inTurn, measure, middle, onInstance, provision, sleep } from './measure.mjs';
-import { against, cpuPer1000, figures, line, round, target } from './report.mjs';
+import { cpuPer1000, figures, line, round, target } from './report.mjs';
 
 const pushed = (m) => m.load.push.msgs_per_s;
 const acked = (m) => m.load.ack.msgs_per_s;
@@ -17,40 +16,30 @@ export async function fill(instance, expect, options) {
     if (load.loadgen.errors > 0 || load.loadgen.pushed !== expect) throw new Error(`only ${load.loadgen.pushed} of ${expect} messages could be stored`);
 }
 
-/* The hardest of the baselines has its turn after each push run. */
-export async function push1({ seconds, base, peers }) {
+export async function push1({ seconds, base }) {
     for (const [name, partitions] of [['one partition', 1], ['100 partitions', 100]]) {
-        const [m, , ratio] = await onInstance({}, (instance) => onInstance({}, async (bare) => {
-            await prepareUpdates(bare);
-            return inTurn({ run: () => measure(instance, { scenario: 'push', partitions, seconds }), rate: pushed }, { run: () => updates(bare, seconds, 10000), rate: Number });
-        }));
+        const m = await onInstance({}, (instance) => middle(() => measure(instance, { scenario: 'push', partitions, seconds }), pushed));
         figures(`a: push 1, ${name}`, m, ['push']);
         target(`push 1, ${name}, /s`, pushed(m), '>= 15000');
-        target(`push 1, ${name} / pgbench, clients update 10,000 rows`, ratio, '>= 2.5');
-        if (partitions > 1) against(peers, 'push 1', pushed(m));
-        if (!base) continue;
-        target(`push 1, ${name} / null FastCGI request`, pushed(m) / base.nullFcgi, '>= 0.35');
-        target(`push 1, ${name} / pgbench, all clients update one row`, pushed(m) / base.update[1], '>= 2.5');
+        if (base) target(`push 1, ${name} / null FastCGI request`, pushed(m) / base.nullFcgi, '>= 0.35');
     }
 }
 
-export async function push100({ seconds, base, peers }) {
+export async function push100({ seconds, base }) {
     const m = await onInstance({}, (instance) => middle(() => measure(instance, { scenario: 'push', partitions: 100, messages: 100, seconds }), pushed));
     figures('b: push 100, 100 partitions', m, ['push']);
     target('push 100, msg/s', pushed(m), '>= 300000');
-    against(peers, 'push 100', pushed(m));
     if (base) target('push 100 / table queue, send 100', pushed(m) / base.send100, '>= 2');
 }
 
 /* At a given rate there are clients enough for their number not to be what holds the load back. */
-export async function thinCycle({ seconds, peers }) {
+export async function thinCycle({ seconds }) {
     await onInstance({}, async (instance) => {
         const cycle = (options) => middle(() => measure(instance, { scenario: 'cycle', queues: 100, seconds, ...options }), delivered);
         const runs = {
             'as fast as it goes': await cycle(),
             'at 5,000 msg/s': await cycle({ rate: 5000, connections: 256, warmup: 3 }),
         };
-        against(peers, 'cycle, 100 queues', delivered(runs['as fast as it goes']));
         for (const [name, m] of Object.entries(runs)) {
             figures(`c: thin cycle ${name}`, m, ['push', 'ack', 'delivery']);
             target(`thin cycle ${name}, msg/s`, delivered(m), name.startsWith('at') ? '>= 4950' : '>= 5000');
@@ -62,7 +51,7 @@ export async function thinCycle({ seconds, peers }) {
 }
 
 /* What was pushed together lies in one segment, which is read again for each message that is popped alone. */
-export async function popAck({ seconds, base, peers }) {
+export async function popAck({ seconds, base }) {
     for (const [batch, messages, rate, ratio] of [[1, 1, 5000, 1.5], [1, 100, 5000, 1.5], [100, 100, 200000, 4]]) {
         const name = `pop + ack, batch ${batch}, pushed by ${messages}`;
         const m = await onInstance({}, (instance) => middle(async () => {
@@ -73,7 +62,6 @@ export async function popAck({ seconds, base, peers }) {
         }, acked));
         figures(`d: ${name}, 100 partitions`, m, ['pop', 'ack']);
         target(`${name}, msg/s`, acked(m), `>= ${rate}`);
-        if (messages === batch) against(peers, `pop+ack ${batch}`, acked(m));
         if (base) target(`${name} / table queue, read + delete ${batch}`, acked(m) / base[`read${batch}`], `>= ${ratio}`);
     }
 }

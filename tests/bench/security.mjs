@@ -5,10 +5,10 @@ import { generateKeyPairSync, randomBytes, randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { sign } from '../e2e/lib/tokens.mjs';
 import { configure, measure, onInstance } from './measure.mjs';
-import { line, round, target } from './report.mjs';
+import { line, round } from './report.mjs';
 
 const seconds = Number(process.env.QUEEN_BENCH_SECONDS ?? 1);
-const rounds = Number(process.env.QUEEN_BENCH_ROUNDS ?? 5);
+const rounds = Number(process.env.QUEEN_BENCH_ROUNDS ?? 3);
 const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
 
 const variants = [
@@ -41,8 +41,8 @@ async function compare(instances) {
     for (const load of Object.keys(results[0][0])) {
         for (const [i, { name, wanted }] of variants.entries()) {
             const rates = results[i].map((result) => result[load]);
-            line('Security', ['load', 'setting', 'msg/s of each round'], [load, name, rates.map(Math.round).join(' ')]);
-            if (wanted) target(`${load}, ${name} / off`, round(median(rates.map((rate, r) => rate / results[0][r][load]))), wanted);
+            const ratio = median(rates.map((rate, r) => rate / results[0][r][load]));
+            if (wanted) line('Security', ['load', 'feature', 'ratio', 'goal', 'msg/s'], [load, name, round(ratio, 2), wanted, round(median(rates))]);
         }
     }
 }

@@ -44,18 +44,3 @@ export function usage(pids) {
     }
     return sum;
 }
-
-/* How often the disk below a directory was told to empty its write cache: what fsync and synchronous writes come
- * to, whatever a broker's settings say. Of all programs, so only a quiet machine tells; flushes asked for at the
- * same time may be one. NaN: the disk has no such cache, or it cannot be told. */
-export function diskFlushes(dir) {
-    const { dev } = fs.statSync(dir);
-    try {
-        let disk = fs.realpathSync(`/sys/dev/block/${(dev >> 8) & 0xfff}:${(dev & 0xff) | ((dev >> 12) & 0xfff00)}`);
-        if (fs.existsSync(`${disk}/partition`)) disk = `${disk}/..`;
-        if (!fs.existsSync(`${disk}/device`) || fs.readFileSync(`${disk}/queue/write_cache`, 'utf8').trim() !== 'write back') return NaN;
-        return Number(fs.readFileSync(`${disk}/stat`, 'utf8').trim().split(/\s+/)[15]);
-    } catch {
-        return NaN; // no disk of its own: tmpfs, overlay
-    }
-}

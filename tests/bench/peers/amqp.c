@@ -36,6 +36,7 @@ struct amqp {
     uint64_t published;  /* tag of the last message published */
     uint64_t *confirmed; /* tags, each at its remainder by the size of a write */
     uint64_t delivered;  /* tag of the last message received */
+    uint64_t acked;      /* tag of the last message acked by itself */
     bool again;          /* it was delivered before */
 };
 
@@ -154,6 +155,16 @@ static void amqp_ack(struct session *s)
     size_t at = amqp_method(out, BASIC_ACK);
     amqp_put(out, 8, a->delivered);
     amqp_put(out, 1, 1); /* and all before it */
+    amqp_end(out, at);
+}
+
+static void amqp_ack_one(struct session *s)
+{
+    struct buf *out = &s->connection.out;
+    struct amqp *a = s->wire;
+    size_t at = amqp_method(out, BASIC_ACK);
+    amqp_put(out, 8, ++a->acked);
+    amqp_put(out, 1, 0);
     amqp_end(out, at);
 }
 
@@ -292,5 +303,6 @@ const struct peer peer_amqp = {.name = "amqp",
                                .publish = amqp_publish,
                                .fetch = amqp_fetch,
                                .ack = amqp_ack,
+                               .ack_one = amqp_ack_one,
                                .leave = amqp_leave,
                                .read = amqp_read};

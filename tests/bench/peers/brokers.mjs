@@ -27,7 +27,7 @@ export const brokers = [
         version: () => /v=([\d.]+)/.exec(execFileSync('redis-server', ['--version'], { encoding: 'utf8' }))[1],
         prepare: (dir, [port]) => ({
             command: ['redis-server', '--port', port, '--bind', '127.0.0.1', '--dir', dir, '--save', '', '--appendonly', 'yes', '--appendfsync', 'always'],
-            durability: 'appendfsync always: messages and acks are on disk when they are answered',
+            durability: '`appendfsync always`: messages and acks are on disk before they are answered.',
         }),
         unacked: async ([port]) => {
             const sum = `local n = 0
@@ -48,8 +48,8 @@ export const brokers = [
             command: ['/usr/sbin/nats-server', '-a', '127.0.0.1', '-p', port, '-m', monitoring, '-js', '-sd', dir],
             // Debian 12 has version 2.9, which knows no sync_interval and calls fsync every two minutes.
             durability: writesAreSynchronous(dir)
-                ? 'synchronous writes by the file attribute S, for want of "sync always" in 2.9: messages are on disk when they are answered, acks some 0.1 s later'
-                : 'none: 2.9 has no "sync always", and the file system no attribute S',
+                ? 'Synchronous files (`chattr +S`): messages are on disk before they are answered, acks shortly afterwards.'
+                : 'Not durable: this file system does not support `chattr +S`.',
         }),
         unacked: async ([, monitoring]) => {
             const answer = await (await fetch(`http://127.0.0.1:${monitoring}/jsz?consumers=true`)).json();
@@ -82,7 +82,7 @@ export const brokers = [
                 RABBITMQ_ADVANCED_CONFIG_FILE: path.join(dir, 'advanced'),
                 RABBITMQ_ENABLED_PLUGINS_FILE: path.join(dir, 'plugins'),
             },
-            durability: 'one member a queue: messages are on disk when they are confirmed; acks are written to disk too, but AMQP has no answer to them',
+            durability: 'One member per queue. Messages are on disk before they are confirmed; acks are written but not confirmed.',
         }),
         unacked: async (ports, env) =>
             Number(await run(`${RABBITMQ}/rabbitmqctl`, ['eval', 'lists:sum([element(2, rabbit_amqqueue:stat(Q)) || Q <- rabbit_amqqueue:list()]).'], { env })),

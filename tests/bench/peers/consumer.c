@@ -15,9 +15,12 @@ static void consumer_fetch(struct session *s)
 
 static void consumer_ack(struct session *s)
 {
-    s->acked = s->pending;
-    s->pending = 0;
-    s->run->peer->ack(s);
+    s->acked = s->each ? 1 : s->pending;
+    s->pending -= s->acked;
+    if (s->each)
+        s->run->peer->ack_one(s);
+    else
+        s->run->peer->ack(s);
 }
 
 /* The broker has, or by its protocol will have, all acks sent so far. What waits measures the
@@ -60,7 +63,7 @@ static void consumer_subscribes(struct session *s)
         for (; s->queue < b->queues; s->queue += s->wait ? b->queues : b->connections)
             consumer_fetch(s);
     }
-    if (s->pending >= (s->wait || b->stopping ? 1 : b->batch)) {
+    while (s->pending >= (s->each || s->wait || b->stopping ? 1 : b->batch)) {
         consumer_ack(s);
         consumer_acked(s);
         s->fetch_sent_us = clock_mono_us();

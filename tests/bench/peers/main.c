@@ -12,7 +12,7 @@ enum { GRACE_S = 30 }; /* for connecting, making the queues and the last answers
 
 static const struct peer *const peers[] = {&peer_redis, &peer_nats, &peer_amqp};
 static const struct peer_scenario *const scenarios[] = {&peer_scenario_push, &peer_scenario_cycle,
-                                                        &peer_scenario_drain};
+                                                        &peer_scenario_drain, &peer_scenario_each};
 #define COUNT(a) (sizeof(a) / sizeof *(a))
 
 static _Noreturn void usage(void)

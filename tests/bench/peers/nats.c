@@ -8,6 +8,8 @@
 /* Subscriptions: what an answer belongs to. */
 enum { NATS_REQUESTS = 1, NATS_MESSAGES, NATS_ACKS };
 
+#define ACK_END " 4\r\n+ACK\r\n"
+
 struct nats {
     char inbox[128];
     struct buf acks; /* of received messages, the last one without its end */
@@ -81,6 +83,22 @@ static void nats_ack(struct session *s)
     s->unconfirmed++;
 }
 
+static void nats_ack_one(struct session *s)
+{
+    struct nats *n = s->wire;
+    const char *end = memmem(n->acks.p, n->acks.n, ACK_END, sizeof ACK_END - 1);
+    if (end == NULL) {
+        nats_ack(s);
+        return;
+    }
+    buf_put(&s->connection.out, n->acks.p, (size_t)(end - n->acks.p));
+    nats_payload(s, NATS_ACKS, SLICE_LITERAL("+ACK"));
+    s->unconfirmed++;
+    const char *rest = end + sizeof ACK_END - 1;
+    n->acks.n -= (size_t)(rest - n->acks.p);
+    memmove(n->acks.p, rest, n->acks.n);
+}
+
 /* Takes a word of a line. */
 static struct slice nats_word(struct slice *line)
 {
@@ -99,7 +117,7 @@ static void nats_message(struct session *s, struct slice subject, struct slice p
     struct nats *n = s->wire;
     const char *again = memmem(subject.p, subject.n, ".bench.1.", 9);
     if (n->acks.n > 0)
-        BUF_PUT_LITERAL(&n->acks, " 4\r\n+ACK\r\n");
+        BUF_PUT_LITERAL(&n->acks, ACK_END);
     BUF_PUT_LITERAL(&n->acks, "PUB ");
     buf_put_slice(&n->acks, subject);
     session_message(s, payload, again == NULL);
@@ -158,4 +176,5 @@ const struct peer peer_nats = {.name = "nats",
                                .publish = nats_publish,
                                .fetch = nats_fetch,
                                .ack = nats_ack,
+                               .ack_one = nats_ack_one,
                                .read = nats_read};

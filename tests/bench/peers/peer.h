@@ -28,6 +28,7 @@ struct session {
     /* Of a consumer. */
     int queue;              /* the one that the next request is for */
     bool wait;              /* requests wait at the broker for messages */
+    bool each;              /* every message gets its own ack */
     bool fetching, fetched; /* a request was sent; and was answered in full */
     int got;                /* messages that the open request brought */
     int pending;            /* messages received and not acked */
@@ -52,6 +53,8 @@ struct peer {
     /* Acknowledges all messages not acked yet; adds the answers to come to unconfirmed: none with
      * peer.subscribes. */
     void (*ack)(struct session *s);
+    /* The same for the oldest of them only. */
+    void (*ack_one)(struct session *s);
     /* Ends a session in order, so that the broker has all its acks; session_left() follows. NULL:
      * acks are answered, so there is nothing to wait for. */
     void (*leave)(struct session *s);
@@ -69,7 +72,8 @@ struct peer_scenario {
     /* The window is closed: are all writes and acks answered? */
     bool (*finished)(const struct run *run);
 };
-extern const struct peer_scenario peer_scenario_push, peer_scenario_cycle, peer_scenario_drain;
+extern const struct peer_scenario peer_scenario_push, peer_scenario_cycle, peer_scenario_drain,
+    peer_scenario_each;
 
 /* One run of the generator. */
 struct run {

@@ -74,6 +74,19 @@ static void redis_ack(struct session *s)
     r->count = 0;
 }
 
+static void redis_ack_one(struct session *s)
+{
+    struct redis *r = s->wire;
+    const char *second = memchr(r->ids.p + 1, '$', r->ids.n - 1);
+    size_t size = second != NULL ? (size_t)(second - r->ids.p) : r->ids.n;
+    REDIS_WORDS(&s->connection.out, 4, "XACK", session_queue(s, s->queue), "bench");
+    buf_put(&s->connection.out, r->ids.p, size);
+    s->unconfirmed++;
+    r->ids.n -= size;
+    memmove(r->ids.p, r->ids.p + size, r->ids.n);
+    r->count--;
+}
+
 /* One value of RESP2. */
 struct resp {
     char type;         /* + - : $ * */
@@ -162,4 +175,5 @@ const struct peer peer_redis = {.name = "redis",
                                 .publish = redis_publish,
                                 .fetch = redis_fetch,
                                 .ack = redis_ack,
+                                .ack_one = redis_ack_one,
                                 .read = redis_read};

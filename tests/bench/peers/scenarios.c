@@ -104,3 +104,12 @@ const struct peer_scenario peer_scenario_drain = {
     "drain",
     "--connections consumers fetch and ack what an earlier run with the same --prefix pushed",
     push_sessions, drain_progress, drain_finished};
+
+static void each_progress(struct session *s)
+{
+    s->each = true;
+    drain_progress(s);
+}
+
+const struct peer_scenario peer_scenario_each = {"each", "as drain: ack each message in turn",
+                                                 push_sessions, each_progress, drain_finished};

@@ -1,0 +1,85 @@
+// The loads that every broker gets, and Queen's runs of them: direct, and with a delay on the way to PostgreSQL.
+import { once } from 'node:events';
+import net from 'node:net';
+import path from 'node:path';
+import { run } from '../e2e/lib/instance.mjs';
+import { measure, onInstance, onSecondHost } from './measure.mjs';
+import { line, round } from './report.mjs';
+
+const DELAY_MS = 2;
+
+/** Consumers drain what an earlier load pushed under the same prefix. A load without a name only fills. */
+export const LOADS = [
+  { name: 'push 1', options: { scenario: 'push', prefix: 'single' } },
+  { name: 'pop 1 + ack', options: { scenario: 'drain', prefix: 'single', batch: 1 } },
+  { name: 'thin cycle', options: { scenario: 'cycle', prefix: 'cycle', queues: 100, partitions: 1 } },
+  { options: { scenario: 'push', prefix: 'each', messages: 20, warmup: 0 } },
+  { name: 'pop 20, ack each', options: { scenario: 'each', prefix: 'each', batch: 20 } },
+  { name: 'push 100', options: { scenario: 'push', prefix: 'batch', messages: 100 } },
+  { name: 'pop 100 + ack', options: { scenario: 'drain', prefix: 'batch', batch: 100 } },
+];
+
+export const QUEEN = 'Queen';
+export const DELAYED = 'Queen, delayed';
+
+export function reportLoad(broker, load, { rate, cores, mib }) {
+  line('Loads', ['broker', 'load', 'msg/s', 'cores', 'MiB'], [broker, load, round(rate), round(cores, 2), Math.round(mib)]);
+}
+
+const total = (parts) => Object.values(parts).reduce((a, b) => a + b);
+
+/** `instance` has the database; the load goes to `second` if there is one. */
+async function runLoads(broker, seconds, instance, second) {
+  const pushed = {};
+  for (const { name, options } of LOADS) {
+    const backlog = options.batch ? { expect: pushed[options.prefix], warmup: 0 } : {};
+    const m = await measure(instance, { port: (second ?? instance).port, partitions: 100, seconds, ...options, ...backlog }, second);
+    pushed[options.prefix] = m.load.loadgen.pushed;
+    const step = { push: 'push', cycle: 'delivery' }[options.scenario] ?? 'ack';
+    if (name) reportLoad(broker, name, { rate: m.load[step].msgs_per_s, cores: total(m.cpu), mib: total(m.memory) });
+  }
+}
+
+export const queenLoads = ({ seconds }) => onInstance({}, (instance) => runLoads(QUEEN, seconds, instance));
+
+/** A loopback relay that holds back everything sent to the server. */
+async function startDelay(socketPath) {
+  const server = net.createServer({ noDelay: true }, (client) => {
+    const upstream = net.connect(socketPath);
+    client.on('data', (data) => setTimeout(() => upstream.write(data), DELAY_MS));
+    upstream.pipe(client);
+    for (const [socket, other] of [[client, upstream], [upstream, client]]) {
+      socket.on('error', () => other.destroy()).on('close', () => other.destroy());
+    }
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return server;
+}
+
+async function roundTripMs(url) {
+  const output = await run('psql', ['-XAt', '-d', url, '-c', '\\timing on', ...Array(51).fill(['-c', 'select']).flat()]);
+  const times = [...output.matchAll(/([\d.]+) ms/g)].map((match) => Number(match[1])).sort((a, b) => a - b);
+  return times[times.length >> 1];
+}
+
+export function delayedLoads({ seconds }) {
+  return onInstance({}, async (instance) => {
+    const relay = await startDelay(path.join(instance.runDir, 'postgres', '.s.PGSQL.5432'));
+    const url = `host=127.0.0.1 port=${relay.address().port} user=queen dbname=queen sslmode=disable`;
+    try {
+      line('Delay', ['added, ms', 'round trip, ms'], [DELAY_MS, round(await roundTripMs(url), 2)]);
+      await onSecondHost({ workers: '', env: { QUEEN_DATABASE_URL: url } }, (second) => runLoads(DELAYED, seconds, instance, second));
+    } finally {
+      relay.close();
+    }
+  });
+}
+
+export function latency({ seconds }) {
+  return onInstance({}, async (instance) => {
+    for (const rate of [200, 2000]) {
+      const { load, cpu } = await measure(instance, { scenario: 'cycle', queues: 20, connections: 100, rate, seconds });
+      line('Latency', ['msg/s', 'p50 ms', 'p99 ms', 'cores'], [rate, load.delivery.p50_ms, load.delivery.p99_ms, round(total(cpu), 2)]);
+    }
+  });
+}

@@ -1,0 +1,140 @@
+// Writes performance.md and its chart. Every figure comes from the lines of one benchmark run.
+import { execFileSync } from 'node:child_process';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { postgresBin } from '../e2e/lib/postgres.mjs';
+import { chart } from './chart.mjs';
+import { DELAYED, LOADS, QUEEN } from './loads.mjs';
+import { RUNS, SECONDS } from './patterns.mjs';
+import { brokers as peers } from './peers/brokers.mjs';
+import { round } from './report.mjs';
+
+const BROKERS = [QUEEN, ...peers.map((peer) => peer.name).reverse()];
+const LOAD_NAMES = LOADS.map((load) => load.name).filter(Boolean);
+
+const show = (cell) => (cell === undefined ? 'not measured' : cell.toLocaleString('en-US', { maximumFractionDigits: 4 }));
+const markdown = (header, rows) => [header, header.map(() => '---'), ...rows].map((row) => `| ${row.map(show).join(' | ')} |`).join('\n');
+const ratio = (a, b) => (a && b ? round(a / b, 2) : undefined);
+
+class Results {
+  constructor(lines) {
+    this.lines = lines;
+  }
+
+  rows(heading) {
+    return this.lines.filter((line) => line.heading === heading).map((line) => line.cells);
+  }
+
+  table(heading) {
+    const first = this.lines.find((line) => line.heading === heading);
+    return first ? markdown(first.header, this.rows(heading)) : 'Not measured in this run.';
+  }
+
+  load(broker, name) {
+    const [, , rate, cores, mib] = this.rows('Loads').find((row) => row[0] === broker && row[1] === name) ?? [];
+    return { rate, cores, mib };
+  }
+}
+
+function comparison(rates, missing) {
+  const rows = rates.map(([load, ours, ...theirs]) =>
+    [load, ours, ...theirs.map((rate) => (rate && ours ? `${show(rate)} (${ratio(ours, rate)}×)` : rate))]);
+  return `# Performance
+
+Messages per second on one machine, with durable writes. Queen's rate relative to each broker is in parentheses: below 1×, Queen is slower.
+
+${markdown(['load', ...BROKERS], rows)}
+
+![The table above as a bar chart](performance.svg)
+${missing.length > 0 ? `\nThese parts of the run did not finish: ${missing.join(', ')}.\n` : ''}`;
+}
+
+function method(results, seconds) {
+  const cpus = os.cpus();
+  const [postgres] = /\d+\.\d+/.exec(execFileSync(path.join(postgresBin, 'postgres'), ['--version'], { encoding: 'utf8' }));
+  const durability = [[QUEEN, `PostgreSQL ${postgres}`, 'Messages, leases and acks are on disk before they are answered.'], ...results.rows('Durability')];
+  return `## Method
+
+\`make bench\` wrote this page on ${new Date().toISOString().slice(0, 10)}, on ${cpus.length} cores (${cpus[0].model.trim()}) with ${Math.round(os.totalmem() / 2 ** 30)} GiB of memory.
+Each broker runs alone and shares these cores with the load generator. Queen runs with its default settings, including nginx and PostgreSQL.
+
+- 64 clients each send their next request when the last one is answered. Payloads are 100 bytes and compress to half.
+- Queen has 100 partitions and is reached over HTTP. The other brokers have 100 queues or streams and use their own protocols.
+- In the **thin cycle**, single messages pass through 100 queues, each with one consumer that waits, receives and acks.
+- With **ack each**, a consumer waits for the answer to one ack before it sends the next. RabbitMQ does not answer acks, so its consumers never wait.
+- Each figure above is one run of up to ${seconds} s, so small differences mean little, and checkpoints and vacuum are not included.
+- A run counts only if no request failed and the broker holds the number of messages that the generator counted.
+
+${markdown(['broker', 'version', 'durability'], durability)}
+`;
+}
+
+function sizing(results) {
+  const rows = LOAD_NAMES.map((name) => {
+    const { rate, cores, mib } = results.load(QUEEN, name);
+    return [name, ratio(rate, cores), mib];
+  });
+  return `## Sizing
+
+These figures cover nginx, the broker and PostgreSQL together, at full load.
+
+${markdown(['load', 'msg/s per core', 'memory, MiB'], rows)}
+
+- **Batch first.** Most of the cost is per request, not per message.
+- **Use at least as many partitions as consumers in a group.** A partition has one lease per group at a time.
+- **Send requests concurrently.** Concurrent requests share commits; a single client waits for one commit per request. Writes to the same key do not share a commit.
+- **Keep the default of one worker per two cores** until a worker fills a core. Each worker opens its own database connections; see [Scaling](operations.md#scaling).
+- **Avoid long transactions on the primary.** An open snapshot, such as that of \`pg_dump\`, keeps old row versions and slows busy partitions until it ends.
+`;
+}
+
+function details(results) {
+  const [[added, roundTrip] = []] = results.rows('Delay');
+  const delayed = LOAD_NAMES.map((name) => {
+    const { rate } = results.load(DELAYED, name);
+    return [name, rate, ratio(rate, results.load(QUEEN, name).rate)];
+  });
+  return `## Usage patterns
+
+Each load alternates with its reference in runs of ${SECONDS} s, with one worker unless stated. A row shows the median of ${RUNS} such pairs.
+The reference's figures are in parentheses.
+
+${results.table('Patterns')}
+
+## Latency
+
+The time from when a push was due until a waiting consumer has the message, at a fixed rate over 20 queues.
+
+${results.table('Latency')}
+
+## A remote database
+
+${added ? `A relay on the same cores adds ${added} ms on the way to PostgreSQL, as with a managed database. An empty query took ${roundTrip} ms through it.\n\n` : ''}${markdown(['load', 'msg/s', 'relative to a local database'], delayed)}
+
+## Security features
+
+Throughput relative to an instance without the feature, as the median of alternating runs.
+
+${results.table('Security')}
+
+## Running the benchmarks
+
+\`\`\`sh
+sudo tests/bench/install-peers.sh      # RabbitMQ, NATS and Redis; starts no service
+make bench                             # measures everything and rewrites this page
+QUEEN_BENCH_RESUME=1 make bench        # repeats only the parts that did not finish
+QUEEN_BENCH_ONLY=queen,kv make bench   # prints some parts and leaves this page alone
+\`\`\`
+
+\`tests/bench/parts.mjs\` lists the parts, including longer runs for idle cost, many partitions and sustained load.
+`;
+}
+
+/** lines: {heading, header, cells} as report.mjs records them. missing: names of the parts that did not finish. */
+export function writePage(directory, { lines, missing, seconds }) {
+  const results = new Results(lines);
+  const rates = LOAD_NAMES.map((name) => [name, ...BROKERS.map((broker) => results.load(broker, name).rate)]);
+  fs.writeFileSync(path.join(directory, 'performance.svg'), chart(BROKERS, rates));
+  fs.writeFileSync(path.join(directory, 'performance.md'), [comparison(rates, missing), method(results, seconds), sizing(results), details(results)].join('\n'));
+}
