@@ -159,6 +159,13 @@ describe('failing work', { concurrency: 4 }, () => {
         await c.queen.push(queue, ['c', 'd', 'e']);
     });
 
+    it('maxSize holds for concurrent pushes, and duplicates use no room', async () => {
+        const queue = await make(['a'], { enforce: ['maxSize'], maxSize: 10 });
+        await c.queen.pushItems([{ queue, payload: 1, transactionId: 'a' }]);
+        const answers = await Promise.all(Array.from({ length: 30 }, (_, n) => c.queen.pushItems([{ queue, partition: `p${n % 4}`, payload: n }])));
+        assert.deepEqual([201, 429].map((status) => answers.filter((a) => a.status === status).length), [9, 21]);
+    });
+
     it('maxSize refuses a transaction, unless it also acks from that queue', async () => {
         const queue = await make(['a'], { enforce: ['maxSize'], maxSize: 1 });
         const operations = [{ type: 'push', queue, payload: 1, transactionId: 'b' }];

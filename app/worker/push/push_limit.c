@@ -9,16 +9,19 @@
 
 /* The check may use one part in this many of the request's time. */
 enum { CHECK_TIME_SHARE = 4 };
+enum { RECHECK_MS = 20, RECHECK_MARGIN_MS = 1000 };
 
 static const struct pg_statement check_statement = {
-    .name = "queue_overflow",
-    .sql = "select queue, max_size, pending, pushed from queen.queue_overflow_v1($1, $2, $3)",
+    .name = "queue_admit",
+    .sql = "select queue, max_size, pending, pushed from queen.queue_admit_v1($1, $2, $3)",
     .param_count = 3,
     .types = {PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_UUID_ARRAY}};
 enum { CHECK_QUEUE, CHECK_MAX_SIZE, CHECK_PENDING, CHECK_PUSHED };
 
 struct limit_check {
     struct pg_job job;
+    struct loop_timer recheck;
+    struct worker *w;
     struct request *r;
     struct push_limit limit;
 };
@@ -66,11 +69,28 @@ static void check_refuse(struct request *r, const PGresult *overflow)
     request_answer(r, can_fit ? 429 : 413, NULL, (struct slice){0}, &body);
 }
 
+static void check_submit(struct loop_timer *timer)
+{
+    struct limit_check *check = TABLE_OWNER(timer, struct limit_check, recheck);
+    pg_lane_submit(check->w->push_lane, &check->job);
+}
+
+/* Otherwise only pushes in flight are in the way, and they may turn out to be duplicates. */
+static bool check_is_full(const PGresult *overflow)
+{
+    return pg_get_int8(overflow, 0, CHECK_PENDING) + pg_get_int8(overflow, 0, CHECK_PUSHED) >
+           pg_get_int8(overflow, 0, CHECK_MAX_SIZE);
+}
+
 static void check_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct limit_check *check = TABLE_OWNER(job, struct limit_check, job);
-    if (outcome->status == PG_DONE && PQntuples(outcome->result) > 0)
+    uint64_t now = loop_now_ms(check->w->loop);
+    bool overflows = outcome->status == PG_DONE && PQntuples(outcome->result) > 0;
+    if (overflows && check_is_full(outcome->result))
         check_refuse(check->r, outcome->result);
+    else if (overflows && now + RECHECK_MARGIN_MS < job->deadline_ms)
+        loop_timer_set(check->w->loop, &check->recheck, now + RECHECK_MS);
     else
         check->limit.admitted(check->limit.owner);
 }
@@ -80,10 +100,12 @@ void push_limit_check(struct worker *w, struct request *r, struct push_limit lim
     struct limit_check *check = arena_alloc(request_arena(r), sizeof *check);
     *check = (struct limit_check){
         .job = {.statement = &check_statement, .build = check_build, .done = check_done},
+        .recheck.fire = check_submit,
+        .w = w,
         .r = r,
         .limit = limit,
     };
     check->job.deadline_ms =
         loop_now_ms(w->loop) + (uint64_t)w->settings.request_timeout_ms / CHECK_TIME_SHARE;
-    pg_lane_submit(w->push_lane, &check->job);
+    check_submit(&check->recheck);
 }

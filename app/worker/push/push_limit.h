@@ -1,8 +1,7 @@
 /* maxSize: refuses a whole request before any of it is stored.
  *
- * The check is a statement of its own, run only for queues in w->limited_queues. It locks nothing,
- * so requests in flight together can exceed the limit. A request that cannot be checked is
- * admitted, so that it still reaches the spool in an outage. */
+ * The check is a statement of its own, run only for queues in w->limited_queues. A request that
+ * cannot be checked in time is admitted, so that it still reaches the spool in an outage. */
 #ifndef WORKER_PUSH_LIMIT_H
 #define WORKER_PUSH_LIMIT_H
 
