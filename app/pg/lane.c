@@ -127,14 +127,6 @@ void pg_lane_submit(struct pg_lane *lane, struct pg_job *job)
     loop_task_queue(lane->loop, &lane->dispatch_task);
 }
 
-bool pg_lane_withdraw(struct pg_lane *lane, struct pg_job *job)
-{
-    if (job->state != PG_JOB_QUEUED)
-        return false;
-    job_leave(lane, job);
-    return true;
-}
-
 static void lane_run_next(struct pg_lane *lane, struct connection *c)
 {
     struct pg_job *job = TAILQ_FIRST(&lane->queue);

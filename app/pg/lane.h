@@ -36,8 +36,8 @@ struct pg_outcome {
 
 struct pg_lane;
 
-/* One statement to run. Embedded in its owner, which must live until done() ran or
- * pg_lane_withdraw() returned true. done() may submit again and may free the job. */
+/* One statement to run. Embedded in its owner, which must live until done() ran.
+ * done() may submit again and may free the job. */
 struct pg_job {
     const struct pg_statement *statement;
     /* Called when a connection takes the job: append the parameters. Called again when that
@@ -93,9 +93,6 @@ void pg_lane_submit(struct pg_lane *lane, struct pg_job *job);
 
 /* Sends what is queued now, not at the end of the round. */
 void pg_lane_dispatch(struct pg_lane *lane);
-
-/* True when the job was still queued and now is not; it will not be called. */
-bool pg_lane_withdraw(struct pg_lane *lane, struct pg_job *job);
 
 /* More connections are up and free than jobs are queued: a job submitted now runs at once. */
 bool pg_lane_has_idle(const struct pg_lane *lane);

@@ -221,6 +221,8 @@ static void worker_stop(struct worker *w)
     push_spool_stop(w);
     wake_stop(w);
     ack_pipe_stop(w);
+    segment_packer_free(w->packer);
+    segment_unpacker_free(w->unpacker);
     slot_release(&w->slot);
 }
 

@@ -1,4 +1,4 @@
-/* Jobs of a lane: parameters and results, errors, deadlines, withdrawal, order, notifications. */
+/* Jobs of a lane: parameters and results, errors, deadlines, freeing, order, notifications. */
 #include "lane_fixture.h"
 
 static const struct pg_statement echo = {
@@ -166,7 +166,7 @@ static void deadlines(void **state)
     pg_lane_free(lane);
 }
 
-static void withdrawal(void **state)
+static void freeing(void **state)
 {
     (void)state;
     struct probe running = probe_of(&nap), a = probe_of(&one), b = probe_of(&one);
@@ -177,12 +177,8 @@ static void withdrawal(void **state)
     submit(&a);
     submit(&b);
     assert_int_equal(pg_lane_queued(lane), 2);
-    assert_false(pg_lane_withdraw(lane, &running.job));
-    assert_true(pg_lane_withdraw(lane, &a.job));
-    assert_false(pg_lane_withdraw(lane, &a.job));
-    assert_int_equal(pg_lane_queued(lane), 1);
     pg_lane_free(lane);
-    assert_int_equal(a.dones, 0);
+    assert_int_equal(a.status, PG_NOT_SENT);
     assert_int_equal(b.status, PG_NOT_SENT);
     assert_int_equal(running.status, PG_UNKNOWN);
     sleepers_end();
@@ -333,7 +329,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_type),   cmocka_unit_test(server_errors),
-        cmocka_unit_test(deadlines),    cmocka_unit_test(withdrawal),
+        cmocka_unit_test(deadlines),    cmocka_unit_test(freeing),
         cmocka_unit_test(idle_owner),   cmocka_unit_test(notifications),
         cmocka_unit_test(thousands),    cmocka_unit_test(large_parameters),
         cmocka_unit_test(plan_changed),
