@@ -1,5 +1,5 @@
 /* One event for many partitions, under one transaction id: looking for repeats stays linear.
- * objects: worker/push/push_item worker/core/name keeper/spool_batch */
+ * objects: worker/push/push_group keeper/spool_batch */
 #include "keeper/spool_batch.h"
 #include "worker/push/push.h"
 
