@@ -11,6 +11,7 @@ enum {
     FUSE_GATHER_MIN = 4,
     FUSE_GATHER_MAX = 32,
     FUSE_GATHER_MAX_US = 10000,
+    FUSE_SHARED_STATEMENTS = 4,
 };
 
 static void fuse_overlap(struct loop_timer *timer)
@@ -62,12 +63,21 @@ void fuse_ended(struct fuse *f)
     loop_task_queue(f->w->loop, f->task);
 }
 
+void fuse_shared(struct fuse *f)
+{
+    f->shared = FUSE_SHARED_STATEMENTS;
+}
+
 void fuse_gather(struct fuse *f, enum fuse_kind kind, size_t requests)
 {
     size_t faded = (f->usual < FUSE_GATHER_MAX ? f->usual : FUSE_GATHER_MAX) * 7 / 8;
     f->usual = requests > faded ? requests : faded;
-    if (!turn_alternates(f->w->shm, kind, &f->w->slot) || f->usual < FUSE_GATHER_MIN ||
-        requests > FUSE_GATHER_MAX)
+    if (turn_alternates(f->w->shm, kind, &f->w->slot))
+        fuse_shared(f);
+    if (f->shared == 0)
+        return;
+    f->shared--;
+    if (f->usual < FUSE_GATHER_MIN || requests > FUSE_GATHER_MAX)
         return;
     uint64_t now = clock_mono_us(), wait = 2 * (now - f->fired_at_us);
     f->gather_until_us = now + (wait < FUSE_GATHER_MAX_US ? wait : FUSE_GATHER_MAX_US);

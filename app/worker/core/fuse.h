@@ -16,6 +16,7 @@ struct fuse {
     uint64_t fired_at_ms, fired_at_us;
     /* See fuse_gather(). */
     uint64_t gather_until_us;
+    unsigned shared; /* statements for which the load still counts as shared */
     size_t usual;    /* the largest recent statement, in requests */
     size_t expected; /* arrivals that end the wait */
 };
@@ -37,6 +38,8 @@ enum fuse_kind { FUSE_PUSH, FUSE_CLAIM };
  * of requests has arrived, at most twice as long as this one took. A lone worker, a light load and
  * a large batch never wait. */
 void fuse_gather(struct fuse *f, enum fuse_kind kind, size_t requests);
+/* Somebody else commits a part of the same load. fuse_gather() notices workers of this host. */
+void fuse_shared(struct fuse *f);
 void fuse_arrived(struct fuse *f, size_t requests);
 
 #endif

@@ -253,6 +253,7 @@ void push_segment_again(struct worker *w, struct push_segment *s)
 void push_fusion_contested(struct worker *w)
 {
     w->push->contested_until_ms = loop_now_ms(w->loop) + CONTESTED_MS;
+    fuse_shared(&w->push->fuse);
 }
 
 static bool push_segment_is_known(struct worker *w, struct push_segment *s)
