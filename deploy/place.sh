@@ -160,16 +160,15 @@ stop_begin() {
 }
 
 stop_end() {
-    local name=$1 tenths=$(($2 * 10)) pids
+    local name=$1 until=$((SECONDS + $2)) pids
     while pids=$(processes_of "$RUN/log/$name.log") && [ -n "$pids" ]; do
-        if [ "$tenths" -le 0 ]; then
+        if [ $SECONDS -gt $until ]; then
             echo "$name did not stop within $2 s: killing it" >&2
             # shellcheck disable=SC2086
             kill -KILL $pids 2>/dev/null || true
-            tenths=20
+            until=$((SECONDS + 2))
         fi
-        sleep 0.1
-        tenths=$((tenths - 1))
+        sleep 0.02
     done
     as_user rm -f "$RUN/pid/$name.supervisor" "$RUN/pid/$name.pid"
 }
