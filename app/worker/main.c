@@ -6,6 +6,7 @@
 #include "pg/session.h"
 #include "worker/ack/ack.h"
 #include "worker/core/gate.h"
+#include "worker/core/memory.h"
 #include "worker/core/observe.h"
 #include "worker/core/queue_list.h"
 #include "worker/core/wake.h"
@@ -112,6 +113,7 @@ static void worker_heartbeat(struct loop_timer *timer)
     ack_pipe_check(w);
     pop_watch_keeper(w);
     storage_look(w);
+    memory_trim(w);
     loop_timer_set(w->loop, timer, loop_now_ms(w->loop) + SLOT_HEARTBEAT_MS);
 }
 
