@@ -4,6 +4,7 @@
 #include "ctl/ctl.h"
 #include "ctl/instance.h"
 #include "ctl/mint.h"
+#include "ctl/remote/remote.h"
 #include "ctl/tenant.h"
 
 #include <stdio.h>
@@ -56,6 +57,31 @@ static int config_command(const struct settings *settings, int argc, char **argv
 }
 
 static const struct command commands[] = {
+    {"queues", "[--search TEXT] [--sort name|pending] [--limit N] [--offset N]",
+     "List the queues with their backlog.", remote_command},
+    {"lag", "[QUEUE] [--group GROUP] [--watch] [--interval SECONDS]",
+     "Show how far each consumer group is behind, largest backlog first.\n"
+     "Takes --search, --sort, --limit and --offset as queues does.",
+     remote_command},
+    {"why", "QUEUE [--group GROUP] [--partition NAME] [--limit N] [--offset N]",
+     "Explain why messages are not moving, show the blocking ones, and suggest a remedy.",
+     remote_command},
+    {"push", "QUEUE [FILE] [--partition NAME] [--items] [--id-prefix TEXT] [--from-line N]",
+     "Push JSON Lines from FILE or stdin. Each line is a payload, or with --items a push item.\n"
+     "--id-prefix makes ids from line numbers, so that a repeated run is deduplicated.",
+     remote_command},
+    {"tail", "QUEUE [--partition NAME] [-n|--lines N] [-f|--follow]",
+     "Show the last N messages (10), and optionally new ones. Takes no lease.", remote_command},
+    {"seek", "QUEUE --group GROUP --to start|end|TIME [--partition NAME] [--dry-run] [--yes]",
+     "Move a consumer group, to skip messages or to receive them again.", remote_command},
+    {"unsubscribe", "QUEUE --group GROUP [--dry-run] [--yes]",
+     "Remove a consumer group from a queue. Pops without a group are __QUEUE_MODE__.",
+     remote_command},
+    {"dlq", "list|reasons [QUEUE] | replay|purge|add QUEUE [--dry-run] [--yes]",
+     "List, count by reason, replay or delete dead letters, or add a group's next message.\n"
+     "Filters: --group, --partition, --reason, --from TIME, --to TIME; --limit, --offset.\n"
+     "Every consumer group of the queue receives a replayed message again.",
+     remote_command},
     {"status", "[--json]", "Show processes, counters, the ack registry and the database.",
      status_command},
     {"doctor", "[--older-than SECONDS]",
@@ -93,6 +119,11 @@ static const struct command commands[] = {
      shm_remove_command},
 };
 
+static const char remote_options[] =
+    "  --url URL  --token TOKEN  --tenant UUID  --cacert FILE  --json\n"
+    "The first four default to QUEENCTL_URL, QUEENCTL_TOKEN, QUEENCTL_TENANT and "
+    "QUEENCTL_CACERT.\n";
+
 enum { COMMAND_COUNT = sizeof commands / sizeof *commands };
 
 static void command_help(FILE *out, const char *lead, const struct command *command)
@@ -114,9 +145,12 @@ static void general_help(FILE *out)
                 out);
     for (size_t i = 0; i < COMMAND_COUNT; i++)
         command_help(out, "  ", &commands[i]);
+    (void)fprintf(out, "\nThe commands from queues to dlq work over HTTP and take:\n%s",
+                  remote_options);
     (void)fputs("\nCommands that work on the local instance must run as the instance's user.\n\n"
                 "Exit codes: 0 done; 1 failed, the reason is on stderr; 2 wrong usage;\n"
-                "3 (status) shown, but the database cannot be reached.\n",
+                "3 the broker is unavailable, or (status) the database cannot be reached;\n"
+                "4 not authorised; 5 no such queue, partition or group.\n",
                 out);
 }
 
@@ -124,11 +158,14 @@ static int command_run(const struct command *command, int argc, char **argv)
 {
     struct settings settings;
     struct err err;
-    if (argc == 2 && strcmp(argv[1], "--help") == 0) {
+    bool remote = command->run == remote_command;
+    if ((argc == 2 || remote) && strcmp(argv[argc - 1], "--help") == 0) {
         command_help(stdout, "usage: queenctl ", command);
+        if (remote)
+            (void)printf("\nCommon options:\n%s", remote_options);
         return CTL_OK;
     }
-    if (command->run != exec_command &&
+    if (command->run != exec_command && !remote &&
         (!settings_load(&settings, &err) || !instance_become_owner(&settings, &err) ||
          !logger_set_level(settings.log_level, &err))) {
         logger_error("settings", "%s", err.text);

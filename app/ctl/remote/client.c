@@ -1,0 +1,233 @@
+/* Requests over libcurl, and the exit code of each failure. */
+#include "ctl/remote/client.h"
+
+#include "base/settings_file.h"
+#include "base/version.h"
+#include "ctl/ctl.h"
+#include "ctl/remote/terminal.h"
+
+#include <stdarg.h>
+
+enum { CONNECT_TIMEOUT_S = 10, REQUEST_TIMEOUT_S = 300, ANSWER_MAX_BYTES = 1 << 30 };
+
+static size_t client_receive(const char *bytes, size_t size, size_t count, void *context)
+{
+    struct client *client = context;
+    if (client->received.n > ANSWER_MAX_BYTES)
+        return 0;
+    buf_put(&client->received, bytes, size * count);
+    return size * count;
+}
+
+/* Shows each distinct Queen-Warning once. */
+static size_t client_receive_header(const char *line, size_t size, size_t count, void *context)
+{
+    const struct slice name = SLICE_LITERAL("Queen-Warning:");
+    struct client *client = context;
+    size_t length = size * count;
+    if (length > name.n && strncasecmp(line, name.p, name.n) == 0) {
+        const char *text =
+            arena_cstr(&client->arena, slice_trim((struct slice){line + name.n, length - name.n}));
+        if (!json_object_object_get_ex(client->warnings, text, NULL))
+            terminal_note("queenctl: warning: %s", text);
+        json_tree_add(client->warnings, text, NULL);
+    }
+    return length;
+}
+
+static const char *client_setting(const struct options *options, enum option_id id,
+                                  const char *variable)
+{
+    return options->value[id] != NULL ? options->value[id] : settings_env(variable);
+}
+
+static void client_local_url(struct buf *url)
+{
+    struct err err;
+    if (!settings_file_apply(&err))
+        terminal_note("queenctl: warning: %s; name the broker with --url", err.text);
+    const char *host = settings_env("QUEEN_BIND"), *port = settings_env("QUEEN_PORT");
+    if (host == NULL || strcmp(host, "0.0.0.0") == 0)
+        host = "127.0.0.1";
+    bool bare_ipv6 = *host != '[' && strchr(host, ':') != NULL;
+    buf_printf(url, bare_ipv6 ? "%s://[%s]:%s" : "%s://%s:%s",
+               settings_env("QUEEN_TLS_CERTIFICATE") != NULL ? "https" : "http", host,
+               port != NULL ? port : "6632");
+}
+
+/* Adds nothing for a NULL value. */
+static bool client_add_header(struct client *client, const char *start, const char *value)
+{
+    if (value == NULL)
+        return true;
+    if (strpbrk(value, "\r\n") != NULL)
+        return terminal_error("the token and the tenant must not contain a line break");
+    struct buf line = {0};
+    buf_printf(&line, "%s %s%c", start, value, '\0');
+    client->headers = curl_slist_append(client->headers, line.p);
+    buf_free(&line);
+    return client->headers != NULL || terminal_error("out of memory");
+}
+
+bool client_open(struct client *client, const struct options *options)
+{
+    *client = (struct client){
+        .curl = curl_easy_init(), .warnings = json_tree_new(), .exit_code = CTL_FAILED};
+    if (client->curl == NULL)
+        return terminal_error("cannot initialise libcurl");
+    const char *url = client_setting(options, OPT_URL, "QUEENCTL_URL");
+    if (url == NULL)
+        client_local_url(&client->base);
+    else if (strncasecmp(url, "http://", 7) == 0 || strncasecmp(url, "https://", 8) == 0)
+        buf_put(&client->base, url, strlen(url) - (url[strlen(url) - 1] == '/'));
+    else
+        return terminal_error("the URL must start with http:// or https://");
+    if (!client_add_header(client, "Content-Type:", "application/json") ||
+        !client_add_header(client, "Authorization: Bearer",
+                           client_setting(options, OPT_TOKEN, "QUEENCTL_TOKEN")) ||
+        !client_add_header(
+            client, "X-Queen-Tenant:", client_setting(options, OPT_TENANT, "QUEENCTL_TENANT")))
+        return false;
+    const char *authorities = client_setting(options, OPT_CACERT, "QUEENCTL_CACERT");
+    if (authorities != NULL)
+        curl_easy_setopt(client->curl, CURLOPT_CAINFO, authorities);
+    curl_easy_setopt(client->curl, CURLOPT_HTTPHEADER, client->headers);
+    curl_easy_setopt(client->curl, CURLOPT_USERAGENT, "queenctl/" QUEEN_VERSION);
+    curl_easy_setopt(client->curl, CURLOPT_PATH_AS_IS, 1L); /* ".." is a valid name */
+    curl_easy_setopt(client->curl, CURLOPT_CONNECTTIMEOUT, (long)CONNECT_TIMEOUT_S);
+    curl_easy_setopt(client->curl, CURLOPT_TIMEOUT, (long)REQUEST_TIMEOUT_S);
+    curl_easy_setopt(client->curl, CURLOPT_WRITEFUNCTION, client_receive);
+    curl_easy_setopt(client->curl, CURLOPT_WRITEDATA, client);
+    curl_easy_setopt(client->curl, CURLOPT_HEADERFUNCTION, client_receive_header);
+    curl_easy_setopt(client->curl, CURLOPT_HEADERDATA, client);
+    return true;
+}
+
+void client_close(struct client *client)
+{
+    curl_easy_cleanup(client->curl);
+    curl_slist_free_all(client->headers);
+    json_object_put(client->warnings);
+    buf_free(&client->base);
+    buf_free(&client->target);
+    buf_free(&client->received);
+    arena_free(&client->arena);
+}
+
+static void client_put_encoded(struct client *client, const char *text)
+{
+    char *encoded = curl_easy_escape(client->curl, text, 0);
+    if (encoded == NULL)
+        die("out of memory");
+    buf_put_slice(&client->target, slice_of(encoded));
+    curl_free(encoded);
+}
+
+void client_path(struct client *client, const char *pattern, ...)
+{
+    va_list names;
+    va_start(names, pattern);
+    buf_clear(&client->target);
+    buf_put_slice(&client->target, buf_slice(&client->base));
+    BUF_PUT_LITERAL(&client->target, "/api/v1/");
+    for (; *pattern != '\0'; pattern++) {
+        if (*pattern == ':')
+            client_put_encoded(client, va_arg(names, const char *));
+        else
+            buf_putc(&client->target, *pattern);
+    }
+    va_end(names);
+}
+
+void client_parameter(struct client *client, const char *name, const char *value)
+{
+    if (value == NULL)
+        return;
+    bool first = memchr(client->target.p, '?', client->target.n) == NULL;
+    buf_printf(&client->target, "%c%s=", first ? '?' : '&', name);
+    client_put_encoded(client, value);
+}
+
+void client_filters(struct client *client, const struct options *options)
+{
+    for (enum option_id id = 0; id < OPT_COUNT; id++)
+        if (options_parameter(id) != NULL)
+            client_parameter(client, options_parameter(id), options->value[id]);
+}
+
+static int client_exit_code(long status)
+{
+    if (status == 401 || status == 403)
+        return CTL_DENIED;
+    if (status == 404)
+        return CTL_NOT_FOUND;
+    return status == 0 || status == 429 || (status >= 502 && status <= 504) ? CTL_DEGRADED
+                                                                            : CTL_FAILED;
+}
+
+static bool client_read_answer(struct client *client)
+{
+    if (!json_validate(arena_copy(&client->arena, buf_slice(&client->received)), &client->answer,
+                       &client->error)) {
+        client->answer = (struct json_value){0};
+        return err_set(&client->error, "the answer is not JSON (HTTP %ld); check --url",
+                       client->status);
+    }
+    if (client->status / 100 == 2)
+        return true;
+    bool explained = json_present(answer_get(client->answer, "error"));
+    return err_set(
+        &client->error, "%s (HTTP %ld)%s",
+        explained ? answer_text(&client->arena, client->answer, "error") : "the request failed",
+        client->status,
+        client->status == 401 ? "; give a valid token with --token or QUEENCTL_TOKEN" : "");
+}
+
+bool client_send(struct client *client, const char *method, struct slice body)
+{
+    CURL *curl = client->curl;
+    curl_easy_setopt(curl, CURLOPT_URL, arena_cstr(&client->arena, buf_slice(&client->target)));
+    curl_easy_setopt(curl, CURLOPT_HTTPGET, 1L); /* forgets the previous body */
+    if (body.n > 0) {
+        curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)body.n);
+        curl_easy_setopt(curl, CURLOPT_POSTFIELDS, body.p);
+    }
+    curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, method);
+    buf_clear(&client->received);
+    client->answer = (struct json_value){0};
+    client->status = 0;
+
+    CURLcode result = curl_easy_perform(curl);
+    long request_bytes = 0;
+    curl_easy_getinfo(curl, CURLINFO_REQUEST_SIZE, &request_bytes);
+    client->sent = request_bytes > 0;
+    if (result == CURLE_OK)
+        curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &client->status);
+    client->exit_code = client_exit_code(client->status);
+    if (result != CURLE_OK)
+        return err_set(&client->error, "%.*s: %s", SLICE_ARGS(client->base),
+                       curl_easy_strerror(result));
+    return client_read_answer(client);
+}
+
+bool client_call(struct client *client, const char *method, struct json_object *body)
+{
+    struct buf text = {0};
+    if (body != NULL)
+        json_tree_write(&text, body);
+    bool done = client_send(client, method, buf_slice(&text));
+    buf_free(&text);
+    return done || terminal_error("%s", client->error.text);
+}
+
+bool client_not_found(struct client *client, const char *kind, const char *name)
+{
+    client->exit_code = CTL_NOT_FOUND;
+    return terminal_error("%s %s not found", kind, name);
+}
+
+bool client_require_queue(struct client *client, const char *queue)
+{
+    client_path(client, "resources/queues/:/depth?limit=1", queue);
+    return client_call(client, "GET", NULL);
+}

@@ -1,0 +1,51 @@
+/* A blocking HTTP client for the broker's API: set the path, add parameters, call. */
+#ifndef CTL_REMOTE_CLIENT_H
+#define CTL_REMOTE_CLIENT_H
+
+#include "ctl/remote/answer.h"
+#include "ctl/remote/options.h"
+#include "wire/json_tree.h"
+
+#include <curl/curl.h>
+
+struct client {
+    struct arena arena;       /* holds the answers; a command that loops frees it in each round */
+    struct json_value answer; /* of the last request */
+    long status;              /* its HTTP status; 0 if no answer came */
+    bool sent;                /* it may have reached the broker */
+    struct err error;         /* why it failed */
+    int exit_code;            /* to use if the command fails now */
+
+    /* Private. */
+    CURL *curl;
+    struct curl_slist *headers;
+    struct buf base, target, received;
+    struct json_object *warnings; /* those already shown, as keys */
+};
+
+/* Prints the reason on failure. Call client_close() either way. */
+MUST_CHECK bool client_open(struct client *client, const struct options *options);
+void client_close(struct client *client);
+
+/* Starts a request to a path below /api/v1/. Each ':' is replaced by the next argument, encoded. */
+void client_path(struct client *client, const char *pattern, ...);
+
+/* Adds a query parameter unless the value is NULL. The last value of a name counts. */
+void client_parameter(struct client *client, const char *name, const char *value);
+
+/* Adds the options that correspond to API parameters. */
+void client_filters(struct client *client, const struct options *options);
+
+/* Sends the request. True for a 2xx answer in JSON; otherwise client->error says why. */
+MUST_CHECK bool client_send(struct client *client, const char *method, struct slice body);
+
+/* The same, but prints the error. Releases `body`, which may be NULL. */
+MUST_CHECK bool client_call(struct client *client, const char *method, struct json_object *body);
+
+/* Reports that something does not exist, and returns false. */
+bool client_not_found(struct client *client, const char *kind, const char *name);
+
+/* Fails unless the queue exists. Filters on a misspelled name would look like an empty result. */
+MUST_CHECK bool client_require_queue(struct client *client, const char *queue);
+
+#endif

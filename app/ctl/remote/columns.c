@@ -1,0 +1,70 @@
+/* Tables: one pass measures the cells, a second prints them. */
+#include "ctl/remote/columns.h"
+
+#include "ctl/remote/answer.h"
+#include "ctl/remote/terminal.h"
+
+enum { MAX_COLUMNS = 8, SHORT_WIDTH = 60, GAP = 2 };
+
+/* Replaces `out` by the cell and returns its width. A NULL row gives the title. */
+static int columns_cell(const struct column *column, const struct json_value *row, struct buf *out)
+{
+    struct arena arena = {0};
+    const char *text;
+    if (row == NULL)
+        text = column->title;
+    else if (column->kind == COLUMN_JSON)
+        text = answer_compact(&arena, answer_get(*row, column->path));
+    else if (column->kind == COLUMN_SECONDS)
+        text = answer_duration(&arena, *row, column->path);
+    else
+        text = answer_text(&arena, *row, column->path);
+    buf_clear(out);
+    size_t width =
+        terminal_escape(out, slice_of(text), column->kind == COLUMN_NAME ? 0 : SHORT_WIDTH);
+    arena_free(&arena);
+    return (int)width;
+}
+
+static void columns_measure(const struct column *columns, const struct json_value *row, int *widths)
+{
+    struct buf cell = {0};
+    for (size_t i = 0; i < MAX_COLUMNS && columns[i].title != NULL; i++) {
+        int width = columns_cell(&columns[i], row, &cell);
+        if (width > widths[i])
+            widths[i] = width;
+    }
+    buf_free(&cell);
+}
+
+static void columns_print_row(const struct column *columns, const struct json_value *row,
+                              const int *widths)
+{
+    struct buf line = {0}, cell = {0};
+    int spaces = 0; /* due before the next cell, so that no line ends in spaces */
+    for (size_t i = 0; i < MAX_COLUMNS && columns[i].title != NULL; i++) {
+        int padding = widths[i] - columns_cell(&columns[i], row, &cell);
+        bool right = columns[i].kind == COLUMN_NUMBER || columns[i].kind == COLUMN_SECONDS;
+        buf_printf(&line, "%*s", spaces + (right ? padding : 0), "");
+        buf_put_slice(&line, buf_slice(&cell));
+        spaces = GAP + (right ? 0 : padding);
+    }
+    terminal_print("%.*s", (int)line.n, line.p);
+    buf_free(&line);
+    buf_free(&cell);
+}
+
+long long columns_print(const struct column *columns, struct json_iter rows)
+{
+    int widths[MAX_COLUMNS] = {0};
+    long long count = 0;
+    struct json_value row;
+    columns_measure(columns, NULL, widths);
+    for (struct json_iter it = rows; json_next(&it, &row); count++)
+        columns_measure(columns, &row, widths);
+    if (count > 0)
+        columns_print_row(columns, NULL, widths);
+    while (json_next(&rows, &row))
+        columns_print_row(columns, &row, widths);
+    return count;
+}

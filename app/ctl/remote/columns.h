@@ -1,0 +1,24 @@
+/* Prints an array of JSON objects as an aligned table. */
+#ifndef CTL_REMOTE_COLUMNS_H
+#define CTL_REMOTE_COLUMNS_H
+
+#include "wire/json.h"
+
+enum column_kind {
+    COLUMN_NAME,
+    COLUMN_PROSE, /* shortened if long */
+    COLUMN_JSON,  /* shortened if long */
+    COLUMN_NUMBER,
+    COLUMN_SECONDS,
+};
+
+struct column {
+    const char *title; /* NULL ends the list */
+    const char *path;  /* as for answer_get() */
+    enum column_kind kind;
+};
+
+/* Returns the number of rows. Prints nothing if there is none. */
+long long columns_print(const struct column *columns, struct json_iter rows);
+
+#endif

@@ -1,0 +1,20 @@
+/* One function per HTTP command. Each prints the reason before it returns false. */
+#ifndef CTL_REMOTE_COMMANDS_H
+#define CTL_REMOTE_COMMANDS_H
+
+#include "ctl/remote/client.h"
+
+MUST_CHECK bool command_queues(struct client *client, const struct options *options);
+MUST_CHECK bool command_lag(struct client *client, const struct options *options);
+MUST_CHECK bool command_why(struct client *client, const struct options *options);
+MUST_CHECK bool command_push(struct client *client, const struct options *options);
+MUST_CHECK bool command_tail(struct client *client, const struct options *options);
+MUST_CHECK bool command_seek(struct client *client, const struct options *options);
+MUST_CHECK bool command_unsubscribe(struct client *client, const struct options *options);
+MUST_CHECK bool command_dlq_list(struct client *client, const struct options *options);
+MUST_CHECK bool command_dlq_reasons(struct client *client, const struct options *options);
+MUST_CHECK bool command_dlq_replay(struct client *client, const struct options *options);
+MUST_CHECK bool command_dlq_purge(struct client *client, const struct options *options);
+MUST_CHECK bool command_dlq_add(struct client *client, const struct options *options);
+
+#endif

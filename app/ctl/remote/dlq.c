@@ -1,0 +1,135 @@
+/* The commands that change dead letters: dlq replay, purge and add. */
+#include "ctl/remote/commands.h"
+#include "ctl/remote/terminal.h"
+
+enum { REPLAY_STEP = 1000 };
+
+/* Replays up to `limit` dead letters that failed no later than `to`. Limit 0 is a dry run. */
+static bool replay_call(struct client *client, const struct options *options, const char *to,
+                        long long limit)
+{
+    static const enum option_id filters[] = {OPT_GROUP, OPT_PARTITION, OPT_REASON, OPT_FROM};
+    struct json_object *body = json_tree_new();
+    json_tree_add_text(body, "queue", options->queue);
+    for (size_t i = 0; i < sizeof filters / sizeof *filters; i++)
+        json_tree_add_text(body, options_parameter(filters[i]), options->value[filters[i]]);
+    json_tree_add_text(body, "to", to);
+    if (limit == 0)
+        json_tree_add_bool(body, "dryRun", true);
+    else
+        json_tree_add_int(body, "limit", limit < REPLAY_STEP ? limit : REPLAY_STEP);
+    client_path(client, "dlq/replay");
+    return client_call(client, "POST", body);
+}
+
+/* Continues from the dry run in client->answer. Its time excludes messages that fail again. */
+static bool replay_steps(struct client *client, const struct options *options, long long wanted,
+                         long long *replayed)
+{
+    const char *to = answer_text(&client->arena, client->answer, "to");
+    while (*replayed < wanted && answer_int(client->answer, "remaining") > 0) {
+        if (!replay_call(client, options, to, wanted - *replayed))
+            return terminal_error("stopped after %lld of %lld; it is safe to run again", *replayed,
+                                  wanted);
+        *replayed += answer_int(client->answer, "replayed");
+        terminal_progress("Replayed %lld of %lld", *replayed, wanted);
+    }
+    return true;
+}
+
+bool command_dlq_replay(struct client *client, const struct options *options)
+{
+    if (!replay_call(client, options, options->value[OPT_TO], 0))
+        return false;
+    struct json_value plan = client->answer;
+    long long matching = answer_int(plan, "remaining"), unreadable = answer_int(plan, "unreadable");
+    long long limit = options_number(options, OPT_LIMIT, matching), replayed = 0;
+    long long wanted = limit < matching ? limit : matching;
+    terminal_note("Dead letters to replay: %lld.", wanted);
+    if (unreadable > 0)
+        terminal_note("Dead letters that stay because they have no payload: %lld.", unreadable);
+    if (wanted > 0)
+        terminal_note("%s Groups: %s", answer_text(&client->arena, plan, "note"),
+                      answer_text(&client->arena, plan, "groups"));
+    bool dry_run = options->value[OPT_DRY_RUN];
+    if (!dry_run && wanted > 0 &&
+        !(terminal_confirm(options->value[OPT_YES]) &&
+          replay_steps(client, options, wanted, &replayed)))
+        return false;
+    long long remaining = answer_int(client->answer, "remaining");
+    if (options->value[OPT_JSON])
+        terminal_print("{\"replayed\":%lld,\"remaining\":%lld,\"unreadable\":%lld}", replayed,
+                       remaining, unreadable);
+    else if (!dry_run)
+        terminal_print("Replayed %lld, %lld remaining.", replayed, remaining);
+    return true;
+}
+
+/* Deletes what the listing in client->answer counted, and nothing that failed since. */
+static bool purge_counted(struct client *client, const struct options *options)
+{
+    struct json_value newest = answer_first(client->answer, "messages");
+    client_path(client, "dlq?queue=:", options->queue);
+    client_filters(client, options);
+    client_parameter(client, "to", answer_text(&client->arena, newest, "failedAt"));
+    terminal_progress("Deleting...");
+    return client_call(client, "DELETE", NULL);
+}
+
+bool command_dlq_purge(struct client *client, const struct options *options)
+{
+    /* A broker without this route would ignore the filters of a purge. */
+    client_path(client, "dlq/reasons?limit=1&queue=:", options->queue);
+    if (!client_call(client, "GET", NULL) || !client_require_queue(client, options->queue))
+        return false;
+    client_path(client, "dlq?count=true&limit=1&queue=:", options->queue);
+    client_filters(client, options);
+    if (!client_call(client, "GET", NULL))
+        return false;
+    long long matching = answer_int(client->answer, "total");
+    terminal_note("Dead letters to delete permanently: %lld.", matching);
+    bool dry_run = options->value[OPT_DRY_RUN];
+    if (!dry_run && matching > 0 &&
+        !(terminal_confirm(options->value[OPT_YES]) && purge_counted(client, options)))
+        return false;
+    long long deleted = answer_int(client->answer, "deleted");
+    if (options->value[OPT_JSON])
+        terminal_print("{\"matched\":%lld,\"deleted\":%lld}", matching, deleted);
+    else if (!dry_run)
+        terminal_print("Deleted %lld.", deleted);
+    return true;
+}
+
+static bool add_call(struct client *client, const struct options *options, struct json_value cursor)
+{
+    struct json_object *body = json_tree_new();
+    json_tree_add_text(body, "consumerGroup", options->value[OPT_GROUP]);
+    json_tree_add_text(body, "error", options->value[OPT_REASON]);
+    client_path(client, "messages/:/:/dlq", answer_text(&client->arena, cursor, "partitionId"),
+                answer_text(&client->arena, cursor, "head.transactionId"));
+    return client_call(client, "POST", body);
+}
+
+bool command_dlq_add(struct client *client, const struct options *options)
+{
+    const char *group = options->value[OPT_GROUP], *partition = options->value[OPT_PARTITION];
+    client_path(client, "resources/queues/:/why?consumerGroup=:&partition=:", options->queue, group,
+                partition);
+    if (!client_call(client, "GET", NULL))
+        return false;
+    struct json_value cursor = answer_first(client->answer, "partitions");
+    if (!json_present(answer_get(cursor, "head.transactionId")))
+        return client_not_found(client, "the group's next message in partition", partition);
+    terminal_note("Message to dead-letter for %s: offset %lld, transaction %s.", group,
+                  answer_int(cursor, "head.offset"),
+                  answer_text(&client->arena, cursor, "head.transactionId"));
+    bool dry_run = options->value[OPT_DRY_RUN];
+    if (!dry_run &&
+        !(terminal_confirm(options->value[OPT_YES]) && add_call(client, options, cursor)))
+        return false;
+    if (options->value[OPT_JSON])
+        answer_print(dry_run ? cursor : client->answer);
+    else if (!dry_run)
+        terminal_print("Moved it to the dead letters.");
+    return true;
+}

@@ -1,0 +1,117 @@
+/* The commands that print one page of a listing: queues, lag, dlq list and dlq reasons. */
+#include "ctl/ctl.h"
+#include "ctl/remote/columns.h"
+#include "ctl/remote/commands.h"
+#include "ctl/remote/terminal.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+enum { WATCH_INTERVAL_S = 2 };
+
+struct listing {
+    const char *path;   /* with the default parameters */
+    const char *member; /* the answer's array */
+    const char *noun;
+    const struct column *columns;
+};
+
+static const struct column queue_columns[] = {
+    {"QUEUE", "name", COLUMN_NAME},
+    {"PARTITIONS", "partitions", COLUMN_NUMBER},
+    {"STORED", "messages.total", COLUMN_NUMBER},
+    {"PENDING", "messages.pending", COLUMN_NUMBER},
+    {"LEASED", "messages.processing", COLUMN_NUMBER},
+    {"DEAD", "messages.deadLetter", COLUMN_NUMBER},
+    {"OLDEST", "oldestSeconds", COLUMN_SECONDS},
+    {0},
+};
+
+static const struct column lag_columns[] = {
+    {"QUEUE", "queueName", COLUMN_NAME},
+    {"GROUP", "name", COLUMN_NAME},
+    {"PENDING", "totalLag", COLUMN_NUMBER},
+    {"OLDEST", "maxTimeLag", COLUMN_SECONDS},
+    {"PARTITIONS BEHIND", "partitionsWithLag", COLUMN_NUMBER},
+    {0},
+};
+
+static const struct column letter_columns[] = {
+    {"FAILED", "failedAt", COLUMN_NAME},
+    {"QUEUE", "queue", COLUMN_NAME},
+    {"PARTITION", "partition", COLUMN_NAME},
+    {"GROUP", "consumerGroup", COLUMN_NAME},
+    {"ERROR", "errorMessage", COLUMN_PROSE},
+    {"PAYLOAD", "data", COLUMN_JSON},
+    {0},
+};
+
+static const struct column reason_columns[] = {
+    {"COUNT", "count", COLUMN_NUMBER},
+    {"QUEUE", "queue", COLUMN_NAME},
+    {"LAST FAILED", "lastFailedAt", COLUMN_NAME},
+    {"REASON", "reason", COLUMN_NAME},
+    {0},
+};
+
+static bool listing_show(struct client *client, const struct options *options,
+                         const struct listing *listing)
+{
+    client_path(client, listing->path);
+    client_parameter(client, "queue", options->queue);
+    client_filters(client, options);
+    if (!client_call(client, "GET", NULL))
+        return false;
+    struct json_value page = client->answer;
+    long long total = answer_int(page, "total");
+    if (total == 0 && options->queue != NULL && !client_require_queue(client, options->queue))
+        return false;
+    if (options->value[OPT_JSON]) {
+        answer_print(page);
+        return true;
+    }
+    if (options->value[OPT_WATCH])
+        (void)fputs(isatty(STDOUT_FILENO) ? "\033[H\033[2J" : "\n", stdout);
+    long long shown = columns_print(listing->columns, answer_each(page, listing->member));
+    if (total == 0)
+        terminal_note("No %s.", listing->noun);
+    else if (shown < total)
+        terminal_note("Showing %lld of %lld %s; see --limit and --offset.", shown, total,
+                      listing->noun);
+    return true;
+}
+
+bool command_queues(struct client *client, const struct options *options)
+{
+    const struct listing queues = {"resources/queues?count=true&limit=100", "queues", "queues",
+                                   queue_columns};
+    return listing_show(client, options, &queues);
+}
+
+bool command_lag(struct client *client, const struct options *options)
+{
+    const struct listing groups = {"consumer-groups?count=true&limit=100&sort=pending", "groups",
+                                   "consumer groups", lag_columns};
+    bool ok = listing_show(client, options, &groups);
+    while (ok && options->value[OPT_WATCH]) {
+        if (!terminal_flush())
+            return false;
+        arena_free(&client->arena);
+        sleep((unsigned)options_number(options, OPT_INTERVAL, WATCH_INTERVAL_S));
+        ok = listing_show(client, options, &groups) || client->exit_code == CTL_DEGRADED;
+    }
+    return ok;
+}
+
+bool command_dlq_list(struct client *client, const struct options *options)
+{
+    const struct listing letters = {"dlq?count=true", "messages", "dead letters", letter_columns};
+    return listing_show(client, options, &letters);
+}
+
+bool command_dlq_reasons(struct client *client, const struct options *options)
+{
+    const struct listing reasons = {"dlq/reasons", "reasons", "dead-letter reasons",
+                                    reason_columns};
+    return listing_show(client, options, &reasons);
+}

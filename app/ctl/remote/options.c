@@ -1,0 +1,116 @@
+/* The table of options, and their validation. */
+#include "ctl/remote/options.h"
+
+#include "ctl/remote/terminal.h"
+#include "wire/utf8.h"
+
+#include <getopt.h>
+#include <stdlib.h>
+
+enum {
+    COMMON_OPTIONS = OPT(URL) | OPT(TOKEN) | OPT(TENANT) | OPT(CACERT) | OPT(JSON),
+    LONG_ONLY = 256, /* getopt's code for an option without a letter is this plus its id */
+};
+
+static const struct {
+    const char *name, *parameter;
+    int64_t min, max; /* max > 0 marks a number */
+    bool flag;
+    int letter;
+} known[OPT_COUNT] = {
+    [OPT_URL] = {.name = "url"},
+    [OPT_TOKEN] = {.name = "token"},
+    [OPT_TENANT] = {.name = "tenant"},
+    [OPT_CACERT] = {.name = "cacert"},
+    [OPT_JSON] = {"json", .flag = true},
+    [OPT_GROUP] = {"group", "consumerGroup", .letter = 'g'},
+    [OPT_PARTITION] = {"partition", "partition", .letter = 'p'},
+    [OPT_REASON] = {"reason", .parameter = "reason"},
+    [OPT_FROM] = {"from", .parameter = "from"},
+    [OPT_TO] = {"to", .parameter = "to"},
+    [OPT_SEARCH] = {"search", .parameter = "search"},
+    [OPT_SORT] = {"sort", .parameter = "sort"},
+    [OPT_LIMIT] = {"limit", "limit", .min = 1, .max = INT32_MAX},
+    [OPT_OFFSET] = {"offset", "offset", .max = INT32_MAX},
+    [OPT_WATCH] = {"watch", .flag = true},
+    [OPT_INTERVAL] = {"interval", .min = 1, .max = 3600},
+    [OPT_FOLLOW] = {"follow", .flag = true, .letter = 'f'},
+    [OPT_LINES] = {"lines", .max = 10000, .letter = 'n'},
+    [OPT_ITEMS] = {"items", .flag = true},
+    [OPT_ID_PREFIX] = {.name = "id-prefix"},
+    [OPT_FROM_LINE] = {"from-line", .min = 1, .max = INT32_MAX},
+    [OPT_DRY_RUN] = {"dry-run", .flag = true},
+    [OPT_YES] = {"yes", .flag = true, .letter = 'y'},
+};
+
+static bool options_check_value(int id, const char *value)
+{
+    /* An unset shell variable must not turn a filter into "everything". */
+    if (*value == '\0')
+        return terminal_error("--%s is empty", known[id].name);
+    if (id != OPT_CACERT && !utf8_valid(slice_of(value)))
+        return terminal_error("--%s is not valid UTF-8", known[id].name);
+    if (id == OPT_SORT && strcmp(value, "name") != 0 && strcmp(value, "pending") != 0)
+        return terminal_error("--sort must be name or pending");
+    char *end;
+    long long number = strtoll(value, &end, 10);
+    if (known[id].max > 0 && (*end != '\0' || number < known[id].min || number > known[id].max))
+        return terminal_error("--%s must be a whole number from %lld to %lld", known[id].name,
+                              (long long)known[id].min, (long long)known[id].max);
+    return true;
+}
+
+static bool options_read(int argc, char **argv, struct options *out)
+{
+    struct option table[OPT_COUNT + 1] = {0};
+    for (int id = 0; id < OPT_COUNT; id++)
+        table[id] =
+            (struct option){known[id].name, known[id].flag ? no_argument : required_argument, NULL,
+                            known[id].letter != 0 ? known[id].letter : LONG_ONLY + id};
+    for (int code; (code = getopt_long(argc, argv, "fg:n:p:y", table, NULL)) != -1;) {
+        int id = 0;
+        while (id < OPT_COUNT && table[id].val != code)
+            id++;
+        if (id == OPT_COUNT)
+            return false; /* getopt has printed the reason */
+        if (out->value[id] != NULL)
+            return terminal_error("--%s is given twice", known[id].name);
+        if (!known[id].flag && !options_check_value(id, optarg))
+            return false;
+        out->value[id] = known[id].flag ? "" : optarg;
+    }
+    return true;
+}
+
+bool options_parse(const struct syntax *syntax, int argc, char **argv, struct options *out)
+{
+    *out = (struct options){0};
+    if (!options_read(argc, argv, out))
+        return false;
+    for (int id = 0; id < OPT_COUNT; id++) {
+        if (out->value[id] == NULL && (syntax->required & 1U << id))
+            return terminal_error("--%s is required", known[id].name);
+        if (out->value[id] != NULL &&
+            !((COMMON_OPTIONS | syntax->optional | syntax->required) & 1U << id))
+            return terminal_error("%s does not take --%s", argv[0], known[id].name);
+    }
+    int count = argc - optind;
+    if (count > syntax->max_arguments)
+        return terminal_error("unexpected argument %s", argv[optind + syntax->max_arguments]);
+    if (count < syntax->min_arguments || (count > 0 && *argv[optind] == '\0'))
+        return terminal_error("a queue name is required");
+    out->queue = count > 0 ? argv[optind] : NULL;
+    out->file = count > 1 ? argv[optind + 1] : NULL;
+    return count == 0 || utf8_valid(slice_of(out->queue)) ||
+           terminal_error("the queue name is not valid UTF-8");
+}
+
+int64_t options_number(const struct options *options, enum option_id id, int64_t fallback)
+{
+    return options->value[id] != NULL ? strtoll(options->value[id], NULL, 10) : fallback;
+}
+
+const char *options_parameter(enum option_id id)
+{
+    return known[id].parameter;
+}

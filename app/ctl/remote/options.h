@@ -1,0 +1,58 @@
+/* The command line of the HTTP commands. */
+#ifndef CTL_REMOTE_OPTIONS_H
+#define CTL_REMOTE_OPTIONS_H
+
+#include "base/err.h"
+
+#include <stdint.h>
+
+enum option_id {
+    OPT_URL,
+    OPT_TOKEN,
+    OPT_TENANT,
+    OPT_CACERT,
+    OPT_JSON,
+    OPT_GROUP,
+    OPT_PARTITION,
+    OPT_REASON,
+    OPT_FROM,
+    OPT_TO,
+    OPT_SEARCH,
+    OPT_SORT,
+    OPT_LIMIT,
+    OPT_OFFSET,
+    OPT_WATCH,
+    OPT_INTERVAL,
+    OPT_FOLLOW,
+    OPT_LINES,
+    OPT_ITEMS,
+    OPT_ID_PREFIX,
+    OPT_FROM_LINE,
+    OPT_DRY_RUN,
+    OPT_YES,
+    OPT_COUNT,
+};
+
+/* An option as a member of a set. */
+#define OPT(name) (1U << OPT_##name)
+
+struct options {
+    const char *value[OPT_COUNT]; /* NULL if not given; "" for a flag */
+    const char *queue, *file;     /* the first and second argument, or NULL */
+};
+
+struct syntax {
+    int min_arguments, max_arguments;
+    unsigned optional, required; /* sets of options, besides those that every command takes */
+};
+
+/* Prints the reason on failure. */
+MUST_CHECK bool options_parse(const struct syntax *syntax, int argc, char **argv,
+                              struct options *out);
+
+int64_t options_number(const struct options *options, enum option_id id, int64_t fallback);
+
+/* The API parameter that the option is passed on as, or NULL. */
+const char *options_parameter(enum option_id id);
+
+#endif

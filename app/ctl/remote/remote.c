@@ -1,0 +1,66 @@
+/* The syntax of each HTTP command, and the setup that they share. */
+#include "ctl/remote/remote.h"
+
+#include "ctl/ctl.h"
+#include "ctl/remote/commands.h"
+#include "ctl/remote/terminal.h"
+
+#include <locale.h>
+
+enum {
+    PAGE = OPT(LIMIT) | OPT(OFFSET),
+    LISTING = PAGE | OPT(SEARCH) | OPT(SORT),
+    CURSOR = OPT(GROUP) | OPT(PARTITION),
+    LETTERS = CURSOR | OPT(REASON) | OPT(FROM) | OPT(TO),
+    CHANGE = OPT(DRY_RUN) | OPT(YES),
+};
+
+static const struct remote {
+    const char *name, *action; /* action is the second word, or NULL */
+    bool (*run)(struct client *client, const struct options *options);
+    struct syntax syntax;
+} remotes[] = {
+    {"queues", NULL, command_queues, {0, 0, LISTING, 0}},
+    {"lag", NULL, command_lag, {0, 1, LISTING | OPT(GROUP) | OPT(WATCH) | OPT(INTERVAL), 0}},
+    {"why", NULL, command_why, {1, 1, CURSOR | PAGE, 0}},
+    {"push",
+     NULL,
+     command_push,
+     {1, 2, OPT(PARTITION) | OPT(ITEMS) | OPT(ID_PREFIX) | OPT(FROM_LINE), 0}},
+    {"tail", NULL, command_tail, {1, 1, OPT(PARTITION) | OPT(LINES) | OPT(FOLLOW), 0}},
+    {"seek", NULL, command_seek, {1, 1, OPT(PARTITION) | CHANGE, OPT(GROUP) | OPT(TO)}},
+    {"unsubscribe", NULL, command_unsubscribe, {1, 1, CHANGE, OPT(GROUP)}},
+    {"dlq", "list", command_dlq_list, {0, 1, LETTERS | PAGE, 0}},
+    {"dlq", "reasons", command_dlq_reasons, {0, 1, LETTERS | PAGE, 0}},
+    {"dlq", "replay", command_dlq_replay, {1, 1, LETTERS | CHANGE | OPT(LIMIT), 0}},
+    {"dlq", "purge", command_dlq_purge, {1, 1, LETTERS | CHANGE, 0}},
+    {"dlq", "add", command_dlq_add, {1, 1, CHANGE | OPT(REASON), CURSOR}},
+};
+
+static int remote_run(const struct remote *remote, int argc, char **argv)
+{
+    struct options options;
+    struct client client;
+    (void)setlocale(LC_CTYPE, "C.UTF-8"); /* for the widths of characters */
+    if (!options_parse(&remote->syntax, argc, argv, &options))
+        return CTL_USAGE;
+    bool done =
+        client_open(&client, &options) && remote->run(&client, &options) && terminal_flush();
+    int code = done ? CTL_OK : client.exit_code;
+    client_close(&client);
+    return code;
+}
+
+int remote_command(const struct settings *settings, int argc, char **argv)
+{
+    (void)settings;
+    for (size_t i = 0; i < sizeof remotes / sizeof *remotes; i++) {
+        if (strcmp(argv[0], remotes[i].name) != 0)
+            continue;
+        if (remotes[i].action == NULL)
+            return remote_run(&remotes[i], argc, argv);
+        if (argc > 1 && strcmp(argv[1], remotes[i].action) == 0)
+            return remote_run(&remotes[i], argc - 1, argv + 1);
+    }
+    return CTL_USAGE;
+}
