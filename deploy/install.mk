@@ -19,7 +19,7 @@ install_text = sed -e 's|/usr/\([a-z]*\)/queen|$(PREFIX)/\1/queen|g; s|/etc/quee
     install -D -m $(or $3,644) /dev/stdin "$2"
 
 # Further files get a target of their own and are added here.
-INSTALL_PARTS := install-programs install-nginx install-systemd install-settings install-docs install-monitoring
+INSTALL_PARTS := install-programs install-nginx install-systemd install-settings install-docs install-help install-monitoring
 .PHONY: install $(INSTALL_PARTS)
 install: $(INSTALL_PARTS)
 	$(Q)if [ -z "$(DESTDIR)" ] && [ "$$(id -u)" -eq 0 ]; then \
@@ -53,6 +53,10 @@ install-settings:
 
 install-monitoring:
 	$(Q)install -D -m 644 -t "$(TO_SHARE)/monitoring" deploy/monitoring/*
+
+install-help:
+	$(Q)install -D -m 644 -t "$(DESTDIR)$(PREFIX)/share/man/man1" docs/queenctl.1
+	$(Q)install -D -m 644 deploy/queenctl.bash "$(DESTDIR)$(PREFIX)/share/bash-completion/completions/queenctl"
 
 install-docs:
 	$(Q)install -D -m 644 -t "$(TO_DOC)" docs/*.md

@@ -57,6 +57,19 @@ describe('an installed Queen', { timeout: 300000 }, () => {
         }
     });
 
+    it("queenctl's man page and completion cover its commands and options", async () => {
+        const complete = async (...words) => (await run('bash', ['-c',
+            'source "$0"; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _queenctl "$1" "${@: -1}" "${@: -2:1}"; echo -n "${COMPREPLY[@]}"',
+            `${prefix}/share/bash-completion/completions/queenctl`, `${prefix}/bin/queenctl`, ...words])).split(' ');
+        assert.deepEqual(await complete('w'), ['why']);
+        assert.deepEqual(await complete('dlq', 're'), ['reasons', 'replay']);
+        assert.deepEqual(await complete('lag', '--w'), ['--watch']);
+        const page = fs.readFileSync(`${prefix}/share/man/man1/queenctl.1`, 'utf8').replaceAll('\\-', '-');
+        const help = await run(`${prefix}/bin/queenctl`, ['--help']);
+        const expected = [...help.match(/--[a-z-]+/g), ...help.match(/(?<=^ {2})[a-z][a-z-]*/gm).map((name) => `\\fB${name}\\fR`)];
+        assert.deepEqual(expected.filter((word) => !page.includes(word)), []);
+    });
+
     it('systemd accepts the units, and rates the exposure of each below 3', async (t) => {
         const verified = spawnSync('systemd-analyze', ['verify', ...fs.readdirSync(units).map((name) => `${units}/${name}`)], { encoding: 'utf8' });
         assert.equal(verified.status, 0, verified.stderr);
