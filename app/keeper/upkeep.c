@@ -9,7 +9,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-enum { UPKEEP_TASKS = 8 };
+enum { UPKEEP_TASKS = 9 };
 
 struct upkeep_task {
     struct upkeep *owner;
@@ -133,6 +133,12 @@ struct upkeep *upkeep_new(struct keeper *keeper)
                                                   .sql = "select queen.metrics_purge_v1($1, $2)"},
                                     .arguments = {(int32_t)s->metrics_retention_days, 1000},
                                     .interval_ms = 60000});
+    upkeep_add(u,
+               (struct upkeep_task){.what = "idle ephemeral queues deleted",
+                                    .statement = {.name = "ephemeral_sweep",
+                                                  .sql = "select queen.ephemeral_sweep_v1($1, $2)"},
+                                    .arguments = {20, (int32_t)s->ephemeral_idle_s},
+                                    .interval_ms = 2000});
     if (s->partition_cleanup)
         upkeep_add(u, (struct upkeep_task){
                           .what = "empty partitions deleted",

@@ -3,6 +3,7 @@
 
 #include "wire/timestamp.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 static bool starts_with(struct slice text, struct slice prefix)
@@ -190,6 +191,29 @@ bool json_field_int(struct json_value v, const char *name, int64_t *out, struct 
     return !json_present(v) || json_int64(unquote_number(v), out) ||
            err_set(err, "%s must be a whole number, such as 60 or \"60\", found %.*s", name,
                    INPUT_QUOTE(v.raw));
+}
+
+bool json_field_range(struct json_value v, const char *name, int64_t low, int64_t high,
+                      int64_t *out, struct err *err)
+{
+    if (!json_field_int(v, name, out, err))
+        return false;
+    return !json_present(v) || (*out >= low && *out <= high) ||
+           err_set(err, "%s must be from %" PRId64 " to %" PRId64 ", found %" PRId64, name, low,
+                   high, *out);
+}
+
+bool json_field_list(struct json_value v, const char *name, size_t max, size_t *count,
+                     struct err *err)
+{
+    struct json_value element;
+    *count = 0;
+    if (v.type != JSON_ARRAY)
+        return err_set(err, "%s must be an array", name);
+    for (struct json_iter it = json_iterate(v); json_next(&it, &element);)
+        ++*count;
+    return *count <= max ||
+           err_set(err, "%s has %zu elements, the limit is %zu", name, *count, max);
 }
 
 bool json_field_time(struct json_value v, const char *name, struct arena *arena, struct slice *out,

@@ -38,6 +38,10 @@ MUST_CHECK bool json_field_next_pick(struct json_iter *it, const struct json_fie
 MUST_CHECK bool json_field_peek(struct json_value object, const struct json_field *fields,
                                 size_t count, struct err *err);
 
+/* Counts the elements of a required array, which may have at most `max`. */
+MUST_CHECK bool json_field_list(struct json_value v, const char *name, size_t max, size_t *count,
+                                struct err *err);
+
 /* The readers below leave *out unchanged when the value is absent or null. Errors name the field.
  */
 
@@ -54,6 +58,10 @@ MUST_CHECK bool json_field_bool(struct json_value v, const char *name, bool *out
 /* A whole number, quoted or not. */
 MUST_CHECK bool json_field_int(struct json_value v, const char *name, int64_t *out,
                                struct err *err);
+
+/* A whole number from low to high. */
+MUST_CHECK bool json_field_range(struct json_value v, const char *name, int64_t low, int64_t high,
+                                 int64_t *out, struct err *err);
 
 /* A time as a string or number; see timestamp_normalize(). */
 MUST_CHECK bool json_field_time(struct json_value v, const char *name, struct arena *arena,

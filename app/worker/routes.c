@@ -15,7 +15,10 @@
 #include "worker/core/cors.h"
 #include "worker/core/gate.h"
 #include "worker/core/tenancy.h"
+#include "worker/ephemeral/ephemeral.h"
+#include "worker/fetch/fetch.h"
 #include "worker/kv/kv.h"
+#include "worker/kv/locks.h"
 #include "worker/messages/dlq.h"
 #include "worker/messages/messages.h"
 #include "worker/messages/traces.h"
@@ -98,10 +101,23 @@ static const struct route routes[] = {
     {"DELETE", "api/v1/kv/:/*", ACCESS_READ_WRITE, kv_handle_delete, BY_TENANT},
     {"GET", "api/v1/resources/kv/namespaces", ACCESS_READ, kv_handle_namespaces, BY_TENANT},
     {"POST", "api/v1/resources/kv/list", ACCESS_READ, kv_handle_list, BY_TENANT},
+    {"POST", "api/v1/locks", ACCESS_READ_WRITE, locks_handle, BY_TENANT},
     {"POST", "api/v1/timers", ACCESS_WRITE, timers_handle_batch, BY_QUEUE},
     {"GET", "api/v1/timers/:", ACCESS_READ, timers_handle_list, BY_QUEUE},
     {"GET", "api/v1/timers/:/*", ACCESS_READ, timers_handle_get, BY_QUEUE},
     {"DELETE", "api/v1/timers/:/*", ACCESS_READ_WRITE, timers_handle_cancel, BY_QUEUE},
+    {"POST", "api/v1/fetch", ACCESS_READ, fetch_handle, BY_QUEUE},
+    {"POST", "api/v1/fetch/offsets", ACCESS_READ, fetch_handle_offsets, BY_QUEUE},
+    {"POST", "api/v1/partitions/changed", ACCESS_READ, fetch_handle_changed, BY_QUEUE},
+    {"POST", "api/v1/ephemeral/push", ACCESS_WRITE, ephemeral_handle_push, BY_QUEUE},
+    {"GET", "api/v1/ephemeral/pop", ACCESS_READ_WRITE, ephemeral_handle_pop,
+     BY_QUEUE | ROUTE_NO_HEAD},
+    {"POST", "api/v1/ephemeral/ack", ACCESS_READ_WRITE, ephemeral_handle_ack, BY_QUEUE},
+    {"POST", "api/v1/ephemeral/configure", ACCESS_READ_WRITE, ephemeral_handle_configure, BY_QUEUE},
+    {"POST", "api/v1/ephemeral/reset", ACCESS_READ_WRITE, ephemeral_handle_reset, BY_QUEUE},
+    {"DELETE", "api/v1/ephemeral/queue/:", ACCESS_READ_WRITE, ephemeral_handle_delete, BY_QUEUE},
+    {"GET", "api/v1/ephemeral/queues", ACCESS_READ, ephemeral_handle_list, BY_QUEUE},
+    {"GET", "api/v1/ephemeral/queues/:/depth", ACCESS_READ, ephemeral_handle_depth, BY_QUEUE},
     {"GET", "api/v1/system/maintenance", ACCESS_ADMIN, maintenance_handle_get, 0},
     {"POST", "api/v1/system/maintenance", ACCESS_ADMIN, maintenance_handle_set, 0},
     {"GET", "api/v1/system/maintenance/pop", ACCESS_ADMIN, maintenance_handle_pop_get, 0},
@@ -110,6 +126,8 @@ static const struct route routes[] = {
     {"POST", "api/v1/system/kv-timers", ACCESS_ADMIN, switches_handle_set, 0},
     {"POST", "streams/v1/queries", ACCESS_READ_WRITE, streams_handle_register, BY_QUEUE},
     {"POST", "streams/v1/state/get", ACCESS_READ, streams_handle_state_get, BY_QUEUE},
+    {"POST", "streams/v1/state/partitions", ACCESS_READ, streams_handle_state_partitions, BY_QUEUE},
+    {"POST", "streams/v1/claim", ACCESS_READ_WRITE, streams_handle_claim, BY_QUEUE},
     {"POST", "streams/v1/cycle", ACCESS_READ_WRITE, streams_handle_cycle, BY_QUEUE},
     {"GET", "health", ACCESS_PUBLIC, health_handle, NO_DATA},
     {"GET", "status", ACCESS_READ, status_handle, NO_DATA},

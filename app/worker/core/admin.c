@@ -79,6 +79,16 @@ static void admin_refused(struct admin_call *call, const struct pg_outcome *outc
     request_answer(call->r, 400, NULL, (struct slice){0}, &body);
 }
 
+void admin_call_fail(struct admin_call *call, const struct pg_outcome *outcome)
+{
+    if (call->pg.unsettled)
+        admin_no_answer(call->r);
+    else if (outcome->status != PG_REFUSED)
+        admin_unavailable(call->r, "timeout", "the database is not available");
+    else
+        admin_refused(call, outcome);
+}
+
 static void admin_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
@@ -93,12 +103,8 @@ static void admin_done(struct pg_job *job, const struct pg_outcome *outcome)
     }
     if (call->fail != NULL)
         call->fail(call, outcome);
-    else if (call->pg.unsettled)
-        admin_no_answer(call->r);
-    else if (outcome->status == PG_NOT_SENT)
-        admin_unavailable(call->r, "timeout", "the database is not available");
     else
-        admin_refused(call, outcome);
+        admin_call_fail(call, outcome);
 }
 
 void admin_call_start(struct admin_call *call)

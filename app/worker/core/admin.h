@@ -36,6 +36,9 @@ void admin_call_init(struct admin_call *call, struct worker *w, struct request *
  * failures are 500 and 503 with an {"error"} body. */
 void admin_call_start(struct admin_call *call);
 
+/* The common answer to a failure, for a fail() that only has to clean up. */
+void admin_call_fail(struct admin_call *call, const struct pg_outcome *outcome);
+
 /* From render(): another statement decides about the answer, with its own build and render; the
  * deadline stays. */
 void admin_call_next(struct admin_call *call, const struct pg_statement *statement,

@@ -23,3 +23,13 @@ int name_check(const char *field, struct slice name, struct err *err)
     }
     return 0;
 }
+
+bool name_check_printable(const char *field, struct slice name, size_t max_bytes, struct err *err)
+{
+    if (name.n == 0 || name.n > max_bytes)
+        return err_set(err, "%s must have 1 to %zu bytes, found %zu", field, max_bytes, name.n);
+    for (size_t i = 0; i < name.n; i++)
+        if ((unsigned char)name.p[i] < ' ')
+            return err_set(err, "%s must not contain a control character", field);
+    return name_check(field, name, err) == 0;
+}

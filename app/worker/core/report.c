@@ -12,6 +12,8 @@ static void report_build(struct pg_job *job, struct pg_params *params)
     for (int i = 0; i < job->statement->param_count; i++) {
         if (job->statement->types[i] == PG_TEXT)
             pg_param_text(params, call->text[text++]);
+        else if (job->statement->types[i] == PG_INT8)
+            pg_param_int8(params, call->number[number++]);
         else
             pg_param_int4(params, (int32_t)call->number[number++]);
     }

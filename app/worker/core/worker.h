@@ -16,6 +16,7 @@
 struct cipher;
 struct queue_list;
 struct gate;
+struct long_polls;
 struct push_fusion;
 struct push_spool;
 struct pop_engine;
@@ -41,6 +42,7 @@ struct worker {
     struct push_fusion *push;
     struct push_spool *spool;
     struct pop_engine *pop;
+    struct long_polls *long_polls;
     struct ack_pipe *ack;
     struct wake_out *wake;
     struct segment_packer *packer;
@@ -71,6 +73,10 @@ enum { NAME_MAX_BYTES = 512, TRANSACTION_ID_MAX_BYTES = 1024 };
 /* Checks a queue, partition or group name: 1 to 512 bytes, UTF-8, no NUL. Returns 0, or the HTTP
  * status (400, 413) with err naming the field, the limit and what was found. */
 MUST_CHECK int name_check(const char *field, struct slice name, struct err *err);
+
+/* The stricter rule of locks and ephemeral queues: at most max_bytes, and no control character. */
+MUST_CHECK bool name_check_printable(const char *field, struct slice name, size_t max_bytes,
+                                     struct err *err);
 
 /* Looks how full the file system of QUEEN_DATA_DIR is. */
 void storage_look(struct worker *w);

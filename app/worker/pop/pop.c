@@ -88,7 +88,7 @@ void pop_call_free(struct pop_call *call)
     if (call->wait) {
         pop_park_leave(call);
         w->pop->waiting--;
-        atomic_store(&w->slot.counters->pop_parked, w->pop->waiting);
+        atomic_fetch_sub(&w->slot.counters->pop_parked, 1);
     }
     free(call);
 }

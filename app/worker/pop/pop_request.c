@@ -214,7 +214,7 @@ static void pop_start(struct worker *w, struct request *r, bool wait, struct pop
     }
     /* Counted before the first claim looks: whoever commits work after that look sees the gauge. */
     w->pop->waiting++;
-    atomic_store(&w->slot.counters->pop_parked, w->pop->waiting);
+    atomic_fetch_add(&w->slot.counters->pop_parked, 1);
     pop_park_join(call);
     if (pop_park_known_empty(call))
         pop_park_call(call, false);

@@ -13,6 +13,8 @@ enum { STREAMS_KEY_BYTES = 2048 };
 
 void streams_handle_register(const struct route_call *c);
 void streams_handle_state_get(const struct route_call *c);
+void streams_handle_state_partitions(const struct route_call *c);
+void streams_handle_claim(const struct route_call *c);
 void streams_handle_cycle(const struct route_call *c);
 
 /* The key of a piece of state: a string without NUL, at most STREAMS_KEY_BYTES. */

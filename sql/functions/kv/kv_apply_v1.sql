@@ -87,7 +87,9 @@ begin
                                    || ',"value":' || coalesce(v_write.value, 'null') || '}';
             end if;
             v_results[v_index + 1] := v_head || ',"applied":' || v_write.applied
-                || ',"key":' || to_json(v_op ->> 'key')::text || ',"value":' || coalesce(v_write.value, 'null')
+                || ',"key":' || to_json(v_op ->> 'key')::text
+                || case when v_write.applied and v_op ->> 'op' = 'check' then ''
+                        else ',"value":' || coalesce(v_write.value, 'null') end
                 || ',"version":' || v_write.version || coalesce(',"reason":"' || v_write.reason || '"', '') || '}';
         end if;
     end loop;

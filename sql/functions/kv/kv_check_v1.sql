@@ -43,8 +43,8 @@ begin
         v_bad := case
             when v_op ?| array['tenant', 'tenantId', '_tenant'] then 'kv_tenant_not_an_input: the tenant is not an input'
             when v_name is null
-                 or v_name not in ('get', 'getMany', 'getPrefix', 'put', 'putIfAbsent', 'delete', 'incr')
-                then 'kv_unknown_op: get, getMany, getPrefix, put, putIfAbsent, delete or incr is needed'
+                 or v_name not in ('get', 'getMany', 'getPrefix', 'put', 'putIfAbsent', 'delete', 'incr', 'check')
+                then 'kv_unknown_op: get, getMany, getPrefix, put, putIfAbsent, delete, incr or check is needed'
             when v_name = 'getPrefix' and p_in_transaction
                 then 'kv_get_prefix_not_allowed_in_transaction: getPrefix is only on POST /api/v1/kv'
             when jsonb_typeof(v_op -> 'ns') is distinct from 'string' or v_op ->> 'ns' !~ '^[A-Za-z0-9._-]{1,64}$'
@@ -105,8 +105,9 @@ begin
                     then 'kv_bad_ttl: ttlSeconds must be a whole number from 1 to ' || c_max_ttl
             end;
         end if;
-        if v_bad is null and v_name in ('put', 'putIfAbsent', 'delete', 'incr') then
+        if v_bad is null and v_name in ('put', 'putIfAbsent', 'delete', 'incr', 'check') then
             v_bad := case
+                when v_name = 'check' and not v_op ? 'expect' then 'kv_bad_expect: check needs expect'
                 when jsonb_typeof(v_op -> 'required') not in ('boolean', 'null')
                     then 'kv_bad_request: required must be true or false'
                 when v_op ? 'expect'

@@ -1,4 +1,4 @@
--- kv_write_v1: decides and does one put, putIfAbsent, delete or incr.
+-- kv_write_v1: decides and does one put, putIfAbsent, delete, incr or check.
 --
 -- Parameters: p_op     the operation, checked by kv_check_v1
 --             p_value  the JSON to store (put, putIfAbsent)
@@ -55,11 +55,19 @@ begin
         end if;
 
         applied := reason is null;
-        if not applied or v_name = 'delete' then
+        if applied and v_name = 'check' and not v_there then
+            -- Other writers of the key wait for this row's index entry until the commit, although it is deleted.
+            insert into queen.kv (namespace, key, value, version, created_at, updated_at)
+            values (v_ns, v_key, 'null', 0, p_now, p_now)
+            on conflict do nothing;
+            continue when not found;
+            delete from queen.kv k where k.namespace = v_ns and k.key = v_key;
+        end if;
+        if not applied or v_name in ('delete', 'check') then
             perform queen.await_standby_v1();
             value := case when v_live then v_row.value end;
             version := case when v_live then v_row.version else 0 end;
-            if applied and v_live then
+            if applied and v_live and v_name = 'delete' then
                 delete from queen.kv k where k.namespace = v_ns and k.key = v_key;
             end if;
             return;

@@ -3,7 +3,7 @@
 -- Returns:    whether anything was deleted
 -- Algorithm:  the outbox and timers go first, because they would create a queue again. A step deletes one
 --             kind of data and at most one queue, so it keeps the lock order.
--- Tables:     outbox, log_timers, those of queue_delete_v1, kv, message_traces, stream_queries (delete)
+-- Tables:     outbox, log_timers, those of queue_delete_v1, kv, message_traces, stream_queries, ephemeral queues (delete)
 -- Locks:      the rows of that one kind
 create or replace function queen.tenant_delete_step_v1(p_tenant uuid)
 returns boolean
@@ -39,6 +39,10 @@ begin
     end if;
     if not found then
         delete from queen.stream_queries s where queen.name_tenant_v1(s.name) = c_tenant;
+    end if;
+    if not found then
+        perform queen.ephemeral_delete_v1(e.name)
+        from (select n.name from queen.ephemeral_names_v1() as n where queen.name_tenant_v1(n.name) = c_tenant limit 1) as e;
     end if;
     return found;
 end

@@ -1,6 +1,6 @@
 -- tenants_list_v1: every tenant that has data, and how much. Tenants are not registered anywhere.
 --
--- Tables:     queues, log_partitions, kv, log_timers, message_traces, stream_queries (read in full)
+-- Tables:     queues, log_partitions, kv, log_timers, message_traces, stream_queries, ephemeral queues (read in full)
 create or replace function queen.tenants_list_v1()
 returns table (tenant text, queues bigint, messages bigint, keys bigint, timers bigint, traces bigint, streams bigint)
 language sql stable
@@ -9,6 +9,8 @@ as $$
         select queen.name_tenant_v1(q.name), 'queue',
                (select sum(p.last_offset - p.log_start + 1) from queen.log_partitions p where p.queue_id = q.id)
         from queen.queues q
+        union all
+        select queen.name_tenant_v1(e.name), 'queue', 0 from queen.ephemeral_names_v1() as e
         union all
         select coalesce(substring(k.namespace from '^(.*)/'), queen.tenant_default_v1()), 'key', 0 from queen.kv k
         union all

@@ -12,6 +12,8 @@ const trace = (w) => ({ transactionId: 'held', partitionId: w.partitionId, data:
 const query = (w) => ({ name: w.queue, source_queue: w.queue, config_hash: w.mark });
 const state = (w) => ({ query_id: w.queryId, partition_id: w.partitionId });
 const cycle = (w) => ({ ...state(w), consumer_group: 'g', state_ops: [{ type: 'upsert', key: 'k', value: w.mark }] });
+const ephemeral = (w) => ({ queue: w.queue, partition: w.mark, messages: [{ payload: w.mark }] });
+const acquire = (w) => [{ op: 'acquire', name: 'lock', owner: w.mark, ttlSeconds: 900 }];
 const NEW_GROUP = 'consumerGroup=new&subscriptionMode=all';
 
 /* Sends requests with these headers. ok() also requires success and parses the body. */
@@ -42,6 +44,8 @@ export async function populate(who, { queue = 'shop.orders', kv = true } = {}) {
         w.ok('POST', '/streams/v1/cycle', cycle(w)),
         w.ok('POST', `${V1}/traces`, trace(w)),
         w.ok('POST', `${V1}/timers`, { operations: [timer(w, 't')] }),
+        w.ok('POST', `${V1}/ephemeral/push`, ephemeral(w)),
+        kv && w.ok('POST', `${V1}/locks`, acquire(w)),
         kv && w.ok('POST', `${V1}/kv`, [put(w), put(w, w.mark)]),
     ]);
     return w;
@@ -57,7 +61,7 @@ export const measure = (instance) => instance.psql(`
 /* What a populated caller sees of its data, without the figures that change by themselves. */
 export async function snapshot(w) {
     const pages = [`messages/${w.partitionId}/held`, `resources/queues/${w.queue}/depth`, `dlq?queue=${w.queue}`,
-        `traces/${w.partitionId}/held`, `timers/${w.queue}`, 'kv/ns/k'];
+        `traces/${w.partitionId}/held`, `timers/${w.queue}`, 'kv/ns/k', `ephemeral/queues/${w.queue}/depth`];
     return Promise.all([...pages.map((page) => w.ok('GET', `${V1}/${page}`)), w.ok('POST', '/streams/v1/state/get', state(w))]);
 }
 
@@ -117,6 +121,19 @@ export const byQueue = {
     'GET api/v1/timers/:': (w) => [[`${V1}/timers/${w.queue}`, w.mark]],
     'GET api/v1/timers/:/*': (w) => [[`${V1}/timers/${w.queue}/t`, w.mark], [`${V1}/timers/${w.queue}/none`, `"${w.queue}"`]],
     'DELETE api/v1/timers/:/*': (w) => [[`${V1}/timers/${w.queue}/t`, 'cancelled']],
+    'POST api/v1/fetch': (w) => [[`${V1}/fetch`, '"held"', { entries: [{ queue: w.queue, partition: w.mark, offset: 0 }] }]],
+    'POST api/v1/fetch/offsets': (w) => [[`${V1}/fetch/offsets`, '"offset":0', { entries: [{ queue: w.queue, partition: w.mark, timestamp: 0 }] }]],
+    'POST api/v1/partitions/changed': (w) => [[`${V1}/partitions/changed`, w.mark, { entries: [{ queue: w.queue }] }]],
+    'POST api/v1/ephemeral/push': (w) => [[`${V1}/ephemeral/push`, (r) => r.pushed === 1, ephemeral(w)]],
+    'GET api/v1/ephemeral/pop': (w) => [[`${V1}/ephemeral/pop?queue=${w.queue}&batch=50`, w.mark]],
+    'POST api/v1/ephemeral/ack': (w) => [[`${V1}/ephemeral/ack`, 'stale', { queue: w.queue, acks: [{ id: 'e:0:p:1' }] }]],
+    'POST api/v1/ephemeral/configure': (w) => [[`${V1}/ephemeral/configure`, 'declared', { queue: w.queue, options: { maxLength: 5 } }]],
+    'POST api/v1/ephemeral/reset': (w) => [[`${V1}/ephemeral/reset`, (r) => r.dropped === 1, { queue: w.queue }]],
+    'DELETE api/v1/ephemeral/queue/:': (w) => [[`${V1}/ephemeral/queue/${w.queue}`, (r) => r.deleted]],
+    'GET api/v1/ephemeral/queues': () => [[`${V1}/ephemeral/queues`, (r) => r.count === 1 && r.cellBytes === r.queues[0].bytes]],
+    'GET api/v1/ephemeral/queues/:/depth': (w) => [[`${V1}/ephemeral/queues/${w.queue}/depth`, w.mark]],
+    'POST streams/v1/state/partitions': (w) => [['/streams/v1/state/partitions', w.mark, { query_id: w.queryId }]],
+    'POST streams/v1/claim': (w) => [['/streams/v1/claim', 'busy', { query_id: w.queryId, consumer_group: 'g', partition_ids: [w.partitionId] }]],
     'POST streams/v1/queries': (w) => [['/streams/v1/queries', w.queryId, { ...query(w), config_hash: 'other', reset: true }]],
     'POST streams/v1/state/get': (w) => [['/streams/v1/state/get', w.mark, state(w)]],
     'POST streams/v1/cycle': (w) => [['/streams/v1/cycle', (r) => r.success,
@@ -133,10 +150,11 @@ export const byTenant = {
     'GET api/v1/traces/names': () => [[`${V1}/traces/names`, (r) => r.total === 2 && r.trace_names.every((n) => n.trace_count === 1)]],
     'POST api/v1/kv': (w) => [{ op: 'getMany', keys: ['k'] }, { op: 'getPrefix', prefix: 'k' }, { ...put(w), expect: 0, required: true }]
         .map((op) => [`${V1}/kv`, w.mark, [{ ns: 'ns', ...op }]]),
+    'POST api/v1/locks': (w) => [[`${V1}/locks`, (r) => r.results[0].already, acquire(w)]],
     'GET api/v1/kv/:/*': (w) => [[`${V1}/kv/ns/k`, w.mark]],
     'PUT api/v1/kv/:/*': () => [[`${V1}/kv/ns/k`, (r) => r.applied, { value: 1, forever: true }]],
     'DELETE api/v1/kv/:/*': () => [[`${V1}/kv/ns/k`, (r) => r.applied]],
-    'GET api/v1/resources/kv/namespaces': (w) => [[`${V1}/resources/kv/namespaces`, (r) => r.namespaces.map((n) => n.namespace).join() === `${w.mark},ns`]],
+    'GET api/v1/resources/kv/namespaces': (w) => [[`${V1}/resources/kv/namespaces`, (r) => r.namespaces.map((n) => n.namespace).join() === `${w.mark},ns,queen-locks`]],
     'POST api/v1/resources/kv/list': (w) => [[`${V1}/resources/kv/list`, w.mark, { namespace: 'ns' }]],
 };
 
@@ -164,7 +182,7 @@ export async function sendChanged(route, w, changes) {
     const answers = [];
     for (const [target, , body] of requests({ ...w, ...changes }).filter((request) => !own.includes(wire(request)))) {
         const { status, text } = await w.send(methodOf(route), target, body);
-        answers.push({ status, text: text.replace(/[0-9a-f]{8}-[0-9a-f-]{27}/g, 'ID') });
+        answers.push({ status, text: text.replace(/[0-9a-f]{8}-[0-9a-f-]{27}|"now_ms":\d+/g, 'ID') });
     }
     return answers;
 }

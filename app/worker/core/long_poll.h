@@ -1,0 +1,40 @@
+/* A statement that is run again until it finds something or its time is up: fetches and pops of
+ * ephemeral queues. Between runs the request holds no database connection. */
+#ifndef WORKER_LONG_POLL_H
+#define WORKER_LONG_POLL_H
+
+#include "worker/core/admin.h"
+
+/* Wake-ups can be lost, and an expiring lease sends none. */
+enum { LONG_POLL_FALLBACK_MS = 1000 };
+
+/* Embedded in a zeroed object of the request's arena, and set up with admin_call_init(). */
+struct long_poll {
+    struct admin_call call;
+    /* Returns the status of the answer in body, or 0 to wait on, which `last` forbids. */
+    int (*render)(struct long_poll *poll, const PGresult *result, struct buf *body);
+    /* Polls with the same key compete for the same messages, so only the oldest of them runs.
+     * 0 = competes with none. */
+    uint64_t key;
+    uint64_t partition; /* a hash: wake-ups for other partitions are ignored; 0 = any */
+    uint64_t gap_ms;    /* least time between two runs */
+    uint64_t again_ms;  /* render() may lower it: time until the next run without a wake-up */
+    bool last;          /* this run must answer */
+
+    /* Private. */
+    struct poll_line *line;
+    TAILQ_ENTRY(long_poll) link;
+    struct loop_timer timer;
+    uint64_t until_ms, ran_ms;
+    bool running, woken;
+};
+
+void long_polls_start(struct worker *w);
+
+/* queues: the hashes whose wake-ups (wake.h) make the statement run again. */
+void long_poll_run(struct long_poll *poll, int64_t wait_ms, const uint64_t *queues, size_t count);
+
+/* Takes hashes, or 0 for all. In a stopping worker the woken polls answer. */
+void long_polls_wake(struct worker *w, uint64_t queue, uint64_t partition);
+
+#endif

@@ -1,0 +1,262 @@
+/* POST /api/v1/fetch: messages from given offsets on. */
+#include "worker/fetch/fetch.h"
+
+#include "wire/json_write.h"
+#include "worker/core/long_poll.h"
+#include "worker/core/payload.h"
+
+#include <inttypes.h>
+
+enum {
+    FETCH_MAX_WAIT_MS = 30000,
+    FETCH_GAP_MS = 20, /* a push to any partition of the queue wakes the fetch */
+    FETCH_MAX_BYTES = 64 << 20,
+    ENTRY_DEFAULT_BYTES = 1 << 20,
+    ENTRY_MAX_BYTES = 8 << 20,
+    ENTRY_MAX_RECORDS = 10000,
+};
+
+static const struct pg_statement fetch_statement = {
+    .name = "fetch",
+    .sql = "select base_offset, created_at, blob, log_start, high, error"
+           " from queen.fetch_v1($1, $2, $3, $4, $5, $6)",
+    .param_count = 6,
+    .types = {PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_INT8, PG_INT4}};
+enum { ROW_BASE, ROW_CREATED_AT, ROW_BLOB, ROW_LOG_START, ROW_HIGH, ROW_ERROR };
+
+struct fetch_entry {
+    struct fetch_source source;
+    int64_t offset, max_bytes;
+};
+
+struct fetch {
+    struct long_poll poll;
+    struct fetch_entry *entries;
+    size_t count;
+    int64_t wait_ms, min_bytes, max_bytes;
+};
+
+/* An answer while it is being written. */
+struct fetch_answer {
+    const struct fetch *fetch;
+    const PGresult *result;
+    struct buf *body;
+    int row;
+    int64_t bytes;   /* of payloads */
+    int64_t records; /* of the current entry */
+    bool complete;   /* an entry has an error or met a limit, so waiting is pointless */
+    struct err err;
+};
+
+static void fetch_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct fetch *fetch = TABLE_OWNER(job, struct fetch, poll.call.pg.job);
+    pg_array_begin(params, PG_TEXT);
+    for (size_t i = 0; i < fetch->count; i++)
+        pg_array_bytes(params, fetch->entries[i].source.queue);
+    pg_array_end(params);
+    pg_array_begin(params, PG_TEXT);
+    for (size_t i = 0; i < fetch->count; i++)
+        pg_array_bytes(params, fetch->entries[i].source.partition);
+    pg_array_end(params);
+    pg_array_begin(params, PG_INT8);
+    for (size_t i = 0; i < fetch->count; i++)
+        pg_array_int8(params, fetch->entries[i].offset);
+    pg_array_end(params);
+    pg_array_begin(params, PG_INT8);
+    for (size_t i = 0; i < fetch->count; i++)
+        pg_array_int8(params, fetch->entries[i].max_bytes);
+    pg_array_end(params);
+    /* Segments also hold ids, headers and messages before the offset. */
+    int64_t budget = 4 * fetch->max_bytes + ENTRY_DEFAULT_BYTES;
+    pg_param_int8(params, budget < FETCH_MAX_BYTES ? budget : FETCH_MAX_BYTES);
+    pg_param_int4(params, ENTRY_MAX_RECORDS);
+}
+
+static bool answer_has_room(const struct fetch_answer *a)
+{
+    return a->bytes < a->fetch->max_bytes && a->records < ENTRY_MAX_RECORDS &&
+           a->body->n < FETCH_MAX_BYTES;
+}
+
+static bool answer_record(struct fetch_answer *a, const struct frame *frame, int64_t offset)
+{
+    struct buf *body = a->body;
+    struct payload payload;
+    payload_open(frame, &payload);
+    if (a->records++ > 0)
+        buf_putc(body, ',');
+    BUF_PUT_LITERAL(body, "{\"offset\":");
+    buf_put_int(body, offset);
+    BUF_PUT_LITERAL(body, ",\"transactionId\":");
+    json_write_string(body, frame->transaction_id);
+    BUF_PUT_LITERAL(body, ",\"payload\":");
+    size_t start = body->n;
+    if (!payload_write_json(a->fetch->poll.call.w, &payload, body, &a->err))
+        return err_prefix(&a->err, "offset %" PRId64, offset);
+    a->bytes += (int64_t)(body->n - start);
+    BUF_PUT_LITERAL(body, ",\"ts\":");
+    json_write_time(body, pg_get_time_us(a->result, a->row, ROW_CREATED_AT));
+    payload_write_optional(body, "headers", payload.attributes.headers);
+    payload_write_optional(body, "traceId", payload.attributes.trace_id);
+    payload_write_optional(body, "producerSub", payload.attributes.producer);
+    buf_putc(body, '}');
+    return true;
+}
+
+static bool answer_segment(struct fetch_answer *a, int64_t from)
+{
+    struct segment_iter it;
+    struct frame frame;
+    int64_t offset = pg_get_int8(a->result, a->row, ROW_BASE);
+    if (!segment_open(a->fetch->poll.call.w->unpacker, pg_get_bytes(a->result, a->row, ROW_BLOB),
+                      &it, &a->err))
+        return err_prefix(&a->err, "offset %" PRId64, offset);
+    for (; it.at < it.frames.n && answer_has_room(a); offset++) {
+        if (!segment_next(&it, &frame))
+            return err_set(&a->err, "offset %" PRId64 ": damaged frame", offset);
+        if (offset >= from && !answer_record(a, &frame, offset))
+            return false;
+    }
+    return true;
+}
+
+static bool answer_entry(struct fetch_answer *a, const struct fetch_entry *entry)
+{
+    struct buf *body = a->body;
+    BUF_PUT_LITERAL(body, "{\"queue\":");
+    json_write_string(body, scope_plain_name(entry->source.queue));
+    BUF_PUT_LITERAL(body, ",\"partition\":");
+    json_write_string(body, entry->source.partition);
+    BUF_PUT_LITERAL(body, ",\"records\":[");
+    for (a->records = 0; !pg_is_null(a->result, a->row, ROW_BLOB); a->row++)
+        if (answer_has_room(a) && !answer_segment(a, entry->offset))
+            return false;
+    int64_t high = pg_get_int8(a->result, a->row, ROW_HIGH);
+    bool failed = !pg_is_null(a->result, a->row, ROW_ERROR);
+    buf_printf(body, "],\"highWatermark\":%" PRId64 ",\"logStartOffset\":%" PRId64, high,
+               pg_get_int8(a->result, a->row, ROW_LOG_START));
+    if (failed) {
+        BUF_PUT_LITERAL(body, ",\"error\":");
+        json_write_string(body, pg_get_bytes(a->result, a->row, ROW_ERROR));
+    }
+    buf_putc(body, '}');
+    a->complete |= failed || entry->offset + a->records < high;
+    a->row++;
+    return true;
+}
+
+/* An unreadable message fails the call: a reader would move past a placeholder. */
+static int answer_unreadable(struct fetch_answer *a, size_t index)
+{
+    (void)err_prefix(&a->err, "fetch decode failed: entry %zu", index);
+    buf_clear(a->body);
+    BUF_PUT_LITERAL(a->body, "{\"error\":");
+    json_write_string(a->body, slice_of(a->err.text));
+    buf_putc(a->body, '}');
+    return 500;
+}
+
+static int fetch_render(struct long_poll *poll, const PGresult *result, struct buf *body)
+{
+    const struct fetch *fetch = TABLE_OWNER(poll, struct fetch, poll);
+    struct fetch_answer a = {.fetch = fetch, .result = result, .body = body};
+    BUF_PUT_LITERAL(body, "{\"entries\":[");
+    for (size_t i = 0; i < fetch->count; i++) {
+        if (i > 0)
+            buf_putc(body, ',');
+        if (!answer_entry(&a, &fetch->entries[i]))
+            return answer_unreadable(&a, i);
+    }
+    BUF_PUT_LITERAL(body, "]}");
+    return poll->last || a.complete || a.bytes >= fetch->min_bytes ? 200 : 0;
+}
+
+int fetch_read_source(struct request *r, struct json_value queue, struct json_value partition,
+                      struct fetch_source *out, struct err *err)
+{
+    *out = (struct fetch_source){0};
+    if (partition.type == JSON_NUMBER)
+        out->partition = partition.raw;
+    else if (!json_field_text(partition, "partition", request_arena(r), &out->partition, err))
+        return 400;
+    if (out->partition.n == 0)
+        out->partition = SLICE_LITERAL("Default");
+    if (!json_field_text(queue, "queue", request_arena(r), &out->queue, err))
+        return 400;
+    int status = scope_queue(scope_of(r), "queue", &out->queue, err);
+    return status != 0 ? status : name_check("partition", out->partition, err);
+}
+
+static int entry_read(struct request *r, struct json_iter *it, struct fetch_entry *entry,
+                      struct err *err)
+{
+    struct json_value queue, partition, offset, max_bytes;
+    const struct json_field fields[] = {{"queue", &queue},
+                                        {"partition", &partition},
+                                        {"offset", &offset},
+                                        {"maxBytes", &max_bytes}};
+    *entry = (struct fetch_entry){.offset = -1, .max_bytes = ENTRY_DEFAULT_BYTES};
+    if (!json_field_next_pick(it, JSON_FIELDS(fields), err) ||
+        !json_field_int(offset, "offset", &entry->offset, err) ||
+        !json_field_int(max_bytes, "maxBytes", &entry->max_bytes, err))
+        return 400;
+    if (entry->offset < 0) {
+        (void)err_set(
+            err,
+            "missing or negative offset; logStartOffset and highWatermark give the valid range");
+        return 400;
+    }
+    entry->max_bytes = input_clamp("maxBytes", entry->max_bytes, 1, ENTRY_MAX_BYTES);
+    return fetch_read_source(r, queue, partition, &entry->source, err);
+}
+
+static bool fetch_read_body(struct fetch *fetch, struct slice body, struct json_value *entries,
+                            struct err *err)
+{
+    struct json_value wait, min_bytes, max_bytes;
+    const struct json_field fields[] = {{"entries", entries},
+                                        {"maxWaitMs", &wait},
+                                        {"minBytes", &min_bytes},
+                                        {"maxBytes", &max_bytes}};
+    fetch->min_bytes = 1;
+    fetch->max_bytes = FETCH_MAX_BYTES;
+    if (!json_field_body(body, JSON_FIELDS(fields), err) ||
+        !json_field_list(*entries, "entries", FETCH_MAX_ENTRIES, &fetch->count, err) ||
+        !json_field_int(wait, "maxWaitMs", &fetch->wait_ms, err) ||
+        !json_field_int(min_bytes, "minBytes", &fetch->min_bytes, err) ||
+        !json_field_int(max_bytes, "maxBytes", &fetch->max_bytes, err))
+        return false;
+    fetch->wait_ms = input_clamp("maxWaitMs", fetch->wait_ms, 0, FETCH_MAX_WAIT_MS);
+    fetch->max_bytes = input_clamp("maxBytes", fetch->max_bytes, 1, FETCH_MAX_BYTES);
+    fetch->min_bytes = input_clamp("minBytes", fetch->min_bytes, 0, fetch->max_bytes);
+    return true;
+}
+
+void fetch_handle(const struct route_call *c)
+{
+    struct fetch *fetch = arena_zarray(request_arena(c->r), 1, sizeof *fetch);
+    uint64_t queues[FETCH_MAX_ENTRIES];
+    struct json_value entries;
+    struct err err;
+    if (!fetch_read_body(fetch, request_body(c->r), &entries, &err)) {
+        request_answer_error(c->r, 400, "bad body: %s", err.text);
+        return;
+    }
+    fetch->entries = arena_zarray(request_arena(c->r), fetch->count, sizeof *fetch->entries);
+    struct json_iter it = json_iterate(entries);
+    for (size_t i = 0; i < fetch->count; i++) {
+        int status = entry_read(c->r, &it, &fetch->entries[i], &err);
+        if (status != 0) {
+            request_answer_error(c->r, status, "entry %zu: %s", i, err.text);
+            return;
+        }
+        queues[i] = table_hash(fetch->entries[i].source.queue, (struct slice){0});
+    }
+    admin_call_init(&fetch->poll.call, c->w, c->r, c->w->report_lane, &fetch_statement,
+                    fetch_build);
+    fetch->poll.call.pg.reads = true;
+    fetch->poll.render = fetch_render;
+    fetch->poll.gap_ms = FETCH_GAP_MS;
+    long_poll_run(&fetch->poll, fetch->count > 0 ? fetch->wait_ms : 0, queues, fetch->count);
+}

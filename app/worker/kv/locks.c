@@ -1,0 +1,178 @@
+/* POST /api/v1/locks: validates the operations, which queen.locks_call_v1 decides. */
+#include "worker/kv/locks.h"
+
+#include "wire/json_field.h"
+#include "wire/json_write.h"
+#include "worker/core/refusal.h"
+#include "worker/core/report.h"
+
+#include <inttypes.h>
+
+enum { LOCKS_MAX_OPS = 64, LOCKS_MAX_PERMITS = 4096, LOCK_MAX_LIMIT = 1024, LOCK_NAME_BYTES = 256 };
+#define LOCK_MAX_TTL_S INT64_C(3155760000) /* a hundred years, as for any key */
+
+static const struct pg_statement locks_statement = {.name = "locks_call",
+                                                    .sql = "select queen.locks_call_v1($1::jsonb)",
+                                                    .param_count = 1,
+                                                    .types = {PG_TEXT}};
+
+struct locks_reader {
+    struct arena *arena;
+    struct buf ops; /* the JSON for SQL */
+    struct slice names[LOCKS_MAX_OPS];
+    size_t index;
+    int64_t permits;
+    const char *reason; /* of the refusal, if the current step fails */
+    struct err err;
+};
+
+static bool lock_refuse(struct locks_reader *in, const char *reason, const char *text)
+{
+    in->reason = reason;
+    return err_set(&in->err, "%s", text);
+}
+
+static bool lock_copy_text(struct locks_reader *in, struct json_value v, const char *field,
+                           const char *reason, struct slice *text)
+{
+    in->reason = reason;
+    if (!json_field_text(v, field, in->arena, text, &in->err) ||
+        !name_check_printable(field, *text, LOCK_NAME_BYTES, &in->err))
+        return false;
+    buf_printf(&in->ops, ",\"%s\":", field);
+    json_write_string(&in->ops, *text);
+    return true;
+}
+
+/* An absent number is `low`. */
+static bool lock_copy_number(struct locks_reader *in, struct json_value v, const char *field,
+                             const char *reason, int64_t low, int64_t high)
+{
+    int64_t number = low;
+    in->reason = reason;
+    if (!json_field_range(v, field, low, high, &number, &in->err))
+        return false;
+    buf_printf(&in->ops, ",\"%s\":%" PRId64, field, number);
+    if (strcmp(field, "limit") == 0)
+        in->permits += number;
+    return true;
+}
+
+static bool lock_copy_name(struct locks_reader *in, struct json_value v)
+{
+    struct slice *name = &in->names[in->index];
+    if (!lock_copy_text(in, v, "name", "locks_bad_name", name))
+        return false;
+    if (memchr(name->p, '#', name->n) != NULL)
+        return lock_refuse(in, "locks_bad_name", "name must not contain #");
+    for (size_t i = 0; i < in->index; i++)
+        if (slice_equal(*name, in->names[i]))
+            return lock_refuse(in, "locks_duplicate_in_call", "a call may name each lock once");
+    return true;
+}
+
+/* Whether the operation uses the field. If not, a value draws a warning. */
+static bool lock_uses(bool used, struct json_value v, const char *field)
+{
+    if (!used && json_present(v))
+        input_warn("%s has no effect on this lock operation", field);
+    return used;
+}
+
+static bool lock_read(struct locks_reader *in, struct json_value element)
+{
+    struct json_value op, name, owner, ttl, forever, limit, token, slot, tenant[3];
+    const struct json_field fields[] = {{"op", &op},
+                                        {"name", &name},
+                                        {"owner", &owner},
+                                        {"ttlSeconds", &ttl},
+                                        {"forever", &forever},
+                                        {"limit", &limit},
+                                        {"token", &token},
+                                        {"slot", &slot},
+                                        {"tenant", &tenant[0]},
+                                        {"tenantId", &tenant[1]},
+                                        {"_tenant", &tenant[2]}};
+    struct slice owner_text = {0};
+    in->reason = "locks_bad_request";
+    if (!json_field_pick(element, JSON_FIELDS(fields), &in->err))
+        return false;
+    bool acquire = slice_is(op.raw, "\"acquire\""), renew = slice_is(op.raw, "\"renew\"");
+    bool holds = renew || slice_is(op.raw, "\"release\""), takes = acquire || renew;
+    if (json_present(tenant[0]) || json_present(tenant[1]) || json_present(tenant[2]))
+        return lock_refuse(in, "locks_tenant_not_an_input", "the tenant is not an input");
+    if (!acquire && !holds && !slice_is(op.raw, "\"get\""))
+        return lock_refuse(in, "locks_unknown_op", "op must be acquire, renew, release or get");
+    buf_printf(&in->ops, "%s{\"op\":%.*s", in->index > 0 ? "," : "", SLICE_ARGS(op.raw));
+    if (!lock_copy_name(in, name))
+        return false;
+    if (json_present(forever) || (takes && !json_present(ttl)))
+        return lock_refuse(in, "locks_ttl_required",
+                           "a lock needs ttlSeconds, and cannot be held forever");
+    if (holds && !json_present(token))
+        return lock_refuse(in, "locks_token_required", "token is required");
+    if (lock_uses(takes, ttl, "ttlSeconds") &&
+        !lock_copy_number(in, ttl, "ttlSeconds", "locks_bad_ttl", 1, LOCK_MAX_TTL_S))
+        return false;
+    if (lock_uses(acquire, limit, "limit") &&
+        !lock_copy_number(in, limit, "limit", "locks_bad_limit", 1, LOCK_MAX_LIMIT))
+        return false;
+    if (lock_uses(holds, token, "token") &&
+        !lock_copy_number(in, token, "token", "locks_bad_token", 1, INT64_MAX))
+        return false;
+    if (lock_uses(holds, slot, "slot") &&
+        !lock_copy_number(in, slot, "slot", "locks_bad_slot", 0, LOCK_MAX_LIMIT - 1))
+        return false;
+    if (lock_uses(acquire || holds, owner, "owner") && json_present(owner) &&
+        !lock_copy_text(in, owner, "owner", "locks_bad_owner", &owner_text))
+        return false;
+    buf_putc(&in->ops, '}');
+    return true;
+}
+
+static bool locks_read(struct locks_reader *in, struct slice body)
+{
+    struct json_value operations, element;
+    size_t count;
+    in->reason = "locks_bad_body";
+    if (!json_field_array_body(body, "operations", &operations, &in->err))
+        return false;
+    in->reason = "locks_too_many_ops";
+    if (!json_field_list(operations, "operations", LOCKS_MAX_OPS, &count, &in->err))
+        return false;
+    buf_putc(&in->ops, '[');
+    for (struct json_iter it = json_iterate(operations); json_next(&it, &element); in->index++)
+        if (!lock_read(in, element))
+            return err_prefix(&in->err, "operation %zu", in->index);
+    buf_putc(&in->ops, ']');
+    in->reason = "locks_too_many_keys";
+    return in->permits <= LOCKS_MAX_PERMITS ||
+           err_set(&in->err, "the call names %" PRId64 " permits, the limit is %d", in->permits,
+                   LOCKS_MAX_PERMITS);
+}
+
+static void locks_fail(struct admin_call *call, const struct pg_outcome *outcome)
+{
+    struct refusal refusal;
+    refusal_from_outcome(&refusal, "kv", outcome, call->pg.unsettled);
+    refusal_answer(call->r, &refusal);
+}
+
+void locks_handle(const struct route_call *c)
+{
+    struct locks_reader in = {.arena = request_arena(c->r)};
+    if (locks_read(&in, request_body(c->r))) {
+        struct report *report = report_new(c->w, c->r, &locks_statement);
+        report->call.text[0] = arena_copy(in.arena, buf_slice(&in.ops));
+        report->call.pg.lane = c->w->kv_lane;
+        report->call.pg.once = true;
+        report->call.fail = locks_fail;
+        WORKER_COUNT(c->w, kv_operations, in.index);
+        report_start(report);
+    } else {
+        struct refusal refusal;
+        (void)refusal_set(&refusal, 400, "locks_bad_request", in.reason, "%s", in.err.text);
+        refusal_answer(c->r, &refusal);
+    }
+    buf_free(&in.ops);
+}

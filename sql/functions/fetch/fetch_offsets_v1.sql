@@ -1,0 +1,22 @@
+-- fetch_offsets_v1: answers POST /api/v1/fetch/offsets: the first retained message at or after a time.
+--
+-- Parameters: p_entries  an array of {queue, partition, timestamp}
+-- Tables:     queues, log_partitions, log_segments (read)
+-- Locks:      none
+create or replace function queen.fetch_offsets_v1(p_entries jsonb)
+returns text
+language sql stable
+set jit = off
+as $$
+    select format('{"entries":[%s]}', string_agg(
+        format('{"queue":%s,"partition":%s,"offset":%s,"ts":%s,"highWatermark":%s,"logStartOffset":%s%s}',
+               to_json(queen.name_plain_v1(e.entry ->> 'queue')), e.entry -> 'partition',
+               coalesce(s.base_offset::text, 'null'), queen.time_text_v1(s.created_at), b.high, b.log_start,
+               ',"error":"' || b.error || '"'), ',' order by e.ord))
+    from jsonb_array_elements(p_entries) with ordinality as e (entry, ord)
+    cross join lateral queen.fetch_bounds_v1(e.entry ->> 'queue', e.entry ->> 'partition') as b
+    cross join lateral queen.log_offset_at_v1(b.partition_id, (e.entry ->> 'timestamp')::timestamptz) as o (before)
+    left join lateral (select x.base_offset, x.created_at from queen.log_segments x
+                       where x.partition_id = b.partition_id and x.base_offset > o.before
+                       order by x.base_offset limit 1) as s on true;
+$$;

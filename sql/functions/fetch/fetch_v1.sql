@@ -1,0 +1,50 @@
+-- fetch_v1: reads segments from given offsets, without a lease, in one snapshot.
+--
+-- Parameters: p_queues, p_partitions, p_offsets  aligned, one element per entry
+--             p_max_bytes    compressed bytes per entry; an entry's first segment may exceed them
+--             p_budget       uncompressed bytes of the call; the last segment may exceed them
+--             p_max_records  per entry
+-- Returns:    for each entry in order: its segments, then a row without a blob that has its bounds and error
+-- Tables:     queues, log_partitions, log_segments (read)
+-- Locks:      none
+create or replace function queen.fetch_v1(p_queues text[], p_partitions text[], p_offsets bigint[],
+                                          p_max_bytes bigint[], p_budget bigint, p_max_records int)
+returns table (base_offset bigint, created_at timestamptz, blob bytea, log_start bigint, high bigint, error text)
+language plpgsql stable
+set enable_seqscan = off
+set enable_sort = off
+set plan_cache_mode = force_generic_plan
+set jit = off
+as $$
+declare
+    v_id uuid;
+    v_first bigint;
+    v_bytes bigint;
+begin
+    for i in 1 .. cardinality(p_queues) loop
+        select * into v_id, log_start, high, error from queen.fetch_bounds_v1(p_queues[i], p_partitions[i]);
+        if error is null and p_offsets[i] not between log_start and high then
+            error := 'OFFSET_OUT_OF_RANGE';
+        end if;
+        if error is null and p_offsets[i] < high and p_budget > 0 then
+            select s.base_offset into v_first from queen.log_segments s
+            where s.partition_id = v_id and s.base_offset <= p_offsets[i]
+            order by s.base_offset desc limit 1;
+            v_bytes := 0;
+            for base_offset, created_at, blob in
+                select s.base_offset, s.created_at, s.blob from queen.log_segments s
+                where s.partition_id = v_id and s.base_offset >= coalesce(v_first, 0)
+                  and s.base_offset < p_offsets[i] + p_max_records
+                order by s.base_offset
+            loop
+                exit when p_budget <= 0 or (v_bytes > 0 and v_bytes + length(blob) > p_max_bytes[i]);
+                v_bytes := v_bytes + length(blob);
+                p_budget := p_budget - greatest(queen.log_segment_size_v1(blob), length(blob));
+                return next;
+            end loop;
+        end if;
+        blob := null;
+        return next;
+    end loop;
+end
+$$;

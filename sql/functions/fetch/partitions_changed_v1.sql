@@ -1,0 +1,62 @@
+-- partitions_changed_v1: answers POST /api/v1/partitions/changed: the partitions written at or after a time.
+--
+-- Parameters: p_entries  an array of {queue, since, after, limit}
+-- Algorithm:  safeTime is the start of the oldest open transaction, read before the partitions are: a write
+--             that this call cannot see is stamped later. Pages go by name. A cursor carries the safeTime of
+--             the first page, so that a write to a name already passed shows up in the next round.
+--             The indexed last_write_at lags the exact last_created_at by up to a second.
+-- Tables:     queues, log_partitions (read)
+-- Locks:      none
+create or replace function queen.partitions_changed_v1(p_entries jsonb)
+returns text
+language plpgsql
+set jit = off
+as $$
+declare
+    v_safe timestamptz := queen.log_pop_horizon_v1();
+    c_degraded constant boolean := v_safe is null;
+    v_entry record;
+    v_rows text;
+    v_last text;
+    v_results text[] := '{}';
+    v_bytes bigint := 0;
+begin
+    v_safe := coalesce(v_safe, now() - interval '5 minutes');
+    for v_entry in
+        select e.entry ->> 'queue' as queue, q.id, (e.entry -> 'limit')::int as most, c.safe_time, c.name as after,
+               coalesce((e.entry ->> 'since')::timestamptz, '-infinity') as since,
+               case when q.id is null then 'UNKNOWN_TOPIC_OR_PARTITION'
+                    when e.entry ? 'after' and c.name is null then 'BAD_CURSOR' end as error
+        from jsonb_array_elements(p_entries) with ordinality as e (entry, ord)
+        left join queen.queues q on q.name = e.entry ->> 'queue'
+        left join lateral queen.partitions_cursor_v1(e.entry ->> 'after') as c on true
+        order by e.ord
+    loop
+        v_safe := least(v_safe, v_entry.safe_time);
+        if v_bytes > 16 << 20 then
+            v_entry.most := 1; -- the answer is large enough; the cursor leads to the rest
+        end if;
+        select string_agg(format('{"name":%s,"lastOffset":%s,"logStart":%s,"lastWriteAt":%s}', to_json(p.name),
+                                 p.last_offset, p.log_start, queen.time_text_v1(p.written_at)), ',' order by p.n)
+                   filter (where p.n <= v_entry.most),
+               case when count(*) > v_entry.most then min(p.name) filter (where p.n = v_entry.most) end
+        into v_rows, v_last
+        from (select x.name, x.last_offset, x.log_start, greatest(x.last_created_at, x.last_write_at) as written_at,
+                     row_number() over (order by x.name) as n
+              from queen.log_partitions x
+              where v_entry.error is null and x.queue_id = v_entry.id
+                and x.name >= coalesce(v_entry.after, '') and x.name is distinct from v_entry.after
+                and x.last_write_at >= v_entry.since - interval '1 second'
+                and greatest(x.last_created_at, x.last_write_at) >= v_entry.since
+              order by x.name limit v_entry.most + 1) as p;
+        v_bytes := v_bytes + coalesce(octet_length(v_rows), 0);
+        v_results := v_results || format(
+            '{"queue":%s,"partitions":[%s],"next":%s%s}', to_json(queen.name_plain_v1(v_entry.queue)), v_rows,
+            case when v_last is null then 'null'
+                 else to_json(encode(convert_to(json_build_array(v_safe, v_last)::text, 'UTF8'), 'hex')) end,
+            ',"error":"' || v_entry.error || '"');
+    end loop;
+    return format('{"safeTime":%s,"safeTimeDegraded":%s,"entries":[%s]}', queen.time_text_v1(v_safe), c_degraded::text,
+                  array_to_string(v_results, ','));
+end
+$$;

@@ -1,0 +1,61 @@
+-- lock_apply_v1: one operation on a lock.
+--
+-- Parameters: p_op  {op, name, owner, ttlSeconds, limit, slot, token}, validated by the worker
+-- Returns:    the members of its result, as JSON text without braces
+-- Tables:     kv
+-- Locks, in order: permits of this lock, ascending by key
+create or replace function queen.lock_apply_v1(p_op jsonb)
+returns text
+language plpgsql
+as $$
+declare
+    c_plain_ns constant text := 'queen-locks';
+    c_ns constant text := queen.tenant_prefix_v1(queen.scope_tenant_v1()) || c_plain_ns;
+    c_now constant timestamptz := clock_timestamp();
+    c_op constant text := p_op ->> 'op';
+    c_name constant text := p_op ->> 'name';
+    c_verdict constant text := case c_op when 'acquire' then 'acquired' when 'renew' then 'renewed' else 'released' end;
+    v_owner text := coalesce((p_op -> 'owner')::text, 'null');
+    v_slot int := p_op -> 'slot';
+    v_token bigint;
+    v_already boolean;
+    v_reason text := 'lost';
+begin
+    if c_op = 'get' then
+        return (select format('"held":%s,"holders":[%s]', (count(*) > 0)::text, string_agg(
+                    format('{"slot":%s,"owner":%s,"token":%s,"since":%s,"expiresAt":%s,"renewedAt":%s}',
+                           p.slot, p.owner, p.token, queen.time_text_v1(p.since), queen.time_text_v1(p.expires_at),
+                           queen.time_text_v1(p.renewed_at)), ',' order by p.slot))
+                from queen.lock_permits_v1(c_ns, c_name, c_now) as p);
+    elsif c_op = 'acquire' then
+        select * into v_slot, v_token, v_already, v_reason
+        from queen.lock_acquire_v1(c_ns, c_name, v_owner, (p_op -> 'limit')::int, (p_op -> 'ttlSeconds')::bigint, c_now);
+    else
+        select p.owner into v_owner from queen.lock_permits_v1(c_ns, c_name, c_now) as p
+        where p.slot = v_slot and v_owner in ('null', p.owner);
+        if found then
+            select w.version into v_token
+            from queen.kv_write_v1(p_op || jsonb_build_object('op', case c_op when 'renew' then 'put' else 'delete' end,
+                                                              'ns', c_ns, 'key', c_name || '#' || v_slot,
+                                                              'expect', p_op -> 'token'),
+                                   '{"owner":' || v_owner || '}', c_now) as w
+            where w.applied;
+        end if;
+    end if;
+
+    if v_token is null then
+        perform queen.await_standby_v1();
+        return format('"%s":false,"reason":"%s"%s,"holders":[%s]', c_verdict, v_reason,
+                      case when c_op <> 'acquire' then ',"slot":' || v_slot end,
+                      (select string_agg(format('{"slot":%s,"owner":%s}', p.slot, p.owner), ',' order by p.slot)
+                       from queen.lock_permits_v1(c_ns, c_name, c_now) as p));
+    end if;
+    return concat(
+        format('"%s":true,"slot":%s', c_verdict, v_slot),
+        case when c_op <> 'release' then
+            format(',"token":%1$s,"guard":{"op":"check","ns":"%2$s","key":%3$s,"expect":%1$s,"required":true}',
+                   v_token, c_plain_ns, to_json(c_name || '#' || v_slot)) end,
+        case when c_op = 'acquire' then ',"owner":' || v_owner end,
+        case when v_already then ',"already":true' end);
+end
+$$;

@@ -1,0 +1,49 @@
+-- streams_claim_v1: answers POST /streams/v1/claim: leases partitions that have nothing to read, so that one
+-- runner alone closes their windows.
+--
+-- Parameters: p_partition_ids  a JSON array of UUIDs
+--             p_lease          the new lease's id; a repeat under the same id gets the same partitions
+-- Algorithm:  the lease covers an empty batch (batch_end = committed), so a cycle's ack ends it and moves nothing.
+-- Tables:     log_consumers (update), log_partitions, queues, stream_queries (read)
+-- Locks, in order: cursor rows FOR UPDATE, ascending
+create or replace function queen.streams_claim_v1(p_query_id uuid, p_group text, p_partition_ids jsonb, p_lease text,
+                                                  p_seconds int)
+returns text
+language plpgsql
+as $$
+declare
+    v_asked record;
+    v_cursor queen.log_consumers;
+    v_partition queen.log_partitions;
+    v_status text;
+    v_results text[] := '{}';
+begin
+    if not exists (select 1 from queen.stream_queries q where q.id = p_query_id and queen.scope_has_v1(q.source_queue)) then
+        return '{"success":false,"error":"query not found"}'; -- a 404 would tell the runner that claims are not served
+    end if;
+    for v_asked in
+        select e.id::uuid, queen.scope_partition_v1(e.id::uuid) as own_id, e.ord
+        from jsonb_array_elements_text(p_partition_ids) with ordinality as e (id, ord)
+        order by 1
+    loop
+        select * into v_cursor from queen.log_consumers c
+        where c.partition_id = v_asked.own_id and c.consumer_group = p_group for update;
+        select * into v_partition from queen.log_partitions p where p.id = v_asked.own_id;
+        v_status := case
+            when v_cursor.partition_id is null then 'missing'
+            when v_cursor.worker_id = p_lease then 'claimed'
+            when v_cursor.batch_end is not null and v_cursor.lease_expires_at >= clock_timestamp() then 'busy'
+            when v_partition.last_offset >= greatest(v_cursor.committed + 1, v_partition.log_start) then 'backlog'
+            else 'claimed'
+        end;
+        update queen.log_consumers c
+        set worker_id = p_lease, batch_end = c.committed, lease_conflated = false, lease_acquired_at = clock_timestamp(),
+            lease_expires_at = clock_timestamp() + make_interval(secs => p_seconds)
+        where v_status = 'claimed' and c.partition_id = v_asked.own_id and c.consumer_group = p_group;
+        v_results[v_asked.ord] := format('{"partition_id":"%s","partition":%s,"status":"%s"}', v_asked.id,
+                                         to_json(coalesce(v_partition.name, '')), v_status);
+    end loop;
+    return format('{"success":true,"lease_id":%s,"now_ms":%s,"partitions":[%s]}', to_json(p_lease),
+                  floor(extract(epoch from now()) * 1000), array_to_string(v_results, ','));
+end
+$$;
