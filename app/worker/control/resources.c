@@ -2,6 +2,7 @@
 #include "worker/control/resources.h"
 
 #include "wire/json_write.h"
+#include "wire/uri.h"
 #include "worker/core/report.h"
 #include "worker/core/wake.h"
 
@@ -26,6 +27,13 @@ static const struct pg_statement depth_statement = {
 
 static const struct pg_statement overview_statement = {
     .name = "overview", .sql = "select queen.overview_v1()", .param_count = 0};
+
+static const struct pg_statement activity_statement = {
+    .name = "overview_activity",
+    .sql = "select queen.overview_activity_v1($1)",
+    .param_count = 1,
+    .types = {PG_INT4},
+};
 
 static const struct pg_statement labels_statement = {.name = "queue_labels",
                                                      .sql =
@@ -73,6 +81,22 @@ void resources_handle_depth(const struct route_call *c)
         return;
     if (report->call.text[1].n > 0 || report_query_name(report, "consumerGroup", 1))
         resources_page(report);
+}
+
+void resources_handle_activity(const struct route_call *c)
+{
+    enum { MAX_MINUTES = 60 };
+    struct slice path, query;
+    struct err err;
+    int64_t minutes = 0;
+    uri_split(request_head(c->r)->target, &path, &query);
+    if (!uri_param_int(query, "minutes", &minutes, &err) || minutes < 0 || minutes > MAX_MINUTES) {
+        request_answer_error(c->r, 400, "minutes must be an integer from 0 to %d", MAX_MINUTES);
+        return;
+    }
+    struct report *report = report_new(c->w, c->r, &activity_statement);
+    report->call.number[0] = (int32_t)minutes;
+    report_start(report);
 }
 
 void resources_handle_overview(const struct route_call *c)

@@ -10,6 +10,7 @@ void resources_handle_queues(const struct route_call *c);
 void resources_handle_queue(const struct route_call *c);
 void resources_handle_depth(const struct route_call *c);
 void resources_handle_overview(const struct route_call *c);
+void resources_handle_activity(const struct route_call *c);
 void resources_handle_namespaces(const struct route_call *c);
 void resources_handle_tasks(const struct route_call *c);
 void resources_handle_partitions(const struct route_call *c);

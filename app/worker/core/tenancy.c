@@ -1,6 +1,8 @@
 /* Which tenant a request acts for, and which routes it may then call. */
 #include "worker/core/tenancy.h"
 
+#include "wire/json_tree.h"
+
 static bool tenancy_refuse(const struct route_call *c, int status, const char *text)
 {
     request_answer_error(c->r, status, "%s", text);
@@ -10,6 +12,11 @@ static bool tenancy_refuse(const struct route_call *c, int status, const char *t
 static bool tenancy_by_claim(const struct route_call *c)
 {
     return *c->w->settings.jwt_tenant_claim != '\0';
+}
+
+static bool tenancy_is_on(const struct route_call *c)
+{
+    return c->w->settings.tenancy_header || tenancy_by_claim(c);
 }
 
 static bool tenancy_read_header(const struct route_call *c, struct slice header,
@@ -45,7 +52,7 @@ static bool tenancy_is_operator(const struct caller *caller, const struct uuid *
 bool tenancy_admit(const struct route_call *c, unsigned route_flags)
 {
     const struct caller *caller = c->caller;
-    bool on = c->w->settings.tenancy_header || tenancy_by_claim(c);
+    bool on = tenancy_is_on(c);
     if (!on && !caller->confined)
         return true;
     struct uuid tenant = scope_default_tenant;
@@ -64,4 +71,36 @@ bool tenancy_admit(const struct route_call *c, unsigned route_flags)
         return false;
     scope_attach(c->r, &tenant, caller);
     return true;
+}
+
+static const char *tenancy_role_name(const struct caller *caller)
+{
+    if (caller_may(caller, ACCESS_ADMIN))
+        return "admin";
+    return caller_may(caller, ACCESS_READ_WRITE) ? "read-write" : "read-only";
+}
+
+void tenancy_handle_whoami(const struct route_call *c)
+{
+    const struct caller *caller = c->caller;
+    struct slice subject = caller->subject;
+    bool on = tenancy_is_on(c), claimed = caller->tenant.n > 0;
+    struct uuid tenant;
+    char tenant_text[UUID_TEXT_SIZE + 1] = {0};
+    if (!uuid_read(claimed ? caller->tenant : request_header(c->r, "X-Queen-Tenant"), &tenant))
+        tenant = scope_default_tenant;
+    uuid_format(&tenant, tenant_text);
+
+    struct json_object *answer = json_tree_new();
+    json_tree_add_bool(answer, "authenticated", caller->authenticated);
+    json_tree_add(answer, "subject",
+                  subject.n > 0 ? json_object_new_string_len(subject.p, (int)subject.n) : NULL);
+    json_tree_add_text(answer, "role", tenancy_role_name(caller));
+    json_tree_add_text(answer, "tenant", on ? tenant_text : NULL);
+    json_tree_add_bool(answer, "mayChooseTenant",
+                       on && !claimed && caller_may(caller, ACCESS_ADMIN));
+    json_tree_add_bool(answer, "confined", caller->confined);
+    json_tree_add_bool(answer, "operator",
+                       !caller->confined && (!on || tenancy_is_operator(caller, &tenant)));
+    request_answer_json(c->r, 200, answer);
 }

@@ -15,4 +15,7 @@ enum reach {
 /* Attaches the scope to the request. False: refused and answered. */
 MUST_CHECK bool tenancy_admit(const struct route_call *c, unsigned route_flags);
 
+/* GET /api/v1/whoami: the role and scope that the request was admitted with. */
+void tenancy_handle_whoami(const struct route_call *c);
+
 #endif
