@@ -82,7 +82,7 @@ render() {
         -e "s|@RATE@|${QUEEN_RATE_LIMIT:-}|; s|@BURST@|${QUEEN_RATE_BURST:-100}|; s|@LOG_FORMAT@|${QUEEN_LOG_FORMAT:-text}|" \
         "$templates/nginx.conf.template" >"$1/nginx.conf"
     # The include files work as they are in any nginx, so their defaults stand in for placeholders.
-    for file in queen-http.conf queen-server.conf; do
+    for file in queen-{http,server,dashboard}.conf; do
         sed -e "s|67108864|$body|; s|keepalive 64;|keepalive $kept;|; s|read_timeout 330s|read_timeout ${timeout}s|" \
             -e "s|/usr/share/queen/nginx|$templates|; s|/run/queen/worker.sock|${QUEEN_SOCKET:-$run/worker.sock}|" \
             "$templates/$file" >"$1/nginx/$file"
@@ -93,7 +93,7 @@ render() {
 # nginx closes idle client connections when it reloads, so it is left alone if nothing changed.
 reload() {
     local file changed=''
-    for file in nginx.conf nginx/queen-http.conf nginx/queen-server.conf; do
+    for file in nginx.conf nginx/queen-{http,server,dashboard}.conf; do
         cmp -s "$staging/$file" "$run/$file" || changed=yes
         mv "$staging/$file" "$run/$file"
     done

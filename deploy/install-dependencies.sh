@@ -24,6 +24,7 @@ build_packages=(
 run_packages=(
     ca-certificates
     curl
+    libjs-chart.js
     nginx-light
     postgresql
     procps
@@ -32,6 +33,7 @@ run_packages=(
     util-linux
 )
 test_packages=(
+    chromium
     clang-format
     clang-tidy
     git
@@ -80,7 +82,7 @@ present() {
     nginx-light) PATH=$PATH:/usr/sbin command -v nginx ;;
     nodejs) command -v node && [ "$(node -p 'parseInt(process.versions.node)')" -ge 18 ] ;;
     postgresql) [[ $purpose == run && -n ${QUEEN_DATABASE_URL:-} ]] || newest_postgres ;;
-    clang-format | clang-tidy | curl | make | npm | multiwatch | spawn-fcgi) command -v "$1" ;;
+    chromium | clang-format | clang-tidy | curl | make | npm | multiwatch | spawn-fcgi) command -v "$1" ;;
     *) dpkg-query -W -f '${db:Status-Status}\n' "$1" 2>/dev/null | grep -qx installed ;;
     esac >/dev/null 2>&1
 }

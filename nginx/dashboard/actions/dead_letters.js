@@ -1,0 +1,62 @@
+// Replay and purge. Both leave alone the dead letters that arrive after the count was shown.
+import { get, path, post, remove } from '../core/api.js';
+import { count, groupName, number } from '../core/format.js';
+import { ask } from '../ui/dialog.js';
+import { facts, notice } from '../ui/parts.js';
+
+/** @typedef {{queue: string, reason?: string, consumerGroup?: string, partition?: string}} Filter */
+
+const REPLAY_WARNING = 'Every group of the queue receives a replayed message, including groups that have already processed it.';
+
+/** @param {Filter} filter */
+const describe = (filter) => ({ Queue: filter.queue, Reason: filter.reason, Group: filter.consumerGroup, Partition: filter.partition });
+
+/** @param {Filter} filter */
+export async function replayAll(filter) {
+    /** @type {Api.Replay} */
+    const plan = await post('dlq/replay', { ...filter, dryRun: true });
+    let replayed = 0;
+    ask({
+        title: `Replay ${count(plan.remaining, 'dead letter')}?`,
+        body: [facts({ ...describe(filter), 'Delivered to': plan.groups.map(groupName).join(', ') }), notice('warn', REPLAY_WARNING)],
+        confirm: 'Replay',
+        async run(_, progress) {
+            /** @type {Api.Replay} */
+            let step;
+            do {
+                step = await post('dlq/replay', { ...filter, to: plan.to });
+                replayed += step.replayed;
+            } while (step.remaining > 0 && step.replayed > 0 && progress(`Replayed ${number(replayed)} of ${number(plan.remaining)}…`));
+            return `Replayed ${count(replayed, 'dead letter')}.`
+                + (step.remaining > 0 ? ` Left: ${number(step.remaining)}.` : '')
+                + (step.unreadable > 0 ? ` Left without a readable payload: ${number(step.unreadable)}.` : '');
+        },
+    });
+}
+
+/** @param {Api.DeadLetter} letter */
+export function replayOne({ id, queue, transactionId }) {
+    ask({
+        title: 'Replay 1 dead letter?',
+        body: [facts({ Queue: queue, Message: transactionId }), notice('warn', REPLAY_WARNING)],
+        confirm: 'Replay',
+        async run() {
+            await post(path`dlq/${id}/replay`, {});
+            return 'Replayed 1 dead letter.';
+        },
+    });
+}
+
+/** @param {Filter} filter */
+export async function purge(filter) {
+    /** @type {{total: number, messages: Api.DeadLetter[]}} */
+    const { total, messages: [newest] } = await get('dlq', { ...filter, count: true, limit: 1 });
+    if (!newest) throw new Error('These dead letters are already gone.');
+    ask({
+        title: `Purge ${count(total, 'dead letter')}?`,
+        body: [facts(describe(filter)), notice('warn', 'Purged dead letters cannot be replayed or restored.')],
+        confirm: 'Purge',
+        danger: true,
+        run: async () => `Purged ${count((await remove('dlq', { ...filter, to: newest.failedAt })).deleted, 'dead letter')}.`,
+    });
+}

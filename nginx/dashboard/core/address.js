@@ -1,0 +1,25 @@
+// The page and its parameters live in the address, as #/page?name=value.
+
+/** @typedef {Record<string, string | number | boolean | null | undefined>} Query */
+
+/** Leaves out empty values. @param {Query} query */
+export function queryText(query) {
+    const pairs = Object.entries(query).flatMap(([name, value]) => (value == null || value === '' ? [] : `${name}=${encodeURIComponent(value)}`));
+    return pairs.length > 0 ? `?${pairs.join('&')}` : '';
+}
+
+/** @param {string} page @param {Query} [query] */
+export function address(page, query = {}) {
+    return `#/${page}${queryText(query)}`;
+}
+
+export function currentAddress() {
+    const [page, ...query] = location.hash.slice(2).split('?');
+    return { page: page || 'overview', query: Object.fromEntries(new URLSearchParams(query.join('?'))) };
+}
+
+/** Changes parameters without leaving the page. @param {Query} changes */
+export function updateAddress(changes) {
+    const { page, query } = currentAddress();
+    history.replaceState(null, '', address(page, { ...query, ...changes }));
+}

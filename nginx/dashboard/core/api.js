@@ -1,0 +1,55 @@
+// Requests to the broker. Their addresses are relative, so any path prefix works.
+import { queryText } from './address.js';
+import { parseJson } from './json.js';
+import { chosenTenant, token } from './session.js';
+
+/** @import {Query} from './address.js' */
+
+const TIMEOUT_MS = 60_000;
+
+export class ApiError extends Error {
+    /** @param {number} status 0 if there was no answer @param {string} message */
+    constructor(status, message) {
+        super(message);
+        this.status = status;
+    }
+}
+
+/** A template tag that encodes the names in a path. @param {TemplateStringsArray} parts @param {string[]} names */
+export function path(parts, ...names) {
+    // Browsers resolve these two even when they are encoded, which would call a different route.
+    const dots = names.find((name) => name === '.' || name === '..');
+    if (dots) throw new Error(`A browser cannot address the name "${dots}". Use queenctl or the API.`);
+    return String.raw(parts, ...names.map(encodeURIComponent));
+}
+
+/** @param {string} method @param {string} target @param {string} [body] */
+async function request(method, target, body) {
+    const headers = new Headers(body ? { 'Content-Type': 'application/json' } : {});
+    if (token.get()) headers.set('Authorization', `Bearer ${token.get()}`);
+    if (chosenTenant.get()) headers.set('X-Queen-Tenant', chosenTenant.get());
+    let response, answer;
+    try {
+        response = await fetch(`api/v1/${target}`, { method, headers, body, cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT_MS) });
+        answer = parseJson(await response.text());
+    } catch {
+        const doubt = method === 'GET' ? '' : ' The request may still have taken effect.';
+        throw new ApiError(0, `The broker did not answer${response ? ` (HTTP ${response.status})` : ''}.${doubt}`);
+    }
+    if (response.status === 401) dispatchEvent(new Event('queen-unauthorized'));
+    if (!response.ok || answer.success === false) {
+        throw new ApiError(response.status, [answer.error ?? `HTTP ${response.status}`, answer.detail ?? answer.message].filter(Boolean).join(': '));
+    }
+    const warning = response.headers.get('Queen-Warning');
+    if (warning) dispatchEvent(new CustomEvent('queen-warning', { detail: warning }));
+    return answer;
+}
+
+/** @param {string} target @param {Query} [query] */
+export const get = (target, query = {}) => request('GET', target + queryText(query));
+
+/** @param {string} target @param {Query} [query] */
+export const remove = (target, query = {}) => request('DELETE', target + queryText(query));
+
+/** @param {string} target @param {object | string} body a string is sent as it is */
+export const post = (target, body) => request('POST', target, typeof body === 'string' ? body : JSON.stringify(body));

@@ -1,0 +1,42 @@
+// Figures, times and names as text.
+
+/** @typedef {number | null | undefined} Figure */
+
+export const NONE = '–';
+
+/** @param {Figure} value */
+export function number(value) {
+    if (value == null || !Number.isFinite(value)) return NONE;
+    return value.toLocaleString('en-US', { maximumFractionDigits: value < 100 ? 1 : 0 });
+}
+
+/** @param {number} amount @param {string} noun */
+export const count = (amount, noun) => `${number(amount)} ${noun}${amount === 1 ? '' : 's'}`;
+
+/** @param {Figure} value 0 to 100 */
+export const percent = (value) => (Number.isFinite(value) ? `${number(value)}%` : NONE);
+
+/** @param {number} value */
+export function bytes(value) {
+    const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+    const power = Math.min(Math.floor(Math.log2(value || 1) / 10), units.length - 1);
+    return `${number(value / 1024 ** power)} ${units[power]}`;
+}
+
+/** @param {Figure} seconds */
+export function duration(seconds) {
+    if (seconds == null) return NONE;
+    const minutes = Math.floor(seconds / 60), hours = Math.floor(minutes / 60);
+    if (minutes < 1) return `${Math.floor(seconds)} s`;
+    if (hours < 1) return `${minutes} min`;
+    return hours < 24 ? `${hours} h ${minutes % 60} min` : `${Math.floor(hours / 24)} d ${hours % 24} h`;
+}
+
+/** Local time as YYYY-MM-DD hh:mm:ss, which is the Swedish format. @param {string | number} time */
+export const localTime = (time) => new Date(time).toLocaleString('sv-SE');
+
+/** @param {string | null} name */
+export const groupName = (name) => (name === null || name === '__QUEUE_MODE__' ? '(no group)' : name);
+
+/** @param {unknown} error */
+export const errorText = (error) => (error instanceof Error ? error.message : String(error));

@@ -1,0 +1,88 @@
+// Asks the broker who the user is, then shows the page that the address names.
+import { address, currentAddress } from './core/address.js';
+import { ApiError, get } from './core/api.js';
+import { errorText } from './core/format.js';
+import { session } from './core/session.js';
+import { accountControls, signInPage } from './pages/account.js';
+import { deadLettersPage, reasonPage } from './pages/dead_letters.js';
+import { groupsPage } from './pages/groups.js';
+import { kvPage, namespacePage } from './pages/kv.js';
+import { messagePage } from './pages/message.js';
+import { messagesPage } from './pages/messages.js';
+import { overviewPage } from './pages/overview.js';
+import { queuePage } from './pages/queue.js';
+import { queuesPage } from './pages/queues.js';
+import { systemPage } from './pages/system.js';
+import { timersPage } from './pages/timers.js';
+import { tracePage, tracesPage } from './pages/traces.js';
+import { toast } from './ui/dialog.js';
+import { byId, fill } from './ui/dom.js';
+import { refresh } from './ui/panel.js';
+import { button, heading, link, navLink, notice } from './ui/parts.js';
+import { restoreTheme, themeButton } from './ui/theme.js';
+
+/** @import {Content} from './ui/dom.js' */
+
+/** The menu. An entry leads to the first of its pages.
+ * @type {{title: string, pages: Record<string, (query: Record<string, string>) => Content>, shown?: (caller: Api.Caller) => boolean}[]} */
+const SECTIONS = [
+    { title: 'Overview', pages: { overview: overviewPage } },
+    { title: 'Queues', pages: { queues: queuesPage, queue: queuePage } },
+    { title: 'Consumer groups', pages: { groups: groupsPage } },
+    { title: 'Messages', pages: { messages: messagesPage, message: messagePage } },
+    { title: 'Traces', pages: { traces: tracesPage, trace: tracePage }, shown: (caller) => !caller.confined },
+    { title: 'Dead letters', pages: { 'dead-letters': deadLettersPage, reason: reasonPage } },
+    { title: 'Timers', pages: { timers: timersPage } },
+    { title: 'Key/value', pages: { kv: kvPage, namespace: namespacePage }, shown: (caller) => !caller.confined },
+    { title: 'System', pages: { system: systemPage }, shown: (caller) => caller.operator },
+];
+
+/** @param {() => Content} render */
+function replacePage(render) {
+    dispatchEvent(new Event('queen-leave'));
+    document.querySelector('dialog')?.close();
+    const main = fill(byId('page'), render());
+    document.title = `${main.querySelector('h1')?.textContent} · Queen`;
+    main.focus();
+    scrollTo(0, 0);
+}
+
+function navigate() {
+    const { caller } = session, { page, query } = currentAddress();
+    if (!caller) return;
+    const current = SECTIONS.find(({ pages }) => Object.hasOwn(pages, page));
+    fill(byId('pages'), SECTIONS.filter(({ shown }) => shown?.(caller) ?? true)
+        .map((section) => navLink(section.title, address(Object.keys(section.pages)[0]), section === current)));
+    replacePage(() => current?.pages[page](query) ?? heading('Page not found', link('Go to the overview', 'overview')));
+}
+
+async function start() {
+    session.caller = null;
+    try {
+        const caller = session.caller = await get('whoami');
+        fill(byId('account'), accountControls(caller, start), button('Refresh', () => refresh()), themeButton());
+        navigate();
+    } catch (error) {
+        const refused = error instanceof ApiError && (error.status === 401 || error.status === 403);
+        fill(byId('pages'));
+        fill(byId('account'), themeButton());
+        replacePage(() => (refused ? signInPage(error.message, start)
+            : [heading('Unavailable', ''), notice('bad', errorText(error), button('Try again', start))]));
+        document.querySelector('input')?.focus();
+    }
+}
+
+/** @param {KeyboardEvent} event */
+function focusSearch(event) {
+    if (event.key !== '/' || document.activeElement?.matches('input, textarea, select')) return;
+    event.preventDefault();
+    byId('page').querySelector('input')?.focus();
+}
+
+addEventListener('hashchange', navigate);
+addEventListener('keydown', focusSearch);
+addEventListener('queen-unauthorized', () => session.caller && start());
+addEventListener('queen-warning', (event) => toast(/** @type {CustomEvent} */ (event).detail, 'warn'));
+restoreTheme();
+// An older browser would round large numbers. It keeps the note in index.html.
+if ('rawJSON' in JSON) start();

@@ -1,0 +1,37 @@
+// Consumer groups and their lag, one row for each queue of a group.
+import { removeGroup, seek } from '../actions/group.js';
+import { get } from '../core/api.js';
+import { duration, groupName, number } from '../core/format.js';
+import { isAdmin, mayWrite } from '../core/session.js';
+import { action } from '../ui/dialog.js';
+import { listing, searchAndSort } from '../ui/listing.js';
+import { buttons, heading, link, queueLink } from '../ui/parts.js';
+import { table } from '../ui/table.js';
+
+/** @param {Record<string, string>} query */
+export function groupListing(query) {
+    return listing({
+        filters: searchAndSort(query),
+        async load(filters, page) {
+            const { groups, total } = await get('consumer-groups', { queue: query.queue, ...filters, ...page, count: true });
+            return { rows: /** @type {Api.Group[]} */ (groups), total };
+        },
+        render: (rows) => table(rows, [
+            ['Group', (row) => link(groupName(row.name), 'queue', { queue: row.queueName, consumerGroup: row.name })],
+            ['Queue', (row) => queueLink(row.queueName)],
+            ['Pending', (row) => number(row.totalLag ?? 0), 'figure'],
+            ['Oldest pending', (row) => duration(row.totalLag ? row.maxTimeLag : null), 'figure'],
+            ['Partitions behind', (row) => number(row.partitionsWithLag), 'figure'],
+            ['', (row) => buttons(
+                mayWrite() && action('Seek', () => seek(row.queueName, row.name)),
+                isAdmin() && action('Remove', () => removeGroup(row.queueName, row.name), 'danger')), 'actions'],
+        ]),
+        nothing: 'No groups found. A group appears with its first pop.',
+        live: true,
+    });
+}
+
+/** @param {Record<string, string>} query */
+export function groupsPage(query) {
+    return [heading('Consumer groups', 'Each group reads a queue at its own position. Seek to skip messages or read them again.'), groupListing(query)];
+}

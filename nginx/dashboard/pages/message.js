@@ -1,0 +1,44 @@
+// One message: its payload, each group's progress, and its traces.
+import { get, path } from '../core/api.js';
+import { groupName } from '../core/format.js';
+import { el } from '../ui/dom.js';
+import { panel } from '../ui/panel.js';
+import { badge, card, empty, facts, heading, link, queueLink, time } from '../ui/parts.js';
+import { payload } from '../ui/payload.js';
+import { table } from '../ui/table.js';
+import { traceColumns } from './traces.js';
+
+/** @param {Api.Message} message */
+function details(message) {
+    const { queue, partition, consumerGroups = [] } = message;
+    return el('div', 'stack',
+        el('div', 'columns',
+            card('Details', facts({
+                'Status': badge(message.status),
+                'Error': message.errorMessage,
+                'Queue': queueLink(queue),
+                'Partition': link(partition, 'queue', { queue, partition }),
+                'Pushed': time(message.createdAt),
+                'Message id': message.id,
+                'Trace id': message.traceId,
+                'Producer': message.producerSub,
+            })),
+            card('Payload', message.payloadAvailable ? payload(message, 'data') : empty('The payload is not available.'))),
+        message.headers && card('Headers', payload(message, 'headers')),
+        consumerGroups.length > 0 && card('Groups', table(consumerGroups, [
+            ['Group', (row) => link(groupName(row.name), 'queue', { queue, partition, consumerGroup: row.name })],
+            ['Progress', (row) => badge(row.consumed ? 'consumed' : 'pending')],
+            ['Leased until', (row) => time(row.leaseExpiresAt)],
+        ])));
+}
+
+/** @param {Record<string, string>} query */
+export function messagePage({ partitionId, transactionId }) {
+    return [
+        heading(transactionId, 'Message'),
+        panel(() => get(path`messages/${partitionId}/${transactionId}`), details),
+        card('Traces', panel(
+            () => get(path`traces/${partitionId}/${transactionId}`),
+            ({ traces }) => (traces.length > 0 ? table(traces, traceColumns()) : empty('No consumer has recorded a trace for this message.')))),
+    ];
+}

@@ -1,0 +1,37 @@
+// Stored messages, newest first.
+import { get } from '../core/api.js';
+import { exactFilter, listing, queueFilter } from '../ui/listing.js';
+import { badge, choice, field, heading, messageLink, queueLink, time } from '../ui/parts.js';
+import { payloadPreview } from '../ui/payload.js';
+import { table } from '../ui/table.js';
+
+const STATUSES = { '': 'Any', pending: 'Pending', processing: 'Processing', completed: 'Completed', dead_letter: 'Dead letter' };
+
+/** @param {Record<string, string>} query */
+export function messagesPage(query) {
+    return [
+        heading('Messages', 'Newest first. Looking at a message does not lease or consume it.'),
+        listing({
+            filters: [
+                queueFilter(query),
+                exactFilter('Partition', 'partition', query),
+                choice('Status', 'status', STATUSES, query.status),
+                field('Pushed before', 'to', { type: 'datetime-local', value: query.to ?? '' }),
+            ],
+            async load({ to, ...filters }, page) {
+                // Without `from`, the API lists the last hour only.
+                const { messages } = await get('messages', { ...filters, ...page, from: new Date(0).toISOString(), to: to && new Date(to).toISOString() });
+                return { rows: /** @type {Api.Message[]} */ (messages) };
+            },
+            render: (rows) => table(rows, [
+                ['Message', (row) => messageLink(row.partitionId, row.transactionId)],
+                ['Queue', (row) => queueLink(row.queue)],
+                ['Partition', (row) => row.partition],
+                ['Status', (row) => badge(row.status)],
+                ['Pushed', (row) => time(row.createdAt)],
+                ['Payload', (row) => (row.payloadAvailable ? payloadPreview(row, 'data') : 'Not available')],
+            ]),
+            nothing: 'No messages found.',
+        }),
+    ];
+}

@@ -1,0 +1,73 @@
+// One queue, with a tab for each of its aspects.
+import { clearQueue, deleteQueue, editOptions, loadQueue } from '../actions/queue.js';
+import { address } from '../core/address.js';
+import { get } from '../core/api.js';
+import { bytes, duration, number } from '../core/format.js';
+import { isAdmin, mayWrite } from '../core/session.js';
+import { action } from '../ui/dialog.js';
+import { el } from '../ui/dom.js';
+import { listing, searchAndSort } from '../ui/listing.js';
+import { panel } from '../ui/panel.js';
+import { buttons, deadLetterLink, facts, heading, link, navLink, time } from '../ui/parts.js';
+import { table } from '../ui/table.js';
+import { diagnosis } from './diagnosis.js';
+import { groupListing } from './groups.js';
+import { pushButton } from './queues.js';
+
+/** @param {Record<string, string>} query */
+function partitionListing({ queue, ...query }) {
+    return listing({
+        filters: searchAndSort(query),
+        async load(filters, page) {
+            const { partitions, total } = await get('resources/partitions', { queue, ...filters, ...page, count: true });
+            return { rows: /** @type {Api.Partition[]} */ (partitions), total };
+        },
+        render: (rows) => table(rows, [
+            ['Partition', (row) => link(row.name, 'queue', { queue, partition: row.name })],
+            ['Pending', (row) => number(row.messages.pending), 'figure'],
+            ['Oldest pending', (row) => duration(row.oldestSeconds), 'figure'],
+            ['Leased', (row) => number(row.messages.processing), 'figure'],
+            ['Dead letters', (row) => deadLetterLink(row.messages.deadLetter, { queue, partition: row.name }), 'figure'],
+            ['Stored', (row) => link(number(row.messages.total), 'messages', { queue, partition: row.name }), 'figure'],
+            ['Last push', (row) => time(row.lastWriteAt), 'figure'],
+        ]),
+        nothing: 'No partitions found.',
+        live: true,
+    });
+}
+
+/** @param {Record<string, string>} query */
+function optionList({ queue }) {
+    return el('div', 'card options',
+        panel(() => loadQueue(queue), ({ options }) => facts(Object.fromEntries(
+            Object.entries(options).map(([name, value]) => [name, el('code', '', JSON.stringify(value))])))),
+        mayWrite() && buttons(action('Edit options', () => editOptions(queue))));
+}
+
+const TABS = [
+    { tab: 'diagnosis', title: 'Diagnosis', render: diagnosis },
+    { tab: 'groups', title: 'Groups', render: groupListing },
+    { tab: 'partitions', title: 'Partitions', render: partitionListing },
+    { tab: 'options', title: 'Options', render: optionList },
+];
+
+/** @param {Record<string, string>} query */
+export function queuePage(query) {
+    const { queue } = query;
+    const current = TABS.find(({ tab }) => tab === query.tab) ?? TABS[0];
+    return [
+        heading(queue, [link('Browse messages', 'messages', { queue }), ' · ', link('Browse timers', 'timers', { queue })],
+            isAdmin() && [action('Clear', () => clearQueue(queue), 'danger'), action('Delete', () => deleteQueue(queue), 'danger')],
+            pushButton(queue)),
+        panel(() => loadQueue(queue), ({ totals, retainedBytes }) => facts({
+            'Pending': number(totals.pending),
+            'Leased': number(totals.processing),
+            'Dead letters': deadLetterLink(totals.deadLetter, { queue }),
+            'Stored': number(totals.total),
+            'Size': bytes(retainedBytes),
+        }, 'tiles'), { live: true }),
+        el('nav', { className: 'tabs', ariaLabel: 'Queue' },
+            TABS.map(({ tab, title }) => navLink(title, address('queue', { queue, tab }), tab === current.tab))),
+        current.render(query),
+    ];
+}

@@ -1,0 +1,64 @@
+// The parts of the API's answers that the dashboard reads, and what TypeScript's libraries lack.
+declare namespace Api {
+    interface Caller {
+        authenticated: boolean; subject: string | null; role: 'admin' | 'read-write' | 'read-only';
+        operator: boolean; confined: boolean; tenant: string | null; mayChooseTenant: boolean;
+    }
+    interface Load { total: number; pending: number; processing: number; deadLetter: number }
+    interface Activity {
+        timestamp: string; queues: number; partitions: number; pushed: number; consumed: number;
+        pending: number; processing: number; deadLetters: number;
+        minutes: { minute: string; pushedPerSecond: number; consumedPerSecond: number }[];
+    }
+    interface QueueRow { name: string; partitions: number; retainedBytes: number; messages: Load; oldestSeconds: number | null }
+    interface Queue { totals: Load; retainedBytes: number; options: Record<string, unknown> }
+    interface Partition { name: string; lastWriteAt: string | null; messages: Load; oldestSeconds: number | null }
+    interface Group {
+        name: string; queueName: string; partitionCursors: number; partitionsWithLag: number;
+        totalLag: number | null; maxTimeLag: number | null; subscriptionMode: string | null;
+    }
+    interface Why {
+        pending: number; deadLetters: number; maintenance: { push: boolean; pop: boolean };
+        heldBackBy: string | null; groups: WhyGroup[]; total: number; partitions: Cursor[];
+    }
+    interface WhyGroup { name: string; queueMode: boolean; pending: number; lastActiveAt: string | null; holdsBack: number; holdsRetention: boolean }
+    interface Cursor {
+        partition: string; partitionId: string; consumerGroup: string; state: string; explanation: string; remedy: string;
+        pending: number; oldestSeconds: number | null; attempts: number; retriesUsed: number; retryLimit: number;
+        leasedUntil: string | null; pausedUntil: string | null; delayedUntil: string | null;
+        head: { transactionId: string | null; data: unknown } | null;
+    }
+    interface Message {
+        id: string; transactionId: string | null; partitionId: string; queue: string; partition: string; status: string;
+        createdAt: string; traceId: string | null; producerSub: string | null; errorMessage?: string | null;
+        payloadAvailable: boolean; data: unknown; headers?: object;
+        consumerGroups?: { name: string; consumed: boolean; leaseExpiresAt: string | null }[];
+    }
+    interface TraceName { trace_name: string; trace_count: number; message_count: number; last_seen: string }
+    interface Trace { event_type: string; data: unknown; consumer_group: string | null; created_at: string; trace_names: string[] }
+    interface NamedTrace extends Trace { transaction_id: string; partition_id: string; queue_name: string }
+    interface DeadLetter {
+        id: string; transactionId: string | null; partitionId: string; queue: string; partition: string;
+        consumerGroup: string; errorMessage: string | null; failedAt: string; data: unknown;
+    }
+    interface Reason { queue: string; reason: string; count: number; firstFailedAt: string; lastFailedAt: string }
+    interface Replay { replayed: number; remaining: number; unreadable: number; to: string; groups: string[] }
+    interface SeekPlan { partitions: number; skipped: number; redelivered: number; leases: number }
+    interface Timer { queue: string; timerKey: string; partition: string; deliverAt: string; txn: string; lastError: string | null }
+    interface Entry { key: string; value: unknown; version: number; expiresAt: string | null; updatedAt: string; expired: boolean }
+    interface Host {
+        maintenance: { push: boolean; pop: boolean }; counters: Record<string, number>;
+        slots: { kind: string; pid: number; alive: boolean; uptimeMs: number }[];
+    }
+    interface Database {
+        database: string; tableSizes: { table: string; totalBytes: number; indexBytes: number }[];
+        databaseCache: { hitRatio: number | null; commits: number; deadlocks: number; connections: number };
+    }
+}
+
+interface Window { Chart?: typeof import('chart.js').Chart }
+
+interface JSON {
+    parse(text: string, reviver: (this: object, key: string, value: unknown, context: { source?: string }) => unknown): any;
+    rawJSON(text: string): object;
+}

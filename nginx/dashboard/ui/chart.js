@@ -1,0 +1,61 @@
+// Time charts, drawn by Chart.js.
+import { localTime } from '../core/format.js';
+import { el } from './dom.js';
+import { empty } from './parts.js';
+
+const WINDOW_MS = 15 * 60_000;
+const MIN_WINDOW_MS = 30_000;
+// These are legible in both themes.
+const LINE_COLORS = ['#7c6cf0', '#14a88a'];
+const TEXT_COLOR = '#7f8699';
+const GRID_COLOR = '#7f869926';
+
+/** @param {string | number} time */
+const clock = (time) => localTime(time).slice(-8);
+
+/** @returns {import('chart.js').ChartOptions<'line'>} */
+const chartOptions = () => ({
+    animation: false,
+    maintainAspectRatio: false,
+    locale: 'en-US',
+    color: TEXT_COLOR,
+    interaction: { mode: 'index', intersect: false },
+    elements: {
+        line: { borderWidth: 2, fill: true, cubicInterpolationMode: 'monotone' },
+        point: { radius: ({ dataIndex, dataset }) => (dataIndex === dataset.data.length - 1 ? 3 : 0) },
+    },
+    plugins: {
+        legend: { align: 'end', labels: { boxWidth: 8, boxHeight: 8 } },
+        tooltip: { callbacks: { title: ([item]) => clock(item.parsed.x) } },
+    },
+    scales: {
+        x: { type: 'linear', grid: { display: false }, ticks: { color: TEXT_COLOR, count: 4, maxRotation: 0, callback: clock } },
+        y: { beginAtZero: true, grid: { color: GRID_COLOR, drawBorder: false }, ticks: { color: TEXT_COLOR, maxTicksLimit: 5, precision: 0 } },
+    },
+});
+
+/** @param {string[]} labels one for each line
+ * @returns {{element: HTMLElement, add: (time: number, values: number[]) => void}} NaN leaves a gap */
+export function timeChart(labels) {
+    if (!window.Chart) return { element: empty('Charts need the package libjs-chart.js on the server.'), add() {} };
+    const canvas = el('canvas', { role: 'img', ariaLabel: `${labels.join(' and ')} over time` });
+    const element = el('div', 'chart', canvas);
+    const datasets = labels.map((label, i) => ({
+        label, borderColor: LINE_COLORS[i], backgroundColor: `${LINE_COLORS[i]}1f`, clip: 5,
+        data: /** @type {{x: number, y: number}[]} */ ([]),
+    }));
+    const chart = new window.Chart(canvas, { type: 'line', data: { datasets }, options: chartOptions() });
+    Object.assign(chart.options.scales?.x ?? {}, { min: Date.now() - MIN_WINDOW_MS, max: Date.now() });
+    addEventListener('queen-leave', () => chart.destroy(), { once: true });
+    return {
+        element,
+        add(time, values) {
+            if (!element.isConnected) return;
+            datasets.forEach((line, i) => {
+                line.data = [...line.data.filter(({ x }) => x > time - WINDOW_MS), { x: time, y: values[i] }];
+            });
+            Object.assign(chart.options.scales?.x ?? {}, { min: Math.min(datasets[0].data[0].x, time - MIN_WINDOW_MS), max: time });
+            chart.update();
+        },
+    };
+}

@@ -1,0 +1,83 @@
+// Dialogs that ask before a change, and the note that reports its result.
+import { errorText } from '../core/format.js';
+import { byId, el, fill } from './dom.js';
+import { refresh } from './panel.js';
+import { button, buttons, formValues, notice } from './parts.js';
+
+/** @import {Content} from './dom.js' */
+
+const TOAST_MS = 8000;
+
+/** @param {string} text */
+export function toast(text, tone = 'good') {
+    const note = el('p', `notice ${tone}`, text);
+    byId('toast').append(note);
+    setTimeout(() => note.remove(), TOAST_MS);
+}
+
+/** A button whose work may take a request or fail. @param {string} text @param {() => unknown} work */
+export function action(text, work, className = '') {
+    const element = button(text, async () => {
+        if (element.ariaBusy) return;
+        element.ariaBusy = 'true';
+        try {
+            await work();
+        } catch (error) {
+            toast(errorText(error), 'bad');
+        }
+        element.ariaBusy = null;
+    }, className);
+    return element;
+}
+
+/** @param {string} title @param {Content[]} content */
+function open(title, ...content) {
+    const dialog = el('dialog', { ariaLabel: title }, el('h2', '', title), ...content);
+    dialog.onclose = () => dialog.remove();
+    document.body.append(dialog);
+    dialog.showModal();
+    return dialog;
+}
+
+/** @param {string} title @param {Content} content */
+export function show(title, content) {
+    const dialog = open(title, content, buttons(button('Close', () => dialog.close())));
+}
+
+/** The dialog stays open with the user's input if `run` fails. Cancel precedes the confirming button,
+ * so it has the focus in a dialog without fields.
+ * @param {object} options
+ * @param {string} options.title
+ * @param {Content} options.body
+ * @param {string} options.confirm
+ * @param {boolean} [options.danger]
+ * @param {(values: Record<string, string>, progress: (text: string) => boolean) => Promise<string | (() => void)>} options.run
+ *     returns the result's text, or a next step; progress() returns false once the dialog is closed */
+export function ask({ title, body, confirm, danger, run }) {
+    const status = el('div', { ariaLive: 'polite' });
+    const submit = el('button', danger ? 'primary danger' : 'primary', confirm);
+    const form = el('form', 'stack', body, status, buttons(button('Cancel', () => dialog.close()), submit));
+    const dialog = open(title, form);
+
+    /** @param {string} text */
+    function progress(text) {
+        fill(status, text);
+        return dialog.open;
+    }
+
+    form.onsubmit = async (event) => {
+        event.preventDefault();
+        submit.disabled = true;
+        try {
+            const result = await run(formValues(form), progress);
+            dialog.close();
+            if (typeof result === 'function') return result();
+            toast(result);
+            refresh();
+        } catch (error) {
+            if (dialog.open) fill(status, notice('bad', errorText(error)));
+            else toast(errorText(error), 'bad');
+            submit.disabled = false;
+        }
+    };
+}

@@ -1,0 +1,90 @@
+// A list that the broker filters and pages. The browser holds one page at a time.
+import { updateAddress } from '../core/address.js';
+import { get } from '../core/api.js';
+import { number } from '../core/format.js';
+import { el, fill } from './dom.js';
+import { panel, refresh } from './panel.js';
+import { buttons, choice, empty, field, formValues } from './parts.js';
+
+/** @import {Content} from './dom.js' */
+
+const TYPING_PAUSE_MS = 250;
+
+/** Without a total or a nextAfter, a full page is taken to have a successor.
+ * @template Row @typedef {{rows: Row[], total?: number, nextAfter?: string | null, above?: Content}} Page */
+
+/** @template Row
+ * @param {object} options
+ * @param {Content} [options.filters] fields, whose values are kept in the address
+ * @param {(filters: Record<string, string>, page: {limit: number, offset: number}, after?: string) => Promise<Page<Row>>} options.load
+ * @param {(rows: Row[]) => Content} options.render
+ * @param {string} options.nothing the text of the empty state
+ * @param {number} [options.limit]
+ * @param {boolean} [options.live] */
+export function listing({ filters, load, render, nothing, limit = 25, live }) {
+    const form = el('form', { className: 'filters', role: 'search' }, filters);
+    /** @type {{offset: number, after?: string}[]} Where this page and the earlier ones start, last first. */
+    let starts = [{ offset: 0 }];
+    let typing = 0;
+
+    /** @param {typeof starts} target */
+    function turnTo(target) {
+        starts = target;
+        refresh(element);
+    }
+
+    /** @param {Page<Row>} page */
+    function pager({ rows, total, nextAfter }) {
+        const shown = starts, { offset } = shown[0], end = offset + rows.length;
+        let more = total === undefined ? rows.length === limit : end < total;
+        if (nextAfter !== undefined) more = nextAfter !== null;
+        return (more || offset > 0) && el('footer', 'pager',
+            el('span', 'muted', rows.length > 0 && [`${number(offset + 1)}–${number(end)}`, total !== undefined && ` of ${number(total)}`]),
+            buttons(
+                el('button', { disabled: offset === 0, onclick: () => turnTo(shown.slice(1)) }, 'Previous'),
+                el('button', { disabled: !more, onclick: () => turnTo([{ offset: end, after: nextAfter ?? undefined }, ...shown]) }, 'Next')));
+    }
+
+    form.onsubmit = (event) => event.preventDefault();
+    form.oninput = () => {
+        updateAddress(formValues(form));
+        clearTimeout(typing);
+        typing = setTimeout(() => turnTo([{ offset: 0 }]), TYPING_PAUSE_MS);
+    };
+    const element = el('div', 'card', filters && form, panel(
+        () => load(formValues(form), { limit, offset: starts[0].offset }, starts[0].after),
+        (page) => el('div', '', page.above,
+            page.rows.length > 0 ? render(page.rows) : empty(starts.length > 1 ? 'There are no more.' : nothing), pager(page)),
+        { live }));
+    return element;
+}
+
+/** The filters of the lists of queues, partitions and groups. @param {Record<string, string>} query */
+export function searchAndSort({ search = '', sort }) {
+    return [field('Search', 'search', { type: 'search', value: search }), choice('Sort by', 'sort', { pending: 'Most pending', name: 'Name' }, sort)];
+}
+
+/** A filter for a whole name. @param {string} label @param {string} name @param {Record<string, string>} query */
+export function exactFilter(label, name, query) {
+    return field(label, name, { type: 'search', value: query[name] ?? '', placeholder: 'Exact name' });
+}
+
+/** A filter for one queue, which suggests names while the user types. @param {Record<string, string>} query */
+export function queueFilter(query) {
+    const label = exactFilter('Queue', 'queue', query), suggestions = el('datalist', { id: 'queue-names' });
+    const input = /** @type {HTMLInputElement} */ (label.lastChild);
+    let typing = 0;
+
+    async function suggest() {
+        /** @type {{queues: Api.QueueRow[]}} The list itself reports a broker that does not answer. */
+        const { queues } = await get('resources/queues', { search: input.value, limit: 10 }).catch(() => ({ queues: [] }));
+        fill(suggestions, queues.map(({ name }) => el('option', { value: name })));
+    }
+
+    input.setAttribute('list', suggestions.id);
+    input.onfocus = input.oninput = () => {
+        clearTimeout(typing);
+        typing = setTimeout(suggest, TYPING_PAUSE_MS);
+    };
+    return [label, suggestions];
+}

@@ -1,0 +1,81 @@
+// The small pieces that pages are made of.
+import { address } from '../core/address.js';
+import { localTime, NONE, number } from '../core/format.js';
+import { el } from './dom.js';
+
+/** @import {Content} from './dom.js' */
+/** @import {Query} from '../core/address.js' */
+
+/** @param {Content} text @param {string} page @param {Query} [query] */
+export const link = (text, page, query) => el('a', { href: address(page, query) }, text);
+
+/** @param {string} text @param {string} href @param {boolean} current */
+export const navLink = (text, href, current) => el('a', { href, ariaCurrent: current ? 'page' : null }, text);
+
+/** @param {string} queue */
+export const queueLink = (queue) => link(queue, 'queue', { queue });
+
+/** @param {string} partitionId @param {string | null} transactionId */
+export const messageLink = (partitionId, transactionId) => (transactionId ? link(transactionId, 'message', { partitionId, transactionId }) : NONE);
+
+/** @param {number} amount @param {Query} query */
+export const deadLetterLink = (amount, query) => (amount > 0 ? link(el('span', 'alarming', number(amount)), 'dead-letters', query) : '0');
+
+/** @param {string} text @param {() => unknown} onclick */
+export const button = (text, onclick, className = '') => el('button', { type: 'button', className, onclick }, text);
+
+/** @param {Content[]} content */
+export const buttons = (...content) => el('div', 'buttons', ...content);
+
+/** @param {string} title @param {Content} subtitle @param {Content[]} actions */
+export function heading(title, subtitle, ...actions) {
+    return el('header', 'heading', el('div', '', el('h1', '', title), el('p', 'muted', subtitle)), buttons(...actions));
+}
+
+/** @param {string} title @param {Content[]} content */
+export const card = (title, ...content) => el('section', { className: 'card', ariaLabel: title }, el('h2', '', title), ...content);
+
+/** @param {string} text */
+export const empty = (text) => el('p', 'empty', text);
+
+/** @param {'warn' | 'bad'} tone @param {string} text @param {Content} [action] */
+export function notice(tone, text, action) {
+    return el('div', { className: `notice ${tone}`, role: tone === 'bad' ? 'alert' : 'note' }, el('p', '', text), action);
+}
+
+/** @type {Record<string, string>} */
+const TONES = {
+    completed: 'good', running: 'good', processing: 'info', leased: 'info', maintenance: 'warn', retry_pause: 'warn',
+    retrying: 'bad', lease_expired: 'bad', dead_letter: 'bad', stopped: 'bad',
+};
+
+/** @param {string} state */
+export const badge = (state) => el('span', `badge ${TONES[state] ?? ''}`, state.replaceAll('_', ' '));
+
+/** @param {string | null} value */
+export const time = (value) => value && el('time', { dateTime: value, title: value }, localTime(value));
+
+/** Labelled values. Those without a value are left out.
+ * @param {Record<string, Content>} values @param {'facts' | 'tiles' | 'inline'} layout */
+export function facts(values, layout = 'facts') {
+    return el('dl', layout, Object.entries(values).map(([label, value]) => value && el('div', '', el('dt', '', label), el('dd', '', value))));
+}
+
+/** @param {string} label @param {string} name @param {Partial<HTMLInputElement>} [properties] */
+export function field(label, name, properties = {}) {
+    return el('label', '', label, el('input', { name, autocomplete: 'off', spellcheck: false, ...properties }));
+}
+
+/** @param {string} label @param {string} name @param {string} value */
+export function textField(label, name, value, rows = 8) {
+    return el('label', '', label, el('textarea', { name, value, rows, spellcheck: false, required: true }));
+}
+
+/** @param {string} label @param {string} name @param {Record<string, string>} options labels by value */
+export function choice(label, name, options, chosen = '') {
+    const items = Object.entries(options).map(([value, text]) => el('option', { value, selected: value === chosen }, text));
+    return el('label', '', label, el('select', { name, ariaLabel: label }, items));
+}
+
+/** @param {HTMLFormElement} form */
+export const formValues = (form) => Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, String(value)]));

@@ -1,0 +1,23 @@
+// Users' JSON, whole or as one line that opens the whole.
+import { jsonText } from '../core/json.js';
+import { show } from './dialog.js';
+import { el, fill } from './dom.js';
+import { button } from './parts.js';
+
+const PREVIEW_LENGTH = 200;
+const BLOCK_LENGTH = 100_000; // more takes a browser seconds to lay out
+
+/** @param {string} text */
+export function codeBlock(text) {
+    const block = el('pre', '', text.slice(0, BLOCK_LENGTH));
+    if (text.length > BLOCK_LENGTH) block.append('…\n', button('Show all', () => fill(block, text)));
+    return block;
+}
+
+/** @template {object} T @param {T} holder @param {keyof T & string} key */
+export const payload = (holder, key) => codeBlock(jsonText(holder, key, 2));
+
+/** @template {object} T @param {T} holder @param {keyof T & string} key */
+export function payloadPreview(holder, key, title = 'Payload') {
+    return button(jsonText(holder, key).slice(0, PREVIEW_LENGTH), () => show(title, payload(holder, key)), 'preview');
+}

@@ -1,0 +1,15 @@
+// Tables, described by their columns.
+import { NONE } from '../core/format.js';
+import { el } from './dom.js';
+
+/** @template Row
+ * @typedef {[title: string, cell: (row: Row) => import('./dom.js').Content, kind?: 'figure' | 'actions']} Column */
+
+/** @template Row @param {Row[]} rows @param {Column<Row>[]} columns */
+export function table(rows, columns) {
+    const titles = columns.map(([title, , kind = '']) => el('th', { scope: 'col', className: kind }, title));
+    const cells = (/** @type {Row} */ row) => columns.map(([, cell, kind = '']) => el('td', kind, cell(row) ?? NONE));
+    return el('div', 'scroll', el('table', '',
+        el('thead', '', el('tr', '', titles)),
+        el('tbody', '', rows.map((row) => el('tr', '', cells(row))))));
+}
