@@ -94,6 +94,8 @@ export const byQueue = {
     'GET api/v1/resources/queues/:': (w) => [[`${V1}/resources/queues/${w.queue}`, w.mark]],
     'GET api/v1/resources/queues/:/depth': (w) => [[`${V1}/resources/queues/${w.queue}/depth`, w.mark]],
     'DELETE api/v1/queues/:/clear': (w) => [[`${V1}/queues/${w.queue}/clear`, (r) => r.cleared === 3]],
+    'GET api/v1/whoami': () => [[`${V1}/whoami`, (r) => r.confined || r.tenant !== null]],
+    'GET api/v1/resources/activity': () => [[`${V1}/resources/activity?minutes=5`, (r) => r.queues === 1 && r.pushed === 3 && r.pending === 2]],
     'GET api/v1/resources/overview': () => [[`${V1}/resources/overview`, (r) => r.queues === 1 && r.messages.total === 3 && r.lag.offset.max === 2]],
     'GET api/v1/resources/namespaces': () => [[`${V1}/resources/namespaces`, (r) => r.namespaces.length === 1 && r.namespaces[0].queues === 1]],
     'GET api/v1/resources/tasks': () => [[`${V1}/resources/tasks`, (r) => r.tasks[0].queues === 1]],
