@@ -24,16 +24,27 @@ static const char *foreign_encoding(struct slice text)
         struct slice magic;
         const char *name;
     } known[] = {
-        {{"\xff\xfe\0\0", 4}, "UTF-32"}, {{"\0\0", 2}, "UTF-32"},
-        {{"{\0\0\0", 4}, "UTF-32"},      {{"[\0\0\0", 4}, "UTF-32"},
-        {{"\xff\xfe", 2}, "UTF-16"},     {{"\xfe\xff", 2}, "UTF-16"},
-        {{"{\0", 2}, "UTF-16"},          {{"[\0", 2}, "UTF-16"},
-        {{"\0{", 2}, "UTF-16"},          {{"\0[", 2}, "UTF-16"},
-        {{"\x1f\x8b", 2}, "gzip"},       {{"\x78\x01", 2}, "deflate"},
-        {{"\x78\x5e", 2}, "deflate"},    {{"\x78\x9c", 2}, "deflate"},
-        {{"\x78\xda", 2}, "deflate"},    {{"\x28\xb5\x2f\xfd", 4}, "zstd"},
-        {{"BZh", 3}, "bzip2"},           {{"\xfd\x37zXZ", 5}, "xz"},
+        {{"\xff\xfe\0\0", 4}, "UTF-32"},
+        {{"\0\0", 2}, "UTF-32"},
+        {{"{\0\0\0", 4}, "UTF-32"},
+        {{"[\0\0\0", 4}, "UTF-32"},
+        {{"\xff\xfe", 2}, "UTF-16"},
+        {{"\xfe\xff", 2}, "UTF-16"},
+        {{"{\0", 2}, "UTF-16"},
+        {{"[\0", 2}, "UTF-16"},
+        {{"\0{", 2}, "UTF-16"},
+        {{"\0[", 2}, "UTF-16"},
+        {{"\x1f\x8b", 2}, "gzip"},
+        {{"\x78\x01", 2}, "deflate"},
+        {{"\x78\x5e", 2}, "deflate"},
+        {{"\x78\x9c", 2}, "deflate"},
+        {{"\x78\xda", 2}, "deflate"},
+        {{"\x28\xb5\x2f\xfd", 4}, "zstd"},
+        {{"BZh", 3}, "bzip2"},
+        {{"\xfd\x37zXZ", 5}, "xz"},
         {{"PK\3\4", 4}, "zip"},
+        {{"QPB1", 4}, "a binary push"},
+        {{"QTB1", 4}, "a binary transaction"},
     };
     for (size_t i = 0; i < sizeof known / sizeof *known; i++)
         if (starts_with(text, known[i].magic))

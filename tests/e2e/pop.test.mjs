@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { assertError, Batch, QUEUE_MODE, TIME, unique, until, useQueen, UUID, UUID_V7 } from './lib/queen.mjs';
 
 const TOP = ['success', 'queue', 'partition', 'partitionId', 'leaseId', 'consumerGroup', 'messages', 'partitionsClaimed'];
-const MESSAGE = ['id', 'transactionId', 'traceId', 'data', 'producerSub', 'createdAt', 'partitionId', 'partition', 'leaseId', 'consumerGroup', 'deliveryAttempt'];
+const MESSAGE = ['id', 'transactionId', 'traceId', 'data', 'producerSub', 'createdAt', 'offset', 'partitionId', 'partition', 'leaseId', 'consumerGroup', 'deliveryAttempt'];
 const ids = (answer) => answer.json.messages.map((m) => m.transactionId);
 
 describe('pop', { concurrency: 4 }, () => {

@@ -103,9 +103,10 @@ static bool ack_parse_item(struct ack_request *ack, struct table *table, struct 
                                         {"status", &f.status},
                                         {"leaseId", &f.lease_id},
                                         {"error", &f.reason},
-                                        {"consumerGroup", NULL}};
-    /* Only a single ack has its group beside the other fields. */
-    size_t count = sizeof fields / sizeof *fields - (single ? 0 : 1);
+                                        {"consumerGroup", NULL},
+                                        {"answer", NULL}};
+    /* Only a single ack has the last two beside the other fields. */
+    size_t count = sizeof fields / sizeof *fields - (single ? 0 : 2);
     struct ack_key key = {.lease = SLICE_LITERAL("")};
     struct slice partition = {0}, status = {0};
     item->transaction_id = SLICE_LITERAL("");
@@ -183,6 +184,25 @@ static void ack_log_refusal(const struct ack_request *ack)
     }
 }
 
+static void ack_answer_counts(const struct ack_request *ack)
+{
+    struct buf body = {0};
+    struct slice error = {0};
+    size_t failed = 0;
+    for (size_t i = 0; i < ack->count; i++)
+        if (!ack->items[i].success && failed++ == 0)
+            error = ack->items[i].error;
+    WORKER_COUNT(ack->w, ack_failed, failed);
+    buf_printf(&body, "{\"count\":%zu,\"success\":%zu,\"failed\":%zu,\"error\":", ack->count,
+               ack->count - failed, failed);
+    if (failed == 0)
+        BUF_PUT_LITERAL(&body, "null");
+    else
+        json_write_string(&body, error);
+    buf_putc(&body, '}');
+    request_answer(ack->r, 200, NULL, (struct slice){0}, &body);
+}
+
 static void ack_answer(struct ack_request *ack)
 {
     struct buf body = {0};
@@ -194,6 +214,10 @@ static void ack_answer(struct ack_request *ack)
     }
     WORKER_COUNT(ack->w, ack_items, ack->count);
     ack_log_refusal(ack);
+    if (ack->counts_only) {
+        ack_answer_counts(ack);
+        return;
+    }
     buf_reserve(&body, ack->count * 192 + 2);
     buf_putc(&body, '[');
     for (size_t i = 0; i < ack->count; i++) {
@@ -272,8 +296,9 @@ static struct ack_request *ack_begin(struct worker *w, struct request *r, struct
                                      struct json_value *list)
 {
     struct err err;
-    struct json_value group;
-    const struct json_field fields[] = {{"consumerGroup", &group}, {"acknowledgments", list}};
+    struct json_value group, answer;
+    const struct json_field fields[] = {
+        {"consumerGroup", &group}, {"answer", &answer}, {"acknowledgments", list}};
     struct ack_request *ack = arena_zarray(request_arena(r), 1, sizeof *ack);
     ack->w = w;
     ack->r = r;
@@ -289,6 +314,10 @@ static struct ack_request *ack_begin(struct worker *w, struct request *r, struct
         request_answer_error(r, 400, "bad body: %s", err.text);
         return NULL;
     }
+    ack->counts_only =
+        answer.type == JSON_STRING && slice_is(json_prose(answer, request_arena(r)), "counts");
+    if (json_present(answer) && !ack->counts_only)
+        input_warn("answer is not \"counts\" and was ignored");
     int status = name_check("consumerGroup", ack->consumer_group, &err);
     if (status != 0) {
         request_answer_error(r, status, "bad body: %s", err.text);

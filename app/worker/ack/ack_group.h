@@ -59,7 +59,8 @@ struct ack_request {
     size_t open;            /* groups not decided yet */
     size_t running;         /* those of them that are started */
     bool starting;
-    bool unknown; /* some group's outcome could not be settled: the answer is 503 */
+    bool counts_only; /* "answer":"counts" */
+    bool unknown;     /* some group's outcome could not be settled: the answer is 503 */
     void (*group_done)(struct ack_request *ack);
 };
 

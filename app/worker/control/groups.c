@@ -93,12 +93,16 @@ void group_handle_subscription(const struct route_call *c)
 {
     struct request *r = c->r;
     struct err err;
-    struct json_value timestamp;
+    struct json_value timestamp, where;
     struct slice text = {0};
-    const struct json_field fields[] = {{"subscriptionTimestamp", &timestamp}};
+    const struct json_field fields[] = {{"subscriptionTimestamp", &timestamp}, {"where", &where}};
     if (!json_field_body(request_body(r), JSON_FIELDS(fields), &err) ||
         !json_field_time(timestamp, "subscriptionTimestamp", request_arena(r), &text, &err)) {
         request_answer_error(r, 400, "bad body: %s", err.text);
+        return;
+    }
+    if (json_present(where)) {
+        request_answer_error(r, 400, "where (filtered groups) is not supported");
         return;
     }
     if (text.n == 0) {

@@ -49,7 +49,7 @@ static void pop_render_tail(struct pop_rendering *p, int row)
     buf_putc(tail, '}');
 }
 
-static void pop_render_message(struct pop_rendering *p, const struct frame *f,
+static void pop_render_message(struct pop_rendering *p, const struct frame *f, int64_t offset,
                                const char created[CLOCK_ISO_SIZE])
 {
     struct buf *out = p->body;
@@ -69,7 +69,8 @@ static void pop_render_message(struct pop_rendering *p, const struct frame *f,
     payload_write_optional(out, "headers", payload.attributes.headers);
     BUF_PUT_LITERAL(out, ",\"createdAt\":\"");
     buf_put(out, created, CLOCK_ISO_SIZE - 1);
-    buf_putc(out, '"');
+    BUF_PUT_LITERAL(out, "\",\"offset\":");
+    buf_put_int(out, offset);
     buf_put_slice(out, buf_slice(&p->tail));
 }
 
@@ -103,7 +104,7 @@ static void pop_render_segment(struct pop_rendering *p, int row)
         }
         if (i < start)
             continue;
-        pop_render_message(p, &frame, created);
+        pop_render_message(p, &frame, base + i, created);
         struct txn_hash hash = txn_hash_of(frame.transaction_id);
         buf_put(&p->hashes, &hash, sizeof hash);
     }

@@ -26,18 +26,23 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
                     enum push_origin origin, struct push_item *item, struct err *err)
 {
     struct arena *arena = request_arena(r);
-    struct json_value queue, partition, payload, data, id, transaction_id, trace_id, headers;
+    struct json_value queue, partition, payload, data, id, transaction_id, trace_id, headers, link;
     struct attributes attributes;
     const struct json_field fields[] = {
         {"queue", &queue},      {"partition", &partition},
         {"payload", &payload},  {"transactionId", &transaction_id},
         {"traceId", &trace_id}, {"headers", &headers},
-        {"data", &data},        {origin == PUSH_SINK ? "messageId" : "type", &id}};
-    size_t count = origin == PUSH_ROUTE ? 6 : 8;
+        {"data", &data},        {origin == PUSH_SINK ? "messageId" : "type", &id},
+        {"link", &link}};
+    size_t count = origin == PUSH_ROUTE ? 6 : origin == PUSH_SINK ? 9 : 8;
     if (!json_field_next_pick(at, fields, count, err))
         return 400;
     if (origin == PUSH_SINK && !json_present(payload) && data.type != JSON_ABSENT)
         payload = data;
+    if (origin == PUSH_SINK && json_present(link) && payload.type == JSON_ABSENT) {
+        (void)err_set(err, "link without a payload to copy is not supported");
+        return 400;
+    }
     if (origin != PUSH_ROUTE && payload.type == JSON_ABSENT)
         payload =
             data.type != JSON_ABSENT ? data : (struct json_value){JSON_OBJECT, SLICE_LITERAL("{}")};

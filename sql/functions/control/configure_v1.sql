@@ -28,6 +28,9 @@ begin
     if v_mode not in ('merge', 'replace') then
         raise exception 'mode must be merge or replace, found "%"', left(v_mode, 64) using errcode = '22023';
     end if;
+    if v_options ->> 'from' is not null or v_options ->> 'where' is not null then
+        raise exception 'from and where (queues that read other queues) are not supported' using errcode = '22023';
+    end if;
     insert into queen.queues (id, name, namespace, task, lease_time) values (queen.uuid_v7_v1(), p_queue, '', '', 300)
     on conflict (name) do nothing
     returning id into v_id;
