@@ -6,8 +6,10 @@
 -- Locks:      none
 create or replace function queen.switch_is_on_v1(p_key text)
 returns boolean
-language sql stable
+language plpgsql stable
 as $$
-    select not exists (select 1 from queen.system_state s
+begin
+    return not exists (select 1 from queen.system_state s
                        where s.key = p_key and s.value ->> 'enabled' = 'false');
+end
 $$;

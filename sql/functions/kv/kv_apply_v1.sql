@@ -38,6 +38,9 @@ begin
     if exists (select 1 from jsonb_array_elements(p_ops) as e (op) where e.op ->> 'op' <> 'delete') then
         perform queen.kv_require_on_v1();
     end if;
+    if jsonb_array_length(p_ops) > 1 and not p_ops @? '$[*] ? (@.op != "put" || exists(@.expect))' then
+        return queen.kv_put_many_v1(p_ops, p_values, v_now, c_prefix);
+    end if;
 
     for v_op, v_index in
         select e.op, e.ord - 1
