@@ -25,21 +25,21 @@ function used(pid, ticks) {
 /* The processes and all below them: {cpu: seconds, with those of children that have ended, mib: memory, each page
  * counted once}. */
 export function usage(pids) {
-    const all = new Map(); // pid -> {parent, cpu}
+    const all = new Map(); // pid -> {parent, ticks, childTicks}
     for (const name of fs.readdirSync('/proc').filter((n) => /^\d+$/.test(n))) {
         try {
             const stat = fs.readFileSync(`/proc/${name}/stat`, 'utf8');
             const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ').map(Number);
-            all.set(Number(name), { parent: fields[1], cpu: used(name, fields[11] + fields[12]) + (fields[13] + fields[14]) / TICKS });
+            all.set(Number(name), { parent: fields[1], ticks: fields[11] + fields[12], childTicks: fields[13] + fields[14] });
         } catch {
             // ended meanwhile
         }
     }
     const isBelow = (pid) => pids.includes(pid) || (all.has(pid) && isBelow(all.get(pid).parent));
     const sum = { cpu: 0, mib: 0 };
-    for (const [pid, { cpu }] of all) {
+    for (const [pid, { ticks, childTicks }] of all) {
         if (!isBelow(pid)) continue;
-        sum.cpu += cpu;
+        sum.cpu += used(pid, ticks) + childTicks / TICKS;
         sum.mib += mib(pid);
     }
     return sum;
