@@ -1,6 +1,8 @@
 /* Segments: frames compressed together with zstd. */
 #include "log/segment.h"
 
+#include "log/cipher.h"
+
 #include <endian.h>
 #include <stdlib.h>
 #define XXH_INLINE_ALL
@@ -24,12 +26,14 @@ enum {
 };
 
 static const unsigned char piece_magic[] = {0x5a, 0x2a, 0x4d, 0x18, 8, 0, 0, 0};
+static const unsigned char encrypted_mark[] = {0x28, 0xb5, 0x2f, 0xfd, 0x20, 0, 1, 0, 0};
 
 struct segment_packer {
     int level;
     ZSTD_CCtx *context; /* keeps its memory and flags from one segment to the next */
     struct buf frames, blob;
     uint32_t frame_count; /* in `frames` */
+    bool encrypted;       /* one of them is */
     size_t packed;        /* bytes of frames in the pieces of the unfinished blob */
 };
 
@@ -117,10 +121,13 @@ static void segment_pack_piece(struct segment_packer *p)
     buf_put(&p->blob, sizes, sizeof sizes);
     size_t start = p->blob.n;
     segment_pack(p, buf_slice(&p->frames), &p->blob);
+    if (p->encrypted)
+        buf_put(&p->blob, encrypted_mark, sizeof encrypted_mark);
     sizes[1] = htobe32((uint32_t)(p->blob.n - start));
     memcpy(p->blob.p + start - sizeof sizes, sizes, sizeof sizes);
     p->packed += p->frames.n;
     p->frame_count = 0;
+    p->encrypted = false;
     buf_clear(&p->frames);
 }
 
@@ -130,6 +137,7 @@ void segment_append(struct segment_packer *p, const struct frame *frame)
         segment_pack_piece(p);
     frame_append(&p->frames, frame);
     p->frame_count++;
+    p->encrypted = p->encrypted || cipher_is_envelope(frame->payload);
 }
 
 struct slice segment_finish(struct segment_packer *p)

@@ -26,7 +26,8 @@ void segment_pack(struct segment_packer *p, struct slice frames, struct buf *out
  * A pop fetches whole segments, so a large blob is split into pieces, which log_allocate_v1 stores
  * as separate segments. Each piece follows a skippable zstd frame (magic 0x184D2A5A) with two
  * big-endian 32-bit numbers: its frames and its compressed bytes. A split blob can be opened too.
- */
+ *
+ * A piece with an encrypted payload ends in an empty zstd frame, for log_auto_ack_check_v1. */
 void segment_append(struct segment_packer *p, const struct frame *frame);
 struct slice segment_finish(struct segment_packer *p);
 

@@ -172,6 +172,20 @@ test('a body cannot set the producer, and a malformed traceId only warns', async
         [producerSub, null, undefined, { a: 1, _queen: { producerSub: 'x' } }]);
 });
 
+test('a payload that resembles a trailer or an envelope is returned unchanged or refused', async () => {
+    const anonymous = bearer(await sign({ role: 'admin' })); // without sub, nothing is appended to the payload
+    const queue = unique();
+    const schedule = (text) => Queen.prototype.request.call(queen, 'POST', '/api/v1/timers', {
+        ...anonymous,
+        body: JSON.stringify([{ op: 'schedule', queue, timerKey: unique(), txn: unique(), delayMs: 0, payload: Buffer.from(text).toString('base64') }]),
+    });
+    for (const text of ['1\n,"_queen":{"producerSub":"x"}\n', `\x01${'x'.repeat(64)}`]) assert.equal((await schedule(text)).status, 400);
+    const text = '{"a":1\n,"_queen":{"producerSub":"x"}}\n';
+    await schedule(text);
+    const [message] = (await queen.pop(queue, { wait: true, timeout: 30000 })).json.messages;
+    assert.deepEqual([message.data, message.producerSub], [JSON.parse(text), null]);
+});
+
 test('headers beyond the limits refuse the whole request', async () => {
     const queue = unique();
     const many = (length) => Object.fromEntries(Array.from({ length }, (_, i) => [`h${i}`, '']));
@@ -224,6 +238,36 @@ test('a missing or wrong key fails the pop and consumes nothing; an old key read
     assert.deepEqual(messages.map((m) => [m.data.t, m.deliveryAttempt]).sort(), ['a', 'b', 'before', 'c', 'new'].map((t) => [t, 1]));
     assert.deepEqual((await queen.dlq({ queue })).json.messages, []);
     assert.match((await queen.get(`/api/v1/messages?queue=${queue}`)).json.messages[0].decryptionError, /encrypted with key/);
+});
+
+test('an autoAck pop never moves a cursor over messages that it cannot decrypt', async () => {
+    const namespace = unique();
+    const [pushed, conflating, timed, discovered] = Array.from({ length: 4 }, () => unique());
+    const queues = [pushed, conflating, timed, discovered];
+    await Promise.all(queues.map((queue) => queen.configure(queue, { encryptionEnabled: true, ...(queue === discovered && { namespace }) })));
+    await queen.pop(conflating, { consumerGroup: 'g', conflation: true });
+    await queen.pushItems([pushed, conflating, discovered].map((queue) => item(queue)));
+    await restartSecond('');
+    // One segment whose encrypted message lies between two plain ones.
+    for (const [key, host] of Object.entries({ a: second, b: queen, c: second })) await host.post('/api/v1/timers', [timer(timed, 3600000, key)]);
+    await queen.instance.psql(`update queen.log_timers set visible_at = now() where queue = '${timed}'`);
+    await post('/api/v1/timers', [timer(unique(), 0)]); // wakes the keeper
+    await until(async () => (await queen.get(`/api/v1/messages?queue=${timed}`)).json.messages.length === 3, 'the timers fire');
+    await queen.instance.psql(`create table public.moves (committed bigint);
+        create function note_move() returns trigger language plpgsql as 'begin insert into public.moves values (new.committed); return null; end';
+        create trigger moved after update on queen.log_consumers for each row when (new.committed <> old.committed) execute function note_move()`);
+
+    const targets = [`/queue/${pushed}?`, `/queue/${conflating}?consumerGroup=g&`, `/queue/${timed}/partition/Default?`, `?namespace=${namespace}&`]
+        .map((start) => `/api/v1/pop${start}autoAck=true&batch=10`);
+    const popAll = (host) => Promise.all(targets.map((target) => host.get(target)));
+    for (const answer of await popAll(second)) assert.equal(answer.json.code, 'decryption_failed');
+    assert.equal(await queen.instance.psql('select count(*) from moves'), '0');
+
+    for (const { json } of await popAll(queen)) {
+        assert.equal(json.leaseId, '');
+        json.messages.forEach(assertWhole);
+    }
+    assert.equal(await queen.instance.psql('select array_agg(committed order by committed) from moves'), '{0,0,0,2}');
 });
 
 test('the spool of an outage holds no plain text and keeps the attributes', async () => {

@@ -89,6 +89,7 @@ struct pop_engine {
     struct table gates; /* by queue hash; discovery sets hang on the gate of queue 0 */
     uint64_t waiting;   /* calls with wait=true, for the gauge that other workers look at */
     uint64_t keeper_looks, keeper_looked_ms; /* slot_keeper_looks(), and when it last moved */
+    bool met_encrypted[1024];                /* by queue hash: pop_settle.h */
     bool decryption_failed;                  /* in any pop so far: pop_settle.h */
 };
 

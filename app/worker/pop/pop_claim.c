@@ -3,6 +3,7 @@
 #include "worker/pop/pop.h"
 
 #include "base/logger.h"
+#include "worker/pop/pop_settle.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -127,6 +128,13 @@ static void pop_claim_done(struct pg_job *job, const struct pg_outcome *outcome)
     if (outcome->status == PG_REFUSED && claim->count > 1 &&
         memcmp(outcome->sqlstate, "57P", 3) != 0) {
         pop_claim_retry_alone(claim);
+        pop_claim_free(claim);
+        return;
+    }
+    if (pop_settle_needs_lease(outcome)) {
+        pop_settle_remember(claim->calls[0]);
+        pop_settle_choose(claim->calls[0]);
+        pop_call_again(claim->calls[0], &claim->w->pop->searched);
         pop_claim_free(claim);
         return;
     }

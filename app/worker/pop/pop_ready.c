@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/logger.h"
 #include "shm/board.h"
+#include "worker/pop/pop_settle.h"
 
 #include <stdlib.h>
 
@@ -348,7 +349,7 @@ static void claim_done(struct pg_job *job, const struct pg_outcome *outcome)
     ready_fire(&line->fire_task); /* PostgreSQL works on the next claims while these are answered */
     if (outcome->status == PG_DONE)
         WORKER_COUNT(claim->engine->w, pop_commits, 1);
-    else
+    else if (!pop_settle_needs_lease(outcome))
         logger_warn("pop", "claim of %zu partitions failed: %s", claim->count, outcome->text);
     for (size_t i = 0; i < claim->count; i++) {
         int first = row;

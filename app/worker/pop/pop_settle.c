@@ -5,32 +5,50 @@
 #include "wire/json_write.h"
 #include "worker/core/wake.h"
 
-/* Parameters: partitions, group, lease, and each batch's first offset, last offset and size. */
-#define SETTLE_STATEMENT(statement_name, text)                                                     \
-    {                                                                                              \
-        .name = (statement_name), .sql = (text), .param_count = 6, .types = {                      \
-            PG_UUID_ARRAY,                                                                         \
-            PG_TEXT,                                                                               \
-            PG_TEXT,                                                                               \
-            PG_INT8_ARRAY,                                                                         \
-            PG_INT8_ARRAY,                                                                         \
-            PG_INT4_ARRAY                                                                          \
-        }                                                                                          \
-    }
+/* Parameters: partitions, group, lease, and each batch's last offset and size. */
+static const struct pg_statement return_statement = {
+    .name = "settle_return",
+    .sql = "select queen.log_pop_return_v1($1, $2, $3)",
+    .param_count = 5,
+    .types = {PG_UUID_ARRAY, PG_TEXT, PG_TEXT, PG_INT8_ARRAY, PG_INT4_ARRAY}};
 
-static const struct pg_statement return_statement =
-    SETTLE_STATEMENT("settle_return", "select queen.log_pop_return_v1($1, $2, $3)");
-static const struct pg_statement rewind_statement =
-    SETTLE_STATEMENT("settle_rewind", "select queen.log_pop_rewind_v1($1, $2, $4)");
-static const struct pg_statement commit_statement = SETTLE_STATEMENT(
-    "settle_commit",
-    "select ok from queen.log_ack_multi_v1($1, array_fill($2, array[cardinality($1)]), $5,"
-    " array_fill($3, array[cardinality($1)]), $6)");
+static const struct pg_statement commit_statement = {
+    .name = "settle_commit",
+    .sql = "select ok from queen.log_ack_multi_v1($1, array_fill($2, array[cardinality($1)]), $4,"
+           " array_fill($3, array[cardinality($1)]), $5)",
+    .param_count = 5,
+    .types = {PG_UUID_ARRAY, PG_TEXT, PG_TEXT, PG_INT8_ARRAY, PG_INT4_ARRAY}};
+
+bool pop_settle_needs_lease(const struct pg_outcome *outcome)
+{
+    return outcome->status == PG_REFUSED && memcmp(outcome->sqlstate, "QE001", 5) == 0;
+}
+
+/* A collision only makes another queue commit late too. */
+static bool *settle_queue_flag(const struct pop_call *call)
+{
+    struct pop_engine *engine = call->w->pop;
+    size_t count = sizeof engine->met_encrypted / sizeof *engine->met_encrypted;
+    return &engine->met_encrypted[table_hash(call->queue, (struct slice){0}) % count];
+}
+
+void pop_settle_remember(const struct pop_call *call)
+{
+    *settle_queue_flag(call) = true;
+}
+
+void pop_settle_choose(struct pop_call *call)
+{
+    if (call->auto_ack && *settle_queue_flag(call)) {
+        call->auto_ack = false;
+        call->commits_late = true;
+    }
+}
 
 struct settled_batch {
     struct uuid partition;
     uint64_t queue; /* hash */
-    int64_t first, last;
+    int64_t last;
     int32_t size;
 };
 
@@ -60,7 +78,6 @@ static void settle_build(struct pg_job *job, struct pg_params *params)
     SETTLE_COLUMN(PG_UUID, pg_array_uuid(params, &settle->batches[i].partition));
     pg_param_text(params, settle->group);
     pg_param_text(params, settle->lease);
-    SETTLE_COLUMN(PG_INT8, pg_array_int8(params, settle->batches[i].first));
     SETTLE_COLUMN(PG_INT8, pg_array_int8(params, settle->batches[i].last));
     SETTLE_COLUMN(PG_INT4, pg_array_int4(params, settle->batches[i].size));
 }
@@ -74,8 +91,6 @@ static void settle_done(struct pg_job *job, const struct pg_outcome *outcome)
     for (size_t i = 0; i < settle->count; i++) {
         const struct settled_batch *batch = &settle->batches[i];
         wake_released(settle->w, batch->queue, settle->group, &batch->partition, true);
-        if (job->statement == &rewind_statement) /* the ready board's cursor is ahead now */
-            wake_send(settle->w, batch->queue, 0, 0);
     }
     request_answer(settle->r, settle->status, NULL, (struct slice){0}, &settle->body);
 }
@@ -89,7 +104,6 @@ static void settle_add_row(struct pop_settle *settle, const PGresult *r, int row
         settle->batches[settle->count++] = (struct settled_batch){
             .partition = partition,
             .queue = table_hash(pg_get_bytes(r, row, POP_QUEUE), (struct slice){0}),
-            .first = pg_get_int8(r, row, POP_BASE) + pg_get_int4(r, row, POP_START),
             .last = pg_get_int8(r, row, POP_BATCH_END),
         };
     settle->batches[settle->count - 1].size += pg_get_int4(r, row, POP_TAKE);
@@ -120,7 +134,6 @@ void pop_settle_undo(const struct pop_call *call, const PGresult *r, int first, 
 {
     struct pop_settle *settle = settle_new(call, r, first, last);
     struct err err;
-    call->w->pop->decryption_failed = true;
     /* Existing consumers stop for good on a 5xx whose text does not contain "timeout". */
     err_set(&err, "%s; nothing was consumed, retry as after a timeout", reason);
     settle->status = 503;
@@ -128,8 +141,7 @@ void pop_settle_undo(const struct pop_call *call, const PGresult *r, int first, 
     BUF_PUT_LITERAL(&settle->body, "{\"error\":");
     json_write_string(&settle->body, slice_of(err.text));
     BUF_PUT_LITERAL(&settle->body, ",\"code\":\"decryption_failed\"}");
-    pg_call_run(&settle->pg, call->auto_ack ? &rewind_statement : &return_statement, settle_build,
-                settle_done);
+    pg_call_run(&settle->pg, &return_statement, settle_build, settle_done);
 }
 
 void pop_settle_commit(const struct pop_call *call, const PGresult *r, int first, int last,

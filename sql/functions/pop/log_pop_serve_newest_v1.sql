@@ -7,6 +7,7 @@
 --             partitions as an answer has room for. The lease (or,
 --             with autoAck, the commit) spans everything from committed + 1 up to it; a delivery from the
 --             same start is the next attempt, also when a newer message has come.
+-- Raises:     QE001, see log_auto_ack_check_v1
 -- Tables:     queues, log_partitions, log_segments (read), log_consumers (update)
 -- Locks:      the caller holds the log_consumers rows.
 create or replace function queen.log_pop_serve_newest_v1(p_claims int[], p_partition_ids uuid[],
@@ -74,6 +75,7 @@ begin
            case when not s.auto_ack and s.attempt_offset = s.wanted then s.attempt_count + 1 else 1 end,
            s.base_offset, (s.end_offset - s.base_offset)::int, 1, s.created_at, s.blob,
            least(s.end_offset - s.committed - 1, 2147483647)::int
-    from served s;
+    from served s
+    where case when s.auto_ack then queen.log_auto_ack_check_v1(s.blob) else true end;
 end
 $$;

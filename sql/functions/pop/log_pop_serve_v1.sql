@@ -17,6 +17,7 @@
 --             only as the first of its claim. An exhausted one is leased with take = 0, for log_dlq_exhausted_v1.
 --             A row that is locked here is read as it is then, all else as it was when the statement began:
 --             what was pushed in between is not in the batch, nor counted by `more`.
+-- Raises:     QE001, see log_auto_ack_check_v1
 -- Tables:     queues, log_partitions, log_segments (read), log_consumers (update)
 -- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED: never waits.
 drop function if exists queen.log_pop_serve_v1(int[], uuid[], text[], int[], int[], text[], boolean[]);
@@ -124,6 +125,7 @@ begin
            case when not s.auto_ack and s.attempt_offset = s.wanted then s.attempt_count + 1 else 1 end,
            s.base_offset, (s.low - s.base_offset)::int, case when (s.expiries).exhausted then 0 else s.take::int end,
            s.created_at, s.blob, s.last_offset > s.batch_end
-    from served s;
+    from served s
+    where case when s.auto_ack then queen.log_auto_ack_check_v1(s.blob) else true end;
 end
 $$;
