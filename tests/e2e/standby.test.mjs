@@ -102,6 +102,12 @@ const CALLS = {
         send: (_, { id }) => queen.post(`/api/v1/dlq/${id}/replay`, {}),
         check: (queue, { id }) => holds(queue, ['b', `dlq:${id}`]),
     },
+    'dead-letter-bulk-replay': {
+        statement: /dlq_replay_(step|plan)/,
+        prepare: deadLetter,
+        send: (queue) => queen.post('/api/v1/dlq/replay', { queue }),
+        check: (queue, { id }) => holds(queue, ['b', `dlq:${id}`]),
+    },
     trace: {
         statement: /trace_add/,
         prepare: leased,

@@ -155,11 +155,18 @@ void client_filters(struct client *client, const struct options *options)
             client_parameter(client, options_parameter(id), options->value[id]);
 }
 
-static int client_exit_code(long status)
+static bool client_route_unknown(const struct client *client)
 {
+    return client->answer.type == JSON_ABSENT ||
+           slice_is(answer_get(client->answer, "code").raw, "\"no_such_route\"");
+}
+
+static int client_exit_code(const struct client *client)
+{
+    long status = client->status;
     if (status == 401 || status == 403)
         return CTL_DENIED;
-    if (status == 404)
+    if (status == 404 && !client_route_unknown(client))
         return CTL_NOT_FOUND;
     return status == 0 || status == 429 || (status >= 502 && status <= 504) ? CTL_DEGRADED
                                                                             : CTL_FAILED;
@@ -175,6 +182,8 @@ static bool client_read_answer(struct client *client)
     }
     if (client->status / 100 == 2)
         return true;
+    if (client_route_unknown(client))
+        return err_set(&client->error, "the broker has no such route; check --url and its version");
     bool explained = json_present(answer_get(client->answer, "error"));
     return err_set(
         &client->error, "%s (HTTP %ld)%s",
@@ -203,11 +212,12 @@ bool client_send(struct client *client, const char *method, struct slice body)
     client->sent = request_bytes > 0;
     if (result == CURLE_OK)
         curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &client->status);
-    client->exit_code = client_exit_code(client->status);
-    if (result != CURLE_OK)
-        return err_set(&client->error, "%.*s: %s", SLICE_ARGS(client->base),
-                       curl_easy_strerror(result));
-    return client_read_answer(client);
+    else
+        (void)err_set(&client->error, "%.*s: %s", SLICE_ARGS(client->base),
+                      curl_easy_strerror(result));
+    bool done = result == CURLE_OK && client_read_answer(client);
+    client->exit_code = client_exit_code(client);
+    return done;
 }
 
 bool client_call(struct client *client, const char *method, struct json_object *body)

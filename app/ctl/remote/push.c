@@ -151,7 +151,7 @@ static bool push_write_item(struct push *push, struct slice line, struct err *er
 /* The JSON reader saw a single line, so its own line number would mislead. */
 static const char *push_without_line_number(struct err *err)
 {
-    static const char words[] = "line 1, ";
+    static const char words[] = "line 1 ";
     char *at = strstr(err->text, words);
     if (at != NULL)
         memmove(at, at + strlen(words), strlen(at) - strlen(words) + 1);

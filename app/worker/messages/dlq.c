@@ -2,6 +2,7 @@
  * purge of a queue (contract 2, section 3). */
 #include "worker/messages/dlq.h"
 
+#include "wire/input.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/core/admin.h"
@@ -151,8 +152,8 @@ void dlq_handle_list(const struct route_call *c)
     bool count = false;
     call->render = dlq_render;
     if (!uri_param_bool(query, "count", &count, &err))
-        request_answer_error(r, 400, "%s", err.text);
-    else if (count)
+        input_warn("count was ignored: it must be true or false");
+    if (count)
         admin_call_next(call, &count_statement, count_build, count_render);
     else
         admin_call_start(call);
