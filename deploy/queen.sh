@@ -319,7 +319,7 @@ start() {
     echo "$database${private:+ (private cluster)}"
     if bundled_nginx_wanted; then
         echo "try: curl $(url)/api/v1/push -d '{\"items\":[{\"queue\":\"orders\",\"payload\":{\"total\":30}}]}'"
-        echo "     curl '$(url)/api/v1/pop/queue/orders?batch=10'"
+        echo "     curl '$(url)/api/v1/messages?queue=orders'"
     fi
     echo "run directory (logs, sockets, data): $RUN"
 }

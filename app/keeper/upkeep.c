@@ -9,7 +9,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-enum { UPKEEP_TASKS = 9 };
+enum { UPKEEP_TASKS = 11 };
 
 struct upkeep_task {
     struct upkeep *owner;
@@ -82,6 +82,25 @@ static void upkeep_add(struct upkeep *u, struct upkeep_task task)
     loop_timer_set(u->keeper->loop, &t->timer, loop_now_ms(u->keeper->loop));
 }
 
+/* Dead letters and traces are kept unless a setting limits their age. */
+static void upkeep_add_history(struct upkeep *u, const struct settings *s)
+{
+    if (s->dlq_retention_days > 0)
+        upkeep_add(
+            u, (struct upkeep_task){.what = "old dead letters deleted",
+                                    .statement = {.name = "retention_dlq",
+                                                  .sql = "select queen.retention_dlq_v1($1, $2)"},
+                                    .arguments = {1000, (int32_t)s->dlq_retention_days},
+                                    .interval_ms = (uint64_t)s->retention_interval_ms});
+    if (s->trace_retention_days > 0)
+        upkeep_add(u, (struct upkeep_task){
+                          .what = "old traces deleted",
+                          .statement = {.name = "retention_traces",
+                                        .sql = "select queen.retention_traces_v1($1, $2)"},
+                          .arguments = {1000, (int32_t)s->trace_retention_days},
+                          .interval_ms = (uint64_t)s->retention_interval_ms});
+}
+
 struct upkeep *upkeep_new(struct keeper *keeper)
 {
     struct upkeep *u = mem_zalloc(sizeof *u);
@@ -146,6 +165,7 @@ struct upkeep *upkeep_new(struct keeper *keeper)
                                         .sql = "select queen.log_partitions_cleanup_v1($1, $2)"},
                           .arguments = {100, (int32_t)s->partition_cleanup_days},
                           .interval_ms = 60000});
+    upkeep_add_history(u, s);
     return u;
 }
 

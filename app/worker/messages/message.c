@@ -358,7 +358,7 @@ static bool dead_letter_body(struct request *r, struct slice *reason, struct sli
 {
     struct json_value error, name;
     const struct json_field fields[] = {{"error", &error}, {"consumerGroup", &name}};
-    *group = SLICE_LITERAL("__QUEUE_MODE__");
+    *group = SLICE_LITERAL(QUEUE_MODE_GROUP);
     *reason = SLICE_LITERAL("Moved to the dead-letter queue by request");
     if (!json_field_optional_body(request_body(r), JSON_FIELDS(fields), err) ||
         !json_field_string(error, "error", request_arena(r), reason, err) ||
