@@ -5,6 +5,7 @@
 #include "base/version.h"
 #include "ctl/ctl.h"
 #include "ctl/remote/terminal.h"
+#include "wire/uri.h"
 
 #include <stdarg.h>
 
@@ -143,8 +144,12 @@ void client_parameter(struct client *client, const char *name, const char *value
 {
     if (value == NULL)
         return;
-    bool first = memchr(client->target.p, '?', client->target.n) == NULL;
-    buf_printf(&client->target, "%c%s=", first ? '?' : '&', name);
+    struct slice path, query, earlier;
+    bool found;
+    uri_split(buf_slice(&client->target), &path, &query);
+    if (uri_param(query, name, &client->arena, &earlier, &found, NULL) && found)
+        return;
+    buf_printf(&client->target, "%c%s=", query.n == 0 ? '?' : '&', name);
     client_put_encoded(client, value);
 }
 

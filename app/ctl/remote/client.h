@@ -30,7 +30,7 @@ void client_close(struct client *client);
 /* Starts a request to a path below /api/v1/. Each ':' is replaced by the next argument, encoded. */
 void client_path(struct client *client, const char *pattern, ...);
 
-/* Adds a query parameter unless the value is NULL. The last value of a name counts. */
+/* Adds a query parameter unless the value is NULL or the request has one of that name. */
 void client_parameter(struct client *client, const char *name, const char *value);
 
 /* Adds the options that correspond to API parameters. */

@@ -70,8 +70,8 @@ static bool purge_counted(struct client *client, const struct options *options)
 {
     struct json_value newest = answer_first(client->answer, "messages");
     client_path(client, "dlq?queue=:", options->queue);
-    client_filters(client, options);
     client_parameter(client, "to", answer_text(&client->arena, newest, "failedAt"));
+    client_filters(client, options);
     terminal_progress("Deleting...");
     return client_call(client, "DELETE", NULL);
 }

@@ -10,10 +10,11 @@
 enum { WATCH_INTERVAL_S = 2 };
 
 struct listing {
-    const char *path;   /* with the default parameters */
+    const char *path;
     const char *member; /* the answer's array */
     const char *noun;
     const struct column *columns;
+    const char *sort; /* the default, or NULL */
 };
 
 static const struct column queue_columns[] = {
@@ -60,6 +61,8 @@ static bool listing_show(struct client *client, const struct options *options,
     client_path(client, listing->path);
     client_parameter(client, "queue", options->queue);
     client_filters(client, options);
+    client_parameter(client, "limit", "100");
+    client_parameter(client, "sort", listing->sort);
     if (!client_call(client, "GET", NULL))
         return false;
     struct json_value page = client->answer;
@@ -83,15 +86,15 @@ static bool listing_show(struct client *client, const struct options *options,
 
 bool command_queues(struct client *client, const struct options *options)
 {
-    const struct listing queues = {"resources/queues?count=true&limit=100", "queues", "queues",
-                                   queue_columns};
+    const struct listing queues = {"resources/queues?count=true", "queues", "queues", queue_columns,
+                                   NULL};
     return listing_show(client, options, &queues);
 }
 
 bool command_lag(struct client *client, const struct options *options)
 {
-    const struct listing groups = {"consumer-groups?count=true&limit=100&sort=pending", "groups",
-                                   "consumer groups", lag_columns};
+    const struct listing groups = {"consumer-groups?count=true", "groups", "consumer groups",
+                                   lag_columns, "pending"};
     bool ok = listing_show(client, options, &groups);
     while (ok && options->value[OPT_WATCH]) {
         if (!terminal_flush())
@@ -105,13 +108,14 @@ bool command_lag(struct client *client, const struct options *options)
 
 bool command_dlq_list(struct client *client, const struct options *options)
 {
-    const struct listing letters = {"dlq?count=true", "messages", "dead letters", letter_columns};
+    const struct listing letters = {"dlq?count=true", "messages", "dead letters", letter_columns,
+                                    NULL};
     return listing_show(client, options, &letters);
 }
 
 bool command_dlq_reasons(struct client *client, const struct options *options)
 {
-    const struct listing reasons = {"dlq/reasons", "reasons", "dead-letter reasons",
-                                    reason_columns};
+    const struct listing reasons = {"dlq/reasons", "reasons", "dead-letter reasons", reason_columns,
+                                    NULL};
     return listing_show(client, options, &reasons);
 }

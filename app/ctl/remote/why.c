@@ -123,8 +123,9 @@ static void why_print_cursor(struct arena *arena, const struct options *options,
 
 bool command_why(struct client *client, const struct options *options)
 {
-    client_path(client, "resources/queues/:/why?limit=5", options->queue);
+    client_path(client, "resources/queues/:/why", options->queue);
     client_filters(client, options);
+    client_parameter(client, "limit", "5");
     if (!client_call(client, "GET", NULL))
         return false;
     if (options->value[OPT_JSON]) {

@@ -7,7 +7,7 @@
 --             p_count   returns {groups, total} instead of the bare array
 -- Returns:    the answer of GET /api/v1/consumer-groups, as text
 -- Algorithm:  watermarks choose the page; only the page's cursors cost a probe of the segments
--- Tables:     those of consumer_lag_v1, consumer_groups_metadata (read)
+-- Tables:     queues, log_partitions, log_consumers, log_segments, consumer_groups_metadata (read)
 -- Locks:      none
 create or replace function queen.groups_list_v2(p_queue text, p_group text, p_search text, p_sort text,
                                                 p_limit int, p_offset int, p_count boolean)
@@ -33,6 +33,8 @@ begin
         join queen.queues q on q.id = s.queue_id
         where queen.listing_finds_v1(s.consumer_group, p_search)
            or queen.listing_finds_v1(queen.name_plain_v1(q.name), p_search)
+    ), page as materialized (
+        select * from matching f order by f.weight desc, f.consumer_group, f.queue limit p_limit offset p_offset
     )
     select coalesce(json_agg(json_build_object(
                'name', t.consumer_group, 'topics', json_build_array(t.queue), 'queueName', t.queue,
@@ -45,10 +47,16 @@ begin
                'conflation', queen.group_conflates_v1(m)) order by t.weight desc, t.consumer_group, t.queue), '[]'),
            (select count(*) from matching)
     into v_groups, v_total
-    from (select * from matching f order by f.weight desc, f.consumer_group, f.queue limit p_limit offset p_offset) as t
-    cross join lateral (select queen.seconds_since_v1(min(c.oldest)) as age
-                        from queen.consumer_lag_v1(t.consumer_group) as c
-                        where t.lag > 0 and c.queue_id = t.queue_id and c.lag > 0) as a
+    from page t
+    cross join lateral (
+        select queen.seconds_since_v1(min(h.created_at)) as age
+        from queen.log_partitions p
+        cross join lateral (select x.committed from queen.log_consumers x
+                            where x.partition_id = p.id and x.consumer_group = t.consumer_group
+                              and x.committed < p.last_offset
+                            limit 1) as c
+        cross join lateral queen.log_head_v1(p.id, greatest(c.committed + 1, p.log_start)) as h
+        where t.lag > 0 and p.queue_id = t.queue_id) as a
     left join queen.consumer_groups_metadata m on m.queue_id = t.queue_id and m.consumer_group = t.consumer_group;
     return case when p_count then json_build_object('groups', v_groups, 'total', v_total) else v_groups end::text;
 end

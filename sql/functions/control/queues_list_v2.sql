@@ -44,9 +44,9 @@ begin
         left join queen.queue_usage u on u.queue_id = q.id
         left join (
             select x.queue_id, count(*) as partitions, sum(x.total) as total, sum(x.pending) as pending,
-                   sum(x.processing) as processing, sum(x.dead) as dead,
+                   sum(x.processing) as processing, sum(case when p_count then x.dead end) as dead,
                    min((select h.created_at from queen.log_head_v1(x.partition_id, x.wanted) as h))
-                       filter (where x.pending > 0) as oldest
+                       filter (where p_count and x.pending > 0) as oldest
             from queen.partition_load_v1(v_page) as x
             group by x.queue_id) as l on l.queue_id = q.id);
 end
