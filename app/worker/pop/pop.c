@@ -37,6 +37,7 @@ bool pop_call_too_late(struct pop_call *call)
 
 void pop_call_queue(struct pop_call *call, struct pop_line *line, bool first)
 {
+    pop_settle_choose(call);
     call->state = POP_QUEUED;
     call->line = line;
     fuse_arrived(&line->fuse, 1);

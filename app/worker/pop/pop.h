@@ -90,7 +90,6 @@ struct pop_engine {
     uint64_t waiting;   /* calls with wait=true, for the gauge that other workers look at */
     uint64_t keeper_looks, keeper_looked_ms; /* slot_keeper_looks(), and when it last moved */
     bool met_encrypted[1024];                /* by queue hash: pop_settle.h */
-    bool decryption_failed;                  /* in any pop so far: pop_settle.h */
 };
 
 void pop_engine_start(struct worker *w);

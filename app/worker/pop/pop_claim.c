@@ -133,7 +133,6 @@ static void pop_claim_done(struct pg_job *job, const struct pg_outcome *outcome)
     }
     if (pop_settle_needs_lease(outcome)) {
         pop_settle_remember(claim->calls[0]);
-        pop_settle_choose(claim->calls[0]);
         pop_call_again(claim->calls[0], &claim->w->pop->searched);
         pop_claim_free(claim);
         return;

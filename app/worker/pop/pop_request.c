@@ -164,8 +164,7 @@ static struct pop_call *pop_call_new(struct worker *w, struct request *r,
     call->w = w;
     call->r = r;
     call->wait = p->wait;
-    call->commits_late = p->auto_ack && w->pop->decryption_failed;
-    call->auto_ack = p->auto_ack && !call->commits_late;
+    call->auto_ack = p->auto_ack;
     call->conflation = p->conflation;
     pop_set_size(call, p);
     call->lease_seconds = (int32_t)input_clamp("leaseSeconds", p->lease_seconds, 0, INT32_MAX);
