@@ -13,6 +13,7 @@ import { table } from '../ui/table.js';
 
 /** @param {Filter} filter */
 function bulkButtons(filter, suffix = '') {
+    if (!filter.queue) return false; // an empty filter would not select the queue with the empty name
     return buttons(mayWrite() && action(`Replay${suffix}`, () => replayAll(filter)), isAdmin() && action(`Purge${suffix}`, () => purge(filter), 'danger'));
 }
 
@@ -29,7 +30,7 @@ export function deadLettersPage(query) {
                 return {
                     rows: reasons.map((row) => ({ ...row, filter: { ...filter, queue: row.queue, reason: row.reason } })),
                     total,
-                    above: filter.queue && total > 1 && bulkButtons(filter, ' all'),
+                    above: total > 1 && bulkButtons(filter, ' all'),
                 };
             },
             render: (rows) => table(rows, [

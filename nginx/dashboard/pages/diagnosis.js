@@ -13,7 +13,7 @@ import { payloadPreview } from '../ui/payload.js';
 function holdBackNotice(queue, { name, queueMode, holdsBack, holdsRetention, lastActiveAt }) {
     const text = `${queueMode ? 'Popping without a group' : `The group ${name}`} holds back ${count(holdsBack, 'message')} `
         + `that all other groups have finished${holdsRetention ? ', and retention waits for it' : ''}.`
-        + (lastActiveAt ? ` Last active: ${localTime(lastActiveAt)}.` : '');
+        + (lastActiveAt ? ` Last active: ${localTime(lastActiveAt)}.` : '') + ' Remove it only if it is no longer used.';
     return notice('warn', text, isAdmin() && action('Remove group', () => removeGroup(queue, name)));
 }
 
@@ -29,10 +29,10 @@ function notices(queue, { maintenance, groups, heldBackBy, pending }) {
 }
 
 /** @param {string} queue @param {Api.Cursor} cursor */
-function nextMessage(queue, cursor) {
+function headMessage(queue, cursor) {
     const { head } = cursor, id = head?.transactionId;
-    return el('div', 'next-message',
-        id && [el('p', 'muted', 'Next message: ', messageLink(cursor.partitionId, id)), payloadPreview(head, 'data')],
+    return el('div', 'head-message',
+        id && [el('p', 'muted', 'Head message: ', messageLink(cursor.partitionId, id)), payloadPreview(head, 'data')],
         mayWrite() && buttons(
             id && cursor.state !== 'leased' && action('Move to dead letters', () => deadLetterHead(cursor, id)),
             action('Seek', () => seek(queue, cursor.consumerGroup, cursor.partition))));
@@ -51,7 +51,7 @@ function cursorReport(queue, cursor) {
             'Paused until': time(cursor.pausedUntil),
             'Delayed until': time(cursor.delayedUntil),
         }, 'inline')),
-        nextMessage(queue, cursor));
+        headMessage(queue, cursor));
 }
 
 /** @param {Record<string, string>} query */

@@ -6,7 +6,7 @@ import { panel } from '../ui/panel.js';
 import { badge, card, empty, facts, heading, link, queueLink, time } from '../ui/parts.js';
 import { payload } from '../ui/payload.js';
 import { table } from '../ui/table.js';
-import { traceColumns } from './traces.js';
+import { TRACE_COLUMNS } from './traces.js';
 
 /** @param {Api.Message} message */
 function details(message) {
@@ -39,6 +39,6 @@ export function messagePage({ partitionId, transactionId }) {
         panel(() => get(path`messages/${partitionId}/${transactionId}`), details),
         card('Traces', panel(
             () => get(path`traces/${partitionId}/${transactionId}`),
-            ({ traces }) => (traces.length > 0 ? table(traces, traceColumns()) : empty('No consumer has recorded a trace for this message.')))),
+            ({ traces }) => (traces.length > 0 ? table(/** @type {Api.Trace[]} */ (traces), TRACE_COLUMNS) : empty('No consumer has recorded a trace for this message.')))),
     ];
 }

@@ -14,6 +14,12 @@ function ratesBetween(earlier, later) {
     return [later.pushed - earlier.pushed, later.consumed - earlier.consumed].map((grown) => (grown < 0 ? NaN : grown / seconds));
 }
 
+/** @param {Api.Activity['minutes']} minutes */
+function sinceFirstTraffic(minutes) {
+    const first = minutes.findIndex((past) => past.pushedPerSecond + past.consumedPerSecond > 0);
+    return first < 0 ? [] : minutes.slice(first);
+}
+
 function liveFigures() {
     const rates = timeChart(['Pushed', 'Consumed']), backlog = timeChart(['Pending', 'Leased']);
     /** @type {Api.Activity | undefined} */
@@ -24,7 +30,7 @@ function liveFigures() {
         const now = Date.parse(activity.timestamp);
         const current = previous ? ratesBetween(previous, activity) : [];
         if (previous) rates.add(now, current);
-        else for (const past of activity.minutes) rates.add(Date.parse(past.minute), [past.pushedPerSecond, past.consumedPerSecond]);
+        else for (const past of sinceFirstTraffic(activity.minutes)) rates.add(Date.parse(past.minute), [past.pushedPerSecond, past.consumedPerSecond]);
         backlog.add(now, [activity.pending, activity.processing]);
         previous = activity;
         return facts({
@@ -39,7 +45,7 @@ function liveFigures() {
 
     const load = () => get('resources/activity', { minutes: previous ? 0 : 13 });
     return [
-        panel(load, render, { live: true }),
+        panel(load, render, { live: true, firstPauseMs: 1000 }), // a rate needs a second answer
         el('div', 'columns', card('Messages per second', rates.element), card('Backlog', backlog.element)),
     ];
 }

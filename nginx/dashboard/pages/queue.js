@@ -2,7 +2,7 @@
 import { clearQueue, deleteQueue, editOptions, loadQueue } from '../actions/queue.js';
 import { address } from '../core/address.js';
 import { get } from '../core/api.js';
-import { bytes, duration, number } from '../core/format.js';
+import { bytes, duration, NONE, number } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
@@ -25,7 +25,7 @@ function partitionListing({ queue, ...query }) {
         render: (rows) => table(rows, [
             ['Partition', (row) => link(row.name, 'queue', { queue, partition: row.name })],
             ['Pending', (row) => number(row.messages.pending), 'figure'],
-            ['Oldest pending', (row) => duration(row.oldestSeconds), 'figure'],
+            ['Oldest pending', (row) => duration(row.messages.pending > 0 ? row.oldestSeconds : null), 'figure'],
             ['Leased', (row) => number(row.messages.processing), 'figure'],
             ['Dead letters', (row) => deadLetterLink(row.messages.deadLetter, { queue, partition: row.name }), 'figure'],
             ['Stored', (row) => link(number(row.messages.total), 'messages', { queue, partition: row.name }), 'figure'],
@@ -54,6 +54,7 @@ const TABS = [
 /** @param {Record<string, string>} query */
 export function queuePage(query) {
     const { queue } = query;
+    if (!queue) return heading('Queue', 'The dashboard cannot show a queue without a name.');
     const current = TABS.find(({ tab }) => tab === query.tab) ?? TABS[0];
     return [
         heading(queue, [link('Browse messages', 'messages', { queue }), ' · ', link('Browse timers', 'timers', { queue })],
@@ -64,7 +65,7 @@ export function queuePage(query) {
             'Leased': number(totals.processing),
             'Dead letters': deadLetterLink(totals.deadLetter, { queue }),
             'Stored': number(totals.total),
-            'Size': bytes(retainedBytes),
+            'Size': retainedBytes > 0 ? bytes(retainedBytes) : NONE, // measured once a minute
         }, 'tiles'), { live: true }),
         el('nav', { className: 'tabs', ariaLabel: 'Queue' },
             TABS.map(({ tab, title }) => navLink(title, address('queue', { queue, tab }), tab === current.tab))),

@@ -15,7 +15,7 @@ export function queueTable(queues) {
     return table(queues, [
         ['Queue', (row) => queueLink(row.name)],
         ['Pending', (row) => number(row.messages.pending), 'figure'],
-        ['Oldest pending', (row) => duration(row.oldestSeconds), 'figure'],
+        ['Oldest pending', (row) => duration(row.messages.pending > 0 ? row.oldestSeconds : null), 'figure'],
         ['Leased', (row) => number(row.messages.processing), 'figure'],
         ['Dead letters', (row) => deadLetterLink(row.messages.deadLetter, { queue: row.name }), 'figure'],
         ['Stored', (row) => number(row.messages.total), 'figure'],

@@ -7,8 +7,8 @@ import { heading, link, messageLink, queueLink, time } from '../ui/parts.js';
 import { payloadPreview } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 
-/** @template {Api.Trace} Row @returns {import('../ui/table.js').Column<Row>[]} */
-export const traceColumns = () => [
+/** @type {import('../ui/table.js').Column<Api.Trace>[]} */
+export const TRACE_COLUMNS = [
     ['Time', (row) => time(row.created_at)],
     ['Event', (row) => row.event_type],
     ['Group', (row) => groupName(row.consumer_group)],
@@ -48,7 +48,7 @@ export function tracePage(query) {
             render: (rows) => table(rows, [
                 ['Message', (row) => messageLink(row.partition_id, row.transaction_id)],
                 ['Queue', (row) => queueLink(row.queue_name)],
-                ...traceColumns(),
+                ...TRACE_COLUMNS,
             ]),
             nothing: 'No events found.',
         }),

@@ -25,7 +25,7 @@ const chartOptions = () => ({
         point: { radius: ({ dataIndex, dataset }) => (dataIndex === dataset.data.length - 1 ? 3 : 0) },
     },
     plugins: {
-        legend: { align: 'end', labels: { boxWidth: 8, boxHeight: 8 } },
+        legend: { align: 'end', labels: { boxWidth: 8, boxHeight: 8, padding: 16 } },
         tooltip: { callbacks: { title: ([item]) => clock(item.parsed.x) } },
     },
     scales: {

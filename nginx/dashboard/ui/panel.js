@@ -1,10 +1,16 @@
 // A part of a page that loads its own data and shows the loading and error states.
 import { errorText } from '../core/format.js';
-import { pollPause } from '../core/polling.js';
 import { el, fill } from './dom.js';
 import { button, notice } from './parts.js';
 
 /** @import {Content} from './dom.js' */
+
+const MIN_PAUSE_MS = 5000;
+const MAX_PAUSE_MS = 60_000;
+const PAUSE_PER_BUSY_MS = 50;
+
+/** A slow answer lengthens the pause, so that watching a large broker stays cheap. @param {number} busyMs */
+const pollPause = (busyMs) => Math.min(Math.max(MIN_PAUSE_MS, busyMs * PAUSE_PER_BUSY_MS), MAX_PAUSE_MS);
 
 /** Reloads the panels of the page, or those inside an element. @param {ParentNode} within */
 export function refresh(within = document) {
@@ -33,7 +39,7 @@ function shouldWait(element) {
 
 /** A live panel polls until it leaves the document. When a poll fails, the last data stays, dimmed.
  * @template T @param {() => Promise<T>} load @param {(data: T) => Content} render */
-export function panel(load, render, { live = false } = {}) {
+export function panel(load, render, { live = false, firstPauseMs = 0 } = {}) {
     const problem = el('div', '');
     const body = el('div', { tabIndex: -1 });
     const element = el('div', 'panel', problem, body);
@@ -54,7 +60,7 @@ export function panel(load, render, { live = false } = {}) {
         }
         body.inert = problem.hasChildNodes();
         element.ariaBusy = 'false';
-        if (live) timer = setTimeout(poll, pollPause(performance.now() - started));
+        if (live) timer = setTimeout(poll, (turn === 1 && firstPauseMs) || pollPause(performance.now() - started));
     }
 
     function poll() {

@@ -16,7 +16,10 @@ export const navLink = (text, href, current) => el('a', { href, ariaCurrent: cur
 export const queueLink = (queue) => link(queue, 'queue', { queue });
 
 /** @param {string} partitionId @param {string | null} transactionId */
-export const messageLink = (partitionId, transactionId) => (transactionId ? link(transactionId, 'message', { partitionId, transactionId }) : NONE);
+export function messageLink(partitionId, transactionId) {
+    if (!transactionId) return NONE;
+    return el('a', { className: 'id', title: transactionId, href: address('message', { partitionId, transactionId }) }, transactionId);
+}
 
 /** @param {number} amount @param {Query} query */
 export const deadLetterLink = (amount, query) => (amount > 0 ? link(el('span', 'alarming', number(amount)), 'dead-letters', query) : '0');

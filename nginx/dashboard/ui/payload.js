@@ -4,7 +4,7 @@ import { show } from './dialog.js';
 import { el, fill } from './dom.js';
 import { button } from './parts.js';
 
-const PREVIEW_LENGTH = 200;
+const PREVIEW_LENGTH = 400;
 const BLOCK_LENGTH = 100_000; // more takes a browser seconds to lay out
 
 /** @param {string} text */
@@ -19,5 +19,6 @@ export const payload = (holder, key) => codeBlock(jsonText(holder, key, 2));
 
 /** @template {object} T @param {T} holder @param {keyof T & string} key */
 export function payloadPreview(holder, key, title = 'Payload') {
-    return button(jsonText(holder, key).slice(0, PREVIEW_LENGTH), () => show(title, payload(holder, key)), 'preview');
+    const line = jsonText(holder, key, 1).slice(0, PREVIEW_LENGTH).replace(/\n */g, ' ');
+    return button(line, () => show(title, payload(holder, key)), 'preview');
 }

@@ -5,7 +5,7 @@ import { el } from './dom.js';
 /** @template Row
  * @typedef {[title: string, cell: (row: Row) => import('./dom.js').Content, kind?: 'figure' | 'actions']} Column */
 
-/** @template Row @param {Row[]} rows @param {Column<Row>[]} columns */
+/** @template Row @param {Row[]} rows @param {Column<NoInfer<Row>>[]} columns */
 export function table(rows, columns) {
     const titles = columns.map(([title, , kind = '']) => el('th', { scope: 'col', className: kind }, title));
     const cells = (/** @type {Row} */ row) => columns.map(([, cell, kind = '']) => el('td', kind, cell(row) ?? NONE));
