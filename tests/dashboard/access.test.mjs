@@ -1,0 +1,116 @@
+// The dashboard with authentication and tenants, served under a path prefix.
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import fs from 'node:fs';
+import { after, afterEach, before, describe, it } from 'node:test';
+import { startInstance } from '../e2e/lib/instance.mjs';
+import { Queen, until } from '../e2e/lib/queen.mjs';
+import { caller, populate } from '../e2e/lib/tenant_routes.mjs';
+import { bearer, SECRET, sign } from '../e2e/lib/tokens.mjs';
+import { Dashboard, launch } from './lib/browser.mjs';
+
+const NORTH = randomUUID(), SOUTH = randomUUID();
+
+async function servePrefix(instance, prefix) {
+    const file = `${instance.runDir}/nginx.conf`, [master, ...oldWorkers] = instance.pids().nginx;
+    fs.writeFileSync(file, fs.readFileSync(file, 'utf8').replace('server_name _;', `set $queen_prefix ${prefix};`));
+    process.kill(master, 'SIGHUP');
+    await until(() => !instance.pids().nginx.some((pid) => oldWorkers.includes(pid)), 'nginx reloads');
+}
+
+describe('dashboard access', () => {
+    let instance, browser, ui, page;
+    const menu = () => page.locator('#pages a').allInnerTexts();
+
+    async function signIn(claims) {
+        if (await page.getByText('Sign out').count() > 0) await ui.press('Sign out');
+        await ui.type('Token', await sign(claims));
+        await ui.press('Sign in');
+        await ui.sees(claims.role, ui.figure('Role'));
+    }
+
+    async function queues() {
+        await ui.visit('queues', { sort: 'name' });
+        return page.locator('td:first-child').allInnerTexts();
+    }
+
+    /* The actions of all pages. No page may show an error. */
+    async function offered() {
+        const queue = 'north.orders', names = [];
+        for (const [name, query] of [['overview'], ['queue', { queue }], ['queue', { queue, tab: 'options' }], ['groups'], ['dead-letters'],
+            ['reason', { queue }], ['timers', { queue }], ['namespace', { namespace: 'ns' }]]) {
+            await ui.visit(name, query);
+            assert.deepEqual(await page.getByRole('alert').allInnerTexts(), []);
+            names.push(...await page.locator('main button:not(.preview)').allInnerTexts());
+        }
+        return [...new Set(names)].sort();
+    }
+
+    before(async () => {
+        instance = await startInstance({ workers: 1, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET, JWT_TENANT_CLAIM: 'tenant' } });
+        const queen = new Queen(instance);
+        for (const [tenant, queue] of [[NORTH, 'north.orders'], [NORTH, 'north.mail'], [SOUTH, 'south.orders']]) {
+            await populate(caller(queen, bearer(await sign({ role: 'admin', tenant })).headers), { queue });
+        }
+        queen.close();
+        await servePrefix(instance, '/mq');
+        browser = await launch();
+        ui = await Dashboard.open(browser, `${instance.url}/mq`);
+        page = ui.page;
+    });
+    afterEach(() => ui.assertClean());
+    after(async () => {
+        await browser?.close();
+        await instance?.stop();
+    });
+
+    it('asks for a token and refuses one that cannot read', async () => {
+        assert.equal(page.url(), `${instance.url}/mq/`);
+        await ui.type('Token', await sign({ role: 'write-only', tenant: NORTH }));
+        await ui.press('Sign in');
+        await ui.sees('The token was refused');
+        assert.deepEqual(await menu(), []);
+    });
+
+    it("shows a reader the tenant's queues and no action that changes anything", async () => {
+        await signIn({ role: 'read-only', tenant: NORTH, sub: 'support' });
+        assert.deepEqual([await ui.figure('User').innerText(), await ui.figure('Tenant').innerText()], ['support', NORTH]);
+        assert.deepEqual(await queues(), ['north.mail', 'north.orders']);
+        assert.deepEqual(await offered(), ['Payload']);
+        assert.equal(await page.getByText(/^(System|Switch tenant)$/).count(), 0);
+    });
+
+    it("offers a writer none of the admin's actions", async () => {
+        await signIn({ role: 'read-write', tenant: NORTH });
+        assert.deepEqual(await offered(), ['Cancel', 'Delete', 'Edit options', 'Payload', 'Push a test message', 'Replay', 'Replay all', 'Seek']);
+    });
+
+    it('confines a token to its queues', async () => {
+        await signIn({ role: 'admin', tenant: NORTH, queues: ['north.mail'] });
+        assert.deepEqual(await queues(), ['north.mail']);
+        assert.deepEqual(await menu(), ['Overview', 'Queues', 'Consumer groups', 'Messages', 'Dead letters', 'Timers']);
+    });
+
+    it('lets the operator see the system and switch tenants', async () => {
+        await signIn({ role: 'admin' });
+        assert.deepEqual(await queues(), []);
+        assert.ok((await menu()).includes('System'));
+        await ui.press('Switch tenant');
+        await ui.dialog.getByRole('textbox').fill(SOUTH);
+        await ui.press('Switch');
+        await ui.sees(SOUTH, ui.figure('Tenant'));
+        assert.deepEqual(await queues(), ['south.orders']);
+        assert.ok(!(await menu()).includes('System'));
+    });
+
+    it('asks again when the token expires, and forgets it at sign-out', async () => {
+        await page.evaluate((token) => sessionStorage.setItem('queen-token /mq/', token), await sign({ role: 'admin', exp: 1 }));
+        await ui.visit('groups');
+        await ui.sees(/refused.*expired/i);
+        await signIn({ role: 'read-only', tenant: SOUTH });
+        await ui.sees('Consumer groups');
+        await ui.press('Sign out');
+        await ui.sees('Sign in');
+        assert.equal(await page.evaluate(() => Object.values({ ...localStorage, ...sessionStorage }).join('') + document.cookie), '');
+    });
+});

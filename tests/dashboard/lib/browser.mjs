@@ -1,0 +1,86 @@
+// Headless Chromium, and the steps that the dashboard's tests share.
+import assert from 'node:assert/strict';
+import { execSync } from 'node:child_process';
+import { chromium } from 'playwright-core';
+
+export function launch() {
+    const executablePath = process.env.QUEEN_TEST_CHROMIUM || execSync('command -v chromium', { encoding: 'utf8' }).trim();
+    return chromium.launch({
+        executablePath,
+        args: ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync'],
+    });
+}
+
+/* One browser tab. It records script errors, CSP violations, API warnings and requests outside its URL. */
+export class Dashboard {
+    faults = [];
+
+    static async open(browser, url) {
+        const page = await browser.newPage({ timezoneId: 'Asia/Tokyo' });
+        const dashboard = new Dashboard(page, url);
+        await page.goto(url);
+        await page.locator('h1').waitFor();
+        return dashboard;
+    }
+
+    constructor(page, url) {
+        this.page = page;
+        this.dialog = page.getByRole('dialog');
+        page.on('pageerror', (error) => this.faults.push(error.stack));
+        page.on('console', (message) => /Content.Security.Policy|Trusted/.test(message.text()) && this.faults.push(message.text()));
+        page.on('request', (request) => request.url().startsWith(url) || this.faults.push(request.url()));
+        page.on('response', (response) => response.headers()['queen-warning'] && this.faults.push(response.headers()['queen-warning']));
+    }
+
+    assertClean() {
+        assert.deepEqual(this.faults.splice(0), []);
+    }
+
+    async visit(name, query = {}) {
+        await this.page.evaluate((hash) => new Promise((resolve) => {
+            history.replaceState(null, '', '#');
+            addEventListener('hashchange', () => resolve(), { once: true });
+            location.hash = hash;
+        }), `#/${name}?${new URLSearchParams(query)}`);
+        await this.loaded();
+    }
+
+    loaded() {
+        return this.page.locator('.panel[aria-busy=true]').first().waitFor({ state: 'detached' });
+    }
+
+    /* Waits until the text is visible. */
+    sees(text, within = this.page.locator('main')) {
+        return within.getByText(text).first().waitFor();
+    }
+
+    press(name, within = this.page) {
+        return within.getByRole('button', { name, exact: true }).click();
+    }
+
+    follow(name) {
+        return this.page.getByRole('link', { name, exact: true }).click();
+    }
+
+    type(label, text) {
+        return this.page.getByLabel(label, { exact: true }).and(this.page.locator('input, textarea')).fill(text);
+    }
+
+    row(text) {
+        return this.page.locator('tbody tr', { hasText: text });
+    }
+
+    /* The value beside a label. */
+    figure(label, within = this.page) {
+        return within.locator(`dt:text-is("${label}") + dd`).first();
+    }
+
+    /* Confirms the dialog that asks `question`, and waits for the report of the result. */
+    async confirm(question, button, result) {
+        await this.sees(question, this.dialog);
+        await this.press(button, this.dialog);
+        await this.dialog.waitFor({ state: 'detached' });
+        await this.sees(result, this.page.getByRole('status'));
+        await this.loaded();
+    }
+}
