@@ -10,6 +10,7 @@ import path from 'node:path';
 import { measure, onInstance, onSecondHost, provision } from './measure.mjs';
 import { line, round } from './report.mjs';
 import { fill } from './scenarios.mjs';
+import { SCRAPE_SECONDS, watched } from './watchers.mjs';
 
 export const RUNS = Number(process.env.QUEEN_BENCH_RUNS || 3);
 export const SECONDS = Number(process.env.QUEEN_BENCH_SECONDS || 2);
@@ -113,6 +114,8 @@ const ROWS = {
   'workers-push': ['single pushes, 4 workers', '1 worker', '>= 0.85', (i) => withWorkers(4, (four) => compare(push(four), push(i)))],
   'workers-cycle': ['thin cycle, 4 workers', '1 worker', '>= 0.85', (i) => withWorkers(4, (four) => compare(cycle(four), cycle(i)))],
   renew: ['lease renewal with 100,000 cursors, CPU', 'with 100', '<= 1.5', (i) => withWorkers(1, (many) => renewAmongMany(i, many))],
+  watched: [`thin cycle with an open dashboard and a scrape every ${SCRAPE_SECONDS} s`, 'without', '>= 0.95',
+    (i) => compare(watched(i, cycle(i, SCRAPE_SECONDS)), cycle(i, SCRAPE_SECONDS))],
   snapshot: [`thin cycle ${SNAPSHOT_SECONDS} s into an open snapshot`, 'without', '>= 0.5',
     (i) => withWorkers(1, (held) => cycleUnderSnapshot(i, held))],
 };
