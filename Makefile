@@ -43,7 +43,7 @@ help:
 	@echo 'make reload       give the running instance the new build and settings file, without an outage'
 	@echo 'make install      install under PREFIX (/usr/local) and DESTDIR; make deb; make test-package'
 	@echo 'make test         the linters and all tests; make check: a quick selection'
-	@echo '  unit, unit-sanitize, test-sql, test-deploy, test-e2e, test-instances, test-chaos: each alone'
+	@echo '  unit, unit-sanitize, test-sql, test-deploy, test-e2e, test-instances, test-dashboard, test-chaos: each alone'
 	@echo 'make soak         the model test of push, pop and ack at length, from a new seed'
 	@echo 'make test-failover  a Patroni cluster whose primary is switched over, killed and frozen under load'
 	@echo 'make bench-smoke  a ten-second run, one line of figures; make bench: all scenarios, to docs/performance.md'
@@ -133,7 +133,7 @@ status:
 # A sub-make for each: what it needs may have been installed by the step before.
 .PHONY: test
 test: deps
-	+@deploy/run-tests.sh all test-tools unit+lint unit-sanitize+test-sql test-e2e test-instances test-deploy+test-chaos bench-smoke
+	+@deploy/run-tests.sh all test-tools unit+lint unit-sanitize+test-sql test-e2e test-instances test-dashboard test-deploy+test-chaos bench-smoke
 
 # For everyday use: the unit and SQL tests, and the main routes.
 .PHONY: check test-main-routes

@@ -151,6 +151,7 @@ describe('an installed Queen', { timeout: 300000 }, () => {
             include /etc/nginx/fastcgi_params;
             set $queen_prefix /mq;
             include ${prefix}/share/queen/nginx/queen-server.conf;
+            include ${prefix}/share/queen/nginx/queen-dashboard.conf;
             location / { return 200 shop; }
             location ~ \\.php$ { return 200 shop; }
             location ~ /\\. { deny all; }
@@ -170,7 +171,11 @@ describe('an installed Queen', { timeout: 300000 }, () => {
             for (const queue of ['a/b', 'a%2Fb', '..', 'index.php']) await assertRoundTrip(`${url}/mq`, queue, ...trust);
             const large = await pushLarge();
             assert.deepEqual([large.status, large.version], [201, '2']);
-            for (const other of ['/api/v1/push', '/mqx/health', '/index.php']) assert.equal((await curl(url + other, ...trust)).text, 'shop');
+            assert.match((await curl(`${url}/mq/`, ...trust)).text, /<title>Queen/);
+            for (const file of ['pages/overview.js', 'libraries/chart.js']) {
+                assert.equal((await curl(`${url}/mq/dashboard/${file}`, ...trust)).type, 'text/javascript');
+            }
+            for (const other of ['/', '/dashboard/main.js', '/api/v1/push', '/mqx/health', '/index.php']) assert.equal((await curl(url + other, ...trust)).text, 'shop');
             assert.match((await curl(`${url}/health`, ...trust)).text, /"healthy"/, 'with the stock fastcgi_params alone');
 
             const may = async (name, ...test) => spawnSync('test', test, await asUser(name)).status === 0;

@@ -32,6 +32,9 @@ queen up
 push orders
 consume orders
 push kept
+for file in '' dashboard/pages/overview.js dashboard/libraries/chart.js; do
+    curl -fsS -o /dev/null "http://127.0.0.1:6632/$file"
+done
 
 echo '== upgrade under a parked poll'
 consume parked &
