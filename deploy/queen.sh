@@ -318,6 +318,7 @@ start() {
     echo "Queen is up: $(url)"
     echo "$database${private:+ (private cluster)}"
     if bundled_nginx_wanted; then
+        echo "dashboard: $(url)/"
         echo "try: curl $(url)/api/v1/push -d '{\"items\":[{\"queue\":\"orders\",\"payload\":{\"total\":30}}]}'"
         echo "     curl '$(url)/api/v1/messages?queue=orders'"
     fi
