@@ -38,31 +38,35 @@ begin
        or v_count is distinct from coalesce(cardinality(p_counts), 0) then
         raise exception 'QACKM misaligned arrays' using errcode = '22023';
     end if;
-    with advanced as (
-        update queen.log_consumers c
-        set committed = greatest(c.committed, i.upto),
-            total_consumed = c.total_consumed + i.count,
-            released_worker = nullif(i.worker, ''), released_from = coalesce(c.attempt_offset, c.committed + 1),
-            released_end = i.upto, released_signal = null, released_offset = null,
-            released_upto = greatest(c.committed, i.upto), released_at = clock_timestamp(),
-            batch_end = null, worker_id = null, lease_expires_at = null, lease_acquired_at = null,
-            batch_retry_count = case when i.upto = c.batch_end then 0 else c.batch_retry_count end,
-            attempt_offset = case when i.upto = c.batch_end then null else c.attempt_offset end,
-            attempt_count = case when i.upto = c.batch_end then 0 else c.attempt_count end,
-            handoff_from = null
-        from (select u.pid, u.consumer_group, u.upto, coalesce(u.worker, '') as worker, u.count, u.ord::int
-              from unnest(p_pids, p_groups, p_ends, p_workers, p_counts) with ordinality
-                   as u (pid, consumer_group, upto, worker, count, ord)
-              order by u.pid, u.consumer_group, u.upto desc, u.ord) as i
-        where c.partition_id = i.pid and c.consumer_group = i.consumer_group and i.upto <= c.batch_end
-          and (i.worker = '' or (c.worker_id = i.worker and c.lease_expires_at >= clock_timestamp()))
-        returning i.ord
-    )
-    select array_agg(a.ord) into v_advanced from advanced a;
-    if coalesce(cardinality(v_advanced), 0) = v_count then
-        return query select g.i, true, null::text from generate_series(1, v_count) as g (i);
-        return;
-    end if;
+    -- The first pass may lock and then miss a row that was changed meanwhile. The second pass finds it.
+    for v_pass in 1 .. 2 loop
+        with advanced as (
+            update queen.log_consumers c
+            set committed = greatest(c.committed, i.upto),
+                total_consumed = c.total_consumed + i.count,
+                released_worker = nullif(i.worker, ''), released_from = coalesce(c.attempt_offset, c.committed + 1),
+                released_end = i.upto, released_signal = null, released_offset = null,
+                released_upto = greatest(c.committed, i.upto), released_at = clock_timestamp(),
+                batch_end = null, worker_id = null, lease_expires_at = null, lease_acquired_at = null,
+                batch_retry_count = case when i.upto = c.batch_end then 0 else c.batch_retry_count end,
+                attempt_offset = case when i.upto = c.batch_end then null else c.attempt_offset end,
+                attempt_count = case when i.upto = c.batch_end then 0 else c.attempt_count end,
+                handoff_from = null
+            from (select u.pid, u.consumer_group, u.upto, coalesce(u.worker, '') as worker, u.count, u.ord::int
+                  from unnest(p_pids, p_groups, p_ends, p_workers, p_counts) with ordinality
+                       as u (pid, consumer_group, upto, worker, count, ord)
+                  order by u.pid, u.consumer_group, u.upto desc, u.ord) as i
+            cross join lateral queen.log_cursor_row_v1(i.pid, i.consumer_group) as r
+            where c.ctid = r.place and i.upto <= c.batch_end
+              and (i.worker = '' or (c.worker_id = i.worker and c.lease_expires_at >= clock_timestamp()))
+            returning i.ord
+        )
+        select v_advanced || array_agg(a.ord) into v_advanced from advanced a;
+        if coalesce(cardinality(v_advanced), 0) = v_count then
+            return query select g.i, true, null::text from generate_series(1, v_count) as g (i);
+            return;
+        end if;
+    end loop;
 
     perform queen.await_standby_v1();
     return query

@@ -15,7 +15,7 @@
 --             same start as the last one is the next attempt.
 --             A message that maxDeliveries isolates (lease_expiries_v1) counts as the whole budget, and is served
 --             only as the first of its claim. An exhausted one is leased with take = 0, for log_dlq_exhausted_v1.
---             A row that is locked here is read as it is then, all else as it was when the statement began:
+--             A cursor that changed after the statement began is skipped like a locked one, and
 --             what was pushed in between is not in the batch, nor counted by `more`.
 -- Raises:     QE001, see log_auto_ack_check_v1
 -- Tables:     queues, log_partitions, log_segments (read), log_consumers (update)
@@ -49,7 +49,7 @@ begin
                     else q.lease_time end as lease_seconds,
                make_interval(secs => q.delayed_processing) as delay,
                greatest(c.committed + 1, h.base_offset) as wanted, h.base_offset as head,
-               c.attempt_offset, c.attempt_count,
+               c.place, c.attempt_offset, c.attempt_count,
                case when coalesce(c.batch_end, (c.expiries).head) is not null and not p_auto_ack[u.claim]
                     then queen.lease_expiries_v1(c.expiries, q.max_deliveries, greatest(c.committed + 1, h.base_offset),
                                                  c.attempt_offset, c.batch_end, p_budgets[u.claim]) end as expiries
@@ -58,17 +58,22 @@ begin
             from unnest(p_claims, p_partition_ids, p_groups) with ordinality
                  as t (claim, partition_id, consumer_group, rank)
         ) as u
+        cross join lateral queen.log_cursor_row_v1(u.partition_id, u.consumer_group) as seen
         cross join lateral (
-            select x.committed, x.attempt_offset, x.attempt_count, x.batch_end, x.expiries from queen.log_consumers x
-            where x.partition_id = u.partition_id and x.consumer_group = u.consumer_group
+            select x.ctid as place, x.committed, x.attempt_offset, x.attempt_count, x.batch_end, x.expiries
+            from queen.log_consumers x
+            where x.ctid = seen.place
               and (x.batch_end is null or x.lease_expires_at < v_now)
               and not queen.retry_paused_v1(x.released_signal, x.released_at, v_now)
             limit 1
             for update skip locked) as c
-        join queen.log_partitions p on p.id = u.partition_id
+        cross join lateral (
+            select x.* from queen.log_partition_row_v1(u.partition_id) as r
+            join queen.log_partitions x on x.ctid = r.place
+            limit 1) as p
         join queen.queues q on q.id = p.queue_id and q.name = coalesce(p_queues[u.claim], q.name)
         cross join lateral queen.log_head_v1(p.id, greatest(c.committed + 1, p.log_start)) as h
-        where u.nth = 1
+        where u.nth = 1 and c.place = seen.place
           and (q.window_buffer = 0 or p.last_offset - greatest(c.committed, p.log_start - 1) >= 100
                or h.created_at <= v_now - make_interval(secs => q.window_buffer))
           and (p_queues is null
@@ -114,12 +119,12 @@ begin
             handoff_from = null,
             expiries = b.expiries,
             total_consumed = c.total_consumed + case when b.auto_ack then b.messages else 0 end
-        from (select s.id, s.consumer_group, s.auto_ack, s.worker, s.lease_seconds, s.wanted, s.batch_end,
+        from (select s.place, s.auto_ack, s.worker, s.lease_seconds, s.wanted, s.batch_end,
                      s.expiries, sum(s.take) as messages
               from served s
-              group by s.id, s.consumer_group, s.auto_ack, s.worker, s.lease_seconds, s.wanted, s.batch_end,
+              group by s.place, s.auto_ack, s.worker, s.lease_seconds, s.wanted, s.batch_end,
                        s.expiries) as b
-        where c.partition_id = b.id and c.consumer_group = b.consumer_group
+        where c.ctid = b.place
     )
     select s.claim, s.rank, s.queue, s.id, s.name, s.batch_end, s.lease_seconds,
            case when not s.auto_ack and s.attempt_offset = s.wanted then s.attempt_count + 1 else 1 end,

@@ -1,0 +1,13 @@
+-- log_cursor_row_v1: log_partition_row_v1 for a cursor.
+--
+-- Tables:     log_consumers (read)
+-- Locks:      none
+create or replace function queen.log_cursor_row_v1(p_partition_id uuid, p_group text)
+returns table (place tid)
+language sql stable
+as $$
+    select c.ctid from queen.log_consumers c
+    where c.partition_id = p_partition_id and c.consumer_group between p_group and p_group
+    order by c.consumer_group desc
+    limit 1;
+$$;
