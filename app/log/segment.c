@@ -21,7 +21,7 @@ enum {
      */
     SEGMENT_LARGE_MIN = 256 * 1024,
     SEGMENT_LARGE_LEVEL = 6,
-    SEGMENT_PIECE_BYTES = 32 * 1024, /* a piece ends with the frame that reaches this size */
+    SEGMENT_PIECE_BYTES = 20 * 1024, /* a piece ends with the frame that reaches this size */
     PIECE_HEADER_BYTES = 16,
 };
 
