@@ -12,16 +12,18 @@ export QUEEN_PRIVATE_CLUSTER=true
 settings_load "$here/queenctl"
 RUN=$QUEEN_RUN_DIR
 
-# Nothing else of the instance is running, so what an earlier start left can go.
 migrate() {
     place_make "$RUN"
     settings_check "$here/queenctl"
+    # What an earlier start left can go, unless this is a later attempt and the workers are running.
+    if flock -n "$RUN/pool.lock" true; then
+        "$here/queenctl" shm-remove --force
+        rm -f "$RUN/scale"
+    fi
     if private_cluster_wanted; then
         "$here/private-postgres.sh" wait "$RUN" >/dev/null
     fi
     "$here/queenctl" migrate --allow-newer
-    "$here/queenctl" shm-remove --force
-    rm -f "$RUN/scale"
 }
 
 case ${1:-} in
