@@ -66,6 +66,18 @@ const CALLS = {
         send: () => remove('kv/n/k'),
         check: async () => assert.equal((await read('kv/n/k')).found, false),
     },
+    'lock-release': {
+        statement: /locks_call/,
+        prepare: (name) => queen.post('/api/v1/locks', [{ op: 'acquire', name, ttlSeconds: 900 }]),
+        send: (name, { json }) => queen.post('/api/v1/locks', [{ op: 'release', name, token: json.results[0].token }]),
+        check: async (name) => assert.equal((await read(`kv/queen-locks/${name}%230`)).found, false),
+    },
+    'ephemeral-delete': {
+        statement: /ephemeral_delete/,
+        prepare: (queue) => queen.post('/api/v1/ephemeral/configure', { queue }),
+        send: (queue) => remove(`ephemeral/queue/${queue}`),
+        check: async () => assert.equal((await read('ephemeral/queues')).count, 0),
+    },
     'timer-cancel': {
         statement: /log_timers_apply/,
         prepare: (queue) => queen.post('/api/v1/timers', { operations: [{ op: 'schedule', queue, timerKey: 'k', delayMs: 3600000, txn: 't', payload: btoa('1') }] }),
@@ -164,7 +176,7 @@ describe('a failover while commits wait for the standby', () => {
             workers: 1,
             env: {
                 QUEEN_DATABASE_URL: databaseUrl([primary, standby], { user: 'broker' }), QUEEN_REQUEST_TIMEOUT_MS: '50000',
-                QUEEN_ADMIN_CONNECTIONS: '8', QUEEN_REPORT_CONNECTIONS: '8', QUEEN_KV_CONNECTIONS: '2',
+                QUEEN_ADMIN_CONNECTIONS: '8', QUEEN_REPORT_CONNECTIONS: '8', QUEEN_KV_CONNECTIONS: '3',
             },
         }));
         for (const call of calls) call.prepared = await call.prepare(call.name);
