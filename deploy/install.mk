@@ -59,7 +59,7 @@ install-help:
 	$(Q)install -D -m 644 deploy/queenctl.bash "$(DESTDIR)$(PREFIX)/share/bash-completion/completions/queenctl"
 
 install-docs:
-	$(Q)install -D -m 644 -t "$(TO_DOC)" docs/*.md docs/*.png
+	$(Q)install -D -m 644 -t "$(TO_DOC)" docs/*.md docs/openapi.yaml docs/*.png
 
 .PHONY: deb test-package
 deb:
