@@ -137,7 +137,8 @@ create function pg_temp.scrape(p_like text) returns text language sql as $$
     select string_agg(l, '; ') from regexp_split_to_table(queen.metrics_prometheus_v1(), '\n') l where l like p_like $$;
 delete from queen.queue_metrics_minute;
 delete from queen.stats;
-select is(pg_temp.scrape('# TYPE %'), '# TYPE queen_kv_expired_not_pruned gauge; # TYPE queen_kv_expired_not_pruned_capped gauge; # TYPE queen_kv_expiry_lag_seconds gauge; '
+select is(pg_temp.scrape('# TYPE %'), '# TYPE queen_database_oldest_transaction_age_seconds gauge; '
+          '# TYPE queen_kv_expired_not_pruned gauge; # TYPE queen_kv_expired_not_pruned_capped gauge; # TYPE queen_kv_expiry_lag_seconds gauge; '
           '# TYPE queen_timers_due gauge; # TYPE queen_timers_due_capped gauge; # TYPE queen_timers_oldest_late_seconds gauge', 'what was not measured is left out');
 select is(pg_temp.roll(13, 2) and pg_temp.roll(14, 2), true, 'counters of two more minutes');
 select is(pg_temp.scrape('queen_cluster_push_messages_total%'), 'queen_cluster_push_messages_total{scope="cluster"} 11', 'totals of all hosts');
@@ -147,9 +148,10 @@ select is(pg_temp.scrape('%queen_cluster_ack_total%'), '# HELP queen_cluster_ack
           'queen_cluster_ack_total{scope="cluster",result="failed"} 0; queen_cluster_ack_total{scope="cluster",result="success"} 2', 'a family with two samples');
 select is(queen.queue_metrics_rollup_v1(0) is null, false, 'a look');
 select is(pg_temp.scrape('queen_dlq%'), 'queen_dlq_depth{scope="cluster"} 3; queen_dlq_depth_by_queue{queue="q"} 3', 'dead letters');
-select matches(pg_temp.scrape('queen_queue%'), '^queen_queue_pop_lag_milliseconds\{queue="q",stat="avg"\} \d+; queen_queue_pop_lag_milliseconds\{queue="q",stat="max"\} \d+$',
+select matches(pg_temp.scrape('queen_queue%'), '^queen_queue_oldest_pending_age_seconds\{queue="q"\} \d+; queen_queue_pending_messages\{queue="q"\} 1; '
+               'queen_queue_pop_lag_milliseconds\{queue="q",stat="avg"\} \d+; queen_queue_pop_lag_milliseconds\{queue="q",stat="max"\} \d+$',
                'nobody works: what waits is told');
-delete from queen.stats where topic = 'queue_lag';
+delete from queen.stats where topic in ('queue_lag', 'backlog');
 insert into queen.queues (name) values (E'a"b\\c\nd');
 insert into queen.queue_metrics_minute
 select date_trunc('minute', now()) - i * interval '1 min', q.id, 30 * i, 60 * i, 30, 0, 1, nullif(i, 2), nullif(i, 2) * 5 from queen.queues q, unnest(array[2, 3]) i where q.name like 'a"%';
