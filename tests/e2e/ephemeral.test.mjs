@@ -133,6 +133,26 @@ describe('ephemeral queues', () => {
         assert.deepEqual([drops.ttl, groups, await busy.take()], [1, 0, [1]]);
     });
 
+    it('reads few pages per message with plans that were made on empty tables', async () => {
+        const COUNT = 3000;
+        await c.instance.psql('truncate queen.ephemeral_queues cascade');
+        await c.instance.psql('vacuum analyze queen.ephemeral_messages, queen.ephemeral_leases');
+        const pages = await c.instance.psql(`do $$
+            declare n int; done boolean;
+            begin
+                foreach n in array array[10, ${COUNT}] loop
+                    perform queen.ephemeral_push_v1('plans', repeat('p', 200), array_fill('1'::bytea, array[n]), array_fill(1, array[n]));
+                    foreach done in array array[false, n > 10] loop
+                        perform queen.ephemeral_ack_v1('plans', repeat('g', 200), array_agg(id), array_agg(done))
+                        from queen.ephemeral_pop_v1('plans', '', repeat('g', 200), n, false, false);
+                    end loop;
+                    perform queen.ephemeral_reset_v1('plans');
+                end loop;
+            end $$;
+            select sum(pg_stat_get_xact_blocks_fetched(oid)) from pg_class where relname like 'ephemeral%'`);
+        assert.ok(pages > COUNT && pages < 150 * COUNT, `${pages / COUNT} pages per message`);
+    });
+
     it('names the field of a bad request', async () => {
         for (const [verb, body, text] of [
             ['push', { queue: 'a\n', messages: [] }, /queue/], ['push', { partition: 'p'.repeat(513), messages: [] }, /partition.*512/],

@@ -6,6 +6,8 @@
 create or replace function queen.ephemeral_delete_v1(p_name text)
 returns text
 language plpgsql
+set enable_seqscan = off -- the session keeps the plans of the cascading deletes
+set jit = off
 as $$
 declare
     v_declared boolean;
