@@ -114,10 +114,10 @@ const ROWS = {
   'workers-push': ['single pushes, 4 workers', '1 worker', '>= 0.85', (i) => withWorkers(4, (four) => compare(push(four), push(i)))],
   'workers-cycle': ['thin cycle, 4 workers', '1 worker', '>= 0.85', (i) => withWorkers(4, (four) => compare(cycle(four), cycle(i)))],
   renew: ['lease renewal with 100,000 cursors, CPU', 'with 100', '<= 1.5', (i) => withWorkers(1, (many) => renewAmongMany(i, many))],
-  watched: [`thin cycle with an open dashboard and a scrape every ${SCRAPE_SECONDS} s`, 'without', '>= 0.95',
-    (i) => compare(watched(i, cycle(i, SCRAPE_SECONDS)), cycle(i, SCRAPE_SECONDS))],
   snapshot: [`thin cycle ${SNAPSHOT_SECONDS} s into an open snapshot`, 'without', '>= 0.5',
     (i) => withWorkers(1, (held) => cycleUnderSnapshot(i, held))],
+  watched: [`thin cycle with an open dashboard and a scrape every ${SCRAPE_SECONDS} s, in runs of that length`, 'without', '>= 0.95',
+    (i) => compare(watched(i, cycle(i, SCRAPE_SECONDS)), cycle(i, SCRAPE_SECONDS))],
 };
 
 async function reportRow([title, referenceTitle, goal, measurement]) {
