@@ -45,6 +45,7 @@ help:
 	@echo 'make test         the linters and all tests; make check: a quick selection'
 	@echo '  unit, unit-sanitize, test-sql, test-deploy, test-e2e, test-instances, test-dashboard, test-chaos: each alone'
 	@echo 'make soak         the model test of push, pop and ack at length, from a new seed'
+	@echo 'make fuzz         libFuzzer on the input readers, two minutes each'
 	@echo 'make test-failover  a Patroni cluster whose primary is switched over, killed and frozen under load'
 	@echo 'make bench-smoke  a ten-second run, one line of figures; make bench: all scenarios, to docs/performance.md'
 	@echo 'make all          build only; V=1 shows every command'
@@ -53,7 +54,7 @@ help:
 	@echo 'make docs         docs/configuration.md from the table of settings'
 	@echo 'make revision     sql/revision, after a change of sql/functions'
 	@echo 'make clean        remove what was built; make purge: stop, and remove the run directory with its data'
-	@echo 'Settings: QUEEN_PORT QUEEN_BIND QUEEN_RUN_DIR QUEEN_WORKERS QUEEN_DATABASE_URL, see README.md'
+	@echo 'Settings: QUEEN_PORT QUEEN_BIND QUEEN_RUN_DIR QUEEN_WORKERS QUEEN_DATABASE_URL, see docs/configuration.md'
 
 define PROGRAM_RULE
 OBJ_$1 := $$(patsubst %.c,$$(BUILD)/%.o,$$(wildcard app/$1/*.c app/$1/*/*.c))
