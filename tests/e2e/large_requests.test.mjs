@@ -32,8 +32,8 @@ describe('large requests', () => {
         const queue = unique(), text = 'x'.repeat(10000);
         const items = Array.from({ length: 500 }, (_, n) => ({ queue, transactionId: `${n}`, payload: { n, text } }));
         assert.equal((await c.queen.pushItems(items)).status, 201);
-        const segments = Number(await c.instance.psql(`select count(*) from queen.log_segments s join queen.log_partitions p on p.id = s.partition_id join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`));
-        assert.ok(segments >= 4 && segments <= 6, `${segments} segments`);
+        const parts = Number(await c.instance.psql(`select count(distinct s.xmin::text) from queen.log_segments s join queen.log_partitions p on p.id = s.partition_id join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`));
+        assert.ok(parts >= 4 && parts <= 6, `${parts} parts`);
         const answer = await c.queen.pop(queue, { batch: 500 });
         assert.deepEqual(answer.json.messages.map((m) => m.data.n), items.map((_, n) => n));
     });
