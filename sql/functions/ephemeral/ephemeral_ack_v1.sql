@@ -18,6 +18,7 @@ declare
     v_results text;
     v_finished bigint[];
     v_failed bigint[];
+    v_seq bigint;
     v_exhausted int;
 begin
     update queen.ephemeral_queues q set used_at = now() where q.name = p_name returning q.id into v_id;
@@ -35,8 +36,10 @@ begin
     left join lateral (select * from queen.ephemeral_leases x
                        where a.epoch = v_id::text and x.queue_id = v_id and x.seq = a.seq and x.consumer_group = p_group
                        limit 1) as l on true;
-    update queen.ephemeral_leases l set expires_at = '-infinity'
-    where v_failed is not null and l.queue_id = v_id and l.seq = any (v_failed) and l.consumer_group = p_group;
+    foreach v_seq in array coalesce(v_failed, '{}') loop
+        update queen.ephemeral_leases l set expires_at = '-infinity'
+        where l.queue_id = v_id and l.seq = v_seq and l.consumer_group = p_group;
+    end loop;
     perform queen.ephemeral_finish_v1(v_id, p_group, v_finished, v_exhausted);
     return format('{"results":[%s]}', v_results);
 end

@@ -7,6 +7,9 @@ create or replace function queen.ephemeral_delivered_v1(p_id uuid, p_group text,
 returns table (seq bigint)
 language sql stable
 as $$
-    select coalesce(max(c.delivered), 0) from queen.ephemeral_cursors c
-    where c.queue_id = p_id and c.partition in ('', p_partition) and c.consumer_group = p_group;
+    select greatest(0,
+        (select c.delivered from queen.ephemeral_cursors c
+         where c.queue_id = p_id and c.partition = '' and c.consumer_group = p_group),
+        (select c.delivered from queen.ephemeral_cursors c
+         where c.queue_id = p_id and c.partition = p_partition and c.consumer_group = p_group));
 $$;
