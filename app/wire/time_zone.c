@@ -3,29 +3,112 @@
 
 #include "base/arena.h"
 
+#include <dirent.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+enum { DAY_SECONDS = 86400 };
+
+/* Abbreviations mean what they mean to PostgreSQL. IST is left out: India, Ireland and Israel all
+ * use it. */
+static const struct {
+    int minutes;
+    const char *names;
+} fixed_zones[] = {
+    {-600, "HST TAHT"},
+    {-570, "MART"},
+    {-540, "AKST GAMT"},
+    {-480, "AKDT PST"},
+    {-420, "MST PDT"},
+    {-360, "CST GALT MDT"},
+    {-300, "ACT CDT COT EST PET"},
+    {-240, "AMT AST BOT EDT"},
+    {-210, "NFT NST"},
+    {-180, "ADT ART BRA BRT CLST GFT PMST PYST UYT WGT"},
+    {-150, "NDT"},
+    {-120, "BRST FNT PMDT UYST WGST"},
+    {-60, "AZOT EGT FNST"},
+    {0, "AZOST EGST GMT UCT UT UTC WET Z ZULU"},
+    {60, "BST CET MET MEZ WAT WEST WETDST"},
+    {120, "BDST CEST CETDST EET MEST MESZ METDST SAST"},
+    {180, "EAT EEST EETDST FET IDT MSK"},
+    {210, "IRT"},
+    {240, "MSD MUT RET SCT"},
+    {270, "AFT"},
+    {300, "MUST MVT PKT TFT TJT UZT"},
+    {345, "NPT"},
+    {360, "ALMT BDT BTT KGST PKST UZST XJT YEKST"},
+    {390, "MMT"},
+    {420, "ALMST CXT ICT WAST"},
+    {480, "AWST BNT BORT CCT HKT MYT PHT SGT WADT"},
+    {525, "ACWST"},
+    {540, "AWSST JAYT JST KST PWT ULAST WDT"},
+    {570, "ACST CAST"},
+    {600, "AEST CHUT DDUT KDT LIGT MPT PGT TRUT YAPT"},
+    {630, "ACDT ACSST CADT LHST SADT"},
+    {660, "AEDT AESST PONT VUT"},
+    {720, "FJT GILT MHT NZST NZT TVT WAKT WFT"},
+    {765, "CHAST"},
+    {780, "FJST NZDT TOT"},
+    {825, "CHADT"},
+};
+
+/* Abbreviations whose offset has changed over the years. */
+static const struct {
+    const char *zone, *names;
+} changing_zones[] = {
+    {"America/Argentina/Buenos_Aires", "ARST"},
+    {"America/Asuncion", "PYT"},
+    {"America/Caracas", "VET"},
+    {"America/Guyana", "GYT"},
+    {"America/Santiago", "CLT"},
+    {"Antarctica/Davis", "DAVT"},
+    {"Antarctica/Mawson", "MAWT"},
+    {"Asia/Anadyr", "ANAST ANAT"},
+    {"Asia/Ashgabat", "TMT"},
+    {"Asia/Baku", "AZST AZT"},
+    {"Asia/Bishkek", "KGT"},
+    {"Asia/Colombo", "LKT"},
+    {"Asia/Irkutsk", "IRKST IRKT"},
+    {"Asia/Kamchatka", "PETST PETT"},
+    {"Asia/Krasnoyarsk", "KRAST KRAT"},
+    {"Asia/Magadan", "MAGST MAGT"},
+    {"Asia/Novosibirsk", "NOVST NOVT"},
+    {"Asia/Omsk", "OMSST OMST"},
+    {"Asia/Tbilisi", "GEST GET"},
+    {"Asia/Ulaanbaatar", "ULAT"},
+    {"Asia/Vladivostok", "VLAST VLAT"},
+    {"Asia/Yakutsk", "YAKST YAKT"},
+    {"Asia/Yekaterinburg", "YEKT"},
+    {"Asia/Yerevan", "AMST"},
+    {"Atlantic/Stanley", "FKST FKT"},
+    {"Australia/Lord_Howe", "LHDT"},
+    {"Europe/Volgograd", "VOLT"},
+    {"Indian/Chagos", "IOT"},
+    {"Pacific/Easter", "EASST EAST"},
+    {"Pacific/Fakaofo", "TKT"},
+    {"Pacific/Kiritimati", "LINT"},
+    {"Pacific/Kosrae", "KOST"},
+    {"Pacific/Niue", "NUT"},
+    {"Pacific/Rarotonga", "CKT"},
+};
+
+static bool is_among(struct slice word, const char *names)
+{
+    for (size_t n; *names != '\0'; names += n + (names[n] == ' ')) {
+        n = strcspn(names, " ");
+        if (n == word.n && strncasecmp(names, word.p, n) == 0)
+            return true;
+    }
+    return false;
+}
+
 bool time_zone_offset(struct slice abbreviation, int *minutes)
 {
-    /* The meanings are PostgreSQL's. IST is left out: India, Ireland and Israel all use it. */
-    static const struct {
-        const char *name;
-        int minutes;
-    } zones[] = {
-        {"Z", 0},      {"UT", 0},     {"UTC", 0},     {"GMT", 0},     {"ZULU", 0},   {"WET", 0},
-        {"WEST", 60},  {"BST", 60},   {"CET", 60},    {"MET", 60},    {"MEZ", 60},   {"WAT", 60},
-        {"CEST", 120}, {"MEST", 120}, {"MESZ", 120},  {"EET", 120},   {"SAST", 120}, {"EEST", 180},
-        {"MSK", 180},  {"EAT", 180},  {"IDT", 180},   {"PKT", 300},   {"ICT", 420},  {"HKT", 480},
-        {"SGT", 480},  {"MYT", 480},  {"PHT", 480},   {"AWST", 480},  {"JST", 540},  {"KST", 540},
-        {"ACST", 570}, {"AEST", 600}, {"ACDT", 630},  {"AEDT", 660},  {"NZST", 720}, {"NZDT", 780},
-        {"NDT", -150}, {"ADT", -180}, {"ART", -180},  {"BRT", -180},  {"NST", -210}, {"AST", -240},
-        {"EDT", -240}, {"EST", -300}, {"CDT", -300},  {"CST", -360},  {"MDT", -360}, {"MST", -420},
-        {"PDT", -420}, {"PST", -480}, {"AKDT", -480}, {"AKST", -540}, {"HST", -600},
-    };
-    for (size_t i = 0; i < sizeof zones / sizeof *zones; i++) {
-        if (slice_is_any_case(abbreviation, zones[i].name)) {
-            *minutes = zones[i].minutes;
+    for (size_t i = 0; i < sizeof fixed_zones / sizeof *fixed_zones; i++) {
+        if (is_among(abbreviation, fixed_zones[i].names)) {
+            *minutes = fixed_zones[i].minutes;
             return true;
         }
     }
@@ -44,20 +127,65 @@ static bool is_zone_file(const char *path)
     return found;
 }
 
+/* Extends a folder's path by its entry with this name, in any letter case. */
+static bool append_entry(char path[PATH_MAX], struct slice name)
+{
+    DIR *folder = opendir(path);
+    if (folder == NULL)
+        return false;
+    const struct dirent *entry = readdir(folder);
+    while (entry != NULL && (entry->d_name[0] == '.' || !slice_is_any_case(name, entry->d_name)))
+        entry = readdir(folder);
+    size_t used = strlen(path);
+    bool found = entry != NULL && (size_t)snprintf(path + used, PATH_MAX - used, "/%s",
+                                                   entry->d_name) < PATH_MAX - used;
+    (void)closedir(folder);
+    return found;
+}
+
+/* Gives one spelling for each file, because setenv() keeps every value for ever. */
+static bool find_zone_file(struct slice zone, char path[PATH_MAX])
+{
+    for (size_t i = 0; i < sizeof changing_zones / sizeof *changing_zones; i++)
+        if (is_among(zone, changing_zones[i].names))
+            zone = slice_of(changing_zones[i].zone);
+    for (size_t start = 0, end = 0; end <= zone.n; end++) {
+        if (end < zone.n && zone.p[end] != '/')
+            continue;
+        if (!append_entry(path, (struct slice){zone.p + start, end - start}))
+            return false;
+        start = end + 1;
+    }
+    return is_zone_file(path);
+}
+
+static long offset_at(time_t instant)
+{
+    struct tm local;
+    return localtime_r(&instant, &local) != NULL ? local.tm_gmtoff : 0;
+}
+
+/* A time that a clock change skips or repeats gets the later of its two readings. With mktime() the
+ * result would depend on the previous call. */
+static time_t local_to_utc(struct tm local)
+{
+    tzset();
+    time_t wall = timegm(&local);
+    long after = offset_at(wall + DAY_SECONDS);
+    return wall - (offset_at(wall - after) == after ? after : offset_at(wall - DAY_SECONDS));
+}
+
 bool time_zone_convert(struct slice zone, struct tm local, time_t *out)
 {
-    char path[256];
-    (void)snprintf(path, sizeof path, "/usr/share/zoneinfo/%.*s", (int)zone.n, zone.p);
-    /* One spelling for each file, inside that folder: setenv() keeps every value for ever. */
-    if (strchr(path, '.') != NULL || strstr(path, "//") != NULL || !is_zone_file(path))
+    char path[PATH_MAX] = "/usr/share/zoneinfo";
+    if (!find_zone_file(zone, path))
         return false;
     struct arena scratch = {0};
     const char *previous = getenv("TZ");
     if (previous != NULL)
         previous = arena_cstr(&scratch, slice_of(previous));
     bool ok = setenv("TZ", path, 1) == 0;
-    local.tm_isdst = -1;
-    *out = mktime(&local);
+    *out = local_to_utc(local);
     (void)(previous != NULL ? setenv("TZ", previous, 1) : unsetenv("TZ"));
     tzset();
     arena_free(&scratch);

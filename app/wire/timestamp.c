@@ -88,15 +88,38 @@ static bool take_offset(struct scan *s)
         return false;
     if ((take(s, ':') || digits_ahead(s) > 0) && !take_number(s, 2, 2, &minutes))
         return false;
+    if (strncmp(s->p, ":00", 3) == 0) /* the offset's seconds */
+        s->p += 3;
     s->has_offset = true;
     s->offset_minutes = (west ? -1 : 1) * (hours * 60 + minutes);
     return hours <= 15 && minutes <= 59;
 }
 
-/* Three numbers with the year first or last. */
+static void set_date(struct scan *s, time_t instant)
+{
+    struct tm tm = {0};
+    (void)gmtime_r(&instant, &tm);
+    s->year = tm.tm_year + 1900;
+    s->month = tm.tm_mon + 1;
+    s->day = tm.tm_mday;
+}
+
+/* 2026-060: the year and the day of the year. */
+static bool take_ordinal_date(struct scan *s, char separator)
+{
+    int year, day;
+    if (!take_number(s, 4, 4, &year) || !take(s, separator) || !take_number(s, 3, 3, &day))
+        return false;
+    set_date(s, timegm(&(struct tm){.tm_year = year - 1900, .tm_mday = day}));
+    return s->year == year;
+}
+
+/* An ordinal date, or three numbers with the year first or last. */
 static bool take_numeric_date(struct scan *s, char separator)
 {
     int first, second;
+    if (digits_ahead(s) == 4 && strspn(s->p + 5, DIGITS) == 3)
+        return take_ordinal_date(s, separator);
     if (digits_ahead(s) == 4)
         return take_number(s, 4, 4, &s->year) && take(s, separator) &&
                take_number(s, 1, 2, &s->month) && take(s, separator) &&
@@ -152,7 +175,7 @@ static bool take_zone(struct scan *s, struct slice word)
     if (s->has_zone_name)
         return false;
     s->has_zone_name = true;
-    if (*s->p == '/') {
+    if (*s->p == '/' || fnmatch("[0-9][A-Za-z]*", s->p, 0) == 0) { /* Europe/Rome, EST5EDT */
         s->p += strspn(s->p, LETTERS DIGITS "/_+-");
         s->zone = (struct slice){word.p, (size_t)(s->p - word.p)};
     } else if (!time_zone_offset(word, &minutes)) {
@@ -161,6 +184,18 @@ static bool take_zone(struct scan *s, struct slice word)
     if (!s->has_offset)
         s->offset_minutes = minutes;
     return true;
+}
+
+static bool take_relative_day(struct scan *s, struct slice word)
+{
+    static const char *const days[] = {"yesterday", "today", "tomorrow"};
+    for (int i = 0; i < 3; i++) {
+        if (slice_is_any_case(word, days[i])) {
+            set_date(s, (clock_wall_us() + (i - 1) * DAY_US) / SECOND_US);
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool take_word(struct scan *s)
@@ -174,7 +209,10 @@ static bool take_word(struct scan *s)
     s->p += word.n;
     if (slice_is_any_case(word, "T") || slice_is_any_case(word, "at"))
         return !s->has_clock && *s->p != '\0';
-    if (name_position(word, weekdays) > 0)
+    if (name_position(word, weekdays) > 0 || slice_is_any_case(word, "on") ||
+        slice_is_any_case(word, "AD"))
+        return true;
+    if (s->year == 0 && s->month == 0 && s->day == 0 && take_relative_day(s, word))
         return true;
     if (s->month == 0 && name_position(word, months) > 0) {
         s->month = name_position(word, months);
@@ -203,8 +241,9 @@ static bool take_part(struct scan *s)
         s->p += strcspn(s->p, ")]");
         return take(s, c == '(' ? ')' : ']');
     }
-    return take(s, ' ') || take(s, ',') ||
-           (!has_date(s) && (take(s, '-') || take(s, '/') || take(s, '.')));
+    if (strchr(" \t\r\n,;_'\"()", c) != NULL)
+        return take(s, c);
+    return !has_date(s) && (take(s, '-') || take(s, '/') || take(s, '.'));
 }
 
 static bool parse_calendar(struct scan *s, int64_t *out)
@@ -247,13 +286,11 @@ static bool parse_epoch(const char *text, int64_t *out)
 
 static bool parse_word(struct slice text, int64_t *out)
 {
-    int64_t now = clock_wall_us(), today = now - now % DAY_US;
     const struct {
         const char *word;
         int64_t us;
-    } words[] = {
-        {"now", now}, {"today", today}, {"yesterday", today - DAY_US}, {"tomorrow", today + DAY_US},
-        {"epoch", 0}, {"0", 0},         {"infinity", LATEST_US},       {"-infinity", EARLIEST_US}};
+    } words[] = {{"now", clock_wall_us()}, {"now()", clock_wall_us()}, {"epoch", 0}, {"0", 0},
+                 {"infinity", LATEST_US},  {"-infinity", EARLIEST_US}};
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
         if (slice_is_any_case(text, words[i].word)) {
             *out = words[i].us;

@@ -52,6 +52,18 @@ static void spellings_of_one_time_agree(void **state)
         "2026-03-01 11:00:00 +0100 CET",
         "2026-03-01 05:00 America/New_York",
         "2026-03-01T11:00+01:00[Europe/Rome]",
+        "2026-03-01 05:00 america/new_york",
+        "2026-03-01 11:00 EUROPE/ROME",
+        "2026-03-01 19:00 japan",
+        "2026-03-01 05:00 EST5EDT",
+        "2026-03-01 15:45 npt",
+        "2026-03-01 15:00 YEKT",
+        "2026-03-01 11:00 (CET)",
+        "2026-03-01 12:00:00+02:00:00",
+        "2026-03-01\t10:00 AD",
+        "2026-03-01_10:00:00",
+        "'2026-03-01T10:00:00Z'",
+        "2026-060 10:00",
         "20260301T100000Z",
         "20260301100000",
         "Sun, 01 Mar 2026 10:00:00 GMT",
@@ -80,6 +92,26 @@ static void reads_dates_fractions_and_summer_time(void **state)
     assert_string_equal(getenv("TZ"), "Asia/Tokyo");
 }
 
+static void a_clock_change_gives_the_later_reading(void **state)
+{
+    (void)state;
+    assert_reads_as("2026-10-25 01:30 Europe/Rome", "2026-10-24T23:30:00.000000Z");
+    assert_reads_as("2026-10-25 02:30 Europe/Rome", "2026-10-25T01:30:00.000000Z");
+    assert_reads_as("2026-03-29 02:30 Europe/Rome", "2026-03-29T01:30:00.000000Z");
+    assert_reads_as("2026-03-29 03:30 Europe/Rome", "2026-03-29T01:30:00.000000Z");
+}
+
+static void a_relative_day_takes_a_time_of_day(void **state)
+{
+    (void)state;
+    const int64_t hour = INT64_C(3600000000), day = 24 * hour, before = clock_wall_us();
+    struct err err;
+    int64_t us = 0;
+    assert_true(timestamp_parse(SLICE_LITERAL("Yesterday 10:00"), "from", &us, &err));
+    assert_int_equal(us % day, 10 * hour);
+    assert_in_range(us / day + 1, before / day, clock_wall_us() / day);
+}
+
 static void refuses_what_it_would_have_to_guess(void **state)
 {
     (void)state;
@@ -92,6 +124,8 @@ static void refuses_what_it_would_have_to_guess(void **state)
                                         "17000001010",
                                         "1700000101000000",
                                         "2026-02-29",
+                                        "2026-366",
+                                        "2026-03-01 today",
                                         "2026-13-01",
                                         "2026-00-10",
                                         "2026-03-011200",
@@ -131,6 +165,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(spellings_of_one_time_agree),
         cmocka_unit_test(reads_dates_fractions_and_summer_time),
+        cmocka_unit_test(a_clock_change_gives_the_later_reading),
+        cmocka_unit_test(a_relative_day_takes_a_time_of_day),
         cmocka_unit_test(refuses_what_it_would_have_to_guess),
         cmocka_unit_test(reads_what_the_product_writes),
     };
