@@ -173,6 +173,14 @@ describe('POST /streams/v1/cycle', () => {
         assert.equal(batch.json.messages.length, 1);
     });
 
+    it('an empty transaction id in a sink counts as absent', async () => {
+        const s = await leased();
+        await done(cycle(s, { push_items: [1, 2].map((payload) => ({ queue: s.sink, transactionId: '', payload })) }));
+        const { messages } = (await c.queen.pop(s.sink, { batch: 10 })).json;
+        assert.deepEqual(messages.map((m) => m.data), [1, 2]);
+        for (const m of messages) assert.equal(m.transactionId, m.id);
+    });
+
     it('ids of messages: given, not valid, repeated', async () => {
         const s = await leased();
         const id = '01890000-0000-7000-8000-000000000001';
