@@ -3,6 +3,7 @@
 #include "worker/routes.h"
 
 #include "fcgi/request_input.h"
+#include "wire/json_field.h"
 #include "wire/uri.h"
 #include "worker/ack/ack.h"
 #include "worker/ack/lease.h"
@@ -181,7 +182,7 @@ static bool route_matches(const char *pattern, struct slice path, const struct s
  * deletes more than was asked for. A route that is not listed accepts none. */
 static const struct {
     void (*call)(const struct route_call *c);
-    const char *const *names; /* NULL: the handler refuses every query with an error of its own */
+    const char *const *names; /* NULL: the handler checks the query and the body itself */
 } delete_parameters[] = {
     {dlq_handle_purge, dlq_filters},
     {queue_handle_clear, (const char *const[]){"partition", NULL}},
@@ -190,6 +191,24 @@ static const struct {
     {timers_handle_cancel, (const char *const[]){"txn", NULL}},
     {kv_handle_delete, NULL},
 };
+
+/* Accepts what HTTP libraries send for "no body": nothing, null, {} and []. */
+static bool delete_body_is_empty(struct slice text, struct err *err)
+{
+    struct json_value body;
+    if (slice_trim(text).n == 0)
+        return true;
+    if (json_field_document(text, &body, err)) {
+        if (body.type == JSON_NULL)
+            return true;
+        if (body.type == JSON_OBJECT || body.type == JSON_ARRAY) {
+            struct json_iter it = json_iterate(body);
+            if (!json_more(&it))
+                return true;
+        }
+    }
+    return err_set(err, "this DELETE route takes no body; send filters as query parameters");
+}
 
 /* False: refused and answered. */
 static bool route_check_delete(const struct route *route, struct request *r)
@@ -201,7 +220,8 @@ static bool route_check_delete(const struct route *route, struct request *r)
         if (delete_parameters[i].call == route->call)
             names = delete_parameters[i].names;
     uri_split(request_head(r)->target, &path, &query);
-    if (names == NULL || uri_params_known(query, names, request_arena(r), &err))
+    if (names == NULL || (uri_params_known(query, names, request_arena(r), &err) &&
+                          delete_body_is_empty(request_body(r), &err)))
         return true;
     request_answer_error(r, 400, "%s", err.text);
     return false;

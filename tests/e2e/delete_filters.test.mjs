@@ -5,7 +5,7 @@ import { assertError, query, unique, useQueen } from './lib/queen.mjs';
 
 describe('filters of deleting routes', () => {
     const c = useQueen();
-    const remove = (target) => c.queen.request('DELETE', `/api/v1/${target}`);
+    const remove = (target, body) => c.queen.request('DELETE', `/api/v1/${target}`, { body });
     const listed = async (filter) => (await c.queen.dlq(filter)).json.messages;
 
     /* Four dead letters, newest first: partitions a and b, for groups g and h. */
@@ -36,6 +36,20 @@ describe('filters of deleting routes', () => {
             assert.deepEqual(await listed({ queue }), all.filter((letter) => !selected.includes(letter.id)));
         });
     }
+
+    it('a filter in the body is refused and deletes nothing', async () => {
+        const queue = unique();
+        const all = await deadLetters(queue);
+        await c.queen.push(queue, ['kept']);
+        for (const target of [`dlq?queue=${queue}`, `queues/${queue}/clear`, `resources/queues/${queue}`, `consumer-groups/g/queues/${queue}`]) {
+            for (const body of ['{"partition":"a"}', 'partition=a', '["a"]']) assertError(await remove(target, body), 400, /no body.*query parameters/);
+        }
+        for (const body of ['', ' ', 'null', '{ }', '[]']) {
+            assert.equal((await remove(`dlq?queue=${queue}&partition=none`, body)).json.deleted, 0, body);
+        }
+        assert.deepEqual(await listed({ queue }), all);
+        await c.queen.take(queue, ['kept'], { consumerGroup: 'g' });
+    });
 
     it('an unknown or malformed filter is refused and deletes nothing', async () => {
         const queue = unique();
