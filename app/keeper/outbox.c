@@ -112,6 +112,14 @@ static void move_build(struct pg_job *job, struct pg_params *params)
     put_ids(&o->repeats, params);
 }
 
+static void outbox_count_stored(const struct outbox *o, const PGresult *r)
+{
+    for (int row = 0; row < PQntuples(r); row++)
+        if (pg_get_int4(r, row, STORE_STATUS) != VERDICT_DUPLICATE)
+            slot_count(&o->keeper->slot.counters->push_messages,
+                       o->batch.segments[pg_get_int4(r, row, STORE_ORDINAL) - 1]->count);
+}
+
 static void move_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct outbox *o = TABLE_OWNER(job, struct outbox, move);
@@ -121,6 +129,7 @@ static void move_done(struct pg_job *job, const struct pg_outcome *outcome)
     }
     o->failing = false;
     batch_store_note(&o->store, outcome->result);
+    outbox_count_stored(o, outcome->result);
     batch_store_wake(o->hints, &o->batch);
     outbox_read_after(o, 0);
 }

@@ -94,6 +94,14 @@ groups:
           summary: "A PostgreSQL transaction has been open for more than five minutes."
           runbook_url: docs/troubleshooting.md#queenoldtransaction
 
+      - alert: QueenOutboxNotDraining
+        expr: max by (job) (queen_outbox_oldest_age_seconds) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Pushes from SQL have waited for more than a minute."
+          runbook_url: docs/troubleshooting.md#queenoutboxnotdraining
+
       - alert: QueenTimersLate
         expr: max by (job) (queen_timers_oldest_late_seconds) > 60
         for: 5m

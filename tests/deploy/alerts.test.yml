@@ -167,6 +167,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: queen_outbox_oldest_age_seconds{instance="a", job="queen"}
+        values: 0x20 0+60x20
+    alert_rule_test:
+      - {alertname: QueenOutboxNotDraining, eval_time: 20m, exp_alerts: []}
+      - alertname: QueenOutboxNotDraining
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {job: queen, severity: warning}
+            exp_annotations:
+              summary: Pushes from SQL have waited for more than a minute.
+              runbook_url: docs/troubleshooting.md#queenoutboxnotdraining
+
+  - interval: 1m
+    input_series:
       - series: queen_timers_oldest_late_seconds{instance="a", job="queen"}
         values: 0x20 0+60x20
     alert_rule_test:

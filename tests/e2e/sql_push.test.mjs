@@ -20,6 +20,24 @@ describe('push from SQL', () => {
     before(() => c.instance.psql(`create role app; create role other; grant usage on schema queen to app, other;
         grant execute on function queen.push to app`));
 
+    it('reports its backlog, and counts each stored message once', async () => {
+        const queue = unique();
+        const gauge = async (name) => Number((await c.queen.get('/metrics/prometheus')).text.match(`\nqueen_outbox_${name} (.+)`)[1]);
+        const stored = async () => (await c.queen.counters()).push_messages + (await far.queen.counters()).push_messages;
+        await c.queen.push(queue, ['a']);
+        const release = await hold(c.instance, 'select from queen.log_partitions for no key update');
+        try {
+            await c.instance.psql(`${push(queue, ...'abbc')}; update queen.outbox set pushed_at = now() - interval '1 hour'`);
+            assert.equal(await gauge('pending_messages'), 4);
+            assert.ok(await gauge('oldest_age_seconds') >= 3600);
+        } finally {
+            await release();
+        }
+        await drained();
+        await until(async () => await stored() === 3, 'three messages are counted');
+        assert.deepEqual([await gauge('pending_messages'), await gauge('oldest_age_seconds')], [0, 0]);
+    });
+
     it('delivers what commits, as text, json or jsonb', async () => {
         const queue = unique();
         const parked = c.queen.take(queue, ['a', 'b', 'c'], {}, WAIT);

@@ -139,6 +139,7 @@ delete from queen.queue_metrics_minute;
 delete from queen.stats;
 select is(pg_temp.scrape('# TYPE %'), '# TYPE queen_database_oldest_transaction_age_seconds gauge; '
           '# TYPE queen_kv_expired_not_pruned gauge; # TYPE queen_kv_expired_not_pruned_capped gauge; # TYPE queen_kv_expiry_lag_seconds gauge; '
+          '# TYPE queen_outbox_oldest_age_seconds gauge; # TYPE queen_outbox_pending_messages gauge; '
           '# TYPE queen_timers_due gauge; # TYPE queen_timers_due_capped gauge; # TYPE queen_timers_oldest_late_seconds gauge', 'what was not measured is left out');
 select is(pg_temp.roll(13, 2) and pg_temp.roll(14, 2), true, 'counters of two more minutes');
 select is(pg_temp.scrape('queen_cluster_push_messages_total%'), 'queen_cluster_push_messages_total{scope="cluster"} 11', 'totals of all hosts');

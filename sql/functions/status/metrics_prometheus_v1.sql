@@ -3,9 +3,9 @@
 -- Returns:    families in the text format 0.0.4, by name; one without a figure is left out
 -- Algorithm:  reads what the keepers wrote within the last minute, no queue's own rows, so that it may be called
 --             every few seconds. Each queue's latest minute within five, of 1,000 queues: five minutes hold at
---             most five rows a queue, so the newest 5,000 rows are enough. Overdue timers and expired keys are
---             counted up to 10,000.
--- Tables:     stats, queue_metrics_minute, queues, log_timers, kv, pg_stat_activity, pg_prepared_xacts (read)
+--             most five rows a queue, so the newest 5,000 rows are enough. Overdue timers, expired keys and
+--             the outbox are counted up to 10,000.
+-- Tables:     stats, queue_metrics_minute, queues, log_timers, kv, outbox, pg_stat_activity, pg_prepared_xacts (read)
 -- Locks:      none
 create or replace function queen.metrics_prometheus_v1()
 returns text
@@ -38,6 +38,8 @@ as $$
         ('queen_database_oldest_transaction_age_seconds', 'gauge', 'Age of the oldest open or prepared transaction in the database.'),
         ('queen_dlq_depth', 'gauge', 'Dead letters, counted once a minute.'),
         ('queen_dlq_depth_by_queue', 'gauge', 'Dead letters of the queues that have most, counted once a minute.'),
+        ('queen_outbox_pending_messages', 'gauge', 'Messages pushed from SQL that are not in their queues yet, up to 10,000.'),
+        ('queen_outbox_oldest_age_seconds', 'gauge', 'Time since the oldest of them was pushed.'),
         ('queen_timers_due', 'gauge', 'Timers that are due and not fired yet, up to 10,000.'),
         ('queen_timers_due_capped', 'gauge', 'Whether there may be more.'),
         ('queen_timers_oldest_late_seconds', 'gauge', 'How long the oldest of them has been due.'),
@@ -68,6 +70,9 @@ as $$
         union all
         select 'keys', count(*), coalesce(extract(epoch from now() - min(k.expires_at)), 0)
         from (select x.expires_at from queen.kv x where x.expires_at <= now() order by x.expires_at limit 10000) as k
+        union all
+        select 'outbox', count(*), queen.seconds_since_v1(min(o.pushed_at))
+        from (select x.pushed_at from queen.outbox x order by x.id limit 10000) as o
     ), samples (family, labels, value) as (
         select v.family, '{scope="cluster"' || v.result || '}', v.value
         from (select queen.json_number_v1(s.value, 'ack_items') as acks, queen.json_number_v1(s.value, 'ack_failed') as failed, s.value as c
@@ -132,6 +137,7 @@ as $$
         cross join lateral (values
             ('timers', 'queen_timers_due', l.number), ('timers', 'queen_timers_due_capped', (l.number = 10000)::int),
             ('timers', 'queen_timers_oldest_late_seconds', round(l.seconds)),
+            ('outbox', 'queen_outbox_pending_messages', l.number), ('outbox', 'queen_outbox_oldest_age_seconds', l.seconds),
             ('keys', 'queen_kv_expired_not_pruned', l.number), ('keys', 'queen_kv_expired_not_pruned_capped', (l.number = 10000)::int),
             ('keys', 'queen_kv_expiry_lag_seconds', round(l.seconds))) as v (what, family, value)
         where v.what = l.what
