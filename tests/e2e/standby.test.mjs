@@ -8,6 +8,7 @@ import { signal, startInstance } from './lib/instance.mjs';
 import { databaseUrl, startPostgres } from './lib/postgres.mjs';
 import { Queen, until } from './lib/queen.mjs';
 
+const TENANT = '11111111-1111-4111-8111-111111111111';
 let queen;
 const remove = (target) => queen.request('DELETE', `/api/v1/${target}`);
 const read = async (target) => (await queen.get(`/api/v1/${target}`)).json;
@@ -89,6 +90,12 @@ const CALLS = {
         prepare: leased,
         send: (queue) => queen.delete(queue),
         check: async (queue) => assert.equal((await queen.get(`/api/v1/resources/queues/${queue}`)).status, 404),
+    },
+    'tenant-delete': {
+        statement: /^queenctl.* commit$/m,
+        prepare: () => queen.instance.psql(`insert into queen.queues (name) values ('${TENANT}/q')`),
+        send: () => queen.instance.queenctl('tenant', 'delete', TENANT).then((text) => ({ status: 200, text }), () => ({ status: 503 })),
+        check: async () => assert.ok(!(await queen.instance.queenctl('tenant', 'list')).includes(TENANT)),
     },
     'group-delete': {
         statement: /group_delete/,

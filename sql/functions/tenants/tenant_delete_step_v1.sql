@@ -44,6 +44,10 @@ begin
         perform queen.ephemeral_delete_v1(e.name)
         from (select n.name from queen.ephemeral_names_v1() as n where queen.name_tenant_v1(n.name) = c_tenant limit 1) as e;
     end if;
-    return found;
+    if found then
+        return true;
+    end if;
+    perform queen.await_standby_v1();
+    return false;
 end
 $$;
