@@ -304,6 +304,29 @@ describe('dashboard', () => {
         await ui.sees('Moved by an operator');
     });
 
+    it('repeats a slow query rarely, and says so', async (t) => {
+        const tab = await Dashboard.open(browser, instance.url);
+        t.after(() => tab.page.close());
+        await tab.page.clock.install();
+        let requests = 0;
+        await tab.page.route('**/consumer-groups?*', async (route) => {
+            requests++;
+            await tab.page.clock.fastForward('00:10');
+            await route.continue();
+        });
+        await tab.visit('groups');
+        await tab.sees('This was slow to load');
+        for (const [wait, expected] of [['05:00', 1], ['10:00', 2]]) {
+            await tab.page.clock.fastForward(wait);
+            await tab.loaded();
+            assert.equal(requests, expected);
+        }
+        await tab.press('Update now');
+        await tab.loaded();
+        assert.equal(requests, 3);
+        tab.assertClean();
+    });
+
     it('pages and searches 10,000 queues and 100,000 partitions', async () => {
         await instance.psql(`insert into queen.queues (id, name) select gen_random_uuid(), 'many-' || lpad(n::text, 5, '0') from generate_series(1, 10000) n;
             insert into queen.log_partitions (id, queue_id, name) select gen_random_uuid(), id, 'many-' || lpad(n::text, 6, '0')

@@ -1,12 +1,13 @@
 // A part of a page that loads its own data and shows the loading and error states.
-import { errorText } from '../core/format.js';
+import { errorText, localTime } from '../core/format.js';
 import { el, fill } from './dom.js';
 import { button, notice } from './parts.js';
 
 /** @import {Content} from './dom.js' */
 
 const MIN_PAUSE_MS = 5000;
-const MAX_PAUSE_MS = 60_000;
+const MAX_PAUSE_MS = 900_000;
+const UNANNOUNCED_PAUSE_MS = 60_000;
 const PAUSE_PER_BUSY_MS = 50;
 
 /** A slow answer lengthens the pause, so that watching a large broker stays cheap. @param {number} busyMs */
@@ -42,7 +43,8 @@ function shouldWait(element) {
 export function panel(load, render, { live = false, firstPauseMs = 0 } = {}) {
     const problem = el('div', '');
     const body = el('div', { tabIndex: -1 });
-    const element = el('div', 'panel', problem, body);
+    const schedule = el('div', '');
+    const element = el('div', 'panel', problem, body, schedule);
     let timer = 0, latest = 0;
 
     async function update() {
@@ -60,7 +62,14 @@ export function panel(load, render, { live = false, firstPauseMs = 0 } = {}) {
         }
         body.inert = problem.hasChildNodes();
         element.ariaBusy = 'false';
-        if (live) timer = setTimeout(poll, (turn === 1 && firstPauseMs) || pollPause(performance.now() - started));
+        if (live) pollAfter((turn === 1 && firstPauseMs) || pollPause(performance.now() - started));
+    }
+
+    /** @param {number} pauseMs */
+    function pollAfter(pauseMs) {
+        timer = setTimeout(poll, pauseMs);
+        fill(schedule, pauseMs > UNANNOUNCED_PAUSE_MS
+            && notice('warn', `This was slow to load, so the next update is at ${localTime(Date.now() + pauseMs)}.`, button('Update now', update)));
     }
 
     function poll() {
