@@ -254,6 +254,16 @@ describe('life of an instance', () => {
         }
     });
 
+    it("the banner's commands show a message without creating a cursor", { timeout: 120000 }, async (t) => {
+        const instance = await startInstance({ workers: 1 });
+        t.after(() => instance.stop());
+        await instance.down();
+        const [push, look] = (await instance.up()).match(/curl .*/g);
+        await run('sh', ['-c', push]);
+        assert.deepEqual(JSON.parse(await run('sh', ['-c', look])).messages.map((m) => m.data), [{ total: 30 }]);
+        assert.equal(await instance.psql('select count(*) from queen.log_consumers'), '0');
+    });
+
     it('run stops everything on SIGINT and on SIGTERM, also what was killed', { timeout: 120000 }, async () => {
         const instance = await startInstance();
         try {

@@ -147,6 +147,18 @@ for (const encrypted of [true, false]) {
     });
 }
 
+test('a bulk replay encrypts dead letters from before the queue was encrypted, and the others only once', async () => {
+    const queue = await newQueue(false);
+    await deadLetter(queue);
+    await queen.configure(queue, { encryptionEnabled: true });
+    await deadLetter(queue);
+    await queen.request('DELETE', `/api/v1/queues/${queue}/clear`);
+    assert.equal((await post('/api/v1/dlq/replay', { queue })).replayed, 2);
+    assert.ok(!(await stored(queue)).includes(MARKER));
+    await (await takeWhole(queue)).complete();
+    await takeWhole(queue);
+});
+
 test('another host encrypts as soon as configure has answered', async () => {
     const queue = await newQueue();
     await second.pushItems([item(queue)]);
