@@ -66,11 +66,14 @@ select is(queen.partitions_list_v2('none', '', '', 1, 0, false)::jsonb, '{"parti
 update queen.log_partitions set last_write_at = '-infinity' where id = pg_temp.pid('q');
 select is(queen.partitions_list_v2('q', '', '', 1, 0, false)::json -> 'partitions' -> 0 ->> 'lastWriteAt', null, 'never written');
 
--- overview
+-- overview; no age can exceed that of this transaction
 select queen.stats_refresh_v1();
-select is(concat_ws(' ', o ->> 'queues', o ->> 'partitions', o ->> 'namespaces', o ->> 'tasks', pg_temp.load(o -> 'messages'), o ->> 'statsAge',
-                    o -> 'lag' -> 'offset' ->> 'max', o -> 'lag' -> 'offset' ->> 'min', o -> 'lag' -> 'time' ->> 'max'), '2 3 1 1 4 4 0 0 1 0 2 1 0', 'overview')
-from (select queen.overview_v1()::json as o) t;
+select is(concat_ws(' ', o ->> 'queues', o ->> 'partitions', o ->> 'namespaces', o ->> 'tasks', pg_temp.load(o -> 'messages'),
+                    o -> 'lag' -> 'offset' ->> 'max', o -> 'lag' -> 'offset' ->> 'min',
+                    (o ->> 'statsAge')::numeric between 0 and queen.seconds_since_v1(now()) + 1,
+                    (o -> 'lag' -> 'time' ->> 'max')::numeric between 0 and queen.seconds_since_v1(now()) + 1),
+          '2 3 1 1 4 4 0 0 1 2 1 t t', 'overview')
+from (select queen.overview_v1()::json as o offset 0) t;
 
 -- clear
 select is(queen.queue_clear_v1('none', ''), null, 'no such queue');
