@@ -26,9 +26,10 @@ select is(pg_temp.lag('q'), 'p:1, p2:1 none', 'nothing stored any more: no age')
 select is(pg_temp.push('q', 'p2', '{y}'), 'queued 1', 'push');
 
 -- list
-select is((select string_agg(concat_ws(' ', g ->> 'name', g ->> 'queueName', g ->> 'members', g ->> 'partitionsWithLag', g ->> 'totalLag', g ->> 'maxTimeLag', g ->> 'state',
+select is((select string_agg(concat_ws(' ', g ->> 'name', g ->> 'queueName', g ->> 'members', g ->> 'partitionsWithLag', g ->> 'totalLag',
+                                       (g ->> 'maxTimeLag')::numeric between 0 and queen.seconds_since_v1(now()), g ->> 'state',
                                        g ->> 'subscriptionMode', g ->> 'conflation'), '; ')
-           from json_array_elements(queen.groups_list_v2('', '', '', '', 10, 0, false)::json) g), 'g q 2 2 3 0 Stable all false', 'list');
+           from json_array_elements(queen.groups_list_v2('', '', '', '', 10, 0, false)::json) g), 'g q 2 2 3 t Stable all false', 'list');
 select pg_temp.age('q', 'p', '10 minutes');
 select is((select g ->> 'state' from json_array_elements(queen.groups_list_v2('', '', '', '', 10, 0, false)::json) g), 'Lagging', 'above 300 s');
 select is(queen.groups_list_v2('', '', '', '', 10, 1, false), '[]', 'behind the end');

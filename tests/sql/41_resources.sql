@@ -70,8 +70,8 @@ select is(queen.partitions_list_v2('q', '', '', 1, 0, false)::json -> 'partition
 select queen.stats_refresh_v1();
 select is(concat_ws(' ', o ->> 'queues', o ->> 'partitions', o ->> 'namespaces', o ->> 'tasks', pg_temp.load(o -> 'messages'),
                     o -> 'lag' -> 'offset' ->> 'max', o -> 'lag' -> 'offset' ->> 'min',
-                    (o ->> 'statsAge')::numeric between 0 and queen.seconds_since_v1(now()) + 1,
-                    (o -> 'lag' -> 'time' ->> 'max')::numeric between 0 and queen.seconds_since_v1(now()) + 1),
+                    (o ->> 'statsAge')::numeric between 0 and queen.seconds_since_v1(now()),
+                    (o -> 'lag' -> 'time' ->> 'max')::numeric between 0 and queen.seconds_since_v1(now())),
           '2 3 1 1 4 4 0 0 1 2 1 t t', 'overview')
 from (select queen.overview_v1()::json as o offset 0) t;
 
