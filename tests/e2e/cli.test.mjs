@@ -1,8 +1,10 @@
 // The queenctl commands that work over HTTP.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import fs from 'node:fs';
+import http from 'node:http';
 import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
@@ -57,6 +59,21 @@ describe('queenctl over HTTP', { concurrency: 4 }, () => {
         await until(() => watch.out.includes('"totalLag":2'), 'the first listing');
         await c.queen.push(queue, ['d']);
         await until(() => watch.out.includes('"totalLag":3'), 'the next listing');
+    });
+
+    it('lag --watch waits longer after a slow answer, and --interval needs it', async (t) => {
+        const arrivals = [];
+        const slow = http.createServer((_, response) => {
+            arrivals.push(performance.now());
+            setTimeout(() => response.end('{"groups":[],"total":0}'), 320);
+        }).listen(0, '127.0.0.1');
+        t.after(() => slow.close());
+        await once(slow, 'listening');
+        const watch = start(c, ['lag', '--watch', '--url', `http://127.0.0.1:${slow.address().port}`]);
+        t.after(() => watch.child.kill());
+        await until(() => arrivals.length > 1, 'the second request', 90000);
+        assert.ok(arrivals[1] - arrivals[0] >= 3000); // load can only lengthen it
+        assert.match((await ctl(['lag', '--interval', '5'], { code: 2 })).err, /needs --watch/);
     });
 
     it('why suggests commands that work, and no name can control the terminal or the shell', async () => {
@@ -167,9 +184,9 @@ describe('queenctl over HTTP', { concurrency: 4 }, () => {
     });
 });
 
-describe('a broker with tokens, encryption and limited history', () => {
+describe('a broker with tokens, tenants, encryption and limited history', () => {
     const c = useQueen({ workers: 1, env: {
-        JWT_ENABLED: 'true', JWT_SECRET: SECRET, QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32),
+        JWT_ENABLED: 'true', JWT_SECRET: SECRET, QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32), QUEEN_TENANCY_HEADER: 'true',
         QUEEN_DLQ_RETENTION_DAYS: '7', QUEEN_TRACE_RETENTION_DAYS: '2', RETENTION_INTERVAL: '200',
     } });
     const ctl = async (args, options) => finish(c, args, { env: { QUEENCTL_TOKEN: await sign({ role: 'admin' }) }, ...options });
@@ -181,6 +198,16 @@ describe('a broker with tokens, encryption and limited history', () => {
         assert.match((await finish(c, ['queues'], { code: 4 })).err, /--token/);
         await finish(c, ['queues', ...token]);
         await finish(c, ['dlq', 'replay', 'q', '-y', ...token], { code: 4 });
+    });
+
+    it('works in the tenant that --tenant or QUEENCTL_TENANT names', async () => {
+        const queue = unique(), tenant = randomUUID();
+        const env = { QUEENCTL_TOKEN: await sign({ role: 'admin' }), QUEENCTL_TENANT: tenant };
+        await ctl(['push', queue, '--tenant', tenant], { input: '"mine"' });
+        assert.match((await ctl(['tail', queue], { env })).out, /"mine"/);
+        await ctl(['tail', queue], { code: 5 });
+        await ctl(['tail', queue, '--tenant', randomUUID()], { env, code: 5 });
+        for (const bad of ['acme', ' ']) assert.match((await ctl(['queues', '--tenant', bad], { code: 1 })).err, /UUID/);
     });
 
     it('replays an encrypted message with its headers, and explains maintenance', async () => {

@@ -83,11 +83,14 @@ bool client_open(struct client *client, const struct options *options)
         buf_put(&client->base, url, strlen(url) - (url[strlen(url) - 1] == '/'));
     else
         return terminal_error("the URL must start with http:// or https://");
+    /* libcurl drops a blank header, which would select the default tenant. */
+    const char *tenant = client_setting(options, OPT_TENANT, "QUEENCTL_TENANT");
+    if (tenant != NULL && slice_trim(slice_of(tenant)).n == 0)
+        return terminal_error("the tenant is blank; it must be a UUID");
     if (!client_add_header(client, "Content-Type:", "application/json") ||
         !client_add_header(client, "Authorization: Bearer",
                            client_setting(options, OPT_TOKEN, "QUEENCTL_TOKEN")) ||
-        !client_add_header(
-            client, "X-Queen-Tenant:", client_setting(options, OPT_TENANT, "QUEENCTL_TENANT")))
+        !client_add_header(client, "X-Queen-Tenant:", tenant))
         return false;
     const char *authorities = client_setting(options, OPT_CACERT, "QUEENCTL_CACERT");
     if (authorities != NULL)

@@ -1,4 +1,5 @@
 /* The commands that print one page of a listing: queues, lag, dlq list and dlq reasons. */
+#include "base/clock.h"
 #include "ctl/ctl.h"
 #include "ctl/remote/columns.h"
 #include "ctl/remote/commands.h"
@@ -7,7 +8,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-enum { WATCH_INTERVAL_S = 2 };
+enum { WATCH_INTERVAL_S = 2, WATCH_MAX_INTERVAL_S = 60, WATCH_PAUSE_PER_BUSY = 10 };
 
 struct listing {
     const char *path;
@@ -91,16 +92,28 @@ bool command_queues(struct client *client, const struct options *options)
     return listing_show(client, options, &queues);
 }
 
+/* A slow answer lengthens the default pause, so that watching a large broker stays cheap. */
+static int64_t watch_interval_s(uint64_t busy_ms)
+{
+    int64_t seconds = (int64_t)busy_ms * WATCH_PAUSE_PER_BUSY / 1000;
+    if (seconds < WATCH_INTERVAL_S)
+        return WATCH_INTERVAL_S;
+    return seconds < WATCH_MAX_INTERVAL_S ? seconds : WATCH_MAX_INTERVAL_S;
+}
+
 bool command_lag(struct client *client, const struct options *options)
 {
     const struct listing groups = {"consumer-groups?count=true", "groups", "consumer groups",
                                    lag_columns, "pending"};
+    uint64_t started_ms = clock_mono_ms();
     bool ok = listing_show(client, options, &groups);
     while (ok && options->value[OPT_WATCH]) {
         if (!terminal_flush())
             return false;
         arena_free(&client->arena);
-        sleep((unsigned)options_number(options, OPT_INTERVAL, WATCH_INTERVAL_S));
+        sleep((unsigned)options_number(options, OPT_INTERVAL,
+                                       watch_interval_s(clock_mono_ms() - started_ms)));
+        started_ms = clock_mono_ms();
         ok = listing_show(client, options, &groups) || client->exit_code == CTL_DEGRADED;
     }
     return ok;

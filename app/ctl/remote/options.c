@@ -94,6 +94,8 @@ bool options_parse(const struct syntax *syntax, int argc, char **argv, struct op
             !((COMMON_OPTIONS | syntax->optional | syntax->required) & 1U << id))
             return terminal_error("%s does not take --%s", argv[0], known[id].name);
     }
+    if (out->value[OPT_INTERVAL] != NULL && out->value[OPT_WATCH] == NULL)
+        return terminal_error("--interval needs --watch");
     int count = argc - optind;
     if (count > syntax->max_arguments)
         return terminal_error("unexpected argument %s", argv[optind + syntax->max_arguments]);
