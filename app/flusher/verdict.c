@@ -12,7 +12,7 @@
 
 enum {
     VERDICTS_PER_WRITE = PIPE_BUF / sizeof(struct verdict_record),
-    VERDICTS_QUEUED_MAX = 65536, /* per worker: 1 MiB */
+    VERDICTS_QUEUED_MAX = 65536, /* per worker: 1.5 MiB */
 };
 
 struct verdict_writer {

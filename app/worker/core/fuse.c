@@ -70,6 +70,9 @@ void fuse_shared(struct fuse *f)
 
 void fuse_gather(struct fuse *f, enum fuse_kind kind, size_t requests)
 {
+    if (f->expected > 0 && requests <= 1)
+        f->usual = 0; /* the last wait gathered nothing, so the load has ended */
+    f->expected = 0;
     size_t faded = (f->usual < FUSE_GATHER_MAX ? f->usual : FUSE_GATHER_MAX) * 7 / 8;
     f->usual = requests > faded ? requests : faded;
     if (turn_alternates(f->w->shm, kind, &f->w->slot))
@@ -82,6 +85,7 @@ void fuse_gather(struct fuse *f, enum fuse_kind kind, size_t requests)
     uint64_t now = clock_mono_us(), wait = 2 * (now - f->fired_at_us);
     f->gather_until_us = now + (wait < FUSE_GATHER_MAX_US ? wait : FUSE_GATHER_MAX_US);
     f->expected = f->usual;
+    WORKER_COUNT(f->w, gather_waits, 1);
 }
 
 void fuse_arrived(struct fuse *f, size_t requests)

@@ -322,10 +322,11 @@ static void push_flush_verdicts(struct push_flush *flush, const PGresult *r)
     WORKER_COUNT(w, push_fused, flush->count);
     size_t count = flush->known ? push_known_verdicts(flush, r, stored)
                                 : push_search_verdicts(flush, r, stored);
-    size_t messages = 0;
+    size_t requests = 0; /* each is counted at its first item */
     for (size_t i = 0; i < count; i++)
-        messages += stored[i]->count;
-    fuse_gather(push_fuse(w), FUSE_PUSH, messages);
+        for (size_t k = 0; k < stored[i]->count; k++)
+            requests += stored[i]->items[k] == stored[i]->items[k]->request->items;
+    fuse_gather(push_fuse(w), FUSE_PUSH, requests);
     push_flush_free(flush);
     push_fusion_fire(w); /* PostgreSQL works on the next flush while these are answered */
     if (handover != NULL)

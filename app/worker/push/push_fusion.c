@@ -189,7 +189,8 @@ static void fusion_add_part(struct worker *w, const struct push_group *group)
         TAILQ_INSERT_TAIL(&p->waiting, s, link);
     }
     push_segment_append(s, group->items, group->count);
-    fuse_arrived(&fusion->fuse, group->count);
+    if (group->items[0] == group->items[0]->request->items)
+        fuse_arrived(&fusion->fuse, 1);
     s->bytes += group->bytes;
     fusion->waiting_bytes += group->bytes;
     push_partition_ready(fusion, p);
