@@ -43,6 +43,8 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
         (void)err_set(err, "link without a payload to copy is not supported");
         return 400;
     }
+    if (origin == PUSH_SINK && json_present(link))
+        input_warn("link is not supported; the payload is stored as a copy");
     if (origin != PUSH_ROUTE && payload.type == JSON_ABSENT)
         payload =
             data.type != JSON_ABSENT ? data : (struct json_value){JSON_OBJECT, SLICE_LITERAL("{}")};

@@ -9,7 +9,7 @@
 
 /* The check may use one part in this many of the request's time. */
 enum { CHECK_TIME_SHARE = 4 };
-enum { RECHECK_MS = 20, RECHECK_MARGIN_MS = 1000 };
+enum { RECHECK_MS = 20 };
 
 static const struct pg_statement check_statement = {
     .name = "queue_admit",
@@ -21,6 +21,7 @@ enum { CHECK_QUEUE, CHECK_MAX_SIZE, CHECK_PENDING, CHECK_PUSHED };
 struct limit_check {
     struct pg_job job;
     struct loop_timer recheck;
+    uint64_t recheck_until_ms; /* leaves the last check time to finish */
     struct worker *w;
     struct request *r;
     struct push_limit limit;
@@ -89,7 +90,7 @@ static void check_done(struct pg_job *job, const struct pg_outcome *outcome)
     bool overflows = outcome->status == PG_DONE && PQntuples(outcome->result) > 0;
     if (overflows && check_is_full(outcome->result))
         check_refuse(check->r, outcome->result);
-    else if (overflows && now + RECHECK_MARGIN_MS < job->deadline_ms)
+    else if (overflows && now < check->recheck_until_ms)
         loop_timer_set(check->w->loop, &check->recheck, now + RECHECK_MS);
     else
         check->limit.admitted(check->limit.owner);
@@ -105,7 +106,8 @@ void push_limit_check(struct worker *w, struct request *r, struct push_limit lim
         .r = r,
         .limit = limit,
     };
-    check->job.deadline_ms =
-        loop_now_ms(w->loop) + (uint64_t)w->settings.request_timeout_ms / CHECK_TIME_SHARE;
+    uint64_t budget_ms = (uint64_t)w->settings.request_timeout_ms / CHECK_TIME_SHARE;
+    check->job.deadline_ms = loop_now_ms(w->loop) + budget_ms;
+    check->recheck_until_ms = check->job.deadline_ms - budget_ms / 5;
     check_submit(&check->recheck);
 }
