@@ -1,4 +1,4 @@
-// The released version writes data and stops. The current build starts on its run directory and must find all of it.
+// The released version writes data. The current build stops it, starts on its run directory and must find all the data.
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -130,9 +130,10 @@ describe(`an upgrade from ${RELEASE} keeps`, () => {
         const release = await import(path.join(await buildRelease(RELEASE), 'tests/e2e/lib/instance.mjs'));
         queen = new Queen(await release.startInstance({ env: { QUEEN_BUILD_DIR: '' } }));
         for (const [name, write] of Object.entries(DATA)) checks[name] = await write();
-        await queen.instance.down();
 
         queen.instance = new Instance({ ...queen.instance, env: { ...queen.instance.env, QUEEN_BUILD_DIR: process.env.QUEEN_BUILD_DIR } });
+        assert.match(await queen.instance.up(), /already up/);
+        await queen.instance.down();
         await queen.instance.up();
         const spoolHolds = (count) => until(async () => (await get('/api/v1/system/maintenance')).bufferedMessages === count, `${count} spooled messages`);
         await spoolHolds(IDS.length);
