@@ -74,7 +74,7 @@ render() {
     find_features
     [[ $bind != *:* ]] || listen="[$bind]:$port"
     [ -z "$certificate" ] || checksum=$(cksum <"$certificate")
-    mkdir -p "$1/nginx" "$run/log" "$run/log"
+    mkdir -p "$1/nginx" "$run/log"
     sed -e "$(printf 's/^@%s?//;' "${features[@]}")" -e '/^@[A-Z0-9_]*?/d' \
         -e "s|@RUN@|$run|g; s|@PORT@|$port|g; s|@LISTEN@|$listen|g; s|@NOFILE@|$nofile|g; s|@CONNECTIONS@|$connections|g" \
         -e "s|@REQUESTS@|${QUEEN_FRONT_MAX_REQUESTS:-$requests}|g; s|@MAX_BODY@|$body|g; s|@READ_TIMEOUT@|$timeout|g" \
@@ -91,16 +91,18 @@ render() {
 }
 
 # nginx closes idle client connections when it reloads, so it is left alone if nothing changed.
+# The note of a change is a file, so that the next reload finishes one that was killed.
 reload() {
-    local file changed=''
+    local file changed=$staging/changed
     for file in nginx.conf nginx/queen-{http,server,dashboard}.conf; do
-        cmp -s "$staging/$file" "$run/$file" || changed=yes
+        cmp -s "$staging/$file" "$run/$file" || touch "$changed"
         mv "$staging/$file" "$run/$file"
     done
-    if [ -n "$changed" ] && [ -s "$run/nginx.pid" ]; then
+    if [ -e "$changed" ] && [ -s "$run/nginx.pid" ]; then
         kill -HUP "$(cat "$run/nginx.pid")"
         echo 'nginx: new configuration'
     fi
+    rm -f "$changed"
 }
 
 case ${1:-} in
