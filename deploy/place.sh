@@ -64,6 +64,9 @@ place_find() {
     RUN=$dir
     if [ -r "$dir/where" ]; then
         RUN=$(cat "$dir/where")
+        # A user who can write this file must not send root to somebody else's directory.
+        [[ -O $dir || ! -e $RUN || $(stat -Lc %u -- "$RUN") == "$(stat -c %u "$dir")" ]] ||
+            die "$dir/where names a directory of another user"
     fi
     [ ! -d "$RUN" ] || [ -x "$RUN" ] || die "user $(id -un) may not look into $RUN"
     [ -e "$RUN/$PLACE_MARKER" ] || return 1

@@ -4,6 +4,17 @@
 # Variables that did not come from the caller's environment.
 derived=()
 
+# settings_refuse_writable FILE: the file can set any variable, so it decides what root runs.
+settings_refuse_writable() {
+    [ "$(id -u)" -eq 0 ] && [ -e "$1" ] || return 0
+    local path
+    for path in "$1" "$(dirname "$1")"; do
+        if as_user test -O "$path" -o -w "$path" -a ! -k "$path"; then
+            die "root does not use settings that user $PRODUCT_USER can change: give $path to root, with read access for $PRODUCT_USER"
+        fi
+    done
+}
+
 # settings_load QUEENCTL: exports what the settings files add to the environment.
 settings_load() {
     local entry name

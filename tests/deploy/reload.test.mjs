@@ -134,6 +134,15 @@ describe('changing a running instance', { timeout: 300000 }, () => {
         await instance.queenctl('scale', '1');
     });
 
+    it('finishes a reload that ended before nginx got its signal', async () => {
+        const file = `${instance.runDir}/nginx.pid`, pid = fs.readFileSync(file);
+        configure('QUEEN_ACCESS_LOG=true');
+        fs.writeFileSync(file, 'none');
+        await assert.rejects(instance.queenctl('reload'), /reloaded in part/);
+        fs.writeFileSync(file, pid);
+        assert.match(await instance.queenctl('reload'), /nginx: new configuration/);
+    });
+
     it('reloads nginx with a rate limit for each client, and lets it outlast the longest poll', async () => {
         configure('QUEEN_RATE_LIMIT=1', 'QUEEN_RATE_BURST=2', 'QUEEN_POP_MAX_TIMEOUT_MS=600000');
         await withParkedPoll(async () => assert.match(await instance.queenctl('reload'), /nginx: new configuration/));
@@ -156,5 +165,6 @@ describe('changing a running instance', { timeout: 300000 }, () => {
             await assertRoundTrip(url, unique(), '--cacert', certificate);
         }
         assert.match(await instance.up(), /already up: https:/);
+        assert.match(await run(`${checkout}/deploy/queen.sh`, ['status'], { env: { ...instance.env, QUEEN_CONFIG: '' } }), /^healthy: https:/m);
     });
 });

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import { after, describe, it } from 'node:test';
-import { checkout, startInstance } from '../e2e/lib/instance.mjs';
-import { scratchDirectory } from './lib/setup.mjs';
+import { checkout, run, startInstance } from '../e2e/lib/instance.mjs';
+import { asUser, isRoot, scratchDirectory } from './lib/setup.mjs';
 
 describe('settings', () => {
     const dir = scratchDirectory();
@@ -32,7 +32,7 @@ describe('settings', () => {
     });
 
     it('unknown names and those of Queen MQ get a warning with ours', () => {
-        const { status, stderr } = queenctl(['check'], 'QUEEN_WORKRES=2\nRETENTION_INTERVALL=9', { PG_HOST: 'a', PORT: '1', NUM_WORKERS: '2', EDITOR: 'vi', QUEEN_PORT: '1' });
+        const { status, stderr } = queenctl(['check'], 'QUEEN_WORKRES=2\nRETENTION_INTERVALL=9', { PG_HOST: 'a', PORT: '1', NUM_WORKERS: '2', EDITOR: 'vi', QUEEN_BIND: '127.0.0.1' });
         assert.equal(status, 0);
         assert.deepEqual(stderr.trim().split('\n').sort(), [
             'warning: NUM_WORKERS is ignored: use QUEEN_WORKERS',
@@ -45,6 +45,20 @@ describe('settings', () => {
 
     it('the database is named without its password', () => {
         assert.equal(queenctl(['check'], 'QUEEN_DATABASE_URL=postgresql://app:hunter2@127.0.0.1:1/mq').stdout, 'database: host=127.0.0.1 port=1 dbname=mq user=app\n');
+    });
+
+    it("root takes neither settings nor a directory to purge from the instance's user", { skip: !isRoot }, async () => {
+        const { uid, gid } = await asUser('queen');
+        const queen = (command, env) => run(`${checkout}/deploy/queen.sh`, [command], { env: { ...process.env, QUEEN_RUN_DIR: `${dir}/run`, ...env } });
+        for (const name of ['run', 'other']) fs.mkdirSync(`${dir}/${name}`);
+        for (const name of ['run/queen.env', 'owned.env', 'other/queen-instance']) fs.writeFileSync(`${dir}/${name}`, '');
+        for (const name of ['run', 'owned.env']) fs.chownSync(`${dir}/${name}`, uid, gid);
+        for (const name of ['run/queen.env', 'owned.env']) {
+            await assert.rejects(queen('down', { QUEEN_CONFIG: `${dir}/${name}` }), /settings that user queen can change/);
+        }
+        fs.writeFileSync(`${dir}/run/where`, `${dir}/other`);
+        await assert.rejects(queen('purge'), /names a directory of another user/);
+        assert.ok(fs.existsSync(`${dir}/other`));
     });
 
     it('a near miss of QUEEN_DATABASE_URL stops a first start', async () => {
