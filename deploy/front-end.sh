@@ -59,7 +59,6 @@ find_features() {
     for module in proxy uwsgi scgi; do
         [[ $built == *--without-http_${module}_module* ]] || features+=("${module^^}")
     done
-    if [ -z "$bind" ] && [ -s /proc/net/if_inet6 ]; then features+=(IPV6); fi
     if [ -n "$certificate" ]; then features+=(TLS); fi
     if [ "${QUEEN_RATE_LIMIT:-0}" -gt 0 ]; then features+=(RATE); fi
     if grep -qixE 'true|1|yes|on' <<<"${QUEEN_ACCESS_LOG:-}"; then features+=(ACCESSLOG); fi

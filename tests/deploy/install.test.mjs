@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
+import http from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { checkout, freePort, run } from '../e2e/lib/instance.mjs';
 import { until } from '../e2e/lib/queen.mjs';
@@ -55,6 +56,17 @@ describe('an installed Queen', { timeout: 300000 }, () => {
             assert.match(await run(`${prefix}/${program}`, ['--help']), /settings/i);
             assert.equal(spawnSync(`${prefix}/${program}`, ['--nonsense']).status, 2);
         }
+    });
+
+    it('help and the HTTP commands work for a user who cannot read the settings', { skip: !isRoot }, async (t) => {
+        const broker = http.createServer((_, response) => response.end('{"queues":[],"total":0}')).listen(0, '127.0.0.1');
+        t.after(() => broker.close());
+        await once(broker, 'listening');
+        const options = { env: { ...env, QUEEN_PORT: broker.address().port }, cwd: '/', ...await asUser('nobody') };
+        const queenctl = (...args) => run(`${prefix}/bin/queenctl`, args, options);
+        await assert.rejects(queenctl('config'), /cannot read the settings file/);
+        assert.match(await queenctl('doctor', '--help'), /^usage/);
+        assert.match(await queenctl('queues', '--json'), /"queues"/);
     });
 
     it("queenctl's man page and completion cover its commands and options", async () => {
