@@ -70,8 +70,8 @@ void fuse_shared(struct fuse *f)
 
 void fuse_gather(struct fuse *f, enum fuse_kind kind, size_t requests)
 {
-    if (f->expected > 0 && requests <= 1)
-        f->usual = 0; /* the last wait gathered nothing, so the load has ended */
+    if (requests == 1 && f->expected + 1 == f->usual)
+        f->usual = 0; /* only this request came during the last wait: the load has ended */
     f->expected = 0;
     size_t faded = (f->usual < FUSE_GATHER_MAX ? f->usual : FUSE_GATHER_MAX) * 7 / 8;
     f->usual = requests > faded ? requests : faded;
