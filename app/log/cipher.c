@@ -79,6 +79,13 @@ struct cipher *cipher_new(const struct settings *settings, struct err *err)
     return NULL;
 }
 
+struct slice cipher_key_id(const struct cipher *cipher, size_t index)
+{
+    if (index >= cipher->key_count)
+        return (struct slice){0};
+    return (struct slice){(const char *)&cipher->keys[index].id, KEY_ID_BYTES};
+}
+
 void cipher_free(struct cipher *cipher)
 {
     if (cipher == NULL)

@@ -24,6 +24,9 @@ static inline bool cipher_is_envelope(struct slice payload)
     return payload.n > 0 && payload.p[0] == CIPHER_ENVELOPE_MARK;
 }
 
+/* The id of key number `index`, as envelopes carry it; empty after the last key. */
+struct slice cipher_key_id(const struct cipher *cipher, size_t index);
+
 /* Appends the envelope. QUEEN_ENCRYPTION_KEY must be set. */
 void cipher_seal(struct cipher *cipher, struct slice plain, struct buf *out);
 

@@ -144,7 +144,7 @@ describe('ephemeral queues', () => {
                     perform queen.ephemeral_push_v1('plans', repeat('p', 200), array_fill('1'::bytea, array[n]), array_fill(1, array[n]));
                     foreach done in array array[false, n > 10] loop
                         perform queen.ephemeral_ack_v1('plans', repeat('g', 200), array_agg(id), array_agg(done))
-                        from queen.ephemeral_pop_v1('plans', '', repeat('g', 200), n, false, false);
+                        from queen.ephemeral_pop_v1('plans', '', repeat('g', 200), n, false, false, '{}');
                     end loop;
                     perform queen.ephemeral_reset_v1('plans');
                 end loop;

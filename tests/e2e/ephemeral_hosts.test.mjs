@@ -9,7 +9,7 @@ import { unique, until, useQueen } from './lib/queen.mjs';
 describe('ephemeral queues and fetch on two hosts', () => {
     const settings = { workers: 1, env: { QUEEN_ENCRYPTION_KEY: '5a'.repeat(32) } };
     const near = useQueen(settings);
-    const far = useFarHost(near, settings);
+    const far = useFarHost(near, { workers: 1, env: { QUEEN_ENCRYPTION_KEY: '6b'.repeat(32), QUEEN_ENCRYPTION_OLD_KEYS: '5a'.repeat(32) } });
     const WAIT = { wait: true, timeout: 300000 };
     const parked = (host, count) => until(async () => (await host.queen.counters()).pop_parked === count, `${count} polls wait`);
 
@@ -22,6 +22,16 @@ describe('ephemeral queues and fetch on two hosts', () => {
         assert.equal(messages[0].payload, 'secret');
         assert.equal(Number(await near.instance.psql("select count(*) from queen.ephemeral_messages where position('secret' in payload) = 0")), 1);
         assert.deepEqual([await q.pop(), await q.ack(messages)], [[], ['acked']]);
+    });
+
+    it('consume nothing on a host that lacks the key', async () => {
+        const q = ephemeral(far.queen);
+        await q.push(['secret']);
+        for (const autoAck of [true, false]) {
+            const { status, json } = await near.queen.get(`${EPHEMERAL}/pop?queue=${q.queue}&autoAck=${autoAck}`);
+            assert.deepEqual([status, json.code], [503, 'decryption_failed']);
+        }
+        assert.deepEqual(await q.take(), ['secret']);
     });
 
     it('fetch decrypts', async () => {

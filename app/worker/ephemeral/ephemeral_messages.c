@@ -19,11 +19,11 @@ static const struct pg_statement push_statement = {
 
 static const struct pg_statement pop_statement = {
     .name = "ephemeral_pop",
-    .sql = "select id, partition, attempts, payload, wait_ms"
-           " from queen.ephemeral_pop_v1($1, $2, $3, $4, $5, $6)",
-    .param_count = 6,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_BOOL, PG_BOOL}};
-enum { POP_ID, POP_PARTITION, POP_ATTEMPTS, POP_PAYLOAD, POP_WAIT_MS };
+    .sql = "select id, partition, attempts, payload, wait_ms, missing_key"
+           " from queen.ephemeral_pop_v1($1, $2, $3, $4, $5, $6, $7)",
+    .param_count = 7,
+    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_BOOL, PG_BOOL, PG_BYTEA_ARRAY}};
+enum { POP_ID, POP_PARTITION, POP_ATTEMPTS, POP_PAYLOAD, POP_WAIT_MS, POP_MISSING_KEY };
 
 static const struct pg_statement ack_statement = {
     .name = "ephemeral_ack",
@@ -140,6 +140,11 @@ static void pop_build(struct pg_job *job, struct pg_params *params)
     pg_param_int4(params, (int32_t)pop->batch);
     pg_param_bool(params, pop->auto_ack);
     pg_param_bool(params, !pop->poll.last);
+    const struct cipher *cipher = pop->poll.call.w->cipher;
+    pg_array_begin(params, PG_BYTEA);
+    for (size_t i = 0; cipher_key_id(cipher, i).n > 0; i++)
+        pg_array_bytes(params, cipher_key_id(cipher, i));
+    pg_array_end(params);
 }
 
 static void pop_write_message(struct worker *w, const PGresult *result, int row, struct buf *body)
@@ -166,6 +171,15 @@ static int pop_render(struct long_poll *poll, const PGresult *result, struct buf
     int rows = PQntuples(result);
     if (rows == 0 && !poll->last)
         return 0;
+    if (rows > 0 && !pg_is_null(result, 0, POP_MISSING_KEY)) {
+        request_add_header(poll->call.r, "Retry-After", slice_of("5"));
+        buf_printf(body,
+                   "{\"error\":\"a message is encrypted with key %s, which is not in "
+                   "QUEEN_ENCRYPTION_KEY or QUEEN_ENCRYPTION_OLD_KEYS; nothing was consumed\","
+                   "\"code\":\"decryption_failed\"}",
+                   PQgetvalue(result, 0, POP_MISSING_KEY));
+        return 503;
+    }
     if (rows > 0 && pg_is_null(result, 0, POP_ID)) { /* the window is still open */
         if (!pg_is_null(result, 0, POP_WAIT_MS) &&
             pg_get_int8(result, 0, POP_WAIT_MS) < LONG_POLL_FALLBACK_MS)

@@ -2,12 +2,14 @@
 --
 -- Parameters: p_partition  '' = any
 --             p_may_wait   the caller can come back, so windowBuffer applies
--- Returns:    the messages; or, while a window is open, one row with only the time left (NULL = no limit)
+--             p_key_ids    the encryption keys that the caller has (app/log/cipher.h)
+-- Returns:    the messages; or, while a window is open, one row with only the time left (NULL = no limit);
+--             or one row with only the id of a key that the caller lacks, and nothing is delivered
 -- Tables:     ephemeral_cursors, ephemeral_leases (insert, update), those of ephemeral_open_v1 and ephemeral_finish_v1
 -- Locks:      the queue's row
 create or replace function queen.ephemeral_pop_v1(p_name text, p_partition text, p_group text, p_batch int,
-                                                  p_auto_ack boolean, p_may_wait boolean)
-returns table (id text, partition text, attempts int, payload bytea, wait_ms bigint)
+                                                  p_auto_ack boolean, p_may_wait boolean, p_key_ids bytea[])
+returns table (id text, partition text, attempts int, payload bytea, wait_ms bigint, missing_key text)
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -49,8 +51,19 @@ begin
         return;
     end if;
 
+    select encode(substr(m.head, 2), 'hex') into missing_key
+    from unnest(v_seqs) as u (seq)
+    cross join lateral (select substr(x.payload, 1, 9) as head from queen.ephemeral_messages x
+                        where x.queue_id = c_id and x.seq = u.seq limit 1) as m
+    where substr(m.head, 1, 1) = '\x01' and substr(m.head, 2) <> all (p_key_ids)
+    limit 1;
+    if found then
+        return next;
+        return;
+    end if;
+
     return query
-    select concat_ws(':', 'e', c_id, m.partition, m.seq), m.partition, u.attempts, m.payload, null::bigint
+    select concat_ws(':', 'e', c_id, m.partition, m.seq), m.partition, u.attempts, m.payload, null::bigint, null::text
     from unnest(v_seqs, v_attempts) as u (seq, attempts)
     cross join lateral (select * from queen.ephemeral_messages x where x.queue_id = c_id and x.seq = u.seq limit 1) as m
     order by u.seq;
