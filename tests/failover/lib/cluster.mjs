@@ -36,6 +36,10 @@ class Node {
         this.patroni = spawnServer('patroni', [this.config], path.join(this.dir, 'patroni.log'), this.env);
     }
 
+    logTail() {
+        return [`-- ${this.name}`, ...fs.readFileSync(path.join(this.dir, 'patroni.log'), 'utf8').split('\n').slice(-40)].join('\n');
+    }
+
     /* Signals Patroni and PostgreSQL. */
     async signal(name) {
         signal([this.patroni.pid], name);
@@ -89,7 +93,7 @@ export class Cluster {
             }
             await sleep(500);
             return false;
-        }, 'a whole cluster', 180000);
+        }, () => ['a whole cluster', ...this.nodes.map((node) => node.logTail())].join('\n'), 180000);
     }
 
     /* Resolves to the time at which a node other than `old` was first seen to accept writes. */
