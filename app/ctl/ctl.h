@@ -4,18 +4,10 @@
 #define CTL_CTL_H
 
 #include "base/err.h"
+#include "base/exit_code.h"
 #include "base/settings.h"
 
 #include <libpq-fe.h>
-
-enum ctl_exit {
-    CTL_OK = 0,
-    CTL_FAILED = 1,
-    CTL_USAGE = 2,
-    CTL_DEGRADED = 3, /* the broker, or for status the database, cannot be reached */
-    CTL_DENIED = 4,
-    CTL_NOT_FOUND = 5,
-};
 
 /* Applies the SQL that was compiled in. allow_newer: a database that is ahead is left alone. */
 int migrate_run(const struct settings *settings, bool allow_newer);

@@ -1,9 +1,9 @@
 /* Requests over libcurl, and the exit code of each failure. */
 #include "ctl/remote/client.h"
 
+#include "base/exit_code.h"
 #include "base/settings_file.h"
 #include "base/version.h"
-#include "ctl/ctl.h"
 #include "ctl/remote/terminal.h"
 #include "wire/uri.h"
 

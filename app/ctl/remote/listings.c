@@ -1,6 +1,6 @@
 /* The commands that print one page of a listing: queues, lag, dlq list and dlq reasons. */
 #include "base/clock.h"
-#include "ctl/ctl.h"
+#include "base/exit_code.h"
 #include "ctl/remote/columns.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/terminal.h"

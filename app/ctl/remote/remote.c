@@ -1,7 +1,7 @@
 /* The syntax of each HTTP command, and the setup that they share. */
 #include "ctl/remote/remote.h"
 
-#include "ctl/ctl.h"
+#include "base/exit_code.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/terminal.h"
 

@@ -1,5 +1,5 @@
 /* queenctl tail: a queue's newest messages, read by offset. It takes no lease and has no cursor. */
-#include "ctl/ctl.h"
+#include "base/exit_code.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/terminal.h"
 #include "wire/json_write.h"
