@@ -24,7 +24,7 @@ describe('logs', () => {
 
     it('keeps a plain request id and replaces any other', async () => {
         assert.equal(idOf(await c.queen.get('/status', withId('order-7:a'))), 'order-7:a');
-        for (const id of ['', 'a" b', 'x'.repeat(129)]) assert.match(idOf(await c.queen.get('/status', withId(id))), /^[0-9a-f]{32}$/);
+        for (const id of ['', 'a" b', 'x'.repeat(129)]) assert.match(idOf(await c.queen.get('/status', withId(id))), /^\d+\.\d{3}-\d+-\d+$/);
     });
 
     it('logs a 400 with route, queue and reason, under one id in both logs', async () => {
