@@ -8,7 +8,7 @@
 --                              log_push_multi_v1, without suspects. NULL = it has looked for duplicates itself.
 -- Returns:    per stored element its ordinal (1-based), base offset and created_at. With p_known_*, an
 --             element whose partition is gone, or where something inside the dedup window is not vouched for,
---             is not stored. One whose partition row changes during the statement may not be stored either.
+--             is not stored.
 -- Algorithm:  one statement: advance last_offset, insert the segment and its hash row. created_at is
 --             the clock, and never earlier than the partition's last one.
 --             A blob that its writer has split becomes several segments with the same created_at.
@@ -36,10 +36,6 @@ as $$
 declare
     v_now timestamptz := clock_timestamp();
 begin
-    if p_known_upto is null then -- every element must be stored, so no row may move under the update
-        perform from unnest(p_partition_ids) as u (id)
-        cross join lateral (select from queen.log_partitions p where p.id = u.id for no key update) as held;
-    end if;
     return query
     with allocated as (
         update queen.log_partitions p
@@ -50,8 +46,7 @@ begin
             oldest_live_at = coalesce(p.oldest_live_at, v_now),
             oldest_txn_at = coalesce(p.oldest_txn_at, v_now)
         from unnest(p_partition_ids, p_counts) with ordinality as u (id, count, ord)
-        cross join lateral queen.log_partition_row_v1(u.id) as r
-        where p.ctid = r.place
+        where p.id = u.id
           and (p_known_upto is null
                or (p.last_offset = p_known_upto[u.ord] and p.last_created_at = p_known_at[u.ord]
                    and (p.txns_start >= p_known_from[u.ord]
