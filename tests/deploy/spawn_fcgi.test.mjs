@@ -58,7 +58,7 @@ describe('plain spawn-fcgi', () => {
         await (await queen.take('orders', ['a'])).complete();
         assert.equal((await queen.pop('orders', { batch: 'many' })).status, 400);
         queen.close();
-        await logged(`${host.dir}/queen.log`, /request failed request_id="\w+" .* queue="orders"/);
+        await logged(`${host.dir}/queen.log`, /request failed request_id="[\w.-]+" .* queue="orders"/);
         for (const pid of host.pids.slice(0, 4)) await logged(`${host.dir}/queen.log`, new RegExp(`INFO queen-\\w+\\[${pid}\\]`));
     });
 
