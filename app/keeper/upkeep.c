@@ -9,7 +9,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-enum { UPKEEP_TASKS = 11 };
+enum { UPKEEP_TASKS = 12 };
 
 struct upkeep_task {
     struct upkeep *owner;
@@ -112,6 +112,12 @@ struct upkeep *upkeep_new(struct keeper *keeper)
                                                   .sql = "select queen.log_txns_purge_v1($1, $2)"},
                                     .arguments = {100, 10000},
                                     .interval_ms = 10000});
+    upkeep_add(
+        u, (struct upkeep_task){.what = "restored hash rows purged",
+                                .statement = {.name = "old_txns_purge",
+                                              .sql = "select queen.log_old_txns_purge_v1($1, $2)"},
+                                .arguments = {10000, 900},
+                                .interval_ms = 10000});
     upkeep_add(u, (struct upkeep_task){
                       .what = "segments past their retention deleted",
                       .statement = {.name = "retention_expired",

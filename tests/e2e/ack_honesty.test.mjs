@@ -155,15 +155,6 @@ describe('ack honesty', { concurrency: 8 }, () => {
                 [true, null, false], [true, null, false], [true, null, false]]);
             await c.queen.take(queue, ['d', 'e']);
         });
-
-        it('purged hash rows: unresolvable, and the message redelivers', async () => {
-            const { queue, batch } = await leased(['a', 'b']);
-            await c.instance.psql(`delete from queen.log_txns where partition_id = '${batch.partitionId}'`);
-            await c.instance.psql(`update queen.log_partitions set txns_start = last_offset + 1 where id = '${batch.partitionId}'`);
-            const results = await batch.ack([['a', 'completed'], ['b', 'failed']]);
-            assert.deepEqual(results.map(ok), [[false, ERROR_UNRESOLVABLE, false], [false, ERROR_UNRESOLVABLE, false]]);
-            await c.queen.nothing(queue);
-        });
     });
 
     it('an id pushed again below the cursor does not shadow the copy being acked', async () => {

@@ -7,12 +7,13 @@
 #include "shm/registry.h"
 #include "wire/hex.h"
 #include "wire/json.h"
+#include "worker/ack/ack_restore.h"
 
 #include <stdlib.h>
 
 static const struct pg_statement hash_statement = {
     .name = "ack_by_hash",
-    .sql = "select queen.log_ack_by_hash_v1(queen.scope_partition_v1($1), $2, $3, $4, $5),"
+    .sql = "select queen.log_ack_by_hash_v1(queen.scope_partition_v1($1), $2, $3, $4, $5, true),"
            " (select q.name from queen.log_partitions p join queen.queues q on q.id = p.queue_id"
            "   where p.id = $1)",
     .param_count = 5,
@@ -69,7 +70,7 @@ static bool ack_tokens_have(const struct ack_tokens *t, const struct txn_hash *h
 }
 
 struct ack_hash_answer {
-    struct json_value ok, error, released, dlq, off, noop, stale, unresolved, dead, conflated;
+    struct json_value ok, error, released, dlq, off, noop, stale, unresolved, dead, conflated, gaps;
 };
 
 static bool ack_hash_read(struct slice text, struct ack_hash_answer *a, struct err *err)
@@ -84,7 +85,8 @@ static bool ack_hash_read(struct slice text, struct ack_hash_answer *a, struct e
                                         {"staleHashes", &a->stale},
                                         {"unresolvedHashes", &a->unresolved},
                                         {"dlqHashes", &a->dead},
-                                        {"conflated", &a->conflated}};
+                                        {"conflated", &a->conflated},
+                                        {"gaps", &a->gaps}};
     return json_validate(text, &whole, err) &&
            json_pick(whole, fields, sizeof fields / sizeof *fields, err);
 }
@@ -121,6 +123,16 @@ static void ack_hash_refused(struct ack_group *g, struct json_value error)
     ack_group_fail(g, arena_copy(request_arena(g->request->r), text));
 }
 
+static void ack_hash_done(struct pg_job *job, const struct pg_outcome *outcome);
+
+static void ack_hash_restored(struct pg_call *call, const struct pg_outcome *failure)
+{
+    if (failure != NULL)
+        ack_hash_done(&call->job, failure);
+    else
+        pg_call_run(call, &hash_statement, ack_hash_build, ack_hash_done);
+}
+
 static void ack_hash_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct ack_group *g = TABLE_OWNER(job, struct ack_group, pg.job);
@@ -132,6 +144,10 @@ static void ack_hash_done(struct pg_job *job, const struct pg_outcome *outcome)
     }
     if (!ack_hash_read(pg_get_jsonb(outcome->result, 0, 0), &a, &err))
         die("log_ack_by_hash_v1 answered something else than its JSON: %s", err.text);
+    if (a.gaps.type == JSON_ARRAY) {
+        ack_restore_start(g->request->w, g->request->r, &g->pg, a.gaps.raw, ack_hash_restored);
+        return;
+    }
     if (a.ok.type != JSON_TRUE && g->pg.unsettled) {
         /* An earlier try may have released the lease, and others had it since. */
         g->request->unknown = true;

@@ -11,7 +11,9 @@
 --             of the batch. A single hash is searched row by row, so an ack in turn reads one row. Several are
 --             searched among the next c_reach messages. A further ack of the same cursor advances only if it
 --             lies wholly behind the earlier ones. The update skips a cursor that changed after it was read.
--- Tables:     log_consumers (update), log_partitions, queues, log_txns (read)
+--             An ack that passes other messages advances only if it cannot be a repeat: no hash of the batch
+--             is purged, and no completed message of the batch has one of its ids.
+-- Tables:     log_consumers (update), log_partitions, queues, those of log_hashes_v1 (read)
 -- Locks, in order: log_consumers FOR NO KEY UPDATE ascending by (partition_id, consumer_group). Fails with 55P03
 --             instead of waiting long, as log_ack_multi_v1 does.
 create or replace function queen.log_ack_completed_v1(p_pids uuid[], p_groups text[], p_workers text[],
@@ -32,18 +34,19 @@ declare
 begin
     return query
     with leased as (
-        select u.*, c.committed, c.batch_end, p.queue_id, p.low,
-               coalesce((select t.base_offset from queen.log_txns t
+        select u.*, c.committed, c.batch_end, c.attempt_offset, p.queue_id, p.txns_start, p.low,
+               coalesce((select t.base_offset from queen.log_hashes_v1() t
                          where t.partition_id = u.pid and t.base_offset <= p.low
                          order by t.base_offset desc limit 1), p.low) as head
         from unnest(p_pids, p_groups, p_workers, p_hashes, p_scopes) with ordinality
              as u (pid, consumer_group, worker, hashes, scope, ord)
         cross join lateral (
-            select x.committed, x.batch_end from queen.log_consumers x
+            select x.committed, x.batch_end, x.attempt_offset from queen.log_consumers x
             where x.partition_id = u.pid and x.consumer_group = u.consumer_group and x.worker_id = u.worker
             limit 1) as c
         cross join lateral (
-            select x.queue_id, greatest(c.committed + 1, x.txns_start) as low from queen.log_partitions x
+            select x.queue_id, x.txns_start, greatest(c.committed + 1, c.attempt_offset) as low
+            from queen.log_partitions x
             where x.id = u.pid
             limit 1) as p
         where case when u.scope <> '' then queen.scope_owns_as_v1(u.scope, u.pid)
@@ -53,13 +56,13 @@ begin
         select l.*, f.lowest, f.highest,
                coalesce(max(f.highest) over (partition by l.pid, l.consumer_group order by l.ord
                                              rows between unbounded preceding and 1 preceding),
-                        l.committed) as before
+                        l.low - 1) as before
         from leased l
         cross join lateral (
             (select r.start + r.place / 16 as lowest, r.start + r.place / 16 as highest
              from (select greatest(t.base_offset, l.low) as start,
                           position(l.hashes in substring(t.hashes from 16 * (l.low - t.base_offset)::int + 1)) as place
-                   from queen.log_txns t
+                   from queen.log_hashes_v1() t
                    where length(l.hashes) = 16
                      and t.partition_id = l.pid and t.base_offset between l.head and l.batch_end
                    order by t.base_offset
@@ -72,14 +75,22 @@ begin
                   from (select greatest(min(t.base_offset), l.low) as start,
                                string_agg(substring(t.hashes from 16 * (l.low - t.base_offset)::int + 1
                                                     for 16 * c_reach), '' order by t.base_offset) as hashes
-                        from queen.log_txns t
+                        from queen.log_hashes_v1() t
                         where t.partition_id = l.pid and t.end_offset >= l.low
-                          and t.base_offset between l.head and least(l.batch_end, l.low + c_reach)) as s
+                          and t.base_offset between l.head and least(l.batch_end, l.low + c_reach)
+                        -- Restored rows may have gaps between them.
+                        having sum(t.end_offset - t.base_offset + 1) = max(t.end_offset) - min(t.base_offset) + 1) as s
                   cross join generate_series(1, length(l.hashes), 16) as k (i)
                   where length(l.hashes) > 16
                   offset 0) as r
             having every(r.place % 16 = 1)) as f
         where f.highest <= l.batch_end
+          and case when f.highest - l.low + 1 = length(l.hashes) / 16 then true
+                   when l.attempt_offset < l.txns_start then false
+                   when l.attempt_offset = l.low then true
+                   else not exists (select from queen.log_txn_find_v1(
+                       l.pid, array(select substring(l.hashes from i for 16) from generate_series(1, length(l.hashes), 16) as i),
+                       l.attempt_offset, l.committed, null)) end
     ), advanced as (
         update queen.log_consumers c
         set committed = a.upto,
@@ -101,7 +112,7 @@ begin
             released_at = case when a.open then c.released_at else clock_timestamp() end
         from (select r.pid, r.consumer_group, r.worker, r.committed, r.batch_end, r.queue_id,
                      max(r.highest) as upto, max(r.highest) < r.batch_end as open,
-                     coalesce((array_agg(r.highest order by r.ord desc))[2], r.committed) as before,
+                     coalesce((array_agg(r.highest order by r.ord desc))[2], min(r.low) - 1) as before,
                      array_agg(r.ord) as ords, max(r.ord) as last
               from resolved r
               where r.lowest > r.before

@@ -8,7 +8,7 @@
 -- Algorithm:  the rows that can hold the range are one range of the primary key (it starts at the row
 --             that covers p_from). One or two hashes are searched for in the packed bytes (80 ns an
 --             offset and hash), more are hash-joined with the unpacked ones (200 ns an offset).
--- Tables:     log_txns (read)
+-- Tables:     those of log_hashes_v1
 -- Locks:      none; the caller's snapshot counts
 create or replace function queen.log_txn_find_v1(p_partition_id uuid, p_hashes bytea[], p_from bigint,
                                                  p_to bigint, p_since timestamptz)
@@ -27,7 +27,7 @@ declare
     v_first bigint;
 begin
     select t.base_offset into v_first
-    from queen.log_txns t
+    from queen.log_hashes_v1() t
     where t.partition_id = p_partition_id and t.base_offset <= p_from
     order by t.base_offset desc
     limit 1;
@@ -41,7 +41,7 @@ begin
             select x.start + (x.place - 1) / 16 as found
             from (
                 select s.start, position(h.hash in s.part) as place
-                from queen.log_txns t
+                from queen.log_hashes_v1() t
                 cross join lateral (
                     select greatest(t.base_offset, p_from) as start,
                            case when t.base_offset >= p_from then t.hashes
@@ -64,7 +64,7 @@ begin
             from (
                 -- The concatenation reads a long value once and not once for each hash.
                 select t.base_offset, t.end_offset, t.hashes || ''::bytea as hashes
-                from queen.log_txns t
+                from queen.log_hashes_v1() t
                 where t.partition_id = p_partition_id and t.base_offset >= v_first
                   and t.base_offset <= v_to and t.end_offset >= p_from and t.created_at >= v_since
                 offset 0

@@ -3,7 +3,7 @@
 -- Parameters: p_max_partitions, p_max_rows  bounds of the step; rows count per table
 --             (those that one statement deletes; after 0.1 s no other is begun)
 -- Returns:    rows deleted, and partitions that are done with; 0 = nothing is left
--- Tables:     log_deleted_partitions, log_segments, log_txns (delete)
+-- Tables:     log_deleted_partitions, log_segments, log_txns, log_old_txns (delete)
 -- Locks:      log_deleted_partitions FOR UPDATE SKIP LOCKED. Nobody else uses those rows.
 create or replace function queen.log_deleted_purge_v1(p_max_partitions int, p_max_rows int)
 returns bigint
@@ -36,6 +36,7 @@ begin
         get diagnostics v_txns = row_count;
         v_total := v_total + v_segments + v_txns;
         if greatest(v_segments, v_txns) < p_max_rows then
+            delete from queen.log_old_txns o where o.partition_id = v_id and o.blob is not null;
             delete from queen.log_deleted_partitions d where d.partition_id = v_id;
             v_total := v_total + 1;
         end if;

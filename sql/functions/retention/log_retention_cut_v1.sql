@@ -7,10 +7,10 @@
 -- Returns:    segments and messages deleted; 0 also when somebody else holds the partition
 -- Algorithm:  log_retention_end_v1 looks without a lock first: pushes wait for nothing when there is nothing
 --             to delete. log_start moves behind what went, oldest_live_at to the first segment left. Cursors
---             are not touched: a pop steps over the gap. Where somebody else deleted all segments,
+--             do not move: a pop steps over the gap. Where somebody else deleted all segments,
 --             oldest_live_at is cleared, or the partition would be found due for ever.
--- Tables:     log_segments (delete), log_consumers (read), log_partitions (update)
--- Locks:      the partition's row in log_partitions FOR UPDATE SKIP LOCKED
+-- Tables:     log_segments (delete), log_partitions (update), those of log_retention_cursors_v1
+-- Locks:      the partition's row in log_partitions FOR UPDATE SKIP LOCKED, then those of log_retention_cursors_v1
 create or replace function queen.log_retention_cut_v1(p_partition_id uuid, p_before timestamptz,
                                                       p_completed_before timestamptz, p_max_segments int,
                                                       out segments bigint, out messages bigint)
@@ -36,6 +36,7 @@ begin
         where p.id = p_partition_id and not exists (select from queen.log_segments s where s.partition_id = p.id);
         return;
     end if;
+    perform queen.log_retention_cursors_v1(p_partition_id, v_end);
     with gone as (
         delete from queen.log_segments s
         where s.partition_id = p_partition_id and s.base_offset <= v_end
