@@ -20,6 +20,16 @@ describe('positions', { concurrency: 4 }, () => {
     };
     const move = (queue, offset, rest) => commit({ positions: [{ queue, offset, ...group, ...rest }] });
 
+    it('leaves the conflation policy to the first pop', async () => {
+        const [newest, plain] = [await make(), await make()];
+        for (const queue of [newest, plain]) await move(queue, 1);
+        assert.equal((await c.queen.take(newest, ['c'], { ...group, conflation: true })).json.conflation, true);
+        await c.queen.take(plain, ['b', 'c'], group);
+        for (const queue of [newest, plain]) await move(queue, 1);
+        await c.queen.take(newest, ['c'], group);
+        assert.equal((await c.queen.take(plain, ['b', 'c'], { ...group, conflation: true })).json.conflationConflict, true);
+    });
+
     it('moves a group both ways, ends its lease and keeps the metadata', async () => {
         const queue = await make();
         await move(queue, 2, { metadata: 'file "7"' });

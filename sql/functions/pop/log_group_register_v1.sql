@@ -11,7 +11,8 @@
 --             waits for pushes that are creating partitions and holds off new ones (the foreign key
 --             of log_partitions takes KEY SHARE): a partition is either seen here and seeded, or its
 --             creator sees the record and seeds it. Then records, then cursor rows.
--- Tables:     consumer_groups_metadata (insert), queues, log_partitions (read), log_consumers (insert)
+--             A record that positions_prepare_v1 wrote has no policy yet, and only gets that.
+-- Tables:     consumer_groups_metadata (insert, update), queues, log_partitions (read), log_consumers (insert)
 -- Locks, in order: advisory (try), queues FOR UPDATE ascending by id, log_partitions KEY SHARE and new
 --             log_consumers rows ascending by (partition_id, consumer_group).
 drop function if exists queen.log_group_register_v1(uuid[], text[], text[], text[]);
@@ -27,7 +28,7 @@ declare
     v_groups text[];
     v_alive uuid[];
 begin
-    select array_agg(m.queue_id is not null order by u.ord), array_agg(m.conflation order by u.ord)
+    select array_agg(m.conflation is not null order by u.ord), array_agg(m.conflation order by u.ord)
     into registered, conflation
     from unnest(p_queue_ids, p_groups) with ordinality as u (queue_id, consumer_group, ord)
     left join queen.consumer_groups_metadata m
@@ -62,11 +63,12 @@ begin
     cross join lateral queen.log_subscription_v1(u.consumer_group, u.sub_mode, u.sub_from) as s
     where u.queue_id = any (v_alive)
     order by u.queue_id, u.consumer_group, u.ord
-    on conflict do nothing;
+    on conflict (queue_id, consumer_group) do update set conflation = excluded.conflation
+    where consumer_groups_metadata.conflation is null;
 
     perform queen.log_consumers_seed_v1(v_queue_ids, v_groups);
 
-    select array_agg(m.queue_id is not null order by u.ord), array_agg(m.conflation order by u.ord)
+    select array_agg(m.conflation is not null order by u.ord), array_agg(m.conflation order by u.ord)
     into registered, conflation
     from unnest(p_queue_ids, p_groups) with ordinality as u (queue_id, consumer_group, ord)
     left join queen.consumer_groups_metadata m

@@ -33,7 +33,7 @@ declare
 begin
     return query
     select u.ord::int, r.ids[1 : p_limit],
-           case when m.queue_id is null or (cardinality(r.ids) > p_limit and u.after is null) then 0
+           case when m.conflation is null or (cardinality(r.ids) > p_limit and u.after is null) then 0
                 when r.missing or (r.ids = '{}' and r.upto is null) then queen.log_pop_wait_v1(array[q.id], null, u.consumer_group)
                 when r.next_at is not null then least(ceil(1000 * extract(epoch from r.next_at - v_now)), 2147483647)::int end,
            case when cardinality(r.ids) > p_limit then u.after else r.upto end

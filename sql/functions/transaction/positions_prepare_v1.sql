@@ -34,8 +34,9 @@ begin
     perform queen.log_provision_v1(p_queues, p_partitions);
 
     with registered as (
-        insert into queen.consumer_groups_metadata (queue_id, consumer_group, subscription_mode, subscription_timestamp)
-        select r.queue_id, r.consumer_group, s.mode, s.moment
+        insert into queen.consumer_groups_metadata (queue_id, consumer_group, subscription_mode, subscription_timestamp,
+                                                    conflation)
+        select r.queue_id, r.consumer_group, s.mode, s.moment, null -- the group's first pop chooses
         from queen.positions_rows_v1(p_positions) as r
         cross join lateral queen.log_subscription_v1(r.consumer_group, r.mode, '') as s
         where not exists (select from queen.consumer_groups_metadata m
