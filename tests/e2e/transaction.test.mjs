@@ -239,13 +239,15 @@ describe('transaction', () => {
             await refused(body, 'ack_rejected', ERROR_LEASE);
         });
 
-        it('what is at or below the cursor is tolerated', async () => {
+        it('what is at or below the cursor is tolerated only without a lease', async () => {
             const b = await batch(unique(), ['a', 'b', 'c']);
             await b.ack([['b', 'completed']]);
-            const r = await committed({ operations: [ackOp(b.messages[0]), ackOp(b.messages[1], { status: 'failed' })], requiredLeases: [b.leaseId] });
+            const operations = [ackOp(b.messages[0]), ackOp(b.messages[1], { status: 'failed' })];
+            await refused({ operations, requiredLeases: [b.leaseId] }, 'ack_rejected', /^operation 0: already committed/);
+            const r = await committed({ operations });
             assert.deepEqual(r.map((x) => [x.success, x.dlq]), [[true, false], [true, false]]);
             await b.ack([['c', 'completed']]);
-            await committed({ operations: b.messages.map((m) => ackOp(m)), requiredLeases: [b.leaseId] });
+            await refused({ operations: b.messages.map((m) => ackOp(m)), requiredLeases: [b.leaseId] }, 'ack_rejected', ERROR_LEASE);
         });
 
         it('a position above the leased batch rolls back', async () => {

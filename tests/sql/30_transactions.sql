@@ -113,8 +113,8 @@ select is(pg_temp.acks('l1@w1 l1b:completed|l2@w2 l2d:completed'), 'l1:kept l2:r
 select is(pg_temp.acks('l1@other l1d:completed'), 'QT002 invalid or expired lease {"ack": 0}', 'a foreign lease');
 select is(pg_temp.acks('l1 l1c:completed|l2 l2d:completed', 'w1'), 'l1:kept l2:kept', 'the holder, for it is named; what is committed passes without');
 select is(pg_temp.acks('l1 l1d:completed', 'other'), 'QT002 invalid or expired lease {"ack": 0}', 'the holder is not named');
-select is(pg_temp.acks('l1 l1a:completed', 'other'), 'l1:kept', 'committed already: passes');
-select is(pg_temp.acks('l1 l1a:failed', 'other'), 'l1:kept', 'a nack too');
+select is(pg_temp.acks('l1 l1a:completed', 'other'), 'QT002 invalid or expired lease {"ack": 0}', 'also for what is committed');
+select is(pg_temp.acks('l1 l1a:failed', 'other'), 'QT002 invalid or expired lease {"ack": 0}', 'a nack too');
 select is(pg_temp.acks('l1@w1 ghost:completed'), 'QT002 unresolvable: transaction not in the ack window (hash purged or never pushed); if leased, the message redelivers {"ack": 0, "hash": "'
           || md5('ghost') || '"}', 'an id that was never pushed');
 select is(pg_temp.acks('nowhere x:completed'), 'QT002 unresolvable: the consumer group has no cursor in this partition {"ack": 0}', 'a partition that is not there');
@@ -136,7 +136,8 @@ select is(pg_temp.acks('w1@w w1a:completed w1b:completed w1c:completed|w2 w2a:co
           'w1:released w2:released', 'own lease and named lease');
 select is((select string_agg(c.total_consumed::text, ' ') from queen.log_consumers c where c.partition_id in (pg_temp.pid('w1'), pg_temp.pid('w2'))), '1 1', 'by position');
 select is(pg_temp.acks('w1@w w1a:completed w1b:completed w1c:completed', '', 'w1=2'), 'QT002 invalid or expired lease {"ack": 0}', 'again: the lease is gone');
-select is(pg_temp.acks('w1 w1a:completed w1b:completed w1c:completed', 'w', 'w1=2'), 'w1:kept', 'as a named lease: committed already');
+select is(pg_temp.acks('w1 w1a:completed w1b:completed w1c:completed', 'w', 'w1=2'), 'w1:released', 'as a named lease: answered as the first time');
+select is(pg_temp.acks('w1 w1c:completed', 'w', p_pushes => 'out/p:x'), 'QT002 invalid or expired lease {"ack": 0}', 'but not with a push');
 select pg_temp.leased('w3', 5, 'w', 2);
 select is(pg_temp.acks('w3@w w3a:completed w3b:completed', '', 'w3=4'), 'w3:released', 'a wrong hint: by hash');
 select is(pg_temp.cursor('w3'), 'committed 1', 'no further than what was acked');

@@ -7,6 +7,7 @@
 #include "base/logger.h"
 #include "pg/result.h"
 #include "wire/hex.h"
+#include "worker/ack/ack_restore.h"
 #include "worker/push/push_limit.h"
 
 #include <stdio.h>
@@ -190,6 +191,15 @@ static void read_dead_letters(struct transaction *t)
     pg_call_run(&t->pg, &read_statement, read_build, read_done);
 }
 
+static void restored(struct pg_call *call, const struct pg_outcome *failure)
+{
+    struct transaction *t = TABLE_OWNER(call, struct transaction, pg);
+    if (failure != NULL)
+        failed(t, failure);
+    else
+        run(t);
+}
+
 static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
@@ -206,6 +216,8 @@ static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
     struct slice state = pg_get_bytes(r, 0, TXN_STATE), detail = pg_get_bytes(r, 0, TXN_DETAIL);
     if (slice_is(state, "QT003"))
         need_dead_letters(t, detail);
+    else if (slice_is(state, "QT006"))
+        ack_restore_start(t->w, t->r, &t->pg, detail, restored);
     else
         transaction_refused(t, state, pg_get_bytes(r, 0, TXN_ERROR), detail);
 }

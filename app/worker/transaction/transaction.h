@@ -90,6 +90,12 @@ static inline struct transaction *transaction_of_member(struct group_member *mem
     return TABLE_OWNER(member, struct transaction, member);
 }
 
+/* Whether SQL has to find and check the named leases, because its acks alone do not fence it. */
+static inline bool transaction_seeks_leases(const struct transaction *t)
+{
+    return t->names_leases && (t->cursor_count == 0 || t->positions.count > 0);
+}
+
 /* Why a transaction is not done: reason is one of contract 1, section 5. */
 struct txn_refusal {
     int status;

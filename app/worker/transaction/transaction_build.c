@@ -1,14 +1,17 @@
 /* A transaction as one statement: its parameters, in the order of log_transaction_call_v2. */
+#include "shm/lease_index.h"
 #include "worker/push/push_bind.h"
 #include "worker/transaction/transaction.h"
+
+enum { LEASE_PARTITIONS_MAX = 100000 }; /* beyond these, a scan of all cursors costs no more */
 
 const struct pg_statement transaction_statement = {
     .name = "transaction",
     .sql = "select outcome, state, error, detail from queen.log_transaction_call_v2("
            "$1, $2, $3::jsonb, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18,"
            " $19, $20, $21, $22, $23, $24, $25, $26, $27, $28, $29, $30, $31, $32, $33, $34, $35,"
-           " $36, $37, $38, $39, $40, $41, $42::jsonb)",
-    .param_count = 42,
+           " $36, $37, $38, $39, $40, $41, $42::jsonb, $43, true)",
+    .param_count = 43,
     .types = {PG_UUID, PG_BOOL, PG_TEXT, PG_TEXT_ARRAY, TIMER_PARAM_TYPES,
               /* pushes */
               PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_INT8_ARRAY,
@@ -21,8 +24,8 @@ const struct pg_statement transaction_statement = {
               PG_TEXT_ARRAY,
               /* what the vouches for the pushes say besides */
               DEDUP_TIMES_TYPES, DEDUP_SUSPECTS_TYPES,
-              /* positions */
-              PG_TEXT}};
+              /* positions, partitions of the leases */
+              PG_TEXT, PG_UUID_ARRAY}};
 
 static void build_pushes(struct transaction *t, struct pg_params *params)
 {
@@ -127,6 +130,29 @@ static void build_dead_letters(const struct transaction *t, struct pg_params *pa
     DEAD_ARRAY(PG_TEXT, true, pg_array_bytes(params, d->reason));
 }
 
+/* NULL unless SQL needs them and the lease index knows them all. */
+static void build_lease_partitions(const struct transaction *t, struct pg_params *params)
+{
+    struct buf one = {0}, all = {0};
+    bool known = transaction_seeks_leases(t);
+    for (size_t i = 0; known && i < t->lease_count; i++) {
+        buf_clear(&one);
+        known = lease_index_find(t->w->shm, lease_index_key(t->leases[i], t->pg.job.scope), &one) &&
+                all.n < LEASE_PARTITIONS_MAX * sizeof(struct uuid);
+        buf_put_slice(&all, buf_slice(&one));
+    }
+    if (known) {
+        pg_array_begin(params, PG_UUID);
+        for (size_t at = 0; at < all.n; at += sizeof(struct uuid))
+            pg_array_bytes(params, (struct slice){all.p + at, sizeof(struct uuid)});
+        pg_array_end(params);
+    } else {
+        pg_param_null(params);
+    }
+    buf_free(&one);
+    buf_free(&all);
+}
+
 void transaction_build(struct pg_job *job, struct pg_params *params)
 {
     struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
@@ -148,4 +174,5 @@ void transaction_build(struct pg_job *job, struct pg_params *params)
         pg_param_text(params, t->positions.json);
     else
         pg_param_null(params);
+    build_lease_partitions(t, params);
 }

@@ -3,6 +3,7 @@
 #include "worker/transaction/transaction.h"
 
 #include "pg/result.h"
+#include "worker/ack/ack_restore.h"
 
 /* The lease that a cursor's acks need; empty if none or unknown. A merged transaction states it
  * for each cursor, so that no member acks with a lease that only its neighbour named. */
@@ -22,7 +23,7 @@ static bool transaction_can_merge(const struct transaction *t)
         if (!c->all_completed || (t->names_leases && cursor_lease(t, c).n == 0))
             return false;
     }
-    return !t->kv.unmarked && t->positions.count == 0;
+    return !t->kv.unmarked && t->positions.count == 0 && !transaction_seeks_leases(t);
 }
 
 static void transaction_mark(struct transaction *t)
@@ -121,6 +122,16 @@ static const struct group_member *merged_culprit(const struct transaction *merge
     return member_of(merged->group, true, (size_t)(item - merged->pushes));
 }
 
+static void merged_done(struct pg_job *job, const struct pg_outcome *outcome);
+
+static void merged_restored(struct pg_call *call, const struct pg_outcome *failure)
+{
+    if (failure != NULL)
+        merged_done(&call->job, failure);
+    else
+        pg_call_run(call, &transaction_statement, transaction_build, merged_done);
+}
+
 static void merged_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct transaction *merged = TABLE_OWNER(job, struct transaction, pg.job);
@@ -129,6 +140,9 @@ static void merged_done(struct pg_job *job, const struct pg_outcome *outcome)
     if (outcome->status == PG_DONE && !pg_is_null(r, 0, TXN_OUTCOME)) {
         transaction_committed(merged, pg_get_bytes(r, 0, TXN_OUTCOME));
         group_free(group);
+    } else if (outcome->status == PG_DONE && slice_is(pg_get_bytes(r, 0, TXN_STATE), "QT006")) {
+        ack_restore_start(merged->w, merged->r, &merged->pg, pg_get_bytes(r, 0, TXN_DETAIL),
+                          merged_restored);
     } else if (outcome->status == PG_DONE) {
         /* A refused retry is recorded, so an earlier try can no longer commit. */
         group_dissolve(group, merged_culprit(merged, pg_get_bytes(r, 0, TXN_DETAIL)));

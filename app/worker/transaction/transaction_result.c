@@ -153,6 +153,8 @@ void transaction_refused(struct transaction *t, struct slice state, struct slice
     int64_t place;
     if (slice_is(state, "QT004"))
         (void)snprintf(refusal.reason, sizeof refusal.reason, "queue_not_found");
+    if (slice_is(state, "QT005"))
+        (void)snprintf(refusal.reason, sizeof refusal.reason, "ack_rejected");
     if (!slice_is(state, "QT001") && !slice_is(state, "QT002")) {
         (void)err_set(&refusal.text, "%.*s", SLICE_ARGS(error));
         transaction_refuse(t, &refusal, detail);

@@ -9,22 +9,30 @@
 --             p_hashes   16 bytes per ack; p_statuses  a letter per ack: c(ompleted), f(ailed), r(etry), d(lq)
 --             p_dead_*   snapshots of dead letters, aligned: place of the cursor in these arrays (1-based),
 --                        offset, message id, transaction id, payload (NULL: not readable any more), reason
+--             p_restores as of log_ack_by_hash_v1
+--             p_only_acks  the transaction does nothing else, so it may be repeated like a plain ack
 -- Returns:    per cursor, in order: {"queue","released":bool,"dlq":[hex]}; NULL when there are none
 -- Raises:     QT002 "<text>" with {"ack":place from 0[,"hash":hex]} as DETAIL: an ack that the contract
---             refuses; QT003 with [{"ack","off","hash"}] as DETAIL: dead letters whose snapshot was not given
+--             refuses; QT003 with [{"ack","off","hash"}] as DETAIL: dead letters whose snapshot was not given;
+--             QT006 with the gaps of log_ack_by_hash_v1 as DETAIL
 -- Algorithm:  locks all cursors; then resolves the lease of each: its own; else, when the request names
---             leases, the row's live holder if it is among them; else none. A cursor whose lease should be
---             named but is not there lets only what is at or below the cursor pass: a nack of the same
---             batch may have released it. Recognised batches go through log_ack_multi_v1 at once, the rest
+--             leases, the row's live holder if it is among them; else none. Under a lease, every message must
+--             still be open, so that a step commits once. A request that names leases may ack a cursor that none
+--             of them holds only for settled messages (of an autoAck pop), and only if it has lost no lease.
+--             Recognised batches go through log_ack_multi_v1 at once, the rest
 --             through log_ack_by_hash_v1 one by one; log_dlq_head_v1 files what that hands over.
 -- Tables:     log_consumers (update), log_dlq (insert), queues, log_partitions, log_txns, log_segments (read)
 -- Locks, in order: log_consumers FOR UPDATE ascending by (partition_id, consumer_group).
+drop function if exists queen.log_transaction_acks_v1(text[], uuid[], text[], text[], bigint[], int[], bytea[], text[],
+                                                      int[], bigint[], uuid[], bytea[], bytea[], text[]);
 create or replace function queen.log_transaction_acks_v1(p_leases text[], p_pids uuid[], p_groups text[],
                                                          p_workers text[], p_ends bigint[], p_counts int[],
                                                          p_hashes bytea[], p_statuses text[],
                                                          p_dead_acks int[], p_dead_offsets bigint[],
                                                          p_dead_ids uuid[], p_dead_txns bytea[],
-                                                         p_dead_payloads bytea[], p_dead_errors text[])
+                                                         p_dead_payloads bytea[], p_dead_errors text[],
+                                                         p_restores boolean default false,
+                                                         p_only_acks boolean default false)
 returns jsonb
 language plpgsql
 set enable_seqscan = off
@@ -40,11 +48,13 @@ declare
     v_places int[];         -- those that have a cursor
     v_holders text[];       -- by place: who holds the row, live or not
     v_named boolean[];      -- by place: is that one of p_leases?
+    v_releasers text[];     -- by place: the named lease whose last call this one may be repeating
     v_expiries timestamptz[];
     v_batch_ends bigint[];
+    v_untouched boolean[];  -- by place: no message of the batch is acked yet
     v_whole int[] := '{}';  -- places of recognised batches
     v_workers text[] := '{}';
-    v_settled boolean;
+    v_settled jsonb;
     v_bytes bytea;
     v_answer jsonb;
     v_refused int;
@@ -52,6 +62,7 @@ declare
     v_dead jsonb[];
     v_at int;
     v_missing jsonb := '[]';
+    v_gaps jsonb[];
     v_result jsonb;
 begin
     if (cardinality(p_groups), cardinality(p_workers), cardinality(p_ends), cardinality(p_counts),
@@ -71,9 +82,12 @@ begin
     end loop;
 
     select array_agg(l.ord), array_agg(l.worker_id order by l.ord), array_agg(l.lease_expires_at order by l.ord),
-           array_agg(l.batch_end order by l.ord)
-    into v_places, v_holders, v_expiries, v_batch_ends
-    from (select u.ord, c.worker_id, c.lease_expires_at, c.batch_end
+           array_agg(l.batch_end order by l.ord), array_agg(l.untouched order by l.ord),
+           array_agg(case when p_only_acks and l.released_worker in (select unnest(p_leases)) then l.released_worker end
+                     order by l.ord)
+    into v_places, v_holders, v_expiries, v_batch_ends, v_untouched, v_releasers
+    from (select u.ord, c.worker_id, c.lease_expires_at, c.batch_end, c.released_worker,
+                 c.committed < c.attempt_offset as untouched
           from unnest(p_pids, p_groups) with ordinality as u (pid, consumer_group, ord)
           join queen.log_consumers c on c.partition_id = u.pid and c.consumer_group = u.consumer_group
           order by c.partition_id, c.consumer_group
@@ -98,11 +112,18 @@ begin
                                        and v_holders[i] is not distinct from v_workers[i]) then
             raise exception '%', c_lease using errcode = 'QT002', detail = jsonb_build_object('ack', i - 1)::text;
         end if;
-        if v_workers[i] <> '' and p_ends[i] = v_batch_ends[i] then
+        if v_workers[i] <> '' and p_ends[i] = v_batch_ends[i] and v_untouched[i] then
             v_whole := v_whole || i;
             v_released[i] := true;
         end if;
+        if v_workers[i] = '' and v_releasers[i] is not null then
+            v_workers[i] := v_releasers[i];
+        end if;
     end loop;
+    if cardinality(p_leases) > 0 and '' = any (v_workers) and queen.transaction_lease_lost_v1(p_leases, p_pids, p_groups) then
+        raise exception '%', c_lease using errcode = 'QT002',
+            detail = jsonb_build_object('ack', array_position(v_workers, '') - 1)::text;
+    end if;
 
     if v_whole <> '{}' then
         select min(m.ordinal) into v_refused
@@ -121,15 +142,19 @@ begin
     for i in 1 .. v_count loop
         continue when v_released[i];
         v_bytes := p_hashes[i];
-        v_settled := v_workers[i] = '' and cardinality(p_leases) > 0;
         v_answer := queen.log_ack_by_hash_v1(
             p_pids[i], p_groups[i], v_workers[i],
             array(select substring(v_bytes from 16 * k.n + 1 for 16)
                   from generate_series(0, length(v_bytes) / 16 - 1) as k (n) order by k.n),
             array(select case s.letter when 'c' then 'completed' when 'r' then 'retry' when 'd' then 'dlq'
                                        else 'failed' end
-                  from unnest(string_to_array(p_statuses[i], null)) with ordinality as s (letter, n) order by s.n));
-        if v_answer -> 'ok' <> 'true' or v_answer -> 'repeat' = 'true' then
+                  from unnest(string_to_array(p_statuses[i], null)) with ordinality as s (letter, n) order by s.n),
+            p_restores);
+        if v_answer ? 'gaps' then
+            v_gaps := v_gaps || (v_answer -> 'gaps' -> 0);
+            continue;
+        end if;
+        if v_answer -> 'ok' <> 'true' or (v_answer -> 'repeat' = 'true' and v_answer -> 'noopHashes' <> '[]') then
             raise exception '%', coalesce(v_answer ->> 'error', c_lease) using errcode = 'QT002',
                 detail = jsonb_build_object('ack', i - 1)::text;
         end if;
@@ -138,8 +163,12 @@ begin
                 using errcode = 'QT002',
                 detail = jsonb_build_object('ack', i - 1, 'hash', v_answer -> 'unresolvedHashes' -> 0)::text;
         end if;
-        if v_settled and jsonb_array_length(v_answer -> 'noopHashes')
-                         + jsonb_array_length(v_answer -> 'staleHashes') < length(v_bytes) / 16 then
+        v_settled := (v_answer -> 'noopHashes') || (v_answer -> 'staleHashes');
+        if v_workers[i] <> '' and v_settled <> '[]' and not (p_only_acks and v_answer -> 'staleHashes' = '[]') then
+            raise exception 'already committed: the cursor moved past this message before this ack'
+                using errcode = 'QT002', detail = jsonb_build_object('ack', i - 1, 'hash', v_settled -> 0)::text;
+        end if;
+        if v_workers[i] = '' and cardinality(p_leases) > 0 and jsonb_array_length(v_settled) < length(v_bytes) / 16 then
             raise exception '%', c_lease using errcode = 'QT002', detail = jsonb_build_object('ack', i - 1)::text;
         end if;
         v_released[i] := v_answer -> 'leaseReleased' = 'true' or v_answer -> 'dlq' = 'true';
@@ -158,6 +187,9 @@ begin
             end if;
         end if;
     end loop;
+    if v_gaps is not null then
+        raise exception 'purged hashes' using errcode = 'QT006', detail = to_jsonb(v_gaps)::text;
+    end if;
     if v_missing <> '[]' then
         raise exception 'dead letters without a snapshot' using errcode = 'QT003', detail = v_missing::text;
     end if;

@@ -5,16 +5,23 @@
 --             p_timer_*     as of log_timers_apply_v1
 --             p_queues .. p_verified_ids, p_verified_at .. p_suspect_offsets  as of log_push_multi_v1, each
 --                           (queue, partition) once
---             p_leases .. p_dead_errors   as of log_transaction_acks_v1
+--             p_leases .. p_dead_errors, p_restores  as of log_transaction_acks_v1
 --             p_positions   as of positions_rows_v1; NULL = none. They are applied after the acks.
+--             p_lease_pids  as of transaction_lock_v1
 -- Returns:    {"kv":[result as a JSON text],"timers":[{status,deliverUs,txn (hex)}],
 --             "pushes":[{id,base,atUs,accepted,unknownUs,behind}],"acks":[as of log_transaction_acks_v1]}, in the order of the parameters
 -- Raises:     as kv_apply_v1, log_timers_apply_v1, log_transaction_acks_v1; QT001 with
---             {"push":place from 0,"index":item in it,"off"} as DETAIL when a pushed id is inside its window
+--             {"push":place from 0,"index":item in it,"off"} as DETAIL when a pushed id is inside its window;
+--             QT005 when a transaction with positions, or without acks, has lost a lease
 -- Algorithm:  the parts, in lock order; the record of the outcome is written with them.
 -- Tables:     those of the functions called; request_outcomes (insert)
 -- Locks, in order: kv ascending by (namespace, key), log_timers ascending by (queue, timer_key), those of
 --             log_push_multi_v1 (queues, log_partitions ascending by id), log_consumers ascending by (partition_id, consumer_group).
+drop function if exists queen.log_transaction_wire_v2(
+    uuid, jsonb, text[], text[], text[], text[], text[], bigint[], bytea[], uuid[], bytea[], bytea[],
+    text[], text[], int[], bytea[], bigint[], bytea[], bigint[], uuid[],
+    text[], uuid[], text[], text[], bigint[], int[], bytea[], text[], int[], bigint[], uuid[], bytea[], bytea[], text[],
+    timestamptz[], timestamptz[], int[], int[], int[], bigint[], jsonb);
 create or replace function queen.log_transaction_wire_v2(
     p_request_id uuid,
     p_kv_ops jsonb, p_kv_values text[],
@@ -28,7 +35,8 @@ create or replace function queen.log_transaction_wire_v2(
     p_dead_errors text[],
     p_verified_at timestamptz[] default null, p_unverified_at timestamptz[] default null,
     p_suspect_segments int[] default null, p_suspect_items int[] default null, p_suspect_counts int[] default null,
-    p_suspect_offsets bigint[] default null, p_positions jsonb default null)
+    p_suspect_offsets bigint[] default null, p_positions jsonb default null,
+    p_lease_pids uuid[] default null, p_restores boolean default false)
 returns jsonb
 language plpgsql
 as $$
@@ -39,6 +47,7 @@ declare
     v_pushes jsonb;
     v_again jsonb;
     v_acks jsonb;
+    v_holds boolean := true;
 begin
     if p_kv_ops is not null then
         v_kv := queen.kv_apply_v1(p_kv_ops, p_kv_values, null, true);
@@ -75,12 +84,16 @@ begin
         end if;
     end if;
 
-    if p_positions is not null then
-        perform queen.positions_lock_v1(p_positions, p_ack_pids, p_ack_groups);
+    if p_positions is not null or (cardinality(p_leases) > 0 and cardinality(p_ack_pids) = 0) then
+        v_holds := queen.transaction_lock_v1(p_positions, p_ack_pids, p_ack_groups, p_leases, p_lease_pids);
     end if;
     v_acks := queen.log_transaction_acks_v1(p_leases, p_ack_pids, p_ack_groups, p_ack_workers, p_ack_ends,
                                             p_ack_counts, p_ack_hashes, p_ack_statuses, p_dead_acks,
-                                            p_dead_offsets, p_dead_ids, p_dead_txns, p_dead_payloads, p_dead_errors);
+                                            p_dead_offsets, p_dead_ids, p_dead_txns, p_dead_payloads, p_dead_errors,
+                                            p_restores, num_nonnulls(v_kv, v_timers, v_pushes, p_positions) = 0);
+    if not v_holds then
+        raise exception 'requiredLeases: invalid or expired lease' using errcode = 'QT005';
+    end if;
     if p_positions is not null then
         perform queen.positions_apply_v1(p_positions);
     end if;

@@ -1,4 +1,4 @@
--- positions_apply_v1: moves the cursors that positions_lock_v1 has locked, and ends their leases as a seek does.
+-- positions_apply_v1: moves the cursors that transaction_lock_v1 has locked, and ends their leases as a seek does.
 --
 -- Algorithm:  a NULL offset returns the cursor to where the group's subscription starts.
 -- Tables:     log_consumers, consumer_groups_metadata (update)

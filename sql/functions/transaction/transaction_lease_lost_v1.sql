@@ -1,0 +1,45 @@
+-- transaction_lease_lost_v1: whether a transaction has lost any of its leases, wholly or on one partition.
+--
+-- Parameters: p_leases          the lease ids that it names
+--             p_pids, p_groups  aligned: the cursors that it changes, and others that hold its leases; all locked
+-- Algorithm:  every lease must be live on one of the cursors. A lease can also span partitions and end on only
+--             some, which do not remember it. So a cursor counts as lost if the same pop could have leased it,
+--             and a lease on it has ended or begun since that pop.
+-- Tables:     log_consumers, log_partitions, queues (read)
+-- Locks:      none
+create or replace function queen.transaction_lease_lost_v1(p_leases text[], p_pids uuid[], p_groups text[])
+returns boolean
+language plpgsql
+set enable_seqscan = off
+set plan_cache_mode = force_generic_plan
+set jit = off
+as $$
+declare
+    c_now constant timestamptz := clock_timestamp();
+begin
+    return (
+        with cursors as materialized (
+            select c.*, coalesce(c.worker_id in (select unnest(p_leases)), false) as named
+            from unnest(p_pids, p_groups) as u (pid, consumer_group)
+            cross join lateral (
+                select x.*, p.queue_id, nullif(q.namespace, '') as namespace, nullif(q.task, '') as task
+                from queen.log_consumers x
+                join queen.log_partitions p on p.id = x.partition_id
+                join queen.queues q on q.id = p.queue_id
+                where x.partition_id = u.pid and x.consumer_group = u.consumer_group
+                limit 1) as c
+        ), pops as materialized (
+            select c.consumer_group, c.queue_id, c.namespace, c.task, min(c.lease_acquired_at) as leased_at
+            from cursors c where c.named
+            group by c.consumer_group, c.queue_id, c.namespace, c.task
+        )
+        select exists (select unnest(p_leases) except select c.worker_id from cursors c)
+            or exists (select from cursors c where c.named and c.lease_expires_at < c_now)
+            or exists (select from cursors c join pops o using (consumer_group)
+                       where not c.named and greatest(c.released_at, c.lease_acquired_at) >= o.leased_at
+                         and (c.queue_id = o.queue_id
+                              -- Another queue's cursor that only autoAck pops have moved was never leased.
+                              or ((c.namespace = o.namespace or c.task = o.task)
+                                  and coalesce(c.batch_end, c.released_end) is not null))));
+end
+$$;
