@@ -1,6 +1,6 @@
 /* One message by its address, partition id and transaction id: detail, deletion of its dead
- * letters, dead-lettering by request. The address resolves by hash; where the hashes are purged
- * already, segments are opened one by one. */
+ * letters, dead-lettering by request. The address is looked for at the groups' cursors, then by
+ * hash, and last in the newest segments whose hashes are purged. */
 #include "worker/messages/messages.h"
 
 #include "base/logger.h"
@@ -25,6 +25,12 @@ static const struct pg_statement detail_statement = {
         " from queen.message_detail_v1($1, $2, $3)",
     .param_count = 3,
     .types = {PG_UUID, PG_BYTEA, PG_INT8}};
+
+static const struct pg_statement heads_statement = {
+    .name = "message_heads",
+    .sql = "select base_offset, blob, first from queen.message_heads_v1($1, $2, $3, $4)",
+    .param_count = 4,
+    .types = {PG_UUID, PG_TEXT, PG_INT8, PG_INT4}};
 
 static const struct pg_statement scan_statement = {
     .name = "message_scan",
@@ -74,6 +80,7 @@ struct message_call {
     struct slice group; /* whose dead letter it becomes */
     struct txn_hash hash;
     int64_t offset;     /* -1 = not known yet */
+    int64_t last_head;  /* the search at the cursors goes on above this offset */
     int64_t scan_below; /* the search goes on below this offset */
     int scanned;        /* segments */
     /* Only for a dead letter by request. */
@@ -113,7 +120,7 @@ static struct message_call *message_call_new(struct worker *w, struct request *r
     }
     call->transaction_id = transaction_id;
     call->hash = txn_hash_of(transaction_id);
-    call->offset = -1;
+    call->offset = call->last_head = -1;
     admin_call_init(&call->admin, w, r, w->admin_lane, NULL, NULL);
     return call;
 }
@@ -254,8 +261,9 @@ static void scan_build(struct pg_job *job, struct pg_params *params)
     pg_param_int4(params, SCAN_STEP);
 }
 
-/* The offset of the first frame with the transaction id, or -1. */
-static int64_t scan_segment(struct message_call *call, struct slice blob, int64_t base)
+/* The offset of the first frame with the transaction id, from `first` on, or -1. */
+static int64_t scan_segment(struct message_call *call, struct slice blob, int64_t base,
+                            int64_t first)
 {
     struct worker *w = call->admin.w;
     struct err err;
@@ -267,7 +275,7 @@ static int64_t scan_segment(struct message_call *call, struct slice blob, int64_
         return -1;
     }
     for (int64_t i = 0; segment_next(&it, &frame); i++)
-        if (slice_equal(frame.transaction_id, call->transaction_id))
+        if (base + i >= first && slice_equal(frame.transaction_id, call->transaction_id))
             return base + i;
     return -1;
 }
@@ -277,7 +285,7 @@ static int scan_render(struct admin_call *admin, const PGresult *r, struct buf *
     struct message_call *call = TABLE_OWNER(admin, struct message_call, admin);
     for (int row = 0; row < PQntuples(r); row++) {
         call->scan_below = pg_get_int8(r, row, 0);
-        call->offset = scan_segment(call, pg_get_bytes(r, row, 1), call->scan_below);
+        call->offset = scan_segment(call, pg_get_bytes(r, row, 1), call->scan_below, 0);
         if (call->offset >= 0) {
             admin_call_next(admin, &detail_statement, detail_build, detail_render);
             return 0;
@@ -295,11 +303,39 @@ static void scan_start(struct message_call *call)
     admin_call_next(&call->admin, &scan_statement, scan_build, scan_render);
 }
 
+static void heads_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct message_call *call = message_of_job(job);
+    pg_param_uuid(params, &call->partition_id);
+    if (call->dead_letter)
+        pg_param_text(params, call->group);
+    else
+        pg_param_null(params);
+    pg_param_int8(params, call->last_head);
+    pg_param_int4(params, SCAN_STEP);
+}
+
+static int heads_render(struct admin_call *admin, const PGresult *r, struct buf *body)
+{
+    struct message_call *call = TABLE_OWNER(admin, struct message_call, admin);
+    (void)body;
+    for (int row = 0; row < PQntuples(r) && call->offset < 0; row++) {
+        call->last_head = pg_get_int8(r, row, 0);
+        call->offset =
+            scan_segment(call, pg_get_bytes(r, row, 1), call->last_head, pg_get_int8(r, row, 2));
+    }
+    if (call->offset < 0 && PQntuples(r) > 0)
+        admin_call_next(admin, &heads_statement, heads_build, heads_render);
+    else
+        admin_call_next(admin, &detail_statement, detail_build, detail_render);
+    return 0;
+}
+
 void message_handle_get(const struct route_call *c)
 {
     struct message_call *call = message_call_new(c->w, c->r, c->names[0], c->names[1]);
     if (call != NULL)
-        admin_call_next(&call->admin, &detail_statement, detail_build, detail_render);
+        admin_call_next(&call->admin, &heads_statement, heads_build, heads_render);
 }
 
 static void delete_build(struct pg_job *job, struct pg_params *params)
@@ -384,5 +420,5 @@ void message_handle_dead_letter(const struct route_call *c)
     call->reason = reason;
     call->group = group;
     call->letter_id = uuid_v7();
-    admin_call_next(&call->admin, &detail_statement, detail_build, detail_render);
+    admin_call_next(&call->admin, &heads_statement, heads_build, heads_render);
 }
