@@ -46,6 +46,11 @@ select pg_temp.fetched() as before \gset
 select is((select array_agg(base_offset) from queen.message_heads_v1(pg_temp.pid('large'), null, -1, 3)), '{0,42005,42006}', 'the heads');
 select cmp_ok(pg_temp.fetched() - :before, '<', 30::bigint, 'are found by key');
 
+select pg_temp.pop('large', 'w', 5000), pg_temp.ack('large', 'w', 'm42005:completed') \g /dev/null
+select pg_temp.fetched() as before \gset
+select is(queen.log_ack_run_v1(pg_temp.pid('large'), pg_temp.hashes('{m42006,m42007}'), 42006, 47000, 42005), 42007::bigint, 'a run of named messages');
+select cmp_ok(pg_temp.fetched() - :before, '<', 10::bigint, 'does not read the rest of the batch');
+
 delete from queen.log_old_txns;
 select pg_temp.old('q', 8), pg_temp.pop('q', 'w', 5), pg_temp.settle('q', 'w', 'm0') \g /dev/null
 delete from queen.log_old_txns where base_offset = 2;

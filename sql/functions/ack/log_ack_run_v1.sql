@@ -2,7 +2,7 @@
 --
 -- Parameters: p_hashes      an id that occurs n times names its n lowest messages from p_low on
 --             p_low, p_end  the open messages, inclusive
--- Returns:    an offset from p_after to p_end; p_after if any hash of the range is unknown
+-- Returns:    an offset from p_after to p_end; p_after if a hash on the way is unknown
 -- Tables:     those of log_hashes_v1
 -- Locks:      none; the caller's snapshot counts
 create or replace function queen.log_ack_run_v1(p_partition_id uuid, p_hashes bytea[], p_low bigint, p_end bigint,
@@ -11,6 +11,7 @@ returns bigint
 language plpgsql stable
 as $$
 begin
+    p_end := least(p_end, p_after + cardinality(p_hashes));
     return (
         select case when p_after < p_end and count(x.place) = p_end - p_low + 1
                     then coalesce(min(x.place) filter (where x.place > p_after and x.nth > x.named) - 1, p_end)
