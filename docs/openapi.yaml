@@ -567,6 +567,7 @@ paths:
                             transactionId: {type: string}
                             data: {}
                             headers: {$ref: '#/components/schemas/Headers'}
+                            replayOf: {$ref: '#/components/schemas/ReplayOf'}
                             decryptionError: {type: string}
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
@@ -1075,6 +1076,7 @@ paths:
                         payload: {}
                         isEncrypted: {type: boolean}
                         headers: {$ref: '#/components/schemas/Headers'}
+                        replayOf: {$ref: '#/components/schemas/ReplayOf'}
                         decryptionError: {type: string}
                   mode: {$ref: '#/components/schemas/QueueMode'}
                   total: {type: integer}
@@ -1148,6 +1150,7 @@ paths:
                       priority: {type: integer}
                   mode: {$ref: '#/components/schemas/QueueMode'}
                   headers: {$ref: '#/components/schemas/Headers'}
+                  replayOf: {$ref: '#/components/schemas/ReplayOf'}
                   decryptionError: {type: string}
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
@@ -1276,6 +1279,7 @@ paths:
                         createdAt: {type: [string, 'null'], format: date-time}
                         failedAt: {type: string, format: date-time}
                         headers: {$ref: '#/components/schemas/Headers'}
+                        replayOf: {$ref: '#/components/schemas/ReplayOf'}
                         traceId: {type: [string, 'null'], format: uuid}
                         decryptionError: {type: string}
                   pagination: {$ref: '#/components/schemas/Page'}
@@ -1377,7 +1381,8 @@ paths:
                 properties:
                   success: {type: boolean}
                   dryRun: {type: boolean}
-                  replayed: {type: integer}
+                  replayed: {type: integer, description: Matching dead letters that were removed.}
+                  copies: {type: integer, description: Messages that were pushed for them.}
                   remaining: {type: integer}
                   unreadable: {type: integer}
                   to: {type: string, format: date-time}
@@ -1894,6 +1899,7 @@ paths:
                               payload: {}
                               ts: {type: string, format: date-time}
                               headers: {$ref: '#/components/schemas/Headers'}
+                              replayOf: {$ref: '#/components/schemas/ReplayOf'}
                               traceId: {type: string, format: uuid}
                               producerSub: {type: string}
                         highWatermark: {type: integer, description: The next offset to be written.}
@@ -3559,6 +3565,13 @@ components:
       type: object
       additionalProperties: {type: string}
       description: Up to 64 headers and 8 KiB. Names use a-z, 0-9, dot, underscore and hyphen.
+    ReplayOf:
+      type: object
+      description: The ids of the original. Only a replayed message has this member.
+      required: [id, transactionId]
+      properties:
+        id: {type: string}
+        transactionId: {type: string}
     PushItem:
       type: object
       required: [queue, payload]
@@ -3601,6 +3614,7 @@ components:
         offset: {type: integer}
         data: {}
         headers: {$ref: '#/components/schemas/Headers'}
+        replayOf: {$ref: '#/components/schemas/ReplayOf'}
         traceId: {type: [string, 'null'], format: uuid}
         producerSub: {type: [string, 'null']}
         createdAt: {type: string, format: date-time}

@@ -22,6 +22,7 @@ void attributes_append(struct buf *out, const struct attributes *attributes)
     attributes_append_member(out, "\"traceId\":", attributes->trace_id);
     attributes_append_member(out, "\"producerSub\":", attributes->producer);
     attributes_append_member(out, "\"headers\":", attributes->headers);
+    attributes_append_member(out, "\"replayOf\":", attributes->replay_of);
     out->n--; /* the last comma */
     BUF_PUT_LITERAL(out, "}\n");
 }
@@ -38,12 +39,14 @@ struct slice attributes_split(struct slice stored, struct attributes *out)
     if (stored.n - payload_n < start_n || memcmp(trailer, TRAILER_START, start_n) != 0)
         return stored;
     struct slice text = {trailer + start_n, stored.n - payload_n - start_n};
-    struct json_value object, trace_id, producer, headers;
-    const struct json_field fields[] = {
-        {"traceId", &trace_id}, {"producerSub", &producer}, {"headers", &headers}};
+    struct json_value object, trace_id, producer, headers, replay_of;
+    const struct json_field fields[] = {{"traceId", &trace_id},
+                                        {"producerSub", &producer},
+                                        {"headers", &headers},
+                                        {"replayOf", &replay_of}};
     if (!json_validate(text, &object, NULL) ||
         !json_pick(object, fields, sizeof fields / sizeof *fields, NULL))
         return stored;
-    *out = (struct attributes){trace_id.raw, producer.raw, headers.raw};
+    *out = (struct attributes){trace_id.raw, producer.raw, headers.raw, replay_of.raw};
     return (struct slice){stored.p, payload_n};
 }

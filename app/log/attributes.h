@@ -1,6 +1,7 @@
-/* A message's trace id, producer and headers. They are stored as a trailer of its payload:
+/* A message's trace id, producer, headers and original. They are stored as a trailer of its
+ * payload:
  *
- *   payload LF ,"_queen":{"traceId":"...","producerSub":"...","headers":{...}} LF
+ *   payload LF ,"_queen":{"traceId":"...","producerSub":"...","headers":{...},"replayOf":{...}} LF
  *
  * Segments, spool records, timers and dead letters treat the payload as bytes, so all of them carry
  * the trailer without knowing it. A message without attributes has none, and no JSON text ends like
@@ -14,11 +15,13 @@
 /* Each is JSON text without a line break, or empty if the message does not have it. */
 struct attributes {
     struct slice trace_id, producer, headers;
+    struct slice replay_of; /* the ids of the message that this one is a replayed copy of */
 };
 
 static inline bool attributes_any(const struct attributes *attributes)
 {
-    return attributes->trace_id.n + attributes->producer.n + attributes->headers.n > 0;
+    return attributes->trace_id.n + attributes->producer.n + attributes->headers.n > 0 ||
+           attributes->replay_of.n > 0;
 }
 
 /* Appends the trailer, or nothing if there are no attributes. */

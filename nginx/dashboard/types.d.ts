@@ -31,7 +31,7 @@ declare namespace Api {
     interface Message {
         id: string; transactionId: string | null; partitionId: string; queue: string; partition: string; status: string;
         createdAt: string; traceId: string | null; producerSub: string | null; errorMessage?: string | null;
-        payloadAvailable: boolean; data: unknown; headers?: object;
+        payloadAvailable: boolean; data: unknown; headers?: object; replayOf?: { id: string; transactionId: string };
         consumerGroups?: { name: string; consumed: boolean; leaseExpiresAt: string | null }[];
     }
     interface TraceName { trace_name: string; trace_count: number; message_count: number; last_seen: string }

@@ -47,6 +47,7 @@ static void why_write_head(struct worker *w, const PGresult *r, int row, struct 
         payload_write_data(w, &payload, body);
         payload_write_optional(body, "traceId", payload.attributes.trace_id);
         payload_write_optional(body, "headers", payload.attributes.headers);
+        payload_write_optional(body, "replayOf", payload.attributes.replay_of);
     }
     buf_putc(body, '}');
 }

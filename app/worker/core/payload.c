@@ -125,13 +125,20 @@ struct slice payload_seal(struct worker *w, struct arena *arena, struct slice qu
 }
 
 struct slice payload_reseal(struct worker *w, struct arena *arena, struct slice queue,
-                            struct slice stored)
+                            struct slice stored, struct slice replay_of)
 {
-    if (stored.n == 0 || cipher_is_envelope(stored))
-        return stored;
     struct attributes attributes;
-    struct slice json = attributes_split(stored, &attributes);
-    return payload_seal(w, arena, queue, json, &attributes);
+    struct slice content = attributes_split(stored, &attributes);
+    if (attributes.replay_of.n == 0)
+        attributes.replay_of = replay_of;
+    if (content.n == 0)
+        content = SLICE_LITERAL("null");
+    if (!cipher_is_envelope(content))
+        return payload_seal(w, arena, queue, content, &attributes);
+    struct buf sealed = {0};
+    buf_put_slice(&sealed, content);
+    attributes_append(&sealed, &attributes);
+    return payload_keep(arena, &sealed);
 }
 
 void payload_open(const struct frame *frame, struct payload *out)

@@ -22,9 +22,10 @@ MUST_CHECK bool payload_read_id(struct arena *arena, const char *field, struct j
 struct slice payload_seal(struct worker *w, struct arena *arena, struct slice queue,
                           struct slice json, const struct attributes *attributes);
 
-/* The same for stored bytes that move to a queue. What is encrypted stays so and needs no key. */
+/* The same for stored bytes that are replayed to a queue. What is encrypted stays so and needs no
+ * key. `replay_of` is added to the attributes, unless they already name an original. */
 struct slice payload_reseal(struct worker *w, struct arena *arena, struct slice queue,
-                            struct slice stored);
+                            struct slice stored, struct slice replay_of);
 
 /* A stored payload, taken apart. It points into the frame and into itself, so do not copy it. */
 struct payload {

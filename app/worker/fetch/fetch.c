@@ -98,6 +98,7 @@ static bool answer_record(struct fetch_answer *a, const struct frame *frame, int
     BUF_PUT_LITERAL(body, ",\"ts\":");
     json_write_time(body, pg_get_time_us(a->result, a->row, ROW_CREATED_AT));
     payload_write_optional(body, "headers", payload.attributes.headers);
+    payload_write_optional(body, "replayOf", payload.attributes.replay_of);
     payload_write_optional(body, "traceId", payload.attributes.trace_id);
     payload_write_optional(body, "producerSub", payload.attributes.producer);
     buf_putc(body, '}');

@@ -81,6 +81,7 @@ static void dlq_write_payload(struct worker *w, struct buf *body, const struct f
     payload_write_member(body, "producerSub", payload.attributes.producer);
     payload_write_optional(body, "traceId", payload.attributes.trace_id);
     payload_write_optional(body, "headers", payload.attributes.headers);
+    payload_write_optional(body, "replayOf", payload.attributes.replay_of);
     if (payload.encrypted)
         BUF_PUT_LITERAL(body, ",\"isEncrypted\":true");
 }

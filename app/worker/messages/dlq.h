@@ -26,9 +26,13 @@ enum {
 #define DLQ_FILTER_TYPES PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT
 void dlq_bind_filters(const struct admin_call *call, struct pg_params *params);
 
-/* The message that a dead letter becomes in `queue`. It may point into `payload`. */
-struct frame dlq_replay_frame(const struct admin_call *call, const struct uuid *id,
-                              struct slice queue, struct slice payload);
+/* The first columns of a statement that reads dead letters for a replay. */
+#define DLQ_LETTER_SQL "id, message_id, transaction_id, payload"
+enum { LETTER_ID, LETTER_MESSAGE_ID, LETTER_TRANSACTION_ID, LETTER_PAYLOAD, LETTER_COLUMNS };
+
+/* The message that the dead letter in `row` becomes in `queue`. It lives as long as the request. */
+struct frame dlq_replay_frame(const struct admin_call *call, struct slice queue, const PGresult *r,
+                              int row);
 
 /* True during push maintenance; the request is then answered. */
 MUST_CHECK bool dlq_replay_paused(struct worker *w, struct request *r);

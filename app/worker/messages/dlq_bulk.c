@@ -13,30 +13,23 @@ enum { BULK_DEFAULT_LIMIT = 500, BULK_MAX_LIMIT = 1000 };
 
 static const struct pg_statement plan_statement = {
     .name = "dlq_replay_plan",
-    .sql = "select replayable, unreadable, upto, groups, id, partition_id, payload"
-           " from queen.dlq_replay_plan_v1(" DLQ_FILTER_SQL ", $7)",
+    .sql = "select " DLQ_LETTER_SQL ", partition_id, replayable, unreadable, upto, groups"
+           " from queen.dlq_replay_plan_v2(" DLQ_FILTER_SQL ", $7)",
     .param_count = 7,
     .types = {DLQ_FILTER_TYPES, PG_INT4}};
 
-enum {
-    PLAN_REPLAYABLE,
-    PLAN_UNREADABLE,
-    PLAN_UPTO,
-    PLAN_GROUPS,
-    PLAN_ID,
-    PLAN_PARTITION,
-    PLAN_PAYLOAD
-};
+enum { PLAN_PARTITION = LETTER_COLUMNS, PLAN_REPLAYABLE, PLAN_UNREADABLE, PLAN_UPTO, PLAN_GROUPS };
 
 static const struct pg_statement step_statement = {
     .name = "dlq_replay_step",
-    .sql = "select queen.dlq_replay_step_v1($1, $2, $3, $4, $5)",
-    .param_count = 5,
-    .types = {PG_UUID_ARRAY, PG_UUID_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY}};
+    .sql = "select queen.dlq_replay_step_v2($1, $2, $3, $4, $5, $6)",
+    .param_count = 6,
+    .types = {PG_UUID_ARRAY, PG_UUID_ARRAY, PG_UUID_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY,
+              PG_BYTEA_ARRAY}};
 
 struct bulk_segment {
     struct uuid partition_id;
-    size_t first, count; /* its dead letters in the step */
+    size_t first, count; /* its copies in the step */
     struct slice blob;
 };
 
@@ -47,10 +40,11 @@ struct bulk {
     /* The current plan, in the request's arena. */
     int64_t replayable, unreadable, upto_us;
     struct slice groups; /* a JSON array */
-    struct uuid *ids;
+    struct uuid *ids;    /* of the dead letters; the first copy_count of them are pushed */
+    struct uuid *message_ids;
     struct txn_hash *hashes;
     struct bulk_segment *segments;
-    size_t letter_count, segment_count;
+    size_t letter_count, copy_count, segment_count;
 };
 
 static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *body);
@@ -63,10 +57,11 @@ static int bulk_answer(const struct bulk *bulk, struct buf *body)
                bulk->letter_count, (long long)bulk->replayable - (long long)bulk->letter_count,
                (long long)bulk->unreadable);
     json_write_time(body, bulk->upto_us);
-    BUF_PUT_LITERAL(body, ",\"groups\":");
+    buf_printf(body, ",\"copies\":%zu,\"groups\":", bulk->copy_count);
     buf_put_slice(body, bulk->groups);
     BUF_PUT_LITERAL(body, ",\"note\":\"Every consumer group of the queue receives a replayed "
-                          "message again, including groups that already completed it.\"}");
+                          "message again, including groups that already completed it. "
+                          "One copy replaces the dead letters of all these groups.\"}");
     return 200;
 }
 
@@ -84,6 +79,10 @@ static void step_build(struct pg_job *job, struct pg_params *params)
     pg_array_begin(params, PG_UUID);
     for (size_t i = 0; i < bulk->letter_count; i++)
         pg_array_uuid(params, &bulk->ids[i]);
+    pg_array_end(params);
+    pg_array_begin(params, PG_UUID);
+    for (size_t i = 0; i < bulk->copy_count; i++)
+        pg_array_uuid(params, &bulk->message_ids[i]);
     pg_array_end(params);
     pg_array_begin(params, PG_UUID);
     for (const struct bulk_segment *s = bulk->segments; s < end; s++)
@@ -112,7 +111,7 @@ static int step_render(struct admin_call *admin, const PGresult *r, struct buf *
         admin_call_next(admin, &plan_statement, plan_build, plan_render);
         return 0;
     }
-    WORKER_COUNT(admin->w, push_messages, bulk->letter_count);
+    WORKER_COUNT(admin->w, push_messages, bulk->copy_count);
     wake_send(admin->w, table_hash(admin->text[DLQ_FILTER_QUEUE], (struct slice){0}), 0, 0);
     return bulk_answer(bulk, body);
 }
@@ -123,14 +122,13 @@ static struct bulk_segment bulk_pack_segment(struct bulk *bulk, const PGresult *
     struct admin_call *admin = &bulk->admin;
     struct bulk_segment segment = {.partition_id = pg_get_uuid(r, (int)first + 1, PLAN_PARTITION),
                                    .first = first};
-    for (size_t i = first; i < bulk->letter_count; i++, segment.count++) {
+    for (size_t i = first; i < bulk->copy_count; i++, segment.count++) {
         int row = (int)i + 1;
         struct uuid partition_id = pg_get_uuid(r, row, PLAN_PARTITION);
         if (!uuid_equal(&partition_id, &segment.partition_id))
             break;
-        bulk->ids[i] = pg_get_uuid(r, row, PLAN_ID);
-        struct frame frame = dlq_replay_frame(admin, &bulk->ids[i], admin->text[DLQ_FILTER_QUEUE],
-                                              pg_get_bytes(r, row, PLAN_PAYLOAD));
+        struct frame frame = dlq_replay_frame(admin, admin->text[DLQ_FILTER_QUEUE], r, row);
+        bulk->message_ids[i] = frame.message_id;
         bulk->hashes[i] = txn_hash_of(frame.transaction_id);
         segment_append(admin->w->packer, &frame);
     }
@@ -142,10 +140,15 @@ static void bulk_pack(struct bulk *bulk, const PGresult *r)
 {
     struct arena *arena = request_arena(bulk->admin.r);
     bulk->ids = arena_zarray(arena, bulk->letter_count, sizeof *bulk->ids);
+    bulk->message_ids = arena_zarray(arena, bulk->letter_count, sizeof *bulk->message_ids);
     bulk->hashes = arena_zarray(arena, bulk->letter_count, sizeof *bulk->hashes);
     bulk->segments = arena_zarray(arena, bulk->letter_count, sizeof *bulk->segments);
-    bulk->segment_count = 0;
-    for (size_t next = 0; next < bulk->letter_count;) {
+    for (size_t i = 0; i < bulk->letter_count; i++) {
+        bulk->ids[i] = pg_get_uuid(r, (int)i + 1, LETTER_ID);
+        if (!pg_is_null(r, (int)i + 1, LETTER_PAYLOAD))
+            bulk->copy_count++;
+    }
+    for (size_t next = 0; next < bulk->copy_count;) {
         struct bulk_segment segment = bulk_pack_segment(bulk, r, next);
         bulk->segments[bulk->segment_count++] = segment;
         next += segment.count;
@@ -164,6 +167,7 @@ static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *
     bulk->upto_us = pg_get_time_us(r, 0, PLAN_UPTO);
     bulk->groups = arena_copy(request_arena(admin->r), pg_get_bytes(r, 0, PLAN_GROUPS));
     bulk->letter_count = (size_t)PQntuples(r) - 1;
+    bulk->copy_count = bulk->segment_count = 0;
     if (bulk->letter_count == 0)
         return bulk_answer(bulk, body);
     bulk_pack(bulk, r);

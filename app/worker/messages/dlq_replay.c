@@ -1,5 +1,5 @@
 /* Replay of a dead letter: reads the row, makes its message a segment of one frame under the
- * transaction id dlq:<row id>, and moves it in one transaction (dlq_move_v1). The fixed id makes
+ * transaction id dlq:<row id>, and moves it in one transaction (dlq_move_v2). The fixed id makes
  * a replay that is sent again a duplicate at worst. */
 #include "worker/messages/dlq.h"
 
@@ -16,23 +16,23 @@
 #define REPLAY_ID_PREFIX "dlq:"
 enum { REPLAY_ID_SIZE = sizeof REPLAY_ID_PREFIX - 1 + UUID_TEXT_SIZE };
 
-static const struct pg_statement read_statement = {
-    .name = "dlq_read",
-    .sql = "select id, queue, partition, consumer_group, transaction_id, payload"
-           " from queen.dlq_read_v1($1, $2, $3)",
-    .param_count = 3,
-    .types = {PG_UUID, PG_UUID, PG_BYTEA}};
+static const struct pg_statement read_statement = {.name = "dlq_read",
+                                                   .sql = "select " DLQ_LETTER_SQL
+                                                          ", queue, partition, consumer_group"
+                                                          " from queen.dlq_read_v2($1, $2, $3)",
+                                                   .param_count = 3,
+                                                   .types = {PG_UUID, PG_UUID, PG_BYTEA}};
 
 static const struct pg_statement move_statement = {
     .name = "dlq_move",
-    .sql = "select result, off from queen.dlq_move_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11,"
-           " $12, $13, $14, $15, $16)",
-    .param_count = 16,
+    .sql = "select result, off, letter_id, message_id from queen.dlq_move_v2($1, $2, $3, $4, $5,"
+           " $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17)",
+    .param_count = 17,
     .types = {PG_UUID, PG_TEXT, PG_TEXT, PG_BYTEA, PG_BYTEA, PG_UUID, PG_BOOL, PG_INT8_ARRAY,
-              PG_INT8_ARRAY, PG_UUID_ARRAY, DEDUP_TIMES_TYPES, DEDUP_SUSPECTS_TYPES}};
+              PG_INT8_ARRAY, PG_UUID_ARRAY, DEDUP_TIMES_TYPES, DEDUP_SUSPECTS_TYPES, PG_UUID}};
 
-enum { READ_ID, READ_QUEUE, READ_PARTITION, READ_GROUP, READ_TRANSACTION_ID, READ_PAYLOAD };
-enum { MOVE_RESULT, MOVE_OFFSET };
+enum { READ_QUEUE = LETTER_COLUMNS, READ_PARTITION, READ_GROUP };
+enum { MOVE_RESULT, MOVE_OFFSET, MOVE_LETTER_ID, MOVE_MESSAGE_ID };
 
 struct replay {
     struct admin_call admin;
@@ -138,17 +138,30 @@ static void move_build(struct pg_job *job, struct pg_params *params)
     dedup_put_ids(&vouch, 1, params);
     dedup_put_times(&vouch, 1, params);
     dedup_put_suspects(&w->suspects, params);
+    pg_param_uuid(params, &replay->message_id);
+}
+
+static struct slice replay_transaction_id(struct arena *arena, struct uuid letter_id)
+{
+    char text[REPLAY_ID_SIZE] = REPLAY_ID_PREFIX;
+    uuid_format(&letter_id, text + sizeof REPLAY_ID_PREFIX - 1);
+    return arena_copy(arena, (struct slice){text, sizeof text});
 }
 
 static int move_render(struct admin_call *admin, const PGresult *r, struct buf *body)
 {
-    const struct replay *replay = TABLE_OWNER(admin, struct replay, admin);
+    struct replay *replay = TABLE_OWNER(admin, struct replay, admin);
     static const struct uuid nobody;
     struct slice result = pg_get_bytes(r, 0, MOVE_RESULT);
     bool moved = slice_is(result, "moved");
     if (slice_is(result, "gone"))
         return replay_not_found(replay, body);
-    if (moved) {
+    bool shares_copy = !pg_is_null(r, 0, MOVE_LETTER_ID);
+    if (shares_copy) {
+        replay->new_id =
+            replay_transaction_id(request_arena(admin->r), pg_get_uuid(r, 0, MOVE_LETTER_ID));
+        replay->message_id = pg_get_uuid(r, 0, MOVE_MESSAGE_ID);
+    } else if (moved) {
         WORKER_COUNT(admin->w, push_messages, 1);
         wake_send(admin->w, table_hash(replay->queue, (struct slice){0}),
                   table_hash(replay->partition, (struct slice){0}), 0);
@@ -169,29 +182,48 @@ static int move_render(struct admin_call *admin, const PGresult *r, struct buf *
     replay_write_text(body, "transaction_id", replay->new_id);
     replay_write_text(body, "queueName", scope_plain_name(replay->queue));
     buf_printf(body, ",\"status\":\"%s\",\"offset\":%lld},\"dlqRowRemoved\":%s}",
-               moved ? "queued" : "duplicate", (long long)pg_get_int8(r, 0, MOVE_OFFSET),
-               moved ? "true" : "false");
+               moved && !shares_copy ? "queued" : "duplicate",
+               (long long)pg_get_int8(r, 0, MOVE_OFFSET), moved ? "true" : "false");
     return 200;
 }
 
-struct frame dlq_replay_frame(const struct admin_call *call, const struct uuid *id,
-                              struct slice queue, struct slice payload)
+static void replay_write_original(struct buf *out, const PGresult *r, int row)
+{
+    BUF_PUT_LITERAL(out, "{\"id\":");
+    if (pg_is_null(r, row, LETTER_MESSAGE_ID)) {
+        BUF_PUT_LITERAL(out, "\"\"");
+    } else {
+        struct uuid id = pg_get_uuid(r, row, LETTER_MESSAGE_ID);
+        json_write_uuid(out, &id);
+    }
+    replay_write_text(out, "transactionId",
+                      pg_is_null(r, row, LETTER_TRANSACTION_ID)
+                          ? SLICE_LITERAL("")
+                          : pg_get_bytes(r, row, LETTER_TRANSACTION_ID));
+    buf_putc(out, '}');
+}
+
+struct frame dlq_replay_frame(const struct admin_call *call, struct slice queue, const PGresult *r,
+                              int row)
 {
     struct arena *arena = request_arena(call->r);
-    char new_id[REPLAY_ID_SIZE] = REPLAY_ID_PREFIX;
-    uuid_format(id, new_id + sizeof REPLAY_ID_PREFIX - 1);
-    return (struct frame){.message_id = uuid_v7(),
-                          .transaction_id =
-                              arena_copy(arena, (struct slice){new_id, sizeof new_id}),
-                          .payload = payload_reseal(call->w, arena, queue, payload)};
+    struct buf original = {0};
+    replay_write_original(&original, r, row);
+    struct frame frame = {
+        .message_id = uuid_v7(),
+        .transaction_id = replay_transaction_id(arena, pg_get_uuid(r, row, LETTER_ID)),
+        .payload = payload_reseal(call->w, arena, queue, pg_get_bytes(r, row, LETTER_PAYLOAD),
+                                  buf_slice(&original))};
+    buf_free(&original);
+    return frame;
 }
 
 /* The row as a segment of one frame, in the arena. */
-static void replay_pack(struct replay *replay, struct slice payload)
+static void replay_pack(struct replay *replay, const PGresult *r)
 {
     struct worker *w = replay->admin.w;
     struct arena *arena = request_arena(replay->admin.r);
-    struct frame frame = dlq_replay_frame(&replay->admin, &replay->id, replay->queue, payload);
+    struct frame frame = dlq_replay_frame(&replay->admin, replay->queue, r, 0);
     replay->new_id = frame.transaction_id;
     replay->message_id = frame.message_id;
     replay->request_id = uuid_v7();
@@ -205,22 +237,22 @@ static int read_render(struct admin_call *admin, const PGresult *r, struct buf *
     struct arena *arena = request_arena(admin->r);
     if (PQntuples(r) == 0)
         return replay_not_found(replay, body);
-    if (pg_is_null(r, 0, READ_PAYLOAD)) {
+    if (pg_is_null(r, 0, LETTER_PAYLOAD)) {
         BUF_PUT_LITERAL(body, "{\"success\":false,\"error\":\"the dead letter has no payload\","
                               "\"dlqRowRemoved\":false,\"message\":\"The message could not be read "
                               "any more when it was dead-lettered\"}");
         return 409;
     }
-    replay->id = pg_get_uuid(r, 0, READ_ID);
+    replay->id = pg_get_uuid(r, 0, LETTER_ID);
     if (replay->queue.n == 0)
         replay->queue = arena_copy(arena, pg_get_bytes(r, 0, READ_QUEUE));
     if (replay->partition.n == 0)
         replay->partition = arena_copy(arena, pg_get_bytes(r, 0, READ_PARTITION));
     replay->group = arena_copy(arena, pg_get_bytes(r, 0, READ_GROUP));
-    replay->has_original_id = !pg_is_null(r, 0, READ_TRANSACTION_ID);
+    replay->has_original_id = !pg_is_null(r, 0, LETTER_TRANSACTION_ID);
     if (replay->has_original_id)
-        replay->original_id = arena_copy(arena, pg_get_bytes(r, 0, READ_TRANSACTION_ID));
-    replay_pack(replay, pg_get_bytes(r, 0, READ_PAYLOAD));
+        replay->original_id = arena_copy(arena, pg_get_bytes(r, 0, LETTER_TRANSACTION_ID));
+    replay_pack(replay, r);
     replay->moving = true;
     admin_call_next(admin, &move_statement, move_build, move_render);
     return 0;

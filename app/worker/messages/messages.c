@@ -99,6 +99,7 @@ static void message_write_identity(struct buf *body, const struct frame *f)
 static void message_write_payload(struct worker *w, struct buf *body, const struct payload *payload)
 {
     payload_write_optional(body, "headers", payload->attributes.headers);
+    payload_write_optional(body, "replayOf", payload->attributes.replay_of);
     payload_write_data(w, payload, body);
     BUF_PUT_LITERAL(body, ",\"payload\":");
     payload_write_json(w, payload, body, NULL);

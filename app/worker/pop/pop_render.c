@@ -67,6 +67,7 @@ static void pop_render_message(struct pop_rendering *p, const struct frame *f, i
         p->undecryptable = true;
     payload_write_member(out, "producerSub", payload.attributes.producer);
     payload_write_optional(out, "headers", payload.attributes.headers);
+    payload_write_optional(out, "replayOf", payload.attributes.replay_of);
     BUF_PUT_LITERAL(out, ",\"createdAt\":\"");
     buf_put(out, created, CLOCK_ISO_SIZE - 1);
     BUF_PUT_LITERAL(out, "\",\"offset\":");

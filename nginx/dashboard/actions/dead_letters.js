@@ -6,7 +6,8 @@ import { facts, notice } from '../ui/parts.js';
 
 /** @typedef {{queue: string, reason?: string, consumerGroup?: string, partition?: string}} Filter */
 
-const REPLAY_WARNING = 'Every group of the queue receives a replayed message, including groups that have already processed it.';
+const REPLAY_WARNING = 'Every group of the queue receives a replayed message, including groups that have already processed it. '
+    + 'One copy replaces the dead letters of all these groups.';
 
 /** @param {Filter} filter */
 const describe = (filter) => ({ Queue: filter.queue, Reason: filter.reason, Group: filter.consumerGroup, Partition: filter.partition });

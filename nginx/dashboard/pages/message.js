@@ -20,6 +20,7 @@ function details(message) {
                 'Partition': link(partition, 'queue', { queue, partition }),
                 'Pushed': time(message.createdAt),
                 'Message id': message.id,
+                'Replay of': message.replayOf?.transactionId,
                 'Trace id': message.traceId,
                 'Producer': message.producerSub,
             })),

@@ -1,0 +1,44 @@
+-- dlq_copies_add_v1: records new copies, and removes the other dead letters that they replay.
+--
+-- Parameters: p_copies  the caller holds their partitions, and has deleted the dead letters that were asked for
+-- Algorithm:  a dead letter of the same original becomes a receipt if its group will receive the copy.
+--             The call then examines a partition's oldest records, more of them than it adds, and deletes
+--             those whose copy is gone from both the log and the dead letters.
+-- Tables:     dlq_copies, dlq_receipts (insert, delete), log_dlq (delete), log_partitions (read)
+-- Locks, in order: log_dlq rows, skipping those that another transaction is removing; old copies and their receipts
+create or replace function queen.dlq_copies_add_v1(p_copies queen.dlq_copies[])
+returns void
+language plpgsql
+set enable_seqscan = off
+set enable_hashjoin = off
+set enable_mergejoin = off
+set jit = off
+as $$
+begin
+    insert into queen.dlq_copies select * from unnest(p_copies) on conflict do nothing;
+
+    with served as materialized (
+        select d.id, c."offset"
+        from unnest(p_copies) as c
+        cross join unnest(queen.dlq_of_origin_v1(c.partition_id, c.origin)) as letter (id)
+        join queen.log_dlq d on d.id = letter.id
+        where queen.dlq_group_awaits_v1(c.partition_id, d.consumer_group, c."offset")
+        for update of d skip locked
+    ), removed as (
+        delete from queen.log_dlq d using served s where d.id = s.id
+        returning d.id, d.partition_id, s."offset", d.consumer_group, d.transaction_id
+    )
+    insert into queen.dlq_receipts select * from removed on conflict do nothing;
+
+    delete from queen.dlq_copies gone
+    where gone.ctid = any (array(
+        select c.ctid
+        from (select n.partition_id, count(*) as added from unnest(p_copies) as n group by n.partition_id) as t
+        join queen.log_partitions p on p.id = t.partition_id
+        cross join lateral (select o.ctid, o."offset" from queen.dlq_copies o
+                            where o.partition_id = p.id and o."offset" < p.log_start
+                            order by o."offset" limit 2 * t.added + 20) as c
+        where c."offset" is distinct from (select min(d."offset") from queen.log_dlq d
+                                           where d.partition_id = p.id and d."offset" >= c."offset")));
+end
+$$;

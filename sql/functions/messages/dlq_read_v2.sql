@@ -1,0 +1,30 @@
+-- dlq_read_v2: the dead letter that dlq_read_v1 finds, with its message id, or else its receipt.
+--
+-- Returns:    one row, or none. A receipt has an empty payload, which dlq_move_v2 never stores.
+-- Tables:     log_dlq, dlq_receipts, log_partitions, queues (read)
+-- Locks:      none
+create or replace function queen.dlq_read_v2(p_id uuid, p_partition_id uuid, p_txn bytea)
+returns table (id uuid, message_id uuid, transaction_id bytea, payload bytea,
+               queue text, partition text, consumer_group text)
+language plpgsql
+as $$
+#variable_conflict use_column
+begin
+    return query
+    select l.id, (select d.message_id from queen.log_dlq d where d.id = l.id), l.transaction_id, l.payload,
+           l.queue, l.partition, l.consumer_group
+    from queen.dlq_read_v1(p_id, p_partition_id, p_txn) as l;
+    if found then
+        return;
+    end if;
+    return query
+    select r.id, null::uuid, r.transaction_id, ''::bytea, q.name, p.name, r.consumer_group
+    from queen.dlq_receipts r
+    join queen.log_partitions p on p.id = r.partition_id
+    join queen.queues q on q.id = p.queue_id
+    where (r.id = p_id
+           or r.partition_id = p_partition_id and md5(r.transaction_id) = md5(p_txn) and r.transaction_id = p_txn)
+      and queen.scope_has_v1(q.name)
+    order by r.id desc limit 1;
+end
+$$;

@@ -1,0 +1,69 @@
+-- dlq_replay_plan_v2: the next step of a bulk replay, and how much there is to replay in all.
+--
+-- Parameters: p_queue .. p_reason  as for dlq_matching_v1, except that p_to is never later than now
+--             p_limit              dead letters to take; 0 for a dry run. Other matches of their originals are added.
+-- Returns:    no row if the queue does not exist. Otherwise first a row with the columns up to `groups`:
+--                 replayable, unreadable  matching dead letters with and without a payload
+--                 upto                    the p_to that was applied
+--                 groups                  the queue's consumer groups, as a JSON array
+--             then a row with the other columns for each dead letter of the step. Those to push come first,
+--             one for each original, by partition id and offset; the others have no payload.
+--             A step ends once it holds 4 MiB.
+-- Tables:     log_dlq, log_partitions, queues, consumer_groups_metadata (read); those of dlq_pending_copy_v1
+-- Locks:      none
+create or replace function queen.dlq_replay_plan_v2(p_queue text, p_group text, p_partition text, p_from timestamptz,
+                                                    p_to timestamptz, p_reason text, p_limit int)
+returns table (replayable bigint, unreadable bigint, upto timestamptz, groups text,
+               partition_id uuid, id uuid, message_id uuid, transaction_id bytea, payload bytea)
+language plpgsql
+set plan_cache_mode = force_custom_plan
+set jit = off
+as $$
+#variable_conflict use_column
+declare
+    c_step_bytes constant bigint := 4 << 20;
+    v_upto constant timestamptz := least(p_to, clock_timestamp());
+    v_queue constant uuid := (select q.id from queen.queues q where q.name = p_queue);
+begin
+    if v_queue is null then
+        return;
+    end if;
+    return query
+    with matching as not materialized (
+        select * from queen.dlq_matching_v1(p_queue, p_group, p_partition, p_from, v_upto, p_reason)
+    ), originals as (
+        select distinct on (d.partition_id, origin) d.*, queen.dlq_origin_v1(d.partition_id, d."offset") as origin
+        from (select m.id, m.partition_id, m."offset", length(m.payload) as bytes
+              from matching m where m.payload is not null
+              order by m.partition_id, m."offset", m.failed_at, m.id limit p_limit) as d
+        order by d.partition_id, origin, d."offset", d.id
+    ), placed as (
+        select o.*, row_number() over w as place, sum(o.bytes) over w - o.bytes as bytes_before
+        from originals o
+        window w as (order by o.partition_id, o."offset")
+    ), step as (
+        select d.*, o.place,
+               d.id = o.id and bool_or(queen.dlq_pending_copy_v1(d.partition_id, d.consumer_group, d."offset") is null)
+                               over (partition by o.place) as pushed
+        from placed o
+        cross join unnest(queen.dlq_of_origin_v1(o.partition_id, o.origin)) as letter (id)
+        cross join lateral (select * from matching m where m.id = letter.id limit 1) as d
+        where o.bytes_before < c_step_bytes
+    )
+    select t.replayable, t.unreadable, v_upto, t.groups, t.partition_id, t.id, t.message_id, t.transaction_id, t.payload
+    from (select 0 as place, count(m.payload) as replayable, count(*) - count(m.payload) as unreadable,
+                 (select coalesce(json_agg(g.consumer_group order by g.consumer_group), '[]')::text
+                  from queen.consumer_groups_metadata g where g.queue_id = v_queue) as groups,
+                 null::uuid as partition_id, null::uuid as id, null::uuid as message_id,
+                 null::bytea as transaction_id, null::bytea as payload
+          from matching m
+          union all
+          select case when s.pushed then s.place end, null, null, null, s.partition_id, s.id, s.message_id,
+                 case when s.pushed then s.transaction_id end, case when s.pushed then s.payload end
+          from step s) as t
+    order by t.place nulls last;
+    if p_limit > 0 then -- an empty step tells a repeated replay that the first one succeeded
+        perform queen.await_standby_v1();
+    end if;
+end
+$$;
