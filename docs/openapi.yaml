@@ -3803,7 +3803,7 @@ components:
         ttlSeconds: {type: integer, description: Required for acquire and renew.}
         limit: {type: integer, default: 1, description: 'Permits, up to 1,024.'}
         token: {type: integer, description: Required for renew and release.}
-        slot: {type: integer, default: 0}
+        slot: {type: integer, description: 'If absent, the token identifies the permit.'}
     LockResult:
       type: object
       required: [index, op, name]

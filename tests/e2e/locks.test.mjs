@@ -72,6 +72,37 @@ describe('locks', () => {
         assert.ok(a.token < b.token && b.token < d.token && d.token < e.token);
     });
 
+    it('answers a repeated renewal like the first, until the permit changes again', async () => {
+        for (const owner of ['a', undefined]) {
+            const name = unique();
+            const renew = ({ token }, more) => lock('renew', name, { token, owner, ttlSeconds: 600, ...more });
+            const first = await acquire(name, { owner });
+            const [second, ...repeats] = await times(6, () => renew(first));
+            for (const repeat of [...repeats, await renew(first, { ttlSeconds: 9000 })]) assert.deepEqual(repeat, { ...second, renewed: true });
+            const [holder] = (await lock('get', name)).holders;
+            assert.ok(Date.parse(holder.expiresAt) - Date.parse(holder.since) >= 9000_000);
+            assert.equal((await renew(first, { owner: 'b' })).reason, 'lost');
+            assert.equal((await renew(second)).renewed, true);
+            assert.equal((await renew(first)).reason, 'lost');
+            await c.instance.psql(`update queen.kv set expires_at = now() where key = '${name}#0'`);
+            assert.equal((await renew(second)).reason, 'lost');
+            await acquire(name, { owner });
+            assert.equal((await renew(second)).reason, 'lost');
+        }
+    });
+
+    it('finds the permit of a semaphore by its token when slot is absent', async () => {
+        const name = unique();
+        await acquire(name, { limit: 2, owner: 'a' });
+        const renewal = { token: (await acquire(name, { limit: 2, owner: 'b' })).token, ttlSeconds: 600 };
+        const { slot, token } = await lock('renew', name, renewal);
+        assert.equal(slot, 1);
+        assert.equal((await lock('renew', name, renewal)).token, token);
+        assert.equal((await lock('release', name, { token, slot: 0 })).reason, 'lost');
+        assert.deepEqual(await lock('release', name, { token }), { index: 0, op: 'release', name, released: true, slot: 1 });
+        assert.deepEqual((await lock('get', name)).holders.map((holder) => holder.owner), ['a']);
+    });
+
     it('guards a transaction', async () => {
         const queue = unique();
         const { guard, token } = await acquire(queue);

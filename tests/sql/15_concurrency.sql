@@ -233,6 +233,22 @@ create temp table got as select n, t.* from sessions, dblink(n, 'select * from g
 select is((select count(*) || ' ' || count(distinct (partition_id, o)) from got, generate_series(first, last) o), '1800 1800', 'each message once');
 select is((select string_agg(distinct c.committed::text, ' ') from queen.log_consumers c where c.consumer_group = 'drain'), '599', 'all consumed');
 
+-- An owner gets one permit of a semaphore, whatever happens while its other request is uncommitted.
+create function pg_temp.permit(p_op text, p_name text, p_owner text, p_token bigint default null) returns text language sql as $$
+    select format('select queen.locks_call_v1(%L)', jsonb_build_array(jsonb_build_object(
+        'op', p_op, 'name', p_name, 'owner', p_owner, 'limit', 2, 'ttlSeconds', 600, 'slot', 1, 'token', p_token))) $$;
+select pg_temp.on('c', pg_temp.permit('acquire', 'freed', 'other')), pg_temp.do('a', 'begin'),
+       pg_temp.on('a', pg_temp.permit('acquire', 'freed', 'me')) \g /dev/null
+delete from queen.kv where key = 'freed#0';
+select pg_temp.send('b', pg_temp.permit('acquire', 'freed', 'me')), pg_temp.blocked('b'), pg_temp.do('a', 'commit') \g /dev/null
+select matches(pg_temp.fetch('b'), '"slot":1.*"already":true', 'a lower slot is freed between two acquires');
+
+update queen.kv set key = 'ending#1', expires_at = clock_timestamp() + interval '0.5 s' where key = 'freed#1' returning version \gset
+select pg_temp.do('a', 'begin'), pg_temp.on('a', pg_temp.permit('renew', 'ending', 'me', :version)), pg_sleep(0.5),
+       pg_temp.send('b', pg_temp.permit('acquire', 'ending', 'me')), pg_temp.blocked('b'), pg_temp.do('a', 'commit'),
+       pg_temp.fetch('b') \g /dev/null
+select is((select count(*) from queen.lock_permits_v1('queen-locks', 'ending', now())), 1::bigint, 'the permit expires during its renewal');
+
 select dblink_disconnect(n) from sessions \g /dev/null
 select queen.queue_delete_v1(name) from queen.queues \g /dev/null
 select * from finish();

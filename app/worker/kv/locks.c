@@ -120,7 +120,7 @@ static bool lock_read(struct locks_reader *in, struct json_value element)
     if (lock_uses(holds, token, "token") &&
         !lock_copy_number(in, token, "token", "locks_bad_token", 1, INT64_MAX))
         return false;
-    if (lock_uses(holds, slot, "slot") &&
+    if (lock_uses(holds, slot, "slot") && json_present(slot) &&
         !lock_copy_number(in, slot, "slot", "locks_bad_slot", 0, LOCK_MAX_LIMIT - 1))
         return false;
     if (lock_uses(acquire || holds, owner, "owner") && json_present(owner) &&

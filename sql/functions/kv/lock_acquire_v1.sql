@@ -1,6 +1,7 @@
 -- lock_acquire_v1: takes a free permit of a lock, or finds the one that the owner already holds.
 --
 -- Parameters: p_owner  JSON text; 'null' matches no holder
+--             p_now    from lock_owner_wait_v1
 -- Returns:    slot and token, or the reason: held, or contended when others took the free permits first
 -- Algorithm:  an owner's own permit keeps its token and lasts for at least p_ttl from now, so a client
 --             that repeats an acquire can count the lifetime from its last request.
@@ -34,8 +35,6 @@ begin
                 token := v_write.version;
                 return;
             end if;
-            already := p_owner <> 'null' and v_write.value = c_value;
-            exit when already;
         end loop;
     end if;
     update queen.kv k set expires_at = greatest(k.expires_at, p_now + make_interval(secs => p_ttl))

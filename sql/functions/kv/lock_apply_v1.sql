@@ -1,9 +1,10 @@
 -- lock_apply_v1: one operation on a lock.
 --
--- Parameters: p_op  {op, name, owner, ttlSeconds, limit, slot, token}, validated by the worker
+-- Parameters: p_op  {op, name, owner, ttlSeconds, limit, slot, token}, validated by the worker.
+--                   Without slot, the token identifies the permit.
 -- Returns:    the members of its result, as JSON text without braces
 -- Tables:     kv
--- Locks, in order: permits of this lock, ascending by key
+-- Locks, in order: that of lock_owner_wait_v1, permits of this lock, ascending by key
 create or replace function queen.lock_apply_v1(p_op jsonb)
 returns text
 language plpgsql
@@ -14,9 +15,11 @@ declare
     c_now constant timestamptz := clock_timestamp();
     c_op constant text := p_op ->> 'op';
     c_name constant text := p_op ->> 'name';
+    c_token constant bigint := p_op ->> 'token';
     c_verdict constant text := case c_op when 'acquire' then 'acquired' when 'renew' then 'renewed' else 'released' end;
     v_owner text := coalesce((p_op -> 'owner')::text, 'null');
     v_slot int := p_op -> 'slot';
+    v_permit record;
     v_token bigint;
     v_already boolean;
     v_reason text := 'lost';
@@ -29,16 +32,23 @@ begin
                 from queen.lock_permits_v1(c_ns, c_name, c_now) as p);
     elsif c_op = 'acquire' then
         select * into v_slot, v_token, v_already, v_reason
-        from queen.lock_acquire_v1(c_ns, c_name, v_owner, (p_op -> 'limit')::int, (p_op -> 'ttlSeconds')::bigint, c_now);
+        from queen.lock_acquire_v1(c_ns, c_name, v_owner, (p_op -> 'limit')::int, (p_op -> 'ttlSeconds')::bigint,
+                                   queen.lock_owner_wait_v1(c_ns, c_name, v_owner));
     else
-        select p.owner into v_owner from queen.lock_permits_v1(c_ns, c_name, c_now) as p
-        where p.slot = v_slot and v_owner in ('null', p.owner);
-        if found then
+        select p.slot, p.owner, k.key into v_permit
+        from queen.lock_permits_v1(c_ns, c_name, c_now) as p
+        cross join lateral (select * from queen.kv x
+                            where x.namespace = c_ns and x.key = c_name || '#' || p.slot limit 1) as k
+        where p.slot = coalesce(v_slot, p.slot) and v_owner in ('null', p.owner)
+          and c_token in (k.version, k.renewed_from);
+        v_slot := coalesce(v_slot, v_permit.slot, 0);
+        if found and c_op = 'renew' then
+            v_token := queen.lock_renew_v1(c_ns, v_permit.key, v_permit.owner, c_token, (p_op -> 'ttlSeconds')::bigint,
+                                           queen.lock_owner_wait_v1(c_ns, c_name, v_permit.owner));
+        elsif found then
             select w.version into v_token
-            from queen.kv_write_v1(p_op || jsonb_build_object('op', case c_op when 'renew' then 'put' else 'delete' end,
-                                                              'ns', c_ns, 'key', c_name || '#' || v_slot,
-                                                              'expect', p_op -> 'token'),
-                                   '{"owner":' || v_owner || '}', c_now) as w
+            from queen.kv_write_v1(jsonb_build_object('op', 'delete', 'ns', c_ns, 'key', v_permit.key, 'expect', c_token),
+                                   null, c_now) as w
             where w.applied;
         end if;
     end if;

@@ -3,7 +3,7 @@
 -- Parameters: p_ops  an array of operations for lock_apply_v1, each on another lock
 -- Raises:     QS001 kv_disabled, unless the call only releases
 -- Tables:     kv, system_state (read)
--- Locks, in order: permits, ascending by key
+-- Locks, in order: those of lock_apply_v1, ascending by key
 create or replace function queen.locks_call_v1(p_ops jsonb)
 returns text
 language plpgsql
