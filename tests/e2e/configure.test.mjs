@@ -83,8 +83,18 @@ describe('configure', { concurrency: 8 }, () => {
             assert.deepEqual([json.configured, json.task], [true, 'flat'], 'no object: the options stand at the top');
         }
         assert.ok(!('namespace' in inside.options) && !('task' in inside.options));
-        const dotted = await c.queen.configure(unique('a.b.c'));
-        assert.deepEqual([dotted.namespace, dotted.task], ['', '']);
+    });
+
+    it('namespace and task default to the parts of a dotted name', async () => {
+        const namespace = unique(), queue = `${namespace}.urgent.eu`;
+        const labels = (options, rest) => c.queen.configure(queue, options, rest).then((answer) => [answer.namespace, answer.task]);
+        assert.deepEqual(await labels({}, { namespace: null, task: null }), [namespace, 'urgent']);
+        await c.queen.push(queue, ['a']);
+        assert.equal((await c.queen.popDiscover({ namespace })).status, 200);
+        assert.deepEqual(await labels({ namespace: '', task: 'own' }), ['', 'own']);
+        assert.deepEqual(await labels({}), ['', 'own']);
+        assert.deepEqual(await labels({ namespace: null }), [namespace, 'own']);
+        assert.deepEqual(await labels({}, { mode: 'replace' }), [namespace, 'urgent']);
     });
 
     it('a queue may have the empty name', async () => {

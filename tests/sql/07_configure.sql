@@ -73,5 +73,14 @@ select is(queen.queue_delete_v1('d'), false, 'gone');
 select is(pg_temp.push('d', 'x', '{a}'), 'queued 0', 'a new life');
 select is(pg_temp.pop('d', 'w'), 'x:a', 'starts over');
 
+-- Labels from a dotted name: for a tenant, and for queues that were stored without any.
+\set tenant 11111111-1111-1111-1111-111111111111
+select is(pg_temp.conf(queen.name_stored_v1(:'tenant', 'jobs.urgent'), '{}') ->> label, expected, 'a tenant''s ' || label)
+from (values ('namespace', 'jobs'), ('task', 'urgent')) as t (label, expected);
+insert into queen.queues (name, namespace) values ('stored', ''), ('stored.a.x', ''), (queen.name_stored_v1(:'tenant', 'stored.b'), ''), ('stored.c', 'own');
+\ir ../../sql/migrations/0242_queue_labels.sql
+select is((select string_agg(namespace || '|' || task, ' ' order by queen.name_plain_v1(name)) from queen.queues where name like '%stored%'),
+          '| stored|a stored|b own|', 'the migration labels dotted queues that have no label');
+
 select * from finish();
 rollback;

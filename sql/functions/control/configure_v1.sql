@@ -50,7 +50,9 @@ begin
             continue;
         end if;
         if v_value is null or v_value = 'null' then
-            v_value := v_spec.default_value;
+            v_value := case when v_spec.option in ('namespace', 'task')
+                            then to_jsonb(queen.queue_default_label_v1(p_queue, v_spec.option))
+                            else v_spec.default_value end;
         end if;
         v_type := jsonb_typeof(v_spec.default_value);
         if v_type = 'null' and v_value <> 'null' then
