@@ -13,6 +13,9 @@ staging=$run/nginx/next
 port=${QUEEN_PORT:-6632} bind=${QUEEN_BIND:-}
 certificate=${QUEEN_TLS_CERTIFICATE:-} key=${QUEEN_TLS_KEY:-}
 RESERVED_OPEN_FILES=256 # of a worker, beside its clients (app/worker/main.c)
+MOST_OPEN_FILES=20000   # of an nginx process, which allocates all its connections at its start
+MOST_PROCESSES=64       # of nginx; each holds a descriptor for every other one
+MOST_REQUESTS=65535     # the largest limit_conn that nginx accepts
 
 die() {
     echo "$*" >&2
@@ -24,7 +27,8 @@ check_settings() {
     local name
     [[ $port =~ ^[0-9]{1,5}$ ]] || die "QUEEN_PORT=$port: a port number is needed"
     [[ $bind =~ ^[0-9a-zA-Z.:]*$ ]] || die "QUEEN_BIND=$bind: an address is needed"
-    [[ ${QUEEN_FRONT_MAX_REQUESTS:-1} =~ ^[1-9][0-9]{0,6}$ ]] || die "QUEEN_FRONT_MAX_REQUESTS=$QUEEN_FRONT_MAX_REQUESTS: a number is needed"
+    [[ ${QUEEN_FRONT_MAX_REQUESTS:-1} =~ ^[1-9][0-9]{0,6}$ && ${QUEEN_FRONT_MAX_REQUESTS:-1} -le $MOST_REQUESTS ]] ||
+        die "QUEEN_FRONT_MAX_REQUESTS=$QUEEN_FRONT_MAX_REQUESTS: a number from 1 to $MOST_REQUESTS is needed"
     [[ ${QUEEN_LOG_FORMAT:-text} =~ ^(text|json)$ ]] || die "QUEEN_LOG_FORMAT=$QUEEN_LOG_FORMAT: text or json is needed"
     for name in QUEEN_SOCKET QUEEN_TLS_CERTIFICATE QUEEN_TLS_KEY; do
         [[ ${!name:-/} =~ ^/[A-Za-z0-9/._+@=,-]*$ ]] || die "$name: an absolute path of letters, digits and ._+@=,- is needed"
@@ -35,20 +39,29 @@ check_settings() {
     done
 }
 
-# Sets nofile, connections, kept and requests. Requests at a time are limited to what both nginx and
-# the workers have connections for, so that the rest are refused instead of waiting.
+# least NUMBER...: prints the smallest, or 1 if that is more.
+least() {
+    local number result=$1
+    for number; do result=$((number < result ? number : result)); done
+    echo $((result < 1 ? 1 : result))
+}
+
+# Sets processes, nofile, connections, kept and requests. Requests at a time are limited to what both
+# nginx and the workers have connections for, so that the rest are refused instead of waiting.
 size_limits() {
-    local cores held most=$((10#${QUEEN_MAX_CONNECTIONS:-16000}))
+    local cores files workers held each=$((10#${QUEEN_MAX_CONNECTIONS:-16000}))
     cores=$(nproc)
-    nofile=$(ulimit -Hn)
-    [[ $nofile =~ ^[0-9]+$ && $nofile -le 20000 ]] || nofile=20000
+    files=$(ulimit -Hn)
+    [ "$files" != unlimited ] || files=$((1 << 30))
+    # The default is that of app/base/sizing.c.
+    workers=${QUEEN_WORKERS:-$(least $(((cores + 1) / 2)) $((10#${QUEEN_WORKER_SLOTS:-64} / 2)))}
+    held=$(($(least "$each" $((files - RESERVED_OPEN_FILES))) * 10#$workers))
+    nofile=$(least "$files" $MOST_OPEN_FILES)
     connections=$((nofile * 9 / 10))
-    held=$((nofile - RESERVED_OPEN_FILES))
-    held=$(((held < most ? held : most) * 10#${QUEEN_WORKERS:-$(((cores + 1) / 2))}))
-    kept=$((held / cores / 8 + 1)) most=$((connections / 18))
-    kept=$((kept < most ? kept : most))
-    requests=$((held - kept * cores)) most=$((connections * cores * 3 / 8))
-    requests=$((requests < 1 ? 1 : requests < most ? requests : most))
+    # Each process keeps idle connections to the workers, which the other processes cannot use.
+    processes=$(least "$cores" $MOST_PROCESSES $((held / 8)))
+    kept=$(least $(($(least $held $MOST_REQUESTS) / processes / 8 + 1)) $((connections / 18)))
+    requests=$(least $((held - kept * processes)) $((connections * processes * 3 / 8)) $MOST_REQUESTS)
 }
 
 # Sets features: the names of the template's optional lines that apply.
@@ -76,7 +89,7 @@ render() {
     mkdir -p "$1/nginx" "$run/log"
     sed -e "$(printf 's/^@%s?//;' "${features[@]}")" -e '/^@[A-Z0-9_]*?/d' \
         -e "s|@RUN@|$run|g; s|@PORT@|$port|g; s|@LISTEN@|$listen|g; s|@NOFILE@|$nofile|g; s|@CONNECTIONS@|$connections|g" \
-        -e "s|@REQUESTS@|${QUEEN_FRONT_MAX_REQUESTS:-$requests}|g; s|@MAX_BODY@|$body|g; s|@READ_TIMEOUT@|$timeout|g" \
+        -e "s|@PROCESSES@|$processes|; s|@REQUESTS@|${QUEEN_FRONT_MAX_REQUESTS:-$requests}|g; s|@MAX_BODY@|$body|g; s|@READ_TIMEOUT@|$timeout|g" \
         -e "s|@SSL@|${certificate:+ ssl http2}|; s|@CERTIFICATE@|$certificate|; s|@KEY@|$key|; s|@CHECKSUM@|$checksum|" \
         -e "s|@RATE@|${QUEEN_RATE_LIMIT:-}|; s|@BURST@|${QUEEN_RATE_BURST:-100}|; s|@LOG_FORMAT@|${QUEEN_LOG_FORMAT:-text}|" \
         "$templates/nginx.conf.template" >"$1/nginx.conf"

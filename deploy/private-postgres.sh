@@ -41,15 +41,16 @@ find_programs() {
 write_settings() {
     local workers=${QUEEN_WORKERS:-2} per_worker
     per_worker=$((${QUEEN_PUSH_CONNECTIONS:-2} + ${QUEEN_POP_CONNECTIONS:-2} + ${QUEEN_ACK_CONNECTIONS:-2} + ${QUEEN_ADMIN_CONNECTIONS:-1} + ${QUEEN_KV_CONNECTIONS:-1} + ${QUEEN_TRANSACTION_CONNECTIONS:-2} + ${QUEEN_STREAMS_CONNECTIONS:-1} + ${QUEEN_REPORT_CONNECTIONS:-1}))
-    # Room for `queenctl scale` up to one worker a core, and at least eight.
+    # Room for `queenctl scale` up to one worker a core, and at least eight, as far as there are slots.
     workers=$(printf '%s\n' "$workers" "$(nproc)" 8 | sort -n | tail -n 1)
+    workers=$(printf '%s\n' "$workers" "${QUEEN_WORKER_SLOTS:-64}" | sort -n | sed -n 1p)
     # Twice the workers' share: a restarted worker may connect before the old one's sessions ended.
     as_user tee "$pg/data/queen.conf" >/dev/null <<END
 # Written by private-postgres.sh at every start: changes belong into postgresql.auto.conf (ALTER SYSTEM).
 listen_addresses = ''
 unix_socket_directories = '$pg'
 unix_socket_permissions = 0700
-max_connections = $((60 + 2 * workers * per_worker))
+max_connections = $((60 + 2 * 10#$workers * per_worker))
 fsync = on
 synchronous_commit = on
 full_page_writes = on

@@ -48,7 +48,6 @@ if installed || [ -n "${QUEEN_CONFIG:-}" ]; then
     find_programs
 fi
 settings_default QUEEN_PORT 6632
-settings_default QUEEN_WORKERS $((($(nproc) + 1) / 2))
 settings_default QUEEN_BIND ''
 place=$(realpath -m -- "${QUEEN_RUN_DIR:-$checkout/.run}")
 cd / # the instance's user may not be able to stay here
@@ -66,7 +65,7 @@ check_settings() {
     [ "$QUEEN_PORT" -ge "$(cat /proc/sys/net/ipv4/ip_unprivileged_port_start 2>/dev/null || echo 1024)" ] || may_bind_any_port ||
         die "QUEEN_PORT=$QUEEN_PORT: only root may listen there, and nothing of this runs as root"
     [[ ${QUEEN_WORKER_SLOTS:-64} =~ ^[1-9][0-9]{0,3}$ ]] || die "QUEEN_WORKER_SLOTS=$QUEEN_WORKER_SLOTS: a number is needed"
-    [[ $QUEEN_WORKERS =~ ^[0-9]{1,3}$ && $QUEEN_WORKERS -ge 1 && $QUEEN_WORKERS -le ${QUEEN_WORKER_SLOTS:-64} ]] ||
+    [[ ${QUEEN_WORKERS:-1} =~ ^0*([1-9][0-9]{0,3})$ && ${BASH_REMATCH[1]} -le ${QUEEN_WORKER_SLOTS:-64} ]] ||
         die "QUEEN_WORKERS=$QUEEN_WORKERS: a number from 1 to ${QUEEN_WORKER_SLOTS:-64} (QUEEN_WORKER_SLOTS) is needed"
     local program
     for program in "${PROGRAMS[@]}"; do

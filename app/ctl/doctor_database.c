@@ -1,15 +1,15 @@
 /* The checks of the database: schema, durability, connections, pooler, standbys, transactions. */
 #include "ctl/doctor_database.h"
 
+#include "base/sizing.h"
 #include "ctl/ctl.h"
+#include "ctl/room.h"
 #include "ctl/sql.h"
 #include "pg/session.h"
 #include "schema_version.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
-
-enum { KEEPER_CONNECTIONS = 7 };
 
 /* A check that is one query. Each row is the text of a problem. */
 struct query_check {
@@ -171,22 +171,17 @@ static void connections_check(struct findings *f, PGconn *pg, const struct setti
     struct err err;
     int64_t room;
     f->check = "connections";
+    if (!room_count(pg, &room, &err)) {
+        check_failed(f, &err);
+        return;
+    }
     if (workers == 0)
-        workers = *s->workers != '\0' ? strtol(s->workers, NULL, 10) : 1;
-    int64_t needed =
-        workers * settings_worker_connections(s) + s->flusher_connections + KEEPER_CONNECTIONS;
-    if (is_pooled(pg))
+        workers =
+            *s->workers != '\0' ? strtol(s->workers, NULL, 10) : sizing_workers_within(s, room);
+    int64_t needed = sizing_host_connections(s, workers);
+    if (room == ROOM_POOLED)
         finding(f, SEVERITY_OK,
                 "this instance needs %" PRId64 "; the pooler's limits are not checked", needed);
-    else if (!sql_number(pg,
-                         "select current_setting('max_connections')::int"
-                         " - current_setting('superuser_reserved_connections')::int - count(*)"
-                         " from pg_stat_activity where pid <> pg_backend_pid()"
-                         " and coalesce(backend_type = 'client backend', datname is not null)"
-                         " and not (application_name like 'queen-%'" /* may be its own */
-                         " and client_addr is not distinct from inet_client_addr())",
-                         &room, &err))
-        check_failed(f, &err);
     else
         finding(f, needed > room ? SEVERITY_WARNING : SEVERITY_OK,
                 "this instance needs %" PRId64

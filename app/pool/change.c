@@ -56,6 +56,7 @@ static bool has_room(const struct pool *pool, const struct generation *next, str
 /* Workers that are left from an earlier change give way if the new ones would not fit. */
 static bool replace_workers(struct pool *pool, struct generation *next, int client, struct err *err)
 {
+    generation_fit(next);
     if (pool_count(pool, CHILD_RETIRING) > 0 && !has_room(pool, next, err)) {
         pool_end_retiring(pool);
         (void)pool_step(pool, -1, SESSIONS_END_MS);
@@ -135,6 +136,18 @@ static bool change_run(struct pool *pool, const char *request, struct generation
     return (generation_resize(next, request + strlen("scale "), err) &&
             replace_workers(pool, next, client, err)) ||
            err_prefix(err, "not scaled");
+}
+
+void change_fit(struct pool *pool)
+{
+    struct generation next;
+    struct err err;
+    generation_copy(&next, &pool->current);
+    generation_fit(&next);
+    if (!next.provisional && !pool_replace(pool, &next, &err))
+        logger_error("pool", "%s", err.text);
+    generation_record_size(&pool->current);
+    generation_free(&next);
 }
 
 void change_serve(struct pool *pool)

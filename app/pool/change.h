@@ -1,4 +1,4 @@
-/* The commands of the control socket: scale and reload. */
+/* Changes of the running workers: scale and reload from the control socket, and a late fit. */
 #ifndef POOL_CHANGE_H
 #define POOL_CHANGE_H
 
@@ -6,5 +6,8 @@
 
 /* Accepts one client, carries out its command and answers it. */
 void change_serve(struct pool *pool);
+
+/* Replaces a provisional generation, if the database answers now. */
+void change_fit(struct pool *pool);
 
 #endif

@@ -2,10 +2,12 @@
 #include "pool/generation.h"
 
 #include "base/logger.h"
+#include "base/sizing.h"
+#include "ctl/ctl.h"
+#include "ctl/room.h"
 
 #include <errno.h>
 #include <limits.h>
-#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -52,6 +54,7 @@ bool generation_resize(struct generation *g, const char *count, struct err *err)
         return err_set(err, "the number of workers must be from 1 to %d (QUEEN_WORKER_SLOTS)",
                        (int)g->settings.worker_slots);
     g->size = (size_t)n;
+    g->provisional = false;
     return true;
 }
 
@@ -64,6 +67,8 @@ static FILE *size_record_open(const struct generation *g, const char *mode)
 
 void generation_record_size(const struct generation *g)
 {
+    if (g->provisional)
+        return;
     FILE *record = size_record_open(g, "we");
     if (record != NULL)
         (void)fprintf(record, "%zu %zu\n", g->configured, g->size);
@@ -73,9 +78,8 @@ void generation_record_size(const struct generation *g)
 
 static bool generation_find_size(struct generation *g, struct err *err)
 {
-    cpu_set_t cores;
-    int half = sched_getaffinity(0, sizeof cores, &cores) == 0 ? (CPU_COUNT(&cores) + 1) / 2 : 1;
-    g->size = (size_t)(half < g->settings.worker_slots ? half : g->settings.worker_slots);
+    g->size = (size_t)sizing_default_workers(&g->settings);
+    g->provisional = g->size > 1;
     if (*g->settings.workers != '\0' && !generation_resize(g, g->settings.workers, err))
         return err_prefix(err, "QUEEN_WORKERS");
     g->configured = g->size;
@@ -84,10 +88,31 @@ static bool generation_find_size(struct generation *g, struct err *err)
         return true;
     size_t configured, size;
     if (fscanf(record, "%4zu %4zu", &configured, &size) == 2 && configured == g->configured &&
-        size >= 1 && size <= (size_t)g->settings.worker_slots)
+        size >= 1 && size <= (size_t)g->settings.worker_slots) {
         g->size = size;
+        g->provisional = false;
+    }
     (void)fclose(record);
     return true;
+}
+
+void generation_fit(struct generation *g)
+{
+    struct err err;
+    int64_t room = 0;
+    if (!g->provisional)
+        return;
+    PGconn *pg = ctl_connect(&g->settings, &err);
+    g->provisional = pg == NULL || !room_count(pg, &room, &err);
+    PQfinish(pg);
+    if (g->provisional && g->size > 1)
+        logger_warn("pool", "one worker runs until the database answers: %s", err.text);
+    g->size = (size_t)sizing_workers_within(&g->settings, room);
+    if (!g->provisional && g->size < g->configured)
+        logger_warn("pool",
+                    "%zu workers instead of %zu: PostgreSQL has room for %ld connections. Raise "
+                    "its max_connections, or set QUEEN_WORKERS",
+                    g->size, g->configured, (long)room);
 }
 
 /* Copies what the next load overwrites: the environment, and a URL that was read from a file. */

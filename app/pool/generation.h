@@ -12,7 +12,8 @@ struct generation {
     char *database_url; /* owned; settings points here */
     char **environment; /* the array is owned; its strings live as long as the process */
     size_t configured;  /* workers by QUEEN_WORKERS */
-    size_t size;        /* workers to run: differs after `queenctl scale` */
+    size_t size;        /* workers to run: differs after `queenctl scale` or generation_fit() */
+    bool provisional;   /* the size is a default that has not been fitted to the database yet */
 };
 
 /* Reads the settings files over the environment that the process was started with. */
@@ -26,8 +27,12 @@ void generation_enter(const struct generation *g);
 /* Sets the size from a number that the operator wrote. */
 MUST_CHECK bool generation_resize(struct generation *g, const char *count, struct err *err);
 
-/* Records the size in the run directory. generation_load() takes it from there for as long as
- * QUEEN_WORKERS stays the same. A start of the instance removes the record. */
+/* Fits a provisional size to the connections that PostgreSQL has: a worker without connections
+ * fails its share of the requests. If PostgreSQL does not answer, it is 1 and stays provisional. */
+void generation_fit(struct generation *g);
+
+/* Records a final size in the run directory. generation_load() takes it from there for as long
+ * as QUEEN_WORKERS stays the same. A start of the instance removes the record. */
 void generation_record_size(const struct generation *g);
 
 /* Fails, naming them, when the two differ in settings that only a full restart can change. */

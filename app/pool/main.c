@@ -8,6 +8,8 @@
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
+enum { FIT_RETRY_MS = 1000 }; /* between attempts to reach the database for generation_fit() */
+
 /* spawn-fcgi passes the socket as descriptor 0, where the workers expect it; systemd as 3. */
 static bool take_socket(struct err *err)
 {
@@ -17,6 +19,12 @@ static bool take_socket(struct err *err)
     }
     return sd_is_socket(STDIN_FILENO, AF_UNSPEC, SOCK_STREAM, 1) > 0 ||
            err_set(err, "no listening socket: start it with spawn-fcgi or a systemd socket unit");
+}
+
+static bool start_workers(struct pool *pool, struct generation *first, struct err *err)
+{
+    generation_fit(first);
+    return pool_replace(pool, first, err);
 }
 
 int main(int argc, char **argv)
@@ -30,15 +38,19 @@ int main(int argc, char **argv)
     logger_init("queen-pool", LOGGER_INFO);
     bool loaded = take_socket(&err) && generation_load(&first, &err);
     if (!logger_configure(&first.settings, &err) || !loaded ||
-        !pool_open(&pool, first.settings.run_dir, &err) || !pool_replace(&pool, &first, &err)) {
+        !pool_open(&pool, first.settings.run_dir, &err) || !start_workers(&pool, &first, &err)) {
         logger_error("pool", "cannot start: %s", err.text);
         return EXIT_FAILURE;
     }
     generation_record_size(&pool.current);
     program_ready();
-    while (!pool.stopping)
-        if (pool_step(&pool, pool.control, -1) && !pool.stopping)
+    while (!pool.stopping) {
+        bool provisional = pool.current.provisional;
+        if (pool_step(&pool, pool.control, provisional ? FIT_RETRY_MS : -1) && !pool.stopping)
             change_serve(&pool);
+        else if (provisional && !pool.stopping)
+            change_fit(&pool);
+    }
     pool_stop(&pool);
     return EXIT_SUCCESS;
 }

@@ -7,6 +7,7 @@ import http from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { checkout, freePort, run } from '../e2e/lib/instance.mjs';
 import { until } from '../e2e/lib/queen.mjs';
+import { machineEnvironment } from './lib/machine.mjs';
 import { assertRoundTrip, asUser, curl, isRoot, makeCertificate, scratchDirectory } from './lib/setup.mjs';
 
 const SERVICES = ['postgres', 'migrate', 'flusher', 'keeper', 'workers', 'nginx']; // in the order of their start
@@ -93,11 +94,11 @@ describe('an installed Queen', { timeout: 300000 }, () => {
     });
 
     it("the units' commands start, report readiness, serve, reload and stop", async () => {
-        const port = await freePort(), user = await asUser('queen');
-        fs.writeFileSync(settings, `QUEEN_PORT=${port}\nQUEEN_WORKERS=1\n`);
+        const port = await freePort(), user = await asUser('queen'), machine = await machineEnvironment(prefix, { cores: 256, files: 20000 });
+        fs.writeFileSync(settings, `QUEEN_PORT=${port}\n`);
         fs.mkdirSync(`${prefix}/run/queen`, { recursive: true });
         if (isRoot) fs.chownSync(`${prefix}/run/queen`, user.uid, user.gid);
-        const NOTIFY_SOCKET = `${prefix}/run/queen/notify`, options = { env, cwd: '/', ...user };
+        const NOTIFY_SOCKET = `${prefix}/run/queen/notify`, options = { env: { ...env, ...machine }, cwd: '/', ...user };
         const step = async (service, name) => directive(service, name) && run('sh', ['-c', directive(service, name)], options);
 
         let notifications = '', log = '', stopping = false;
@@ -105,9 +106,9 @@ describe('an installed Queen', { timeout: 300000 }, () => {
         listener.stderr.on('data', (data) => { notifications += data; });
         const running = new Map();
         const start = (service) => {
-            const activator = service === 'workers' ? ['systemd-socket-activate', '-E', 'NOTIFY_SOCKET', '-l', socket] : [];
+            const activator = service === 'workers' ? ['systemd-socket-activate', ...['NOTIFY_SOCKET', ...Object.keys(machine)].flatMap((name) => ['-E', name]), '-l', socket] : [];
             const [program, ...args] = [...activator, ...directive(service, 'ExecStart').split(' ')];
-            const child = spawn(program, args, { ...options, env: { ...env, NOTIFY_SOCKET } });
+            const child = spawn(program, args, { ...options, env: { ...options.env, NOTIFY_SOCKET } });
             child.stderr.on('data', (data) => { log += data; });
             running.set(service, child);
             child.on('exit', (code) => code === 0 && !stopping && directive(service, 'Restart') === 'always' && start(service));

@@ -1,0 +1,114 @@
+// Everything that is derived from cores, shared memory and file limits, on small and large machines.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { after, before, describe, it } from 'node:test';
+import { checkout, freePort, run, signal, startInstance } from '../e2e/lib/instance.mjs';
+import { databaseUrl, startPgBouncer, startPostgres } from '../e2e/lib/postgres.mjs';
+import { until } from '../e2e/lib/queen.mjs';
+import { machineEnvironment } from './lib/machine.mjs';
+import { assertRoundTrip, scratchDirectory } from './lib/setup.mjs';
+
+const MACHINES = [
+    { cores: 1, files: 'unlimited', shmMb: 64, workers: 1, maxConnections: 252 },
+    { cores: 10, files: 1073741816, shmMb: 4 << 20, workers: 5, maxConnections: 300 },
+    { cores: 64, files: 2048, shmMb: 64, workers: 32, maxConnections: 1596 },
+    { cores: 256, files: 'unlimited', shmMb: 'unlimited', workers: 32, maxConnections: 1596 },
+];
+const dir = scratchDirectory();
+after(() => fs.rmSync(dir, { recursive: true }));
+
+async function startOn(t, machine, env) {
+    const instance = await startInstance({ workers: '', env: { ...await machineEnvironment(dir, machine), ...env } });
+    t.after(() => instance.stop());
+    return instance;
+}
+
+async function assertServes(instance, workers) {
+    await until(() => instance.pids().worker.length === workers, () => `${workers} workers, not ${instance.pids().worker.length}`);
+    await Promise.all(Array.from({ length: 16 }, (_, i) => assertRoundTrip(instance.url, `queue-${i}`)));
+}
+
+describe("the bundled nginx's limits", () => {
+    before(() => {
+        fs.symlinkSync(`${checkout}/deploy/front-end.sh`, `${dir}/front-end.sh`);
+        fs.symlinkSync(`${checkout}/nginx`, `${dir}/nginx`);
+    });
+
+    /* The script fails unless nginx accepts the configuration. */
+    async function render(machine, settings) {
+        const place = { QUEEN_RUN_DIR: `${dir}/run`, QUEEN_BIND: '127.0.0.1', QUEEN_PORT: await freePort() };
+        await run(`${dir}/front-end.sh`, ['write'], { env: { PATH: process.env.PATH, ...place, ...await machineEnvironment(dir, machine), ...settings } });
+        const text = ['nginx.conf', 'nginx/queen-http.conf'].map((name) => fs.readFileSync(`${dir}/run/${name}`, 'utf8')).join('');
+        const [processes, nofile, connections, kept, requests] = ['worker_processes', 'worker_rlimit_nofile', 'worker_connections', 'keepalive', 'limit_conn requests']
+            .map((directive) => Number(text.match(new RegExp(`${directive} (\\w+);`))[1]));
+        return { processes, nofile, connections, kept, requests };
+    }
+
+    for (const { cores, workers } of MACHINES) {
+        it(`fit nginx and the workers on ${cores} cores`, async () => {
+            for (const files of [2048, 20000, 1073741816, 'unlimited']) {
+                for (const [count, each] of [[], [1, 16], [64, 1000000]]) {
+                    const limits = await render({ cores, files }, { QUEEN_WORKERS: count, QUEEN_MAX_CONNECTIONS: each });
+                    const { processes, nofile, connections, kept, requests } = limits;
+                    const allowed = Number(files) || Infinity, held = (count ?? workers) * Math.min(each ?? 16000, allowed - 256);
+                    const check = (holds, rule) => assert.ok(holds, `${rule}: ${JSON.stringify({ files, held, ...limits })}`);
+                    check(processes <= cores && nofile <= allowed, 'within the machine');
+                    check(connections + 2 * processes < nofile, 'descriptors for the channels of old and new processes');
+                    check(requests + kept * processes <= held, 'a worker connection for every request');
+                    check(2 * requests + kept * processes <= connections * processes, 'two nginx connections for every request');
+                    check(requests >= Math.min(held / 2, connections * processes / 3, 65535), 'no needless refusals');
+                }
+            }
+        });
+    }
+
+    it("QUEEN_FRONT_MAX_REQUESTS goes up to nginx's maximum", async () => {
+        assert.equal((await render({ cores: 1 }, { QUEEN_FRONT_MAX_REQUESTS: 65535 })).requests, 65535);
+        await assert.rejects(render({ cores: 1 }, { QUEEN_FRONT_MAX_REQUESTS: 65536 }), /QUEEN_FRONT_MAX_REQUESTS=65536: .* 1 to 65535/);
+    });
+});
+
+describe('default settings with the private cluster', () => {
+    for (const machine of MACHINES) {
+        it(`${machine.cores} cores, ${machine.files} files, ${machine.shmMb} MiB of /dev/shm: starts, reloads and serves`, async (t) => {
+            const instance = await startOn(t, machine);
+            assert.match(await instance.queenctl('reload'), new RegExp(`workers: ${machine.workers} `));
+            await assertServes(instance, machine.workers);
+            assert.equal(Number(await instance.psql('show max_connections')), machine.maxConnections);
+            assert.equal(instance.pids().nginx.length - 1, Math.min(machine.cores, 64));
+        });
+    }
+});
+
+describe("default settings with PostgreSQL's stock 100 connections", () => {
+    let server;
+    before(async () => { server = await startPostgres(); });
+    after(() => server.remove());
+
+    it('64 cores run as many workers as fit, also if the database comes up after them', async (t) => {
+        const instance = await startOn(t, { cores: 64 }, { QUEEN_DATABASE_URL: databaseUrl([server]) });
+        assert.match(await instance.queenctl('reload'), /workers: 3 /);
+        await assertServes(instance, 3);
+        assert.match(instance.log('worker'), /3 workers instead of 32.*max_connections/);
+
+        // As at a boot under systemd, which does not wait for the database.
+        await server.ctl('stop');
+        fs.rmSync(`${instance.runDir}/scale`);
+        signal([Number(fs.readFileSync(`${instance.runDir}/pid/worker.pid`, 'utf8'))], 'SIGTERM');
+        await until(() => instance.log('worker').includes('workers serving: 1'), 'one worker');
+        await server.ctl('start');
+        await assertServes(instance, 3);
+    });
+
+    it('a default that fits is kept, and OMP_NUM_THREADS counts as it does for nproc', async (t) => {
+        await assertServes(await startOn(t, { cores: 1 }, { OMP_NUM_THREADS: '14', QUEEN_DATABASE_URL: databaseUrl([server]) }), 7);
+    });
+
+    it("behind a pooler, the server's limit does not count", async (t) => {
+        const pooler = await startPgBouncer(server, 'transaction');
+        t.after(() => pooler.remove());
+        await server.psql('alter system set max_connections = 25');
+        await server.ctl('restart');
+        await assertServes(await startOn(t, { cores: 4 }, { QUEEN_DATABASE_URL: databaseUrl([pooler]) }), 2);
+    });
+});
