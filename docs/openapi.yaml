@@ -9,7 +9,7 @@ info:
     X-Queen-Tenant header names the tenant.
 
     In a request, null counts as absent, except in payloads, values, expect and where stated. Answers may gain fields.
-    Every answer has an X-Request-Id header. Queen-Warning reports input that was ignored or adjusted.
+    Every answer has an X-Request-Id header and Cache-Control no-store. Queen-Warning reports input that was ignored or adjusted.
 servers:
   - url: http://localhost:6632
 security:

@@ -82,7 +82,8 @@ static void answer_put_head(struct channel *c, int status, const char *content_t
     answer_put(c, (struct slice){head, (size_t)n});
     answer_put(c, headers);
     answer_put(c, buf_slice(&c->request.answer_headers));
-    answer_put(c, SLICE_LITERAL("\r\n"));
+    /* A pop is a GET. An add_header in nginx would hide the headers of the operator's server. */
+    answer_put(c, SLICE_LITERAL("Cache-Control: no-store\r\n\r\n"));
 }
 
 void request_answer(struct request *r, int status, const char *content_type, struct slice headers,

@@ -11,7 +11,7 @@ static void assert_head(const struct answer *a, const char *expected)
     assert_int_equal(strncmp(a->head.p, expected, strlen(expected)), 0);
     const char *rest = a->head.p + strlen(expected);
     (void)sscanf(rest, "X-Request-Id: %*36[0-9a-f-]%n", &end);
-    assert_string_equal(rest + end, "\r\n");
+    assert_string_equal(rest + end, "\r\nCache-Control: no-store\r\n");
 }
 
 static void a_kept_connection_is_used_again(void **state)

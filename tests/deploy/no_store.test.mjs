@@ -1,0 +1,80 @@
+// No answer of the API may be cached, whether a worker or nginx writes it.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { after, before, describe, it } from 'node:test';
+import { freePort, signal, startInstance } from '../e2e/lib/instance.mjs';
+import { serverDirectory, spawnServer } from '../e2e/lib/postgres.mjs';
+import { until } from '../e2e/lib/queen.mjs';
+import { curl } from './lib/setup.mjs';
+
+/* Resolves to the answer with its head. */
+async function assertNoStore(status, url, ...options) {
+    const answer = await curl(url, '-i', ...options);
+    assert.equal(answer.status, status, answer.text);
+    assert.match(answer.text, /^Cache-Control: no-store\r$/m);
+    assert.doesNotMatch(answer.text, /^Expires:|^Cache-Control:.*max-age/m);
+    return answer.text;
+}
+
+async function assertApiNoStore(url) {
+    await assertNoStore(201, `${url}/api/v1/push`, '-d', '{"items":[{"queue":"q","payload":1}]}');
+    await assertNoStore(200, `${url}/api/v1/pop/queue/q?autoAck=true&wait=true`);
+    await assertNoStore(204, `${url}/api/v1/pop/queue/q`);
+    await assertNoStore(400, `${url}/api/v1/push`, '-d', '{');
+    await assertNoStore(404, `${url}/api/v1/resources/queues/absent`);
+    await assertNoStore(405, `${url}/api/v1/push`);
+    await assertNoStore(413, `${url}/api/v1/push`, '-d', 'x'.repeat(2000));
+    await assertNoStore(200, `${url}/health`, '--head');
+    for (const path of ['status', 'metrics', 'metrics/prometheus']) await assertNoStore(200, `${url}/${path}`);
+}
+
+describe('Cache-Control: no-store', () => {
+    let instance;
+    before(async () => { instance = await startInstance({ workers: 1, env: { QUEEN_MAX_BODY_BYTES: '1024' } }); });
+    after(() => instance?.stop());
+
+    /* Starts an operator's nginx that includes Queen's files after these directives. Resolves to its URL. */
+    async function startOwnNginx(t, directives, edit = (text) => text) {
+        const dir = serverDirectory(), address = `127.0.0.1:${await freePort()}`;
+        for (const name of ['queen-http.conf', 'queen-server.conf']) fs.writeFileSync(`${dir}/${name}`, edit(fs.readFileSync(`${instance.runDir}/nginx/${name}`, 'utf8')));
+        fs.writeFileSync(`${dir}/nginx.conf`, `daemon off; master_process off; pid nginx.pid; events { }
+            http {
+                access_log off;
+                ${['client_body', 'fastcgi', 'proxy', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path ${kind};`).join(' ')}
+                limit_req_zone $arg_limited zone=slow:1m rate=1r/m;
+                include queen-http.conf;
+                server { listen ${address}; ${directives} include queen-server.conf; location / { return 200 shop; } }
+            }`);
+        const nginx = spawnServer('nginx', ['-e', 'stderr', '-p', dir, '-c', `${dir}/nginx.conf`], `${dir}/log`);
+        t.after(() => nginx.kill().then(() => fs.rmSync(dir, { recursive: true })));
+        await until(async () => (await curl(`http://${address}`)).status === 200, () => fs.readFileSync(`${dir}/log`, 'utf8'));
+        return `http://${address}`;
+    }
+
+    it('is on the answers of the bundled nginx', async () => {
+        await assertApiNoStore(instance.url);
+        await assertNoStore(404, `${instance.url}/nothing`);
+        await assertNoStore(405, `${instance.url}/api/v1/push`, '-X', 'TRACE');
+        await assertNoStore(414, `${instance.url}/api/v1/${'x'.repeat(20000)}`);
+    });
+
+    it("overrides the expires of an operator's server, and keeps its other headers", async (t) => {
+        const url = await startOwnNginx(t, 'expires 1h; add_header X-Site shop;');
+        await assertApiNoStore(url);
+        assert.match(await assertNoStore(200, `${url}/health`), /^X-Site: shop/m);
+        assert.match((await curl(url, '-i')).text, /^Cache-Control: max-age=3600/m);
+    });
+
+    it('is on the errors for absent workers and too many requests', async (t) => {
+        const url = await startOwnNginx(t, 'limit_req zone=slow; limit_req_status 429;', (text) => text.replace('worker.sock', 'absent.sock'));
+        for (const status of [503, 429]) await assertNoStore(status, `${url}/health?limited=1`);
+    });
+
+    it('is on the error for a worker that does not answer', async (t) => {
+        const url = await startOwnNginx(t, '', (text) => text.replace('read_timeout 330s', 'read_timeout 50ms'));
+        const { worker } = instance.pids();
+        signal(worker, 'SIGSTOP');
+        t.after(() => signal(worker, 'SIGCONT'));
+        assert.match(await assertNoStore(503, `${url}/health`), /"error":"timeout"/);
+    });
+});
