@@ -82,7 +82,7 @@ static bool generation_find_size(struct generation *g, struct err *err)
     g->provisional = g->size > 1;
     if (*g->settings.workers != '\0' && !generation_resize(g, g->settings.workers, err))
         return err_prefix(err, "QUEEN_WORKERS");
-    g->configured = g->size;
+    g->configured = *g->settings.workers != '\0' ? g->size : 0;
     FILE *record = size_record_open(g, "re");
     if (record == NULL)
         return true;
@@ -108,11 +108,12 @@ void generation_fit(struct generation *g)
     if (g->provisional && g->size > 1)
         logger_warn("pool", "one worker runs until the database answers: %s", err.text);
     g->size = (size_t)sizing_workers_within(&g->settings, room);
-    if (!g->provisional && g->size < g->configured)
+    size_t wanted = (size_t)sizing_default_workers(&g->settings);
+    if (!g->provisional && g->size < wanted)
         logger_warn("pool",
                     "%zu workers instead of %zu: PostgreSQL has room for %ld connections. Raise "
                     "its max_connections, or set QUEEN_WORKERS",
-                    g->size, g->configured, (long)room);
+                    g->size, wanted, (long)room);
 }
 
 /* Copies what the next load overwrites: the environment, and a URL that was read from a file. */

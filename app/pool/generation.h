@@ -11,7 +11,7 @@ struct generation {
     struct settings settings;
     char *database_url; /* owned; settings points here */
     char **environment; /* the array is owned; its strings live as long as the process */
-    size_t configured;  /* workers by QUEEN_WORKERS */
+    size_t configured;  /* workers by QUEEN_WORKERS; 0 if it is not set */
     size_t size;        /* workers to run: differs after `queenctl scale` or generation_fit() */
     bool provisional;   /* the size is a default that has not been fitted to the database yet */
 };

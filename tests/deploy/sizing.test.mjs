@@ -86,7 +86,9 @@ describe("default settings with PostgreSQL's stock 100 connections", () => {
     after(() => server.remove());
 
     it('64 cores run as many workers as fit, also if the database comes up after them', async (t) => {
-        const instance = await startOn(t, { cores: 64 }, { QUEEN_DATABASE_URL: databaseUrl([server]) });
+        const settings = `${dir}/queen.env`;
+        fs.writeFileSync(settings, '');
+        const instance = await startOn(t, { cores: 64 }, { QUEEN_CONFIG: settings, QUEEN_DATABASE_URL: databaseUrl([server]) });
         assert.match(await instance.queenctl('reload'), /workers: 3 /);
         await assertServes(instance, 3);
         assert.match(instance.log('worker'), /3 workers instead of 32.*max_connections/);
@@ -98,6 +100,9 @@ describe("default settings with PostgreSQL's stock 100 connections", () => {
         await until(() => instance.log('worker').includes('workers serving: 1'), 'one worker');
         await server.ctl('start');
         await assertServes(instance, 3);
+
+        fs.writeFileSync(settings, 'QUEEN_WORKERS=32\n');
+        await assert.rejects(instance.queenctl('reload'), /need 384 database connections/, 'an explicit number is not lowered');
     });
 
     it('a default that fits is kept, and OMP_NUM_THREADS counts as it does for nproc', async (t) => {
