@@ -1,7 +1,9 @@
 // The primary of a Patroni cluster is switched over, killed and frozen while two broker hosts are under load.
 // Nothing acknowledged may be lost, undone, doubled or reordered. Recovery times are printed, not asserted.
+import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { startInstance } from '../e2e/lib/instance.mjs';
+import { signalPostgres } from '../e2e/lib/postgres.mjs';
 import { until } from '../e2e/lib/queen.mjs';
 import { Cluster } from './lib/cluster.mjs';
 import { PATIENCE_MS, StrictLoad } from './lib/strict_load.mjs';
@@ -20,7 +22,8 @@ describe('Patroni failover', () => {
     });
     after(() => Promise.all(hosts.map((host) => host.stop())).finally(() => cluster.remove()));
 
-    /* The load goes on until the old primary has rejoined as a standby. */
+    /* The load goes on until the old primary has rejoined as a standby. A failed subtest does not end the
+     * scenario, so the data is checked even if the cluster stays degraded. */
     async function scenario(t, { strike, repair }) {
         const { primary, standby } = await cluster.whole();
         const loads = [new StrictLoad(hosts[0], hosts[1]), new StrictLoad(hosts[1], hosts[0])];
@@ -35,10 +38,14 @@ describe('Patroni failover', () => {
                 await each((load) => load.servesAgain(promotedAt, PATIENCE_MS));
                 t.diagnostic(`new primary after ${seconds(promotedAt - struckAt)}; both hosts push, pop and ack ${seconds(Date.now() - promotedAt)} later`);
             };
-            await Promise.all([strike(primary, standby), recovery()]);
-            await repair?.(primary);
-            await cluster.whole();
-            for (const counts of await each((load) => load.finish())) t.diagnostic(JSON.stringify(counts));
+            await t.test('both hosts move to a new primary', () => Promise.all([strike(primary, standby), recovery()]));
+            await t.test('the old primary rejoins as a standby', async () => {
+                await repair?.(primary);
+                assert.notEqual((await cluster.whole()).primary.name, primary.name);
+            });
+            await t.test('the data is intact', async () => {
+                for (const counts of await each((load) => load.finish())) t.diagnostic(JSON.stringify(counts));
+            });
         } finally {
             await each((load) => load.abort());
         }
@@ -49,4 +56,10 @@ describe('Patroni failover', () => {
     it('the primary node is killed', (t) => scenario(t, { strike: (node) => node.kill(), repair: (node) => node.start() }));
 
     it('the primary freezes, and thaws after the failover', (t) => scenario(t, { strike: (node) => node.signal('SIGSTOP'), repair: (node) => node.signal('SIGCONT') }));
+
+    // Patroni blocks in a query after it has read the leader key, and wakes up believing that it still holds it.
+    it('only PostgreSQL freezes, and thaws after the failover', (t) => scenario(t, {
+        strike: (node) => signalPostgres(node.data, 'SIGSTOP'),
+        repair: (node) => signalPostgres(node.data, 'SIGCONT'),
+    }));
 });

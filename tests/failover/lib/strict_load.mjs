@@ -73,6 +73,12 @@ export class StrictLoad extends Load {
         assert.equal(Number(counter), this.counts.transactions, 'each successful transaction was applied once, and no other');
     }
 
+    /* On a cluster that commits nothing, consumers would repeat their acks for ever. */
+    finish() {
+        const deadline = setTimeout(() => this.abort(), 2 * PATIENCE_MS);
+        return super.finish().finally(() => clearTimeout(deadline));
+    }
+
     /* Ends the load without checking it. */
     abort() {
         this.producing = this.consuming = false;
