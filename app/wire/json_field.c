@@ -5,6 +5,9 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
+
+#define EMPTY_OBJECT ((struct json_value){JSON_OBJECT, {"{}", 2}})
 
 static bool starts_with(struct slice text, struct slice prefix)
 {
@@ -17,8 +20,7 @@ static struct slice skip_byte_order_mark(struct slice text)
     return starts_with(text, mark) ? (struct slice){text.p + mark.n, text.n - mark.n} : text;
 }
 
-/* The encoding or compression that the first bytes indicate, or NULL. */
-static const char *foreign_encoding(struct slice text)
+const char *json_field_foreign_encoding(struct slice text)
 {
     static const struct {
         struct slice magic;
@@ -56,7 +58,7 @@ bool json_field_document(struct slice text, struct json_value *out, struct err *
 {
     if (json_validate(skip_byte_order_mark(text), out, err))
         return true;
-    const char *encoding = foreign_encoding(text);
+    const char *encoding = json_field_foreign_encoding(text);
     if (encoding != NULL)
         (void)err_set(err, "%s is not supported; send uncompressed JSON in UTF-8", encoding);
     return false;
@@ -69,12 +71,27 @@ bool json_field_body(struct slice text, const struct json_field *fields, size_t 
     return json_field_document(text, &body, err) && json_field_pick(body, fields, count, err);
 }
 
+struct json_value json_field_as_object(struct json_value v)
+{
+    struct json_iter it = json_iterate(v);
+    return v.type == JSON_ARRAY && !json_more(&it) ? EMPTY_OBJECT : v;
+}
+
+bool json_field_optional_document(struct slice text, struct json_value *out, struct err *err)
+{
+    *out = EMPTY_OBJECT;
+    if (slice_trim(skip_byte_order_mark(text)).n > 0 && !json_field_document(text, out, err))
+        return false;
+    *out = json_present(*out) ? json_field_as_object(*out) : EMPTY_OBJECT;
+    return true;
+}
+
 bool json_field_optional_body(struct slice text, const struct json_field *fields, size_t count,
                               struct err *err)
 {
-    struct slice content = slice_trim(skip_byte_order_mark(text));
-    bool empty = content.n == 0 || slice_is(content, "null");
-    return json_field_body(empty ? SLICE_LITERAL("{}") : text, fields, count, err);
+    struct json_value body;
+    return json_field_optional_document(text, &body, err) &&
+           json_field_pick(body, fields, count, err);
 }
 
 bool json_field_array_body(struct slice text, const char *name, struct json_value *out,
@@ -202,6 +219,18 @@ bool json_field_int(struct json_value v, const char *name, int64_t *out, struct 
     return !json_present(v) || json_int64(unquote_number(v), out) ||
            err_set(err, "%s must be a whole number, such as 60 or \"60\", found %.*s", name,
                    INPUT_QUOTE(v.raw));
+}
+
+bool json_field_number(struct json_value v, const char *name, struct arena *arena, double *out,
+                       struct err *err)
+{
+    struct json_value number = unquote_number(v);
+    if (!json_present(v))
+        return true;
+    if (number.type != JSON_NUMBER)
+        return err_set(err, "%s must be a number, found %.*s", name, INPUT_QUOTE(v.raw));
+    *out = strtod(arena_cstr(arena, number.raw), NULL);
+    return true;
 }
 
 bool json_field_range(struct json_value v, const char *name, int64_t low, int64_t high,

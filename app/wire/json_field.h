@@ -9,15 +9,25 @@
 /* The two arguments `fields, count` for an array of struct json_field. */
 #define JSON_FIELDS(array) (array), (sizeof(array) / sizeof *(array))
 
+/* The encoding or compression that a body's first bytes indicate, or NULL. */
+const char *json_field_foreign_encoding(struct slice text);
+
+/* Turns [] into {}, because PHP writes an empty object that way. Other values stay unchanged. */
+struct json_value json_field_as_object(struct json_value v);
+
 /* Validates a body of any JSON type. Skips a UTF-8 byte order mark; the error names any other
  * encoding or compression that it recognises. */
 MUST_CHECK bool json_field_document(struct slice text, struct json_value *out, struct err *err);
+
+/* The same, where a blank body, null and [] count as {}. */
+MUST_CHECK bool json_field_optional_document(struct slice text, struct json_value *out,
+                                             struct err *err);
 
 /* Validates a body that must be an object, and picks its members as json_field_pick() does. */
 MUST_CHECK bool json_field_body(struct slice text, const struct json_field *fields, size_t count,
                                 struct err *err);
 
-/* The same, where a blank body or null counts as {}. */
+/* The same, where a blank body, null and [] count as {}. */
 MUST_CHECK bool json_field_optional_body(struct slice text, const struct json_field *fields,
                                          size_t count, struct err *err);
 
@@ -58,6 +68,10 @@ MUST_CHECK bool json_field_bool(struct json_value v, const char *name, bool *out
 /* A whole number, quoted or not. */
 MUST_CHECK bool json_field_int(struct json_value v, const char *name, int64_t *out,
                                struct err *err);
+
+/* Any number, quoted or not. One that is too large for a double gives an infinity. */
+MUST_CHECK bool json_field_number(struct json_value v, const char *name, struct arena *arena,
+                                  double *out, struct err *err);
 
 /* A whole number from low to high. */
 MUST_CHECK bool json_field_range(struct json_value v, const char *name, int64_t low, int64_t high,

@@ -78,7 +78,7 @@ describe('configure', { concurrency: 8 }, () => {
         }
         const inside = await c.queen.configure(queue, { namespace: 'other', task: null }, { namespace: 'outer', task: 'outer' });
         assert.deepEqual([inside.namespace, inside.task], ['other', '']);
-        for (const options of [null, []]) {
+        for (const options of [[], 'text', null]) {
             const { json } = await c.queen.post('/api/v1/configure', { queue, options, task: 'flat' });
             assert.deepEqual([json.configured, json.task], [true, 'flat'], 'no object: the options stand at the top');
         }

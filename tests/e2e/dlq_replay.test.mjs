@@ -101,7 +101,7 @@ describe('dlq replay', { concurrency: 4 }, () => {
 
     it('bad bodies', async () => {
         const m = await letter();
-        for (const body of ['[', '[]', '"x"', '{"queue":1,"queue":2}']) assertError(await replay(m.id, body), 400, /^bad body: expected \{\} or/);
+        for (const body of ['[', '[1]', '"x"', '{"queue":1,"queue":2}']) assertError(await replay(m.id, body), 400, /^bad body: expected \{\} or/);
         for (const blank of ['""', '"  "', '5', '{}']) {
             assertError(await replay(m.id, `{"queue":${blank}}`), 400, /^queue override must be a non-empty name$/);
             assertError(await replay(m.id, `{"partition":${blank}}`), 400, /^partition override must be a non-empty name$/);

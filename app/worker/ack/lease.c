@@ -74,16 +74,28 @@ static int lease_render(struct admin_call *call, const PGresult *r, struct buf *
     return 200;
 }
 
-static bool lease_seconds(struct slice text, int64_t *out, struct err *err)
+static int64_t lease_round_up(double seconds)
+{
+    if (seconds > INT32_MAX || seconds < INT32_MIN)
+        return seconds > 0 ? INT32_MAX : INT32_MIN;
+    int64_t whole = (int64_t)seconds;
+    return whole + ((double)whole < seconds);
+}
+
+/* A broken body gives the default: after a refusal the lease would expire, and the work would run
+ * twice. Only a body in another encoding is an error, as on every route. */
+static bool lease_seconds(struct request *r, int64_t *out, struct err *err)
 {
     struct json_value seconds;
     const struct json_field fields[] = {{"seconds", &seconds}};
-    *out = EXTEND_DEFAULT_S;
-    if (!json_field_optional_body(text, JSON_FIELDS(fields), err))
-        return err_prefix(err, "expected no body or {\"seconds\":60}");
-    if (!json_field_int(seconds, "seconds", out, err))
-        return false;
-    *out = input_clamp("seconds", *out, 1, EXTEND_MAX_S);
+    double wanted = EXTEND_DEFAULT_S;
+    if (!json_field_optional_body(request_body(r), JSON_FIELDS(fields), err) ||
+        !json_field_number(seconds, "seconds", request_arena(r), &wanted, err)) {
+        if (json_field_foreign_encoding(request_body(r)) != NULL)
+            return false;
+        input_warn("the body was ignored, and seconds is %d: %s", EXTEND_DEFAULT_S, err->text);
+    }
+    *out = input_clamp("seconds", lease_round_up(wanted), 1, EXTEND_MAX_S);
     return true;
 }
 
@@ -93,7 +105,7 @@ void lease_handle_extend(const struct route_call *c)
     struct uuid id;
     struct err err;
     int64_t seconds;
-    if (!lease_seconds(request_body(c->r), &seconds, &err)) {
+    if (!lease_seconds(c->r, &seconds, &err)) {
         request_answer_error(c->r, 400, "bad body: %s", err.text);
         return;
     }

@@ -74,12 +74,11 @@ static bool configure_read(struct request *r, struct slice *name, struct slice *
     if (!json_field_string(queue, "queue", request_arena(r), name, err))
         return false;
     *json = body.raw;
-    /* Without an object, the options are at the top level. PHP writes an empty object as []. */
-    if (!json_present(options) || slice_is(options.raw, "[]"))
+    if (json_present(options) && json_field_as_object(options).type != JSON_OBJECT)
+        input_warn("options was ignored: it must be an object such as {\"leaseTime\":60}, found %s",
+                   json_type_name(options.type));
+    if (options.type != JSON_OBJECT) /* the options are at the top level */
         return true;
-    if (options.type != JSON_OBJECT)
-        return err_set(err, "options must be an object such as {\"leaseTime\":60}, found %s",
-                       json_type_name(options.type));
     if (!json_field_pick(body, JSON_FIELDS(fields), err))
         return false;
     struct buf exact = {0}; /* SQL knows the names in one letter case only */

@@ -97,7 +97,8 @@ static bool options_read(struct json_value options, struct arena *arena, struct 
                          struct err *err)
 {
     *out = SLICE_LITERAL("{}");
-    if (!json_present(options) || slice_is(options.raw, "[]")) /* PHP's empty object */
+    options = json_field_as_object(options);
+    if (!json_present(options))
         return true;
     if (options.type != JSON_OBJECT)
         return err_set(err, "options must be an object, found %s", json_type_name(options.type));

@@ -130,6 +130,7 @@ static bool cycle_parse_ack(struct cycle *c, struct json_value ack, struct err *
     c->lease = SLICE_LITERAL("");
     if (!json_present(ack))
         return true;
+    ack = json_field_as_object(ack);
     if (ack.type != JSON_OBJECT)
         return err_set(err, "ack must be an object or null, found %s", json_type_name(ack.type));
     if (!json_field_pick(ack, JSON_FIELDS(fields), err) ||
