@@ -198,19 +198,29 @@ test('a payload that resembles a trailer or an envelope is returned unchanged or
     assert.deepEqual([message.data, message.producerSub], [JSON.parse(text), null]);
 });
 
-test('headers beyond the limits refuse the whole request', async () => {
+test('headers are normalized, and invalid ones are left out with a warning', async () => {
     const queue = unique();
     const many = (length) => Object.fromEntries(Array.from({ length }, (_, i) => [`h${i}`, '']));
-    for (const [headers, error] of [
-        ['text', /expected an object/], [{ a: 1 }, /a: .*string/], [{ Kind: '' }, /a-z/], [{ '': '' }, /1 to 64/], [{ ['n'.repeat(65)]: '' }, /1 to 64/],
-        [{ 'queen-x': '' }, /reserved/], [many(65), /64 headers/], [{ a: 'é'.repeat(4096) }, /8192 bytes/],
+    const senders = [
+        (headers) => queen.pushItems([item(queue, { headers })]),
+        (headers) => queen.post('/api/v1/transaction', { operations: [{ type: 'push', items: [item(queue, { headers })] }] }),
+        (headers) => queen.post('/api/v1/timers', [{ ...timer(queue, 0), headers }]),
+    ];
+    const ok = { ok: 'yes' };
+    for (const [headers, warning, kept] of [
+        [{ 'Content-Type': 'A/b', correlationId: 7.5, flag: false, none: null }, /^$/, { 'content-type': 'A/b', correlationid: '7.5', flag: 'false' }],
+        [{ none: null }, /^$/], ['text', /expected an object/], [[['a', 'b']], /expected an object/],
+        [{ a: {}, ...ok }, /"a".*string/, ok], [{ 'a b': '', '': '', ['n'.repeat(65)]: '', ...ok }, /1 to 64/, ok],
+        [{ 'Queen-X': '', ...ok }, /reserved/, ok], [{ ...ok, OK: 'no' }, /same name/, ok],
+        [many(65), /"h64".*64 headers/, many(64)], [{ a: 'é'.repeat(4096), ...ok }, /8192 bytes/, ok],
     ]) {
-        for (const answer of [await queen.pushItems([item(queue), item(queue, { headers })]), await queen.post('/api/v1/timers', [{ ...timer(queue, 0), headers }])]) {
-            assert.equal(answer.status, 400);
-            assert.match(answer.text, error);
+        for (const send of senders) {
+            const answer = await send(headers);
+            assert.ok(answer.status < 300, answer.text);
+            assert.match(answer.headers['queen-warning'] ?? '', warning);
+            assert.deepEqual((await queen.pop(queue, { wait: true, autoAck: true })).json.messages.map((message) => message.headers), [kept]);
         }
     }
-    await queen.nothing(queue);
     const largest = [many(64), { a: 'x'.repeat(8191) }];
     await queen.pushItems(largest.map((headers) => item(queue, { headers })));
     assert.deepEqual((await queen.pop(queue, { batch: 2 })).json.messages.map((message) => message.headers), largest);

@@ -7,6 +7,8 @@
 #include "worker/core/gate.h"
 #include "worker/core/queue_list.h"
 
+#include <ctype.h>
+
 enum {
     HEADERS_MAX_COUNT = 64,
     HEADERS_MAX_BYTES = 8192, /* names and values together */
@@ -40,6 +42,21 @@ bool payload_read_id(struct arena *arena, const char *field, struct json_value v
     return false;
 }
 
+/* The headers of one message that were accepted so far. */
+struct header_list {
+    struct slice names[HEADERS_MAX_COUNT];
+    size_t count, bytes;
+    struct buf json; /* an object without white space, not closed yet */
+};
+
+static struct slice header_fold_name(struct arena *arena, struct slice name)
+{
+    char *folded = arena_alloc(arena, name.n + 1);
+    for (size_t i = 0; i < name.n; i++)
+        folded[i] = (char)tolower((unsigned char)name.p[i]);
+    return (struct slice){folded, name.n};
+}
+
 static bool header_check_name(struct slice name, const struct slice *earlier, size_t count,
                               struct err *err)
 {
@@ -48,63 +65,72 @@ static bool header_check_name(struct slice name, const struct slice *earlier, si
     for (size_t i = 0; valid && i < name.n; i++)
         valid = name.p[i] != '\0' && strchr(allowed, name.p[i]) != NULL;
     if (!valid)
-        return err_set(err,
-                       "the name \"%.*s\" must be 1 to %d characters of a-z, 0-9, '.', '_' and '-'",
-                       INPUT_QUOTE(name), HEADER_NAME_MAX_BYTES);
+        return err_set(err, "a name must be 1 to %d characters of a-z, 0-9, '.', '_' and '-'",
+                       HEADER_NAME_MAX_BYTES);
     if (name.n >= strlen(reserved) && memcmp(name.p, reserved, strlen(reserved)) == 0)
         return err_set(err, "names that begin with %s are reserved", reserved);
     for (size_t i = 0; i < count; i++)
         if (slice_equal(name, earlier[i]))
-            return err_set(err, "%.*s appears twice", SLICE_ARGS(name));
+            return err_set(err, "an earlier header has the same name");
     return true;
 }
 
-/* Writes the object without white space, or nothing if it is empty. */
-static bool headers_compact(struct arena *arena, struct json_value headers, struct buf *out,
-                            struct err *err)
+static bool header_add(struct header_list *list, struct arena *arena, struct slice name,
+                       struct json_value value, struct err *err)
 {
-    struct slice names[HEADERS_MAX_COUNT], name, text;
-    struct json_value key, value;
-    size_t count = 0, bytes = 0;
-    if (headers.type != JSON_OBJECT)
-        return err_set(err, "expected an object of strings, found %s",
-                       json_type_name(headers.type));
-    for (struct json_iter it = json_iterate(headers); json_next_member(&it, &key, &value);) {
-        if (count == HEADERS_MAX_COUNT)
-            return err_set(err, "the limit is %d headers", HEADERS_MAX_COUNT);
-        if (!json_string(key, arena, &name, err) || !header_check_name(name, names, count, err))
-            return false;
-        if (!json_string(value, arena, &text, err))
-            return err_prefix(err, "%.*s", SLICE_ARGS(name));
-        bytes += name.n + text.n;
-        if (bytes > HEADERS_MAX_BYTES)
-            return err_set(err, "the limit is %d bytes of names and values", HEADERS_MAX_BYTES);
-        buf_putc(out, count == 0 ? '{' : ',');
-        buf_put_slice(out, key.raw);
-        buf_putc(out, ':');
-        buf_put_slice(out, value.raw);
-        names[count++] = name;
-    }
-    if (count > 0)
-        buf_putc(out, '}');
+    struct slice text = value.raw; /* of a number or a boolean */
+    if (list->count == HEADERS_MAX_COUNT)
+        return err_set(err, "the limit is %d headers", HEADERS_MAX_COUNT);
+    if (value.type == JSON_ARRAY || value.type == JSON_OBJECT)
+        return err_set(err, "expected a string, a number or a boolean, found %s",
+                       json_type_name(value.type));
+    name = header_fold_name(arena, name);
+    if (!header_check_name(name, list->names, list->count, err) ||
+        (value.type == JSON_STRING && !json_string(value, arena, &text, err)))
+        return false;
+    if (list->bytes + name.n + text.n > HEADERS_MAX_BYTES)
+        return err_set(err, "the limit is %d bytes of names and values", HEADERS_MAX_BYTES);
+    buf_putc(&list->json, list->count == 0 ? '{' : ',');
+    json_write_string(&list->json, name);
+    buf_putc(&list->json, ':');
+    json_write_string(&list->json, text);
+    list->bytes += name.n + text.n;
+    list->names[list->count++] = name;
     return true;
 }
 
-bool payload_read_attributes(struct request *r, struct json_value trace_id,
-                             struct json_value headers, struct attributes *out, struct err *err)
+/* The valid headers as a JSON object, or empty text if there are none. */
+static struct slice headers_read(struct arena *arena, struct json_value headers)
+{
+    struct header_list list = {0};
+    struct json_value key, value;
+    struct err err;
+    if (headers.type != JSON_OBJECT) {
+        input_warn("headers was ignored: expected an object, found %s",
+                   json_type_name(headers.type));
+        return (struct slice){0};
+    }
+    for (struct json_iter it = json_iterate(headers); json_next_member(&it, &key, &value);) {
+        struct slice name = json_prose(key, arena);
+        if (json_present(value) && !header_add(&list, arena, name, value, &err))
+            input_warn("header \"%.*s\" was ignored: %s", INPUT_QUOTE(name), err.text);
+    }
+    if (list.count > 0)
+        buf_putc(&list.json, '}');
+    return payload_keep(arena, &list.json);
+}
+
+struct attributes payload_read_attributes(struct request *r, struct json_value trace_id,
+                                          struct json_value headers)
 {
     struct arena *arena = request_arena(r);
     struct uuid id;
-    *out = (struct attributes){.producer = gate_caller(r)->subject_json};
+    struct attributes attributes = {.producer = gate_caller(r)->subject_json};
     if (payload_read_id(arena, "traceId", trace_id, &id))
-        out->trace_id = payload_quote_id(&id, arena_alloc(arena, UUID_TEXT_SIZE + 2));
-    /* PHP writes an empty object as []. */
-    if (!json_present(headers) || slice_is(headers.raw, "[]"))
-        return true;
-    struct buf compact = {0};
-    bool valid = headers_compact(arena, headers, &compact, err);
-    out->headers = payload_keep(arena, &compact);
-    return valid || err_prefix(err, "headers");
+        attributes.trace_id = payload_quote_id(&id, arena_alloc(arena, UUID_TEXT_SIZE + 2));
+    if (json_present(headers))
+        attributes.headers = headers_read(arena, json_field_as_object(headers));
+    return attributes;
 }
 
 struct slice payload_seal(struct worker *w, struct arena *arena, struct slice queue,

@@ -8,11 +8,10 @@
 #include "wire/json.h"
 #include "worker/core/worker.h"
 
-/* Checks a message's traceId and headers members, and takes the producer from the request's token.
- * A malformed trace id only warns. The attributes live as long as the request. */
-MUST_CHECK bool payload_read_attributes(struct request *r, struct json_value trace_id,
-                                        struct json_value headers, struct attributes *out,
-                                        struct err *err);
+/* Reads a message's traceId and headers members, and takes the producer from the request's token.
+ * What is invalid is left out with a warning. The attributes live as long as the request. */
+struct attributes payload_read_attributes(struct request *r, struct json_value trace_id,
+                                          struct json_value headers);
 
 /* Reads an optional id. Anything but a UUID counts as absent, with a warning. */
 MUST_CHECK bool payload_read_id(struct arena *arena, const char *field, struct json_value value,

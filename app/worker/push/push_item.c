@@ -27,7 +27,6 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
 {
     struct arena *arena = request_arena(r);
     struct json_value queue, partition, payload, data, id, transaction_id, trace_id, headers, link;
-    struct attributes attributes;
     const struct json_field fields[] = {
         {"queue", &queue},      {"partition", &partition},
         {"payload", &payload},  {"transactionId", &transaction_id},
@@ -63,8 +62,7 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
         status = name_check("partition", item->partition, err);
     if (status != 0)
         return status;
-    if (!payload_read_attributes(r, trace_id, headers, &attributes, err))
-        return 400;
+    struct attributes attributes = payload_read_attributes(r, trace_id, headers);
     item->payload = payload_seal(w, arena, item->queue, payload.raw, &attributes);
     return item_transaction_id(arena, transaction_id, item, err) ? 0 : 400;
 }

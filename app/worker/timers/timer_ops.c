@@ -58,9 +58,9 @@ static bool timer_refuse_server_owned(const struct timer_parse *p, struct json_v
         if (name.n > 0 && *name.p == '_')
             return timer_bad(p, "timers_server_owned_field",
                              "a field whose name begins with _ cannot be supplied");
-        bool owned = !p->rider && slice_is_any_case(name, "delaySeconds");
+        bool owned = !p->rider && slice_is(name, "delaySeconds");
         for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-            owned |= slice_is_any_case(name, names[i]);
+            owned |= slice_is(name, names[i]);
         if (owned) {
             char text[96];
             (void)snprintf(text, sizeof text, "field %.*s is server-owned and cannot be supplied",
@@ -272,9 +272,7 @@ static bool timer_op_parse(const struct timer_parse *p, struct json_value elemen
         return false;
     if (!timer_delay(p, &m, op) || !timer_payload(p, &m, op))
         return false;
-    struct attributes attributes;
-    if (!payload_read_attributes(p->r, m.trace_id, m.headers, &attributes, &err))
-        return timer_bad(p, "timers_bad_op", err.text);
+    struct attributes attributes = payload_read_attributes(p->r, m.trace_id, m.headers);
     op->payload = payload_seal(p->w, p->arena, op->queue, op->payload, &attributes);
     op->message_id = uuid_v7();
     op->hash = txn_hash_of(op->txn);
