@@ -8,6 +8,7 @@
 #include "wire/timestamp.h"
 #include "wire/uri.h"
 #include "worker/core/subscription.h"
+#include "worker/pop/pop_registered.h"
 
 #include <stdlib.h>
 
@@ -28,6 +29,7 @@ struct pop_params {
     bool wait, auto_ack, autopilot;
     enum pop_wish conflation;
     struct slice group, mode, from, namespace, task;
+    const char *from_error; /* why subscriptionFrom cannot register a group, or NULL */
 };
 
 /* Three values on the wire: absent is not false. */
@@ -69,8 +71,11 @@ static bool pop_normalize_subscription(struct pop_params *p, struct arena *arena
     p->from = from;
     if (from.n == 0)
         return true;
-    if (slice_is(p->group, QUEUE_MODE_GROUP))
+    if (slice_is(p->group, QUEUE_MODE_GROUP)) {
         input_warn("subscriptionFrom has no effect without consumerGroup");
+        p->from = SLICE_LITERAL("");
+        return true;
+    }
     if (slice_is_any_case(from, "now")) {
         p->from = SLICE_LITERAL("now");
         return true;
@@ -90,8 +95,9 @@ static bool pop_normalize_subscription(struct pop_params *p, struct arena *arena
 static bool pop_read_auto_ack(struct slice query, bool *auto_ack, struct err *err)
 {
     bool commits = false;
-    bool ok = uri_param_bool(query, "autoAck", auto_ack, err) &&
-              uri_param_bool(query, "commitOnDelivery", &commits, err);
+    if (!uri_param_bool(query, "commitOnDelivery", &commits, err))
+        input_warn("commitOnDelivery was ignored: it must be true or false");
+    bool ok = uri_param_bool(query, "autoAck", auto_ack, err);
     *auto_ack |= commits;
     return ok;
 }
@@ -126,8 +132,7 @@ static bool pop_read_params(struct worker *w, struct request *r, struct pop_para
            uri_param_text(q, "subscriptionMode", arena, &p->mode, err) &&
            uri_param_text(q, "subscriptionFrom", arena, &p->from, err) &&
            uri_param_text(q, "namespace", arena, &p->namespace, err) &&
-           uri_param_text(q, "task", arena, &p->task, err) &&
-           pop_normalize_subscription(p, arena, err);
+           uri_param_text(q, "task", arena, &p->task, err);
 }
 
 static struct slice pop_keep(char **at, struct slice s)
@@ -202,12 +207,13 @@ static void pop_gone(struct request *r)
         pop_call_free(call);
 }
 
-static void pop_start(struct worker *w, struct request *r, bool wait, struct pop_call *call)
+static void pop_start(struct pop_call *call)
 {
-    request_set_state(r, call);
-    request_park(r, pop_gone);
+    struct worker *w = call->w;
+    request_set_state(call->r, call);
+    request_park(call->r, pop_gone);
     loop_timer_set(w->loop, &call->deadline_timer, call->deadline_ms);
-    if (!wait) {
+    if (!call->wait) {
         pop_call_claim(call);
         return;
     }
@@ -219,6 +225,14 @@ static void pop_start(struct worker *w, struct request *r, bool wait, struct pop
         pop_park_call(call, false);
     else
         pop_call_claim(call);
+}
+
+static void pop_admit(struct pop_call *call, const struct pop_params *p)
+{
+    if (p->from_error == NULL)
+        pop_start(call);
+    else
+        pop_registered_require(call, p->from_error, pop_start);
 }
 
 static void pop_refuse(struct request *r, int status, const char *text)
@@ -238,6 +252,10 @@ static bool pop_refused(struct worker *w, struct request *r, bool discovery, str
     if (!pop_read_params(w, r, p, &err)) {
         request_answer_error(r, 400, "%s", err.text);
         return true;
+    }
+    if (!pop_normalize_subscription(p, request_arena(r), &err)) {
+        p->from = SLICE_LITERAL("");
+        p->from_error = arena_cstr(request_arena(r), slice_of(err.text));
     }
     if (discovery && p->namespace.n == 0 && p->task.n == 0) {
         pop_refuse(r, 400, "namespace or task is required");
@@ -293,7 +311,7 @@ void pop_handle_queue(const struct route_call *c)
         if (p.partitions == POP_LEFT_OUT)
             call->partitions = 0;
     }
-    pop_start(c->w, r, p.wait, call);
+    pop_admit(call, &p);
 }
 
 void pop_handle_partition(const struct route_call *c)
@@ -316,7 +334,7 @@ void pop_handle_partition(const struct route_call *c)
     call->pinned = true;
     if (p.partitions > 1)
         input_warn("partitions has no effect on a pop of one partition");
-    pop_start(c->w, r, p.wait, call);
+    pop_admit(call, &p);
 }
 
 void pop_handle_discovery(const struct route_call *c)
@@ -335,5 +353,5 @@ void pop_handle_discovery(const struct route_call *c)
     }
     struct pop_call *call = pop_call_new(c->w, r, &p, (struct slice){0}, (struct slice){0});
     call->discovery = true;
-    pop_start(c->w, r, p.wait, call);
+    pop_admit(call, &p);
 }
