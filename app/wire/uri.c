@@ -1,8 +1,6 @@
 /* Request targets: path segments and query parameters. */
 #include "wire/uri.h"
 
-#include "base/buf.h"
-
 #include "wire/input.h"
 
 void uri_split(struct slice target, struct slice *path, struct slice *query)
@@ -112,40 +110,6 @@ bool uri_param(struct slice query, const char *name, struct arena *arena, struct
         }
     }
     return !*found || uri_decode(last, true, arena, value);
-}
-
-static bool uri_name_among(struct slice name, const char *const *names)
-{
-    while (*names != NULL && !slice_is(name, *names))
-        names++;
-    return *names != NULL;
-}
-
-static bool uri_refuse_name(struct slice name, const char *const *names, struct err *err)
-{
-    struct buf known = {0};
-    for (size_t i = 0; names[i] != NULL; i++)
-        buf_printf(&known, "%s%s", i > 0 ? ", " : "", names[i]);
-    if (known.n == 0)
-        BUF_PUT_LITERAL(&known, "none");
-    (void)err_set(err, "unknown query parameter %.*s: this route accepts %.*s", SLICE_ARGS(name),
-                  (int)known.n, known.p);
-    buf_free(&known);
-    return false;
-}
-
-bool uri_params_known(struct slice query, const char *const *names, struct arena *arena,
-                      struct err *err)
-{
-    const char *p = query.p, *end = query.p + query.n;
-    struct slice key, value, decoded;
-    while (uri_pair(&p, end, &key, &value)) {
-        if (key.n == 0 && value.n == 0)
-            continue;
-        if (!uri_decode(key, true, arena, &decoded) || !uri_name_among(decoded, names))
-            return uri_refuse_name(key, names, err);
-    }
-    return true;
 }
 
 /* Finds a short value without an arena of the caller's: it is copied out. */

@@ -28,10 +28,6 @@ bool uri_pair(const char **p, const char *end, struct slice *name, struct slice 
 MUST_CHECK bool uri_param(struct slice query, const char *name, struct arena *arena,
                           struct slice *value, bool *found, struct err *err);
 
-/* False with err when the query has a parameter that is not among names, a NULL-terminated list. */
-MUST_CHECK bool uri_params_known(struct slice query, const char *const *names, struct arena *arena,
-                                 struct err *err);
-
 /* Typed readers: leave *out alone when the parameter is absent; false with an err that names the
  * parameter and the value found when it does not parse. Booleans: true, false, 1, 0. */
 MUST_CHECK bool uri_param_bool(struct slice query, const char *name, bool *out, struct err *err);

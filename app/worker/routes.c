@@ -3,7 +3,6 @@
 #include "worker/routes.h"
 
 #include "fcgi/request_input.h"
-#include "wire/json_field.h"
 #include "wire/uri.h"
 #include "worker/ack/ack.h"
 #include "worker/ack/lease.h"
@@ -14,6 +13,7 @@
 #include "worker/control/switches.h"
 #include "worker/control/why.h"
 #include "worker/core/cors.h"
+#include "worker/core/delete_guard.h"
 #include "worker/core/gate.h"
 #include "worker/core/tenancy.h"
 #include "worker/ephemeral/ephemeral.h"
@@ -178,53 +178,32 @@ static bool route_matches(const char *pattern, struct slice path, const struct s
     }
 }
 
-/* The query parameters of the DELETE routes. Any other is refused, because a filter that is ignored
- * deletes more than was asked for. A route that is not listed accepts none. */
+/* A DELETE route that is not listed has no filters. */
 static const struct {
     void (*call)(const struct route_call *c);
-    const char *const *names; /* NULL: the handler checks the query and the body itself */
-} delete_parameters[] = {
-    {dlq_handle_purge, dlq_filters},
-    {queue_handle_clear, (const char *const[]){"partition", NULL}},
-    {group_handle_delete, (const char *const[]){"deleteMetadata", NULL}},
-    {group_handle_delete_queue, (const char *const[]){"deleteMetadata", NULL}},
-    {timers_handle_cancel, (const char *const[]){"txn", NULL}},
-    {kv_handle_delete, NULL},
+    struct delete_rule rule;
+} delete_rules[] = {
+    {dlq_handle_purge, {.filters = dlq_filters}},
+    {queue_handle_delete, {.path_fields = {"queue"}}},
+    {queue_handle_clear, {(const char *const[]){"partition", NULL}, {"queue"}}},
+    {group_handle_delete, {(const char *const[]){"deleteMetadata", NULL}, {"consumerGroup"}}},
+    {group_handle_delete_queue,
+     {(const char *const[]){"deleteMetadata", NULL}, {"consumerGroup", "queue"}}},
+    {message_handle_delete, {.path_fields = {"partitionId", "transactionId"}}},
+    {timers_handle_cancel, {(const char *const[]){"txn", NULL}, {"queue", "timerKey"}}},
+    {ephemeral_handle_delete, {.path_fields = {"queue"}}},
 };
 
-/* Accepts what HTTP libraries send for "no body": nothing, null, {} and []. */
-static bool delete_body_is_empty(struct slice text, struct err *err)
-{
-    struct json_value body;
-    if (slice_trim(text).n == 0)
-        return true;
-    if (json_field_document(text, &body, err)) {
-        if (body.type == JSON_NULL)
-            return true;
-        if (body.type == JSON_OBJECT || body.type == JSON_ARRAY) {
-            struct json_iter it = json_iterate(body);
-            if (!json_more(&it))
-                return true;
-        }
-    }
-    return err_set(err, "this DELETE route takes no body; send filters as query parameters");
-}
-
 /* False: refused and answered. */
-static bool route_check_delete(const struct route *route, struct request *r)
+static bool route_check_delete(const struct route *route, const struct route_call *c)
 {
-    const char *const *names = (const char *const[]){NULL};
-    struct slice path, query;
-    struct err err;
-    for (size_t i = 0; i < sizeof delete_parameters / sizeof *delete_parameters; i++)
-        if (delete_parameters[i].call == route->call)
-            names = delete_parameters[i].names;
-    uri_split(request_head(r)->target, &path, &query);
-    if (names == NULL || (uri_params_known(query, names, request_arena(r), &err) &&
-                          delete_body_is_empty(request_body(r), &err)))
+    struct delete_rule rule = {0};
+    if (route->call == kv_handle_delete) /* checks its query and reads its body itself */
         return true;
-    request_answer_error(r, 400, "%s", err.text);
-    return false;
+    for (size_t i = 0; i < sizeof delete_rules / sizeof *delete_rules; i++)
+        if (delete_rules[i].call == route->call)
+            rule = delete_rules[i].rule;
+    return delete_guard_admit(c, &rule);
 }
 
 static void route_call(const struct route *route, struct worker *w, struct request *r,
@@ -240,7 +219,7 @@ static void route_call(const struct route *route, struct worker *w, struct reque
     }
     if (!request_input_begin(r))
         return;
-    if (strcmp(route->method, "DELETE") == 0 && !route_check_delete(route, r))
+    if (strcmp(route->method, "DELETE") == 0 && !route_check_delete(route, &c))
         return;
     if (tenancy_admit(&c, route->flags))
         route->call(&c);

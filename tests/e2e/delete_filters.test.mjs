@@ -1,4 +1,4 @@
-// A deleting route removes exactly what its query selects, and refuses a parameter it does not know.
+// A deleting route removes exactly what its query selects, and refuses what might be another filter.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { assertError, query, unique, useQueen } from './lib/queen.mjs';
@@ -37,6 +37,39 @@ describe('filters of deleting routes', () => {
         });
     }
 
+    it('input that cannot narrow a deletion is ignored with a warning', async () => {
+        const extras = [['_=1'], ['force=true&dryRun=false'], ['1772359200'], ['', '{"force":true,"comment":"old","partition":null}'], ['', 'confirm=yes']];
+        for (const [search, body] of extras) {
+            const queue = unique();
+            const [letter] = await deadLetters(queue);
+            const ignored = async (target) => {
+                const answer = await remove(`${target}${search}`, body);
+                assert.equal(answer.status, 200, `${target}: ${answer.text}`);
+                assert.match(answer.headers['queen-warning'], /ignored/);
+            };
+            for (const target of [`messages/${letter.partitionId}/b?`, `dlq?queue=${queue}&`]) await ignored(target);
+            assert.deepEqual(await listed({ queue }), []);
+            for (const target of [`timers/${queue}/k`, `queues/${queue}/clear`, `consumer-groups/g/queues/${queue}`, `consumer-groups/${queue}`, `resources/queues/${queue}`]) {
+                await ignored(`${target}?`);
+            }
+            assertError(await c.queen.get(`/api/v1/resources/queues/${queue}`), 404);
+        }
+    });
+
+    it('a body may repeat what the path and the query select', async () => {
+        const queue = unique();
+        await deadLetters(queue);
+        const send = (target, more) => remove(target, JSON.stringify({ queue, ...more }));
+        for (const more of [{ partition: 'b' }, { reason: 'timeout' }, { dryRun: true }, { force: false }]) {
+            assertError(await send(`dlq?queue=${queue}&partition=a`, more), 400, new RegExp(`^${Object.keys(more)} might narrow`));
+        }
+        assert.equal((await send(`dlq?queue=${queue}&partition=a`, { partition: 'a' })).json.deleted, 2);
+        assertError(await send(`consumer-groups/${queue}`), 400, /^queue/);
+        assertError(await send(`consumer-groups/g/queues/${queue}`, { deleteMetadata: false }), 400, /^deleteMetadata/);
+        assert.equal((await send(`consumer-groups/g/queues/${queue}`, { deleteMetadata: true })).status, 200);
+        assert.equal((await send(`resources/queues/${queue}`, { reason: 'unused' })).json.deleted, true);
+    });
+
     it('a filter in the body is refused and deletes nothing', async () => {
         const queue = unique();
         const all = await deadLetters(queue);
@@ -59,6 +92,7 @@ describe('filters of deleting routes', () => {
             [`dlq?queue=${queue}&Partition=a`, /Partition: .*queue, consumerGroup, partition, from, to/],
             [`dlq?queue=${queue}&limit=1`, /limit/],
             [`dlq?queue=${queue}&to=soon`, /\bto\b/],
+            [`queues/${queue}/clear?_=1&dryRun`, /dryRun/],
             [`queues/${queue}/clear?Partition=a`, /Partition/],
             [`resources/queues/${queue}?partition=a`, /partition: .*none/],
             ['consumer-groups/nobody?queue=other', /queue/],
