@@ -10,8 +10,7 @@
 
 enum { DAY_SECONDS = 86400 };
 
-/* Abbreviations mean what they mean to PostgreSQL. IST is left out: India, Ireland and Israel all
- * use it. */
+/* Abbreviations mean what they mean to PostgreSQL. */
 static const struct {
     int minutes;
     const char *names;
@@ -31,7 +30,7 @@ static const struct {
     {-60, "AZOT EGT FNST"},
     {0, "AZOST EGST GMT UCT UT UTC WET Z ZULU"},
     {60, "BST CET MET MEZ WAT WEST WETDST"},
-    {120, "BDST CEST CETDST EET MEST MESZ METDST SAST"},
+    {120, "BDST CEST CETDST EET IST MEST MESZ METDST SAST"},
     {180, "EAT EEST EETDST FET IDT MSK"},
     {210, "IRT"},
     {240, "MSD MUT RET SCT"},

@@ -15,16 +15,17 @@
 #define DIGITS      "0123456789"
 #define LETTERS     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
-enum { TIMESTAMP_MAX_BYTES = 127 };
+enum { TIMESTAMP_MAX_BYTES = 127, JULIAN_DAY_OF_1970 = 2440588 };
 
 /* The parts found so far. Year, month and day are 0 until they are found. */
 struct scan {
     const char *p; /* the rest of the text, NUL-terminated */
     int year, month, day, hour, minute, second;
     int64_t microsecond;
-    int offset_minutes; /* east of UTC */
+    int offset_seconds; /* east of UTC */
     struct slice zone;  /* a tzdata name */
-    bool has_clock, has_zone_name, has_offset, ambiguous;
+    bool has_clock, has_zone_name, has_offset, before_christ;
+    const char *guess; /* how an ambiguous part was read, for a warning */
 };
 
 static bool take(struct scan *s, char c)
@@ -45,6 +46,18 @@ static bool take_number(struct scan *s, size_t min_digits, size_t max_digits, in
     for (*out = 0; count < max_digits && isdigit((unsigned char)*s->p); count++)
         *out = *out * 10 + (*s->p++ - '0');
     return count >= min_digits;
+}
+
+/* Years of one or two digits run from 1970 to 2069. */
+static bool take_year(struct scan *s, size_t digits)
+{
+    if (s->year != 0 || digits > 6 || !take_number(s, 1, digits, &s->year))
+        return false;
+    if (digits <= 2) {
+        s->year += s->year < 70 ? 2000 : 1900;
+        s->guess = "a short year lies between 1970 and 2069";
+    }
+    return true;
 }
 
 /* An optional decimal fraction of a unit, in microseconds. */
@@ -81,18 +94,19 @@ static bool take_clock(struct scan *s)
 /* +2, +0200 or -02:00. The plus sign is optional, because a query string turns it into a space. */
 static bool take_offset(struct scan *s)
 {
-    int hours, minutes = 0;
+    int hours, minutes = 0, seconds = 0;
     bool west = !take(s, '+') && take(s, '-');
-    if (s->has_offset || s->offset_minutes != 0 || s->zone.n > 0 ||
+    s->p += strspn(s->p, " ");
+    if (s->has_offset || s->offset_seconds != 0 || s->zone.n > 0 ||
         !take_number(s, 1, digits_ahead(s) == 3 ? 1 : 2, &hours))
         return false;
-    if ((take(s, ':') || digits_ahead(s) > 0) && !take_number(s, 2, 2, &minutes))
+    if ((take(s, ':') || digits_ahead(s) > 0) && !take_number(s, 1, 2, &minutes))
         return false;
-    if (strncmp(s->p, ":00", 3) == 0) /* the offset's seconds */
-        s->p += 3;
+    if (take(s, ':') && !take_number(s, 1, 2, &seconds))
+        return false;
     s->has_offset = true;
-    s->offset_minutes = (west ? -1 : 1) * (hours * 60 + minutes);
-    return hours <= 15 && minutes <= 59;
+    s->offset_seconds = (west ? -1 : 1) * (hours * 3600 + minutes * 60 + seconds);
+    return hours <= 15 && minutes <= 59 && seconds <= 59;
 }
 
 static void set_date(struct scan *s, time_t instant)
@@ -120,18 +134,39 @@ static bool take_numeric_date(struct scan *s, char separator)
     int first, second;
     if (digits_ahead(s) == 4 && strspn(s->p + 5, DIGITS) == 3)
         return take_ordinal_date(s, separator);
-    if (digits_ahead(s) == 4)
-        return take_number(s, 4, 4, &s->year) && take(s, separator) &&
+    if (digits_ahead(s) > 2)
+        return take_year(s, digits_ahead(s)) && take(s, separator) &&
                take_number(s, 1, 2, &s->month) && take(s, separator) &&
                take_number(s, 1, 2, &s->day);
     if (!take_number(s, 1, 2, &first) || !take(s, separator) || !take_number(s, 1, 2, &second) ||
         !take(s, separator))
         return false;
-    s->ambiguous =
-        !take_number(s, 4, 4, &s->year) || (first <= 12 && second <= 12 && first != second);
-    s->month = first < second ? first : second;
-    s->day = first < second ? second : first;
-    return !s->ambiguous;
+    bool day_first = first > 12 && digits_ahead(s) == 4; /* 25/12/26 may begin with the year */
+    s->month = day_first ? second : first;
+    s->day = day_first ? first : second;
+    if (!take_year(s, digits_ahead(s)))
+        return false;
+    if (s->day <= 12 && s->day != s->month)
+        s->guess = "the month comes first";
+    return true;
+}
+
+/* The number in J2451187 or J2451187.5. As in PostgreSQL, the day begins at midnight. */
+static bool take_julian_day(struct scan *s)
+{
+    int day;
+    s->p += strspn(s->p, " ");
+    if (!take_number(s, 7, 7, &day) || digits_ahead(s) > 0)
+        return false;
+    set_date(s, (time_t)(day - JULIAN_DAY_OF_1970) * 86400);
+    s->has_clock = *s->p == '.';
+    s->microsecond = take_fraction(s, DAY_US);
+    return true;
+}
+
+static bool has_no_date_part(const struct scan *s)
+{
+    return s->year == 0 && s->month == 0 && s->day == 0;
 }
 
 static bool has_date(const struct scan *s)
@@ -145,18 +180,20 @@ static bool take_numeric_part(struct scan *s)
 {
     size_t digits = digits_ahead(s);
     char next = s->p[digits];
-    if (has_date(s) || next == ':')
+    if (has_date(s) || (next == ':' && digits <= 2))
         return s->has_clock ? take_offset(s) : take_clock(s);
-    if (s->year == 0 && s->month == 0 && s->day == 0) {
-        if (digits == 8 || digits == 14)
-            return take_number(s, 4, 4, &s->year) && take_number(s, 2, 2, &s->month) &&
+    if (has_no_date_part(s)) {
+        struct scan date = *s;
+        if (next != '\0' && strchr("-/. ", next) != NULL && take_numeric_date(&date, next) &&
+            has_date(&date) && digits_ahead(&date) == 0) {
+            *s = date;
+            return true;
+        }
+        if (digits == 6 || digits == 8 || digits == 14)
+            return take_year(s, digits == 6 ? 2 : 4) && take_number(s, 2, 2, &s->month) &&
                    take_number(s, 2, 2, &s->day) && has_date(s);
-        if ((next == '-' || next == '/' || next == '.') && isdigit((unsigned char)s->p[digits + 1]))
-            return take_numeric_date(s, next) && has_date(s) && digits_ahead(s) == 0;
     }
-    if (digits == 4)
-        return s->year == 0 && take_number(s, 4, 4, &s->year);
-    return digits <= 2 && s->day == 0 && take_number(s, 1, 2, &s->day);
+    return digits <= 2 && s->day == 0 ? take_number(s, 1, 2, &s->day) : take_year(s, digits);
 }
 
 /* The position, from 1, of the name that the word spells or abbreviates; 0 if there is none. */
@@ -175,14 +212,18 @@ static bool take_zone(struct scan *s, struct slice word)
     if (s->has_zone_name)
         return false;
     s->has_zone_name = true;
-    if (*s->p == '/' || fnmatch("[0-9][A-Za-z]*", s->p, 0) == 0) { /* Europe/Rome, EST5EDT */
+    /* Europe/Rome, EST5EDT, GB-Eire */
+    if (*s->p == '/' || fnmatch("[-0-9][A-Za-z]*", s->p, 0) == 0) {
         s->p += strspn(s->p, LETTERS DIGITS "/_+-");
         s->zone = (struct slice){word.p, (size_t)(s->p - word.p)};
     } else if (!time_zone_offset(word, &minutes)) {
         s->zone = word;
     }
-    if (!s->has_offset)
-        s->offset_minutes = minutes;
+    if (s->has_offset)
+        return true;
+    s->offset_seconds = minutes * 60;
+    if (slice_is_any_case(word, "IST"))
+        s->guess = "IST is Israel Standard Time";
     return true;
 }
 
@@ -209,11 +250,24 @@ static bool take_word(struct scan *s)
     s->p += word.n;
     if (slice_is_any_case(word, "T") || slice_is_any_case(word, "at"))
         return !s->has_clock && *s->p != '\0';
-    if (name_position(word, weekdays) > 0 || slice_is_any_case(word, "on") ||
-        slice_is_any_case(word, "AD"))
+    if (name_position(word, weekdays) > 0 || slice_is_any_case(word, "weds") ||
+        slice_is_any_case(word, "on") || slice_is_any_case(word, "AD"))
         return true;
-    if (s->year == 0 && s->month == 0 && s->day == 0 && take_relative_day(s, word))
+    if (slice_is_any_case(word, "allballs")) /* PostgreSQL's word for midnight */
+        return !s->has_clock;
+    if (slice_is_any_case(word, "DST") && s->has_zone_name && s->zone.n == 0) {
+        s->offset_seconds += 3600;
         return true;
+    }
+    if (slice_is_any_case(word, "BC")) {
+        s->before_christ = true;
+        return true;
+    }
+    if (has_no_date_part(s) && take_relative_day(s, word))
+        return true;
+    if (slice_is_any_case(word, "J") || slice_is_any_case(word, "JD") ||
+        slice_is_any_case(word, "julian"))
+        return has_no_date_part(s) && !s->has_clock && take_julian_day(s);
     if (s->month == 0 && name_position(word, months) > 0) {
         s->month = name_position(word, months);
         return true;
@@ -241,8 +295,10 @@ static bool take_part(struct scan *s)
         s->p += strcspn(s->p, ")]");
         return take(s, c == '(' ? ')' : ']');
     }
-    if (strchr(" \t\r\n,;_'\"()", c) != NULL)
+    if (strchr(" \t\r\n,;_'\"()[]", c) != NULL || (c == '.' && s->p[1] == '\0'))
         return take(s, c);
+    if (c == ':') /* access logs write 01/Mar/2026:10:00:00 */
+        return has_date(s) && !s->has_clock && take(s, c);
     return !has_date(s) && (take(s, '-') || take(s, '/') || take(s, '.'));
 }
 
@@ -261,12 +317,19 @@ static bool parse_calendar(struct scan *s, int64_t *out)
     tm.tm_hour = s->hour;
     tm.tm_min = s->minute;
     tm.tm_sec = s->second;
-    time_t seconds = timegm(&tm) - (time_t)s->offset_minutes * 60;
+    time_t seconds = timegm(&tm) - s->offset_seconds;
     time_t in_zone = seconds;
     if (s->zone.n > 0 && !time_zone_convert(s->zone, tm, &in_zone))
         return false;
-    *out = (s->has_offset ? seconds : in_zone) * SECOND_US + s->microsecond;
-    return *out >= EARLIEST_US && *out < LATEST_US + SECOND_US;
+    seconds = s->has_offset ? seconds : in_zone;
+    bool too_early = s->before_christ || seconds < EARLIEST_US / SECOND_US;
+    if (too_early || seconds > LATEST_US / SECOND_US) {
+        s->guess = "years run from 1 to 9999";
+        *out = too_early ? EARLIEST_US : LATEST_US;
+    } else {
+        *out = seconds * SECOND_US + s->microsecond;
+    }
+    return true;
 }
 
 /* Seconds or milliseconds from 1973 to 2286. Other lengths could be a date or another unit. */
@@ -300,6 +363,15 @@ static bool parse_word(struct slice text, int64_t *out)
     return false;
 }
 
+static void warn_about_guess(const struct scan *s, const char *name, int64_t wall_us)
+{
+    char iso[CLOCK_ISO_SIZE];
+    if (s->guess == NULL)
+        return;
+    clock_iso_utc(wall_us, iso);
+    input_warn("%s was read as %s: %s", name, iso, s->guess);
+}
+
 bool timestamp_parse(struct slice text, const char *name, int64_t *wall_us, struct err *err)
 {
     char copy[TIMESTAMP_MAX_BYTES + 1] = "";
@@ -307,14 +379,16 @@ bool timestamp_parse(struct slice text, const char *name, int64_t *wall_us, stru
     text = slice_trim(text);
     if (text.n > 0 && text.n <= TIMESTAMP_MAX_BYTES && memchr(text.p, 0, text.n) == NULL) {
         memcpy(copy, text.p, text.n);
-        if (parse_word(text, wall_us) || parse_epoch(copy, wall_us) || parse_calendar(&s, wall_us))
+        if (parse_word(text, wall_us) || parse_epoch(copy, wall_us) ||
+            parse_calendar(&s, wall_us)) {
+            warn_about_guess(&s, name, *wall_us);
             return true;
+        }
     }
     return err_set(err,
-                   "%s %s, found \"%.*s\"; use ISO 8601 (2026-03-01T12:00:00Z) or epoch seconds or "
-                   "milliseconds",
-                   name, s.ambiguous ? "is an ambiguous date" : "does not parse as a time",
-                   INPUT_QUOTE(text));
+                   "%s does not parse as a time, found \"%.*s\"; use ISO 8601 "
+                   "(2026-03-01T12:00:00Z) or epoch seconds or milliseconds",
+                   name, INPUT_QUOTE(text));
 }
 
 static bool is_rfc_3339(const char *text)

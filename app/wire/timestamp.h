@@ -7,8 +7,9 @@
 
 #include <stdint.h>
 
-/* Gives microseconds since 1970, in the years 1 to 9999. A time without a zone is UTC. The error
- * names the field and the accepted forms. For the main thread only: see time_zone_convert(). */
+/* Gives microseconds since 1970, in the years 1 to 9999. A time without a zone is UTC. An ambiguous
+ * form gets PostgreSQL's reading and a warning. The error names the field and the accepted forms.
+ * For the main thread only: see time_zone_convert(). */
 MUST_CHECK bool timestamp_parse(struct slice text, const char *name, int64_t *wall_us,
                                 struct err *err);
 

@@ -71,6 +71,19 @@ static void spellings_of_one_time_agree(void **state)
         "Sun Mar  1 10:00:00 UTC 2026",
         "March 1, 2026 12:00 PM +02:00",
         "01-Mar-2026 10:00 am",
+        "3/1/2026, 10:00:00 AM",
+        "03.01.26 10:00",
+        "Sunday, 01-Mar-26 10:00:00 GMT",
+        "260301 10:00",
+        "2026 03 01 10:00",
+        "2026 1 Mar 10:00",
+        "01/Mar/2026:11:00:00 +0100",
+        "J2461101 10:00",
+        "2026-03-01 12:00 IST",
+        "2026-03-01 15:30 +0530 IST",
+        "2026-03-01 12:00 MET DST",
+        "2026-03-01 10:00 GB-Eire",
+        "2026-03-01 10:53:28+00:53:28",
         "1772359200",
         "1772359200000"};
     for (size_t i = 0; i < sizeof spellings / sizeof *spellings; i++)
@@ -86,6 +99,12 @@ static void reads_dates_fractions_and_summer_time(void **state)
     assert_reads_as("2026-02-28T24:00:00Z", "2026-03-01T00:00:00.000000Z");
     assert_reads_as("1700000101.25", "2023-11-14T22:15:01.250000Z");
     assert_reads_as("2026-03-01 10:00:00,123456789", "2026-03-01T10:00:00.123456Z");
+    assert_reads_as("1/2/69", "2069-01-02T00:00:00.000000Z");
+    assert_reads_as("1/2/70", "1970-01-02T00:00:00.000000Z");
+    assert_reads_as("J2461101.5", "2026-03-01T12:00:00.000000Z");
+    assert_reads_as("999999-12-31", "9999-12-31T23:59:59.000000Z");
+    assert_reads_as("0001-01-01 00:00+01:00", "0001-01-01T00:00:00.000000Z");
+    assert_reads_as("January 8, 99 BC", "0001-01-01T00:00:00.000000Z");
     assert_reads_as("epoch", "1970-01-01T00:00:00.000000Z");
     assert_int_equal(setenv("TZ", "Asia/Tokyo", 1), 0);
     assert_reads_as("2026-07-01 12:00 Europe/Rome", "2026-07-01T10:00:00.000000Z");
@@ -135,7 +154,6 @@ static void refuses_what_it_would_have_to_guess(void **state)
                                         "2026-03-01 13:00 pm",
                                         "2026-03-01 12:00+16:00",
                                         "2026-03-01 12:00+01+01",
-                                        "2026-03-01 12:00 IST",
                                         "2026-03-01 12:00 EST CET",
                                         "2026-03-01 12:00 CET+1",
                                         "2026-03-01 12:00 Europe",
@@ -145,8 +163,7 @@ static void refuses_what_it_would_have_to_guess(void **state)
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
         assert_refused(slice_of(wrong[i]), "from does not parse");
     assert_refused(SLICE_LITERAL("2026-03-01\0x"), "from does not parse");
-    assert_refused(SLICE_LITERAL("05.01.2026"), "from is an ambiguous date");
-    assert_refused(SLICE_LITERAL("25/12/26"), "from is an ambiguous date");
+    assert_refused(SLICE_LITERAL("25/12/26"), "from does not parse");
 }
 
 static void reads_what_the_product_writes(void **state)
