@@ -79,7 +79,8 @@ void resources_handle_depth(const struct route_call *c)
     report->not_found = queue_not_found;
     if (!report_queue(report, 0, c->names[0]) || !report_query_name(report, "group", 1))
         return;
-    if (report->call.text[1].n > 0 || report_query_name(report, "consumerGroup", 1))
+    if (report->call.text[1].n > 0 ||
+        report_query(report, (const char *const[]){"consumerGroup"}, 1, 1))
         resources_page(report);
 }
 

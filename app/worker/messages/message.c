@@ -398,7 +398,8 @@ static bool dead_letter_body(struct request *r, struct slice *reason, struct sli
     *reason = SLICE_LITERAL("Moved to the dead-letter queue by request");
     if (!json_field_optional_body(request_body(r), JSON_FIELDS(fields), err) ||
         !json_field_string(error, "error", request_arena(r), reason, err) ||
-        !json_field_text(name, "consumerGroup", request_arena(r), group, err) ||
+        (!slice_is(name.raw, "\"\"") &&
+         !json_field_text(name, "consumerGroup", request_arena(r), group, err)) ||
         name_check("consumerGroup", *group, err) != 0)
         return false;
     json_field_prose(error, request_arena(r), reason);
