@@ -194,7 +194,7 @@ paths:
             schema:
               type: object
               properties:
-                seconds: {type: integer}
+                seconds: {type: number, description: A fraction is rounded up. The default is 60.}
       responses:
         '200':
           description: OK
@@ -3564,7 +3564,9 @@ components:
     Headers:
       type: object
       additionalProperties: {type: string}
-      description: Up to 64 headers and 8 KiB. Names use a-z, 0-9, dot, underscore and hyphen.
+      description: >-
+        Up to 64 headers and 8 KiB. Names are folded to lower case and use a-z, 0-9, dot, underscore and hyphen.
+        Numbers and booleans are stored as text. An invalid header is left out with a warning.
     ReplayOf:
       type: object
       description: The ids of the original. Only a replayed message has this member.

@@ -102,7 +102,10 @@ describe('input', () => {
             assert.equal((await seek(time)).json.targetTimestamp, '2023-11-14T22:15:01.000000Z');
             await (await c.queen.take(queue, ['a'], { consumerGroup: 'g' })).complete();
         }
-        assertError(await seek('05.01.2026'), 400, /timestamp is an ambiguous date.*ISO 8601/);
+        for (const time of ['3/1/2020, 10:00:00 AM', '03.01.2020 10:00', '01-Mar-20 10:00', '2020-03-01 12:00 IST']) {
+            assertWarns(await seek(time), /timestamp was read as 2020-03-01T10:00:00.000000Z/);
+        }
+        assertQuiet(await seek('12/25/2020'));
     });
 
     it('reads from and to of listings and reports as times', async () => {
@@ -111,7 +114,8 @@ describe('input', () => {
         assert.equal(await listed({ from: 1700000101 }), 1);
         assert.equal(await listed({ from: 1600000101, to: 1700000101 }), 0);
         for (const path of ['messages', 'dlq', 'status', 'status/analytics', 'analytics/queue-lag', 'analytics/retention']) {
-            assertError(await c.queen.get(`/api/v1/${path}?to=05.01.2026`), 400, /to is an ambiguous date/);
+            assertWarns(await c.queen.get(`/api/v1/${path}?to=05.01.2026`), /to was read as 2026-05-01.*month comes first/);
+            assertError(await c.queen.get(`/api/v1/${path}?to=soon`), 400, /to does not parse/);
         }
     });
 
@@ -124,12 +128,66 @@ describe('input', () => {
         assert.equal((await pop('relative', 'now-3600000')).status, 200);
     });
 
-    it('extends a lease by quoted seconds, and refuses a broken body', async () => {
+    it('ignores an invalid subscriptionFrom, unless it would register the group', async () => {
+        const pops = [
+            (queue, parameters) => c.queen.pop(queue, parameters),
+            (queue, parameters) => c.queen.popPartition(queue, 'Default', { ...parameters, wait: true }),
+            (queue, parameters) => c.queen.popDiscover({ namespace: queue.split('.')[0], ...parameters }),
+        ];
+        for (const pop of pops) {
+            for (const subscriptionFrom of ['undefined', 'infinity', '\0']) {
+                const queue = `${unique()}.task`;
+                const group = { consumerGroup: 'g', subscriptionFrom, subscriptionMode: 'new' };
+                await c.queen.push(queue, ['a', 'b']);
+                assertError(await pop(queue, group), 400, /subscriptionFrom/);
+                await c.queen.take(queue, ['a'], { consumerGroup: 'g', batch: 1, autoAck: true });
+                for (const [parameters, ids] of [[group, ['b']], [{ subscriptionFrom }, ['a', 'b']]]) {
+                    const answer = await pop(queue, parameters);
+                    assertWarns(answer, /subscriptionFrom/);
+                    assert.deepEqual(answer.json.messages.map((m) => m.transactionId), ids);
+                }
+            }
+        }
+    });
+
+    it('takes [] for an empty object', async () => {
+        const queue = await filledQueue();
+        const { leaseId, partitionId } = await c.queen.take(queue, ['a']);
+        for (const body of ['[]', '[\n]']) assertQuiet(await c.queen.extend(leaseId, body));
+        assertQuiet(await c.queen.ack({ transactionId: 'a', partitionId, leaseId, status: 'retry' }));
+        assertQuiet(await c.queen.post(`/api/v1/messages/${partitionId}/a/dlq`, []));
+        assertQuiet(await c.queen.post(`/api/v1/dlq/${(await c.queen.dlq({ queue })).json.messages[0].id}/replay`, []));
+        assertQuiet(await c.queen.request('DELETE', '/api/v1/kv/input/k', { body: '[]' }));
+        assertQuiet(await c.queen.post('/api/v1/push', `{"items":[{"queue":"${queue}","payload":1,"headers":[ ]}]}`));
+    });
+
+    it('serves placeholders in optional fields', async () => {
+        const queue = await filledQueue();
+        const answer = await c.queen.pop(queue, { commitOnDelivery: 'undefined' });
+        assertWarns(answer, /commitOnDelivery was ignored/);
+        assert.equal((await c.queen.ack({ ...answer.json.messages[0], status: 'retry' })).json[0].leaseReleased, true);
+        assertQuiet(await c.queen.get(`/api/v1/resources/queues/${queue}/depth?consumerGroup=`));
+        assertQuiet(await c.queen.post(`/api/v1/messages/${answer.json.partitionId}/a/dlq`, { consumerGroup: '' }));
+        const timer = { op: 'schedule', queue, timerKey: 'k', txn: 't', delayMs: 60000, payload: 'e30=' };
+        assertWarns(await c.queen.post('/api/v1/timers', [{ ...timer, Attempts: 0 }]), /"Attempts"/);
+    });
+
+    it('rounds the seconds of an extension up', async () => {
+        const { leaseId } = await c.queen.take(await filledQueue(), ['a'], { leaseSeconds: 20 });
+        const before = Date.now();
+        const answer = await c.queen.extend(leaseId, { seconds: 22.5 });
+        assertQuiet(answer);
+        const start = Date.parse(answer.json.expiresAt) - 23000;
+        assert.ok(start >= before && start <= Date.now(), answer.text);
+        assertWarns(await c.queen.extend(leaseId, '{"seconds":1e999}'), /lowered to the maximum/);
+    });
+
+    it('extends a lease by quoted seconds, and warns about a broken body', async () => {
         const { leaseId } = await c.queen.take(await filledQueue(), ['a']);
         const before = Date.now();
         assert.ok(Date.parse((await c.queen.extend(leaseId, '{"seconds":"600"}')).json.expiresAt) >= before + 600000);
-        for (const body of ['{"seconds":', 'seconds=600', '[]', '{"seconds":"long"}', '{"seconds":1.5}']) {
-            assertError(await c.queen.extend(leaseId, body), 400, /seconds/);
+        for (const body of ['{"seconds":', 'seconds=600', '[600]', '{"seconds":"long"}']) {
+            assertWarns(await c.queen.extend(leaseId, body), /ignored, and seconds is 60/);
         }
         assertWarns(await c.queen.extend(leaseId, '{"seconds":-1}'), /seconds -1 was raised/);
     });
@@ -159,8 +217,8 @@ describe('input', () => {
         await c.queen.take(queue, ['a']);
     });
 
-    it('refuses options that are not an object, except for an empty PHP array', async () => {
-        for (const options of ['{"leaseTime":5}', 5, [1]]) assertError(await configure({ options }), 400, /options must be an object/);
+    it('warns about options that are not an object, except for an empty PHP array', async () => {
+        for (const options of ['{"leaseTime":5}', 5, [1]]) assertWarns(await configure({ options }), /options was ignored.*must be an object/);
         assertQuiet(await configure({ options: [] }));
     });
 
