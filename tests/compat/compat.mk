@@ -1,0 +1,5 @@
+# FILES='pop clients/go' runs only these files, and RELEASES=14fe627 only that release.
+.PHONY: test-compat
+test-compat: deps
+	@$(MAKE) --no-print-directory $(JOBS) all test-tools
+	QUEEN_TEST_RELEASES='$(RELEASES)' node tests/compat/run.mjs $(FILES)
