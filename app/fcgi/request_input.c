@@ -54,6 +54,17 @@ static void warn_about_unread_parameters(struct request *r)
                          INPUT_QUOTE(name));
 }
 
+/* A lease id lets its holder settle messages, so it is masked, as in the access log. */
+static struct slice path_for_log(const struct request *r)
+{
+    struct slice path, query;
+    const char *route = request_route(r).path;
+    if (route != NULL && strcmp(route, "api/v1/lease/:/extend") == 0)
+        return SLICE_LITERAL("/api/v1/lease/*/extend");
+    uri_split(r->head.target, &path, &query);
+    return path;
+}
+
 void request_input_report(struct request *r, int status)
 {
     if (input_current() == &r->input) /* the handler goes on, but the request ends here */
@@ -64,10 +75,9 @@ void request_input_report(struct request *r, int status)
     if (status < 300 && r->input.body_unread)
         request_warn(r, "the body is not used here and was ignored");
     for (size_t i = 0; i < r->input.warning_count; i++) {
-        struct slice path, query, warning = slice_of(r->input.warnings[i]);
-        uri_split(r->head.target, &path, &query);
+        struct slice warning = slice_of(r->input.warnings[i]);
         request_add_header(r, "Queen-Warning", warning);
         LOGGER_EVENT(LOGGER_WARN, "input", "input ignored or adjusted", {"warning", warning},
-                     {"path", path}, {"request_id", r->head.id});
+                     {"path", path_for_log(r)}, {"request_id", r->head.id});
     }
 }
