@@ -1,0 +1,64 @@
+// The model of an ack on one cursor: which lease it needs, what it changes and what it answers.
+import { isDeepStrictEqual } from 'node:util';
+import { ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE } from '../queen.mjs';
+import { resolve } from './resolve.mjs';
+
+/* Thrown for a request that has more than one right answer. The walk does not send it. */
+export class Unspecified extends Error {}
+
+const refused = (error) => ({ success: false, error, leaseReleased: false, dlq: false, noop: false });
+
+/* lease: the one that the ack names, or null. Returns one result for each mark. */
+export function ack(cursor, lease, marks) {
+    if (lease && lease !== cursor.liveLease) return lateAck(cursor, lease, marks);
+    const { log, next, batch, released, liveLease } = cursor;
+    const view = { log, next, batch, withLease: lease !== null, openEnd: liveLease ? batch.end : Infinity, deliveredEnd: (batch ?? released)?.end ?? 0 };
+    requireRemembered(view, marks, liveLease !== null);
+    const plan = resolve(view, marks);
+    recordCoverage(cursor, lease, plan);
+
+    cursor.completeBefore(plan.next);
+    const dlq = plan.nack?.offset < batch?.end && cursor.nack(plan.nack.offset, plan.nack.status);
+    const leaseReleased = batch !== null && cursor.batch === null;
+    if (leaseReleased) cursor.released = { ...cursor.released, lease, view, plan, dlq };
+    return results(plan, leaseReleased, dlq);
+}
+
+/* An ended lease changes nothing. A repeat of the cursor's last release is answered like the original. */
+function lateAck({ queue, released }, lease, marks) {
+    if (released?.lease === lease) {
+        requireRemembered(released.view, marks, false);
+        const plan = resolve(released.view, marks);
+        if (plan.next === released.plan.next && isDeepStrictEqual(plan.nack, released.plan.nack)) {
+            queue.saw('ack: repeat of a release');
+            return results(plan, true, released.dlq);
+        }
+        if (plan.nack && plan.nack.offset === released.plan.nack?.offset) throw new Unspecified('another nack of the same message');
+    }
+    return marks.map(() => refused(ERROR_LEASE));
+}
+
+/* The server may forget the id of an old, deleted message, unless a live lease holds it. */
+function requireRemembered({ log, batch, withLease }, marks, live) {
+    for (const { id } of marks) {
+        const inBatch = batch ? log.copies(id, batch.from, batch.end) : [];
+        const relevant = withLease && inBatch.length > 0 ? inBatch : log.copies(id);
+        if (relevant.some((offset) => log.isForgotten(offset) && !(live && inBatch.includes(offset)))) throw new Unspecified('a forgotten id');
+    }
+}
+
+function results({ marks, nack }, leaseReleased, dlq) {
+    return marks.map(({ status, offset, settled = false }) => {
+        if (offset === undefined && !settled) return refused(ERROR_UNRESOLVABLE);
+        if (settled && status !== 'completed') return refused(ERROR_COMMITTED);
+        return { success: true, error: null, leaseReleased, dlq: dlq && offset === nack.offset, noop: settled };
+    });
+}
+
+function recordCoverage({ queue, log, batch, liveLease }, lease, plan) {
+    for (const { offset, status } of plan.marks.filter((mark) => mark.offset !== undefined)) {
+        if (log.isOld(offset)) queue.saw(`old message: ${lease ? status : 'without a lease id'}`);
+        if (offset < log.start && lease) queue.saw('ack: deleted under its lease');
+        if (batch && !liveLease) queue.saw('ack: without a lease id after expiry');
+    }
+}

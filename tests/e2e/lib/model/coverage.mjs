@@ -1,0 +1,27 @@
+// The steps and outcomes that a run must contain. A walk that no longer reaches one of them would pass without testing it.
+import { WEIGHTS } from './walk.mjs';
+
+const CASES = {
+    step: Object.keys(WEIGHTS),
+    push: ['duplicate', 'same id after the window', 'same id with dedup off'],
+    pop: ['ready', 'leased', 'paused', 'drained'],
+    ack: [
+        'success', 'success leaseReleased', 'success leaseReleased dlq', 'success noop', 'invalid or expired lease', 'already committed', 'unresolvable',
+        'on the same host', 'on another host', 'repeat of a release', 'without a lease id after expiry', 'deleted under its lease',
+    ],
+    'old message': ['completed', 'failed', 'retry', 'dlq', 'without a lease id'],
+    'repeated id': ['taken for the settled copy', 'taken for the open copy'],
+    transaction: [
+        'committed under a lease', 'committed without a lease', 'committed positions under a lease', 'committed positions without a lease',
+        'duplicate', 'unresolvable id', 'ack with an ended lease id', 'settled message under a live lease', 'open message outside the named leases',
+        'settled messages under a lost required lease', 'open messages under a lost required lease',
+        'positions under a lost lease', 'no acks under a lost lease',
+    ],
+    extend: ['renewed', 'too late'],
+    retry: ['exhausted and dead-lettered', 'exhausted and dropped', 'count restarted for another message', 'pause grew'],
+    maxDeliveries: ['single delivery', 'message given up'],
+    retention: ['retentionSeconds', 'completedRetentionSeconds', 'maxWaitTimeSeconds', 'failed message deleted'],
+    replay: ['new copy', 'copy shared with another dead letter', 'message replayed before'],
+};
+
+export const REQUIRED_CASES = Object.entries(CASES).flatMap(([topic, names]) => names.map((name) => `${topic}: ${name}`));

@@ -1,0 +1,153 @@
+// The model of one group on one partition: deliveries, leases, retries and maxDeliveries.
+// Members are replaced and never changed in place, so that a shallow copy can undo a transaction.
+
+const NO_FAILURES = { count: 0, offset: null, pausedUntil: 0 };
+const NO_EXPIRIES = { head: null, count: 0, alone: 0, singlyUntil: 0 };
+
+export class Cursor {
+    next = 0; // the first offset that is not settled
+    batch = null; // {lease, from, end, attempt, expiresAt}, kept after its lease has expired
+    lastBatch = null; // the latest delivery, until it is completed
+    released = null; // the last release: {end}, and what ack.mjs needs to answer a repeat
+    failures = NO_FAILURES;
+    expiries = NO_EXPIRIES;
+    changedAt = 0; // the queue's event number of the last lease, release or move
+
+    constructor(queue, group, log) {
+        Object.assign(this, { queue, group, log, name: `${group}/${log.name}` });
+    }
+
+    get head() {
+        return Math.max(this.next, this.log.start);
+    }
+
+    get liveLease() {
+        return this.batch?.expiresAt > this.queue.now ? this.batch.lease : null;
+    }
+
+    get state() {
+        if (this.liveLease) return 'leased';
+        if (this.head >= this.log.end) return 'drained';
+        return this.failures.pausedUntil > this.queue.now ? 'paused' : 'ready';
+    }
+
+    /* Whether maxDeliveries may limit the next pop to one message. */
+    get suspectsPoison() {
+        return this.queue.options.maxDeliveries > 0 && this.state === 'ready' && (this.batch !== null || this.head < this.expiries.singlyUntil);
+    }
+
+    /* Returns {messages, attempt}, or null if there is nothing to deliver. */
+    pop(lease, parameters) {
+        const { batch: size, autoAck, leaseSeconds = this.queue.options.leaseTime } = parameters;
+        this.queue.saw(`pop: ${this.state}`);
+        if (this.state !== 'ready') return null;
+        const from = this.head;
+        if (autoAck) this.expiries = NO_EXPIRIES; // it takes no lease that could expire
+        else if (this.#countExpiry(size)) {
+            this.queue.saw('maxDeliveries: message given up');
+            this.#giveUp(from, this.queue.options.deadLetterQueue);
+            return this.pop(lease, parameters);
+        }
+        const singly = from < this.expiries.singlyUntil;
+        if (singly && size > 1) this.queue.saw('maxDeliveries: single delivery');
+        const messages = this.log.messages.slice(from, from + (singly ? 1 : size));
+        const attempt = !autoAck && this.lastBatch?.from === from ? this.lastBatch.attempt + 1 : 1;
+        this.next = from;
+        this.batch = this.lastBatch = { lease, from, end: from + messages.length, attempt, expiresAt: this.queue.now + leaseSeconds };
+        this.changedAt = this.queue.nextEvent();
+        if (autoAck) this.#finish(this.batch.end);
+        return { messages, attempt };
+    }
+
+    /* Returns whether the head has used up maxDeliveries. */
+    #countExpiry(size) {
+        const { head, batch, queue: { options: { maxDeliveries } } } = this;
+        if (maxDeliveries === 0) return false;
+        let { count, alone, singlyUntil } = this.expiries;
+        if (head !== this.expiries.head) count = alone = 0;
+        if (batch?.end > head) {
+            if (batch.end - batch.from === 1 && (size === 1 || head < singlyUntil)) alone++;
+            if (++count >= maxDeliveries) singlyUntil = Math.max(singlyUntil, batch.end);
+        }
+        this.expiries = { head, count, alone, singlyUntil };
+        return alone >= maxDeliveries;
+    }
+
+    setExpiry(expiresAt) {
+        this.batch = { ...this.batch, expiresAt };
+    }
+
+    #finish(next) {
+        Object.assign(this, { next, batch: null, lastBatch: null, failures: NO_FAILURES, changedAt: this.queue.nextEvent() });
+    }
+
+    /* A seek, a position or a clear. */
+    moveTo(next) {
+        this.#finish(next);
+        this.expiries = NO_EXPIRIES;
+    }
+
+    #release() {
+        this.released = { end: Math.max(this.batch?.end ?? 0, this.next) };
+        this.batch = null;
+        this.changedAt = this.queue.nextEvent();
+    }
+
+    completeBefore(next) {
+        if (next <= this.next) return;
+        this.next = next;
+        if (next > this.failures.offset) this.failures = { ...this.failures, pausedUntil: 0 };
+        if (this.batch && next >= this.batch.end) {
+            this.#release();
+            this.#finish(next);
+        } else if (!this.batch && next >= this.released?.end) this.failures = NO_FAILURES;
+    }
+
+    /* Returns whether the message became a dead letter. */
+    nack(offset, status) {
+        const { retryLimit, retryScope, deadLetterQueue } = this.queue.options;
+        if (status === 'dlq') return this.#giveUp(offset, true);
+        if (status === 'failed') {
+            const restarts = retryScope === 'message' && offset !== this.failures.offset;
+            if (restarts && this.failures.count > 0) this.queue.saw('retry: count restarted for another message');
+            const used = restarts ? 0 : this.failures.count;
+            if (used >= retryLimit) {
+                this.queue.saw(`retry: exhausted and ${deadLetterQueue ? 'dead-lettered' : 'dropped'}`);
+                return this.#giveUp(offset, deadLetterQueue);
+            }
+            this.failures = { count: used + 1, offset, pausedUntil: this.queue.now + this.#pause(used) };
+            this.forgetDeletedFailure();
+        }
+        this.#release();
+        return false;
+    }
+
+    #pause(retriesUsed) {
+        const { enforce, retryDelay, retryBackoff, retryDelayMax } = this.queue.options;
+        if (!enforce.includes('retryDelay')) return 0;
+        const pause = Math.min(retryDelay * retryBackoff ** retriesUsed, retryDelayMax);
+        if (pause > retryDelay) this.queue.saw('retry: pause grew');
+        return pause / 1000;
+    }
+
+    #giveUp(offset, asDeadLetter) {
+        if (asDeadLetter) this.queue.deadLetters.add(this, offset);
+        this.next = offset + 1;
+        this.#release();
+        this.#finish(offset + 1);
+        return asDeadLetter;
+    }
+
+    /* By an operator's request, which releases no lease. */
+    deadLetterHead() {
+        this.queue.deadLetters.add(this, this.head);
+        this.#finish(this.head + 1);
+    }
+
+    /* The next message inherits neither the retries nor the pause of a deleted one. */
+    forgetDeletedFailure() {
+        if (this.failures.count === 0 || this.failures.offset >= this.log.start) return;
+        this.queue.saw('retention: failed message deleted');
+        this.failures = NO_FAILURES;
+    }
+}

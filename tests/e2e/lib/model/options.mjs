@@ -1,0 +1,35 @@
+// The queue options of a walk. Every duration is a whole number of hours, so the real time that a walk takes decides nothing.
+
+export const HOUR = 3600;
+
+const RETENTION = [
+    {},
+    { retentionEnabled: true, retentionSeconds: 6 * HOUR },
+    { retentionEnabled: true, completedRetentionSeconds: 2 * HOUR },
+    { maxWaitTimeSeconds: 4 * HOUR },
+    { retentionSeconds: HOUR, completedRetentionSeconds: HOUR }, // not enabled
+];
+
+/* Consecutive variants take the main options in turn, so that a few walks have them all. */
+export function someOptions(random, variant) {
+    const inTurn = (values) => values[variant % values.length];
+    const deadLetterQueue = random.chance(0.7);
+    return {
+        leaseTime: random.pick([1, 1, 2]) * HOUR,
+        dedupWindowSeconds: inTurn([0, 1, 24, 1, 0, 0, 1, 24]) * HOUR,
+        deadLetterQueue,
+        dlqAfterMaxRetries: deadLetterQueue,
+        maxDeliveries: inTurn([0, 1, 2, 0, 1, 0, 2]),
+        retryLimit: random.pick([0, 1, 1, 2, 3]),
+        retryScope: random.pick(['batch', 'message']),
+        enforce: random.pick([[], ['retryDelay']]),
+        retryDelay: HOUR * 1000,
+        retryBackoff: random.pick([1, 2, 4]),
+        retryDelayMax: 3 * HOUR * 1000,
+        retentionEnabled: false,
+        retentionSeconds: 0,
+        completedRetentionSeconds: 0,
+        maxWaitTimeSeconds: 0,
+        ...inTurn(RETENTION),
+    };
+}

@@ -1,0 +1,84 @@
+// The model of one tenant's queue: what it must answer, as plain data and rules. It knows nothing of HTTP or tables.
+import { Cursor } from './cursor.mjs';
+import { DeadLetters } from './dead_letters.mjs';
+import { Log } from './log.mjs';
+
+export class QueueModel {
+    now = 0; // seconds
+    events = 0; // orders what happens within one value of `now`
+    counter = 0; // committed transactions
+    seen = []; // names of the cases that occurred, for coverage.mjs
+    deadLetters = new DeadLetters(this);
+
+    /* options: those of the configure route. */
+    constructor(partitions, groups, options) {
+        this.options = options;
+        this.logs = partitions.map((name) => new Log(this, name));
+        this.cursors = groups.flatMap((group) => this.logs.map((log) => new Cursor(this, group, log)));
+    }
+
+    saw(name) {
+        this.seen.push(name);
+    }
+
+    nextEvent() {
+        return ++this.events;
+    }
+
+    newLease() {
+        return { grantedAt: this.nextEvent() };
+    }
+
+    heldBy(lease) {
+        return this.cursors.filter((cursor) => cursor.liveLease === lease);
+    }
+
+    cursorsOn(log) {
+        return this.cursors.filter((cursor) => cursor.log === log);
+    }
+
+    /* Returns a function that undoes all acks from now on. */
+    savepoint() {
+        const saved = [...this.cursors, this.deadLetters].map((part) => [part, { ...part }]);
+        const seen = this.seen.length;
+        return () => {
+            for (const [part, copy] of saved) Object.assign(part, copy);
+            this.seen.length = seen;
+        };
+    }
+
+    /* items: [{log, id, body}]. Returns their statuses. */
+    push(items) {
+        const fresh = items.filter(({ log, id }, i) => !log.isDuplicate(id) && i === items.findIndex((item) => item.log === log && item.id === id));
+        if (fresh.length < items.length) this.saw('push: duplicate');
+        if (fresh.some(({ log, id }) => log.copies(id).length > 0)) {
+            this.saw(`push: same id ${this.options.dedupWindowSeconds > 0 ? 'after the window' : 'with dedup off'}`);
+        }
+        for (const log of this.logs) log.appendSegment(fresh.filter((item) => item.log === log).map(({ id, body }) => ({ id, body })));
+        return items.map((item) => (fresh.includes(item) ? 'queued' : 'duplicate'));
+    }
+
+    /* Returns the number of renewed batches. */
+    extend(lease, seconds) {
+        const cursors = this.heldBy(lease);
+        for (const cursor of cursors) cursor.setExpiry(Math.max(cursor.batch.expiresAt, this.now + seconds));
+        this.saw(`extend: ${cursors.length > 0 ? 'renewed' : 'too late'}`);
+        return cursors.length;
+    }
+
+    /* Returns the number of deleted messages. */
+    clear(logs) {
+        const count = logs.reduce((sum, log) => sum + log.end - log.start, 0);
+        for (const log of logs) {
+            log.start = log.end;
+            for (const cursor of this.cursorsOn(log)) cursor.moveTo(log.end);
+        }
+        return count;
+    }
+
+    pass(seconds) {
+        this.now += seconds;
+        for (const log of this.logs) log.applyRetention(Math.min(...this.cursorsOn(log).map(({ next }) => next)));
+        for (const cursor of this.cursors) cursor.forgetDeletedFailure();
+    }
+}

@@ -1,0 +1,62 @@
+// Which messages the ids of an ack mean. An id may stand at several offsets; in doubt, redelivery is preferred to loss.
+//
+// marks: [{id, status}].
+// view:  {log, next, openEnd, deliveredEnd, batch, withLease}. Messages from next to openEnd can be settled.
+
+const NACKS = ['dlq', 'failed', 'retry']; // by precedence at one offset
+const LOOKBACK = 1000; // settled messages that an ack without a lease id may be a repeat for
+
+const isCompleted = ({ status }) => status === 'completed';
+
+/* Returns the marks with their `offset` (if open) and `settled`, the deciding nack, and the position that the completions reach. */
+export function resolve(view, marks) {
+    const { log, next, openEnd, deliveredEnd } = view;
+    const found = marks.map((mark) => ({ ...mark, offset: log.copies(mark.id, next, openEnd)[0] }));
+    const open = withoutRepeats(view, found);
+    const [nack] = open.filter((mark) => !isCompleted(mark))
+        .sort((a, b) => a.offset - b.offset || NACKS.indexOf(a.status) - NACKS.indexOf(b.status));
+    const limit = nack?.offset ?? Infinity;
+    const completed = open.filter((mark) => isCompleted(mark) && mark.offset < limit);
+    return {
+        marks: found.map((mark) => (open.includes(mark) ? mark : { ...mark, offset: undefined, settled: log.copies(mark.id, 0, next).length > 0 })),
+        nack,
+        next: runEnd(view, completed, after(view, completed), Math.min(deliveredEnd, limit)),
+    };
+}
+
+function after({ next }, marks) {
+    return Math.max(next, ...marks.map(({ offset }) => offset + 1));
+}
+
+function mentions(marks, id) {
+    return marks.filter((mark) => mark.id === id).length;
+}
+
+/* The end of the unbroken run of named messages that starts at `from`. The nth open copy of an id needs n mentions. */
+function runEnd({ log, next }, marks, from, limit) {
+    let end = from;
+    for (; end < limit; end++) {
+        const { id } = log.messages[end];
+        if (log.copies(id, next, end + 1).length > mentions(marks, id)) break;
+    }
+    return end;
+}
+
+/* A mark that may be a repeat counts only if it skips no message. */
+function withoutRepeats(view, marks) {
+    const open = marks.filter(({ offset }) => offset !== undefined);
+    const doubtful = marks.filter((mark) => mayBeRepeat(view, open, mark.id));
+    const certain = open.filter((mark) => !doubtful.includes(mark));
+    if (certain.length === open.length) return open;
+    const end = runEnd(view, open, after(view, certain.filter(isCompleted)), view.deliveredEnd);
+    const allFit = doubtful.every(({ id }) => mentions(marks, id) <= view.log.copies(id, view.next, end).length);
+    const kept = certain.length > 0 || allFit ? open.filter((mark) => certain.includes(mark) || mark.offset < end) : [];
+    view.log.queue.saw(`repeated id: taken for ${kept.length < open.length ? 'the settled' : 'the open'} copy`);
+    return kept;
+}
+
+function mayBeRepeat({ log, next, batch, withLease }, open, id) {
+    if (withLease && open.some((mark) => mark.id === id && !isCompleted(mark))) return false;
+    const redelivered = batch?.attempt > 1 && open.every(({ offset }) => offset < batch.end);
+    return log.copies(id, withLease || redelivered ? batch.from : next - LOOKBACK, next).length > 0;
+}

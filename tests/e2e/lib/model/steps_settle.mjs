@@ -1,0 +1,134 @@
+// The steps of consumers that hold a batch, or believe that they do. Each asks the model before it sends anything.
+import * as ackModel from './ack.mjs';
+import { HOUR } from './options.mjs';
+import { pushItem, pushText, someMessages } from './steps_deliver.mjs';
+import * as transactionModel from './transaction.mjs';
+
+const STATUSES = ['completed', 'completed', 'completed', 'completed', 'failed', 'failed', 'failed', 'retry', 'dlq'];
+const RECENT = 12; // deliveries and requests that a slow client may come back to
+
+const isHeld = ({ cursor, lease }) => cursor.liveLease === lease;
+const completed = ({ id }) => ({ id, status: 'completed' });
+
+/* Batches of one group, at most one for each partition. */
+function someDeliveries(t, late) {
+    const candidates = late ? t.deliveries.slice(-RECENT) : t.deliveries.filter(isHeld);
+    const first = t.random.pick(candidates.filter((delivery) => isHeld(delivery) !== late));
+    if (!first) return [];
+    const others = candidates.filter(({ cursor, lease }) => (
+        cursor.group === first.cursor.group && t.random.chance(late && lease !== first.lease ? 0.1 : 0.5)));
+    return [...new Map([...others, first].map((delivery) => [delivery.cursor, delivery])).values()];
+}
+
+function someMarks({ random }, { cursor, messages }) {
+    if (random.chance(0.3)) return messages.map(completed);
+    const inTurn = messages.find(({ offset }) => offset >= cursor.next) ?? messages[0];
+    if (random.chance(0.4)) return [{ id: inTurn.id, status: random.pick(STATUSES) }];
+    const always = random.pick(messages);
+    const marks = messages.filter((message) => message === always || random.chance(0.4)).map(({ id }) => ({ id, status: random.pick(STATUSES) }));
+    if (random.chance(0.1)) marks.push(completed({ id: 'never-pushed' }));
+    if (random.chance(0.1)) marks.push(completed(random.pick(cursor.log.messages.slice(-RECENT))));
+    return random.chance(0.3) ? marks.reverse() : marks;
+}
+
+function someAcks(t, deliveries, withLeaseIds) {
+    return deliveries.map((delivery) => ({ ...delivery, lease: withLeaseIds ? delivery.lease : null, marks: someMarks(t, delivery) }));
+}
+
+function ackItems(t, { cursor, lease, marks }) {
+    return marks.map(({ id, status }) => ({ transactionId: id, partitionId: t.partitionIds.get(cursor.log), leaseId: lease?.id, status }));
+}
+
+function ackText({ cursor, lease, marks }) {
+    return `ack ${cursor.name} ${lease ? `L${lease.grantedAt}` : 'without a lease id'} [${marks.map(({ id, status }) => `${id}:${status}`)}]`;
+}
+
+function resultText(result) {
+    return [result.error?.split(':')[0], ...['success', 'leaseReleased', 'dlq', 'noop'].filter((flag) => result[flag])].filter(Boolean).join(' ');
+}
+
+export function ack(t, late = false) {
+    const acks = someAcks(t, someDeliveries(t, late), t.random.chance(late ? 0.5 : 0.85));
+    if (acks.length === 0) return false;
+    const consumerGroup = acks[0].cursor.group;
+    const items = acks.flatMap((one) => ackItems(t, one));
+    return t.sendRepeatable(async () => {
+        for (const { host } of acks.filter((one) => one.lease && isHeld(one))) t.model.saw(`ack: on ${host === t.walk.host ? 'the same' : 'another'} host`);
+        const expected = acks.flatMap(({ cursor, lease, marks }) => ackModel.ack(cursor, lease, marks)).map(resultText);
+        const results = items.length === 1
+            ? await t.call('POST', '/ack', { consumerGroup, ...items[0] })
+            : await t.call('POST', '/ack/batch', { consumerGroup, acknowledgments: items });
+        t.expect(acks.map(ackText).join(', '), results.map(resultText), expected);
+        for (const text of expected) t.model.saw(`ack: ${text}`);
+    });
+}
+
+function sendTransaction(t, { acks = [], positions = [], requiredLeases }) {
+    const pushes = someMessages(t, t.random.below(3));
+    const text = [pushText(pushes), ...acks.map(ackText), ...positions.map(({ cursor, offset }) => `position ${cursor.name} ${offset}`),
+        `requiredLeases [${requiredLeases.map(({ grantedAt }) => `L${grantedAt}`)}]`].join(', ');
+    return t.sendRepeatable(async () => {
+        const expected = transactionModel.transaction(t.model, { pushes, acks, positions, requiredLeases });
+        const { success, reason } = await t.call('POST', '/transaction', {
+            operations: [
+                ...acks.flatMap((one) => ackItems(t, one).map((item) => ({ type: 'ack', consumerGroup: one.cursor.group, ...item }))),
+                ...pushes.map((message) => ({ type: 'push', ...pushItem(t, message) })),
+            ],
+            positions: positions.map(({ cursor, offset }) => ({ queue: t.queue, consumerGroup: cursor.group, partition: cursor.log.name, offset })),
+            kv: [{ op: 'incr', ns: t.namespace, key: 'counter', delta: 1, forever: true }],
+            requiredLeases: requiredLeases.map(({ id }) => id),
+        });
+        t.expect(`transaction ${text}`, success ? 'committed' : reason, expected);
+    });
+}
+
+function somePosition({ random }, cursor) {
+    const offset = Math.min(Math.max(cursor.head + random.below(9) - 4, 0), cursor.log.end + 1);
+    return { cursor, offset: random.chance(0.1) ? null : offset };
+}
+
+/* Clients name their leases on the acks, in requiredLeases, in both places or not at all. */
+export function transaction(t, late = false) {
+    const deliveries = someDeliveries(t, late);
+    if (deliveries.length === 0) return false;
+    return sendTransaction(t, {
+        acks: t.random.chance(0.1) ? [] : someAcks(t, deliveries, t.random.chance(0.3)),
+        positions: t.random.chance(0.05) ? [somePosition(t, t.random.pick(t.model.cursors))] : [],
+        requiredLeases: deliveries.filter(() => t.random.chance(0.75)).map(({ lease }) => lease),
+    });
+}
+
+export function positions(t) {
+    const deliveries = t.random.chance(0.7) ? someDeliveries(t, t.random.chance(0.5)) : [];
+    const cursors = deliveries.length > 0 ? deliveries.map(({ cursor }) => cursor) : [t.random.pick(t.model.cursors)];
+    return sendTransaction(t, { positions: cursors.map((cursor) => somePosition(t, cursor)), requiredLeases: deliveries.map(({ lease }) => lease) });
+}
+
+export const lateAck = (t) => ack(t, true);
+export const lateTransaction = (t) => transaction(t, true);
+export const repeatLast = (t) => t.sent.at(-1)();
+export const repeatEarlier = (t) => t.random.pick(t.sent.slice(-RECENT))();
+
+export async function extend(t) {
+    const { lease } = t.random.pick(t.deliveries.slice(-RECENT));
+    const hours = t.random.pick([1, 3, 200]);
+    const { renewed } = await t.call('POST', `/lease/${lease.id}/extend`, { seconds: hours * HOUR });
+    t.expect(`extend L${lease.grantedAt} by ${hours} h`, renewed, t.model.extend(lease, hours * HOUR));
+}
+
+/* A consumer sends its batch under the other tenant's name. Neither model changes. */
+export async function wrongTenant(t) {
+    const [delivery] = someDeliveries(t, false);
+    if (!delivery) return false;
+    const other = t.walk.tenants.find((tenant) => tenant !== t);
+    const [one] = someAcks(t, [delivery], t.random.chance(0.5));
+    const items = ackItems(t, one);
+    const consumerGroup = one.cursor.group;
+    const results = [
+        ...await other.call('POST', '/ack/batch', { consumerGroup, acknowledgments: items }),
+        await other.call('POST', '/transaction', { operations: items.map((item) => ({ type: 'ack', consumerGroup, ...item })) }),
+        await other.call('POST', '/transaction', { operations: [{ type: 'push', ...pushItem(other, someMessages(other, 1)[0]) }], requiredLeases: [delivery.lease.id] }),
+        await other.call('POST', `/lease/${delivery.lease.id}/extend`, { seconds: 200 * HOUR }),
+    ];
+    t.expect(`as the other tenant: ${ackText(one)}`, results.map(({ success }) => success), results.map(() => false));
+}

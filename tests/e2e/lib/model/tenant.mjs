@@ -1,0 +1,46 @@
+// One tenant of a walk: its model, what its clients remember, and its requests to either host.
+import assert from 'node:assert/strict';
+import { isDeepStrictEqual } from 'node:util';
+import { QUEUE_MODE } from '../queen.mjs';
+import { QueueModel } from './queue.mjs';
+
+export const GROUPS = [QUEUE_MODE, 'g'];
+const PARTITIONS = ['p0', 'p1', 'p2'];
+const REPORTED_LINES = Number(process.env.QUEEN_TEST_HISTORY ?? 30);
+
+export class Tenant {
+    deliveries = []; // every leased batch, oldest first: {cursor, lease, messages, host}
+    sent = []; // for each push, ack and transaction, a function that sends it again
+    partitionIds = new Map(); // by log
+    history = []; // one line for each comparison
+    lastBody = 0;
+
+    /* The tenants of a walk use the same names and ids. Only the payloads tell their messages apart. */
+    constructor(walk, name, headers, options) {
+        Object.assign(this, { walk, name, headers, random: walk.random, namespace: `model${walk.seed}`, queue: `model${walk.seed}.jobs` });
+        this.model = new QueueModel(PARTITIONS, GROUPS, options);
+    }
+
+    request(method, path, body) {
+        return this.walk.hosts[this.walk.host].request(method, `/api/v1${path}`, { headers: this.headers, body: body && JSON.stringify(body) });
+    }
+
+    /* The body of an answer that must be a success. */
+    async call(method, path, body) {
+        const answer = await this.request(method, path, body);
+        assert.ok([200, 201].includes(answer.status), `${method} ${path}: ${answer.status} ${answer.text}`);
+        return answer.json;
+    }
+
+    async sendRepeatable(send) {
+        await send();
+        this.sent.push(send);
+    }
+
+    expect(what, actual, expected) {
+        this.history.push(`${this.walk.steps} (hour ${this.walk.hours}, host ${this.walk.host}) ${what} -> ${JSON.stringify(actual)}`);
+        if (isDeepStrictEqual(actual, expected)) return;
+        assert.fail([`tenant ${this.name}, ${JSON.stringify(this.model.options)}`, ...this.history.slice(-REPORTED_LINES),
+            `the model expects ${JSON.stringify(expected)}`].join('\n'));
+    }
+}

@@ -1,0 +1,58 @@
+// The model of a transaction: a consumer that has lost its lease, or repeats a step, commits nothing.
+import { ERROR_COMMITTED, ERROR_UNRESOLVABLE } from '../queen.mjs';
+import { ack } from './ack.mjs';
+
+const isSettled = ({ noop, error }) => noop || error === ERROR_COMMITTED;
+
+/* acks: [{cursor, lease, marks}], one for each cursor. positions: [{cursor, offset}]. Every transaction increments the counter.
+ * Returns 'committed' or the reason for the rollback. */
+export function transaction(queue, { pushes, acks, positions, requiredLeases }) {
+    if (pushes.some(({ log, id }) => log.isDuplicate(id))) {
+        queue.saw('transaction: duplicate');
+        return 'duplicate';
+    }
+    const named = [...requiredLeases, ...acks.map(({ lease }) => lease).filter(Boolean)];
+    const undo = queue.savepoint();
+    const refusal = checkFence(queue, named, acks, positions) ?? applyAcks(queue, named, acks);
+    if (refusal) {
+        undo();
+        queue.saw(`transaction: ${refusal}`);
+        return 'ack_rejected';
+    }
+    queue.push(pushes);
+    for (const { cursor, offset } of positions) cursor.moveTo(offset ?? cursor.log.start);
+    queue.counter++;
+    queue.saw(`transaction: committed ${positions.length > 0 ? 'positions ' : ''}${named.length > 0 ? 'under' : 'without'} a lease`);
+    return 'committed';
+}
+
+function checkFence(queue, named, acks, positions) {
+    if (acks.length > 0 && positions.length === 0) return null;
+    const holds = named.every((lease) => queue.heldBy(lease).length > 0) && !positions.some(({ cursor }) => isLost(queue, named, cursor));
+    return holds ? null : `${positions.length > 0 ? 'positions' : 'no acks'} under a lost lease`;
+}
+
+/* Whether a named lease may have held this cursor, and no longer does. */
+function isLost(queue, named, cursor) {
+    if (named.includes(cursor.batch?.lease)) return !cursor.liveLease;
+    return named.some((lease) => queue.heldBy(lease).some(({ group }) => group === cursor.group) && cursor.changedAt > lease.grantedAt);
+}
+
+/* Returns why the acks roll the transaction back, or null. */
+function applyAcks(queue, named, acks) {
+    if (acks.some(({ cursor, lease }) => lease && lease !== cursor.liveLease)) return 'ack with an ended lease id';
+    const unheld = acks.map(({ cursor }) => cursor).filter((cursor) => !named.includes(cursor.liveLease));
+    const allLive = named.every((lease) => acks.some(({ cursor }) => cursor.liveLease === lease));
+    if (unheld.some((cursor) => !allLive || isLost(queue, named, cursor))) {
+        const overtaken = acks.every(({ cursor, marks }) => marks.every(({ id }) => cursor.log.copies(id).at(-1) < cursor.next));
+        return `${overtaken ? 'settled' : 'open'} messages under a lost required lease`;
+    }
+    for (const { cursor, marks } of acks) {
+        const lease = unheld.includes(cursor) ? null : cursor.liveLease;
+        const results = ack(cursor, lease, marks);
+        if (results.some(({ error }) => error === ERROR_UNRESOLVABLE)) return 'unresolvable id';
+        if (lease && results.some(isSettled)) return 'settled message under a live lease';
+        if (!lease && named.length > 0 && !results.every(isSettled)) return 'open message outside the named leases';
+    }
+    return null;
+}

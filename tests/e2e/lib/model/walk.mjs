@@ -1,0 +1,92 @@
+// A seeded random walk of two tenants over two hosts. Every step goes to the server and to the model, and the answers must agree.
+// The steps depend on the seed alone, whichever walks run beside it.
+import { random } from '../random.mjs';
+import { Unspecified } from './ack.mjs';
+import { passHours } from './clock.mjs';
+import { HOUR, someOptions } from './options.mjs';
+import * as deliver from './steps_deliver.mjs';
+import * as operate from './steps_operate.mjs';
+import * as settle from './steps_settle.mjs';
+import { GROUPS, Tenant } from './tenant.mjs';
+
+export const WEIGHTS = {
+    push: 60, popPartition: 50, popQueue: 50, popSeveral: 20, abandon: 1,
+    ack: 110, lateAck: 30, transaction: 40, lateTransaction: 25, positions: 15, repeatLast: 30, repeatEarlier: 20, extend: 10, wrongTenant: 5,
+    seek: 10, clear: 3, lookUp: 5, deadLetterHead: 8, replay: 10, inspect: 10,
+};
+const STEPS = { ...deliver, ...settle, ...operate };
+const STEP_NAMES = Object.entries(WEIGHTS).flatMap(([name, weight]) => Array(weight).fill(name));
+const TENANT_HEADERS = { a: {}, b: { 'x-queen-tenant': '00000000-0000-4000-8000-00000000000b' } };
+
+// The walks share the database's clock, so all follow this schedule. The lengths have no common factor.
+const STEPS_IN_ROUND = [50, 20, 10, 40, 20];
+const HOURS_AFTER_ROUND = [1, 1, 2, 1, 1, 26, 1, 1, 3, 1, 1, 1, 7 * 24];
+
+class Walk {
+    steps = 0;
+    hours = 0;
+    host = 0; // of the current step
+    failure = null;
+
+    constructor(hosts, seed) {
+        Object.assign(this, { hosts, seed, random: random(seed) });
+        this.tenants = Object.entries(TENANT_HEADERS).map(([name, headers], i) => new Tenant(this, name, headers, someOptions(this.random, 2 * seed + i)));
+    }
+
+    async start() {
+        for (const t of this.tenants) {
+            await t.call('POST', '/configure', { queue: t.queue, namespace: t.namespace, options: t.model.options });
+            await deliver.push(t, t.model.logs.map((log) => deliver.someMessage(t, log)));
+            for (const group of GROUPS) await deliver.popQueue(t, group);
+        }
+    }
+
+    async continueTo(steps) {
+        while (this.steps < steps) {
+            this.steps++;
+            if (this.random.chance(0.3)) this.host = this.random.below(this.hosts.length);
+            await takeStep(this.random.pick(this.tenants), this.random.pick(STEP_NAMES));
+        }
+    }
+
+    pass(hours) {
+        this.hours += hours;
+        for (const t of this.tenants) t.model.pass(hours * HOUR);
+    }
+
+    async finish() {
+        for (const t of this.tenants) await operate.readEverything(t);
+    }
+}
+
+async function takeStep(t, name) {
+    const undo = t.model.savepoint();
+    try {
+        if (await STEPS[name](t) !== false) t.model.saw(`step: ${name}`);
+    } catch (error) {
+        if (!(error instanceof Unspecified)) throw error;
+        undo();
+        t.model.saw(`not sent: ${error.message}`);
+    }
+}
+
+/* Runs the walks side by side, so that their requests share commits. Returns each walk's first failure, and the cases that occurred. */
+export async function runWalks(hosts, seeds, steps) {
+    const walks = seeds.map((seed) => new Walk(hosts, seed));
+    const together = (action) => Promise.all(walks.filter(({ failure }) => !failure).map((walk) => action(walk).catch((error) => {
+        walk.failure = `seed ${walk.seed}, step ${walk.steps}: ${error.code === 'ERR_ASSERTION' ? error.message : error.stack}`;
+    })));
+    await together((walk) => walk.start());
+    for (let round = 0, done = 0; done < steps; round++) {
+        done = Math.min(done + STEPS_IN_ROUND[round % STEPS_IN_ROUND.length], steps);
+        await together((walk) => walk.continueTo(done));
+        const hours = HOURS_AFTER_ROUND[round % HOURS_AFTER_ROUND.length];
+        await passHours(hosts[0].instance, hours);
+        for (const walk of walks) walk.pass(hours);
+    }
+    await together((walk) => walk.finish());
+    return {
+        failures: walks.map(({ failure }) => failure).filter(Boolean),
+        seen: walks.flatMap(({ tenants }) => tenants).flatMap(({ model }) => model.seen),
+    };
+}
