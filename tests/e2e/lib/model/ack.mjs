@@ -25,7 +25,7 @@ export function ack(cursor, lease, marks) {
 }
 
 /* An ended lease changes nothing. A repeat of the cursor's last release is answered like the original. */
-function lateAck({ queue, released }, lease, marks) {
+function lateAck({ queue, log, released }, lease, marks) {
     if (released?.lease === lease) {
         requireRemembered(released.view, marks, false);
         const plan = resolve(released.view, marks);
@@ -34,6 +34,9 @@ function lateAck({ queue, released }, lease, marks) {
             return results(plan, true, released.dlq);
         }
         if (plan.nack && plan.nack.offset === released.plan.nack?.offset) throw new Unspecified('another nack of the same message');
+        if (plan.marks.some(({ id, settled }) => settled && log.copies(id, released.view.next, released.end).length > 0)) {
+            throw new Unspecified('another ack of a repeated id');
+        }
     }
     return marks.map(() => refused(ERROR_LEASE));
 }

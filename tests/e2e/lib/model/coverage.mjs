@@ -15,13 +15,13 @@ const CASES = {
         'committed under a lease', 'committed without a lease', 'committed positions under a lease', 'committed positions without a lease',
         'duplicate', 'unresolvable id', 'ack with an ended lease id', 'settled message under a live lease', 'open message outside the named leases',
         'settled messages under a lost required lease', 'open messages under a lost required lease',
-        'positions under a lost lease', 'no acks under a lost lease',
+        'positions under a lost lease', 'no acks under a lost lease', 'repeat that only acks',
     ],
     extend: ['renewed', 'too late'],
     retry: ['exhausted and dead-lettered', 'exhausted and dropped', 'count restarted for another message', 'pause grew'],
     maxDeliveries: ['single delivery', 'message given up'],
     retention: ['retentionSeconds', 'completedRetentionSeconds', 'maxWaitTimeSeconds', 'failed message deleted'],
-    replay: ['new copy', 'copy shared with another dead letter', 'message replayed before'],
+    replay: ['new copy', 'one copy for several dead letters', 'served by an earlier copy', 'copy of a copy'],
 };
 
 export const REQUIRED_CASES = Object.entries(CASES).flatMap(([topic, names]) => names.map((name) => `${topic}: ${name}`));

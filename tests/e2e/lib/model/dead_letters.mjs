@@ -1,24 +1,46 @@
 // The model of a queue's dead letters and their replay.
 
+const originalOf = ({ message }) => message.original ?? message;
+
 export class DeadLetters {
-    letters = []; // {group, log, message, body}; replaced and never changed in place, like a cursor's members
+    letters = []; // {cursor, message, body}; replaced and never changed in place, like a cursor's members
 
     constructor(queue) {
         this.queue = queue;
     }
 
     /* The payload of a deleted message is gone, and its dead letter cannot be replayed. */
-    add({ group, log }, offset) {
+    add(cursor, offset) {
+        const { log } = cursor;
         const message = log.messages[offset];
-        this.letters = [...this.letters, { group, log, message, body: offset < log.start ? null : message.body }];
+        this.letters = [...this.letters, { cursor, message, body: offset < log.start ? null : message.body }];
     }
 
-    /* Pushes one copy of each message of these dead letters, all of one log. Returns the copies, whose ids the server chooses. */
-    replay(log, letters) {
-        const originals = [...new Set(letters.map(({ message }) => message))].sort((a, b) => a.offset - b.offset);
+    /* Replays those of the chosen dead letters that belong to this log, as one copy of each original.
+     * Returns the copies, whose ids the server chooses. */
+    replay(log, chosen) {
+        const letters = chosen.filter(({ cursor, body }) => cursor.log === log && body).sort((a, b) => a.message.offset - b.message.offset);
+        const needed = letters.filter((letter) => !this.#awaitsCopy(letter)).map(originalOf);
+        const originals = [...new Set(letters.map(originalOf))].filter((original) => needed.includes(original));
         const { end } = log;
-        log.appendSegment(originals.map(({ body }) => ({ body })));
-        this.letters = this.letters.filter((letter) => !letters.includes(letter));
-        return log.messages.slice(end);
+        log.appendSegment(originals.map((original) => ({ body: original.body, original })));
+        const copies = log.messages.slice(end);
+        const served = this.letters.filter((letter) => (
+            letter.body && copies.some(({ original, offset }) => original === originalOf(letter) && offset >= letter.cursor.next)));
+        this.letters = this.letters.filter((letter) => !letters.includes(letter) && !served.includes(letter));
+
+        if (copies.length > 0) this.queue.saw('replay: new copy');
+        if (served.length > copies.length) this.queue.saw('replay: one copy for several dead letters');
+        if (needed.length < letters.length) this.queue.saw('replay: served by an earlier copy');
+        if (served.some(({ message }) => message.original)) this.queue.saw('replay: copy of a copy');
+        return copies;
+    }
+
+    /* Whether the dead letter's group has yet to reach a copy that retention cannot delete first. */
+    #awaitsCopy(letter) {
+        const { maxWaitTimeSeconds, retentionEnabled, retentionSeconds } = this.queue.options;
+        if (maxWaitTimeSeconds > 0 || (retentionEnabled && retentionSeconds > 0)) return false;
+        const { cursor, message } = letter;
+        return cursor.log.messages.slice(Math.max(cursor.head, message.offset + 1)).some(({ original }) => original === originalOf(letter));
     }
 }

@@ -3,7 +3,7 @@
 const MIN_ID_MEMORY = 900;
 
 export class Log {
-    messages = []; // by offset, deleted ones included: {id, body, offset, pushedAt, segmentEnd}
+    messages = []; // by offset, deleted ones included: {id, body, offset, pushedAt, segmentEnd}, and `original` on a replayed copy
     start = 0; // the first offset that is still stored
 
     constructor(queue, name) {

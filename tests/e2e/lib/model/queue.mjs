@@ -6,7 +6,7 @@ import { Log } from './log.mjs';
 export class QueueModel {
     now = 0; // seconds
     events = 0; // orders what happens within one value of `now`
-    counter = 0; // committed transactions
+    counter = 0; // a key that transactions increment
     seen = []; // names of the cases that occurred, for coverage.mjs
     deadLetters = new DeadLetters(this);
 
@@ -25,8 +25,9 @@ export class QueueModel {
         return ++this.events;
     }
 
-    newLease() {
-        return { grantedAt: this.nextEvent() };
+    /* race: the event numbers {from, to} of concurrent pops, which the server may serve in any order. */
+    newLease(race) {
+        return { grantedAt: this.nextEvent(), race };
     }
 
     heldBy(lease) {

@@ -28,11 +28,13 @@ function somePop(t) {
 
 /* Pops from these cursors of one group. The server chooses among partitions, so this sends as many concurrent pops as drain the choice. */
 async function pop(t, path, cursors, parameters) {
-    const sharedLease = parameters.partitions && t.model.newLease();
+    const race = { from: t.model.nextEvent() };
+    const sharedLease = parameters.partitions && t.model.newLease(race);
     const claims = cursors.map((cursor) => {
-        const lease = sharedLease ?? t.model.newLease();
+        const lease = sharedLease ?? t.model.newLease(race);
         return { cursor, lease, host: t.walk.host, ...cursor.pop(lease, parameters) };
     }).filter(({ messages }) => messages);
+    race.to = t.model.nextEvent();
     const count = sharedLease ? 1 : Math.max(claims.length, 1);
     const waits = count > 1 || (claims.length > 0 && !sharedLease && t.random.chance(0.3));
     const [{ group }] = cursors;

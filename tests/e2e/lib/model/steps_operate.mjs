@@ -2,11 +2,13 @@
 import { query } from '../queen.mjs';
 import { HOUR } from './options.mjs';
 import { popPartition } from './steps_deliver.mjs';
+import { GROUPS } from './tenant.mjs';
 
 const WHY_STATES = { leased: 'leased', retry_pause: 'paused', lease_expired: 'ready', retrying: 'ready', waiting: 'ready' };
 
 const messagePath = (t, log, id) => `/messages/${t.partitionIds.get(log)}/${encodeURIComponent(id)}`;
-const listDeadLetters = async (t) => (await t.call('GET', `/dlq${query({ queue: t.queue, limit: 1000 })}`)).messages;
+const letterText = ({ cursor, message, body }) => `${cursor.name} ${message.id} ${body}`;
+const listedText = ({ consumerGroup, partition, transactionId, data }) => `${consumerGroup}/${partition} ${transactionId} ${data}`;
 
 async function fetchFrom(t, log, offset) {
     return (await t.call('POST', '/fetch', { entries: [{ queue: t.queue, partition: log.name, offset }] })).entries[0];
@@ -44,21 +46,45 @@ export async function deadLetterHead(t) {
     if (!cursor.liveLease) cursor.deadLetterHead();
 }
 
-export async function replay(t) {
-    const { deadLetters } = t.model;
-    if (deadLetters.letters.length === 0) return false;
-    const { remaining } = await t.call('POST', '/dlq/replay', { queue: t.queue });
-    t.expect('replay', remaining, 0);
+async function expectCopies(t, letters) {
     for (const log of t.model.logs) {
         const { records } = await fetchFrom(t, log, log.end);
-        const copies = deadLetters.replay(log, deadLetters.letters.filter((letter) => letter.log === log && letter.body));
-        t.expect(`copies in ${log.name}`, records.map(({ payload }) => payload), copies.map(({ body }) => body));
+        const copies = t.model.deadLetters.replay(log, letters);
+        t.expect(`copies in ${log.name}`, records.map(({ payload, replayOf }) => `${replayOf?.transactionId} ${payload}`),
+            copies.map(({ original, body }) => `${original.id} ${body}`));
         copies.forEach((copy, i) => Object.assign(copy, { id: records[i].transactionId }));
     }
 }
 
+export async function replayMany(t) {
+    const consumerGroup = t.random.pick([...GROUPS, undefined]);
+    const letters = t.model.deadLetters.letters.filter(({ cursor, body }) => body && cursor.group === (consumerGroup ?? cursor.group));
+    if (letters.length === 0) return false;
+    const { replayed, remaining } = await t.call('POST', '/dlq/replay', { queue: t.queue, consumerGroup });
+    t.expect(`replay for ${consumerGroup ?? 'all groups'}`, [replayed, remaining], [letters.length, 0]);
+    await expectCopies(t, letters);
+}
+
+/* Sent twice. A listing has no offsets, so this skips dead letters that look alike. */
+export async function replayOne(t) {
+    const { letters } = t.model.deadLetters;
+    const letter = t.random.pick(letters);
+    if (!letter || letters.some((other) => other !== letter && letterText(other) === letterText(letter))) return false;
+    const { id } = (await expectDeadLetters(t)).find((listed) => listedText(listed) === letterText(letter));
+    for (const status of letter.body ? [200, 404] : [409]) {
+        t.expect(`replay ${letterText(letter)}`, (await t.request('POST', `/dlq/${id}/replay`, {})).status, status);
+    }
+    await expectCopies(t, [letter]);
+}
+
+async function expectDeadLetters(t) {
+    const { messages } = await t.call('GET', `/dlq${query({ queue: t.queue, limit: 1000 })}`);
+    t.expect('dead letters', messages.map(listedText).sort(), t.model.deadLetters.letters.map(letterText).sort());
+    return messages;
+}
+
 export async function inspect(t) {
-    const { logs, cursors, deadLetters, counter } = t.model;
+    const { logs, cursors, counter } = t.model;
     for (const log of logs) {
         const { logStartOffset, highWatermark } = await fetchFrom(t, log, log.end);
         t.expect(`bounds of ${log.name}`, [logStartOffset, highWatermark], [log.start, log.end]);
@@ -66,10 +92,9 @@ export async function inspect(t) {
     const { partitions } = await t.call('GET', `/resources/queues/${t.queue}/why`);
     t.expect('backlogs', partitions.map((p) => `${p.consumerGroup}/${p.partition}@${p.head.offset} ${WHY_STATES[p.state]}`).sort(),
         cursors.filter(({ head, log }) => head < log.end).map(({ name, head, state }) => `${name}@${head} ${state}`).sort());
-    t.expect('dead letters', (await listDeadLetters(t)).map((m) => `${m.consumerGroup}/${m.partition} ${m.transactionId} ${m.data}`).sort(),
-        deadLetters.letters.map(({ group, log, message, body }) => `${group}/${log.name} ${message.id} ${body}`).sort());
+    await expectDeadLetters(t);
     const { results } = await t.call('POST', '/kv', { operations: [{ op: 'get', ns: t.namespace, key: 'counter' }] });
-    t.expect('committed transactions', results[0].value ?? 0, counter);
+    t.expect('counter', results[0].value ?? 0, counter);
 }
 
 export async function readEverything(t) {

@@ -1,7 +1,7 @@
 // The steps of consumers that hold a batch, or believe that they do. Each asks the model before it sends anything.
 import * as ackModel from './ack.mjs';
 import { HOUR } from './options.mjs';
-import { pushItem, pushText, someMessages } from './steps_deliver.mjs';
+import { popPartition, pushItem, pushText, someMessages } from './steps_deliver.mjs';
 import * as transactionModel from './transaction.mjs';
 
 const STATUSES = ['completed', 'completed', 'completed', 'completed', 'failed', 'failed', 'failed', 'retry', 'dlq'];
@@ -49,12 +49,36 @@ function resultText(result) {
 
 export function ack(t, late = false) {
     const acks = someAcks(t, someDeliveries(t, late), t.random.chance(late ? 0.5 : 0.85));
-    if (acks.length === 0) return false;
+    return acks.length > 0 && sendAcks(t, acks);
+}
+
+/* Completes the next few messages of a batch one by one, and sends some of the acks twice. */
+export async function ackInTurn(t) {
+    const [delivery] = someDeliveries(t, false);
+    if (!delivery) return false;
+    const lease = t.random.chance(0.8) ? delivery.lease : null;
+    for (const message of delivery.messages.filter(({ offset }) => offset >= delivery.cursor.next).slice(0, 1 + t.random.below(4))) {
+        await sendAcks(t, [{ ...delivery, lease, marks: [completed(message)] }]);
+        if (t.random.chance(0.4)) await repeatLast(t);
+    }
+}
+
+/* Prefers the partition with the most failures, so that pauses grow and retries run out. */
+export async function failHead(t) {
+    const [cursor] = t.model.cursors.filter(({ state }) => state === 'ready').sort((a, b) => b.failures.count - a.failures.count);
+    if (!cursor) return false;
+    await popPartition(t, cursor, {});
+    if (!cursor.liveLease) return false;
+    const delivery = t.deliveries.at(-1);
+    await sendAcks(t, [{ ...delivery, marks: [{ id: delivery.messages[0].id, status: 'failed' }] }]);
+}
+
+function sendAcks(t, acks) {
     const consumerGroup = acks[0].cursor.group;
     const items = acks.flatMap((one) => ackItems(t, one));
     return t.sendRepeatable(async () => {
         for (const { host } of acks.filter((one) => one.lease && isHeld(one))) t.model.saw(`ack: on ${host === t.walk.host ? 'the same' : 'another'} host`);
-        const expected = acks.flatMap(({ cursor, lease, marks }) => ackModel.ack(cursor, lease, marks)).map(resultText);
+        const expected = t.predict(() => acks.flatMap(({ cursor, lease, marks }) => ackModel.ack(cursor, lease, marks))).map(resultText);
         const results = items.length === 1
             ? await t.call('POST', '/ack', { consumerGroup, ...items[0] })
             : await t.call('POST', '/ack/batch', { consumerGroup, acknowledgments: items });
@@ -65,17 +89,18 @@ export function ack(t, late = false) {
 
 function sendTransaction(t, { acks = [], positions = [], requiredLeases }) {
     const pushes = someMessages(t, t.random.below(3));
+    const increments = t.random.chance(0.4) || pushes.length + acks.length + positions.length === 0;
     const text = [pushText(pushes), ...acks.map(ackText), ...positions.map(({ cursor, offset }) => `position ${cursor.name} ${offset}`),
-        `requiredLeases [${requiredLeases.map(({ grantedAt }) => `L${grantedAt}`)}]`].join(', ');
+        ...(increments ? ['incr'] : []), `requiredLeases [${requiredLeases.map(({ grantedAt }) => `L${grantedAt}`)}]`].join(', ');
     return t.sendRepeatable(async () => {
-        const expected = transactionModel.transaction(t.model, { pushes, acks, positions, requiredLeases });
+        const expected = t.predict(() => transactionModel.transaction(t.model, { pushes, acks, positions, increments, requiredLeases }));
         const { success, reason } = await t.call('POST', '/transaction', {
             operations: [
                 ...acks.flatMap((one) => ackItems(t, one).map((item) => ({ type: 'ack', consumerGroup: one.cursor.group, ...item }))),
                 ...pushes.map((message) => ({ type: 'push', ...pushItem(t, message) })),
             ],
             positions: positions.map(({ cursor, offset }) => ({ queue: t.queue, consumerGroup: cursor.group, partition: cursor.log.name, offset })),
-            kv: [{ op: 'incr', ns: t.namespace, key: 'counter', delta: 1, forever: true }],
+            kv: increments ? [{ op: 'incr', ns: t.namespace, key: 'counter', delta: 1, forever: true }] : undefined,
             requiredLeases: requiredLeases.map(({ id }) => id),
         });
         t.expect(`transaction ${text}`, success ? 'committed' : reason, expected);

@@ -32,6 +32,17 @@ export class Tenant {
         return answer.json;
     }
 
+    /* Applies a request to the model, and leaves the model unchanged if it has no answer. */
+    predict(apply) {
+        const undo = this.model.savepoint();
+        try {
+            return apply();
+        } catch (error) {
+            undo();
+            throw error;
+        }
+    }
+
     async sendRepeatable(send) {
         await send();
         this.sent.push(send);

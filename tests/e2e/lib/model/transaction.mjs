@@ -1,19 +1,20 @@
 // The model of a transaction: a consumer that has lost its lease, or repeats a step, commits nothing.
-import { ERROR_COMMITTED, ERROR_UNRESOLVABLE } from '../queen.mjs';
-import { ack } from './ack.mjs';
+import { ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE } from '../queen.mjs';
+import { ack, Unspecified } from './ack.mjs';
 
 const isSettled = ({ noop, error }) => noop || error === ERROR_COMMITTED;
 
-/* acks: [{cursor, lease, marks}], one for each cursor. positions: [{cursor, offset}]. Every transaction increments the counter.
+/* acks: [{cursor, lease, marks}], one for each cursor. positions: [{cursor, offset}].
  * Returns 'committed' or the reason for the rollback. */
-export function transaction(queue, { pushes, acks, positions, requiredLeases }) {
+export function transaction(queue, { pushes, acks, positions, increments, requiredLeases }) {
     if (pushes.some(({ log, id }) => log.isDuplicate(id))) {
         queue.saw('transaction: duplicate');
         return 'duplicate';
     }
     const named = [...requiredLeases, ...acks.map(({ lease }) => lease).filter(Boolean)];
+    const onlyAcks = pushes.length === 0 && positions.length === 0 && !increments;
     const undo = queue.savepoint();
-    const refusal = checkFence(queue, named, acks, positions) ?? applyAcks(queue, named, acks);
+    const refusal = checkFence(queue, named, acks, positions) ?? applyAcks(queue, named, acks, onlyAcks);
     if (refusal) {
         undo();
         queue.saw(`transaction: ${refusal}`);
@@ -21,7 +22,7 @@ export function transaction(queue, { pushes, acks, positions, requiredLeases }) 
     }
     queue.push(pushes);
     for (const { cursor, offset } of positions) cursor.moveTo(offset ?? cursor.log.start);
-    queue.counter++;
+    if (increments) queue.counter++;
     queue.saw(`transaction: committed ${positions.length > 0 ? 'positions ' : ''}${named.length > 0 ? 'under' : 'without'} a lease`);
     return 'committed';
 }
@@ -35,23 +36,29 @@ function checkFence(queue, named, acks, positions) {
 /* Whether a named lease may have held this cursor, and no longer does. */
 function isLost(queue, named, cursor) {
     if (named.includes(cursor.batch?.lease)) return !cursor.liveLease;
-    return named.some((lease) => queue.heldBy(lease).some(({ group }) => group === cursor.group) && cursor.changedAt > lease.grantedAt);
+    const ofGroup = named.filter((lease) => queue.heldBy(lease).some(({ group }) => group === cursor.group));
+    if (ofGroup.some(({ race }) => cursor.changedAt > race.to)) return true;
+    if (ofGroup.some(({ race }) => cursor.changedAt > race.from)) throw new Unspecified('the order of concurrent pops');
+    return false;
 }
 
-/* Returns why the acks roll the transaction back, or null. */
-function applyAcks(queue, named, acks) {
+/* Returns why the acks roll the transaction back, or null. A transaction that only acks may be repeated like a plain ack. */
+function applyAcks(queue, named, acks, onlyAcks) {
     if (acks.some(({ cursor, lease }) => lease && lease !== cursor.liveLease)) return 'ack with an ended lease id';
-    const unheld = acks.map(({ cursor }) => cursor).filter((cursor) => !named.includes(cursor.liveLease));
+    const leaseOf = (cursor) => [cursor.liveLease, onlyAcks && cursor.released?.lease].find((lease) => named.includes(lease)) ?? null;
+    const unheld = acks.map(({ cursor }) => cursor).filter((cursor) => !leaseOf(cursor));
     const allLive = named.every((lease) => acks.some(({ cursor }) => cursor.liveLease === lease));
     if (unheld.some((cursor) => !allLive || isLost(queue, named, cursor))) {
         const overtaken = acks.every(({ cursor, marks }) => marks.every(({ id }) => cursor.log.copies(id).at(-1) < cursor.next));
         return `${overtaken ? 'settled' : 'open'} messages under a lost required lease`;
     }
     for (const { cursor, marks } of acks) {
-        const lease = unheld.includes(cursor) ? null : cursor.liveLease;
+        const lease = leaseOf(cursor);
+        if (lease && lease !== cursor.liveLease) queue.saw('transaction: repeat that only acks');
         const results = ack(cursor, lease, marks);
         if (results.some(({ error }) => error === ERROR_UNRESOLVABLE)) return 'unresolvable id';
-        if (lease && results.some(isSettled)) return 'settled message under a live lease';
+        if (results.some(({ error }) => error === ERROR_LEASE)) return 'other acks under a released lease';
+        if (lease && results.some(({ success, noop }) => !success || (noop && !onlyAcks))) return 'settled message under a live lease';
         if (!lease && named.length > 0 && !results.every(isSettled)) return 'open message outside the named leases';
     }
     return null;

@@ -11,8 +11,9 @@ import { GROUPS, Tenant } from './tenant.mjs';
 
 export const WEIGHTS = {
     push: 60, popPartition: 50, popQueue: 50, popSeveral: 20, abandon: 1,
-    ack: 110, lateAck: 30, transaction: 40, lateTransaction: 25, positions: 15, repeatLast: 30, repeatEarlier: 20, extend: 10, wrongTenant: 5,
-    seek: 10, clear: 3, lookUp: 5, deadLetterHead: 8, replay: 10, inspect: 10,
+    ack: 100, ackInTurn: 15, failHead: 20, lateAck: 30, transaction: 40, lateTransaction: 25, positions: 15,
+    repeatLast: 30, repeatEarlier: 20, extend: 10, wrongTenant: 5,
+    seek: 10, clear: 3, lookUp: 5, deadLetterHead: 8, replayMany: 8, replayOne: 6, inspect: 10,
 };
 const STEPS = { ...deliver, ...settle, ...operate };
 const STEP_NAMES = Object.entries(WEIGHTS).flatMap(([name, weight]) => Array(weight).fill(name));
@@ -60,12 +61,10 @@ class Walk {
 }
 
 async function takeStep(t, name) {
-    const undo = t.model.savepoint();
     try {
         if (await STEPS[name](t) !== false) t.model.saw(`step: ${name}`);
     } catch (error) {
         if (!(error instanceof Unspecified)) throw error;
-        undo();
         t.model.saw(`not sent: ${error.message}`);
     }
 }
