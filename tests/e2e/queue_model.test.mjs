@@ -1,6 +1,7 @@
 // Random walks against a model of a queue (lib/model/), on two hosts and over weeks, with the fast paths on and off.
 // QUEEN_TEST_SEED is the first seed, QUEEN_TEST_WALKS the number of seeds, QUEEN_TEST_STEPS the length of a walk.
 // QUEEN_TEST_SEED=n QUEEN_TEST_WALKS=1 repeats one walk, and QUEEN_TEST_HISTORY is the number of lines that a failure shows.
+// QUEEN_TEST_WITHOUT=seek,clear leaves out kinds of steps, to narrow down a fault or to look past it.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { startInstance } from './lib/instance.mjs';
@@ -43,7 +44,8 @@ async function withTwoHosts(env, action) {
 }
 
 describe(`the queue model, ${WALKS} walks of ${STEPS} steps from seed ${FIRST_SEED}`, () => {
-    const isFullRun = WALKS >= DEFAULT_WALKS && STEPS >= DEFAULT_STEPS;
+    // The default seeds meet every case. Other seeds need more walks to be sure of the rare ones.
+    const isFullRun = STEPS >= DEFAULT_STEPS && WALKS >= (FIRST_SEED === 1 ? 1 : 8) * DEFAULT_WALKS;
     const counts = {};
 
     async function walk(env, seeds) {

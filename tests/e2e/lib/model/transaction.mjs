@@ -13,6 +13,7 @@ export function transaction(queue, { pushes, acks, positions, increments, requir
     }
     const named = [...requiredLeases, ...acks.map(({ lease }) => lease).filter(Boolean)];
     const onlyAcks = pushes.length === 0 && positions.length === 0 && !increments;
+    const raced = [...acks, ...positions].some(({ cursor }) => isRaced(queue, named, cursor));
     const undo = queue.savepoint();
     const refusal = checkFence(queue, named, acks, positions) ?? applyAcks(queue, named, acks, onlyAcks);
     if (refusal) {
@@ -20,6 +21,7 @@ export function transaction(queue, { pushes, acks, positions, increments, requir
         queue.saw(`transaction: ${refusal}`);
         return 'ack_rejected';
     }
+    if (raced) throw new Unspecified('the order of concurrent pops');
     queue.push(pushes);
     for (const { cursor, offset } of positions) cursor.moveTo(offset ?? cursor.log.start);
     if (increments) queue.counter++;
@@ -36,10 +38,16 @@ function checkFence(queue, named, acks, positions) {
 /* Whether a named lease may have held this cursor, and no longer does. */
 function isLost(queue, named, cursor) {
     if (named.includes(cursor.batch?.lease)) return !cursor.liveLease;
-    const ofGroup = named.filter((lease) => queue.heldBy(lease).some(({ group }) => group === cursor.group));
-    if (ofGroup.some(({ race }) => cursor.changedAt > race.to)) return true;
-    if (ofGroup.some(({ race }) => cursor.changedAt > race.from)) throw new Unspecified('the order of concurrent pops');
-    return false;
+    return liveInGroup(queue, named, cursor).some(({ race }) => cursor.changedAt > race.to);
+}
+
+/* Whether the order of concurrent pops decides if the cursor is lost. */
+function isRaced(queue, named, cursor) {
+    return !named.includes(cursor.liveLease) && liveInGroup(queue, named, cursor).some(({ race }) => race.from < cursor.changedAt && cursor.changedAt < race.to);
+}
+
+function liveInGroup(queue, leases, { group }) {
+    return leases.filter((lease) => queue.heldBy(lease).some((cursor) => cursor.group === group));
 }
 
 /* Returns why the acks roll the transaction back, or null. A transaction that only acks may be repeated like a plain ack. */

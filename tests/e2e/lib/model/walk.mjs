@@ -16,7 +16,8 @@ export const WEIGHTS = {
     seek: 10, clear: 3, lookUp: 5, deadLetterHead: 8, replayMany: 8, replayOne: 6, inspect: 10,
 };
 const STEPS = { ...deliver, ...settle, ...operate };
-const STEP_NAMES = Object.entries(WEIGHTS).flatMap(([name, weight]) => Array(weight).fill(name));
+const LEFT_OUT = process.env.QUEEN_TEST_WITHOUT?.split(',') ?? [];
+const STEP_NAMES = Object.entries(WEIGHTS).flatMap(([name, weight]) => Array(weight).fill(name)).filter((name) => !LEFT_OUT.includes(name));
 const TENANT_HEADERS = { a: {}, b: { 'x-queen-tenant': '00000000-0000-4000-8000-00000000000b' } };
 
 // The walks share the database's clock, so all follow this schedule. The lengths have no common factor.
