@@ -144,9 +144,9 @@ export class Cursor {
         this.#finish(this.head + 1);
     }
 
-    /* The next message inherits neither the retries nor the pause of a deleted one. */
+    /* The next message inherits neither the retries nor the pause of one that was deleted unconsumed. */
     forgetDeletedFailure() {
-        if (this.failures.count === 0 || this.failures.offset >= this.log.start) return;
+        if (this.failures.count === 0 || Math.max(this.failures.offset, this.next) >= this.log.start) return;
         this.queue.saw('retention: failed message deleted');
         this.failures = NO_FAILURES;
     }

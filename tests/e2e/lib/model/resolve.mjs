@@ -45,7 +45,7 @@ function runEnd({ log, next }, marks, from, limit) {
 /* A mark that may be a repeat counts only if it skips no message. */
 function withoutRepeats(view, marks) {
     const open = marks.filter(({ offset }) => offset !== undefined);
-    const doubtful = marks.filter((mark) => mayBeRepeat(view, open, mark.id));
+    const doubtful = marks.filter((mark) => mayBeRepeat(view, marks, mark.id));
     const certain = open.filter((mark) => !doubtful.includes(mark));
     if (certain.length === open.length) return open;
     const end = runEnd(view, open, after(view, certain.filter(isCompleted)), view.deliveredEnd);
@@ -55,8 +55,8 @@ function withoutRepeats(view, marks) {
     return kept;
 }
 
-function mayBeRepeat({ log, next, batch, withLease }, open, id) {
-    if (withLease && open.some((mark) => mark.id === id && !isCompleted(mark))) return false;
-    const redelivered = batch?.attempt > 1 && open.every(({ offset }) => offset < batch.end);
+function mayBeRepeat({ log, next, batch, withLease }, marks, id) {
+    if (withLease && marks.some((mark) => mark.id === id && !isCompleted(mark))) return false;
+    const redelivered = batch?.attempt > 1 && !marks.some(({ offset }) => offset >= batch.end);
     return log.copies(id, withLease || redelivered ? batch.from : next - LOOKBACK, next).length > 0;
 }
