@@ -14,7 +14,7 @@ static const struct pg_statement ack_multi = {
     .name = "ack_multi",
     .sql = "select ordinal::int4, ok, error::text"
            " from queen.log_ack_multi_v1($1::uuid[], $2::text[], $4::int8[], $3::text[],"
-           " $5::int4[])",
+           " $5::int4[], true)",
     .param_count = 5,
     .types = {PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_INT4_ARRAY}};
 

@@ -9,7 +9,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-enum { UPKEEP_TASKS = 12 };
+enum { UPKEEP_TASKS = 13 };
 
 struct upkeep_task {
     struct upkeep *owner;
@@ -117,6 +117,12 @@ struct upkeep *upkeep_new(struct keeper *keeper)
                                 .statement = {.name = "old_txns_purge",
                                               .sql = "select queen.log_old_txns_purge_v1($1, $2)"},
                                 .arguments = {10000, 900},
+                                .interval_ms = 10000});
+    upkeep_add(
+        u, (struct upkeep_task){.what = "records of passed messages purged",
+                                .statement = {.name = "passed_purge",
+                                              .sql = "select queen.log_passed_purge_v1($1, $2)"},
+                                .arguments = {1000, 3600},
                                 .interval_ms = 10000});
     upkeep_add(u, (struct upkeep_task){
                       .what = "segments past their retention deleted",

@@ -11,6 +11,10 @@ const BOTH = [...FIRST, ...SECOND];
 
 const WRONG_RESULTS = [
     {
+        releases: BOTH, file: 'configure', test: 'namespace and task: at the top or among the options, kept by merge', error: "+   'a'",
+        corrects: 'A queue that configure created with a dotted name had no namespace, so pops by namespace missed it.',
+    },
+    {
         releases: BOTH, file: 'ack_honesty', test: 'purged hash rows: unresolvable, and the message redelivers', error: 'unresolvable',
         corrects: 'A delivered message older than the dedup window could not be settled, and returned for ever.',
     },

@@ -54,6 +54,34 @@ describe('acks of an id that occurs again', { concurrency: 4 }, () => {
         await c.queen.take(queue, ['a', 'b']);
     });
 
+    it('nor does the repeat of a large batch', async () => {
+        const ids = Array.from({ length: 1500 }, (_, i) => `m${i}`);
+        const queue = await make('');
+        for (const part of [ids, ['x', 'm0']]) await c.queen.push(queue, part);
+        const batch = await c.queen.take(queue, ids, { batch: 1500 });
+        for (let i = 0; i < 2; i++) await batch.ack(ids.map((id) => [id]), NO_LEASE);
+        await c.queen.take(queue, ['x', 'm0']);
+    });
+
+    it('a late repeat without a lease does not pass a failing message', async () => {
+        const queue = await make('aba');
+        let batch = await c.queen.take(queue, [...'aba']);
+        await batch.ack([['a']], NO_LEASE);
+        for (let i = 0; i < 2; i++) {
+            await batch.ack([['b', 'failed']]);
+            batch = await c.queen.take(queue, [...'ba']);
+        }
+        await batch.ack([['a']], NO_LEASE);
+        assert.equal(await committed(batch), 0);
+    });
+
+    it('the repeat of a nack is answered like the first', async () => {
+        const batch = await c.queen.take(await make('abac'), [...'abac']);
+        await batch.ack([['a']]);
+        const marks = [['a'], ['c', 'failed']];
+        assert.deepEqual(await batch.ack(marks), await batch.ack(marks));
+    });
+
     for (const status of ['completed', 'dlq']) {
         it(`a repeat of ${status} without a lease leaves the next batch alone, until that is redelivered`, async () => {
             const queue = await make('aba');

@@ -139,8 +139,9 @@ describe('an old backlog', { concurrency: 4 }, () => {
         const batch = await c.queen.take(queue, ABC);
         await deleteOld(c, queue);
         assert.equal(await ack(batch, 'ghost'), ERROR_UNRESOLVABLE);
-        await commit([batch.messages[0]]);
-        assert.equal(await ack(batch, 'c'), 'released');
+        assert.equal(await ack(batch, 'a'), 'acked');
+        await commit([batch.messages[2]], 'dlq');
+        assert.equal((await c.queen.dlq({ queue })).json.messages[0].transactionId, 'c');
     });
 
     it('shows and dead-letters the head of a group behind 5,000 segments', async () => {

@@ -81,6 +81,41 @@ describe('the lease of a transaction', { concurrency: 4 }, () => {
         assert.equal(await step(batch, { operations: batch.messages.map(ackOf) }), 'ack_rejected');
     });
 
+    for (const what of ['an ack', 'an ack with its own leaseId']) {
+        it(`${what}: steps in any order commit once each`, async () => {
+            const batch = await lease([...'abcdef']);
+            const run = (i, host) => step(batch, settle[what](batch, batch.messages[i]), host);
+            const twice = async (i) => assert.deepEqual((await Promise.all([run(i, c), run(i, far)])).sort(), ['ack_rejected', true]);
+            for (const i of [2, 0, 5]) await twice(i);
+            const next = await lease(['g'], {}, batch.json.queue);
+            assert.equal(await step(next, { operations: [ackOf(batch.messages[1])] }), 'ack_rejected');
+            await next.complete();
+            await Promise.all([1, 3, 4].map(twice));
+            await assertSteps(batch, 6);
+        });
+    }
+
+    it('a position commits once under a lease that spans queues', async () => {
+        const namespace = unique();
+        for (const task of 'xy') await c.queen.push(`${namespace}.${task}`, ['a']);
+        const batch = new Batch(c.queen, { ...(await c.queen.popDiscover({ namespace, partitions: 2 })).json, queue: `${namespace}.x` });
+        for (const expected of [true, 'ack_rejected']) assert.equal(await step(batch, settle['a position'](batch, batch.messages[0])), expected);
+    });
+
+    it('a step without a lease is rolled back if its ack may be a repeat and leaves the batch open', async () => {
+        const queue = unique();
+        await c.queen.configure(queue, { dedupWindowSeconds: 0 });
+        await (await lease(['a'], {}, queue)).complete();
+        const batch = await lease(['x', 'a'], {}, queue);
+        assert.equal(await step(batch, { operations: [ackOf(batch.messages[1])], requiredLeases: [] }), 'ack_rejected');
+    });
+
+    it('a plain ack of a whole batch reports the part that another host has settled', async () => {
+        const batch = await lease(['a', 'b']);
+        await new Batch(far.queen, batch.json).ack([['a']]);
+        assert.deepEqual((await batch.complete()).map((r) => r.noop), [true, false]);
+    });
+
     it('lets the holder repeat a transaction that only acks', async () => {
         const { messages: [a, b], leaseId } = await lease(['a', 'b']);
         for (const m of [a, a, b, b]) {
@@ -102,6 +137,7 @@ describe('the lease of a transaction', { concurrency: 4 }, () => {
 
     it('lets a step name a message of an autoAck pop, alone or beside a leased one', async () => {
         const namespace = unique();
+        await (await lease(['earlier'], {}, `${namespace}.auto`)).complete();
         const batch = await lease(['a'], {}, `${namespace}.leased`);
         const auto = await lease(['b'], { autoAck: true }, `${namespace}.auto`);
         assert.equal(await step(auto, { operations: auto.messages.map(ackOf) }), true);

@@ -43,7 +43,7 @@ select pg_temp.expire('small'), pg_temp.expire('large') \g /dev/null
 select cmp_ok(pg_temp.settle('large', '', 'ghost')::numeric / pg_temp.settle('small', '', 'ghost'), '<', 1.1, 'the search for an unknown id is bounded');
 select cmp_ok(pg_temp.settle('large', '', 'm42004'), '<', 20::bigint, 'an ack in turn does not read the other restored rows');
 select pg_temp.fetched() as before \gset
-select is((select array_agg(base_offset) from queen.message_heads_v1(pg_temp.pid('large'), null, -1, 3)), '{0,42005,42006}', 'the heads');
+select is((select array_agg(base_offset) from queen.message_heads_v1(pg_temp.pid('large'), null, -1, 3)), '{0,42005}', 'the heads');
 select cmp_ok(pg_temp.fetched() - :before, '<', 30::bigint, 'are found by key');
 
 select pg_temp.pop('large', 'w', 5000), pg_temp.ack('large', 'w', 'm42005:completed') \g /dev/null

@@ -5,8 +5,8 @@
 
 static const struct pg_statement positional_statement = {
     .name = "ack_at",
-    .sql = "select coalesce((r->>'ok')::boolean, false)"
-           " from queen.log_ack_at_v1($1, $2, $3, $4, true, $5) as r",
+    .sql = "select ok from queen.log_ack_multi_v1(array[$1], array[$2], array[$4], array[$3],"
+           " array[$5], true)",
     .param_count = 5,
     .types = {PG_UUID, PG_TEXT, PG_TEXT, PG_INT8, PG_INT4}};
 

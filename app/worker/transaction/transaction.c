@@ -99,10 +99,14 @@ static void add_dead_letter(struct transaction *t, size_t cursor, int64_t offset
         t->dead_letters = grown;
         t->dead_cap = cap;
     }
-    for (size_t i = 0; i < c->count; i++)
+    struct txn_dead_letter *d = &t->dead_letters[t->dead_count++];
+    *d = (struct txn_dead_letter){.cursor = cursor, .offset = offset};
+    for (size_t i = 0; i < c->count; i++) {
         c->acks[i]->dlq = memcmp(&c->acks[i]->hash, hash, sizeof *hash) == 0;
-    t->dead_letters[t->dead_count++] = (struct txn_dead_letter){
-        .cursor = cursor, .offset = offset, .reason = ack_dead_letter_reason(c->acks, c->count)};
+        if (c->acks[i]->dlq)
+            d->transaction_id = c->acks[i]->transaction_id;
+    }
+    d->reason = ack_dead_letter_reason(c->acks, c->count);
 }
 
 /* detail: what log_transaction_acks_v1 says with QT003. What was read before stays: the state may
@@ -175,7 +179,6 @@ static void read_done(struct pg_job *job, const struct pg_outcome *outcome)
             continue;
         }
         d->message_id = frame.message_id;
-        d->transaction_id = arena_copy(arena, frame.transaction_id);
         d->payload = arena_copy(arena, frame.payload);
     }
     t->dead_read = read_end(t);

@@ -125,7 +125,7 @@ static void build_dead_letters(const struct transaction *t, struct pg_params *pa
     DEAD_ARRAY(PG_INT4, true, pg_array_int4(params, (int32_t)d->cursor + 1));
     DEAD_ARRAY(PG_INT8, true, pg_array_int8(params, d->offset));
     DEAD_ARRAY(PG_UUID, false, pg_array_uuid(params, &d->message_id));
-    DEAD_ARRAY(PG_BYTEA, false, pg_array_bytes(params, d->transaction_id));
+    DEAD_ARRAY(PG_BYTEA, true, pg_array_bytes(params, d->transaction_id));
     DEAD_ARRAY(PG_BYTEA, false, pg_array_bytes(params, d->payload));
     DEAD_ARRAY(PG_TEXT, true, pg_array_bytes(params, d->reason));
 }

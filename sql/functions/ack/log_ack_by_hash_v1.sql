@@ -6,7 +6,7 @@
 --             p_restores the caller can restore purged hashes; otherwise their ids are unresolved
 -- Returns:    {"ok":false,"gaps"}: nothing has changed; restore these (log_restore_read_v1) and call again.
 --             {"ok":false,"error"} or {"ok":true,"leaseReleased","dlq","off","acked","repeat",
---             "noopHashes","staleHashes","unresolvedHashes","dlqHashes"[,"dropped"][,"conflated"]}; the lists hold
+--             "noopHashes","staleHashes","unresolvedHashes","dlqHashes"[,"dropped"][,"conflated"][,"doubted"]}; the lists hold
 --             32-digit hex tokens. dlq:true keeps the lease and hands the poison at "off" to the
 --             caller, who files it with log_dlq_head_v1.
 -- Algorithm:  log_ack_resolve_v1 finds the messages: within a live lease's batch, else anywhere above the
@@ -75,7 +75,7 @@ begin
 
     v_high := case when v_repeat then v_row.released_end when v_live then v_row.batch_end end;
     select r.signal, r.signal_offset, r.upto, r.lists, r.dead, r.gap into v_signal, v_off, v_max_ok, v_lists, v_dead, v_gap
-    from queen.log_ack_resolve_v1(v_row, v_cursor + 1, v_high, p_worker <> '', v_repeat, p_hashes, p_statuses) as r;
+    from queen.log_ack_resolve_v1(v_row, v_cursor + 1, v_high, p_worker <> '', p_hashes, p_statuses) as r;
     if v_gap is not null and p_restores then
         return jsonb_build_object('ok', false, 'gaps', jsonb_build_array(v_gap));
     end if;

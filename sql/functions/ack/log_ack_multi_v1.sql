@@ -5,6 +5,7 @@
 --             p_ends            the batch's end, inclusive
 --             p_workers         lease id; '' = lease-less: not validated
 --             p_counts          messages, for total_consumed
+--             p_whole           refuse a batch that is partly acked: the caller has to report those messages
 -- Returns:    a verdict per input, in input order
 -- Algorithm:  one statement advances every row whose lease is the worker's and live and whose batch holds
 --             the end, and releases the lease; at the batch's end it resets retry and attempt state. Of
@@ -15,8 +16,9 @@
 -- Locks, in order: log_consumers FOR NO KEY UPDATE ascending by (partition_id, consumer_group). (The plan is a
 --             nested loop over the sorted inputs.) Fails with 55P03 where one would be waited for long: the
 --             others must not wait with it.
+drop function if exists queen.log_ack_multi_v1(uuid[], text[], bigint[], text[], int[]);
 create or replace function queen.log_ack_multi_v1(p_pids uuid[], p_groups text[], p_ends bigint[],
-                                                  p_workers text[], p_counts int[])
+                                                  p_workers text[], p_counts int[], p_whole boolean default false)
 returns table (ordinal int, ok boolean, error text)
 language plpgsql
 set enable_seqscan = off
@@ -57,7 +59,7 @@ begin
                        as u (pid, consumer_group, upto, worker, count, ord)
                   order by u.pid, u.consumer_group, u.upto desc, u.ord) as i
             cross join lateral queen.log_cursor_row_v1(i.pid, i.consumer_group) as r
-            where c.ctid = r.place and i.upto <= c.batch_end
+            where c.ctid = r.place and i.upto <= c.batch_end and (p_whole and c.committed >= c.attempt_offset) is not true
               and (i.worker = '' or (c.worker_id = i.worker and c.lease_expires_at >= clock_timestamp()))
             returning i.ord
         )
@@ -77,6 +79,7 @@ begin
                                              or c.lease_expires_at < clock_timestamp())
                         then 'invalid or expired lease'
                     when c.batch_end is null then 'no leased batch'
+                    when p_whole and i.upto <= c.batch_end then 'batch is partly acked'
                     else 'position beyond leased batch'
                end end
     from unnest(p_pids, p_groups, p_ends, p_workers) with ordinality
@@ -89,7 +92,8 @@ begin
         select i.ord in (select a from unnest(v_advanced) as a)
                or coalesce(c.released_signal is null and c.worker_id is distinct from i.worker
                            and coalesce(c.released_worker, '') = coalesce(i.worker, '')
-                           and ((i.worker <> '' and c.released_end = i.upto)
+                           and ((i.worker <> '' and c.released_end = i.upto
+                                 and not (p_whole and i.upto - c.released_from + 1 < p_counts[i.ord]))
                                 or (c.released_at >= v_now and i.upto <= c.released_end)), false) as done) as j
     order by i.ord;
 end

@@ -2,11 +2,13 @@
 --
 -- Parameters: p_cursor       the locked cursor
 --             p_low, p_high  the open messages, inclusive; p_high NULL = no upper end
---             p_leased       the call names its lease; p_repeat: that lease is already released
+--             p_leased       the call names its lease
 --             p_hashes, p_statuses  aligned
 -- Returns:    signal, signal_offset: the lowest failed, retry or dlq; at one offset dlq > failed > retry
 --             upto: the highest completed offset below the signal
---             lists: noopHashes, staleHashes and unresolvedHashes; dead: the signal's hash, as a list
+--             lists: noopHashes, staleHashes and unresolvedHashes; and doubted, if an id that is open in the
+--                    batch was taken for a repeat
+--             dead: the signal's hash, as a list
 --             gap: a result of log_hash_gap_v1. Those purged hashes could change all of the above.
 -- Algorithm:  an id means its lowest open message, unless log_ack_drop_repeats_v1 objects. In a conflated batch,
 --             the id of the newest message means that one. An id that is completed n times means n messages.
@@ -14,8 +16,7 @@
 -- Tables:     log_partitions and those of log_hashes_v1 and log_hash_gap_v1 (read)
 -- Locks:      none. The function is stable, so that no purge comes between the search and the check for gaps.
 create or replace function queen.log_ack_resolve_v1(p_cursor queen.log_consumers, p_low bigint, p_high bigint,
-                                                    p_leased boolean, p_repeat boolean,
-                                                    p_hashes bytea[], p_statuses text[],
+                                                    p_leased boolean, p_hashes bytea[], p_statuses text[],
                                                     out signal text, out signal_offset bigint, out upto bigint,
                                                     out lists jsonb, out dead jsonb, out gap jsonb)
 language plpgsql stable
@@ -38,6 +39,7 @@ declare
     v_missing bytea[];
     v_settled bytea[];
 begin
+    lists := '{"noopHashes":[],"staleHashes":[],"unresolvedHashes":[]}';
     select p.txns_start, least(greatest(p_low, p.log_start) + c_batch - 1, p_high) into v_purged, v_reach
     from queen.log_partitions p where p.id = c_id;
     if p_cursor.lease_conflated and c_end >= p_low then
@@ -57,17 +59,21 @@ begin
     end if;
 
     -- A call that names exactly the next delivered messages needs no check for repeats.
-    if v_top is not null and not p_repeat
+    if v_top is not null
        and not (v_top <= c_end and v_distinct = cardinality(p_hashes) and v_distinct = v_top - p_low + 1) then
-        -- A redelivery is trusted like a lease. Otherwise a doubtful id could bring a batch back for ever.
-        v_back := case when p_leased or (p_cursor.attempt_count > 1 and v_top <= p_cursor.batch_end)
+        -- A redelivery that no failure caused is trusted like a lease, or a doubtful id would bring it back for ever.
+        v_back := case when p_leased or (p_cursor.attempt_count > p_cursor.batch_retry_count + 1 and v_top <= p_cursor.batch_end)
                        then p_cursor.attempt_offset
-                       else least(p_low - c_recent, case when p_cursor.batch_end is not null then p_cursor.attempt_offset end) end;
+                       else least(p_low - c_recent - least(cardinality(p_hashes), c_batch),
+                                  case when p_cursor.batch_end is not null then p_cursor.attempt_offset end) end;
         if v_back < p_low then
             v_checked := queen.log_ack_drop_repeats_v1(c_id, p_hashes, p_statuses, v_offsets, p_leased, v_back,
                                                        p_low, least(c_end, v_reach));
         end if;
         if v_checked is not null then
+            if exists (select from unnest(v_offsets, v_checked) as u (off, kept) where u.kept is null and u.off <= p_cursor.batch_end) then
+                lists := lists || '{"doubted":true}';
+            end if;
             v_offsets := v_checked;
             v_needed := greatest(v_top, c_end);
         end if;
@@ -88,7 +94,6 @@ begin
         upto := queen.log_ack_run_v1(c_id, v_completed, p_low, least(c_end, v_reach, signal_offset - 1), upto);
     end if;
 
-    lists := '{"noopHashes":[],"staleHashes":[],"unresolvedHashes":[]}';
     if v_missing is not null then
         v_settled := array(select f.hash from queen.log_txn_find_v1(c_id, v_missing, least(v_purged, p_low - c_batch),
                                                                     p_low - 1, null) as f);

@@ -1,7 +1,7 @@
 -- message_heads_v1: a few of the segments at which a partition's groups stand, for a search by the worker.
 --
 -- Parameters: p_group  only this group's next message; NULL = the first stored message, and each group's next
---                      message or leased batch, as far as their hashes are purged
+--                      message, as far as their hashes are purged
 --             p_above  only segments that start above this offset
 --             p_limit  most segments; fewer when they hold 4 MB together
 -- Returns:    in offset order; first: the search starts at this offset
@@ -12,26 +12,19 @@ returns table (base_offset bigint, blob bytea, first bigint)
 language sql stable
 as $$
     with cursors as (
-        select c.committed + 1 as first, case when p_group is null then c.batch_end end as last, c.lease_conflated
-        from queen.log_consumers c
+        select c.committed + 1 as first from queen.log_consumers c
         where c.partition_id = p_partition_id and c.consumer_group = coalesce(p_group, c.consumer_group)
-    ), spans (first, last) as (
-        select c.first, case when not c.lease_conflated then c.last end from cursors c
-        union
-        select c.last, c.last from cursors c where c.lease_conflated
-        union
-        select 0, 0 where p_group is null or not exists (select from cursors)
     ), heads as (
         select s.base_offset, s.bytes, case when p_group is null then 0 else min(r.first) end as first
         from queen.log_partitions p
-        cross join spans r
+        cross join (select c.first from cursors c
+                    union
+                    select 0 where p_group is null or not exists (select from cursors)) as r
         cross join lateral queen.log_head_v1(p.id, r.first) as h
         cross join lateral (
             select l.base_offset, length(l.blob) as bytes from queen.log_segments l
-            where l.partition_id = p.id
-              and l.base_offset between greatest(h.base_offset, p_above + 1) and greatest(h.base_offset, r.last)
-            order by l.base_offset
-            limit p_limit) as s
+            where l.partition_id = p.id and l.base_offset = h.base_offset and h.base_offset > p_above
+            limit 1) as s
         where p.id = queen.scope_partition_v1(p_partition_id) and (p_group is not null or s.base_offset < p.txns_start)
         group by s.base_offset, s.bytes
         order by s.base_offset

@@ -14,7 +14,8 @@ set plan_cache_mode = force_generic_plan
 set jit = off
 as $$
 begin
-    if p_from > p_to then
+    if p_from > p_to or not exists (select from queen.log_old_segments_v1(p_partition_id, p_from, p_to) as s
+                                    where not s.restored) then
         return null;
     end if;
     return (

@@ -8,7 +8,7 @@
 --             costs two index probes per partition and walk. upkeep_until_v1 ends the step.
 -- Tables:     queues, log_consumers (read), log_partitions (update), log_segments (delete),
 --             retention_history (insert), system_state (upsert)
--- Locks, in order: advisory (try), log_partitions FOR UPDATE SKIP LOCKED ascending by id, system_state.
+-- Locks, in order: advisory (try), log_partitions FOR NO KEY UPDATE SKIP LOCKED ascending by id, system_state.
 create or replace function queen.log_retention_completed_v1(p_max_partitions int, p_max_segments int)
 returns bigint
 language plpgsql

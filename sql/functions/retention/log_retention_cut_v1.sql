@@ -10,7 +10,8 @@
 --             do not move: a pop steps over the gap. Where somebody else deleted all segments,
 --             oldest_live_at is cleared, or the partition would be found due for ever.
 -- Tables:     log_segments (delete), log_partitions (update), those of log_retention_cursors_v1
--- Locks:      the partition's row in log_partitions FOR UPDATE SKIP LOCKED, then those of log_retention_cursors_v1
+-- Locks:      the partition's row in log_partitions FOR NO KEY UPDATE SKIP LOCKED, then those of log_retention_cursors_v1.
+--             FOR UPDATE would deadlock with the foreign key check of a transaction that updates a cursor twice.
 create or replace function queen.log_retention_cut_v1(p_partition_id uuid, p_before timestamptz,
                                                       p_completed_before timestamptz, p_max_segments int,
                                                       out segments bigint, out messages bigint)
@@ -25,7 +26,7 @@ begin
        and exists (select from queen.log_segments s where s.partition_id = p_partition_id) then
         return;
     end if;
-    perform 1 from queen.log_partitions p where p.id = p_partition_id for update skip locked;
+    perform 1 from queen.log_partitions p where p.id = p_partition_id for no key update skip locked;
     if not found then
         return;
     end if;

@@ -8,7 +8,7 @@
 --             anything, not the partitions and not the queues that are empty.
 --             upkeep_until_v1 ends the step.
 -- Tables:     queues (read), log_partitions (update), log_segments (delete), retention_history (insert)
--- Locks, in order: advisory (try), log_partitions FOR UPDATE SKIP LOCKED ascending by id.
+-- Locks, in order: advisory (try), log_partitions FOR NO KEY UPDATE SKIP LOCKED ascending by id.
 create or replace function queen.log_retention_expired_v1(p_max_partitions int, p_max_segments int)
 returns bigint
 language plpgsql

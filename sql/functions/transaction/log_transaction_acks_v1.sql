@@ -17,11 +17,12 @@
 --             QT006 with the gaps of log_ack_by_hash_v1 as DETAIL
 -- Algorithm:  locks all cursors; then resolves the lease of each: its own; else, when the request names
 --             leases, the row's live holder if it is among them; else none. Under a lease, every message must
---             still be open, so that a step commits once. A request that names leases may ack a cursor that none
+--             still be open or in log_passed, so that a step commits once.
+--             A request that names leases may ack a cursor that none
 --             of them holds only for settled messages (of an autoAck pop), and only if it has lost no lease.
 --             Recognised batches go through log_ack_multi_v1 at once, the rest
 --             through log_ack_by_hash_v1 one by one; log_dlq_head_v1 files what that hands over.
--- Tables:     log_consumers (update), log_dlq (insert), queues, log_partitions, log_txns, log_segments (read)
+-- Tables:     log_consumers (update), log_dlq (insert), log_passed, queues, log_partitions, log_txns, log_segments (read)
 -- Locks, in order: log_consumers FOR UPDATE ascending by (partition_id, consumer_group).
 drop function if exists queen.log_transaction_acks_v1(text[], uuid[], text[], text[], bigint[], int[], bytea[], text[],
                                                       int[], bigint[], uuid[], bytea[], bytea[], text[]);
@@ -55,7 +56,11 @@ declare
     v_whole int[] := '{}';  -- places of recognised batches
     v_workers text[] := '{}';
     v_settled jsonb;
+    v_passed record;
+    v_rest record;
     v_bytes bytea;
+    v_hashes bytea[];
+    v_firsts bigint[];      -- by place: the first open offset of a batch that is not conflated
     v_answer jsonb;
     v_refused int;
     v_released boolean[];
@@ -82,12 +87,13 @@ begin
     end loop;
 
     select array_agg(l.ord), array_agg(l.worker_id order by l.ord), array_agg(l.lease_expires_at order by l.ord),
-           array_agg(l.batch_end order by l.ord), array_agg(l.untouched order by l.ord),
+           array_agg(l.batch_end order by l.ord), array_agg(l.untouched order by l.ord), array_agg(l.first order by l.ord),
            array_agg(case when p_only_acks and l.released_worker in (select unnest(p_leases)) then l.released_worker end
                      order by l.ord)
-    into v_places, v_holders, v_expiries, v_batch_ends, v_untouched, v_releasers
+    into v_places, v_holders, v_expiries, v_batch_ends, v_untouched, v_firsts, v_releasers
     from (select u.ord, c.worker_id, c.lease_expires_at, c.batch_end, c.released_worker,
-                 c.committed < c.attempt_offset as untouched
+                 c.committed < c.attempt_offset as untouched,
+                 case when not c.lease_conflated then greatest(c.committed + 1, c.attempt_offset) end as first
           from unnest(p_pids, p_groups) with ordinality as u (pid, consumer_group, ord)
           join queen.log_consumers c on c.partition_id = u.pid and c.consumer_group = u.consumer_group
           order by c.partition_id, c.consumer_group
@@ -101,8 +107,23 @@ begin
             using errcode = 'QT002', detail = jsonb_build_object('ack', v_refused - 1)::text;
     end if;
 
+    for v_passed in
+        select u.ord::int as place, k as passed
+        from queen.log_passed k
+        join unnest(p_pids, p_groups, p_workers) with ordinality as u (pid, consumer_group, worker, ord)
+            on u.pid = k.partition_id and u.consumer_group = k.consumer_group and u.worker in ('', k.worker_id)
+        where k.worker_id = any (p_leases || p_workers) and k.hashes <> '{}'
+    loop
+        v_at := v_passed.place;
+        select * into v_rest from queen.log_passed_take_v1(v_passed.passed, p_hashes[v_at], p_statuses[v_at]);
+        p_hashes[v_at] := v_rest.p_hashes;
+        p_statuses[v_at] := v_rest.p_statuses;
+        p_ends[v_at] := null;
+    end loop;
+
     for i in 1 .. v_count loop
         v_workers[i] := case
+            when p_statuses[i] = '' then null -- all of its acks were in log_passed
             when p_workers[i] <> '' then p_workers[i]
             when v_batch_ends[i] is not null and v_expiries[i] >= v_now and v_named[i] then v_holders[i]
             else '' end;
@@ -120,7 +141,7 @@ begin
             v_workers[i] := v_releasers[i];
         end if;
     end loop;
-    if cardinality(p_leases) > 0 and '' = any (v_workers) and queen.transaction_lease_lost_v1(p_leases, p_pids, p_groups) then
+    if cardinality(p_leases) > 0 and '' = any (v_workers) and queen.transaction_lease_lost_v1(p_leases, p_pids, p_groups, 0) then
         raise exception '%', c_lease using errcode = 'QT002',
             detail = jsonb_build_object('ack', array_position(v_workers, '') - 1)::text;
     end if;
@@ -140,12 +161,12 @@ begin
     end if;
 
     for i in 1 .. v_count loop
-        continue when v_released[i];
+        continue when v_released[i] or v_workers[i] is null;
         v_bytes := p_hashes[i];
+        v_hashes := array(select substring(v_bytes from 16 * k.n + 1 for 16)
+                          from generate_series(0, length(v_bytes) / 16 - 1) as k (n) order by k.n);
         v_answer := queen.log_ack_by_hash_v1(
-            p_pids[i], p_groups[i], v_workers[i],
-            array(select substring(v_bytes from 16 * k.n + 1 for 16)
-                  from generate_series(0, length(v_bytes) / 16 - 1) as k (n) order by k.n),
+            p_pids[i], p_groups[i], v_workers[i], v_hashes,
             array(select case s.letter when 'c' then 'completed' when 'r' then 'retry' when 'd' then 'dlq'
                                        else 'failed' end
                   from unnest(string_to_array(p_statuses[i], null)) with ordinality as s (letter, n) order by s.n),
@@ -164,12 +185,17 @@ begin
                 detail = jsonb_build_object('ack', i - 1, 'hash', v_answer -> 'unresolvedHashes' -> 0)::text;
         end if;
         v_settled := (v_answer -> 'noopHashes') || (v_answer -> 'staleHashes');
-        if v_workers[i] <> '' and v_settled <> '[]' and not (p_only_acks and v_answer -> 'staleHashes' = '[]') then
+        if (v_workers[i] <> '' or v_answer ? 'doubted') and v_settled <> '[]'
+           and not (p_only_acks and v_answer -> 'staleHashes' = '[]') then
             raise exception 'already committed: the cursor moved past this message before this ack'
                 using errcode = 'QT002', detail = jsonb_build_object('ack', i - 1, 'hash', v_settled -> 0)::text;
         end if;
         if v_workers[i] = '' and cardinality(p_leases) > 0 and jsonb_array_length(v_settled) < length(v_bytes) / 16 then
             raise exception '%', c_lease using errcode = 'QT002', detail = jsonb_build_object('ack', i - 1)::text;
+        end if;
+        if v_workers[i] <> '' and (v_answer ->> 'off')::bigint > v_firsts[i] then
+            perform queen.log_passed_add_v1(p_pids[i], p_groups[i], v_workers[i], v_expiries[i], v_firsts[i],
+                                            (v_answer ->> 'off')::bigint, v_hashes);
         end if;
         v_released[i] := v_answer -> 'leaseReleased' = 'true' or v_answer -> 'dlq' = 'true';
         if v_answer -> 'dlq' = 'true' then

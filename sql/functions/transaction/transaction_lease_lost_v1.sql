@@ -2,12 +2,14 @@
 --
 -- Parameters: p_leases          the lease ids that it names
 --             p_pids, p_groups  aligned: the cursors that it changes, and others that hold its leases; all locked
+--             p_positions       how many of the first are those of positions
 -- Algorithm:  every lease must be live on one of the cursors. A lease can also span partitions and end on only
 --             some, which do not remember it. So a cursor counts as lost if the same pop could have leased it,
---             and a lease on it has ended or begun since that pop.
+--             and it was leased, moved or paused since that pop. An ack may name what an autoAck pop has
+--             settled since the cursor's last release.
 -- Tables:     log_consumers, log_partitions, queues (read)
 -- Locks:      none
-create or replace function queen.transaction_lease_lost_v1(p_leases text[], p_pids uuid[], p_groups text[])
+create or replace function queen.transaction_lease_lost_v1(p_leases text[], p_pids uuid[], p_groups text[], p_positions int)
 returns boolean
 language plpgsql
 set enable_seqscan = off
@@ -19,8 +21,10 @@ declare
 begin
     return (
         with cursors as materialized (
-            select c.*, coalesce(c.worker_id in (select unnest(p_leases)), false) as named
-            from unnest(p_pids, p_groups) as u (pid, consumer_group)
+            select c.*, coalesce(c.worker_id in (select unnest(p_leases)), false) as named,
+                   u.ord > p_positions and c.batch_end is null and c.committed > coalesce(c.released_upto, -1)
+                       and (c.released_worker in (select unnest(p_leases))) is not true as auto_acked
+            from unnest(p_pids, p_groups) with ordinality as u (pid, consumer_group, ord)
             cross join lateral (
                 select x.*, p.queue_id, nullif(q.namespace, '') as namespace, nullif(q.task, '') as task
                 from queen.log_consumers x
@@ -36,10 +40,7 @@ begin
         select exists (select unnest(p_leases) except select c.worker_id from cursors c)
             or exists (select from cursors c where c.named and c.lease_expires_at < c_now)
             or exists (select from cursors c join pops o using (consumer_group)
-                       where not c.named and greatest(c.released_at, c.lease_acquired_at) >= o.leased_at
-                         and (c.queue_id = o.queue_id
-                              -- Another queue's cursor that only autoAck pops have moved was never leased.
-                              or ((c.namespace = o.namespace or c.task = o.task)
-                                  and coalesce(c.batch_end, c.released_end) is not null))));
+                       where not c.named and not c.auto_acked and greatest(c.released_at, c.lease_acquired_at) >= o.leased_at
+                         and (c.queue_id = o.queue_id or c.namespace = o.namespace or c.task = o.task)));
 end
 $$;

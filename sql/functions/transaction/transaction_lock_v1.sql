@@ -13,12 +13,13 @@ as $$
 declare
     v_pids uuid[];
     v_groups text[];
+    v_positions int;
     v_elsewhere text[];
 begin
-    select array_agg(t.partition_id), array_agg(t.consumer_group) into v_pids, v_groups
-    from (select r.partition_id, r.consumer_group from queen.positions_rows_v1(p_positions) as r
-          union all
-          select queen.scope_partition_v1(a.id), a.name from unnest(p_ack_pids, p_ack_groups) as a (id, name)) as t;
+    select array_agg(r.partition_id) || array(select queen.scope_partition_v1(unnest(p_ack_pids))),
+           array_agg(r.consumer_group) || p_ack_groups, count(*)
+    into v_pids, v_groups, v_positions
+    from queen.positions_rows_v1(p_positions) as r;
     v_elsewhere := array(
         select unnest(p_leases)
         except
@@ -39,6 +40,6 @@ begin
     where (c.partition_id, c.consumer_group) in (select * from unnest(v_pids, v_groups))
     order by c.partition_id, c.consumer_group
     for update;
-    return p_leases = '{}' or not queen.transaction_lease_lost_v1(p_leases, v_pids, v_groups);
+    return p_leases = '{}' or not queen.transaction_lease_lost_v1(p_leases, v_pids, v_groups, v_positions);
 end
 $$;

@@ -12,7 +12,8 @@ const refused = (error) => ({ success: false, error, leaseReleased: false, dlq: 
 export function ack(cursor, lease, marks) {
     if (lease && lease !== cursor.liveLease) return lateAck(cursor, lease, marks);
     const { log, next, batch, released, liveLease } = cursor;
-    const view = { log, next, batch, withLease: lease !== null, openEnd: liveLease ? batch.end : Infinity, deliveredEnd: (batch ?? released)?.end ?? 0 };
+    const view = { log, next, batch, retries: cursor.failures.count, withLease: lease !== null,
+        openEnd: liveLease ? batch.end : Infinity, deliveredEnd: (batch ?? released)?.end ?? 0 };
     requireRemembered(view, marks, liveLease !== null);
     const plan = resolve(view, marks);
     recordCoverage(cursor, lease, plan);

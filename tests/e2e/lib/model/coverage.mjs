@@ -15,7 +15,7 @@ const CASES = {
         'committed under a lease', 'committed without a lease', 'committed positions under a lease', 'committed positions without a lease',
         'duplicate', 'unresolvable id', 'ack with an ended lease id', 'settled message under a live lease', 'open message outside the named leases',
         'settled messages under a lost required lease', 'open messages under a lost required lease',
-        'positions under a lost lease', 'no acks under a lost lease', 'repeat that only acks',
+        'positions under a lost lease', 'no acks under a lost lease', 'repeat that only acks', 'step of a passed message',
     ],
     extend: ['renewed', 'too late'],
     retry: ['exhausted and dead-lettered', 'exhausted and dropped', 'count restarted for another message', 'pause grew'],

@@ -6,11 +6,13 @@ const NO_EXPIRIES = { head: null, count: 0, alone: 0, singlyUntil: 0 };
 
 export class Cursor {
     next = 0; // the first offset that is not settled
-    batch = null; // {lease, from, end, attempt, expiresAt}, kept after its lease has expired
+    batch = null; // {lease, from, end, attempt, leasedAt, expiresAt}, kept after its lease has expired
     lastBatch = null; // the latest delivery, until it is completed
-    released = null; // the last release: {end}, and what ack.mjs needs to answer a repeat
+    released = null; // the last release: {end, next}, and what ack.mjs needs to answer a repeat
     failures = NO_FAILURES;
     expiries = NO_EXPIRIES;
+    passed = []; // [{lease, id, until}]: messages that a transaction completed without naming them
+    lastPauseEnd = 0;
     changedAt = 0; // the queue's event number of the last lease, release or move
 
     constructor(queue, group, log) {
@@ -53,7 +55,7 @@ export class Cursor {
         const messages = this.log.messages.slice(from, from + (singly ? 1 : size));
         const attempt = !autoAck && this.lastBatch?.from === from ? this.lastBatch.attempt + 1 : 1;
         this.next = from;
-        this.batch = this.lastBatch = { lease, from, end: from + messages.length, attempt, expiresAt: this.queue.now + leaseSeconds };
+        this.batch = this.lastBatch = { lease, from, end: from + messages.length, attempt, leasedAt: this.queue.now, expiresAt: this.queue.now + leaseSeconds };
         this.changedAt = this.queue.nextEvent();
         if (autoAck) this.#finish(this.batch.end);
         return { messages, attempt };
@@ -88,7 +90,7 @@ export class Cursor {
     }
 
     #release() {
-        this.released = { end: Math.max(this.batch?.end ?? 0, this.next) };
+        this.released = { end: Math.max(this.batch?.end ?? 0, this.next), next: this.next };
         this.batch = null;
         this.changedAt = this.queue.nextEvent();
     }
@@ -116,6 +118,7 @@ export class Cursor {
                 return this.#giveUp(offset, deadLetterQueue);
             }
             this.failures = { count: used + 1, offset, pausedUntil: this.queue.now + this.#pause(used) };
+            this.lastPauseEnd = this.failures.pausedUntil;
             this.forgetDeletedFailure();
         }
         this.#release();

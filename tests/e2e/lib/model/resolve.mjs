@@ -1,7 +1,7 @@
 // Which messages the ids of an ack mean. An id may stand at several offsets; in doubt, redelivery is preferred to loss.
 //
 // marks: [{id, status}].
-// view:  {log, next, openEnd, deliveredEnd, batch, withLease}. Messages from next to openEnd can be settled.
+// view:  {log, next, openEnd, deliveredEnd, batch, retries, withLease}. Messages from next to openEnd can be settled.
 
 const NACKS = ['dlq', 'failed', 'retry']; // by precedence at one offset
 const LOOKBACK = 1000; // settled messages that an ack without a lease id may be a repeat for
@@ -55,8 +55,8 @@ function withoutRepeats(view, marks) {
     return kept;
 }
 
-function mayBeRepeat({ log, next, batch, withLease }, marks, id) {
+function mayBeRepeat({ log, next, batch, retries, withLease }, marks, id) {
     if (withLease && marks.some((mark) => mark.id === id && !isCompleted(mark))) return false;
-    const redelivered = batch?.attempt > 1 && !marks.some(({ offset }) => offset >= batch.end);
-    return log.copies(id, withLease || redelivered ? batch.from : next - LOOKBACK, next).length > 0;
+    const redelivered = batch?.attempt > retries + 1 && !marks.some(({ offset }) => offset >= batch.end);
+    return log.copies(id, withLease || redelivered ? batch.from : next - LOOKBACK - marks.length, next).length > 0;
 }

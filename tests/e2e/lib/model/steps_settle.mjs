@@ -123,6 +123,16 @@ export function transaction(t, late = false) {
     });
 }
 
+/* One transaction for each of a few messages, as from handlers that run in parallel. Some come twice. */
+export async function stepsInAnyOrder(t) {
+    const [delivery] = someDeliveries(t, t.random.chance(0.2));
+    if (!delivery) return false;
+    for (let i = 0; i < 3; i++) {
+        const marks = [completed(t.random.pick(delivery.messages))];
+        await sendTransaction(t, { acks: [{ ...delivery, lease: null, marks }], requiredLeases: [delivery.lease] });
+    }
+}
+
 export function positions(t) {
     const deliveries = t.random.chance(0.7) ? someDeliveries(t, t.random.chance(0.5)) : [];
     const cursors = deliveries.length > 0 ? deliveries.map(({ cursor }) => cursor) : [t.random.pick(t.model.cursors)];

@@ -1,6 +1,7 @@
 // The model of a transaction: a consumer that has lost its lease, or repeats a step, commits nothing.
 import { ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE } from '../queen.mjs';
 import { ack, Unspecified } from './ack.mjs';
+import { HOUR } from './options.mjs';
 
 const isSettled = ({ noop, error }) => noop || error === ERROR_COMMITTED;
 
@@ -21,7 +22,7 @@ export function transaction(queue, { pushes, acks, positions, increments, requir
         queue.saw(`transaction: ${refusal}`);
         return 'ack_rejected';
     }
-    if (raced) throw new Unspecified('the order of concurrent pops');
+    if (raced) throw new Unspecified('the order of concurrent pops, or the end of a pause');
     queue.push(pushes);
     for (const { cursor, offset } of positions) cursor.moveTo(offset ?? cursor.log.start);
     if (increments) queue.counter++;
@@ -41,33 +42,64 @@ function isLost(queue, named, cursor) {
     return liveInGroup(queue, named, cursor).some(({ race }) => cursor.changedAt > race.to);
 }
 
-/* Whether the order of concurrent pops decides if the cursor is lost. */
+/* Whether an autoAck pop may have settled the cursor's latest messages. */
+function isAutoAcked(named, { batch, released, next, head }) {
+    if (batch || named.includes(released?.lease)) return false;
+    if (head > next) throw new Unspecified('a cursor before deleted messages');
+    return next > (released?.next ?? 0);
+}
+
+/* Whether the order of concurrent pops, or the end of a retry pause, decides if the cursor is lost. */
 function isRaced(queue, named, cursor) {
-    return !named.includes(cursor.liveLease) && liveInGroup(queue, named, cursor).some(({ race }) => race.from < cursor.changedAt && cursor.changedAt < race.to);
+    return !named.includes(cursor.liveLease) && liveInGroup(queue, named, cursor).some((lease) => (
+        (lease.race.from < cursor.changedAt && cursor.changedAt < lease.race.to) || cursor.lastPauseEnd > queue.heldBy(lease)[0].batch.leasedAt));
 }
 
 function liveInGroup(queue, leases, { group }) {
     return leases.filter((lease) => queue.heldBy(lease).some((cursor) => cursor.group === group));
 }
 
+/* Steps may arrive in any order: a message that a later one's step has passed still gets its own. Returns the other marks. */
+function takePassed(queue, leases, { cursor, marks }) {
+    return marks.filter(({ id, status }) => {
+        const entry = status === 'completed' && cursor.passed.find((one) => one.id === id && leases.includes(one.lease) && one.until > queue.now);
+        if (entry) queue.saw('transaction: step of a passed message');
+        cursor.passed = cursor.passed.filter((one) => one !== entry);
+        return !entry;
+    });
+}
+
+function addPassed(cursor, { lease, expiresAt }, from, marks) {
+    const ids = cursor.log.messages.slice(from, cursor.next).map(({ id }) => id);
+    for (const { id } of marks) if (ids.includes(id)) ids.splice(ids.indexOf(id), 1);
+    if (ids.length === 0) return;
+    cursor.passed = [...cursor.passed.filter(({ until }) => until > cursor.queue.now), ...ids.map((id) => ({ lease, id }))]
+        .map((one) => (one.lease === lease ? { ...one, until: expiresAt + HOUR } : one));
+}
+
 /* Returns why the acks roll the transaction back, or null. A transaction that only acks may be repeated like a plain ack. */
-function applyAcks(queue, named, acks, onlyAcks) {
+function applyAcks(queue, named, sent, onlyAcks) {
+    const acks = sent.map((one) => ({ ...one, marks: takePassed(queue, one.lease ? [one.lease] : named, one) })).filter(({ marks }) => marks.length > 0);
     if (acks.some(({ cursor, lease }) => lease && lease !== cursor.liveLease)) return 'ack with an ended lease id';
     const leaseOf = (cursor) => [cursor.liveLease, onlyAcks && cursor.released?.lease].find((lease) => named.includes(lease)) ?? null;
     const unheld = acks.map(({ cursor }) => cursor).filter((cursor) => !leaseOf(cursor));
-    const allLive = named.every((lease) => acks.some(({ cursor }) => cursor.liveLease === lease));
-    if (unheld.some((cursor) => !allLive || isLost(queue, named, cursor))) {
+    const allLive = named.every((lease) => sent.some(({ cursor }) => cursor.liveLease === lease));
+    if (unheld.length > 0 && (!allLive || sent.some(({ cursor }) => isLost(queue, named, cursor) && !isAutoAcked(named, cursor)))) {
         const overtaken = acks.every(({ cursor, marks }) => marks.every(({ id }) => cursor.log.copies(id).at(-1) < cursor.next));
         return `${overtaken ? 'settled' : 'open'} messages under a lost required lease`;
     }
     for (const { cursor, marks } of acks) {
         const lease = leaseOf(cursor);
-        if (lease && lease !== cursor.liveLease) queue.saw('transaction: repeat that only acks');
+        const { batch, next } = cursor;
+        const repeats = lease && lease !== cursor.liveLease;
+        if (repeats) queue.saw('transaction: repeat that only acks');
         const results = ack(cursor, lease, marks);
         if (results.some(({ error }) => error === ERROR_UNRESOLVABLE)) return 'unresolvable id';
         if (results.some(({ error }) => error === ERROR_LEASE)) return 'other acks under a released lease';
-        if (lease && results.some(({ success, noop }) => !success || (noop && !onlyAcks))) return 'settled message under a live lease';
+        const doubted = batch && marks.some(({ id }, i) => isSettled(results[i]) && cursor.log.copies(id, next, batch.end).length > 0);
+        if ((lease || doubted) && results.some(({ success, noop }) => !success || (noop && (repeats || !onlyAcks)))) return 'settled message under a live lease';
         if (!lease && named.length > 0 && !results.every(isSettled)) return 'open message outside the named leases';
+        if (lease && !repeats) addPassed(cursor, batch, next, marks);
     }
     return null;
 }

@@ -11,7 +11,7 @@ import { GROUPS, Tenant } from './tenant.mjs';
 
 export const WEIGHTS = {
     push: 60, popPartition: 50, popQueue: 50, popSeveral: 20, abandon: 1,
-    ack: 100, ackInTurn: 15, failHead: 20, lateAck: 30, transaction: 40, lateTransaction: 25, positions: 15,
+    ack: 100, ackInTurn: 15, failHead: 20, lateAck: 30, transaction: 40, stepsInAnyOrder: 8, lateTransaction: 25, positions: 15,
     repeatLast: 30, repeatEarlier: 20, extend: 10, wrongTenant: 5,
     seek: 10, clear: 3, lookUp: 5, deadLetterHead: 8, replayMany: 8, replayOne: 6, inspect: 10,
 };
