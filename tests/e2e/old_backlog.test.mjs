@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { useFarHost } from './lib/far_host.mjs';
+import { hold } from './lib/hold.mjs';
 import { deleteOld, expireLeases, makeOld, partitionsOf } from './lib/old_queue.mjs';
 import { Batch, ERROR_COMMITTED, ERROR_UNRESOLVABLE, unique, useQueen } from './lib/queen.mjs';
 
@@ -142,6 +143,26 @@ describe('an old backlog', { concurrency: 4 }, () => {
         assert.equal(await ack(batch, 'a'), 'acked');
         await commit([batch.messages[2]], 'dlq');
         assert.equal((await c.queen.dlq({ queue })).json.messages[0].transactionId, 'c');
+    });
+
+    it('knows a repeat after retention has deleted the acked part of its batch', async () => {
+        const queue = unique();
+        await c.queen.configure(queue, { dedupWindowSeconds: 0 });
+        await c.queen.push(queue, ['a']);
+        await makeOld(c.instance, queue);
+        await c.queen.push(queue, ['b', 'a']);
+        const batch = await c.queen.take(queue, ['a', 'b', 'a']);
+        await ack(batch, 'a');
+        await c.instance.psql(`delete from queen.log_old_txns where partition_id = '${batch.partitionId}'`);
+        await deleteOld(c, queue);
+        assert.equal(await ack(batch, 'a'), 'noop');
+    });
+
+    it("is deleted without a lock that conflicts with a cursor's foreign key check", async () => {
+        const queue = await old();
+        const release = await hold(c.instance, `select from queen.log_partitions where id in ${partitionsOf(queue)} for key share`);
+        await deleteOld(c, queue).finally(release);
+        await c.queen.nothing(queue);
     });
 
     it('shows and dead-letters the head of a group behind 5,000 segments', async () => {

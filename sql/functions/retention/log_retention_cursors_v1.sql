@@ -1,4 +1,4 @@
--- log_retention_cursors_v1: prepares the groups that have not consumed the segments that retention is about to delete.
+-- log_retention_cursors_v1: prepares the groups that still need the segments that retention is about to delete.
 --
 -- Parameters: p_end  the last offset to be deleted
 -- Algorithm:  a failed message takes its retry count and pause with it. Leased segments are copied to log_old_txns,
@@ -11,7 +11,9 @@ returns void
 language plpgsql
 as $$
 begin
-    perform from queen.log_consumers c where c.partition_id = p_partition_id and c.committed < p_end
+    perform from queen.log_consumers c
+    where c.partition_id = p_partition_id
+      and (c.committed < p_end or (c.batch_end is not null and c.attempt_offset <= p_end))
     order by c.consumer_group for update;
     if not found then
         return;
