@@ -38,7 +38,8 @@ describe('filters of deleting routes', () => {
     }
 
     it('input that cannot narrow a deletion is ignored with a warning', async () => {
-        const extras = [['_=1'], ['force=true&dryRun=false'], ['1772359200'], ['', '{"force":true,"comment":"old","partition":null}'], ['', 'confirm=yes']];
+        const extras = [['_=1'], ['force=true&dryRun=false'], ['1772359200'], ['', '{"force":true,"comment":"old","partition":null}'], ['', 'confirm=yes'],
+            ['confirm=DELETE&cascade&delete_messages=1&cacheBuster=x&no-cache&access_token=x']];
         for (const [search, body] of extras) {
             const queue = unique();
             const [letter] = await deadLetters(queue);
@@ -60,7 +61,7 @@ describe('filters of deleting routes', () => {
         const queue = unique();
         await deadLetters(queue);
         const send = (target, more) => remove(target, JSON.stringify({ queue, ...more }));
-        for (const more of [{ partition: 'b' }, { reason: 'timeout' }, { dryRun: true }, { force: false }]) {
+        for (const more of [{ partition: 'b' }, { reason: 'timeout' }, { dryRun: true }, { force: false }, { purge: { consumerGroup: 'g' } }]) {
             assertError(await send(`dlq?queue=${queue}&partition=a`, more), 400, new RegExp(`^${Object.keys(more)} might narrow`));
         }
         assert.equal((await send(`dlq?queue=${queue}&partition=a`, { partition: 'a' })).json.deleted, 2);
@@ -94,6 +95,8 @@ describe('filters of deleting routes', () => {
             [`dlq?queue=${queue}&to=soon`, /\bto\b/],
             [`queues/${queue}/clear?_=1&dryRun`, /dryRun/],
             [`queues/${queue}/clear?Partition=a`, /Partition/],
+            ...['purge=completed', 'cascade=none', 'deleteCompletedMessages=true', 'deleteOldData=1', 'cacheOnly=true', 'pageToken=2']
+                .map((search) => [`queues/${queue}/clear?${search}`, /might narrow/]),
             [`resources/queues/${queue}?partition=a`, /partition: .*none/],
             ['consumer-groups/nobody?queue=other', /queue/],
             [`consumer-groups/g/queues/${queue}?partition=a`, /partition/],

@@ -7,19 +7,32 @@
 #include <fnmatch.h>
 
 /* These lists hold fnmatch() patterns, which match in any letter case. */
-static const char *const cache_busters[] = {"_",       "_t",    "_ts",  "_dc",    "t",   "ts", "cb",
-                                            "*cache*", "nonce", "rand", "random", "rnd", NULL};
+static const char *const cache_busters[] = {
+    "_",      "_t",       "_ts",          "_dc",   "t",    "ts",     "cb",  "cache",
+    "_cache", "no*cache", "*cache*bust*", "nonce", "rand", "random", "rnd", NULL};
 static const char *const annotations[] = {
     "reason",      "comment",         "note",  "description", "actor", "requested*by", "deleted*by",
     "*request*id", "idempotency*key", "utm_*", NULL};
 static const char *const transport_options[] = {
-    "pretty", "format", "verbose",     "debug",   "lang",   "locale", "timeout", "wait",
-    "async",  "v",      "api*version", "api*key", "*token", "*csrf*", "_method", NULL};
-static const char *const widening_flags[] = {"force", "confirm",   "confirmed",   "yes",
-                                             "all",   "cascade",   "recursive",   "purge",
-                                             "hard",  "permanent", "delete*data", "delete*messages",
+    "pretty",     "format",    "verbose", "debug",       "lang",    "locale", "timeout",
+    "wait",       "async",     "v",       "api*version", "api*key", "token",  "access*token",
+    "auth*token", "api*token", "_token",  "*csrf*",      "_method", NULL};
+static const char *const confirmations[] = {"force", "confirm", "confirmed", "yes", NULL};
+static const char *const widening_flags[] = {"all",
+                                             "cascade",
+                                             "recursive",
+                                             "purge",
+                                             "hard",
+                                             "permanent",
+                                             "deleteData",
+                                             "delete_data",
+                                             "deleteMetadata",
+                                             "delete_metadata",
+                                             "deleteMessages",
+                                             "delete_messages",
                                              NULL};
 static const char *const narrowing_flags[] = {"dry*run", "if*empty", "if*unused", NULL};
+static const char *const words_for_yes[] = {"true", "1", "yes", "on", NULL};
 static const char *const words_for_no[] = {"false", "0", "no", "off", NULL};
 
 struct guard {
@@ -62,7 +75,10 @@ static bool field_is_harmless(const struct guard *g, struct slice name, struct s
 {
     const char *filter = find_filter(g, name);
     struct slice applied = {0};
-    if (matches_any(name, widening_flags) && !matches_any(value, words_for_no))
+    if (matches_any(name, confirmations))
+        return !matches_any(value, words_for_no);
+    /* Another value may select a part, as in purge=completed. */
+    if (matches_any(name, widening_flags) && (value.n == 0 || matches_any(value, words_for_yes)))
         return true;
     if (filter != NULL) /* in the body or misspelled, so it is not applied */
         return uri_param_text(g->query, filter, g->arena, &applied, NULL) &&
