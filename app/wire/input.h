@@ -17,6 +17,7 @@ enum { INPUT_MAX_WARNINGS = 8, INPUT_MAX_PARAMETERS = 64 };
 struct input {
     struct arena *arena; /* holds the warnings */
     bool body_unread;
+    bool exact_times; /* an ambiguous time is an error, because a deletion depends on it */
     struct slice query;
     uint64_t parameters_read;                 /* one bit for each position in the query */
     const char *warnings[INPUT_MAX_WARNINGS]; /* distinct, printable ASCII */

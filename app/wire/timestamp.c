@@ -381,6 +381,8 @@ bool timestamp_parse(struct slice text, const char *name, int64_t *wall_us, stru
         memcpy(copy, text.p, text.n);
         if (parse_word(text, wall_us) || parse_epoch(copy, wall_us) ||
             parse_calendar(&s, wall_us)) {
+            if (s.guess != NULL && input_current() != NULL && input_current()->exact_times)
+                return err_set(err, "%s is ambiguous; use ISO 8601 (2026-03-01T12:00:00Z)", name);
             warn_about_guess(&s, name, *wall_us);
             return true;
         }

@@ -93,6 +93,7 @@ describe('filters of deleting routes', () => {
             [`dlq?queue=${queue}&Partition=a`, /Partition: .*queue, consumerGroup, partition, from, to/],
             [`dlq?queue=${queue}&limit=1`, /limit/],
             [`dlq?queue=${queue}&to=soon`, /\bto\b/],
+            [`dlq?queue=${queue}&to=05.01.2099`, /^to is ambiguous/],
             [`queues/${queue}/clear?_=1&dryRun`, /dryRun/],
             [`queues/${queue}/clear?Partition=a`, /Partition/],
             ...['purge=completed', 'cascade=none', 'deleteCompletedMessages=true', 'deleteOldData=1', 'cacheOnly=true', 'pageToken=2']

@@ -209,6 +209,7 @@ void dlq_handle_purge(const struct route_call *c)
     struct slice path, query;
     struct admin_call *call =
         admin_call_new(c->w, r, c->w->report_lane, &purge_statement, purge_build);
+    input_current()->exact_times = true;
     uri_split(request_head(r)->target, &path, &query);
     if (!dlq_read_filters(call, query))
         return;
