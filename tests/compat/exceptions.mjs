@@ -72,6 +72,10 @@ const WRONG_REFUSALS = [
 
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
+    {
+        releases: SECOND, file: 'openapi', test: 'POST api/v1/dlq/replay', error: '"additionalProperty":"copies"',
+        corrects: 'A bulk replay pushed one copy for each dead letter, so its answer had no separate count of copies.',
+    },
     ...[
         'answers 200 with the keys of the contract, in its order',
         'answers in the same shape with an empty queue name; its batches are acknowledged like any',
