@@ -1,10 +1,10 @@
 #!/bin/bash
-# lint.sh [FILE...]: runs the linters on the given files, or on every file created after the first
-# release. A missing linter is a failure. `make lint` supplies CPPFLAGS.
+# lint.sh [FILE...]: runs the linters on the given files, or on every file that is not in
+# exempt.txt. A missing linter is a failure. `make lint` supplies CPPFLAGS.
 set -euo pipefail
 cd "${0%/*}/../.."
 PATH=$PWD/tests/node_modules/.bin:$PATH
-FIRST_RELEASE=14fe627
+EXEMPT=tests/lint/exempt.txt
 
 for tool in clang-format clang-tidy shellcheck eslint tsc; do
     command -v "$tool" >/dev/null || {
@@ -13,22 +13,17 @@ for tool in clang-format clang-tidy shellcheck eslint tsc; do
     }
 done
 
-# The release had no folders below app/worker, so a file there is looked up without its folder.
-new_files() {
-    local released file former
-    released=$'\n'$(git ls-tree -r --name-only $FIRST_RELEASE)$'\n' || return 1
-    git ls-files --cached --others --exclude-standard | while read -r file; do
-        former=$file
-        [[ $file != app/worker/* ]] || former=app/worker/${file##*/}
-        [[ ! -f $file || $released == *$'\n'"$former"$'\n'* ]] || echo "$file"
-    done
+all_files() {
+    find .ci app deploy docs nginx sql tests -name node_modules -prune -o -type f -print
 }
 
 if [ $# -gt 0 ]; then
     files=$(printf '%s\n' "$@")
-elif ! files=$(new_files); then
-    echo "lint: the history back to $FIRST_RELEASE is needed (git fetch --unshallow)" >&2
+elif gone=$(grep -v '^#' $EXEMPT | grep -vxFf <(all_files)); then
+    printf 'lint: %s lists files that do not exist:\n%s\n' $EXEMPT "$gone" >&2
     exit 1
+else
+    files=$(all_files | grep -vxFf $EXEMPT)
 fi
 
 sources=() headers=() scripts=() modules=() projects=()
