@@ -89,13 +89,14 @@ $(BUILD)/%.o: %.c
 	@mkdir -p $(@D)
 	$(show_folder)$(CC) $(CPPFLAGS) $(ALL_CFLAGS) -c -o $@ $<
 
-# Unit tests: tests/unit/<name>_test.c, one program each, linked with the libraries, cmocka and
+# Unit tests: tests/unit/<folder>/<name>_test.c, one program each, linked with the libraries, cmocka and
 # the objects of a program where the first line says "objects: flusher/fold".
-UNIT_SRC := $(wildcard tests/unit/*_test.c)
-UNIT_BIN := $(UNIT_SRC:tests/unit/%.c=$(BUILD)/unit/%)
-unit_objects = $(foreach o,$(shell sed -n '1,5s/.*objects: *\([a-z_\/ ]*\).*/\1/p' $1),$(BUILD)/app/$o.o)
+UNIT_SRC := $(wildcard tests/unit/*/*_test.c)
+UNIT_BIN := $(patsubst %.c,$(BUILD)/unit/%,$(notdir $(UNIT_SRC)))
+unit_source = $(wildcard tests/unit/*/$1.c)
+unit_objects = $(foreach o,$(shell sed -n '1,5s/.*objects: *\([a-z_\/ ]*\).*/\1/p' $1 </dev/null),$(BUILD)/app/$o.o)
 .SECONDEXPANSION:
-$(BUILD)/unit/%: $(BUILD)/tests/unit/%.o $$(call unit_objects,tests/unit/$$*.c) $(BUILD)/libqueen.a
+$(BUILD)/unit/%: $(BUILD)/$$(basename $$(call unit_source,$$*)).o $$(call unit_objects,$$(call unit_source,$$*)) $(BUILD)/libqueen.a
 	@mkdir -p $(@D)
 	$(call show,linking)$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $^ -lcmocka $(LDLIBS)
 
@@ -142,7 +143,7 @@ test: deps
 check: deps
 	+@deploy/run-tests.sh all test-tools unit test-sql+test-main-routes
 test-main-routes: all
-	$(RUN_FILES) $(patsubst %,tests/e2e/%.test.mjs,push pop ack_status ack_fast_path retry_dlq transaction kv configure)
+	$(RUN_FILES) $(patsubst %,tests/e2e/*/%.test.mjs,push pop ack_status ack_fast_path retry_dlq transaction kv configure)
 
 .PHONY: test-sql test-deploy test-e2e test-instances test-chaos
 test-sql:
@@ -150,8 +151,8 @@ test-sql:
 test-deploy: all
 	node --test --test-reporter=spec $(sort $(wildcard tests/deploy/*.test.mjs))
 # Most topics share one instance; those that start others are test-instances.
-RUN_FILES := node tests/e2e/lib/run_files.mjs
-E2E_TESTS := $(sort $(wildcard tests/e2e/*.test.mjs tests/e2e/clients/*.test.mjs))
+RUN_FILES := node tests/lib/run_files.mjs
+E2E_TESTS := $(sort $(wildcard tests/e2e/*/*.test.mjs))
 INSTANCE_TESTS = $(shell grep -lE 'startInstance|useFarHost' $(E2E_TESTS))
 test-e2e: all
 	$(RUN_FILES) $(filter-out $(INSTANCE_TESTS),$(E2E_TESTS))

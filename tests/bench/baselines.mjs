@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { checkout, freePort, run } from '../e2e/lib/instance.mjs';
+import { checkout, freePort, run } from '../lib/instance.mjs';
 import { asArguments, generate, middle, onInstance, sleep } from './measure.mjs';
 import { line, note, target } from './report.mjs';
 

@@ -12,7 +12,7 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import path from 'node:path';
-import { checkout } from '../e2e/lib/instance.mjs';
+import { checkout } from '../lib/instance.mjs';
 import { writePage } from './page.mjs';
 import { GROUPS, PARTS, PUBLISHED } from './parts.mjs';
 

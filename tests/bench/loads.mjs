@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import net from 'node:net';
 import path from 'node:path';
-import { run } from '../e2e/lib/instance.mjs';
+import { run } from '../lib/instance.mjs';
 import { measure, onInstance, onSecondHost } from './measure.mjs';
 import { line, round } from './report.mjs';
 

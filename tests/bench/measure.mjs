@@ -1,7 +1,7 @@
 // One measured run: the load generator, the processor time of each part, what PostgreSQL wrote.
 import { spawn } from 'node:child_process';
 import path from 'node:path';
-import { checkout, startInstance } from '../e2e/lib/instance.mjs';
+import { checkout, startInstance } from '../lib/instance.mjs';
 import { usage } from './usage.mjs';
 
 export const loadgen = path.join(process.env.QUEEN_BUILD_DIR || path.join(checkout, 'build'), 'bin', 'loadgen');

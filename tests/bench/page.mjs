@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { postgresBin } from '../e2e/lib/postgres.mjs';
+import { postgresBin } from '../lib/postgres.mjs';
 import { chart } from './chart.mjs';
 import { DELAYED, LOADS, QUEEN } from './loads.mjs';
 import { RUNS, SECONDS } from './patterns.mjs';

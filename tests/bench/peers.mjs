@@ -5,7 +5,7 @@ import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { checkout, freePort, run } from '../e2e/lib/instance.mjs';
+import { checkout, freePort, run } from '../lib/instance.mjs';
 import { LOADS, reportLoad } from './loads.mjs';
 import { brokers } from './peers/brokers.mjs';
 import { line } from './report.mjs';

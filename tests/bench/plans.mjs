@@ -1,7 +1,7 @@
 // The plans of the statements that a load runs most, as auto_explain logs them: build/plans.md.
 import fs from 'node:fs';
 import path from 'node:path';
-import { checkout } from '../e2e/lib/instance.mjs';
+import { checkout } from '../lib/instance.mjs';
 import { asArguments, generate, onInstance } from './measure.mjs';
 
 const settings = { log_analyze: 'on', log_buffers: 'on', log_nested_statements: 'on', sample_rate: '0.1', log_min_duration: '0' };

@@ -3,7 +3,7 @@
 // length of a push run and QUEEN_BENCH_ROUNDS the number of rounds.
 import { generateKeyPairSync, randomBytes, randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
-import { sign } from '../e2e/lib/tokens.mjs';
+import { sign } from '../lib/tokens.mjs';
 import { configure, measure, onInstance } from './measure.mjs';
 import { line, round } from './report.mjs';
 

@@ -1,7 +1,7 @@
 // The checks of the load themselves: a database that is made to lose, repeat or reorder must be noticed.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { startInstance } from '../e2e/lib/instance.mjs';
+import { startInstance } from '../lib/instance.mjs';
 import { Load, sleep } from './lib/load.mjs';
 
 describe('the load notices', () => {

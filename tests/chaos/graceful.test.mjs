@@ -1,8 +1,8 @@
 // SIGTERM of a worker: parked polls get their 204, the worker leaves and is replaced, nothing is lost.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { Client } from '../e2e/lib/http.mjs';
-import { signal, startInstance } from '../e2e/lib/instance.mjs';
+import { Client } from '../lib/http.mjs';
+import { signal, startInstance } from '../lib/instance.mjs';
 import { Load, sleep } from './lib/load.mjs';
 
 describe('graceful stop of workers', () => {

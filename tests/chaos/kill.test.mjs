@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { signal, startInstance } from '../e2e/lib/instance.mjs';
+import { signal, startInstance } from '../lib/instance.mjs';
 import { Load, sleep } from './lib/load.mjs';
 
 const SERVES_AGAIN_MS = 10000;

@@ -2,8 +2,8 @@
 // any moment of theirs: all go on, and every message is stored once, in its producer's order, under the id it was told.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import { Client } from '../e2e/lib/http.mjs';
-import { startInstance } from '../e2e/lib/instance.mjs';
+import { Client } from '../lib/http.mjs';
+import { startInstance } from '../lib/instance.mjs';
 import { sleep } from './lib/load.mjs';
 
 const QUEUE = 'shared';

@@ -3,9 +3,9 @@
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { checkout, run } from '../e2e/lib/instance.mjs';
-import { runInLanes } from '../e2e/lib/lanes.mjs';
-import { extractRelease, RELEASES } from '../e2e/lib/release.mjs';
+import { checkout, run } from '../lib/instance.mjs';
+import { runInLanes } from '../lib/lanes.mjs';
+import { extractRelease, RELEASES } from '../lib/release.mjs';
 import { EXCEPTIONS } from './exceptions.mjs';
 
 const REPORTER = path.join(checkout, 'tests/compat/reporter.mjs');

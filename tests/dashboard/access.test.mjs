@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import fs from 'node:fs';
 import { after, afterEach, before, describe, it } from 'node:test';
-import { startInstance } from '../e2e/lib/instance.mjs';
-import { Queen, until } from '../e2e/lib/queen.mjs';
-import { caller, populate } from '../e2e/lib/tenant_routes.mjs';
-import { bearer, SECRET, sign } from '../e2e/lib/tokens.mjs';
+import { startInstance } from '../lib/instance.mjs';
+import { Queen, until } from '../lib/queen.mjs';
+import { caller, populate } from '../lib/tenant_routes.mjs';
+import { bearer, SECRET, sign } from '../lib/tokens.mjs';
 import { Dashboard, launch } from './lib/browser.mjs';
 
 const NORTH = randomUUID(), SOUTH = randomUUID();

@@ -1,8 +1,8 @@
 // Every page and action of the dashboard, without authentication. The tests share one instance and one tab.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
-import { startInstance } from '../e2e/lib/instance.mjs';
-import { Queen } from '../e2e/lib/queen.mjs';
+import { startInstance } from '../lib/instance.mjs';
+import { Queen } from '../lib/queen.mjs';
 import { Dashboard, launch } from './lib/browser.mjs';
 
 const BILLING = { consumerGroup: 'billing', subscriptionMode: 'all', batch: 1 };

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { after, describe, it } from 'node:test';
-import { checkout, run } from '../e2e/lib/instance.mjs';
+import { checkout, run } from '../lib/instance.mjs';
 
 describe('checks', () => {
     const directory = fs.mkdtempSync(path.join(checkout, 'build', 'checks-'));

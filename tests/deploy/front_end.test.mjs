@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { Client } from '../e2e/lib/http.mjs';
-import { signal, startInstance } from '../e2e/lib/instance.mjs';
-import { ZERO_UUID as UUID } from '../e2e/lib/queen.mjs';
+import { Client } from '../lib/http.mjs';
+import { signal, startInstance } from '../lib/instance.mjs';
+import { ZERO_UUID as UUID } from '../lib/queen.mjs';
 
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 

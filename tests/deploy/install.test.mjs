@@ -5,8 +5,8 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import http from 'node:http';
 import { after, before, describe, it } from 'node:test';
-import { checkout, freePort, run } from '../e2e/lib/instance.mjs';
-import { until } from '../e2e/lib/queen.mjs';
+import { checkout, freePort, run } from '../lib/instance.mjs';
+import { until } from '../lib/queen.mjs';
 import { machineEnvironment } from './lib/machine.mjs';
 import { assertRoundTrip, asUser, curl, isRoot, makeCertificate, scratchDirectory } from './lib/setup.mjs';
 

@@ -6,8 +6,8 @@ import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { describe, it } from 'node:test';
-import { Client } from '../e2e/lib/http.mjs';
-import { checkout, freePort, run, signal, startInstance } from '../e2e/lib/instance.mjs';
+import { Client } from '../lib/http.mjs';
+import { checkout, freePort, run, signal, startInstance } from '../lib/instance.mjs';
 
 const script = path.join(checkout, 'deploy', 'queen.sh');
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));

@@ -4,9 +4,9 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { hold } from '../e2e/lib/hold.mjs';
-import { checkout, freePort, run, signal } from '../e2e/lib/instance.mjs';
-import { until, useQueen } from '../e2e/lib/queen.mjs';
+import { hold } from '../lib/hold.mjs';
+import { checkout, freePort, run, signal } from '../lib/instance.mjs';
+import { until, useQueen } from '../lib/queen.mjs';
 
 const read = (file) => fs.readFileSync(`${checkout}/${file}`, 'utf8');
 const rules = read('deploy/monitoring/alerts.yml');

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { freePort, signal, startInstance } from '../e2e/lib/instance.mjs';
-import { serverDirectory, spawnServer } from '../e2e/lib/postgres.mjs';
-import { until } from '../e2e/lib/queen.mjs';
+import { freePort, signal, startInstance } from '../lib/instance.mjs';
+import { serverDirectory, spawnServer } from '../lib/postgres.mjs';
+import { until } from '../lib/queen.mjs';
 import { curl } from './lib/setup.mjs';
 
 /* Resolves to the answer with its head. */

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { Client } from '../e2e/lib/http.mjs';
-import { checkout, run, signal, startInstance } from '../e2e/lib/instance.mjs';
-import { unique, until } from '../e2e/lib/queen.mjs';
+import { Client } from '../lib/http.mjs';
+import { checkout, run, signal, startInstance } from '../lib/instance.mjs';
+import { unique, until } from '../lib/queen.mjs';
 import { assertRoundTrip, curl, makeCertificate, scratchDirectory } from './lib/setup.mjs';
 
 describe('changing a running instance', { timeout: 300000 }, () => {

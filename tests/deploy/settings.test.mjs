@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import { after, describe, it } from 'node:test';
-import { checkout, run, startInstance } from '../e2e/lib/instance.mjs';
+import { checkout, run, startInstance } from '../lib/instance.mjs';
 import { asUser, isRoot, scratchDirectory } from './lib/setup.mjs';
 
 describe('settings', () => {

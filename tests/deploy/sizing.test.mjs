@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { checkout, freePort, run, signal, startInstance } from '../e2e/lib/instance.mjs';
-import { databaseUrl, startPgBouncer, startPostgres } from '../e2e/lib/postgres.mjs';
-import { until } from '../e2e/lib/queen.mjs';
+import { checkout, freePort, run, signal, startInstance } from '../lib/instance.mjs';
+import { databaseUrl, startPgBouncer, startPostgres } from '../lib/postgres.mjs';
+import { until } from '../lib/queen.mjs';
 import { machineEnvironment } from './lib/machine.mjs';
 import { assertRoundTrip, scratchDirectory } from './lib/setup.mjs';
 

@@ -5,8 +5,8 @@ import { spawn, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import { after, describe, it } from 'node:test';
-import { freePort, signal } from '../e2e/lib/instance.mjs';
-import { Queen, until, useQueen } from '../e2e/lib/queen.mjs';
+import { freePort, signal } from '../lib/instance.mjs';
+import { Queen, until, useQueen } from '../lib/queen.mjs';
 
 const read = (file) => (fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : '');
 const logged = (file, pattern) => until(() => pattern.test(read(file)), `${pattern} in ${file}`);

@@ -2,4 +2,4 @@
 .PHONY: soak
 soak: all
 	QUEEN_TEST_SEED=$${QUEEN_TEST_SEED:-$$(date +%s)} QUEEN_TEST_WALKS=$${QUEEN_TEST_WALKS:-120} \
-	    QUEEN_TEST_STEPS=$${QUEEN_TEST_STEPS:-1000} node --test --test-reporter=spec tests/e2e/queue_model.test.mjs
+	    QUEEN_TEST_STEPS=$${QUEEN_TEST_STEPS:-1000} node --test --test-reporter=spec tests/e2e/system/queue_model.test.mjs

@@ -2,9 +2,9 @@
 // Nothing acknowledged may be lost, undone, doubled or reordered. Recovery times are printed, not asserted.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { startInstance } from '../e2e/lib/instance.mjs';
-import { signalPostgres } from '../e2e/lib/postgres.mjs';
-import { until } from '../e2e/lib/queen.mjs';
+import { startInstance } from '../lib/instance.mjs';
+import { signalPostgres } from '../lib/postgres.mjs';
+import { until } from '../lib/queen.mjs';
 import { Cluster } from './lib/cluster.mjs';
 import { PATIENCE_MS, StrictLoad } from './lib/strict_load.mjs';
 

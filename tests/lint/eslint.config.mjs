@@ -11,7 +11,7 @@ export default [
         rules: {
             'no-restricted-syntax': ['error', {
                 selector: "CallExpression[callee.object.name='assert'] BinaryExpression[operator='>='][right.value=0]",
-                message: 'null >= 0 is true: use isAmount() from tests/e2e/lib/amount.mjs.',
+                message: 'null >= 0 is true: use isAmount() from tests/lib/amount.mjs.',
             }],
         },
     },

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
-import { run } from '../../e2e/lib/instance.mjs';
+import { run } from '../../lib/instance.mjs';
 
 const RABBITMQ = '/usr/lib/rabbitmq/bin';
 

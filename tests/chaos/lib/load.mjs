@@ -5,7 +5,7 @@
 // 0..n-1 in order. Consumers pop and ack whole batches, repeating an ack whose outcome they do not know.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { Client } from '../../e2e/lib/http.mjs';
+import { Client } from '../../lib/http.mjs';
 
 export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 

@@ -1,6 +1,6 @@
 // Makes the real programs see another machine; see machine.c.
 import fs from 'node:fs';
-import { checkout, run } from '../../e2e/lib/instance.mjs';
+import { checkout, run } from '../../lib/instance.mjs';
 
 /* Resolves to the variables to add to their environment. The library is built in dir. */
 export async function machineEnvironment(dir, { cores, files = 'unlimited', shmMb = 'unlimited' }) {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { run } from '../../e2e/lib/instance.mjs';
+import { run } from '../../lib/instance.mjs';
 
 export const isRoot = process.getuid() === 0;
 

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { describe, it } from 'node:test';
-import { checkout } from '../lib/instance.mjs';
-import { unique, useQueen, ZERO_UUID } from '../lib/queen.mjs';
+import { checkout } from '../../lib/instance.mjs';
+import { unique, useQueen, ZERO_UUID } from '../../lib/queen.mjs';
 
 const ROW = /^\| .* \| `(GET|POST|PUT|DELETE) (\/\S+)` \| /;
 

@@ -1,7 +1,7 @@
 // The Go client and queenctl's use of it: times, escaped paths, partial options, replace, partition seek.
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
-import { sleep, unique, useQueen } from '../lib/queen.mjs';
+import { sleep, unique, useQueen } from '../../lib/queen.mjs';
 import { GoClient } from './go.mjs';
 
 describe('Go client', { concurrency: 4 }, () => {

@@ -1,8 +1,8 @@
 // The control plane as the JavaScript client's Admin and Queen objects call it.
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
-import { isAmount } from '../lib/amount.mjs';
-import { QUEUE_MODE, TIME, unique, until, useQueen, UUID } from '../lib/queen.mjs';
+import { isAmount } from '../../lib/amount.mjs';
+import { QUEUE_MODE, TIME, unique, until, useQueen, UUID } from '../../lib/queen.mjs';
 import { JsClient } from './javascript.mjs';
 
 describe('control plane of the JavaScript client', { concurrency: 4 }, () => {

@@ -1,7 +1,7 @@
 // The data plane as the JavaScript client uses it: queues, push, pop, consume, ack, renew.
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
-import { Batch, sleep, unique, useQueen } from '../lib/queen.mjs';
+import { Batch, sleep, unique, useQueen } from '../../lib/queen.mjs';
 import { JsClient } from './javascript.mjs';
 
 describe('data plane of the JavaScript client', { concurrency: 4 }, () => {

@@ -1,7 +1,7 @@
 // Transactions as the JavaScript client sends them: leases beside the operations, riders, repeats.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { Batch, unique, until, useQueen, UUID } from '../lib/queen.mjs';
+import { Batch, unique, until, useQueen, UUID } from '../../lib/queen.mjs';
 import { JsClient } from './javascript.mjs';
 import { startRelay } from './relay.mjs';
 

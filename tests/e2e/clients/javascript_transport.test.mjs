@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
-import { rawConnect } from '../lib/raw_socket.mjs';
-import { sleep, unique, useQueen } from '../lib/queen.mjs';
+import { rawConnect } from '../../lib/raw_socket.mjs';
+import { sleep, unique, useQueen } from '../../lib/queen.mjs';
 import { JsClient } from './javascript.mjs';
 import { startRelay } from './relay.mjs';
 

@@ -1,7 +1,7 @@
 // The Python client: nulls for every absent field, status by boolean, acks read by their array.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { assertAckShape, unique, useQueen } from '../lib/queen.mjs';
+import { assertAckShape, unique, useQueen } from '../../lib/queen.mjs';
 
 describe('Python client', { concurrency: 4 }, () => {
     const c = useQueen();

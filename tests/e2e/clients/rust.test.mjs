@@ -1,7 +1,7 @@
 // The Rust client: every answer decodes into its types, on good and on bad days.
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
-import { Batch, unique, useQueen, ZERO_UUID } from '../lib/queen.mjs';
+import { Batch, unique, useQueen, ZERO_UUID } from '../../lib/queen.mjs';
 import { popResponse, RustClient } from './rust.mjs';
 
 describe('Rust client', { concurrency: 4 }, () => {

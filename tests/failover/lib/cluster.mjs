@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
-import { checkout, freePort, run, signal } from '../../e2e/lib/instance.mjs';
-import { databaseUrl, postgresBin, psql, serverDirectory, signalPostgres, spawnServer } from '../../e2e/lib/postgres.mjs';
-import { sleep, until } from '../../e2e/lib/queen.mjs';
+import { checkout, freePort, run, signal } from '../../lib/instance.mjs';
+import { databaseUrl, postgresBin, psql, serverDirectory, signalPostgres, spawnServer } from '../../lib/postgres.mjs';
+import { sleep, until } from '../../lib/queen.mjs';
 
 const NUMBERS = [1, 2, 3];
 const shipped = (name) => fs.readFileSync(path.join(checkout, 'deploy', 'patroni', name), 'utf8');

@@ -5,7 +5,7 @@
 // equal the number of successful transactions.
 import assert from 'node:assert/strict';
 import { GROUP, Load, sleep } from '../../chaos/lib/load.mjs';
-import { Client } from '../../e2e/lib/http.mjs';
+import { Client } from '../../lib/http.mjs';
 
 export const PATIENCE_MS = 120000;
 const PRODUCER_PAUSE_MS = 40;

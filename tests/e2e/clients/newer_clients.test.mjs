@@ -1,0 +1,50 @@
+// Fields of 2.x clients on the existing routes: each is served or refused by name.
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { describe, it } from 'node:test';
+import { ERROR_UNRESOLVABLE, assertError, unique, useQueen } from '../../lib/queen.mjs';
+
+describe('fields of newer clients', { concurrency: 4 }, () => {
+    const c = useQueen();
+
+    it('messages carry their offset, and commitOnDelivery commits on every pop route', async () => {
+        const namespace = unique();
+        const queue = `${namespace}.task`;
+        await c.queen.push(queue, ['a', 'b', 'c']);
+        await c.queen.push(queue, ['d', 'e']);
+        const commit = { batch: 2, commitOnDelivery: true, autoAck: false };
+        const answers = [await c.queen.pop(queue, commit), await c.queen.popPartition(queue, 'Default', commit),
+            await c.queen.popDiscover({ namespace, ...commit })];
+        assert.deepEqual(answers.map((a) => [a.json.leaseId, ...a.json.messages.map((m) => m.offset)]), [['', 0, 1], ['', 2, 3], ['', 4]]);
+        assertError(await c.queen.pop(queue, { ...commit, consumerGroup: 'g', conflation: true }), 400, /conflation/);
+    });
+
+    it('both ack routes answer with counts', async () => {
+        const queue = unique();
+        await c.queen.push(queue, ['a', 'b']);
+        const { partitionId, leaseId } = await c.queen.take(queue, ['a', 'b']);
+        const item = (transactionId) => ({ transactionId, partitionId, leaseId });
+        const single = await c.queen.ack({ ...item('a'), answer: 'counts' });
+        assert.deepEqual([single.json, single.headers['queen-warning']], [{ count: 1, success: 1, failed: 0, error: null }, undefined]);
+        const batch = await c.queen.post('/api/v1/ack/batch', { acknowledgments: [item('b'), item('x')], answer: 'counts' });
+        assert.deepEqual(batch.json, { count: 2, success: 1, failed: 1, error: ERROR_UNRESOLVABLE });
+        assert.match((await c.queen.ack({ ...item('b'), answer: 'sums' })).headers['queen-warning'], /answer/);
+    });
+
+    it('features that are not served are refused by name, and change nothing', async () => {
+        const queue = unique();
+        assertError(await c.queen.pop(queue, { consumerGroup: 'g', where: 'data.n > 1' }), 400, /where .* not supported/);
+        const cycle = { query_id: randomUUID(), partition_id: randomUUID(), consumer_group: 'g' };
+        for (const [route, body, error] of [
+            ['/api/v1/consumer-groups/g/subscription', { queue, where: 'data.n > 1' }, /where .* not supported/],
+            ['/api/v1/configure', { queue, options: { from: 'source' } }, /from .* not supported/],
+            ['/api/v1/configure', { queue, where: [] }, /where .* not supported/],
+            ['/api/v1/transaction', { operations: [{ type: 'push', queue }, { type: 'link', queue }] }, /link/],
+            ['/streams/v1/cycle', { ...cycle, push_items: [{ queue, link: { offset: 0 } }] }, /link .* not supported/],
+            ['/api/v1/push', 'QPB1\0\0\0\0\0', /binary .* not supported/],
+            ['/api/v1/transaction', 'QTB1\0\0\0\0\0', /binary .* not supported/],
+        ]) assertError(await c.queen.post(route, body), 400, error);
+        assertError(await c.queen.get(`/api/v1/resources/queues/${queue}`), 404);
+        for (const route of ['feed', 'tokens']) assertError(await c.queen.post(`/api/v1/${route}`, {}), 404);
+    });
+});

@@ -1,0 +1,110 @@
+// Authentication with public keys: every algorithm, a static key, and a JWKS that rotates and fails.
+import assert from 'node:assert/strict';
+import { generateKeyPairSync } from 'node:crypto';
+import { once } from 'node:events';
+import http from 'node:http';
+import { after, before, test } from 'node:test';
+import { startInstance } from '../../lib/instance.mjs';
+import { Queen, until } from '../../lib/queen.mjs';
+import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
+
+const pairs = {
+    rsa: generateKeyPairSync('rsa', { modulusLength: 2048 }),
+    ec: generateKeyPairSync('ec', { namedCurve: 'P-256' }),
+    ed: generateKeyPairSync('ed25519'),
+    next: generateKeyPairSync('ed25519'),
+};
+const pem = pairs.rsa.publicKey.export({ type: 'spki', format: 'pem' });
+const jwk = (kid, extra) => ({ ...pairs[kid].publicKey.export({ format: 'jwk' }), kid, ...extra });
+const token = (alg, kid, key = pairs[kid].privateKey) => sign({ groups: ['viewers'] }, { alg, kid }, key);
+
+let instance, queen, serve, downloads = 0;
+const provider = http.createServer((request, response) => {
+    downloads++;
+    serve(response);
+});
+const publish = (...keys) => { serve = (response) => response.end(`${JSON.stringify({ keys })}\n`); };
+
+/* 'accepted', or the error text. */
+async function verdict(text) {
+    const answer = await queen.get('/api/v1/kv/space/key', bearer(await text));
+    return answer.status === 200 ? 'accepted' : answer.json.error;
+}
+
+async function restart(env) {
+    await instance.down();
+    Object.assign(instance.env, env);
+    await instance.up();
+}
+
+before(async () => {
+    await once(provider.listen(0, '127.0.0.1'), 'listening');
+    provider.unref(); // Node 18 runs a top-level after() only once nothing keeps the process alive
+    publish(jwk('rsa'), jwk('ec'), jwk('ed'), jwk('next', { use: 'enc' }), { kty: 'RSA' }, null);
+    instance = await startInstance({
+        workers: 1,
+        env: {
+            JWT_ENABLED: 'true', JWT_ALGORITHM: 'auto', JWT_SECRET: SECRET, JWT_ROLES_ARRAY_CLAIM: 'groups', JWT_ROLE_READ_ONLY: 'viewers',
+            JWT_JWKS_URL: `http://127.0.0.1:${provider.address().port}/keys`, JWT_JWKS_TIMEOUT_MS: '60000', no_proxy: '127.0.0.1',
+        },
+    });
+    queen = new Queen(instance);
+});
+
+after(async () => {
+    queen?.close();
+    await instance?.stop();
+    provider.close();
+});
+
+test('every algorithm verifies its signature', async () => {
+    for (const [alg, kid, key] of [
+        ['RS256', 'rsa'], ['RS384', 'rsa'], ['RS512', 'rsa'], ['ES256', 'ec'], ['EdDSA', 'ed'], ['EdDSA', undefined, pairs.ed.privateKey],
+        ...['HS256', 'HS384', 'HS512'].map((name) => [name, undefined, Buffer.from(SECRET)]),
+    ]) {
+        const text = await token(alg, kid, key);
+        assert.equal(await verdict(text), 'accepted', alg);
+        assert.equal(await verdict(text.replace(/\..*\./, '.e30.')), 'Invalid token signature', alg);
+    }
+    assert.equal(await verdict(token('HS256', 'rsa', Buffer.from(pem))), 'Invalid token signature');
+});
+
+test('a new key is fetched on first use while other requests go on, and a removed key stops working', async () => {
+    const old = await token('EdDSA', 'ed');
+    const download = new Promise((resolve) => { serve = resolve; });
+    const waiting = verdict(token('EdDSA', 'next'));
+    const response = await download;
+    assert.equal(await verdict(old), 'accepted');
+    publish(jwk('next'), jwk('rsa', { alg: 'RS256' }));
+    serve(response);
+    assert.equal(await waiting, 'accepted');
+    assert.equal(await verdict(token('RS512', 'rsa')), 'Unknown key ID');
+    for (let i = 0; i < 30; i++) assert.equal(await verdict(old), 'Unknown key ID');
+    assert.ok(downloads < 15, `${downloads} downloads`);
+});
+
+test('a failing provider gives 503 at start and leaves the last good keys later', async () => {
+    const text = await token('ES256', 'ec');
+    serve = (response) => response.writeHead(500).end('{"keys":[]}');
+    await restart({ JWT_JWKS_REFRESH_INTERVAL: '1' });
+    assert.equal((await queen.get('/status', bearer(text))).status, 503);
+    publish(jwk('ec'));
+    await until(async () => await verdict(text) === 'accepted', 'the keys are loaded');
+    serve = (response) => response.end('<html>');
+    await until(() => instance.log('worker').includes('keeping 1 keys'), 'a refresh fails');
+    assert.equal(await verdict(token('ES256', 'ec')), 'accepted');
+});
+
+test('a static public key accepts its own algorithms only', async () => {
+    await restart({ JWT_ALGORITHM: 'RS256', JWT_PUBLIC_KEY: pem });
+    assert.equal(await verdict(token('RS256', 'rsa')), 'accepted');
+    assert.equal(await verdict(token('RS512', 'rsa')), 'accepted');
+    for (const [alg, kid, key] of [['HS256', 'rsa', Buffer.from(pem)], ['HS256', 'rsa', Buffer.from(SECRET)], ['PS256', 'rsa'], ['ES256', 'ec']]) {
+        assert.equal(await verdict(token(alg, kid, key)), 'Unsupported token algorithm');
+    }
+});
+
+test('CORS is off unless origins are listed', async () => {
+    const answer = await queen.get('/health', { headers: { Origin: 'https://app.example' } });
+    assert.equal(answer.headers['access-control-allow-origin'], undefined);
+});

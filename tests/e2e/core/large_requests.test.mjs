@@ -1,0 +1,40 @@
+// One request of the largest kind costs others little: who comes later with something small is served first.
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { describe, it } from 'node:test';
+import { unique, until, useQueen } from '../../lib/queen.mjs';
+
+const MANY = 30000;
+
+describe('large requests', () => {
+    const c = useQueen({ workers: 1 });
+
+    const stored = async (queue) => Number(await c.instance.psql(`select count(*) from queen.log_partitions p join queen.queues q on q.id = p.queue_id where q.name = '${queue}' and p.last_offset >= 0`));
+
+    it('a push to many partitions: a small one need not wait for its end', { timeout: 60000 }, async () => {
+        const queue = unique();
+        const large = c.queen.pushItems(Array.from({ length: MANY }, (_, i) => ({ queue, partition: `p${i}`, payload: i })));
+        await until(async () => (await stored(queue)) > 0, 'it is at work');
+        assert.equal((await c.queen.pushItems([{ queue: unique(), payload: 1 }])).status, 201);
+        assert.ok((await stored(queue)) < MANY);
+        const answer = await large;
+        assert.deepEqual([answer.status, answer.json.length, answer.json.every((r) => r.status === 'queued')], [201, MANY, true]);
+        assert.equal(await stored(queue), MANY);
+    });
+
+    it('an ack of many partitions', { timeout: 60000 }, async () => {
+        const acknowledgments = Array.from({ length: MANY }, (_, i) => ({ transactionId: 'a', partitionId: i % 3 ? randomUUID() : 'none', status: 'completed' }));
+        const answer = await c.queen.post('/api/v1/ack/batch', { acknowledgments });
+        assert.deepEqual([answer.status, answer.json.length, answer.json.some((r) => r.success)], [200, MANY, false]);
+    });
+
+    it('a large push to one partition is stored in parts, in order', async () => {
+        const queue = unique(), text = 'x'.repeat(10000);
+        const items = Array.from({ length: 500 }, (_, n) => ({ queue, transactionId: `${n}`, payload: { n, text } }));
+        assert.equal((await c.queen.pushItems(items)).status, 201);
+        const parts = Number(await c.instance.psql(`select count(distinct s.xmin::text) from queen.log_segments s join queen.log_partitions p on p.id = s.partition_id join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`));
+        assert.ok(parts >= 4 && parts <= 6, `${parts} parts`);
+        const answer = await c.queen.pop(queue, { batch: 500 });
+        assert.deepEqual(answer.json.messages.map((m) => m.data.n), items.map((_, n) => n));
+    });
+});

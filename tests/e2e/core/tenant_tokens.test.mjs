@@ -1,0 +1,128 @@
+// What a token's tenant and queues claims allow, on every route.
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { before, describe, it } from 'node:test';
+import { startInstance } from '../../lib/instance.mjs';
+import { assertError, unique, useQueen } from '../../lib/queen.mjs';
+import {
+    ack, assertApart, byQueue, byTenant, caller, item, measure, methodOf, onlyReads, populate, put, sendChanged, sendTo, snapshot, spanning,
+} from '../../lib/tenant_routes.mjs';
+import { SECRET, sign } from '../../lib/tokens.mjs';
+
+const JWT = { JWT_ENABLED: 'true', JWT_ALGORITHM: 'HS256', JWT_SECRET: SECRET };
+
+async function holder(c, claims, headers) {
+    const token = await sign({ role: 'admin', ...claims });
+    return caller(c.queen, { authorization: `Bearer ${token}`, ...headers });
+}
+
+describe('the queues claim', () => {
+    const c = useQueen({ env: JWT });
+    const confined = async (prefix = unique()) => populate(await holder(c, { queues: [`${prefix}.*`] }), { queue: `${prefix}.orders`, kv: false });
+    let other, reader;
+
+    before(async () => {
+        other = await populate(await holder(c, {}));
+        other.before = await snapshot(other);
+        reader = await confined();
+        await measure(c.instance);
+    });
+
+    for (const route of Object.keys(byQueue)) {
+        it(route, async () => {
+            const w = onlyReads(route) ? reader : await confined();
+            for (const { status, text } of await sendChanged(route, w, { queue: other.queue })) {
+                assert.equal(status, 403, text);
+                assert.match(text, /queues claim/);
+            }
+            await assertApart(route, w, [other]);
+        });
+    }
+
+    it('refuses what cannot be confined', async () => {
+        for (const [route, requests] of Object.entries(byTenant)) {
+            for (const [target, , body] of requests(reader)) assertError(await reader.send(methodOf(route), target, body), 403, /queues claim/);
+        }
+        for (const route of spanning) assertError(await sendTo(reader, route), 403, /queues claim/);
+        assert.equal((await reader.send('POST', '/api/v1/transaction', { operations: [], kv: [put(reader)] })).status, 403);
+    });
+
+    it("does not let a token take over another's stream query", async () => {
+        const query = { name: other.queue, source_queue: reader.queue, config_hash: 'new', reset: true };
+        assertError(await reader.send('POST', '/streams/v1/queries', query), 403, /queues claim/);
+        assert.deepEqual(await snapshot(other), other.before);
+    });
+
+    it('stores nothing of a push that names one forbidden queue', async () => {
+        assertError(await reader.send('POST', '/api/v1/push', { items: [item(reader, 'x'), item(other, 'x')] }), 403, /items\[1\]/);
+        assert.equal((await reader.send('GET', `/api/v1/messages/${reader.partitionId}/x`)).status, 404);
+    });
+
+    it('matches names exactly and prefixes literally, by name and in listings', async () => {
+        const names = ['m', 'm"é', 'm%x', 'm*x', 'mx'];
+        for (const queue of names) await other.ok('POST', '/api/v1/configure', { queue });
+        for (const [queues, expected] of [[[], []], [['m'], ['m']], [['m%*', 'm"*'], ['m"é', 'm%x']], [['m*x'], ['m*x']], [['m*'], names]]) {
+            const who = await holder(c, { queues });
+            assert.deepEqual((await who.ok('GET', '/api/v1/resources/queues')).queues.map((q) => q.name).sort(), expected);
+            for (const queue of names) {
+                assert.equal((await who.send('POST', '/api/v1/configure', { queue })).status, expected.includes(queue) ? 200 : 403);
+            }
+        }
+    });
+
+    it('lets another token that covers the queue acknowledge', async () => {
+        const w = await confined();
+        const second = await holder(c, { queues: [w.queue] });
+        assert.equal((await second.ok('POST', '/api/v1/ack', ack(w)))[0].leaseReleased, true);
+    });
+});
+
+describe('the tenant claim', () => {
+    const c = useQueen({ env: { ...JWT, JWT_TENANT_CLAIM: 'org', QUEEN_TENANCY_HEADER: 'true' } });
+    const [org, otherOrg] = [randomUUID(), randomUUID()];
+    const header = { 'x-queen-tenant': org };
+    const letters = async (claims, headers) => (await holder(c, claims, headers)).send('GET', '/api/v1/dlq');
+    let own, other;
+
+    before(async () => {
+        own = await populate(await holder(c, { org }));
+        other = await populate(await holder(c, { org: otherOrg }));
+    });
+
+    it('selects the tenant, also together with a queues claim', async () => {
+        await assertApart('GET api/v1/dlq', own, [other]);
+        await assertApart('GET api/v1/dlq', { ...own, ...await holder(c, { org, queues: ['shop.*'] }) }, [other]);
+        assert.equal((await letters({ org, queues: ['else'] })).json.total, 0);
+    });
+
+    it('is minted by queenctl from a UUID only', async () => {
+        const mint = (id) => c.instance.queenctl('token', '--role', 'read-only', '--tenant', id);
+        assert.equal((await letters({}, { authorization: `Bearer ${(await mint(org)).trim()}` })).json.messages[0].id, own.letterId);
+        await assert.rejects(mint('acme'), /--tenant needs a UUID/);
+    });
+
+    it('stops the start without authentication', async () => {
+        const started = startInstance({ env: { JWT_TENANT_CLAIM: 'org' } });
+        await assert.rejects(started.then((instance) => instance.stop()), /JWT_ENABLED is off/);
+    });
+
+    it('cannot be overridden by the header', async () => {
+        assertError(await letters({ org: otherOrg }, header), 403, /differs/);
+        assert.equal((await letters({ org }, header)).json.messages[0].id, own.letterId);
+    });
+
+    it('may be missing only from the token of an admin', async () => {
+        assertError(await letters({ role: 'read-write' }, header), 403, /org claim/);
+        for (const bad of ['acme', '', 7, [org]]) assert.ok([401, 403].includes((await letters({ org: bad }, header)).status), `org: ${bad}`);
+        assert.equal((await letters({}, header)).json.messages[0].id, own.letterId);
+    });
+
+    it('keeps figures that span tenants for admins without a tenant', async () => {
+        const [operator, reader] = [await holder(c, {}), await holder(c, { role: 'read-only' })];
+        for (const route of spanning) {
+            for (const who of [own, reader, caller(c.queen, {})]) assert.ok([401, 403].includes((await sendTo(who, route)).status), route);
+            if (onlyReads(route)) assert.equal((await sendTo(operator, route)).status, 200, route);
+        }
+        assert.equal((await sendTo(caller(c.queen, {}), 'GET health')).status, 200);
+    });
+});

@@ -1,0 +1,92 @@
+// Many dead letters at once: the true count, reasons, and bulk replay.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { deadLetters, manyDeadLetters, upTo } from '../../lib/dead_letters.mjs';
+import { assertError, Batch, unique, useQueen } from '../../lib/queen.mjs';
+
+describe('dead letters in bulk', { concurrency: 4 }, () => {
+    const c = useQueen();
+    const send = (body, search = '') => c.queen.post(`/api/v1/dlq/replay${search}`, body);
+    const replay = async (body) => {
+        const answer = await send(body);
+        assert.equal(answer.status, 200, answer.text);
+        return answer.json;
+    };
+    const count = async (filters) => (await c.queen.dlq({ ...filters, limit: 1, count: true })).json.total;
+    const pop = async (queue, partition = 'Default') =>
+        new Batch(c.queen, (await c.queen.popPartition(queue, partition, { consumerGroup: 'g', batch: 1000 })).json);
+    const change = (queue, assignment) => c.instance.psql(`
+        update queen.log_dlq d set ${assignment} from queen.log_partitions p, queen.queues q
+        where p.id = d.partition_id and q.id = p.queue_id and q.name = '${queue}'`);
+
+    it('counts all matches only with count=true', async () => {
+        const queue = unique();
+        await manyDeadLetters(c.queen, queue, 500);
+        assert.equal((await c.queen.dlq({ queue, limit: 1 })).json.total, 1);
+        assert.deepEqual([await count({ queue }), await count({ queue, offset: 900 }), await count({ queue, partition: 'x' })], [500, 500, 0]);
+    });
+
+    it('groups by reason, and each reason works as a filter', async () => {
+        const queue = unique();
+        const errors = { a: 'timeout\n at one', b: 'timeout\r\n at two', c: '😀'.repeat(300), d: ' ' };
+        await deadLetters(c.queen, queue, Object.keys(errors), { reason: (id) => errors[id] });
+        const { total, deadLetters: letters, reasons } = (await c.queen.get(`/api/v1/dlq/reasons?queue=${queue}`)).json;
+        assert.deepEqual([total, letters, reasons[0].reason, reasons[0].count], [3, 4, 'timeout', 2]);
+        for (const entry of reasons) assert.equal(await count({ queue, reason: entry.reason }), entry.count);
+        assert.equal((await c.queen.request('DELETE', `/api/v1/dlq?queue=${queue}&reason=timeout`)).json.deleted, 2);
+        assert.equal((await replay({ queue, reason: reasons[1].reason })).replayed, 1);
+    });
+
+    it('replays in steps into the original partitions, after a dry run that changes nothing', async () => {
+        const queue = unique();
+        await deadLetters(c.queen, queue, ['a', 'b', 'c'], { partition: 'p' });
+        await deadLetters(c.queen, queue, ['x', 'y'], { partition: 'r' });
+        const dry = await replay({ queue, dryRun: true });
+        assert.deepEqual([dry.replayed, dry.remaining, dry.groups], [0, 5, ['g']]);
+        assert.match(dry.note, /Every consumer group/);
+        for (const expected of [[4, 1], [1, 0], [0, 0]]) {
+            const step = await replay({ queue, limit: 4 });
+            assert.deepEqual([step.replayed, step.remaining], expected);
+        }
+        assert.deepEqual((await pop(queue, 'p')).messages.map((m) => m.data.t), ['a', 'b', 'c']);
+        assert.deepEqual((await pop(queue, 'r')).messages.map((m) => m.data.t), ['x', 'y']);
+    });
+
+    it('stores each message once and in order when replays race', async () => {
+        const queue = unique();
+        await manyDeadLetters(c.queen, queue, 300);
+        const steps = await Promise.all(upTo(8).map(() => replay({ queue, limit: 50 })));
+        assert.equal(steps.reduce((sum, step) => sum + step.replayed, 0), 300);
+        assert.deepEqual((await pop(queue)).messages.map((m) => m.data), upTo(300));
+    });
+
+    it('does not replay a message that failed again after the returned time', async () => {
+        const queue = unique();
+        await deadLetters(c.queen, queue, ['a']);
+        const { to } = await replay({ queue });
+        const batch = await pop(queue);
+        await batch.ack([[batch.messages[0].transactionId, 'dlq']]);
+        assert.equal((await replay({ queue, to })).replayed, 0);
+        assert.equal(await count({ queue }), 1);
+    });
+
+    it('bounds a step by size, and keeps dead letters that have no payload', async () => {
+        const queue = unique();
+        await manyDeadLetters(c.queen, queue, 4);
+        await change(queue, `payload = case when d."offset" > 1 then repeat('1', 3 << 20)::bytea end`);
+        const step = await replay({ queue });
+        assert.deepEqual([step.replayed, step.remaining, step.unreadable], [2, 1, 1]);
+    });
+
+    it('refuses what it does not understand, and replays nothing', async () => {
+        const queue = unique();
+        await deadLetters(c.queen, queue, ['a']);
+        assertError(await send({}), 400, /queue is required/);
+        assertError(await send([]), 400, /object/);
+        assertError(await send({ queue, dry_run: true }), 400, /dry_run/);
+        assertError(await send({ queue }, '?dryRun=true'), 400, /body/);
+        assertError(await send({ queue, from: 'soon' }), 400, /from/);
+        assertError(await send({ queue: unique() }), 404);
+        assert.equal(await count({ queue }), 1);
+    });
+});

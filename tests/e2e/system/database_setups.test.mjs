@@ -1,0 +1,115 @@
+// The broker on databases that it did not set up: unsafe defaults, PgBouncer, a foreign or missing schema.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { signal, startInstance } from '../../lib/instance.mjs';
+import { databaseUrl, psql, startPgBouncer, startPostgres } from '../../lib/postgres.mjs';
+import { Queen, unique, until } from '../../lib/queen.mjs';
+import { queenctl } from '../../lib/queenctl.mjs';
+
+const SETTINGS = `concat_ws(', ', current_setting('synchronous_commit'), current_setting('transaction_isolation'), current_setting('lock_timeout') <> '0')`;
+
+describe('database set-ups', () => {
+    let server, bouncer;
+    before(async () => {
+        server = await startPostgres({ synchronous_commit: 'off', default_transaction_isolation: 'serializable' });
+        bouncer = await startPgBouncer(server, 'transaction');
+    });
+    after(async () => {
+        await bouncer?.remove();
+        await server?.remove();
+    });
+
+    async function newDatabase(database, through = server) {
+        await server.psql(`create database ${database}`);
+        return databaseUrl([through], { database });
+    }
+
+    async function withBroker(url, body, env = {}) {
+        const instance = await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL: url, ...env } });
+        const queen = new Queen(instance);
+        try {
+            await body(queen, instance);
+        } finally {
+            queen.close();
+            await instance.stop();
+        }
+    }
+
+    /* The distinct settings under which a few pushes are stored. */
+    async function settingsOfPushes(queen, instance) {
+        await instance.psql(`create table if not exists public.seen (settings text); truncate public.seen;
+            create or replace function public.note() returns trigger language plpgsql as $$ begin insert into public.seen select ${SETTINGS}; return null; end $$;
+            create or replace trigger note after insert on queen.log_segments for each row execute function public.note()`);
+        const queue = unique();
+        for (let i = 0; i < 6; i++) await queen.push(queue, [`m${i}`]);
+        return instance.psql('select distinct settings from public.seen');
+    }
+
+    const endSessions = (database) => server.psql(`select pg_terminate_backend(pid) from pg_stat_activity where datname = '${database}'`);
+
+    it('raises synchronous_commit=off and keeps a stronger level', async () => {
+        await withBroker(await newDatabase('direct'), async (queen, instance) => {
+            assert.equal(await settingsOfPushes(queen, instance), 'on, read committed, t');
+            await server.psql('alter database direct set synchronous_commit = remote_apply');
+            await endSessions('direct');
+            assert.equal(await settingsOfPushes(queen, instance), 'remote_apply, read committed, t');
+        });
+    });
+
+    it('keeps a level that the connection string chooses', async () => {
+        await withBroker(`${databaseUrl([server])}?options=-csynchronous_commit%3Doff`, async (queen, instance) => {
+            assert.equal(await settingsOfPushes(queen, instance), 'off, read committed, t');
+        });
+    });
+
+    it('migrates and serves behind PgBouncer in transaction mode, and leaves its sessions unchanged', async () => {
+        const url = await newDatabase('pooled', bouncer);
+        for (const { code, output } of await Promise.all([1, 2, 3].map(() => queenctl(url, ['migrate'])))) assert.equal(code, 0, output);
+        assert.equal(await server.psql("select count(*) from pg_locks where locktype = 'advisory'"), '0');
+        await withBroker(url, async (queen, instance) => {
+            assert.equal(await settingsOfPushes(queen, instance), 'on, read committed, t');
+            for (let i = 0; i < 5; i++) assert.equal(await psql(url, `select ${SETTINGS}`), 'off, serializable, f');
+            const refused = await queen.post('/api/v1/configure', { queue: 'q', options: { leaseTime: 'soon' } });
+            assert.equal(refused.status, 400, refused.text);
+            await endSessions('pooled');
+            await queen.push('q', ['a', 'b']);
+            await (await queen.take('q', ['a', 'b'], { batch: 2 })).complete();
+
+            // The tenant is a setting of the transaction too.
+            const queues = async (headers) => (await queen.get('/api/v1/resources/queues', { headers })).json.queues.length;
+            assert.equal(await queues({ 'x-queen-tenant': '11111111-1111-4111-8111-111111111111' }), 0);
+            assert.equal(await queues({}), 2);
+        }, { QUEEN_TENANCY_HEADER: 'true' });
+    });
+
+    it('leaves a foreign schema queen untouched', async () => {
+        const url = await newDatabase('foreign_schema');
+        for (const table of ['queues', 'schema_migrations']) {
+            await psql(url, `drop schema if exists queen cascade; create schema queen; create table queen.${table} (id int)`);
+            const { code, output } = await queenctl(url, ['migrate']);
+            assert.equal(code, 1);
+            assert.match(output, /belongs to another program.*separate database/);
+            assert.equal(await psql(url, "select relname from pg_class where relnamespace = 'queen'::regnamespace"), table);
+        }
+    });
+
+    it('reports the schema, the flusher and the keeper in /health', async () => {
+        await withBroker(databaseUrl([server]), async (queen, instance) => {
+            const health = async (...fields) => {
+                const answer = await queen.get('/health');
+                return [answer.status, ...fields.map((field) => answer.json[field])].join(' ');
+            };
+            await until(async () => (await health('schema', 'flusher', 'keeper')) === '200 ready running running', 'all parts');
+            const { keeper } = instance.pids();
+            signal(keeper, 'SIGSTOP');
+            await until(async () => (await health('flusher', 'keeper')) === '200 running stalled', 'a stalled keeper').finally(() => signal(keeper, 'SIGCONT'));
+
+            await instance.psql('alter schema queen rename to elsewhere');
+            assert.equal(await health('status', 'database', 'schema'), '503 unhealthy connected missing');
+            await instance.psql('alter schema elsewhere rename to queen');
+            assert.equal(await health('schema'), '200 ready');
+            await instance.psql('delete from queen.schema_migrations where number > 1');
+            assert.equal(await health('schema'), '503 outdated');
+        });
+    });
+});

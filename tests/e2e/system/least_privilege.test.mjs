@@ -1,0 +1,71 @@
+// The broker under a database role that owns nothing, set up as docs/security.md describes.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { startInstance } from '../../lib/instance.mjs';
+import { databaseUrl, psql, startPostgres } from '../../lib/postgres.mjs';
+import { Queen } from '../../lib/queen.mjs';
+import { queenctl } from '../../lib/queenctl.mjs';
+
+const ROLE = 'Queen-App'; // needs quoting
+
+async function expectCtl(url, args, code, pattern) {
+    const result = await queenctl(url, args);
+    assert.match(result.output, pattern);
+    assert.equal(result.code, code);
+}
+
+describe('least privilege', () => {
+    let server, owner, app, instance, queen;
+    before(async () => {
+        server = await startPostgres();
+        await server.psql(`create role queen_owner login; create role "${ROLE}" login`);
+        await server.psql('create database queen owner queen_owner');
+        [owner, app] = ['queen_owner', ROLE].map((user) => databaseUrl([server], { user, database: 'queen' }));
+        await psql(owner, 'revoke temporary on database queen from public; alter default privileges revoke execute on functions from public');
+    });
+    after(async () => {
+        queen?.close();
+        await instance?.stop();
+        await server?.remove();
+    });
+
+    it('grant says what is missing', async () => {
+        await expectCtl(owner, ['grant', ROLE], 1, /migrate first/);
+        await expectCtl(owner, ['migrate'], 0, /applied/);
+        await expectCtl(app, ['doctor'], 1, /privileges: .*Run queenctl grant Queen-App/);
+        await expectCtl(owner, ['grant', 'public'], 1, /no such role/);
+        await expectCtl(owner, ['grant', 'queen'], 1, /can act as the owner/);
+        await expectCtl(app, ['grant', ROLE], 1, /connect as queen_owner/);
+        await expectCtl(owner, ['grant', ROLE], 0, /can now run/);
+    });
+
+    it('the role runs the broker', async () => {
+        instance = await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL: app, RETENTION_INTERVAL: '100' } });
+        queen = new Queen(instance);
+        await queen.push('q', ['a']);
+        await (await queen.take('q', ['a'])).complete();
+        const answer = await queen.post('/api/v1/transaction', {
+            operations: [{ type: 'push', queue: 'q', payload: {} }],
+            kv: [{ op: 'incr', ns: 'n', key: 'k', delta: 1, forever: true }],
+            timers: [{ op: 'schedule', queue: 'later', timerKey: 'k', delayMs: 1, txn: 't', payload: 'e30=' }],
+        });
+        assert.equal(answer.json.success, true, answer.text);
+        await queen.take('later', ['t'], {}, { waitMs: 20000 });
+        assert.equal((await queen.get('/api/v1/status')).status, 200);
+        assert.equal((await queen.delete('q')).status, 200);
+        assert.doesNotMatch(instance.log('worker') + instance.log('keeper') + instance.log('flusher'), /permission denied/);
+    });
+
+    it('the role cannot change the schema', async () => {
+        for (const sql of ['create table queen.t ()', 'alter table queen.kv add n int', 'truncate queen.kv', 'drop function queen.uuid_v7_v1', 'delete from queen.schema_migrations']) {
+            await assert.rejects(psql(app, sql), /permission denied|must be owner/);
+        }
+        await psql(owner, "update queen.schema_functions set checksum = 'old' where name = 'uuid_v7_v1.sql'");
+        await expectCtl(app, ['migrate'], 1, /run queenctl migrate as its owner/);
+    });
+
+    it('the grant covers what later migrations create', async () => {
+        await psql(owner, "create table queen.later (id serial); create function queen.later_v1() returns int language sql as 'insert into queen.later default values returning id'");
+        assert.equal(await psql(app, 'select queen.later_v1()'), '1');
+    });
+});

@@ -1,0 +1,71 @@
+// Random walks against a model of a queue (lib/model/), on two hosts and over weeks, with the fast paths on and off.
+// QUEEN_TEST_SEED is the first seed, QUEEN_TEST_WALKS the number of seeds, QUEEN_TEST_STEPS the length of a walk.
+// QUEEN_TEST_SEED=n QUEEN_TEST_WALKS=1 repeats one walk, and QUEEN_TEST_HISTORY is the number of lines that a failure shows.
+// QUEEN_TEST_WITHOUT=seek,clear leaves out kinds of steps, to narrow down a fault or to look past it.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { startInstance } from '../../lib/instance.mjs';
+import { CLOCK_SETTINGS } from '../../lib/model/clock.mjs';
+import { REQUIRED_CASES } from '../../lib/model/coverage.mjs';
+import { runWalks } from '../../lib/model/walk.mjs';
+import { Queen } from '../../lib/queen.mjs';
+
+const DEFAULT_WALKS = 12;
+const DEFAULT_STEPS = 600;
+const FIRST_SEED = Number(process.env.QUEEN_TEST_SEED ?? 1);
+const WALKS = Number(process.env.QUEEN_TEST_WALKS ?? DEFAULT_WALKS);
+const STEPS = Number(process.env.QUEEN_TEST_STEPS ?? DEFAULT_STEPS);
+const WALKS_PER_DATABASE = 10;
+
+// Shared memory does not see the hours pass, so a waiting pop learns of an expired lease by the fallback poll.
+const COMMON_SETTINGS = { ...CLOCK_SETTINGS, QUEEN_TENANCY_HEADER: 'true', QUEEN_FALLBACK_POLL_MS: '100' };
+
+// A seed's remainder selects its settings.
+const SETTINGS = Object.entries({
+    'registry and fusion on': { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '1' },
+    'fusion off': { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '0' },
+    'registry, fusion, ready board and dedup index off':
+        { QUEEN_ACK_REGISTRY: '0', QUEEN_ACK_FUSION: '0', QUEEN_READY_BOARD: '0', QUEEN_DEDUP_CACHE: '0' },
+});
+
+async function withTwoHosts(env, action) {
+    const hosts = [];
+    try {
+        hosts.push(new Queen(await startInstance({ env })));
+        const QUEEN_DATABASE_URL = `host=${hosts[0].instance.runDir}/postgres user=queen dbname=queen`;
+        hosts.push(new Queen(await startInstance({ workers: 1, env: { ...env, QUEEN_DATABASE_URL } })));
+        await action(hosts);
+    } finally {
+        for (const host of hosts.reverse()) {
+            host.close();
+            await host.instance.stop();
+        }
+    }
+}
+
+describe(`the queue model, ${WALKS} walks of ${STEPS} steps from seed ${FIRST_SEED}`, () => {
+    // The default seeds meet every case. Other seeds need more walks to be sure of the rare ones.
+    const isFullRun = STEPS >= DEFAULT_STEPS && WALKS >= (FIRST_SEED === 1 ? 1 : 8) * DEFAULT_WALKS;
+    const counts = {};
+
+    async function walk(env, seeds) {
+        await withTwoHosts({ ...COMMON_SETTINGS, ...env }, async (hosts) => {
+            const { failures, seen } = await runWalks(hosts, seeds, STEPS);
+            for (const name of seen) counts[name] = (counts[name] ?? 0) + 1;
+            assert.ok(failures.length === 0, failures.join('\n\n'));
+            if (isFullRun) assert.equal((await hosts[0].counters()).ack_fused > 0, env.QUEEN_ACK_FUSION === '1', 'whether acks went through the flusher');
+        });
+    }
+
+    describe('agrees with the server', { concurrency: true }, () => {
+        SETTINGS.forEach(([name, env], index) => it(name, async () => {
+            const seeds = Array.from({ length: WALKS }, (_, i) => FIRST_SEED + i).filter((seed) => seed % SETTINGS.length === index);
+            while (seeds.length > 0) await walk(env, seeds.splice(0, WALKS_PER_DATABASE));
+        }));
+    });
+
+    it('met every kind of step and outcome', { skip: !isFullRun && 'the run is too short' }, (test) => {
+        test.diagnostic(Object.keys(counts).sort().map((name) => `${name} ${counts[name]}`).join('; '));
+        assert.deepEqual(REQUIRED_CASES.filter((name) => !counts[name]), []);
+    });
+});

@@ -1,0 +1,327 @@
+// Each release writes data. The current build stops it, starts on its run directory and must find all the data.
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { ephemeral } from '../../lib/ephemeral.mjs';
+import { Instance } from '../../lib/instance.mjs';
+import { makeOld } from '../../lib/old_queue.mjs';
+import { Queen, until } from '../../lib/queen.mjs';
+import { buildRelease, RELEASES } from '../../lib/release.mjs';
+
+const SETTINGS = { QUEEN_BUILD_DIR: '' };
+const SECOND_RELEASE_SETTINGS = { ...SETTINGS, QUEEN_TENANCY_HEADER: 'true', QUEEN_ENCRYPTION_KEY: 'a1'.repeat(32) };
+const TENANT = { headers: { 'X-Queen-Tenant': '11111111-1111-4111-8111-111111111111' } };
+const ATTRIBUTES = { headers: { kind: 'a "b" é' }, traceId: '0198f2c1-9a7b-7d20-8e31-4c5d6e7f8a90' };
+const WAIT = { waitMs: 20000 };
+// The long one makes its segment compressed.
+const PAYLOADS = [{ text: 'żółć \u0000 "😀"' }, null, { long: 'compressible '.repeat(2000) }];
+const IDS = ['t0', 't1', 't2'];
+
+let queen;
+const items = (queue, partition, more) => PAYLOADS.map((payload, i) => ({ queue, partition, transactionId: IDS[i], payload, ...more }));
+const post = async (target, body, options) => succeeded(await queen.post(target, body, options));
+const get = async (target, options) => succeeded(await queen.get(target, options));
+const take = (queue, ids, parameters) => queen.take(queue, ids, { batch: ids.length, ...parameters }, WAIT);
+const lock = async (operation, host = queen) => succeeded(await host.post('/api/v1/locks', [operation])).results[0];
+const deadLetters = async (queue) => (await get(`/api/v1/dlq?queue=${queue}`)).messages;
+
+function succeeded(answer) {
+    assert.ok(answer.status < 300 && answer.json.success !== false, answer.text);
+    return answer.json;
+}
+
+/* Deep equality, except that objects may have gained members. */
+function assertKept(now, then, where = 'answer') {
+    if (then === null || typeof then !== 'object') return assert.equal(now, then, `${where} was ${then} and is ${now}`);
+    if (Array.isArray(then)) assert.equal(now.length, then.length, `length of ${where}`);
+    for (const key of Object.keys(then)) assertKept(now?.[key], then[key], `${where}.${key}`);
+}
+
+function assertPushed(batch, results) {
+    assert.deepEqual(batch.messages.map((m) => [m.id, m.data]), results.map((result, i) => [result.message_id, PAYLOADS[i]]));
+}
+
+// Each writes with the release, and returns the check that runs on the current build.
+const DATA = {
+    async 'messages, their dedup window and cursors'() {
+        const pushed = await post('/api/v1/push', { items: items('orders/é', 'a b') });
+        await (await take('orders/é', ['t0'], { consumerGroup: 'g' })).complete();
+        return async () => {
+            assertPushed(await take('orders/é', IDS), pushed);
+            assertKept(await post('/api/v1/push', { items: items('orders/é', 'a b') }), pushed.map((result) => ({ ...result, status: 'duplicate' })));
+            await queen.push('orders/é', ['new'], 'a b');
+            await take('orders/é', ['t1', 't2', 'new'], { consumerGroup: 'g' });
+        };
+    },
+
+    async 'queue options'() {
+        const configured = await queen.configure('options', { leaseTime: 77, retryLimit: 9 }, { namespace: 'shop', task: 'mail' });
+        return async () => assertKept(await queen.configure('options'), configured);
+    },
+
+    async 'a live lease'() {
+        await queen.push('leased', IDS);
+        const batch = await take('leased', ['t0', 't1'], { leaseSeconds: 3600 });
+        return async () => {
+            await queen.nothing('leased');
+            succeeded(await queen.extend(batch.leaseId));
+            await batch.complete();
+            await take('leased', ['t2']);
+        };
+    },
+
+    async 'dead letters and traces'() {
+        await post('/api/v1/push', { items: items('dead').slice(0, 1) });
+        const batch = await take('dead', ['t0']);
+        await post('/api/v1/traces', { transactionId: 't0', partitionId: batch.partitionId, data: { step: 1 } });
+        await batch.ack([['t0', 'dlq', 'the reason']]);
+        const letters = await get('/api/v1/dlq?queue=dead');
+        const traces = await get(`/api/v1/traces/${batch.partitionId}/t0`);
+        return async () => {
+            assertKept(await get('/api/v1/dlq?queue=dead'), letters);
+            assertKept(await get(`/api/v1/traces/${batch.partitionId}/t0`), traces);
+            const { id } = letters.messages[0];
+            await post(`/api/v1/dlq/${id}/replay`, {});
+            assert.deepEqual((await take('dead', [`dlq:${id}`])).messages[0].data, PAYLOADS[0]);
+        };
+    },
+
+    async 'keys with their versions'() {
+        const put = (more) => post('/api/v1/kv', { operations: [{ op: 'put', ns: 'n', key: 'a/b', ttlSeconds: 3600, ...more }] });
+        await put({ value: PAYLOADS[0] });
+        const entry = await get('/api/v1/kv/n/a/b');
+        return async () => {
+            assertKept(await get('/api/v1/kv/n/a/b'), { ...entry, value: PAYLOADS[0] });
+            assert.ok((await put({ value: 2, expect: entry.version })).results[0].version > entry.version);
+        };
+    },
+
+    async 'timers, due and not due'() {
+        const timer = (timerKey, delayMs) => ({ op: 'schedule', queue: 'timed', timerKey, delayMs, txn: timerKey, payload: btoa('{"n":1}') });
+        await post('/api/v1/system/kv-timers', { timersFire: false });
+        await post('/api/v1/timers', { operations: [timer('due', 0), timer('later', 3600000)] });
+        const later = await get('/api/v1/timers/timed/later');
+        return async () => {
+            assertKept(await get('/api/v1/timers/timed/later'), { ...later, found: true });
+            await queen.nothing('timed');
+            await post('/api/v1/system/kv-timers', { timersFire: true });
+            assert.deepEqual((await take('timed', ['due'])).messages[0].data, { n: 1 });
+        };
+    },
+
+    async 'stream state'() {
+        const register = () => post('/streams/v1/queries', { name: 'sum', source_queue: 'source', config_hash: 'h' });
+        await queen.push('source', IDS);
+        const ids = { query_id: (await register()).query_id, partition_id: (await take('source', IDS)).partitionId };
+        const store = (value) => post('/streams/v1/cycle', { ...ids, consumer_group: 'g', state_ops: [{ type: 'upsert', key: 'k', value }] });
+        await store({ sum: 1 });
+        return async () => {
+            assert.equal((await register()).query_id, ids.query_id);
+            assertKept(await post('/streams/v1/state/get', ids), { rows: [{ key: 'k', value: { sum: 1 } }] });
+            await store({ sum: 2 });
+            assertKept(await post('/streams/v1/state/get', ids), { rows: [{ key: 'k', value: { sum: 2 } }] });
+        };
+    },
+
+    async 'a backlog whose hash rows are purged'() {
+        await queen.configure('old', { retryLimit: 1 });
+        await post('/api/v1/push', { items: items('old') });
+        await queen.push('old', ['t3']);
+        await makeOld(queen.instance, 'old');
+        return async () => {
+            const settle = async (batch, id, status, dlq) => assertKept(await batch.ack([[id, status]]), [{ error: null, success: true, dlq }], `${id} ${status}`);
+            const first = await take('old', [...IDS, 't3']);
+            await settle(first, 't0', 'completed', false);
+            await settle(first, 't1', 'failed', false);
+            await settle(await take('old', ['t1', 't2', 't3']), 't1', 'failed', true);
+            await settle(await take('old', ['t2', 't3']), 't2', 'dlq', true);
+            await settle(await take('old', ['t3']), 't3', 'completed', false);
+            await queen.nothing('old');
+            assert.deepEqual((await deadLetters('old')).map((letter) => letter.data), [PAYLOADS[2], PAYLOADS[1]]);
+        };
+    },
+};
+
+const SECOND_RELEASE_DATA = {
+    async 'tenants'() {
+        const pushed = await post('/api/v1/push', { items: items('private') }, TENANT);
+        await post('/api/v1/kv', [{ op: 'put', ns: 'n', key: 'private', value: 1, forever: true }], TENANT);
+        return async () => {
+            await queen.nothing('private');
+            assert.equal((await queen.get('/api/v1/kv/n/private')).json.found, false);
+            assertPushed(await get('/api/v1/pop/queue/private', TENANT), pushed);
+            assert.equal((await get('/api/v1/kv/n/private', TENANT)).value, 1);
+        };
+    },
+
+    async 'headers and encrypted payloads, also of dead letters'() {
+        await queen.configure('secret', { encryptionEnabled: true });
+        const pushed = await post('/api/v1/push', { items: items('secret', 'p', ATTRIBUTES) });
+        await (await take('secret', ['t0'], { consumerGroup: 'g' })).ack([['t0', 'dlq']]);
+        return async () => {
+            const batch = await take('secret', IDS);
+            assertPushed(batch, pushed);
+            assertKept(batch.messages, IDS.map(() => ATTRIBUTES));
+            assertKept(await deadLetters('secret'), [{ ...ATTRIBUTES, data: PAYLOADS[0], isEncrypted: true }]);
+        };
+    },
+
+    async 'ephemeral queues'() {
+        const inbox = ephemeral(queen);
+        await inbox.configure({ maxLength: 7 });
+        await inbox.push([1, 2, 3]);
+        assert.deepEqual(await inbox.take({ group: 'g', batch: 1 }), [1]);
+        return async () => {
+            assert.equal((await inbox.listed()).options.maxLength, 7);
+            assert.deepEqual(await inbox.take({ group: 'g' }), [2, 3]);
+        };
+    },
+
+    async 'locks and semaphores'() {
+        const acquire = (name, owner, limit) => lock({ op: 'acquire', name, owner, limit, ttlSeconds: 3600 });
+        const held = await acquire('lock', 'a');
+        const permits = [await acquire('semaphore', 'a', 2), await acquire('semaphore', 'b', 2)];
+        return async () => {
+            assert.equal((await acquire('lock', 'b')).acquired, false);
+            const renewed = await lock({ op: 'renew', name: 'lock', owner: 'a', token: held.token, ttlSeconds: 3600 });
+            assert.equal((await lock({ op: 'release', name: 'lock', token: renewed.token })).released, true);
+            assert.ok((await acquire('lock', 'b')).token > held.token);
+            assert.equal((await acquire('semaphore', 'c', 2)).acquired, false);
+            for (const { slot, token } of permits) assert.equal((await lock({ op: 'release', name: 'semaphore', slot, token })).released, true);
+            assert.equal((await acquire('semaphore', 'c', 2)).acquired, true);
+        };
+    },
+
+    async 'positions'() {
+        await queen.push('moved', IDS);
+        await post('/api/v1/transaction', { positions: [{ queue: 'moved', consumerGroup: 'reader', offset: 1, metadata: 'file 7' }] });
+        return async () => {
+            assert.equal((await get('/api/v1/consumer-groups/reader')).moved.partitions[0].metadata, 'file 7');
+            await take('moved', ['t1', 't2'], { consumerGroup: 'reader' });
+        };
+    },
+
+    async 'a retry pause and the retries used'() {
+        const configured = await queen.configure('paused', { enforce: ['retryDelay'], retryDelay: 3600000, retryLimit: 1, retryScope: 'message', maxDeliveries: 9 });
+        await queen.push('paused', ['t0']);
+        const batch = await take('paused', ['t0']);
+        await batch.ack([['t0', 'failed']]);
+        return async () => {
+            await queen.nothing('paused');
+            await queen.instance.psql(`update queen.log_consumers set released_at = now() where partition_id = '${batch.partitionId}'`);
+            assertKept(await queen.configure('paused'), configured);
+            const again = await take('paused', ['t0']);
+            assert.equal(again.messages[0].deliveryAttempt, 2);
+            assertKept(await again.ack([['t0', 'failed']]), [{ dlq: true }]);
+        };
+    },
+};
+
+// Written during push maintenance, which keeps it out of the log.
+const UNDRAINED = {
+    async 'an undrained spool'() {
+        const pushed = await post('/api/v1/push', { items: items('spooled') });
+        return async () => assertPushed(await take('spooled', IDS), pushed);
+    },
+};
+
+const SECOND_RELEASE_UNDRAINED = {
+    async 'spooled messages of a tenant, encrypted and with headers'() {
+        await post('/api/v1/configure', { queue: 'spooled', options: { encryptionEnabled: true } }, TENANT);
+        const pushed = await post('/api/v1/push', { items: items('spooled', 'p', ATTRIBUTES) }, TENANT);
+        return async () => {
+            const batch = await get('/api/v1/pop/queue/spooled?wait=true', TENANT);
+            assertPushed(batch, pushed);
+            assertKept(batch.messages, IDS.map(() => ATTRIBUTES));
+        };
+    },
+
+    async 'an undrained outbox'() {
+        const id = await queen.instance.psql(`select queen.push('outbox', 'p', '{"n":1}', 't0')`);
+        return async () => assertKept((await take('outbox', ['t0'])).messages, [{ id, data: { n: 1 } }]);
+    },
+};
+
+/* Each host takes over work that the other one began. */
+async function workTogether(first, second, queue) {
+    await first.configure(queue, { retryLimit: 1 });
+    await first.push(queue, [...IDS, 't3']);
+    const { partitionId, leaseId } = await second.take(queue, [...IDS, 't3'], {}, WAIT);
+    const ack = (transactionId, status) => ({ transactionId, partitionId, leaseId, status });
+    succeeded(await first.extend(leaseId));
+    assertKept((await first.ack(ack('t0', 'completed'))).json, [{ success: true }]);
+    succeeded(await first.post('/api/v1/transaction', {
+        operations: [{ type: 'ack', ...ack('t1', 'completed') }, { type: 'push', items: items(`${queue}-next`) }],
+        requiredLeases: [leaseId],
+        kv: [{ op: 'put', ns: 'n', key: queue, value: 1, forever: true }],
+    }));
+    await (await second.take(`${queue}-next`, IDS, {}, WAIT)).complete();
+    assert.equal(succeeded(await second.get(`/api/v1/kv/n/${queue}`)).value, 1);
+    assertKept((await first.ack(ack('t2', 'failed'))).json, [{ success: true, dlq: false }]);
+    assertKept(await (await second.take(queue, ['t2', 't3'], {}, WAIT)).ack([['t2', 'failed']]), [{ dlq: true }]);
+    assert.equal(succeeded(await first.get(`/api/v1/messages/${partitionId}/t3`)).transactionId, 't3');
+    succeeded(await first.post(`/api/v1/messages/${partitionId}/t3/dlq`, {}));
+    const [newer, older] = succeeded(await first.dlq({ queue })).messages;
+    succeeded(await first.post(`/api/v1/dlq/${older.id}/replay`, {}));
+    succeeded(await first.post('/api/v1/dlq/replay', { queue }));
+    assertKept(succeeded(await second.pop(queue, { wait: true })).messages, [{ data: older.data }, { data: newer.data }]);
+    succeeded(await first.post('/api/v1/transaction', { positions: [{ queue, consumerGroup: 'g', offset: 1 }] }));
+    await second.take(queue, ['t1'], { consumerGroup: 'g', batch: 1 }, WAIT);
+
+    const held = await lock({ op: 'acquire', name: queue, owner: 'a', ttlSeconds: 600 }, first);
+    assert.equal((await lock({ op: 'acquire', name: queue, owner: 'b', ttlSeconds: 600 }, second)).acquired, false);
+    const { token } = await lock({ op: 'renew', name: queue, owner: 'a', token: held.token, ttlSeconds: 600 }, second);
+    assert.equal((await lock({ op: 'release', name: queue, token }, first)).released, true);
+}
+
+for (const commit of RELEASES) {
+    describe(`an upgrade from ${commit} keeps`, () => {
+        const isFirst = commit === RELEASES[0];
+        const settings = isFirst ? SETTINGS : SECOND_RELEASE_SETTINGS;
+        const stored = isFirst ? DATA : { ...DATA, ...SECOND_RELEASE_DATA };
+        const undrained = isFirst ? UNDRAINED : { ...UNDRAINED, ...SECOND_RELEASE_UNDRAINED };
+        const checks = {};
+        let release;
+
+        before(async () => {
+            release = await import(path.join(await buildRelease(commit), 'tests/e2e/lib/instance.mjs'));
+            queen = new Queen(await release.startInstance({ env: settings }));
+            for (const [name, write] of Object.entries(stored)) checks[name] = await write();
+            await post('/api/v1/system/maintenance', { enabled: true });
+            for (const [name, write] of Object.entries(undrained)) checks[name] = await write();
+
+            queen.instance = new Instance({ ...queen.instance, env: { ...queen.instance.env, QUEEN_BUILD_DIR: process.env.QUEEN_BUILD_DIR } });
+            assert.match(await queen.instance.up(), /already up/);
+            await queen.instance.down();
+            await queen.instance.up();
+            const spoolHolds = (count) => until(async () => (await get('/api/v1/system/maintenance')).bufferedMessages === count, `${count} spooled messages`);
+            await spoolHolds(IDS.length * (isFirst ? 1 : 2));
+            assert.equal(await queen.instance.psql('select count(*) from queen.outbox'), isFirst ? '0' : '1');
+            await post('/api/v1/system/maintenance', { enabled: false });
+            await spoolHolds(0);
+        }, { timeout: 600000 });
+
+        after(async () => {
+            queen?.close();
+            await queen?.instance.stop();
+        });
+
+        for (const name of Object.keys({ ...stored, ...undrained })) it(name, () => checks[name]());
+
+        if (commit !== RELEASES.at(-1)) return;
+        it('a host of that release working on the new schema', async (t) => {
+            const functions = () => queen.instance.psql("select md5(string_agg(prosrc, '' order by oid)) from pg_proc where pronamespace = 'queen'::regnamespace");
+            const installed = await functions();
+            const env = { ...settings, QUEEN_DATABASE_URL: `host=${queen.instance.runDir}/postgres user=queen dbname=queen` };
+            const old = new Queen(await release.startInstance({ workers: 1, env }));
+            t.after(() => {
+                old.close();
+                return old.instance.stop();
+            });
+            assert.equal(await functions(), installed, 'the old host put its own functions back; run make revision');
+            await workTogether(old, queen, 'old-first');
+            await workTogether(queen, old, 'new-first');
+            for (const program of ['worker', 'flusher', 'keeper']) assert.doesNotMatch(old.instance.log(program), /does not exist|is not unique/);
+        });
+    });
+}
