@@ -5,8 +5,9 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { checkout, freePort, run } from '../lib/instance.mjs';
-import { asArguments, generate, middle, onInstance, sleep } from './measure.mjs';
+import { asArguments, generate, middle, onInstance } from './measure.mjs';
 import { line, note, target } from './report.mjs';
+import { sleep } from '../lib/wait.mjs';
 
 const build = process.env.QUEEN_BUILD_DIR || path.join(checkout, 'build');
 

@@ -3,10 +3,9 @@ import { spawn } from 'node:child_process';
 import path from 'node:path';
 import { checkout, startInstance } from '../lib/instance.mjs';
 import { usage } from './usage.mjs';
+import { sleep } from '../lib/wait.mjs';
 
 export const loadgen = path.join(process.env.QUEEN_BUILD_DIR || path.join(checkout, 'build'), 'bin', 'loadgen');
-
-export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /* {nginx, worker, flusher, keeper, postgres}: {cpu, mib} of each part. */
 export function parts(...instances) {

@@ -3,8 +3,9 @@
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { asArguments, configure, generate, idle, inTurn, measure, middle, onInstance, provision, sleep } from './measure.mjs';
+import { asArguments, configure, generate, idle, inTurn, measure, middle, onInstance, provision } from './measure.mjs';
 import { cpuPer1000, figures, line, round, target } from './report.mjs';
+import { sleep } from '../lib/wait.mjs';
 
 const pushed = (m) => m.load.push.msgs_per_s;
 const acked = (m) => m.load.ack.msgs_per_s;

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { startInstance } from '../lib/instance.mjs';
-import { Load, sleep } from './lib/load.mjs';
+import { Load } from './lib/load.mjs';
+import { sleep } from '../lib/wait.mjs';
 
 describe('the load notices', () => {
     let instance;

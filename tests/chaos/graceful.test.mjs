@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { Client } from '../lib/http.mjs';
 import { signal, startInstance } from '../lib/instance.mjs';
-import { Load, sleep } from './lib/load.mjs';
+import { Load } from './lib/load.mjs';
+import { sleep, until } from '../lib/wait.mjs';
 
 describe('graceful stop of workers', () => {
     let instance;
@@ -16,14 +17,6 @@ describe('graceful stop of workers', () => {
         client?.close();
         await instance?.stop();
     }, { timeout: 120000 });
-
-    async function until(fn, what, timeoutMs = 15000) {
-        const deadline = Date.now() + timeoutMs;
-        while (!(await fn())) {
-            if (Date.now() > deadline) assert.fail(`did not happen within ${timeoutMs} ms: ${what}`);
-            await sleep(50);
-        }
-    }
 
     const parked = async () => Number((await client.request('GET', '/metrics/prometheus')).body.toString().match(/^queen_parked_long_polls (\d+)/m)[1]);
 

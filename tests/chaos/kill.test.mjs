@@ -5,7 +5,8 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { signal, startInstance } from '../lib/instance.mjs';
-import { Load, sleep } from './lib/load.mjs';
+import { Load } from './lib/load.mjs';
+import { sleep } from '../lib/wait.mjs';
 
 const SERVES_AGAIN_MS = 10000;
 

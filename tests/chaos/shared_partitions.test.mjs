@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { Client } from '../lib/http.mjs';
 import { startInstance } from '../lib/instance.mjs';
-import { sleep } from './lib/load.mjs';
+import { sleep } from '../lib/wait.mjs';
 
 const QUEUE = 'shared';
 const PARTITIONS = ['a', 'b'];

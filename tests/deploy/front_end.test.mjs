@@ -5,8 +5,7 @@ import { after, before, describe, it } from 'node:test';
 import { Client } from '../lib/http.mjs';
 import { signal, startInstance } from '../lib/instance.mjs';
 import { ZERO_UUID as UUID } from '../lib/queen.mjs';
-
-const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+import { sleep } from '../lib/wait.mjs';
 
 describe('the front end without workers', () => {
     let instance;

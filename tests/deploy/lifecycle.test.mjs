@@ -8,19 +8,9 @@ import path from 'node:path';
 import { describe, it } from 'node:test';
 import { Client } from '../lib/http.mjs';
 import { checkout, freePort, run, signal, startInstance } from '../lib/instance.mjs';
+import { until } from '../lib/wait.mjs';
 
 const script = path.join(checkout, 'deploy', 'queen.sh');
-const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
-
-async function until(fn, what, timeoutMs = 30000) {
-    const deadline = Date.now() + timeoutMs;
-    for (;;) {
-        const value = await fn();
-        if (value) return value;
-        if (Date.now() > deadline) throw new Error(`did not happen within ${timeoutMs} ms: ${what}`);
-        await sleep(50);
-    }
-}
 
 async function status(url, target = '/health') {
     const client = new Client(url, { timeoutMs: 5000 });

@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import http from 'node:http';
 import { after, before } from 'node:test';
 import { startInstance } from './instance.mjs';
+import { sleep, until } from './wait.mjs';
 
 export const QUEUE_MODE = '__QUEUE_MODE__';
 export const UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/;
@@ -17,18 +18,7 @@ export const ERROR_COMMITTED = 'already committed: the cursor moved past this me
 export const ERROR_UNRESOLVABLE =
     'unresolvable: transaction not in the ack window (hash purged or never pushed); if leased, the message redelivers';
 
-export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
-
-/* Calls fn until it gives a truthy value, and returns that. what: text, or a function that gives it. */
-export async function until(fn, what, timeoutMs = 20000) {
-    const deadline = Date.now() + timeoutMs;
-    for (;;) {
-        const value = await fn();
-        if (value) return value;
-        if (Date.now() > deadline) throw new Error(`did not happen within ${timeoutMs} ms: ${typeof what === 'function' ? what() : what}`);
-        await sleep(50);
-    }
-}
+export { sleep, until };
 
 /* A name that no other test uses. */
 export function unique(prefix = 'q') {

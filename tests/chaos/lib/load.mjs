@@ -6,8 +6,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { Client } from '../../lib/http.mjs';
-
-export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+import { sleep } from '../../lib/wait.mjs';
 
 /* Short, so that a batch whose consumer never heard of it comes back soon. */
 const LEASE_SECONDS = 3;

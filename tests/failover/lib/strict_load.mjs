@@ -4,8 +4,9 @@
 // producer and every second ack use a transaction that also increments a counter. At the end the counter must
 // equal the number of successful transactions.
 import assert from 'node:assert/strict';
-import { GROUP, Load, sleep } from '../../chaos/lib/load.mjs';
+import { GROUP, Load } from '../../chaos/lib/load.mjs';
 import { Client } from '../../lib/http.mjs';
+import { sleep } from '../../lib/wait.mjs';
 
 export const PATIENCE_MS = 120000;
 const PRODUCER_PAUSE_MS = 40;
