@@ -10,19 +10,15 @@
 #define LOCK_NOT_AVAILABLE "55P03" /* log_ack_multi_v1's lock_timeout */
 
 /* ordinal counts from 1 in input order, whatever the order of execution. */
-static const struct pg_statement ack_multi = {
-    .name = "ack_multi",
-    .sql = "select ordinal::int4, ok, error::text"
-           " from queen.log_ack_multi_v1($1::uuid[], $2::text[], $4::int8[], $3::text[],"
-           " $5::int4[], true)",
-    .param_count = 5,
-    .types = {PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_INT4_ARRAY}};
+PG_STATEMENT(ack_multi, "ack_multi",
+             "select ordinal::int4, ok, error::text"
+             " from queen.log_ack_multi_v1($1::uuid[], $2::text[], $4::int8[], $3::text[],"
+             " $5::int4[], true)",
+             PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_INT4_ARRAY);
 
-static const struct pg_statement ack_completed = {
-    .name = "ack_completed",
-    .sql = "select ordinal, released, queue from queen.log_ack_completed_v1($1, $2, $3, $4, $5)",
-    .param_count = 5,
-    .types = {PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_TEXT_ARRAY}};
+PG_STATEMENT(ack_completed, "ack_completed",
+             "select ordinal, released, queue from queen.log_ack_completed_v1($1, $2, $3, $4, $5)",
+             PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_TEXT_ARRAY);
 
 static struct fold_batch *shard_first(struct shard *s)
 {

@@ -31,15 +31,12 @@ struct dedup_reader {
     bool failing; /* logged already */
 };
 
-static const struct pg_statement read_statement = {
-    .name = "dedup_read",
-    .sql = "select above, hashes, at from queen.log_txn_read_v1($1, $2, $3, $4, $5)",
-    .param_count = 5,
-    .types = {PG_UUID, PG_INT8, PG_INT8, PG_TIMESTAMPTZ, PG_INT4}};
+PG_STATEMENT(read_statement, "dedup_read",
+             "select above, hashes, at from queen.log_txn_read_v1($1, $2, $3, $4, $5)", PG_UUID,
+             PG_INT8, PG_INT8, PG_TIMESTAMPTZ, PG_INT4);
 enum { READ_ABOVE, READ_HASHES, READ_AT };
 
-static const struct pg_statement window_statement = {
-    .name = "dedup_window", .sql = "select queen.log_dedup_window_v1()", .param_count = 0};
+PG_STATEMENT(window_statement, "dedup_window", "select queen.log_dedup_window_v1()");
 
 static void reader_next(struct dedup_reader *d)
 {

@@ -36,12 +36,10 @@ struct hints {
     int writers[WORKERS_MAX];          /* wake FIFOs by slot; -1 = not open */
 };
 
-static const struct pg_statement look_statement = {
-    .name = "recent_writes",
-    .sql = "select queue from queen.log_recent_writes_v1("
-           "clock_timestamp() - $1 * interval '1 millisecond')",
-    .param_count = 1,
-    .types = {PG_INT8}};
+PG_STATEMENT(look_statement, "recent_writes",
+             "select queue from queen.log_recent_writes_v1("
+             "clock_timestamp() - $1 * interval '1 millisecond')",
+             PG_INT8);
 
 static bool wake_write(struct hints *h, uint32_t slot, const struct wake_record *records,
                        size_t count)

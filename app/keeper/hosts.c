@@ -34,13 +34,9 @@ struct hosts {
     size_t queue_count, sent_count;
 };
 
-static const struct pg_statement announce_statement = {.name = "host_waits",
-                                                       .sql = "select queen.host_waits_v1()"};
-static const struct pg_statement send_statement = {
-    .name = "host_hint",
-    .sql = "select pg_notify('queen_hints', encode($1, 'hex'))",
-    .param_count = 1,
-    .types = {PG_BYTEA}};
+PG_STATEMENT(announce_statement, "host_waits", "select queen.host_waits_v1()");
+PG_STATEMENT(send_statement, "host_hint", "select pg_notify('queen_hints', encode($1, 'hex'))",
+             PG_BYTEA);
 
 static void hosts_arm(struct hosts *h)
 {

@@ -19,10 +19,9 @@ struct maintenance {
     bool known;
 };
 
-static const struct pg_statement look_statement = {.name = "maintenance_get",
-                                                   .sql = "select push, pop from "
-                                                          "queen.maintenance_get_v1()",
-                                                   .param_count = 0};
+PG_STATEMENT(look_statement, "maintenance_get",
+             "select push, pop from "
+             "queen.maintenance_get_v1()");
 
 static void look_build(struct pg_job *job, struct pg_params *params)
 {

@@ -35,17 +35,12 @@ struct metrics {
     char host[HOST_NAME_MAX + 1], instance[PATH_MAX];
 };
 
-static const struct pg_statement counters_statement = {
-    .name = "metrics_rollup",
-    .sql = "select queen.metrics_rollup_v1($1, $2, $3, $4, $5, $6)",
-    .param_count = 6,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY}};
+PG_STATEMENT(counters_statement, "metrics_rollup",
+             "select queen.metrics_rollup_v1($1, $2, $3, $4, $5, $6)", PG_TEXT, PG_TEXT,
+             PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY);
 
-static const struct pg_statement queues_statement = {
-    .name = "queue_metrics_rollup",
-    .sql = "select queues from queen.queue_metrics_rollup_v1($1)",
-    .param_count = 1,
-    .types = {PG_INT4}};
+PG_STATEMENT(queues_statement, "queue_metrics_rollup",
+             "select queues from queen.queue_metrics_rollup_v1($1)", PG_INT4);
 
 #define METRICS_NAME(field)  pg_array_bytes(params, SLICE_LITERAL(#field));
 #define METRICS_VALUE(field) pg_array_int8(params, (int64_t)sum.field);

@@ -23,17 +23,14 @@ struct outbox {
     bool failing;            /* logged already */
 };
 
-static const struct pg_statement read_statement = {
-    .name = "outbox_read",
-    .sql = "select id, message_id, queue, partition, transaction_id, payload, dedups"
-           " from queen.outbox_read_v1()"};
+PG_STATEMENT(read_statement, "outbox_read",
+             "select id, message_id, queue, partition, transaction_id, payload, dedups"
+             " from queen.outbox_read_v1()");
 enum { ROW_ID, ROW_MESSAGE_ID, ROW_QUEUE, ROW_PARTITION, ROW_TXN, ROW_PAYLOAD, ROW_DEDUPS };
 
-static const struct pg_statement move_statement = {
-    .name = "outbox_store",
-    .sql = "select " STORE_COLUMNS " from queen.outbox_store_v1(" STORE_PARAMS ", $18, $19)",
-    .param_count = 19,
-    .types = {STORE_TYPES, PG_INT8_ARRAY, PG_INT8_ARRAY}};
+PG_STATEMENT(move_statement, "outbox_store",
+             "select " STORE_COLUMNS " from queen.outbox_store_v1(" STORE_PARAMS ", $18, $19)",
+             STORE_TYPES, PG_INT8_ARRAY, PG_INT8_ARRAY);
 
 static void outbox_read_after(struct outbox *o, int64_t ms)
 {
@@ -97,10 +94,7 @@ static void read_done(struct pg_job *job, const struct pg_outcome *outcome)
 
 static void put_ids(const struct buf *ids, struct pg_params *params)
 {
-    pg_array_begin(params, PG_INT8);
-    for (size_t i = 0; i < ids->n / sizeof(int64_t); i++)
-        pg_array_int8(params, ((const int64_t *)(const void *)ids->p)[i]);
-    pg_array_end(params);
+    PG_ARRAY(params, PG_INT8, ids->n / sizeof(int64_t), ((const int64_t *)(const void *)ids->p)[i]);
 }
 
 static void move_build(struct pg_job *job, struct pg_params *params)

@@ -47,11 +47,9 @@ struct spool {
     struct spool_writer failed;
 };
 
-static const struct pg_statement store_statement = {
-    .name = "spool_store",
-    .sql = "select " STORE_COLUMNS " from queen.log_push_multi_v1(" STORE_PARAMS ")",
-    .param_count = 17,
-    .types = {STORE_TYPES}};
+PG_STATEMENT(store_statement, "spool_store",
+             "select " STORE_COLUMNS " from queen.log_push_multi_v1(" STORE_PARAMS ")",
+             STORE_TYPES);
 
 static void spool_look_again(struct spool *spool, uint64_t after_ms)
 {

@@ -118,22 +118,10 @@ void spool_batch_build(struct batch_segment *const *segments, const struct dedup
                        size_t count, struct segment_packer *packer, struct pg_params *params)
 {
     struct buf hashes = {0};
-    pg_array_begin(params, PG_TEXT);
-    for (size_t i = 0; i < count; i++)
-        pg_array_bytes(params, segments[i]->queue);
-    pg_array_end(params);
-    pg_array_begin(params, PG_TEXT);
-    for (size_t i = 0; i < count; i++)
-        pg_array_bytes(params, segments[i]->partition);
-    pg_array_end(params);
-    pg_array_begin(params, PG_INT4);
-    for (size_t i = 0; i < count; i++)
-        pg_array_int4(params, (int32_t)spool_segment_left(segments[i]));
-    pg_array_end(params);
-    pg_array_begin(params, PG_BYTEA);
-    for (size_t i = 0; i < count; i++)
-        pg_array_bytes(params, spool_segment_hashes(segments[i], &hashes));
-    pg_array_end(params);
+    PG_ARRAY(params, PG_TEXT, count, segments[i]->queue);
+    PG_ARRAY(params, PG_TEXT, count, segments[i]->partition);
+    PG_ARRAY(params, PG_INT4, count, (int32_t)spool_segment_left(segments[i]));
+    PG_ARRAY(params, PG_BYTEA, count, spool_segment_hashes(segments[i], &hashes));
     buf_free(&hashes);
     dedup_put_upto(vouches, count, params);
     pg_array_begin(params, PG_BYTEA);

@@ -37,18 +37,11 @@ struct timers {
     char why[256];    /* of the timer to be put off */
 };
 
-static const struct pg_statement fire_statement = {
-    .name = "timers_fire",
-    .sql = "select queue, partition, fired, next_us from queen.log_timers_fire_v2($1)",
-    .param_count = 1,
-    .types = {PG_INT4}};
+PG_STATEMENT(fire_statement, "timers_fire",
+             "select queue, partition, fired, next_us from queen.log_timers_fire_v2($1)", PG_INT4);
 enum { FIRE_QUEUE, FIRE_PARTITION, FIRE_FIRED, FIRE_NEXT_US };
 
-static const struct pg_statement defer_statement = {.name = "timers_defer",
-                                                    .sql =
-                                                        "select from queen.log_timers_defer_v1($1)",
-                                                    .param_count = 1,
-                                                    .types = {PG_TEXT}};
+PG_STATEMENT(defer_statement, "timers_defer", "select from queen.log_timers_defer_v1($1)", PG_TEXT);
 
 static uint64_t timers_fallback(const struct timers *t)
 {

@@ -19,6 +19,11 @@ struct pg_statement {
     enum pg_oid types[PG_MAX_PARAMS];
 };
 
+/* Defines a statement for one file. The arguments after the SQL are the types of its parameters. */
+#define PG_STATEMENT(variable, name, sql, ...)                                                     \
+    static const struct pg_statement variable = {                                                  \
+        name, sql, sizeof((int[]){0, __VA_ARGS__}) / sizeof(int) - 1, {__VA_ARGS__}}
+
 enum pg_status {
     PG_DONE,     /* committed; result holds the rows */
     PG_REFUSED,  /* the server raised an error: rolled back, nothing happened */

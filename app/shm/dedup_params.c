@@ -12,26 +12,17 @@ static void put_time(struct pg_params *params, int64_t us)
 
 void dedup_put_upto(const struct dedup_vouch *vouches, size_t count, struct pg_params *params)
 {
-    pg_array_begin(params, PG_INT8);
-    for (size_t i = 0; i < count; i++)
-        pg_array_int8(params, vouches[i].upto);
-    pg_array_end(params);
+    PG_ARRAY(params, PG_INT8, count, vouches[i].upto);
 }
 
 void dedup_put_from(const struct dedup_vouch *vouches, size_t count, struct pg_params *params)
 {
-    pg_array_begin(params, PG_INT8);
-    for (size_t i = 0; i < count; i++)
-        pg_array_int8(params, vouches[i].from);
-    pg_array_end(params);
+    PG_ARRAY(params, PG_INT8, count, vouches[i].from);
 }
 
 void dedup_put_ids(const struct dedup_vouch *vouches, size_t count, struct pg_params *params)
 {
-    pg_array_begin(params, PG_UUID);
-    for (size_t i = 0; i < count; i++)
-        pg_array_uuid(params, &vouches[i].partition_id);
-    pg_array_end(params);
+    PG_ARRAY(params, PG_UUID, count, &vouches[i].partition_id);
 }
 
 void dedup_put_times(const struct dedup_vouch *vouches, size_t count, struct pg_params *params)
@@ -48,22 +39,10 @@ void dedup_put_times(const struct dedup_vouch *vouches, size_t count, struct pg_
 
 void dedup_put_suspects(const struct dedup_suspects *suspects, struct pg_params *params)
 {
-    pg_array_begin(params, PG_INT4);
-    for (size_t i = 0; i < suspects->count; i++)
-        pg_array_int4(params, suspects->at[i].segment);
-    pg_array_end(params);
-    pg_array_begin(params, PG_INT4);
-    for (size_t i = 0; i < suspects->count; i++)
-        pg_array_int4(params, suspects->at[i].item);
-    pg_array_end(params);
-    pg_array_begin(params, PG_INT4);
-    for (size_t i = 0; i < suspects->count; i++)
-        pg_array_int4(params, suspects->at[i].count);
-    pg_array_end(params);
-    pg_array_begin(params, PG_INT8);
-    for (size_t i = 0; i < suspects->count; i++)
-        pg_array_int8(params, suspects->at[i].offset);
-    pg_array_end(params);
+    PG_ARRAY(params, PG_INT4, suspects->count, suspects->at[i].segment);
+    PG_ARRAY(params, PG_INT4, suspects->count, suspects->at[i].item);
+    PG_ARRAY(params, PG_INT4, suspects->count, suspects->at[i].count);
+    PG_ARRAY(params, PG_INT8, suspects->count, suspects->at[i].offset);
 }
 
 enum {

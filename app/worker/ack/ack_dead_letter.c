@@ -7,19 +7,15 @@
 #include "pg/result.h"
 #include "worker/core/observe.h"
 
-static const struct pg_statement read_statement = {
-    .name = "poison",
-    .sql = "select base_offset, blob"
-           " from queen.log_segments_at_v1(array[$1], array[$2])",
-    .param_count = 2,
-    .types = {PG_UUID, PG_INT8}};
+PG_STATEMENT(read_statement, "poison",
+             "select base_offset, blob"
+             " from queen.log_segments_at_v1(array[$1], array[$2])",
+             PG_UUID, PG_INT8);
 
-static const struct pg_statement file_statement = {
-    .name = "dead_letter",
-    .sql = "select coalesce((r->>'ok')::boolean, false), coalesce((r->>'filed')::boolean, false)"
-           " from queen.log_dlq_head_v1($1, $2, $3, $4, $5, $6, $7, $8) as r",
-    .param_count = 8,
-    .types = {PG_UUID, PG_TEXT, PG_TEXT, PG_INT8, PG_UUID, PG_BYTEA, PG_BYTEA, PG_TEXT}};
+PG_STATEMENT(file_statement, "dead_letter",
+             "select coalesce((r->>'ok')::boolean, false), coalesce((r->>'filed')::boolean, false)"
+             " from queen.log_dlq_head_v1($1, $2, $3, $4, $5, $6, $7, $8) as r",
+             PG_UUID, PG_TEXT, PG_TEXT, PG_INT8, PG_UUID, PG_BYTEA, PG_BYTEA, PG_TEXT);
 
 /* The nack of the poison itself wins, then the first reason given (contract 1, section 3). */
 struct slice ack_dead_letter_reason(struct ack_item *const *items, size_t count)

@@ -11,13 +11,11 @@
 
 #include <stdlib.h>
 
-static const struct pg_statement hash_statement = {
-    .name = "ack_by_hash",
-    .sql = "select queen.log_ack_by_hash_v1(queen.scope_partition_v1($1), $2, $3, $4, $5, true),"
-           " (select q.name from queen.log_partitions p join queen.queues q on q.id = p.queue_id"
-           "   where p.id = $1)",
-    .param_count = 5,
-    .types = {PG_UUID, PG_TEXT, PG_TEXT, PG_BYTEA_ARRAY, PG_TEXT_ARRAY}};
+PG_STATEMENT(hash_statement, "ack_by_hash",
+             "select queen.log_ack_by_hash_v1(queen.scope_partition_v1($1), $2, $3, $4, $5, true),"
+             " (select q.name from queen.log_partitions p join queen.queues q on q.id = p.queue_id"
+             "   where p.id = $1)",
+             PG_UUID, PG_TEXT, PG_TEXT, PG_BYTEA_ARRAY, PG_TEXT_ARRAY);
 
 static void ack_hash_build(struct pg_job *job, struct pg_params *params)
 {
@@ -29,15 +27,9 @@ static void ack_hash_build(struct pg_job *job, struct pg_params *params)
     pg_param_uuid(params, &g->partition_id);
     pg_param_text(params, g->request->consumer_group);
     pg_param_text(params, g->lease_text);
-    pg_array_begin(params, PG_BYTEA);
-    for (size_t i = 0; i < g->count; i++)
-        pg_array_bytes(params,
-                       (struct slice){(const char *)g->items[i]->hash.bytes, TXN_HASH_SIZE});
-    pg_array_end(params);
-    pg_array_begin(params, PG_TEXT);
-    for (size_t i = 0; i < g->count; i++)
-        pg_array_bytes(params, slice_of(words[g->items[i]->status]));
-    pg_array_end(params);
+    PG_ARRAY(params, PG_BYTEA, g->count,
+             (struct slice){(const char *)g->items[i]->hash.bytes, TXN_HASH_SIZE});
+    PG_ARRAY(params, PG_TEXT, g->count, slice_of(words[g->items[i]->status]));
 }
 
 /* A JSON array of 32-digit hex tokens as sorted hashes, to search in. */

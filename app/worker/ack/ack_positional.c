@@ -3,12 +3,10 @@
 
 #include "pg/result.h"
 
-static const struct pg_statement positional_statement = {
-    .name = "ack_at",
-    .sql = "select ok from queen.log_ack_multi_v1(array[$1], array[$2], array[$4], array[$3],"
-           " array[$5], true)",
-    .param_count = 5,
-    .types = {PG_UUID, PG_TEXT, PG_TEXT, PG_INT8, PG_INT4}};
+PG_STATEMENT(positional_statement, "ack_at",
+             "select ok from queen.log_ack_multi_v1(array[$1], array[$2], array[$4], array[$3],"
+             " array[$5], true)",
+             PG_UUID, PG_TEXT, PG_TEXT, PG_INT8, PG_INT4);
 
 static void ack_positional_build(struct pg_job *job, struct pg_params *params)
 {

@@ -5,19 +5,14 @@
 #include "log/txn_hash.h"
 #include "pg/result.h"
 
-static const struct pg_statement read_statement = {
-    .name = "restore_read",
-    .sql = "select partition_id, base_offset, frames, blob, more"
-           " from queen.log_restore_read_v1($1::jsonb)",
-    .param_count = 1,
-    .types = {PG_TEXT}};
+PG_STATEMENT(read_statement, "restore_read",
+             "select partition_id, base_offset, frames, blob, more"
+             " from queen.log_restore_read_v1($1::jsonb)",
+             PG_TEXT);
 enum { READ_PARTITION, READ_BASE, READ_FRAMES, READ_BLOB, READ_MORE };
 
-static const struct pg_statement store_statement = {
-    .name = "restore_store",
-    .sql = "select queen.log_restore_store_v1($1, $2, $3)",
-    .param_count = 3,
-    .types = {PG_UUID_ARRAY, PG_INT8_ARRAY, PG_BYTEA_ARRAY}};
+PG_STATEMENT(store_statement, "restore_store", "select queen.log_restore_store_v1($1, $2, $3)",
+             PG_UUID_ARRAY, PG_INT8_ARRAY, PG_BYTEA_ARRAY);
 
 struct restored_segment {
     struct uuid partition_id;
@@ -44,18 +39,9 @@ static void restore_read(struct ack_restore *restore);
 static void store_build(struct pg_job *job, struct pg_params *params)
 {
     const struct ack_restore *restore = TABLE_OWNER(job, struct ack_restore, pg.job);
-    pg_array_begin(params, PG_UUID);
-    for (size_t i = 0; i < restore->count; i++)
-        pg_array_uuid(params, &restore->segments[i].partition_id);
-    pg_array_end(params);
-    pg_array_begin(params, PG_INT8);
-    for (size_t i = 0; i < restore->count; i++)
-        pg_array_int8(params, restore->segments[i].base);
-    pg_array_end(params);
-    pg_array_begin(params, PG_BYTEA);
-    for (size_t i = 0; i < restore->count; i++)
-        pg_array_bytes(params, restore->segments[i].hashes);
-    pg_array_end(params);
+    PG_ARRAY(params, PG_UUID, restore->count, &restore->segments[i].partition_id);
+    PG_ARRAY(params, PG_INT8, restore->count, restore->segments[i].base);
+    PG_ARRAY(params, PG_BYTEA, restore->count, restore->segments[i].hashes);
 }
 
 static void store_done(struct pg_job *job, const struct pg_outcome *outcome)

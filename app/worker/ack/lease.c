@@ -11,12 +11,10 @@
 
 enum { EXTEND_DEFAULT_S = 60, EXTEND_MAX_S = 30 * 86400 };
 
-static const struct pg_statement renew_statement = {
-    .name = "renew",
-    .sql = "select renewed, expires_at, consumer_group, partition_ids"
-           " from queen.log_renew_lease_v2($1, $2, $3)",
-    .param_count = 3,
-    .types = {PG_TEXT, PG_INT4, PG_UUID_ARRAY}};
+PG_STATEMENT(renew_statement, "renew",
+             "select renewed, expires_at, consumer_group, partition_ids"
+             " from queen.log_renew_lease_v2($1, $2, $3)",
+             PG_TEXT, PG_INT4, PG_UUID_ARRAY);
 
 /* Of a call's texts. The partitions are those in the lease index; empty = unknown. */
 enum { TEXT_LEASE, TEXT_PARTITIONS };

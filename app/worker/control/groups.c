@@ -9,49 +9,33 @@
 
 enum { LAGGING_DEFAULT_SECONDS = 3600 };
 
-static const struct pg_statement list_statement = {
-    .name = "groups_list",
-    .sql = "select queen.groups_list_v2($1, $2, $3, $4, $5, $6, $7 <> 0)",
-    .param_count = 7,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4}};
+PG_STATEMENT(list_statement, "groups_list",
+             "select queen.groups_list_v2($1, $2, $3, $4, $5, $6, $7 <> 0)", PG_TEXT, PG_TEXT,
+             PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4);
 
-static const struct pg_statement lagging_statement = {
-    .name = "groups_lagging",
-    .sql = "select queen.groups_lagging_v1($1, $2, $3)",
-    .param_count = 3,
-    .types = {PG_INT4, PG_INT4, PG_INT4}};
+PG_STATEMENT(lagging_statement, "groups_lagging", "select queen.groups_lagging_v1($1, $2, $3)",
+             PG_INT4, PG_INT4, PG_INT4);
 
-static const struct pg_statement detail_statement = {.name = "group_detail",
-                                                     .sql =
-                                                         "select queen.group_detail_v1($1, $2, $3)",
-                                                     .param_count = 3,
-                                                     .types = {PG_TEXT, PG_INT4, PG_INT4}};
+PG_STATEMENT(detail_statement, "group_detail", "select queen.group_detail_v1($1, $2, $3)", PG_TEXT,
+             PG_INT4, PG_INT4);
 
-static const struct pg_statement subscription_statement = {
-    .name = "group_subscription",
-    .sql = "select queen.group_subscription_v1($1, $2)",
-    .param_count = 2,
-    .types = {PG_TEXT, PG_TEXT}};
+PG_STATEMENT(subscription_statement, "group_subscription",
+             "select queen.group_subscription_v1($1, $2)", PG_TEXT, PG_TEXT);
 
 /* An empty partition is every partition, an empty time the end. */
-static const struct pg_statement seek_statement = {
-    .name = "group_seek",
-    .sql = "select queen.group_seek_v1($1, $2, nullif($3, ''), $4 = '', $4)",
-    .param_count = 4,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT}};
+PG_STATEMENT(seek_statement, "group_seek",
+             "select queen.group_seek_v1($1, $2, nullif($3, ''), $4 = '', $4)", PG_TEXT, PG_TEXT,
+             PG_TEXT, PG_TEXT);
 
-static const struct pg_statement preview_statement = {
-    .name = "group_seek_preview",
-    .sql =
-        "select queen.group_seek_preview_v1($1, $2, $3, queen.time_parameter_v1('timestamp', $4))",
-    .param_count = 4,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT}};
+PG_STATEMENT(
+    preview_statement, "group_seek_preview",
+    "select queen.group_seek_preview_v1($1, $2, $3, queen.time_parameter_v1('timestamp', $4))",
+    PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
 
-static const struct pg_statement delete_statement = {
-    .name = "group_delete",
-    .sql = "select cursors, subscriptions from queen.group_delete_v1($1, nullif($2, ''), $3 <> 0)",
-    .param_count = 3,
-    .types = {PG_TEXT, PG_TEXT, PG_INT4}};
+PG_STATEMENT(
+    delete_statement, "group_delete",
+    "select cursors, subscriptions from queen.group_delete_v1($1, nullif($2, ''), $3 <> 0)",
+    PG_TEXT, PG_TEXT, PG_INT4);
 enum { DELETE_CURSORS, DELETE_SUBSCRIPTIONS };
 
 /* The call's names by place in call.text. */

@@ -7,16 +7,10 @@
 #include "worker/core/wake.h"
 #include "worker/pop/pop.h"
 
-static const struct pg_statement get_statement = {
-    .name = "maintenance_get",
-    .sql = "select push, pop from queen.maintenance_get_v1()",
-    .param_count = 0};
+PG_STATEMENT(get_statement, "maintenance_get", "select push, pop from queen.maintenance_get_v1()");
 
-static const struct pg_statement set_statement = {
-    .name = "maintenance_set",
-    .sql = "select push, pop from queen.maintenance_set_v1($1, $2)",
-    .param_count = 2,
-    .types = {PG_TEXT, PG_BOOL}};
+PG_STATEMENT(set_statement, "maintenance_set",
+             "select push, pop from queen.maintenance_set_v1($1, $2)", PG_TEXT, PG_BOOL);
 
 /* How long a GET waits for the database before it tells what this host knows. */
 enum { GET_DEADLINE_MS = 2000 };

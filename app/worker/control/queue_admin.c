@@ -11,15 +11,14 @@
 #include "worker/core/queue_list.h"
 #include "worker/core/wake.h"
 
-static const struct pg_statement configure_statement = {
-    .name = "configure",
-    .sql = "select answer::text, queen.configure_warnings_v1($2::jsonb, answer -> 'options')::text"
-           ", answer -> 'options' -> 'encryptionEnabled' = 'true'"
-           ", answer -> 'options' -> 'maxSize' <> '0'"
-           " and queen.options_enforce_v1(answer -> 'options', 'maxSize')"
-           " from queen.configure_v1($1, $2::jsonb) as answer",
-    .param_count = 2,
-    .types = {PG_TEXT, PG_TEXT}};
+PG_STATEMENT(
+    configure_statement, "configure",
+    "select answer::text, queen.configure_warnings_v1($2::jsonb, answer -> 'options')::text"
+    ", answer -> 'options' -> 'encryptionEnabled' = 'true'"
+    ", answer -> 'options' -> 'maxSize' <> '0'"
+    " and queen.options_enforce_v1(answer -> 'options', 'maxSize')"
+    " from queen.configure_v1($1, $2::jsonb) as answer",
+    PG_TEXT, PG_TEXT);
 
 static void configure_build(struct pg_job *job, struct pg_params *params)
 {
@@ -116,10 +115,7 @@ void configure_handle(const struct route_call *c)
     admin_call_start(call);
 }
 
-static const struct pg_statement delete_statement = {.name = "queue_delete",
-                                                     .sql = "select queen.queue_delete_v1($1)",
-                                                     .param_count = 1,
-                                                     .types = {PG_TEXT}};
+PG_STATEMENT(delete_statement, "queue_delete", "select queen.queue_delete_v1($1)", PG_TEXT);
 
 static void delete_build(struct pg_job *job, struct pg_params *params)
 {

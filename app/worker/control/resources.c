@@ -8,49 +8,30 @@
 
 static const char queue_not_found[] = "Queue not found";
 
-static const struct pg_statement queues_statement = {
-    .name = "queues_list",
-    .sql = "select queen.queues_list_v2($1, $2, $3, $4, $5 <> 0)",
-    .param_count = 5,
-    .types = {PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4}};
+PG_STATEMENT(queues_statement, "queues_list",
+             "select queen.queues_list_v2($1, $2, $3, $4, $5 <> 0)", PG_TEXT, PG_TEXT, PG_INT4,
+             PG_INT4, PG_INT4);
 
-static const struct pg_statement queue_statement = {.name = "queue_get",
-                                                    .sql = "select queen.queue_get_v1($1, $2, $3)",
-                                                    .param_count = 3,
-                                                    .types = {PG_TEXT, PG_INT4, PG_INT4}};
+PG_STATEMENT(queue_statement, "queue_get", "select queen.queue_get_v1($1, $2, $3)", PG_TEXT,
+             PG_INT4, PG_INT4);
 
-static const struct pg_statement depth_statement = {
-    .name = "queue_depth",
-    .sql = "select queen.queue_depth_v1($1, $2, $3, $4)",
-    .param_count = 4,
-    .types = {PG_TEXT, PG_TEXT, PG_INT4, PG_INT4}};
+PG_STATEMENT(depth_statement, "queue_depth", "select queen.queue_depth_v1($1, $2, $3, $4)", PG_TEXT,
+             PG_TEXT, PG_INT4, PG_INT4);
 
-static const struct pg_statement overview_statement = {
-    .name = "overview", .sql = "select queen.overview_v1()", .param_count = 0};
+PG_STATEMENT(overview_statement, "overview", "select queen.overview_v1()");
 
-static const struct pg_statement activity_statement = {
-    .name = "overview_activity",
-    .sql = "select queen.overview_activity_v1($1)",
-    .param_count = 1,
-    .types = {PG_INT4},
-};
+PG_STATEMENT(activity_statement, "overview_activity", "select queen.overview_activity_v1($1)",
+             PG_INT4);
 
-static const struct pg_statement labels_statement = {.name = "queue_labels",
-                                                     .sql =
-                                                         "select queen.queue_labels_v1($1, $2, $3)",
-                                                     .param_count = 3,
-                                                     .types = {PG_TEXT, PG_INT4, PG_INT4}};
+PG_STATEMENT(labels_statement, "queue_labels", "select queen.queue_labels_v1($1, $2, $3)", PG_TEXT,
+             PG_INT4, PG_INT4);
 
-static const struct pg_statement partitions_statement = {
-    .name = "partitions_list",
-    .sql = "select queen.partitions_list_v2($1, $2, $3, $4, $5, $6 <> 0)",
-    .param_count = 6,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4}};
+PG_STATEMENT(partitions_statement, "partitions_list",
+             "select queen.partitions_list_v2($1, $2, $3, $4, $5, $6 <> 0)", PG_TEXT, PG_TEXT,
+             PG_TEXT, PG_INT4, PG_INT4, PG_INT4);
 
-static const struct pg_statement clear_statement = {.name = "queue_clear",
-                                                    .sql = "select queen.queue_clear_v1($1, $2)",
-                                                    .param_count = 2,
-                                                    .types = {PG_TEXT, PG_TEXT}};
+PG_STATEMENT(clear_statement, "queue_clear", "select queen.queue_clear_v1($1, $2)", PG_TEXT,
+             PG_TEXT);
 
 static void resources_page(struct report *report)
 {

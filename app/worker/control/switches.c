@@ -7,11 +7,9 @@
 #include "worker/core/admin.h"
 
 /* A GET is a POST that touches nothing. */
-static const struct pg_statement set_statement = {
-    .name = "switches_set",
-    .sql = "select kv, timers_schedule, timers_fire from queen.switches_set_v1($1, $2, $3)",
-    .param_count = 3,
-    .types = {PG_BOOL, PG_BOOL, PG_BOOL}};
+PG_STATEMENT(set_statement, "switches_set",
+             "select kv, timers_schedule, timers_fire from queen.switches_set_v1($1, $2, $3)",
+             PG_BOOL, PG_BOOL, PG_BOOL);
 
 enum { SWITCHES = 3 };
 

@@ -12,12 +12,10 @@ enum {
     WHY_MAX_BYTES = 16 << 20, /* beyond this size, an answer gives only the place of each head */
 };
 
-static const struct pg_statement why_statement = {
-    .name = "why_queue",
-    .sql = "select entry, head, created_at, base_offset, blob"
-           " from queen.why_queue_v1($1, $2, $3, $4, $5)",
-    .param_count = 5,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4}};
+PG_STATEMENT(why_statement, "why_queue",
+             "select entry, head, created_at, base_offset, blob"
+             " from queen.why_queue_v1($1, $2, $3, $4, $5)",
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4);
 
 enum { WHY_ENTRY, WHY_HEAD, WHY_CREATED, WHY_BASE, WHY_BLOB };
 

@@ -142,12 +142,10 @@ struct message_line {
     struct slice request_id, group, transaction_id, reason;
 };
 
-static const struct pg_statement names_statement = {
-    .name = "partition_names",
-    .sql = "select queen.name_qualified_v1(q.name), p.name from queen.log_partitions p"
-           " join queen.queues q on q.id = p.queue_id where p.id = $1",
-    .param_count = 1,
-    .types = {PG_UUID}};
+PG_STATEMENT(names_statement, "partition_names",
+             "select queen.name_qualified_v1(q.name), p.name from queen.log_partitions p"
+             " join queen.queues q on q.id = p.queue_id where p.id = $1",
+             PG_UUID);
 
 static void message_line_build(struct pg_job *job, struct pg_params *params)
 {

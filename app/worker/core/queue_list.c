@@ -19,17 +19,11 @@ struct queue_list {
     size_t count;
 };
 
-static const struct pg_statement encrypted_statement = {
-    .name = "encrypted_queues",
-    .sql = "select digest, name from queen.queues_encrypted_v1($1)",
-    .param_count = 1,
-    .types = {PG_INT8}};
+PG_STATEMENT(encrypted_statement, "encrypted_queues",
+             "select digest, name from queen.queues_encrypted_v1($1)", PG_INT8);
 
-static const struct pg_statement limited_statement = {
-    .name = "limited_queues",
-    .sql = "select digest, name from queen.queues_limited_v1($1)",
-    .param_count = 1,
-    .types = {PG_INT8}};
+PG_STATEMENT(limited_statement, "limited_queues",
+             "select digest, name from queen.queues_limited_v1($1)", PG_INT8);
 
 enum { POLL_DIGEST, POLL_NAME };
 

@@ -11,25 +11,17 @@
 
 enum { EPHEMERAL_MAX_BATCH = 10000 };
 
-static const struct pg_statement push_statement = {
-    .name = "ephemeral_push",
-    .sql = "select queen.ephemeral_push_v1($1, $2, $3, $4)",
-    .param_count = 4,
-    .types = {PG_TEXT, PG_TEXT, PG_BYTEA_ARRAY, PG_INT4_ARRAY}};
+PG_STATEMENT(push_statement, "ephemeral_push", "select queen.ephemeral_push_v1($1, $2, $3, $4)",
+             PG_TEXT, PG_TEXT, PG_BYTEA_ARRAY, PG_INT4_ARRAY);
 
-static const struct pg_statement pop_statement = {
-    .name = "ephemeral_pop",
-    .sql = "select id, partition, attempts, payload, wait_ms, missing_key"
-           " from queen.ephemeral_pop_v1($1, $2, $3, $4, $5, $6, $7)",
-    .param_count = 7,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_BOOL, PG_BOOL, PG_BYTEA_ARRAY}};
+PG_STATEMENT(pop_statement, "ephemeral_pop",
+             "select id, partition, attempts, payload, wait_ms, missing_key"
+             " from queen.ephemeral_pop_v1($1, $2, $3, $4, $5, $6, $7)",
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_BOOL, PG_BOOL, PG_BYTEA_ARRAY);
 enum { POP_ID, POP_PARTITION, POP_ATTEMPTS, POP_PAYLOAD, POP_WAIT_MS, POP_MISSING_KEY };
 
-static const struct pg_statement ack_statement = {
-    .name = "ephemeral_ack",
-    .sql = "select queen.ephemeral_ack_v1($1, $2, $3, $4)",
-    .param_count = 4,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT_ARRAY, PG_BOOL_ARRAY}};
+PG_STATEMENT(ack_statement, "ephemeral_ack", "select queen.ephemeral_ack_v1($1, $2, $3, $4)",
+             PG_TEXT, PG_TEXT, PG_TEXT_ARRAY, PG_BOOL_ARRAY);
 
 /* For wake-ups. It differs from the hash of a durable queue with the same name. */
 static uint64_t queue_hash(struct slice queue)
@@ -67,10 +59,7 @@ static void push_build(struct pg_job *job, struct pg_params *params)
     pg_param_text(params, push->queue);
     pg_param_text(params, push->partition);
     push_bind_payloads(push, params);
-    pg_array_begin(params, PG_INT4);
-    for (size_t i = 0; i < push->count; i++)
-        pg_array_int4(params, (int32_t)push->payloads[i].n);
-    pg_array_end(params);
+    PG_ARRAY(params, PG_INT4, push->count, (int32_t)push->payloads[i].n);
 }
 
 static int push_render(struct admin_call *call, const PGresult *result, struct buf *body)
@@ -252,14 +241,8 @@ static void ack_build(struct pg_job *job, struct pg_params *params)
     const struct ephemeral_ack *ack = TABLE_OWNER(job, struct ephemeral_ack, call.pg.job);
     pg_param_text(params, ack->queue);
     pg_param_text(params, ack->group);
-    pg_array_begin(params, PG_TEXT);
-    for (size_t i = 0; i < ack->count; i++)
-        pg_array_bytes(params, ack->ids[i]);
-    pg_array_end(params);
-    pg_array_begin(params, PG_BOOL);
-    for (size_t i = 0; i < ack->count; i++)
-        pg_array_bool(params, ack->completed[i]);
-    pg_array_end(params);
+    PG_ARRAY(params, PG_TEXT, ack->count, ack->ids[i]);
+    PG_ARRAY(params, PG_BOOL, ack->count, ack->completed[i]);
 }
 
 static int ack_render(struct admin_call *call, const PGresult *result, struct buf *body)

@@ -6,32 +6,18 @@
 #include "worker/ephemeral/ephemeral.h"
 #include "worker/ephemeral/ephemeral_request.h"
 
-static const struct pg_statement configure_statement = {
-    .name = "ephemeral_configure",
-    .sql = "select queen.ephemeral_configure_v1($1, $2::jsonb)",
-    .param_count = 2,
-    .types = {PG_TEXT, PG_TEXT}};
+PG_STATEMENT(configure_statement, "ephemeral_configure",
+             "select queen.ephemeral_configure_v1($1, $2::jsonb)", PG_TEXT, PG_TEXT);
 
-static const struct pg_statement reset_statement = {.name = "ephemeral_reset",
-                                                    .sql = "select queen.ephemeral_reset_v1($1)",
-                                                    .param_count = 1,
-                                                    .types = {PG_TEXT}};
+PG_STATEMENT(reset_statement, "ephemeral_reset", "select queen.ephemeral_reset_v1($1)", PG_TEXT);
 
-static const struct pg_statement delete_statement = {.name = "ephemeral_delete",
-                                                     .sql = "select queen.ephemeral_delete_v1($1)",
-                                                     .param_count = 1,
-                                                     .types = {PG_TEXT}};
+PG_STATEMENT(delete_statement, "ephemeral_delete", "select queen.ephemeral_delete_v1($1)", PG_TEXT);
 
-static const struct pg_statement list_statement = {.name = "ephemeral_list",
-                                                   .sql = "select queen.ephemeral_list_v1($1, $2)",
-                                                   .param_count = 2,
-                                                   .types = {PG_INT4, PG_INT4}};
+PG_STATEMENT(list_statement, "ephemeral_list", "select queen.ephemeral_list_v1($1, $2)", PG_INT4,
+             PG_INT4);
 
-static const struct pg_statement depth_statement = {.name = "ephemeral_depth",
-                                                    .sql =
-                                                        "select queen.ephemeral_depth_v1($1, $2)",
-                                                    .param_count = 2,
-                                                    .types = {PG_TEXT, PG_TEXT}};
+PG_STATEMENT(depth_statement, "ephemeral_depth", "select queen.ephemeral_depth_v1($1, $2)", PG_TEXT,
+             PG_TEXT);
 
 struct option {
     const char *name; /* NULL ends a list */

@@ -16,12 +16,10 @@ enum {
     ENTRY_MAX_RECORDS = 10000,
 };
 
-static const struct pg_statement fetch_statement = {
-    .name = "fetch",
-    .sql = "select base_offset, created_at, blob, log_start, high, error"
-           " from queen.fetch_v1($1, $2, $3, $4, $5, $6)",
-    .param_count = 6,
-    .types = {PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_INT8, PG_INT4}};
+PG_STATEMENT(fetch_statement, "fetch",
+             "select base_offset, created_at, blob, log_start, high, error"
+             " from queen.fetch_v1($1, $2, $3, $4, $5, $6)",
+             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_INT8, PG_INT4);
 enum { ROW_BASE, ROW_CREATED_AT, ROW_BLOB, ROW_LOG_START, ROW_HIGH, ROW_ERROR };
 
 struct fetch_entry {
@@ -51,22 +49,10 @@ struct fetch_answer {
 static void fetch_build(struct pg_job *job, struct pg_params *params)
 {
     const struct fetch *fetch = TABLE_OWNER(job, struct fetch, poll.call.pg.job);
-    pg_array_begin(params, PG_TEXT);
-    for (size_t i = 0; i < fetch->count; i++)
-        pg_array_bytes(params, fetch->entries[i].source.queue);
-    pg_array_end(params);
-    pg_array_begin(params, PG_TEXT);
-    for (size_t i = 0; i < fetch->count; i++)
-        pg_array_bytes(params, fetch->entries[i].source.partition);
-    pg_array_end(params);
-    pg_array_begin(params, PG_INT8);
-    for (size_t i = 0; i < fetch->count; i++)
-        pg_array_int8(params, fetch->entries[i].offset);
-    pg_array_end(params);
-    pg_array_begin(params, PG_INT8);
-    for (size_t i = 0; i < fetch->count; i++)
-        pg_array_int8(params, fetch->entries[i].max_bytes);
-    pg_array_end(params);
+    PG_ARRAY(params, PG_TEXT, fetch->count, fetch->entries[i].source.queue);
+    PG_ARRAY(params, PG_TEXT, fetch->count, fetch->entries[i].source.partition);
+    PG_ARRAY(params, PG_INT8, fetch->count, fetch->entries[i].offset);
+    PG_ARRAY(params, PG_INT8, fetch->count, fetch->entries[i].max_bytes);
     /* Segments also hold ids, headers and messages before the offset. */
     int64_t budget = 4 * fetch->max_bytes + ENTRY_DEFAULT_BYTES;
     pg_param_int8(params, budget < FETCH_MAX_BYTES ? budget : FETCH_MAX_BYTES);

@@ -5,17 +5,11 @@
 
 enum { CHANGED_MAX_PAGE = 1000 };
 
-static const struct pg_statement offsets_statement = {
-    .name = "fetch_offsets",
-    .sql = "select queen.fetch_offsets_v1($1::jsonb)",
-    .param_count = 1,
-    .types = {PG_TEXT}};
+PG_STATEMENT(offsets_statement, "fetch_offsets", "select queen.fetch_offsets_v1($1::jsonb)",
+             PG_TEXT);
 
-static const struct pg_statement changed_statement = {
-    .name = "partitions_changed",
-    .sql = "select queen.partitions_changed_v1($1::jsonb)",
-    .param_count = 1,
-    .types = {PG_TEXT}};
+PG_STATEMENT(changed_statement, "partitions_changed",
+             "select queen.partitions_changed_v1($1::jsonb)", PG_TEXT);
 
 /* Validates the next entry and appends it as SQL takes it, without the closing brace. Returns 0 or
  * the HTTP status. */

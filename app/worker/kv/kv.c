@@ -10,26 +10,18 @@
 
 enum { KV_MAX_OPS = 256, KV_MAX_NAMESPACES = 1000, KV_LIST_BYTES = 4 * 1024 * 1024 };
 
-static const struct pg_statement call_statement = {
-    .name = "kv_call",
-    .sql = "select index, result from queen.kv_call_v1($1::jsonb, $2)",
-    .param_count = 2,
-    .types = {PG_TEXT, PG_TEXT_ARRAY}};
+PG_STATEMENT(call_statement, "kv_call", "select index, result from queen.kv_call_v1($1::jsonb, $2)",
+             PG_TEXT, PG_TEXT_ARRAY);
 enum { CALL_INDEX, CALL_RESULT };
 
-static const struct pg_statement namespaces_statement = {
-    .name = "kv_namespaces",
-    .sql = "select namespace, keys from queen.kv_namespaces_v1($1)",
-    .param_count = 1,
-    .types = {PG_INT4}};
+PG_STATEMENT(namespaces_statement, "kv_namespaces",
+             "select namespace, keys from queen.kv_namespaces_v1($1)", PG_INT4);
 
-static const struct pg_statement list_statement = {
-    .name = "kv_list",
-    .sql = "select rows, truncated, last_key, bytes"
-           " from queen.kv_page_v1(queen.tenant_prefix_v1(queen.scope_tenant_v1()) || $1,"
-           " $2, $3, $4, $5, $6, $7, now())",
-    .param_count = 7,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT8, PG_BOOL, PG_BOOL}};
+PG_STATEMENT(list_statement, "kv_list",
+             "select rows, truncated, last_key, bytes"
+             " from queen.kv_page_v1(queen.tenant_prefix_v1(queen.scope_tenant_v1()) || $1,"
+             " $2, $3, $4, $5, $6, $7, now())",
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT8, PG_BOOL, PG_BOOL);
 enum { LIST_ROWS, LIST_TRUNCATED, LIST_LAST_KEY, LIST_BYTES };
 
 /* An admin call with what a key/value call has beside it. */

@@ -11,10 +11,7 @@
 enum { LOCKS_MAX_OPS = 64, LOCKS_MAX_PERMITS = 4096, LOCK_MAX_LIMIT = 1024, LOCK_NAME_BYTES = 256 };
 #define LOCK_MAX_TTL_S INT64_C(3155760000) /* a hundred years, as for any key */
 
-static const struct pg_statement locks_statement = {.name = "locks_call",
-                                                    .sql = "select queen.locks_call_v1($1::jsonb)",
-                                                    .param_count = 1,
-                                                    .types = {PG_TEXT}};
+PG_STATEMENT(locks_statement, "locks_call", "select queen.locks_call_v1($1::jsonb)", PG_TEXT);
 
 struct locks_reader {
     struct arena *arena;

@@ -30,25 +30,18 @@ void dlq_bind_filters(const struct admin_call *call, struct pg_params *params)
         pg_param_text(params, call->text[i]);
 }
 
-static const struct pg_statement list_statement = {
-    .name = "dlq_list",
-    .sql = "select id, transaction_id, partition_id, queue, partition, consumer_group, error,"
-           " retry_count, payload, failed_at"
-           " from queen.dlq_list_v2(" DLQ_FILTER_SQL ", $7, $8)",
-    .param_count = 8,
-    .types = {DLQ_FILTER_TYPES, PG_INT4, PG_INT4}};
+PG_STATEMENT(list_statement, "dlq_list",
+             "select id, transaction_id, partition_id, queue, partition, consumer_group, error,"
+             " retry_count, payload, failed_at"
+             " from queen.dlq_list_v2(" DLQ_FILTER_SQL ", $7, $8)",
+             DLQ_FILTER_TYPES, PG_INT4, PG_INT4);
 
-static const struct pg_statement count_statement = {
-    .name = "dlq_count",
-    .sql = "select count(*) from queen.dlq_matching_v1(" DLQ_FILTER_SQL ")",
-    .param_count = 6,
-    .types = {DLQ_FILTER_TYPES}};
+PG_STATEMENT(count_statement, "dlq_count",
+             "select count(*) from queen.dlq_matching_v1(" DLQ_FILTER_SQL ")", DLQ_FILTER_TYPES);
 
-static const struct pg_statement reasons_statement = {
-    .name = "dlq_reasons",
-    .sql = "select queen.dlq_reasons_v1(" DLQ_FILTER_SQL ", $7, $8)",
-    .param_count = 8,
-    .types = {DLQ_FILTER_TYPES, PG_INT4, PG_INT4}};
+PG_STATEMENT(reasons_statement, "dlq_reasons",
+             "select queen.dlq_reasons_v1(" DLQ_FILTER_SQL ", $7, $8)", DLQ_FILTER_TYPES, PG_INT4,
+             PG_INT4);
 
 enum { DLQ_TOTAL = 2 }; /* in call.number: the matching dead letters; 0 unless count=true */
 
@@ -171,11 +164,8 @@ void dlq_handle_reasons(const struct route_call *c)
 /* Rows deleted in one transaction: a purge of any size keeps its locks short. */
 enum { PURGE_STEP = 10000 };
 
-static const struct pg_statement purge_statement = {
-    .name = "dlq_purge",
-    .sql = "select queen.dlq_purge_v2(" DLQ_FILTER_SQL ", $7)",
-    .param_count = 7,
-    .types = {DLQ_FILTER_TYPES, PG_INT4}};
+PG_STATEMENT(purge_statement, "dlq_purge", "select queen.dlq_purge_v2(" DLQ_FILTER_SQL ", $7)",
+             DLQ_FILTER_TYPES, PG_INT4);
 
 static void purge_build(struct pg_job *job, struct pg_params *params)
 {

@@ -11,21 +11,16 @@
 
 enum { BULK_DEFAULT_LIMIT = 500, BULK_MAX_LIMIT = 1000 };
 
-static const struct pg_statement plan_statement = {
-    .name = "dlq_replay_plan",
-    .sql = "select " DLQ_LETTER_SQL ", partition_id, replayable, unreadable, upto, groups"
-           " from queen.dlq_replay_plan_v2(" DLQ_FILTER_SQL ", $7)",
-    .param_count = 7,
-    .types = {DLQ_FILTER_TYPES, PG_INT4}};
+PG_STATEMENT(plan_statement, "dlq_replay_plan",
+             "select " DLQ_LETTER_SQL ", partition_id, replayable, unreadable, upto, groups"
+             " from queen.dlq_replay_plan_v2(" DLQ_FILTER_SQL ", $7)",
+             DLQ_FILTER_TYPES, PG_INT4);
 
 enum { PLAN_PARTITION = LETTER_COLUMNS, PLAN_REPLAYABLE, PLAN_UNREADABLE, PLAN_UPTO, PLAN_GROUPS };
 
-static const struct pg_statement step_statement = {
-    .name = "dlq_replay_step",
-    .sql = "select queen.dlq_replay_step_v2($1, $2, $3, $4, $5, $6)",
-    .param_count = 6,
-    .types = {PG_UUID_ARRAY, PG_UUID_ARRAY, PG_UUID_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY,
-              PG_BYTEA_ARRAY}};
+PG_STATEMENT(step_statement, "dlq_replay_step",
+             "select queen.dlq_replay_step_v2($1, $2, $3, $4, $5, $6)", PG_UUID_ARRAY,
+             PG_UUID_ARRAY, PG_UUID_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY);
 
 struct bulk_segment {
     struct uuid partition_id;
@@ -76,14 +71,8 @@ static void step_build(struct pg_job *job, struct pg_params *params)
 {
     const struct bulk *bulk = TABLE_OWNER(job, struct bulk, admin.pg.job);
     const struct bulk_segment *end = bulk->segments + bulk->segment_count;
-    pg_array_begin(params, PG_UUID);
-    for (size_t i = 0; i < bulk->letter_count; i++)
-        pg_array_uuid(params, &bulk->ids[i]);
-    pg_array_end(params);
-    pg_array_begin(params, PG_UUID);
-    for (size_t i = 0; i < bulk->copy_count; i++)
-        pg_array_uuid(params, &bulk->message_ids[i]);
-    pg_array_end(params);
+    PG_ARRAY(params, PG_UUID, bulk->letter_count, &bulk->ids[i]);
+    PG_ARRAY(params, PG_UUID, bulk->copy_count, &bulk->message_ids[i]);
     pg_array_begin(params, PG_UUID);
     for (const struct bulk_segment *s = bulk->segments; s < end; s++)
         pg_array_uuid(params, &s->partition_id);

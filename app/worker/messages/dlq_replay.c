@@ -16,20 +16,16 @@
 #define REPLAY_ID_PREFIX "dlq:"
 enum { REPLAY_ID_SIZE = sizeof REPLAY_ID_PREFIX - 1 + UUID_TEXT_SIZE };
 
-static const struct pg_statement read_statement = {.name = "dlq_read",
-                                                   .sql = "select " DLQ_LETTER_SQL
-                                                          ", queue, partition, consumer_group"
-                                                          " from queen.dlq_read_v2($1, $2, $3)",
-                                                   .param_count = 3,
-                                                   .types = {PG_UUID, PG_UUID, PG_BYTEA}};
+PG_STATEMENT(read_statement, "dlq_read",
+             "select " DLQ_LETTER_SQL ", queue, partition, consumer_group"
+             " from queen.dlq_read_v2($1, $2, $3)",
+             PG_UUID, PG_UUID, PG_BYTEA);
 
-static const struct pg_statement move_statement = {
-    .name = "dlq_move",
-    .sql = "select result, off, letter_id, message_id from queen.dlq_move_v2($1, $2, $3, $4, $5,"
-           " $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17)",
-    .param_count = 17,
-    .types = {PG_UUID, PG_TEXT, PG_TEXT, PG_BYTEA, PG_BYTEA, PG_UUID, PG_BOOL, PG_INT8_ARRAY,
-              PG_INT8_ARRAY, PG_UUID_ARRAY, DEDUP_TIMES_TYPES, DEDUP_SUSPECTS_TYPES, PG_UUID}};
+PG_STATEMENT(move_statement, "dlq_move",
+             "select result, off, letter_id, message_id from queen.dlq_move_v2($1, $2, $3, $4, $5,"
+             " $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17)",
+             PG_UUID, PG_TEXT, PG_TEXT, PG_BYTEA, PG_BYTEA, PG_UUID, PG_BOOL, PG_INT8_ARRAY,
+             PG_INT8_ARRAY, PG_UUID_ARRAY, DEDUP_TIMES_TYPES, DEDUP_SUSPECTS_TYPES, PG_UUID);
 
 enum { READ_QUEUE = LETTER_COLUMNS, READ_PARTITION, READ_GROUP };
 enum { MOVE_RESULT, MOVE_OFFSET, MOVE_LETTER_ID, MOVE_MESSAGE_ID };

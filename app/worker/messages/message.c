@@ -16,40 +16,29 @@ enum {
     SCAN_STEP = 32,       /* of them at once: other requests run in between */
 };
 
-static const struct pg_statement detail_statement = {
-    .name = "message_detail",
-    .sql =
-        "select partition, queue, namespace, task, priority, scan_below, \"offset\", base_offset,"
-        " created_at, blob, status, consumed_by, total_groups, lease_expires_at, queue_mode,"
-        " error, retry_count, config, consumer_groups"
-        " from queen.message_detail_v1($1, $2, $3)",
-    .param_count = 3,
-    .types = {PG_UUID, PG_BYTEA, PG_INT8}};
+PG_STATEMENT(
+    detail_statement, "message_detail",
+    "select partition, queue, namespace, task, priority, scan_below, \"offset\", base_offset,"
+    " created_at, blob, status, consumed_by, total_groups, lease_expires_at, queue_mode,"
+    " error, retry_count, config, consumer_groups"
+    " from queen.message_detail_v1($1, $2, $3)",
+    PG_UUID, PG_BYTEA, PG_INT8);
 
-static const struct pg_statement heads_statement = {
-    .name = "message_heads",
-    .sql = "select base_offset, blob, first from queen.message_heads_v1($1, $2, $3, $4)",
-    .param_count = 4,
-    .types = {PG_UUID, PG_TEXT, PG_INT8, PG_INT4}};
+PG_STATEMENT(heads_statement, "message_heads",
+             "select base_offset, blob, first from queen.message_heads_v1($1, $2, $3, $4)", PG_UUID,
+             PG_TEXT, PG_INT8, PG_INT4);
 
-static const struct pg_statement scan_statement = {
-    .name = "message_scan",
-    .sql = "select base_offset, blob from queen.message_scan_v1($1, $2, $3)",
-    .param_count = 3,
-    .types = {PG_UUID, PG_INT8, PG_INT4}};
+PG_STATEMENT(scan_statement, "message_scan",
+             "select base_offset, blob from queen.message_scan_v1($1, $2, $3)", PG_UUID, PG_INT8,
+             PG_INT4);
 
-static const struct pg_statement delete_statement = {.name = "message_delete",
-                                                     .sql =
-                                                         "select queen.message_delete_v1($1, $2)",
-                                                     .param_count = 2,
-                                                     .types = {PG_UUID, PG_BYTEA}};
+PG_STATEMENT(delete_statement, "message_delete", "select queen.message_delete_v1($1, $2)", PG_UUID,
+             PG_BYTEA);
 
-static const struct pg_statement dead_letter_statement = {
-    .name = "message_dead_letter",
-    .sql = "select queen.message_dead_letter_v2($1, $2, $3, $4, $5, $6,"
-           " timestamptz 'epoch' + $7 * interval '1 microsecond', $8, $9)",
-    .param_count = 9,
-    .types = {PG_UUID, PG_UUID, PG_INT8, PG_UUID, PG_BYTEA, PG_BYTEA, PG_INT8, PG_TEXT, PG_TEXT}};
+PG_STATEMENT(dead_letter_statement, "message_dead_letter",
+             "select queen.message_dead_letter_v2($1, $2, $3, $4, $5, $6,"
+             " timestamptz 'epoch' + $7 * interval '1 microsecond', $8, $9)",
+             PG_UUID, PG_UUID, PG_INT8, PG_UUID, PG_BYTEA, PG_BYTEA, PG_INT8, PG_TEXT, PG_TEXT);
 
 enum {
     DETAIL_PARTITION,

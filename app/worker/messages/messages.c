@@ -14,18 +14,16 @@ enum { MESSAGES_DEFAULT_LIMIT = 200, MESSAGES_MAX_OFFSET = 10000 };
 /* A page whose messages are larger than this shows the others without payload. */
 #define MESSAGES_MAX_BYTES (64u * 1024u * 1024u)
 
-static const struct pg_statement list_statement = {
-    .name = "messages_list",
-    .sql =
-        "select m.queue_mode, m.bus_groups, l.partition_id, l.partition, l.queue, l.namespace,"
-        " l.task, l.priority, l.base_offset, l.\"offset\", l.created_at, l.status, l.consumed_by,"
-        " l.total_groups, l.lease_expires_at, l.blob"
-        " from queen.messages_mode_v1($1, $3, $4) as m"
-        " left join queen.messages_list_v1($1, $2, $3, $4, $5,"
-        " queen.time_parameter_v1('from', $6), queen.time_parameter_v1('to', $7), $8, $9)"
-        " with ordinality as l on true order by l.ordinality",
-    .param_count = 9,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4}};
+PG_STATEMENT(
+    list_statement, "messages_list",
+    "select m.queue_mode, m.bus_groups, l.partition_id, l.partition, l.queue, l.namespace,"
+    " l.task, l.priority, l.base_offset, l.\"offset\", l.created_at, l.status, l.consumed_by,"
+    " l.total_groups, l.lease_expires_at, l.blob"
+    " from queen.messages_mode_v1($1, $3, $4) as m"
+    " left join queen.messages_list_v1($1, $2, $3, $4, $5,"
+    " queen.time_parameter_v1('from', $6), queen.time_parameter_v1('to', $7), $8, $9)"
+    " with ordinality as l on true order by l.ordinality",
+    PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4);
 
 enum {
     LIST_QUEUE_MODE,

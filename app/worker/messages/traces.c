@@ -14,34 +14,26 @@ enum {
     TRACE_NAMES_DEFAULT_LIMIT = 50,
 };
 
-static const struct pg_statement add_statement = {
-    .name = "trace_add",
-    .sql = "select queen.trace_add_v1($1, $2, $3, $4, $5, $6, $7, $8)"
-           " where queen.scope_v1() is null or queen.scope_owns_v1($2)",
-    .param_count = 8,
-    .types = {PG_UUID, PG_UUID, PG_BYTEA, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT_ARRAY}};
+PG_STATEMENT(add_statement, "trace_add",
+             "select queen.trace_add_v1($1, $2, $3, $4, $5, $6, $7, $8)"
+             " where queen.scope_v1() is null or queen.scope_owns_v1($2)",
+             PG_UUID, PG_UUID, PG_BYTEA, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT_ARRAY);
 
-static const struct pg_statement message_statement = {
-    .name = "traces_of_message",
-    .sql = "select id, event_type, data, consumer_group, worker_id, created_at, names"
-           " from queen.traces_of_message_v1($1, $2, $3, $4)",
-    .param_count = 4,
-    .types = {PG_UUID, PG_BYTEA, PG_INT4, PG_INT4}};
+PG_STATEMENT(message_statement, "traces_of_message",
+             "select id, event_type, data, consumer_group, worker_id, created_at, names"
+             " from queen.traces_of_message_v1($1, $2, $3, $4)",
+             PG_UUID, PG_BYTEA, PG_INT4, PG_INT4);
 
-static const struct pg_statement by_name_statement = {
-    .name = "traces_by_name",
-    .sql = "select id, event_type, data, consumer_group, worker_id, created_at, names,"
-           " transaction_id, partition_id, queue, partition, total"
-           " from queen.traces_by_name_v1($1, $2, $3)",
-    .param_count = 3,
-    .types = {PG_TEXT, PG_INT4, PG_INT4}};
+PG_STATEMENT(by_name_statement, "traces_by_name",
+             "select id, event_type, data, consumer_group, worker_id, created_at, names,"
+             " transaction_id, partition_id, queue, partition, total"
+             " from queen.traces_by_name_v1($1, $2, $3)",
+             PG_TEXT, PG_INT4, PG_INT4);
 
-static const struct pg_statement names_statement = {
-    .name = "trace_names",
-    .sql = "select total, trace_name, trace_count, message_count, last_seen"
-           " from queen.trace_names_v1($1, $2)",
-    .param_count = 2,
-    .types = {PG_INT4, PG_INT4}};
+PG_STATEMENT(names_statement, "trace_names",
+             "select total, trace_name, trace_count, message_count, last_seen"
+             " from queen.trace_names_v1($1, $2)",
+             PG_INT4, PG_INT4);
 
 enum {
     TRACE_ID,
@@ -98,10 +90,8 @@ static void add_build(struct pg_job *job, struct pg_params *params)
         pg_param_text(params, call->worker_id);
     else
         pg_param_null(params);
-    pg_array_begin(params, PG_TEXT);
-    for (size_t i = 0; i < call->name_count; i++)
-        pg_array_bytes(params, scope_stored_name(scope_of(call->admin.r), call->names[i]));
-    pg_array_end(params);
+    PG_ARRAY(params, PG_TEXT, call->name_count,
+             scope_stored_name(scope_of(call->admin.r), call->names[i]));
 }
 
 static int add_render(struct admin_call *admin, const PGresult *r, struct buf *body)

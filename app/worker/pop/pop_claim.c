@@ -11,22 +11,18 @@
 
 enum { CLAIM_MAX = 64 }; /* calls in one statement */
 
-static const struct pg_statement claim_statement = {
-    .name = "claim",
-    .sql = "select " POP_COLUMNS
-           " from queen.log_pop_multi_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)",
-    .param_count = 13,
-    .types = {PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
-              PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
-              PG_BOOL_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY}};
+PG_STATEMENT(claim_statement, "claim",
+             "select " POP_COLUMNS
+             " from queen.log_pop_multi_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)",
+             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
+             PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
+             PG_BOOL_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY);
 
-static const struct pg_statement discover_statement = {
-    .name = "discover",
-    .sql = "select " POP_COLUMNS
-           " from queen.log_pop_discover_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)",
-    .param_count = 12,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_TEXT, PG_BOOL, PG_TEXT,
-              PG_TEXT, PG_BOOL, PG_INT4}};
+PG_STATEMENT(discover_statement, "discover",
+             "select " POP_COLUMNS
+             " from queen.log_pop_discover_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)",
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_TEXT, PG_BOOL, PG_TEXT,
+             PG_TEXT, PG_BOOL, PG_INT4);
 
 struct pop_claim {
     struct pg_job job;

@@ -8,11 +8,10 @@
 
 #define EXHAUSTED_REASON "maxDeliveries reached: the lease kept expiring"
 
-static const struct pg_statement file_statement = {
-    .name = "exhausted",
-    .sql = "select queen.log_dlq_exhausted_v1($1, $2, $3, $4, $5, $6, $7, '" EXHAUSTED_REASON "')",
-    .param_count = 7,
-    .types = {PG_UUID, PG_TEXT, PG_TEXT, PG_INT8, PG_UUID, PG_BYTEA, PG_BYTEA}};
+PG_STATEMENT(file_statement, "exhausted",
+             "select queen.log_dlq_exhausted_v1($1, $2, $3, $4, $5, $6, $7, '" EXHAUSTED_REASON
+             "')",
+             PG_UUID, PG_TEXT, PG_TEXT, PG_INT8, PG_UUID, PG_BYTEA, PG_BYTEA);
 
 struct exhausted {
     struct pg_job job;

@@ -20,30 +20,24 @@ enum {
     READY_LOOK_LIMIT = 2000, /* partitions that an answer looks at, and names at most */
 };
 
-static const struct pg_statement ready_statement = {
-    .name = "ready",
-    .sql = "select claim, " POP_SERVED_COLUMNS ", rank"
-           " from queen.log_pop_serve_v1($1, $2, $3, $4, $5, $6, $7, $8) order by claim, rank,"
-           " base_offset",
-    .param_count = 8,
-    .types = {PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
-              PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY}};
-static const struct pg_statement one_statement = {
-    .name = "ready_one",
-    .sql = "select claim, " POP_SERVED_COLUMNS ", rank"
-           " from queen.log_pop_one_v1($1, $2, $3, $4, $5, $6, $7, $8) order by claim, rank,"
-           " base_offset",
-    .param_count = 8,
-    .types = {PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
-              PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY}};
+PG_STATEMENT(ready_statement, "ready",
+             "select claim, " POP_SERVED_COLUMNS ", rank"
+             " from queen.log_pop_serve_v1($1, $2, $3, $4, $5, $6, $7, $8) order by claim, rank,"
+             " base_offset",
+             PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
+             PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY);
+PG_STATEMENT(one_statement, "ready_one",
+             "select claim, " POP_SERVED_COLUMNS ", rank"
+             " from queen.log_pop_one_v1($1, $2, $3, $4, $5, $6, $7, $8) order by claim, rank,"
+             " base_offset",
+             PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
+             PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY);
 enum { READY_RANK = POP_MORE + 1 };
 
-static const struct pg_statement look_statement = {
-    .name = "ready_look",
-    .sql = "select ready, next_ms, reached from queen.log_pop_ready_v1($1, $2, $3, $4)"
-           " order by ordinal",
-    .param_count = 4,
-    .types = {PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4, PG_TIMESTAMPTZ_ARRAY}};
+PG_STATEMENT(look_statement, "ready_look",
+             "select ready, next_ms, reached from queen.log_pop_ready_v1($1, $2, $3, $4)"
+             " order by ordinal",
+             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4, PG_TIMESTAMPTZ_ARRAY);
 
 struct ready_claim {
     struct pg_job job;

@@ -6,11 +6,9 @@
 
 #include <stdlib.h>
 
-static const struct pg_statement registered_statement = {
-    .name = "group_registered",
-    .sql = "select queen.log_group_is_registered_v1($1, $2, $3, $4)",
-    .param_count = 4,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT}};
+PG_STATEMENT(registered_statement, "group_registered",
+             "select queen.log_group_is_registered_v1($1, $2, $3, $4)", PG_TEXT, PG_TEXT, PG_TEXT,
+             PG_TEXT);
 
 struct lookup {
     struct admin_call admin;

@@ -6,11 +6,8 @@
 
 #include <stdlib.h>
 
-static const struct pg_statement pop_return_statement = {
-    .name = "pop_return",
-    .sql = "select queen.log_pop_return_v1($1, $2, $3)",
-    .param_count = 3,
-    .types = {PG_UUID_ARRAY, PG_TEXT, PG_TEXT}};
+PG_STATEMENT(pop_return_statement, "pop_return", "select queen.log_pop_return_v1($1, $2, $3)",
+             PG_UUID_ARRAY, PG_TEXT, PG_TEXT);
 
 struct pop_return {
     struct pg_call pg;
@@ -27,10 +24,7 @@ struct pop_return {
 static void pop_return_build(struct pg_job *job, struct pg_params *params)
 {
     struct pop_return *back = TABLE_OWNER(job, struct pop_return, pg.job);
-    pg_array_begin(params, PG_UUID);
-    for (size_t i = 0; i < back->count; i++)
-        pg_array_uuid(params, &back->partitions[i]);
-    pg_array_end(params);
+    PG_ARRAY(params, PG_UUID, back->count, &back->partitions[i]);
     pg_param_text(params, back->group);
     pg_param_text(params, (struct slice){back->lease_text, UUID_TEXT_SIZE});
 }

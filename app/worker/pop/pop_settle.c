@@ -6,18 +6,13 @@
 #include "worker/core/wake.h"
 
 /* Parameters: partitions, group, lease, and each batch's last offset and size. */
-static const struct pg_statement return_statement = {
-    .name = "settle_return",
-    .sql = "select queen.log_pop_return_v1($1, $2, $3)",
-    .param_count = 5,
-    .types = {PG_UUID_ARRAY, PG_TEXT, PG_TEXT, PG_INT8_ARRAY, PG_INT4_ARRAY}};
+PG_STATEMENT(return_statement, "settle_return", "select queen.log_pop_return_v1($1, $2, $3)",
+             PG_UUID_ARRAY, PG_TEXT, PG_TEXT, PG_INT8_ARRAY, PG_INT4_ARRAY);
 
-static const struct pg_statement commit_statement = {
-    .name = "settle_commit",
-    .sql = "select ok from queen.log_ack_multi_v1($1, array_fill($2, array[cardinality($1)]), $4,"
-           " array_fill($3, array[cardinality($1)]), $5)",
-    .param_count = 5,
-    .types = {PG_UUID_ARRAY, PG_TEXT, PG_TEXT, PG_INT8_ARRAY, PG_INT4_ARRAY}};
+PG_STATEMENT(commit_statement, "settle_commit",
+             "select ok from queen.log_ack_multi_v1($1, array_fill($2, array[cardinality($1)]), $4,"
+             " array_fill($3, array[cardinality($1)]), $5)",
+             PG_UUID_ARRAY, PG_TEXT, PG_TEXT, PG_INT8_ARRAY, PG_INT4_ARRAY);
 
 bool pop_settle_needs_lease(const struct pg_outcome *outcome)
 {

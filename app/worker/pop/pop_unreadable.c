@@ -6,11 +6,9 @@
 
 #include <stdlib.h>
 
-static const struct pg_statement unreadable_statement = {
-    .name = "unreadable",
-    .sql = "select queen.log_unreadable_v1($1, $2, $3, $4, $5, $6)",
-    .param_count = 6,
-    .types = {PG_UUID, PG_TEXT, PG_TEXT, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_BOOL}};
+PG_STATEMENT(unreadable_statement, "unreadable",
+             "select queen.log_unreadable_v1($1, $2, $3, $4, $5, $6)", PG_UUID, PG_TEXT, PG_TEXT,
+             PG_INT8_ARRAY, PG_INT8_ARRAY, PG_BOOL);
 
 struct pop_unreadable {
     struct pg_call pg;
@@ -31,14 +29,8 @@ static void unreadable_build(struct pg_job *job, struct pg_params *params)
     pg_param_uuid(params, &u->partition);
     pg_param_text(params, u->group);
     pg_param_text(params, (struct slice){u->lease_text, u->leased ? UUID_TEXT_SIZE : 0});
-    pg_array_begin(params, PG_INT8);
-    for (size_t i = 0; i < u->count; i++)
-        pg_array_int8(params, u->runs[i].from);
-    pg_array_end(params);
-    pg_array_begin(params, PG_INT8);
-    for (size_t i = 0; i < u->count; i++)
-        pg_array_int8(params, u->runs[i].to);
-    pg_array_end(params);
+    PG_ARRAY(params, PG_INT8, u->count, u->runs[i].from);
+    PG_ARRAY(params, PG_INT8, u->count, u->runs[i].to);
     pg_param_bool(params, u->whole);
 }
 

@@ -56,19 +56,13 @@ struct dedup_vouch push_vouch(struct worker *w, const struct push_group *group)
 
 static void bind_counts(const struct push_group *groups, size_t count, struct pg_params *params)
 {
-    pg_array_begin(params, PG_INT4);
-    for (size_t i = 0; i < count; i++)
-        pg_array_int4(params, (int32_t)groups[i].count);
-    pg_array_end(params);
+    PG_ARRAY(params, PG_INT4, count, (int32_t)groups[i].count);
 }
 
 static void bind_hashes(struct worker *w, const struct push_group *groups, size_t count,
                         struct pg_params *params)
 {
-    pg_array_begin(params, PG_BYTEA);
-    for (size_t i = 0; i < count; i++)
-        pg_array_bytes(params, group_hashes(&groups[i], &w->hashes));
-    pg_array_end(params);
+    PG_ARRAY(params, PG_BYTEA, count, group_hashes(&groups[i], &w->hashes));
 }
 
 void push_bind_segments(struct worker *w, const struct push_group *groups, size_t count,
@@ -82,14 +76,8 @@ void push_bind_segments(struct worker *w, const struct push_group *groups, size_
 void push_bind(struct worker *w, const struct push_group *groups, size_t count,
                struct pg_params *params, struct dedup_vouch *vouches)
 {
-    pg_array_begin(params, PG_TEXT);
-    for (size_t i = 0; i < count; i++)
-        pg_array_bytes(params, groups[i].queue);
-    pg_array_end(params);
-    pg_array_begin(params, PG_TEXT);
-    for (size_t i = 0; i < count; i++)
-        pg_array_bytes(params, groups[i].partition);
-    pg_array_end(params);
+    PG_ARRAY(params, PG_TEXT, count, groups[i].queue);
+    PG_ARRAY(params, PG_TEXT, count, groups[i].partition);
     bind_counts(groups, count, params);
     bind_hashes(w, groups, count, params);
     w->suspects.count = 0;

@@ -16,39 +16,33 @@
 
 enum { AWAY_LOOK_MS = 50 }; /* while there is no connection */
 
-static const struct pg_statement push_statement = {
-    .name = "push",
-    .sql = "select ordinal, status, dup_index, dup_offset,"
-           " partition_id, base_offset, created_at, accepted, told, unknown_at, behind"
-           " from queen.log_push_multi_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13,"
-           " $14, $15, $16, $17)",
-    .param_count = 17,
-    .types = {PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_INT8_ARRAY,
-              PG_BYTEA_ARRAY, PG_UUID, PG_BOOL, PG_INT8_ARRAY, PG_UUID_ARRAY, DEDUP_TIMES_TYPES,
-              DEDUP_SUSPECTS_TYPES, PG_INT4}};
+PG_STATEMENT(push_statement, "push",
+             "select ordinal, status, dup_index, dup_offset,"
+             " partition_id, base_offset, created_at, accepted, told, unknown_at, behind"
+             " from queen.log_push_multi_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13,"
+             " $14, $15, $16, $17)",
+             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_INT8_ARRAY,
+             PG_BYTEA_ARRAY, PG_UUID, PG_BOOL, PG_INT8_ARRAY, PG_UUID_ARRAY, DEDUP_TIMES_TYPES,
+             DEDUP_SUSPECTS_TYPES, PG_INT4);
 enum { PUSH_ORDINAL, PUSH_STATUS, PUSH_DUP_INDEX, PUSH_DUP_OFFSET, PUSH_PARTITION_ID, PUSH_BASE };
 enum { VERDICT_QUEUED = 1, VERDICT_DUPLICATE = 2 };
 
 /* For segments that need no search. */
-static const struct pg_statement known_statement = {
-    .name = "push_known",
-    .sql = "select ordinal, base_offset, created_at"
-           " from queen.log_allocate_v1($1, $2, $3, $4, $5, $6, $7, $8, $9)",
-    .param_count = 9,
-    .types = {PG_UUID_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY, PG_UUID, PG_INT8_ARRAY,
-              PG_INT8_ARRAY, DEDUP_TIMES_TYPES}};
+PG_STATEMENT(known_statement, "push_known",
+             "select ordinal, base_offset, created_at"
+             " from queen.log_allocate_v1($1, $2, $3, $4, $5, $6, $7, $8, $9)",
+             PG_UUID_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY, PG_UUID, PG_INT8_ARRAY,
+             PG_INT8_ARRAY, DEDUP_TIMES_TYPES);
 enum { KNOWN_ORDINAL, KNOWN_BASE, KNOWN_CREATED };
 
 /* For segments that need no search, while calls wait for some of them. */
-static const struct pg_statement lease_statement = {
-    .name = "push_lease",
-    .sql =
-        "select " POP_HANDOVER_COLUMNS " from queen.log_push_lease_v1($1, $2, $3, $4, $5, $6, $7,"
-        " $8, $9, $10, $11, $12, $13)",
-    .param_count = 13,
-    .types = {PG_UUID_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY, PG_UUID, PG_INT8_ARRAY,
-              PG_INT8_ARRAY, DEDUP_TIMES_TYPES, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
-              PG_TEXT_ARRAY}};
+PG_STATEMENT(lease_statement, "push_lease",
+             "select " POP_HANDOVER_COLUMNS
+             " from queen.log_push_lease_v1($1, $2, $3, $4, $5, $6, $7,"
+             " $8, $9, $10, $11, $12, $13)",
+             PG_UUID_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY, PG_UUID, PG_INT8_ARRAY,
+             PG_INT8_ARRAY, DEDUP_TIMES_TYPES, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
+             PG_TEXT_ARRAY);
 
 static void push_flush_build(struct pg_job *job, struct pg_params *params);
 static void push_known_build(struct pg_job *job, struct pg_params *params);

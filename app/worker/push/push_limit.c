@@ -11,11 +11,9 @@
 enum { CHECK_TIME_SHARE = 4 };
 enum { RECHECK_MS = 20 };
 
-static const struct pg_statement check_statement = {
-    .name = "queue_admit",
-    .sql = "select queue, max_size, pending, pushed from queen.queue_admit_v1($1, $2, $3)",
-    .param_count = 3,
-    .types = {PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_UUID_ARRAY}};
+PG_STATEMENT(check_statement, "queue_admit",
+             "select queue, max_size, pending, pushed from queen.queue_admit_v1($1, $2, $3)",
+             PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_UUID_ARRAY);
 enum { CHECK_QUEUE, CHECK_MAX_SIZE, CHECK_PENDING, CHECK_PUSHED };
 
 struct limit_check {
@@ -38,18 +36,9 @@ bool push_limit_applies(const struct worker *w, const struct push_group *groups,
 static void check_build(struct pg_job *job, struct pg_params *params)
 {
     const struct push_limit *limit = &TABLE_OWNER(job, struct limit_check, job)->limit;
-    pg_array_begin(params, PG_TEXT);
-    for (size_t i = 0; i < limit->group_count; i++)
-        pg_array_bytes(params, limit->groups[i].queue);
-    pg_array_end(params);
-    pg_array_begin(params, PG_INT4);
-    for (size_t i = 0; i < limit->group_count; i++)
-        pg_array_int4(params, (int32_t)limit->groups[i].count);
-    pg_array_end(params);
-    pg_array_begin(params, PG_UUID);
-    for (size_t i = 0; i < limit->acked_count; i++)
-        pg_array_uuid(params, &limit->acked[i]);
-    pg_array_end(params);
+    PG_ARRAY(params, PG_TEXT, limit->group_count, limit->groups[i].queue);
+    PG_ARRAY(params, PG_INT4, limit->group_count, (int32_t)limit->groups[i].count);
+    PG_ARRAY(params, PG_UUID, limit->acked_count, &limit->acked[i]);
 }
 
 static void check_refuse(struct request *r, const PGresult *overflow)

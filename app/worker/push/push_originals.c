@@ -21,11 +21,9 @@ struct push_originals {
     struct push_original entries[]; /* by offset, once they are read */
 };
 
-static const struct pg_statement originals_statement = {
-    .name = "originals",
-    .sql = "select base_offset, blob from queen.log_segments_between_v1($1, $2, $3)",
-    .param_count = 3,
-    .types = {PG_UUID, PG_INT8_ARRAY, PG_INT8_ARRAY}};
+PG_STATEMENT(originals_statement, "originals",
+             "select base_offset, blob from queen.log_segments_between_v1($1, $2, $3)", PG_UUID,
+             PG_INT8_ARRAY, PG_INT8_ARRAY);
 enum { ORIGINALS_BASE, ORIGINALS_BLOB };
 
 static int original_compare(const void *a, const void *b)

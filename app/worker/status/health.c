@@ -14,11 +14,9 @@
 enum { HEALTH_DEADLINE_MS = 2000 };
 
 /* The schema's version, or 0 until the first migrate has applied the functions. */
-static const struct pg_statement ping_statement = {
-    .name = "ping",
-    .sql = "select coalesce(max(number), 0) from queen.schema_migrations"
-           " where exists (select from queen.schema_functions)",
-    .param_count = 0};
+PG_STATEMENT(ping_statement, "ping",
+             "select coalesce(max(number), 0) from queen.schema_migrations"
+             " where exists (select from queen.schema_functions)");
 
 struct health_check {
     struct pg_job job;

@@ -93,8 +93,7 @@ static void host_put(struct worker *w, struct buf *out)
 /* Scrapers wait for ten seconds as a rule; the host's figures must not be late for the rest. */
 enum { DATABASE_DEADLINE_MS = 2000 };
 
-static const struct pg_statement database_statement = {
-    .name = "metrics_prometheus", .sql = "select queen.metrics_prometheus_v1()", .param_count = 0};
+PG_STATEMENT(database_statement, "metrics_prometheus", "select queen.metrics_prometheus_v1()");
 
 struct scrape {
     struct pg_job job;

@@ -7,65 +7,41 @@
 
 enum { STATUS_QUEUES_DEFAULT_LIMIT = 100 };
 
-static const struct pg_statement overall_statement = {
-    .name = "status",
-    .sql = "select queen.status_v1($1, $2, $3, $4, $5)",
-    .param_count = 5,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT}};
+PG_STATEMENT(overall_statement, "status", "select queen.status_v1($1, $2, $3, $4, $5)", PG_TEXT,
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
 
-static const struct pg_statement queues_statement = {
-    .name = "status_queues",
-    .sql = "select queen.status_queues_v1($1, $2, $3, $4, $5)",
-    .param_count = 5,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4}};
+PG_STATEMENT(queues_statement, "status_queues", "select queen.status_queues_v1($1, $2, $3, $4, $5)",
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4);
 
-static const struct pg_statement queue_statement = {.name = "status_queue",
-                                                    .sql =
-                                                        "select queen.status_queue_v1($1, $2, $3)",
-                                                    .param_count = 3,
-                                                    .types = {PG_TEXT, PG_INT4, PG_INT4}};
+PG_STATEMENT(queue_statement, "status_queue", "select queen.status_queue_v1($1, $2, $3)", PG_TEXT,
+             PG_INT4, PG_INT4);
 
-static const struct pg_statement analytics_statement = {
-    .name = "status_analytics",
-    .sql = "select queen.status_analytics_v1($1, $2, $3, $4, $5, $6)",
-    .param_count = 6,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT}};
+PG_STATEMENT(analytics_statement, "status_analytics",
+             "select queen.status_analytics_v1($1, $2, $3, $4, $5, $6)", PG_TEXT, PG_TEXT, PG_TEXT,
+             PG_TEXT, PG_TEXT, PG_TEXT);
 
-static const struct pg_statement refresh_statement = {
-    .name = "stats_refresh", .sql = "select queen.stats_refresh_v1()", .param_count = 0};
+PG_STATEMENT(refresh_statement, "stats_refresh", "select queen.stats_refresh_v1()");
 
-static const struct pg_statement system_statement = {
-    .name = "analytics_system",
-    .sql = "select queen.analytics_system_v1($1, $2, $3, $4)",
-    .param_count = 4,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT}};
+PG_STATEMENT(system_statement, "analytics_system",
+             "select queen.analytics_system_v1($1, $2, $3, $4)", PG_TEXT, PG_TEXT, PG_TEXT,
+             PG_TEXT);
 
-static const struct pg_statement workers_statement = {
-    .name = "analytics_workers",
-    .sql = "select queen.analytics_workers_v1($1, $2, $3, $4)",
-    .param_count = 4,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT}};
+PG_STATEMENT(workers_statement, "analytics_workers",
+             "select queen.analytics_workers_v1($1, $2, $3, $4)", PG_TEXT, PG_TEXT, PG_TEXT,
+             PG_TEXT);
 
-static const struct pg_statement postgres_statement = {
-    .name = "analytics_postgres", .sql = "select queen.analytics_postgres_v1()", .param_count = 0};
+PG_STATEMENT(postgres_statement, "analytics_postgres", "select queen.analytics_postgres_v1()");
 
-static const struct pg_statement queue_lag_statement = {
-    .name = "analytics_queue_lag",
-    .sql = "select queen.analytics_queue_lag_v1($1, $2, $3, $4, $5)",
-    .param_count = 5,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4}};
+PG_STATEMENT(queue_lag_statement, "analytics_queue_lag",
+             "select queen.analytics_queue_lag_v1($1, $2, $3, $4, $5)", PG_TEXT, PG_TEXT, PG_TEXT,
+             PG_INT4, PG_INT4);
 
-static const struct pg_statement queue_ops_statement = {
-    .name = "analytics_queue_ops",
-    .sql = "select queen.analytics_queue_ops_v1($1, $2, $3, $4, $5)",
-    .param_count = 5,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4}};
+PG_STATEMENT(queue_ops_statement, "analytics_queue_ops",
+             "select queen.analytics_queue_ops_v1($1, $2, $3, $4, $5)", PG_TEXT, PG_TEXT, PG_TEXT,
+             PG_INT4, PG_INT4);
 
-static const struct pg_statement retention_statement = {
-    .name = "analytics_retention",
-    .sql = "select queen.analytics_retention_v1($1, $2, $3)",
-    .param_count = 3,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT}};
+PG_STATEMENT(retention_statement, "analytics_retention",
+             "select queen.analytics_retention_v1($1, $2, $3)", PG_TEXT, PG_TEXT, PG_TEXT);
 
 /* A report whose texts are these query parameters. */
 #define STATUS_REPORT(w, r, statement, ...)                                                        \

@@ -4,17 +4,13 @@
 
 enum { PARTITIONS_PER_CALL = 1000, CLAIM_DEFAULT_S = 30, CLAIM_MAX_S = 86400 };
 
-static const struct pg_statement claim_statement = {
-    .name = "streams_claim",
-    .sql = "select queen.streams_claim_v1($1::uuid, $2, $3::jsonb, $4, $5)",
-    .param_count = 5,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4}};
+PG_STATEMENT(claim_statement, "streams_claim",
+             "select queen.streams_claim_v1($1::uuid, $2, $3::jsonb, $4, $5)", PG_TEXT, PG_TEXT,
+             PG_TEXT, PG_TEXT, PG_INT4);
 
-static const struct pg_statement partitions_statement = {
-    .name = "streams_state_partitions",
-    .sql = "select queen.streams_state_partitions_v1($1::uuid, $2::uuid, $3, $4)",
-    .param_count = 4,
-    .types = {PG_TEXT, PG_TEXT, PG_INT8, PG_INT4}};
+PG_STATEMENT(partitions_statement, "streams_state_partitions",
+             "select queen.streams_state_partitions_v1($1::uuid, $2::uuid, $3, $4)", PG_TEXT,
+             PG_TEXT, PG_INT8, PG_INT4);
 
 /* An absent value leaves *text, which must then be a UUID already. */
 static bool id_read(struct json_value v, const char *field, struct arena *arena, struct slice *text,

@@ -15,17 +15,15 @@
 enum { CYCLE_LEASE_BYTES = 128, CYCLE_TYPE_BYTES = 64 };
 
 /* The types of SINK_PARAM_TYPES begin with the tenth parameter. */
-static const struct pg_statement cycle_statement = {
-    .name = "streams_cycle",
-    .sql = "select ordinal, status, dup_index, dup_offset, partition_id, base_offset, created_at,"
-           " accepted, told, unknown_at, behind, error, queue_name, ack_count, lease_released"
-           " from queen.streams_cycle_v1($1, $2, $3, $4, $5, $6, $7, $8, $9::text[]::float8[],"
-           " $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, $23, $24, $25, $26,"
-           " $27, $28)",
-    .param_count = 13 + SINK_PARAMS,
-    .types = {PG_UUID, PG_BOOL, PG_UUID, PG_UUID, PG_TEXT, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
-              PG_TEXT_ARRAY, PG_TEXT_ARRAY, SINK_PARAM_TYPES, PG_BOOL, PG_TEXT, PG_INT4, PG_BOOL,
-              SINK_LAST_TYPES}};
+PG_STATEMENT(cycle_statement, "streams_cycle",
+             "select ordinal, status, dup_index, dup_offset, partition_id, base_offset, created_at,"
+             " accepted, told, unknown_at, behind, error, queue_name, ack_count, lease_released"
+             " from queen.streams_cycle_v1($1, $2, $3, $4, $5, $6, $7, $8, $9::text[]::float8[],"
+             " $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, $23, $24, $25, $26,"
+             " $27, $28)",
+             PG_UUID, PG_BOOL, PG_UUID, PG_UUID, PG_TEXT, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
+             PG_TEXT_ARRAY, PG_TEXT_ARRAY, SINK_PARAM_TYPES, PG_BOOL, PG_TEXT, PG_INT4, PG_BOOL,
+             SINK_LAST_TYPES);
 enum { CYCLE_ERROR = SINK_COLUMNS, CYCLE_QUEUE, CYCLE_ACK_COUNT, CYCLE_RELEASED };
 
 struct state_op {

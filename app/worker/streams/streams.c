@@ -8,20 +8,16 @@
 
 enum { STATE_MAX_BYTES = 64 * 1024 * 1024 }; /* of keys and values in one answer */
 
-static const struct pg_statement register_statement = {
-    .name = "streams_register",
-    .sql = "select query_id, fresh, reset, mismatch"
-           " from queen.streams_register_v1($1, $2, $3, $4, $5)",
-    .param_count = 5,
-    .types = {PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_BOOL}};
+PG_STATEMENT(register_statement, "streams_register",
+             "select query_id, fresh, reset, mismatch"
+             " from queen.streams_register_v1($1, $2, $3, $4, $5)",
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_BOOL);
 enum { REGISTER_ID, REGISTER_FRESH, REGISTER_RESET, REGISTER_MISMATCH };
 
-static const struct pg_statement state_statement = {
-    .name = "streams_state_get",
-    .sql = "select key, value, updated_at"
-           " from queen.streams_state_get_v1($1, $2, $3, $4, $5::text::float8, $6, $7)",
-    .param_count = 7,
-    .types = {PG_UUID, PG_UUID, PG_TEXT_ARRAY, PG_TEXT, PG_TEXT, PG_INT4, PG_INT8}};
+PG_STATEMENT(state_statement, "streams_state_get",
+             "select key, value, updated_at"
+             " from queen.streams_state_get_v1($1, $2, $3, $4, $5::text::float8, $6, $7)",
+             PG_UUID, PG_UUID, PG_TEXT_ARRAY, PG_TEXT, PG_TEXT, PG_INT4, PG_INT8);
 enum { STATE_KEY, STATE_VALUE, STATE_UPDATED_AT };
 
 bool streams_key(struct json_value v, struct arena *arena, struct slice *out, struct err *err)
@@ -191,10 +187,7 @@ static void state_build(struct pg_job *job, struct pg_params *params)
     if (call->keys == NULL) {
         pg_param_null(params);
     } else {
-        pg_array_begin(params, PG_TEXT);
-        for (size_t i = 0; i < call->key_count; i++)
-            pg_array_bytes(params, call->keys[i]);
-        pg_array_end(params);
+        PG_ARRAY(params, PG_TEXT, call->key_count, call->keys[i]);
     }
     pg_param_text(params, call->prefix);
     if (call->ripe.p == NULL)

@@ -12,34 +12,25 @@
 
 enum { TIMERS_DEFAULT_LIMIT = 100, TIMERS_MAX_LIMIT = 1000, TIMERS_PREFIX_BYTES = 128 };
 
-static const struct pg_statement apply_statement = {
-    .name = "timers_apply",
-    .sql = "select ordinal, status, deliver_at, txn"
-           " from queen.log_timers_apply_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, null)"
-           " order by ordinal",
-    .param_count = TIMER_PARAMS,
-    .types = {TIMER_PARAM_TYPES}};
+PG_STATEMENT(apply_statement, "timers_apply",
+             "select ordinal, status, deliver_at, txn"
+             " from queen.log_timers_apply_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, null)"
+             " order by ordinal",
+             TIMER_PARAM_TYPES);
 enum { APPLY_ORDINAL, APPLY_STATUS, APPLY_DELIVER_AT, APPLY_TXN };
 
-static const struct pg_statement get_statement = {
-    .name = "timers_get",
-    .sql = "select timer_key, partition, deliver_at, txn, message_id, attempts, last_error,"
-           " created_at, updated_at, blob from queen.log_timers_get_v1($1, $2)",
-    .param_count = 2,
-    .types = {PG_TEXT, PG_TEXT}};
+PG_STATEMENT(get_statement, "timers_get",
+             "select timer_key, partition, deliver_at, txn, message_id, attempts, last_error,"
+             " created_at, updated_at, blob from queen.log_timers_get_v1($1, $2)",
+             PG_TEXT, PG_TEXT);
 
-static const struct pg_statement list_statement = {
-    .name = "timers_list",
-    .sql = "select timer_key, partition, deliver_at, txn, message_id, attempts, last_error,"
-           " created_at, updated_at, blob from queen.log_timers_page_v2($1, $2, $3)",
-    .param_count = 3,
-    .types = {PG_TEXT, PG_TEXT, PG_INT4}};
+PG_STATEMENT(list_statement, "timers_list",
+             "select timer_key, partition, deliver_at, txn, message_id, attempts, last_error,"
+             " created_at, updated_at, blob from queen.log_timers_page_v2($1, $2, $3)",
+             PG_TEXT, PG_TEXT, PG_INT4);
 
-static const struct pg_statement count_statement = {.name = "timers_count",
-                                                    .sql =
-                                                        "select queen.log_timers_count_v1($1, $2)",
-                                                    .param_count = 2,
-                                                    .types = {PG_TEXT, PG_TEXT}};
+PG_STATEMENT(count_statement, "timers_count", "select queen.log_timers_count_v1($1, $2)", PG_TEXT,
+             PG_TEXT);
 
 enum {
     TIMER_KEY,

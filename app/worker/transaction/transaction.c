@@ -14,11 +14,9 @@
 
 enum { TXN_LEASES_TRIED = 8 }; /* in the registry, for a cursor whose acks carry none */
 
-static const struct pg_statement read_statement = {
-    .name = "transaction_dead_letters",
-    .sql = "select ordinal, base_offset, blob from queen.log_segments_at_v1($1, $2)",
-    .param_count = 2,
-    .types = {PG_UUID_ARRAY, PG_INT8_ARRAY}};
+PG_STATEMENT(read_statement, "transaction_dead_letters",
+             "select ordinal, base_offset, blob from queen.log_segments_at_v1($1, $2)",
+             PG_UUID_ARRAY, PG_INT8_ARRAY);
 enum { READ_ORDINAL, READ_BASE, READ_BLOB };
 enum { READ_MAX = 16 }; /* dead letters at a time: each brings its segment */
 
