@@ -126,6 +126,16 @@ describe('failing work', { concurrency: 4 }, () => {
         assert.deepEqual(await letters(queue), []);
     });
 
+    it('a seek restarts the count of maxDeliveries', async () => {
+        const queue = await make(['poison', 'a'], { maxDeliveries: 2 });
+        const group = { consumerGroup: 'g', subscriptionMode: 'all', batch: 1 };
+        for (let i = 0; i < 2; i++) await expire(await c.queen.take(queue, ['poison'], group));
+        const seek = await c.queen.post(`/api/v1/consumer-groups/g/queues/${queue}/seek`, { timestamp: '2000-01-01T00:00:00Z' });
+        assert.equal(seek.status, 200, seek.text);
+        for (let i = 0; i < 2; i++) await expire(await c.queen.take(queue, ['poison'], group));
+        await c.queen.take(queue, ['a'], group);
+    });
+
     it('a parked poll files the poison and gets the next message', async () => {
         const queue = await make(['poison', 'a'], { maxDeliveries: 1, leaseTime: 1 });
         await c.queen.take(queue, ['poison'], { batch: 1 });

@@ -1,17 +1,19 @@
 // Transactions and key/value writes that arrive together share a commit, and each keeps its own verdict.
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { hold } from '../../lib/hold.mjs';
 import { signal, startInstance } from '../../lib/instance.mjs';
 import { startPgRelay } from '../../lib/pg_relay.mjs';
 import { Queen, sleep, unique, useQueen } from '../../lib/queen.mjs';
+import { sendTogether } from '../../lib/together.mjs';
 
 const COUNT = 24;
 const range = (count = COUNT) => Array.from({ length: count }, (_, i) => i);
 const put = (ns, key, value, more = {}) => ({ op: 'put', ns, key, value, forever: true, ...more });
 
 describe('group commit', () => {
-  const database = useQueen({ workers: 1 });
+  const database = useQueen({ workers: 1, env: { QUEEN_TENANCY_HEADER: 'true' } });
   let relay, instance, queen;
   before(async () => {
     relay = await startPgRelay(`${database.instance.runDir}/postgres/.s.PGSQL.5432`);
@@ -127,6 +129,19 @@ describe('group commit', () => {
     assert.equal(await keys(ns), COUNT - 1);
     assert.ok((await commits(ns)) < COUNT - 1);
   });
+
+  for (const [route, bodyOf] of [['kv', (kv) => kv], ['transaction', (kv) => ({ operations: [], kv })]]) {
+    it(`${route} calls share a commit only within a tenant`, async () => {
+      const ns = unique();
+      const tenants = [randomUUID(), '', randomUUID()];
+      await sendTogether(database.instance, range(6).map((i) => ({ target: `/api/v1/${route}`, tenant: tenants[i % 3], body: bodyOf([put(ns, `k${i}`, i)]) })));
+      for (const [i, tenant] of tenants.entries()) {
+        const { json } = await database.queen.post('/api/v1/resources/kv/list', { namespace: ns }, { headers: { 'x-queen-tenant': tenant } });
+        assert.deepEqual(json.rows.map((row) => row.key), [`k${i}`, `k${i + 3}`]);
+        assert.equal(await commits(tenant ? `${tenant}/${ns}` : ns), 1);
+      }
+    });
+  }
 
   it('increments of one key all count, and none is repeated after a lost answer', async () => {
     const ns = unique();

@@ -42,6 +42,16 @@ describe('ephemeral queues', () => {
         assert.deepEqual((await q.listed()).drops, { bounds: 0, ttl: 0, retry: 2 });
     });
 
+    it('redelivers a failed message only to the group that failed it', async () => {
+        const q = await declared({ leaseSeconds: 600 });
+        await q.push([1]);
+        const [failing, working] = [await q.pop({ group: 'fails' }), await q.pop({ group: 'works' })];
+        assert.deepEqual(await q.ack(failing, 'failed', 'fails'), ['redelivered']);
+        assert.deepEqual(await q.pop({ group: 'works' }), []);
+        assert.deepEqual(await q.take({ group: 'fails' }), [1]);
+        assert.deepEqual(await q.ack(working, 'completed', 'works'), ['acked']);
+    });
+
     it('gives each group every message of its partitions once', async () => {
         const q = ephemeral(c.queen);
         for (const reader of [{ group: 'all' }, { group: 'some', partition: 'b' }]) await q.pop(reader);

@@ -57,6 +57,15 @@ describe('locks', () => {
         for (const key of ['since', 'expiresAt', 'renewedAt']) assert.match(holder[key], TIME);
     });
 
+    it('is extended, and never shortened, when its holder acquires it again', async () => {
+        const name = unique();
+        for (const [owner, hours, left] of [['a', 1, 1], ['a', 3, 3], ['a', 2, 3], ['b', 5, 3]]) {
+            await acquire(name, { owner, ttlSeconds: hours * 3600 });
+            const [{ expiresAt }] = (await lock('get', name)).holders;
+            assert.equal(Math.round((Date.parse(expiresAt) - Date.now()) / 3600000), left);
+        }
+    });
+
     it('raises the token over renewal, release and expiry, and refuses old tokens', async () => {
         const name = unique();
         const a = await acquire(name, { owner: 'a' });

@@ -1,6 +1,7 @@
 // Leases on quiet partitions of a stream, and the listing of partitions with state.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { expireLeases } from '../../lib/old_queue.mjs';
 import { assertError, ERROR_LEASE, unique, useQueen, ZERO_UUID } from '../../lib/queen.mjs';
 import { caller } from '../../lib/tenant_routes.mjs';
 
@@ -51,6 +52,16 @@ describe('stream claims', () => {
         assert.equal((await s.close(s.ids[0], winner.lease_id)).success, true);
         await c.queen.take(s.queue, ['late'], GROUP);
         assert.deepEqual((await s.list()).partitions, []);
+    });
+
+    it('takes over an expired lease', async () => {
+        const s = await quiet('a');
+        const first = await s.claim();
+        await expireLeases(c.instance, s.queue);
+        const second = await s.claim();
+        assert.equal(second.partitions[0].status, 'claimed');
+        assert.equal((await s.close(s.ids[0], first.lease_id)).error, ERROR_LEASE);
+        assert.equal((await s.close(s.ids[0], second.lease_id)).success, true);
     });
 
     it('does not charge an expired claim to the next message', async () => {
