@@ -2,7 +2,7 @@
 --
 -- Parameters: p_queue  name ('' is allowed)
 --             p_body   the request: namespace, task, options (or the options at top level), mode
--- Returns:    the answer of POST /api/v1/configure (contract 2, section 1)
+-- Returns:    the answer of POST /api/v1/configure
 -- Algorithm:  merge: an absent key keeps its value, null restores the default, a value sets it; replace:
 --             everything from the defaults. A new queue is made from the defaults either way. Beside an
 --             options object, namespace and task count only as texts that are not empty, and not when the
@@ -92,20 +92,9 @@ begin
         v_new := v_new || jsonb_build_object(v_spec.col, v_value);
     end loop;
 
-    update queen.queues q
-    set (namespace, task, lease_time, retry_limit, retry_delay, dead_letter_queue, dlq_after_max_retries,
-         delayed_processing, window_buffer, min_pop_wait_time, retention_enabled, retention_seconds,
-         completed_retention_seconds, max_wait_time_seconds, encryption_enabled, dedup_window_seconds,
-         priority, ttl, max_size, retention_sink_hold, retention_sink_hold_max_seconds,
-         enforce, retry_scope, retry_backoff, retry_delay_max, max_deliveries)
-        = (select n.namespace, n.task, n.lease_time, n.retry_limit, n.retry_delay, n.dead_letter_queue,
-                  n.dlq_after_max_retries, n.delayed_processing, n.window_buffer, n.min_pop_wait_time,
-                  n.retention_enabled, n.retention_seconds, n.completed_retention_seconds,
-                  n.max_wait_time_seconds, n.encryption_enabled, n.dedup_window_seconds, n.priority, n.ttl,
-                  n.max_size, n.retention_sink_hold, n.retention_sink_hold_max_seconds,
-                  n.enforce, n.retry_scope, n.retry_backoff, n.retry_delay_max, n.max_deliveries
-           from jsonb_populate_record(null::queen.queues, v_new) as n)
-    where q.id = v_id;
+    execute format('update queen.queues set (%1$s) = (select %1$s from jsonb_populate_record(null::queen.queues, $1)) where id = $2',
+                   (select string_agg(quote_ident(s.col), ', ') from queen.queue_options_v1() as s))
+    using v_new, v_id;
 
     return jsonb_build_object('configured', true, 'queueId', v_id, 'partitionId', null,
                               'queue', queen.name_plain_v1(p_queue),
