@@ -30,13 +30,12 @@ begin
     if not found then
         return jsonb_build_object('ok', false, 'error', 'consumer not found');
     end if;
-    if coalesce(p_worker, '') <> '' and (v_row.worker_id is distinct from p_worker
-            or v_row.lease_expires_at is null or v_row.lease_expires_at < clock_timestamp()) then
+    if coalesce(p_worker, '') <> '' and not queen.lease_is_held_v1(v_row, p_worker, clock_timestamp()) then
         return jsonb_build_object('ok', false, 'error', 'invalid or expired lease');
     end if;
     update queen.log_consumers c
-    set batch_end = null, worker_id = null, lease_expires_at = null, lease_acquired_at = null,
-        released_at = clock_timestamp()
+    set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at)
+        = (select * from queen.cursor_unleased_v1(clock_timestamp()))
     where c.partition_id = p_partition_id and c.consumer_group = p_group;
     return jsonb_build_object('ok', true, 'acked', 0);
 end

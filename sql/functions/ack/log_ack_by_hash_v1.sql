@@ -34,7 +34,6 @@ declare
     v_now timestamptz;
     v_repeat boolean := false;
     v_same boolean;
-    v_live boolean;
     v_high bigint;           -- NULL = no upper end
     v_cursor bigint;         -- what counts as committed for this call
     v_gap jsonb;
@@ -48,8 +47,6 @@ declare
     v_pause interval := '0';
     v_limit int;
     v_dlq_on boolean;
-    v_lease_free boolean := false;
-    v_retry int;
     v_result jsonb;
 begin
     if cardinality(p_hashes) is distinct from cardinality(p_statuses) then
@@ -61,11 +58,10 @@ begin
         return jsonb_build_object('ok', false, 'error', 'consumer not found');
     end if;
     v_now := clock_timestamp();
-    v_live := v_row.batch_end is not null and v_row.lease_expires_at >= v_now;
     -- Retention may have deleted messages between the cursor and the batch.
     v_cursor := case when v_row.batch_end is null or v_row.lease_conflated then v_row.committed
                      else greatest(v_row.committed, v_row.attempt_offset - 1) end;
-    if p_worker <> '' and not (v_live and v_row.worker_id = p_worker) then
+    if p_worker <> '' and not queen.lease_is_held_v1(v_row, p_worker, v_now) then
         v_repeat := v_row.released_worker = p_worker;
         if v_repeat is not true then
             return jsonb_build_object('ok', false, 'error', 'invalid or expired lease');
@@ -73,7 +69,7 @@ begin
         v_cursor := v_row.released_from - 1;
     end if;
 
-    v_high := case when v_repeat then v_row.released_end when v_live then v_row.batch_end end;
+    v_high := case when v_repeat then v_row.released_end when queen.lease_is_live_v1(v_row, v_now) then v_row.batch_end end;
     select r.signal, r.signal_offset, r.upto, r.lists, r.dead, r.gap into v_signal, v_off, v_max_ok, v_lists, v_dead, v_gap
     from queen.log_ack_resolve_v1(v_row, v_cursor + 1, v_high, p_worker <> '', p_hashes, p_statuses) as r;
     if v_gap is not null and p_restores then
@@ -129,32 +125,22 @@ begin
         return v_result || jsonb_build_object('dlq', true, 'off', v_off, 'dlqHashes', v_dead);
     end if;
 
-    v_retry := v_row.batch_retry_count;
-    if v_signal = 'failed' and v_row.batch_retry_count < v_limit then
-        v_lease_free := true;
-        if v_off < (select p.log_start from queen.log_partitions p where p.id = p_partition_id) then
-            v_retry := 0;    -- retention has deleted the message, so no retry follows
-        else
-            v_retry := v_row.batch_retry_count + 1;
-            v_pause := queen.retry_pause_v1(v_queue, v_retry);
-        end if;
-    elsif v_signal = 'failed' then
-        v_lease_free := true;
-        v_retry := 0;
+    if v_signal = 'failed' and v_row.batch_retry_count >= v_limit then
         v_new := v_off;
         v_signal := 'dropped';
         v_result := v_result || jsonb_build_object('dropped', true, 'off', v_off);
-    elsif v_signal = 'retry' then
-        v_lease_free := true;
-    elsif v_row.batch_end is not null and v_new >= v_row.batch_end then
-        v_lease_free := true;
-        v_retry := 0;
+    elsif v_signal = 'failed' then
+        if v_off < (select p.log_start from queen.log_partitions p where p.id = p_partition_id) then
+            v_row.batch_retry_count := 0;    -- retention has deleted the message, so no retry follows
+        else
+            v_row.batch_retry_count := v_row.batch_retry_count + 1;
+            v_pause := queen.retry_pause_v1(v_queue, v_row.batch_retry_count);
+        end if;
+    elsif v_signal is null and v_new >= v_row.batch_end then
         if v_row.lease_conflated then
             v_result := v_result || jsonb_build_object('conflated', v_new - v_row.committed - 1);
         end if;
-    end if;
-
-    if not v_lease_free then
+    elsif v_signal is null then
         -- Without a lease: the budget and the pause end once the cursor has passed what they were for.
         update queen.log_consumers c
         set committed = v_new, total_consumed = c.total_consumed + v_new - v_row.committed,
@@ -165,14 +151,12 @@ begin
         return v_result;
     end if;
     update queen.log_consumers c
-    set committed = v_new, total_consumed = c.total_consumed + v_new - v_row.committed,
-        batch_retry_count = v_retry, failed_offset = v_row.failed_offset,
-        attempt_offset = case when v_signal is null or v_signal = 'dropped' then null else c.attempt_offset end,
-        attempt_count = case when v_signal is null or v_signal = 'dropped' then 0 else c.attempt_count end,
-        batch_end = null, worker_id = null, lease_expires_at = null, lease_acquired_at = null,
-        released_worker = nullif(p_worker, ''), released_from = v_cursor + 1,
-        released_end = greatest(v_row.batch_end, v_new), released_signal = v_signal, released_offset = v_off,
-        released_upto = v_new, released_at = v_now + v_pause, handoff_from = null
+    set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
+         batch_retry_count, attempt_offset, attempt_count, total_consumed, released_worker, released_from, released_end,
+         released_upto, released_signal, released_offset)
+        = (select * from queen.cursor_released_v1(v_row, v_now + v_pause, p_worker, v_cursor + 1, v_new,
+                                                  v_new - v_row.committed, v_signal, v_off)),
+        failed_offset = v_row.failed_offset
     where c.partition_id = p_partition_id and c.consumer_group = p_group;
     return v_result || jsonb_build_object('leaseReleased', true);
 end

@@ -31,6 +31,7 @@ as $$
 #variable_conflict use_column
 declare
     c_reach constant int := 1024;
+    v_now constant timestamptz := clock_timestamp();
 begin
     return query
     with leased as (
@@ -93,23 +94,17 @@ begin
                        l.attempt_offset, l.committed, null)) end
     ), advanced as (
         update queen.log_consumers c
-        set committed = a.upto,
-            total_consumed = c.total_consumed + a.upto - c.committed,
-            batch_end = case when a.open then c.batch_end end,
-            worker_id = case when a.open then c.worker_id end,
-            lease_expires_at = case when a.open then c.lease_expires_at end,
-            lease_acquired_at = case when a.open then c.lease_acquired_at end,
-            handoff_from = case when a.open then c.handoff_from end,
-            batch_retry_count = case when a.open then c.batch_retry_count else 0 end,
-            attempt_offset = case when a.open then c.attempt_offset end,
-            attempt_count = case when a.open then c.attempt_count else 0 end,
-            released_worker = case when a.open then c.released_worker else a.worker end,
-            released_from = case when a.open then c.released_from else a.before + 1 end,
-            released_end = case when a.open then c.released_end else a.upto end,
-            released_upto = case when a.open then c.released_upto else a.upto end,
-            released_signal = case when a.open then c.released_signal end,
-            released_offset = case when a.open then c.released_offset end,
-            released_at = case when a.open then c.released_at else clock_timestamp() end
+        set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
+             batch_retry_count, attempt_offset, attempt_count, total_consumed, released_worker, released_from,
+             released_end, released_upto, released_signal, released_offset)
+            = (select * from queen.cursor_released_v1(row(c.*), v_now, a.worker, a.before + 1, a.upto, a.upto - c.committed)
+               where not a.open
+               union all
+               select c.batch_end, c.worker_id, c.lease_expires_at, c.lease_acquired_at, c.handoff_from, c.released_at,
+                      a.upto, c.batch_retry_count, c.attempt_offset, c.attempt_count,
+                      c.total_consumed + a.upto - c.committed, c.released_worker, c.released_from, c.released_end,
+                      c.released_upto, c.released_signal, c.released_offset
+               where a.open)
         from (select r.pid, r.consumer_group, r.worker, r.committed, r.batch_end, r.queue_id,
                      max(r.highest) as upto, max(r.highest) < r.batch_end as open,
                      coalesce((array_agg(r.highest order by r.ord desc))[2], min(r.low) - 1) as before,
@@ -119,8 +114,8 @@ begin
               group by r.pid, r.consumer_group, r.worker, r.committed, r.batch_end, r.queue_id
               order by r.pid, r.consumer_group) as a
         where c.partition_id = a.pid and c.consumer_group = a.consumer_group
-          and c.worker_id = a.worker and c.committed = a.committed and c.batch_end = a.batch_end
-          and c.lease_expires_at >= clock_timestamp() and not c.lease_conflated
+          and c.committed = a.committed and c.batch_end = a.batch_end
+          and queen.lease_is_held_v1(c, a.worker, clock_timestamp()) and not c.lease_conflated
         returning a.ords, a.last, a.open, a.queue_id
     )
     select o.ord::int, not a.open and o.ord = a.last,

@@ -44,23 +44,18 @@ begin
     for v_pass in 1 .. 2 loop
         with advanced as (
             update queen.log_consumers c
-            set committed = greatest(c.committed, i.upto),
-                total_consumed = c.total_consumed + i.count,
-                released_worker = nullif(i.worker, ''), released_from = coalesce(c.attempt_offset, c.committed + 1),
-                released_end = i.upto, released_signal = null, released_offset = null,
-                released_upto = greatest(c.committed, i.upto), released_at = clock_timestamp(),
-                batch_end = null, worker_id = null, lease_expires_at = null, lease_acquired_at = null,
-                batch_retry_count = case when i.upto = c.batch_end then 0 else c.batch_retry_count end,
-                attempt_offset = case when i.upto = c.batch_end then null else c.attempt_offset end,
-                attempt_count = case when i.upto = c.batch_end then 0 else c.attempt_count end,
-                handoff_from = null
+            set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
+                 batch_retry_count, attempt_offset, attempt_count, total_consumed, released_worker, released_from,
+                 released_end, released_upto, released_signal, released_offset)
+                = (select * from queen.cursor_released_v1(row(c.*), v_now, i.worker, coalesce(c.attempt_offset, c.committed + 1),
+                                                          i.upto, i.count))
             from (select u.pid, u.consumer_group, u.upto, coalesce(u.worker, '') as worker, u.count, u.ord::int
                   from unnest(p_pids, p_groups, p_ends, p_workers, p_counts) with ordinality
                        as u (pid, consumer_group, upto, worker, count, ord)
                   order by u.pid, u.consumer_group, u.upto desc, u.ord) as i
             cross join lateral queen.log_cursor_row_v1(i.pid, i.consumer_group) as r
             where c.ctid = r.place and i.upto <= c.batch_end and (p_whole and c.committed >= c.attempt_offset) is not true
-              and (i.worker = '' or (c.worker_id = i.worker and c.lease_expires_at >= clock_timestamp()))
+              and (i.worker = '' or queen.lease_is_held_v1(c, i.worker, clock_timestamp()))
             returning i.ord
         )
         select v_advanced || array_agg(a.ord) into v_advanced from advanced a;
@@ -74,9 +69,7 @@ begin
     return query
     select i.ord::int, j.done, case when not j.done then
                case when c.partition_id is null then 'consumer not found'
-                    when i.worker <> '' and (c.worker_id is distinct from i.worker
-                                             or c.lease_expires_at is null
-                                             or c.lease_expires_at < clock_timestamp())
+                    when i.worker <> '' and not queen.lease_is_held_v1(c, i.worker, clock_timestamp())
                         then 'invalid or expired lease'
                     when c.batch_end is null then 'no leased batch'
                     when p_whole and i.upto <= c.batch_end then 'batch is partly acked'

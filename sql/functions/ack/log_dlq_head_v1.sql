@@ -20,32 +20,27 @@ as $$
 declare
     v_row queen.log_consumers;
     v_id uuid;
+    v_now timestamptz;
 begin
     select * into v_row from queen.log_consumers c
     where c.partition_id = p_partition_id and c.consumer_group = p_group for update;
     if not found then
         return jsonb_build_object('ok', false, 'error', 'consumer not found');
     end if;
+    v_now := clock_timestamp();
     if v_row.batch_end is null or p_off > v_row.batch_end or p_off <= v_row.committed
-       or (p_worker <> '' and (v_row.worker_id is distinct from p_worker
-                               or v_row.lease_expires_at < clock_timestamp())) then
+       or (p_worker <> '' and not queen.lease_is_held_v1(v_row, p_worker, v_now)) then
         return jsonb_build_object('ok', false, 'error', 'invalid or expired lease',
                                   'filed', coalesce(v_row.released_signal = 'dlq' and v_row.released_offset = p_off
                                                     and coalesce(v_row.released_worker, '') = p_worker, false));
     end if;
-    insert into queen.log_dlq (id, partition_id, consumer_group, "offset", message_id, transaction_id, payload,
-                               error, retry_count, created_at, failed_at)
-    select queen.uuid_v7_v1(), p_partition_id, p_group, p_off, p_message_id, p_txn, p_payload, p_error, v_row.batch_retry_count,
-           (select s.created_at from queen.log_segments_at_v1(array[p_partition_id], array[p_off]) as s),
-           clock_timestamp()
-    returning id into v_id;
+    v_id := queen.dlq_insert_v1(v_row, p_off, p_error, v_row.batch_retry_count, p_message_id, p_txn, p_payload);
     update queen.log_consumers c
-    set committed = greatest(c.committed, p_off), total_consumed = c.total_consumed + 1,
-        batch_end = null, worker_id = null, lease_expires_at = null, lease_acquired_at = null,
-        batch_retry_count = 0, attempt_offset = null, attempt_count = 0,
-        released_worker = nullif(p_worker, ''), released_from = coalesce(c.handoff_from, v_row.committed + 1),
-        released_end = v_row.batch_end, released_signal = 'dlq', released_offset = p_off,
-        released_upto = greatest(c.committed, p_off), released_at = clock_timestamp(), handoff_from = null
+    set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
+         batch_retry_count, attempt_offset, attempt_count, total_consumed, released_worker, released_from, released_end,
+         released_upto, released_signal, released_offset)
+        = (select * from queen.cursor_released_v1(c, v_now, p_worker, coalesce(c.handoff_from, c.committed + 1),
+                                                  p_off, 1, 'dlq', p_off))
     where c.partition_id = p_partition_id and c.consumer_group = p_group;
     return jsonb_build_object('ok', true, 'id', v_id);
 end

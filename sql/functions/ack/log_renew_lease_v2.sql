@@ -26,7 +26,7 @@ begin
         select c.partition_id, c.consumer_group
         from queen.log_consumers c
         where c.partition_id = any (p_partition_ids)
-          and c.worker_id = p_worker and c.lease_expires_at >= clock_timestamp() and p_worker <> ''
+          and queen.lease_is_held_v1(c, p_worker, clock_timestamp()) and p_worker <> ''
           and c.partition_id = queen.scope_partition_v1(c.partition_id)
         order by c.partition_id, c.consumer_group
         for update

@@ -21,6 +21,6 @@ as $$
     from queen.log_consumers c
     cross join lateral (
         select c.consumer_group <> '__QUEUE_MODE__' as named,
-               c.batch_end is not null and c.lease_expires_at >= clock_timestamp() as leased) as t
+               queen.lease_is_live_v1(c, clock_timestamp()) as leased) as t
     where c.partition_id = p_partition_id;
 $$;

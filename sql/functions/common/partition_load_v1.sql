@@ -22,7 +22,7 @@ as $$
                  greatest(coalesce(min(c.committed), -1) + 1, p.log_start) as wanted,
                  greatest(p.last_offset - greatest(coalesce(min(c.committed), -1), p.log_start - 1), 0) as pending,
                  coalesce(sum(greatest(c.batch_end - greatest(c.committed, p.log_start - 1), 0))
-                              filter (where c.lease_expires_at >= clock_timestamp()), 0)::bigint as leased,
+                              filter (where queen.lease_is_live_v1(c, clock_timestamp())), 0)::bigint as leased,
                  coalesce(sum(c.total_consumed), 0)::bigint as consumed
           from queen.log_partitions p
           left join queen.log_consumers c

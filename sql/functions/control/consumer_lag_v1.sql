@@ -12,7 +12,7 @@ returns table (queue_id uuid, queue text, partition_id uuid, partition text, con
 language sql stable
 as $$
     select q.id, queen.name_plain_v1(q.name), p.id, p.name, c.consumer_group, c.worker_id,
-           coalesce(c.lease_expires_at >= clock_timestamp(), false), c.total_consumed, l.lag, h.created_at
+           queen.lease_is_live_v1(c, clock_timestamp()), c.total_consumed, l.lag, h.created_at
     from queen.log_consumers c
     join queen.log_partitions p on p.id = c.partition_id
     join queen.queues q on q.id = p.queue_id

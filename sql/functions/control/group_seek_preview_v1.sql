@@ -12,7 +12,7 @@ as $$
     with moves as materialized (
         select greatest(queen.group_seek_target_v1(p, p_moment), p.log_start - 1)
                    - greatest(c.committed, p.log_start - 1) as forward,
-               c.batch_end is not null and c.lease_expires_at >= now() as leased, c.partition_id is null as is_new
+               queen.lease_is_live_v1(c, now()) as leased, c.partition_id is null as is_new
         from queen.queues q
         join queen.log_partitions p on p.queue_id = q.id
         left join queen.log_consumers c on c.partition_id = p.id and c.consumer_group = p_group

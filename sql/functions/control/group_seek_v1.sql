@@ -6,9 +6,7 @@
 --             p_timestamp  .. this time: text as the client sent it; what does not parse is refused with
 --                          SQLSTATE 22007
 -- Returns:    number of cursors; 0 = no such queue or partition
--- Algorithm:  cursors that do not exist are made; no subscription is recorded. The lease is taken away and
---             retry and attempt state are reset: whoever held it learns so at its next ack. What was
---             released before stays known, so that a repeated ack is still answered as the first time.
+-- Algorithm:  cursors that do not exist are made; no subscription is recorded. See cursor_reset_v1.
 --             The watermarks are read under the cursors' locks.
 -- Tables:     queues, log_partitions, log_segments (read), log_consumers (insert, update)
 -- Locks, in order: the queues row KEY SHARE; log_partitions KEY SHARE of those without a cursor,
@@ -24,6 +22,7 @@ declare
     v_missing uuid[];
     v_ids uuid[];
     v_rows bigint;
+    v_now timestamptz;
 begin
     select q.id into v_queue from queen.queues q where q.name = p_queue for key share;
     select array_agg(p.id) into v_ids
@@ -47,11 +46,11 @@ begin
     perform 1 from queen.log_consumers c
     where c.partition_id = any (v_ids) and c.consumer_group = p_group
     order by c.partition_id for update;
+    v_now := clock_timestamp();
     update queen.log_consumers c
-    set committed = queen.group_seek_target_v1(p, v_moment),
-        batch_end = null, worker_id = null, lease_expires_at = null, lease_acquired_at = null,
-        batch_retry_count = 0, attempt_offset = null, attempt_count = 0, handoff_from = null, expiries = null,
-        released_at = clock_timestamp()
+    set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
+         batch_retry_count, attempt_offset, attempt_count, expiries)
+        = (select * from queen.cursor_reset_v1(v_now, queen.group_seek_target_v1(p, v_moment)))
     from queen.log_partitions p
     where p.id = c.partition_id and c.partition_id = any (v_ids) and c.consumer_group = p_group;
     get diagnostics v_rows = row_count;

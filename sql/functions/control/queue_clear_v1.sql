@@ -16,6 +16,7 @@ declare
     v_queue uuid;
     v_ids uuid[];
     v_cleared bigint;
+    v_now timestamptz;
 begin
     select q.id into v_queue from queen.queues q where q.name = p_queue for key share;
     if not found then
@@ -31,10 +32,11 @@ begin
     end if;
     perform 1 from queen.log_consumers c where c.partition_id = any (v_ids)
     order by c.partition_id, c.consumer_group for update;
+    v_now := clock_timestamp();
     update queen.log_consumers c
-    set committed = p.last_offset, batch_end = null, worker_id = null, lease_expires_at = null,
-        lease_acquired_at = null, batch_retry_count = 0, attempt_offset = null, attempt_count = 0,
-        handoff_from = null, released_at = clock_timestamp()
+    set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
+         batch_retry_count, attempt_offset, attempt_count, expiries)
+        = (select * from queen.cursor_reset_v1(v_now, p.last_offset))
     from queen.log_partitions p
     where p.id = c.partition_id and c.partition_id = any (v_ids);
     delete from queen.log_segments s where s.partition_id = any (v_ids);

@@ -8,7 +8,7 @@
 --             rows before it hold 32 MiB.
 -- Algorithm:  a group holds back the messages that every other group has consumed: in each partition, its
 --             distance to the second slowest cursor.
--- Tables:     those of why_cursors_v1, log_dlq, system_state (read)
+-- Tables:     those of why_cursors_v2, log_dlq, system_state (read)
 -- Locks:      none
 create or replace function queen.why_queue_v1(p_queue text, p_group text, p_partition text, p_limit int, p_offset int)
 returns table (entry text, head bigint, created_at timestamptz, base_offset bigint, blob bytea)
@@ -31,7 +31,7 @@ begin
     return query
     with cursors as materialized (
         select c.*, case when row_number() over w = 1 then c.pending - lead(c.pending) over w end as holds_back
-        from queen.why_cursors_v1(v_queue.id, v_now) as c
+        from queen.why_cursors_v2(v_queue.id, v_now) as c
         window w as (partition by c.partition_id order by c.pending desc)
     ), by_group as (
         select c.consumer_group, sum(c.pending) as pending, json_build_object(
@@ -51,10 +51,7 @@ begin
     ), page as (
         select b.*, row_number() over (order by b.failing desc, b.oldest, b.partition, b.consumer_group) as place,
                case when v_maintenance.pop then 'maintenance'
-                    when b.leased_until is not null then 'leased'
-                    when b.paused_until is not null then 'retry_pause'
-                    when b.delayed_until is not null then 'delayed'
-                    when b.buffered_until is not null then 'window_buffer'
+                    when b.reason is not null then b.reason
                     when b.lease_expired then 'lease_expired'
                     when b.attempts > 0 then 'retrying'
                     else 'waiting' end as state
@@ -77,12 +74,12 @@ begin
             'pending', g.pending, 'oldestSeconds', queen.seconds_since_v1(g.oldest),
             'leasedUntil', queen.time_text_v1(g.leased_until)::json,
             'pausedUntil', queen.time_text_v1(g.paused_until)::json,
-            'delayedUntil', queen.time_text_v1(greatest(g.delayed_until, g.buffered_until))::json,
+            'delayedUntil', queen.time_text_v1(g.delayed_until)::json,
             'attempts', g.attempts, 'retriesUsed', g.retries_used, 'retryLimit', v_queue.retry_limit),
             g.head, g.oldest, s.base_offset,
             case when sum(length(s.blob)) over (order by g.place) - length(s.blob) < c_blob_bytes then s.blob end
         from page g
-        join queen.why_advice_v1() as a on a.state = g.state
+        left join queen.why_advice_v1() as a on a.state = g.state
         left join lateral queen.log_segments_at_v1(array[g.partition_id], array[g.head]) as s on true
     )
     select e.entry::text, e.head, e.created_at, e.base_offset, e.blob from entries e order by e.place;

@@ -48,30 +48,19 @@ begin
     if p_off <= v_row.committed then
         return c_cursor || ' is past this message';
     end if;
-    if v_row.batch_end is not null and v_row.lease_expires_at >= clock_timestamp() then
+    if queen.lease_is_live_v1(v_row, clock_timestamp()) then
         return 'the next messages are leased to a consumer';
     end if;
-    select greatest(s.base_offset, v_row.committed + 1) into v_next
-    from queen.log_segments s
-    where s.partition_id = p_partition_id
-      and s.base_offset >= coalesce((select l.base_offset from queen.log_segments l
-                                     where l.partition_id = p_partition_id and l.base_offset <= v_row.committed + 1
-                                     order by l.base_offset desc limit 1), 0)
-      and s.end_offset > v_row.committed
-    order by s.base_offset
-    limit 1;
+    select greatest(h.base_offset, v_row.committed + 1) into v_next from queen.log_head_v1(p_partition_id, v_row.committed + 1) as h;
     if v_next is distinct from p_off then
         return c_not_next;
     end if;
-    insert into queen.log_dlq (id, partition_id, consumer_group, "offset", message_id, transaction_id, payload,
-                               error, retry_count, created_at, failed_at)
-    values (p_id, p_partition_id, p_group, p_off, p_message_id, p_txn, p_payload, p_error,
-            v_row.batch_retry_count, p_created_at, clock_timestamp());
+    perform queen.dlq_insert_v1(v_row, p_off, p_error, v_row.batch_retry_count, p_message_id, p_txn, p_payload, p_id, p_created_at);
     update queen.log_consumers c
-    set committed = p_off, total_consumed = c.total_consumed + 1,
-        batch_end = null, worker_id = null, lease_expires_at = null, lease_acquired_at = null,
-        batch_retry_count = 0, attempt_offset = null, attempt_count = 0, handoff_from = null,
-        released_at = clock_timestamp() -- ends a retry pause
+    set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
+         batch_retry_count, attempt_offset, attempt_count, expiries)
+        = (select * from queen.cursor_reset_v1(clock_timestamp(), p_off)),
+        total_consumed = c.total_consumed + 1
     where c.partition_id = p_partition_id and c.consumer_group = p_group;
     return null;
 end

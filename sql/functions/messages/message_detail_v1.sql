@@ -27,7 +27,7 @@ as $$
                              'ttl', q.ttl, 'priority', q.priority)::text,
            coalesce((select json_agg(json_build_object(
                          'name', c.consumer_group, 'group', c.consumer_group, 'consumed', c.committed >= s.off,
-                         'leaseExpiresAt', case when c.batch_end is not null and c.lease_expires_at >= clock_timestamp()
+                         'leaseExpiresAt', case when queen.lease_is_live_v1(c, clock_timestamp())
                                                 then queen.time_text_v1(c.lease_expires_at)::json end)
                          order by c.consumer_group)
                      from queen.log_consumers c

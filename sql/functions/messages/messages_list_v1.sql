@@ -51,8 +51,7 @@ begin
           and case p_status
                   when 'dead_letter' then exists (select 1 from queen.log_dlq d where d.partition_id = p.id)
                   when 'processing' then exists (select 1 from queen.log_consumers c
-                                                 where c.partition_id = p.id and c.batch_end is not null
-                                                   and c.lease_expires_at >= v_now)
+                                                 where c.partition_id = p.id and queen.lease_is_live_v1(c, v_now))
                   when 'pending' then coalesce((select min(c.committed) from queen.log_consumers c
                                                 where c.partition_id = p.id), -1) < p.last_offset
                   else true

@@ -1,8 +1,8 @@
 -- log_pop_one_v1: log_pop_serve_v1 for claims that each lease one message of one named partition.
 --
 -- Parameters and result: as log_pop_serve_v1, with one row a claim, every budget 1 and no autoAck
--- Algorithm:  a first delivery from a queue without delays needs no budgets or windows, so one plain statement
---             serves it. Every other claim is passed to log_pop_serve_v1, which holds all the rules.
+-- Algorithm:  the first attempt of a plain claim (claim_is_plain_v1) needs no budgets, so one short statement
+--             serves it. Every other claim is passed to log_pop_serve_v1.
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments (read), log_consumers (update)
 -- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED: never waits.
 create or replace function queen.log_pop_one_v1(p_claims int[], p_partition_ids uuid[], p_groups text[],
@@ -25,27 +25,25 @@ declare
 begin
     return query
     update queen.log_consumers c
-    set batch_end = k.wanted, worker_id = u.worker, lease_acquired_at = v_now,
-        lease_expires_at = v_now + make_interval(secs => q.lease_seconds), lease_conflated = false,
-        attempt_offset = k.wanted, attempt_count = 1, handoff_from = null
+    set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
+         batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated)
+        = (select * from queen.cursor_leased_v1(row(c.*), v_now, u.worker, q.lease_seconds, k.wanted, k.wanted))
     from unnest(p_partition_ids, p_groups, p_workers) with ordinality as u (id, consumer_group, worker, rank)
     cross join lateral (
-        select x.ctid as place, x.committed + 1 as wanted from queen.log_consumers x
+        select x.ctid as place, x.committed + 1 as wanted from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
         where x.partition_id = u.id and x.consumer_group = u.consumer_group
-          and x.batch_end is null and x.attempt_offset is null and x.released_signal is null
-          and x.expiries is null
+          and hold.reason is null and x.attempt_offset is null and x.expiries is null
         limit 1
-        for update skip locked) as k
+        for update of x skip locked) as k
     cross join lateral (
         select x.queue_id, x.name, x.last_offset from queen.log_partitions x
         where x.id = u.id and x.log_start <= k.wanted
         limit 1) as p
     cross join lateral (
-        select x.name, coalesce(nullif(greatest(p_lease_seconds[u.rank], 0), 0), x.lease_time) as lease_seconds
+        select x.name, queen.lease_seconds_v1(x, p_lease_seconds[u.rank]) as lease_seconds
         from queen.queues x
         join queen.consumer_groups_metadata m on m.queue_id = x.id and m.consumer_group = u.consumer_group
-        where x.id = p.queue_id and x.name = p_queues[u.rank] and not m.conflation
-          and x.delayed_processing = 0 and x.window_buffer = 0 and x.min_pop_wait_time = 0
+        where x.id = p.queue_id and x.name = p_queues[u.rank] and queen.claim_is_plain_v1(x, m)
         limit 1) as q
     cross join lateral (
         select x.base_offset, x.end_offset, x.created_at, x.blob from queen.log_segments x

@@ -4,9 +4,8 @@
 --             p_limit             partitions at most, each
 --             p_after             aligned: look at about p_limit partitions only, those last written after this
 --                                 moment ('-infinity' = the first); NULL = at all
--- Returns:    per pair, by its ordinal: ready: the partitions, oldest claimable first. NULL when a claim needs
---             more than the name of a partition: a first contact, delayedProcessing, windowBuffer,
---             minPopWaitTime, conflation. Those claims are for log_pop_multi_v1.
+-- Returns:    per pair, by its ordinal: ready: the partitions, oldest claimable first. NULL unless the
+--             claims are plain (claim_is_plain_v1).
 --             next_ms: in how many milliseconds there may be others; 0 = there are now, or the group is
 --             not registered yet; NULL = nothing else is pending, or ready is NULL for good.
 --             reached: the p_after that goes on; NULL = nothing is left to look at
@@ -55,6 +54,6 @@ begin
                    min(k.claimable_at) filter (where k.claimable_at >= v_now) as next_at, bool_or(k.missing) as missing
             from queen.log_pop_pending_v1(array[q.id], null, u.consumer_group, v_now, u.after,
                                           coalesce(w.upto, 'infinity')) as k) as k
-    ) as r on not m.conflation and q.delayed_processing = 0 and q.window_buffer = 0 and q.min_pop_wait_time = 0;
+    ) as r on queen.claim_is_plain_v1(q, m);
 end
 $$;

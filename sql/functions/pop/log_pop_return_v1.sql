@@ -15,9 +15,10 @@ as $$
         order by c.partition_id for update
     ), freed as (
         update queen.log_consumers c
-        set batch_end = null, worker_id = null, lease_expires_at = null, lease_acquired_at = null,
+        set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at)
+            = (select * from queen.cursor_unleased_v1(clock_timestamp())),
             attempt_offset = case when c.attempt_count > 1 then c.attempt_offset end,
-            attempt_count = greatest(c.attempt_count - 1, 0), released_at = clock_timestamp()
+            attempt_count = greatest(c.attempt_count - 1, 0)
         from held h
         where c.partition_id = h.partition_id and c.consumer_group = p_group
         returning 1

@@ -27,9 +27,9 @@ begin
     with newest as (
         select u.claim, u.rank, q.name as queue, p.id, p.name, c.consumer_group, c.committed,
                p_workers[u.claim] as worker, p_auto_ack[u.claim] as auto_ack,
-               case when p_lease_seconds[u.claim] > 0 then p_lease_seconds[u.claim]
-                    else q.lease_time end as lease_seconds,
-               greatest(c.committed + 1, h.base_offset) as wanted, c.attempt_offset, c.attempt_count,
+               queen.lease_seconds_v1(q, p_lease_seconds[u.claim]) as lease_seconds,
+               greatest(c.committed + 1, h.base_offset) as wanted,
+               queen.cursor_attempt_v1(c, greatest(c.committed + 1, h.base_offset)) as attempt,
                s.base_offset, s.end_offset, s.created_at, s.blob,
                coalesce(sum(queen.log_segment_size_v1(s.blob)) over (partition by u.claim order by u.rank
                                                                      rows between unbounded preceding and 1 preceding),
@@ -41,38 +41,28 @@ begin
         join queen.log_partitions p on p.id = c.partition_id
         join queen.queues q on q.id = p.queue_id
         cross join lateral queen.log_head_v1(p.id, greatest(c.committed + 1, p.log_start)) as h
+        cross join lateral queen.claim_hold_v1(c, v_now, q, p.last_offset - greatest(c.committed, p.log_start - 1),
+                                               h.created_at) as hold
         cross join lateral (
             select x.base_offset, x.end_offset, x.created_at, x.blob
             from queen.log_segments x
-            where x.partition_id = p.id and x.base_offset >= h.base_offset
-              and x.created_at <= v_now - make_interval(secs => q.delayed_processing)
+            where x.partition_id = p.id and x.base_offset >= h.base_offset and x.created_at <= hold.due_upto
             order by x.base_offset desc
             limit 1) as s
-        where q.window_buffer = 0 or p.last_offset - greatest(c.committed, p.log_start - 1) >= 100
-           or h.created_at <= v_now - make_interval(secs => q.window_buffer)
+        where hold.reason is null
     ), served as materialized (
         select * from newest where bytes < c_bytes
     ), claimed as (
         update queen.log_consumers c
-        set committed = case when s.auto_ack then s.end_offset else c.committed end,
-            batch_end = case when not s.auto_ack then s.end_offset end,
-            worker_id = case when not s.auto_ack then s.worker end,
-            lease_expires_at = case when not s.auto_ack then v_now + make_interval(secs => s.lease_seconds) end,
-            lease_acquired_at = case when not s.auto_ack then v_now end,
-            lease_conflated = true,
-            batch_retry_count = case when s.auto_ack then 0 else c.batch_retry_count end,
-            attempt_offset = case when s.auto_ack then c.attempt_offset else s.wanted end,
-            attempt_count = case when s.auto_ack then c.attempt_count
-                                 when c.attempt_offset = s.wanted then c.attempt_count + 1
-                                 else 1 end,
-            released_at = case when s.auto_ack then v_now else c.released_at end,
-            handoff_from = null,
-            total_consumed = c.total_consumed + case when s.auto_ack then s.end_offset - c.committed else 0 end
+        set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
+             batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated)
+            = (select * from queen.cursor_leased_v1(c, v_now, s.worker, s.lease_seconds, s.wanted, s.end_offset, true,
+                                                    case when s.auto_ack then s.end_offset - c.committed end))
         from served s
         where c.partition_id = s.id and c.consumer_group = s.consumer_group
     )
     select s.claim, s.rank, s.queue, s.id, s.name, s.end_offset, s.lease_seconds,
-           case when not s.auto_ack and s.attempt_offset = s.wanted then s.attempt_count + 1 else 1 end,
+           case when s.auto_ack then 1 else s.attempt end,
            s.base_offset, (s.end_offset - s.base_offset)::int, 1, s.created_at, s.blob,
            least(s.end_offset - s.committed - 1, 2147483647)::int
     from served s

@@ -3,16 +3,15 @@
 -- Parameters: p_claims, p_partition_ids, p_groups  the rows, aligned, in claim order; a row that is named
 --                       twice is served once
 --             p_budgets, p_lease_seconds (<= 0 = the queue's), p_workers, p_auto_ack  by claim number
---             p_queues  by claim number: the partition must be this queue's, the group registered there, and neither
---                       minPopWaitTime nor conflation may apply; NULL = the caller has seen to that, and holds the rows
+--             p_queues  by claim number: the partition must be this queue's, and the claim plain
+--                       (claim_is_plain_v1); NULL = the caller has chosen the rows, and holds them
 -- Returns:    per segment served one row; rank orders the partitions of a claim; more: messages are left
 --             behind the batch. A row that another call holds or has leased, or with nothing pending, gives none.
 -- Algorithm:  from committed + 1 on (over retention gaps), whole or part segments in offset order until
 --             the claim's budget is spent, or 64 MiB of messages are reached (4 MiB when 64 claims come
---             together; the first segment always fits), partition after partition; delayedProcessing and windowBuffer
---             are checked again, for the cursor may have moved before it was locked. Then, in the same
---             statement: autoAck commits what is delivered, else the batch is leased. A delivery from the
---             same start as the last one is the next attempt.
+--             together; the first segment always fits), partition after partition; claim_hold_v1
+--             is asked again, for the cursor may have moved before it was locked. Then, in the same
+--             statement: autoAck commits what is delivered, else the batch is leased.
 --             A message that maxDeliveries isolates (lease_expiries_v1) counts as the whole budget, and is served
 --             only as the first of its claim. An exhausted one is leased with take = 0, for log_dlq_exhausted_v1.
 --             A cursor that changed after the statement began is skipped like a locked one, and
@@ -45,11 +44,9 @@ begin
         select u.claim, u.rank, q.name as queue, p.id, p.name, p.last_offset, u.consumer_group,
                p_budgets[u.claim]::bigint as budget, p_workers[u.claim] as worker,
                p_auto_ack[u.claim] as auto_ack,
-               case when p_lease_seconds[u.claim] > 0 then p_lease_seconds[u.claim]
-                    else q.lease_time end as lease_seconds,
-               make_interval(secs => q.delayed_processing) as delay,
+               queen.lease_seconds_v1(q, p_lease_seconds[u.claim]) as lease_seconds, hold.due_upto,
                greatest(c.committed + 1, h.base_offset) as wanted, h.base_offset as head,
-               c.place, c.attempt_offset, c.attempt_count,
+               seen.place, queen.cursor_attempt_v1(locked.cursor, greatest(c.committed + 1, h.base_offset)) as attempt,
                case when coalesce(c.batch_end, (c.expiries).head) is not null and not p_auto_ack[u.claim]
                     then queen.lease_expiries_v1(c.expiries, q.max_deliveries, greatest(c.committed + 1, h.base_offset),
                                                  c.attempt_offset, c.batch_end, p_budgets[u.claim]) end as expiries
@@ -60,26 +57,23 @@ begin
         ) as u
         cross join lateral queen.log_cursor_row_v1(u.partition_id, u.consumer_group) as seen
         cross join lateral (
-            select x.ctid as place, x.committed, x.attempt_offset, x.attempt_count, x.batch_end, x.expiries
-            from queen.log_consumers x
-            where x.ctid = seen.place
-              and (x.batch_end is null or x.lease_expires_at < v_now)
-              and not queen.retry_paused_v1(x.released_signal, x.released_at, v_now)
+            select x.ctid as place, x as cursor from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
+            where x.ctid = seen.place and hold.reason is null
             limit 1
-            for update skip locked) as c
+            for update of x skip locked) as locked
+        cross join lateral (select (locked.cursor).*) as c
         cross join lateral (
             select x.* from queen.log_partition_row_v1(u.partition_id) as r
             join queen.log_partitions x on x.ctid = r.place
             limit 1) as p
         join queen.queues q on q.id = p.queue_id and q.name = coalesce(p_queues[u.claim], q.name)
         cross join lateral queen.log_head_v1(p.id, greatest(c.committed + 1, p.log_start)) as h
-        where u.nth = 1 and c.place = seen.place
-          and (q.window_buffer = 0 or p.last_offset - greatest(c.committed, p.log_start - 1) >= 100
-               or h.created_at <= v_now - make_interval(secs => q.window_buffer))
+        cross join lateral queen.claim_hold_v1(locked.cursor, v_now, q, p.last_offset - greatest(c.committed, p.log_start - 1),
+                                               h.created_at) as hold
+        where u.nth = 1 and locked.place = seen.place and hold.reason is null
           and (p_queues is null
-               or (q.min_pop_wait_time = 0
-                   and exists (select 1 from queen.consumer_groups_metadata m
-                               where m.queue_id = q.id and m.consumer_group = u.consumer_group and not m.conflation)))
+               or exists (select 1 from queen.consumer_groups_metadata m
+                          where m.queue_id = q.id and m.consumer_group = u.consumer_group and queen.claim_is_plain_v1(row(q.*), m)))
     ), offered as (
         select k.*, s.base_offset, s.created_at, s.blob, greatest(s.base_offset, k.wanted) as low,
                (k.expiries).single_upto is not null as single,
@@ -90,7 +84,7 @@ begin
             where x.partition_id = k.id and x.base_offset >= k.head and x.base_offset < k.wanted + k.budget
             order by x.base_offset
             limit k.budget) as s
-        where s.created_at <= v_now - k.delay
+        where s.created_at <= k.due_upto
     ), counted as (
         select o.*, coalesce(sum(case when o.single then o.budget else o.frames end) over w, 0)::bigint as before,
                -- one that fills the claim by itself is the last anyway
@@ -104,30 +98,20 @@ begin
         where c.before < c.budget and c.bytes < c_bytes and (c.before = 0 or not c.single)
     ), claimed as (
         update queen.log_consumers c
-        set committed = case when b.auto_ack then b.batch_end else c.committed end,
-            batch_end = case when not b.auto_ack then b.batch_end end,
-            worker_id = case when not b.auto_ack then b.worker end,
-            lease_expires_at = case when not b.auto_ack then v_now + make_interval(secs => b.lease_seconds) end,
-            lease_acquired_at = case when not b.auto_ack then v_now end,
-            lease_conflated = false,
-            batch_retry_count = case when b.auto_ack then 0 else c.batch_retry_count end,
-            attempt_offset = case when b.auto_ack then c.attempt_offset else b.wanted end,
-            attempt_count = case when b.auto_ack then c.attempt_count
-                                 when c.attempt_offset = b.wanted then c.attempt_count + 1
-                                 else 1 end,
-            released_at = case when b.auto_ack then v_now else c.released_at end,
-            handoff_from = null,
-            expiries = b.expiries,
-            total_consumed = c.total_consumed + case when b.auto_ack then b.messages else 0 end
+        set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
+             batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated)
+            = (select * from queen.cursor_leased_v1(row(c.*), v_now, b.worker, b.lease_seconds, b.wanted, b.batch_end, false,
+                                                    case when b.auto_ack then b.messages end)),
+            expiries = b.expiries
         from (select s.place, s.auto_ack, s.worker, s.lease_seconds, s.wanted, s.batch_end,
-                     s.expiries, sum(s.take) as messages
+                     s.expiries, sum(s.take)::bigint as messages
               from served s
               group by s.place, s.auto_ack, s.worker, s.lease_seconds, s.wanted, s.batch_end,
                        s.expiries) as b
         where c.ctid = b.place
     )
     select s.claim, s.rank, s.queue, s.id, s.name, s.batch_end, s.lease_seconds,
-           case when not s.auto_ack and s.attempt_offset = s.wanted then s.attempt_count + 1 else 1 end,
+           case when s.auto_ack then 1 else s.attempt end,
            s.base_offset, (s.low - s.base_offset)::int, case when (s.expiries).exhausted then 0 else s.take::int end,
            s.created_at, s.blob, s.last_offset > s.batch_end
     from served s

@@ -104,12 +104,11 @@ begin
             select d.candidate, v_targets[d.candidate] as target
             from unnest(v_dealt) with ordinality as d (candidate, ord)
             cross join lateral (
-                select 1 from queen.log_consumers x
+                select 1 from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
                 where x.partition_id = v_ids[d.candidate] and x.consumer_group = p_groups[v_targets[d.candidate]]
-                  and (x.batch_end is null or x.lease_expires_at < v_now)
-                  and not queen.retry_paused_v1(x.released_signal, x.released_at, v_now)
+                  and hold.reason is null
                 limit 1
-                for update skip locked) as c
+                for update of x skip locked) as c
             order by d.ord
         loop
             v_target := v_row.target;

@@ -22,10 +22,7 @@ begin
     if not found then
         return false;
     end if;
-    insert into queen.log_dlq (id, partition_id, consumer_group, "offset", error, created_at, failed_at)
-    select queen.uuid_v7_v1(), p_partition_id, p_group, o.off, 'the message cannot be read',
-           (select s.created_at from queen.log_segments_at_v1(array[p_partition_id], array[o.off]) as s),
-           clock_timestamp()
+    perform queen.dlq_insert_v1(v_row, o.off, 'the message cannot be read', 0, null, null, null)
     from unnest(p_from, p_to) as r (low, high)
     cross join lateral generate_series(r.low, r.high) as o (off)
     where not exists (select from queen.log_dlq d
@@ -47,12 +44,11 @@ begin
         end if; -- else all that could be delivered is acknowledged already
     end if;
     update queen.log_consumers c
-    set committed = v_row.batch_end, total_consumed = c.total_consumed + v_row.batch_end - v_row.committed,
-        batch_end = null, worker_id = null, lease_expires_at = null, lease_acquired_at = null,
-        batch_retry_count = 0, attempt_offset = null, attempt_count = 0,
-        released_worker = p_worker, released_from = coalesce(c.handoff_from, v_row.committed + 1),
-        released_end = v_row.batch_end, released_signal = 'dlq', released_offset = v_row.batch_end,
-        released_upto = v_row.batch_end, released_at = clock_timestamp(), handoff_from = null
+    set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
+         batch_retry_count, attempt_offset, attempt_count, total_consumed, released_worker, released_from, released_end,
+         released_upto, released_signal, released_offset)
+        = (select * from queen.cursor_released_v1(c, clock_timestamp(), p_worker, coalesce(c.handoff_from, c.committed + 1),
+                                                  c.batch_end, c.batch_end - c.committed, 'dlq', c.batch_end))
     where c.partition_id = p_partition_id and c.consumer_group = p_group;
     return true;
 end

@@ -6,8 +6,7 @@
 -- Returns:    per stored element what log_allocate_v1 returns. When it was leased as well, also the batch as
 --             log_pop_serve_v1 gives it; else batch_end and all behind it are NULL.
 -- Algorithm:  leased is what a claim right after the commit would lease: the group has consumed everything before
---             the segment, nobody holds its cursor, and neither a delay nor minPopWaitTime, windowBuffer or
---             conflation applies. Whatever is less simple is left to the next claim.
+--             the segment, the cursor is free, and the claim is plain. Anything else is left to the next claim.
 -- Tables:     as log_allocate_v1; log_consumers (update), log_partitions, queues, consumer_groups_metadata (read)
 -- Locks, in order: as log_allocate_v1, then log_consumers FOR UPDATE SKIP LOCKED: never waits.
 --             Fails with 55P03 where the former would wait for long: the consumers may have other things to get.
@@ -39,32 +38,25 @@ begin
     ), free as materialized (
         select s.ordinal, s.base_offset, c.partition_id, c.consumer_group, q.name as queue, p.name as partition,
                least(p_counts[s.ordinal], p_budgets[s.ordinal]) as take,
-               case when p_lease_seconds[s.ordinal] > 0 then p_lease_seconds[s.ordinal]
-                    else q.lease_time end as lease_seconds,
-               case when c.attempt_offset = s.base_offset then c.attempt_count + 1 else 1 end as attempt
+               queen.lease_seconds_v1(q, p_lease_seconds[s.ordinal]) as lease_seconds, c.attempt
         from stored s
         cross join lateral (
-            select x.partition_id, x.consumer_group, x.attempt_offset, x.attempt_count
-            from queen.log_consumers x
+            select x.partition_id, x.consumer_group, queen.cursor_attempt_v1(x, s.base_offset) as attempt
+            from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
             where x.partition_id = p_partition_ids[s.ordinal] and x.consumer_group = p_groups[s.ordinal]
-              and x.committed = s.base_offset - 1 and x.batch_end is null
+              and x.committed = s.base_offset - 1 and x.batch_end is null and hold.reason is null
             limit 1
-            for update skip locked) as c
+            for update of x skip locked) as c
         join queen.log_partitions p on p.id = c.partition_id
         join queen.queues q on q.id = p.queue_id
-        where q.window_buffer = 0 and q.delayed_processing = 0 and q.min_pop_wait_time = 0
-          and exists (select 1 from queen.consumer_groups_metadata m
-                      where m.queue_id = q.id and m.consumer_group = c.consumer_group and not m.conflation)
+        where exists (select 1 from queen.consumer_groups_metadata m
+                      where m.queue_id = q.id and m.consumer_group = c.consumer_group and queen.claim_is_plain_v1(row(q.*), m))
     ), leased as (
         update queen.log_consumers c
-        set batch_end = f.base_offset + f.take - 1,
-            worker_id = p_workers[f.ordinal],
-            lease_expires_at = v_now + make_interval(secs => f.lease_seconds),
-            lease_acquired_at = v_now,
-            lease_conflated = false,
-            attempt_offset = f.base_offset,
-            attempt_count = f.attempt,
-            handoff_from = null
+        set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
+             batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated)
+            = (select * from queen.cursor_leased_v1(row(c.*), v_now, p_workers[f.ordinal], f.lease_seconds, f.base_offset,
+                                                    f.base_offset + f.take - 1))
         from free f
         where c.partition_id = f.partition_id and c.consumer_group = f.consumer_group
     )

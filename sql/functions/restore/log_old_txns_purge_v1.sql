@@ -14,7 +14,7 @@ as $$
     with due as materialized (
         select o.ctid as place,
                exists (select from queen.log_consumers c
-                       where c.partition_id = o.partition_id and c.lease_expires_at >= now()
+                       where c.partition_id = o.partition_id and queen.lease_is_live_v1(c, now())
                          and c.attempt_offset <= o.end_offset and c.batch_end >= o.base_offset) as leased
         from queen.log_old_txns o
         where o.kept_at < now() - make_interval(secs => p_keep_s)

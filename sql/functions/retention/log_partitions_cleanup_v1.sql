@@ -31,7 +31,7 @@ begin
                                   where y.partition_id = x.id)
                   and not exists (select 1 from queen.log_consumers c
                                   where c.partition_id = x.id
-                                    and (c.lease_expires_at >= clock_timestamp() or c.released_at >= v_cutoff
+                                    and (queen.lease_is_live_v1(c, clock_timestamp()) or c.released_at >= v_cutoff
                                          or c.created_at >= v_cutoff))
                 order by x.last_write_at
                 limit p_max_partitions) as d

@@ -103,7 +103,7 @@ as $$
             'totalBatchSize', coalesce(sum(c.batch_end - c.committed), 0), 'totalAcked', 0)
             from queen.log_consumers c
             join queen.log_partitions p on p.id = c.partition_id
-            where c.lease_expires_at >= clock_timestamp() and p.queue_id in (select x.id from chosen x)),
+            where queen.lease_is_live_v1(c, clock_timestamp()) and p.queue_id in (select x.id from chosen x)),
         'deadLetterQueue', json_build_object(
             'totalMessages', (select coalesce(sum(l.dead), 0) from load l),
             'currentMessages', (select coalesce(sum(l.dead), 0) from load l),

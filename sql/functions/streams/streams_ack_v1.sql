@@ -23,8 +23,7 @@ begin
     released := false;
     select * into v_row from queen.log_consumers c
     where c.partition_id = p_partition_id and c.consumer_group = p_group for update;
-    if not found or coalesce(p_lease, '') = '' or v_row.worker_id is distinct from p_lease
-       or v_row.lease_expires_at is null or v_row.lease_expires_at < clock_timestamp() then
+    if p_lease = '' or not queen.lease_is_held_v1(v_row, p_lease, clock_timestamp()) then
         error := 'invalid or expired lease';
         return;
     end if;

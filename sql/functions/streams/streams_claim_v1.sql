@@ -17,6 +17,7 @@ declare
     v_partition queen.log_partitions;
     v_status text;
     v_results text[] := '{}';
+    v_now timestamptz;
 begin
     if not exists (select 1 from queen.stream_queries q where q.id = p_query_id and queen.scope_has_v1(q.source_queue)) then
         return '{"success":false,"error":"query not found"}'; -- a 404 would tell the runner that claims are not served
@@ -29,16 +30,18 @@ begin
         select * into v_cursor from queen.log_consumers c
         where c.partition_id = v_asked.own_id and c.consumer_group = p_group for update;
         select * into v_partition from queen.log_partitions p where p.id = v_asked.own_id;
+        v_now := clock_timestamp();
         v_status := case
             when v_cursor.partition_id is null then 'missing'
             when v_cursor.worker_id = p_lease then 'claimed'
-            when v_cursor.batch_end is not null and v_cursor.lease_expires_at >= clock_timestamp() then 'busy'
+            when queen.lease_is_live_v1(v_cursor, v_now) then 'busy'
             when v_partition.last_offset >= greatest(v_cursor.committed + 1, v_partition.log_start) then 'backlog'
             else 'claimed'
         end;
         update queen.log_consumers c
-        set worker_id = p_lease, batch_end = c.committed, lease_conflated = false, lease_acquired_at = clock_timestamp(),
-            lease_expires_at = clock_timestamp() + make_interval(secs => p_seconds)
+        set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
+             batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated)
+            = (select * from queen.cursor_leased_v1(c, v_now, p_lease, p_seconds, null, c.committed))
         where v_status = 'claimed' and c.partition_id = v_asked.own_id and c.consumer_group = p_group;
         v_results[v_asked.ord] := format('{"partition_id":"%s","partition":%s,"status":"%s"}', v_asked.id,
                                          to_json(coalesce(v_partition.name, '')), v_status);

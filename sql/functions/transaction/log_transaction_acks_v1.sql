@@ -46,13 +46,11 @@ declare
     c_lease constant text := 'invalid or expired lease';
     v_count constant int := coalesce(cardinality(p_pids), 0);
     v_now timestamptz;
-    v_places int[];         -- those that have a cursor
-    v_holders text[];       -- by place: who holds the row, live or not
-    v_named boolean[];      -- by place: is that one of p_leases?
-    v_releasers text[];     -- by place: the named lease whose last call this one may be repeating
-    v_expiries timestamptz[];
-    v_batch_ends bigint[];
-    v_untouched boolean[];  -- by place: no message of the batch is acked yet
+    v_cursors queen.log_consumers[]; -- by place, as they were when they were locked
+    v_cursor queen.log_consumers;
+    v_locked record;
+    v_named boolean[];      -- by place: its holder, live or not, is one of p_leases
+    v_repeats boolean[];    -- by place: this call may repeat the last one of a named lease
     v_whole int[] := '{}';  -- places of recognised batches
     v_workers text[] := '{}';
     v_settled jsonb;
@@ -60,7 +58,7 @@ declare
     v_rest record;
     v_bytes bytea;
     v_hashes bytea[];
-    v_firsts bigint[];      -- by place: the first open offset of a batch that is not conflated
+    v_first bigint;         -- the first open offset of a batch
     v_answer jsonb;
     v_refused int;
     v_released boolean[];
@@ -86,23 +84,22 @@ begin
         p_pids[i] := queen.scope_partition_v1(p_pids[i]);
     end loop;
 
-    select array_agg(l.ord), array_agg(l.worker_id order by l.ord), array_agg(l.lease_expires_at order by l.ord),
-           array_agg(l.batch_end order by l.ord), array_agg(l.untouched order by l.ord), array_agg(l.first order by l.ord),
-           array_agg(case when p_only_acks and l.released_worker in (select unnest(p_leases)) then l.released_worker end
-                     order by l.ord)
-    into v_places, v_holders, v_expiries, v_batch_ends, v_untouched, v_firsts, v_releasers
-    from (select u.ord, c.worker_id, c.lease_expires_at, c.batch_end, c.released_worker,
-                 c.committed < c.attempt_offset as untouched,
-                 case when not c.lease_conflated then greatest(c.committed + 1, c.attempt_offset) end as first
-          from unnest(p_pids, p_groups) with ordinality as u (pid, consumer_group, ord)
-          join queen.log_consumers c on c.partition_id = u.pid and c.consumer_group = u.consumer_group
-          order by c.partition_id, c.consumer_group
-          for update of c) as l;
+    v_named := array_fill(null::boolean, array[v_count]);
+    for v_locked in
+        select u.ord, c as cursor, (c.worker_id in (select unnest(p_leases))) is true as named,
+               p_only_acks and c.released_worker in (select unnest(p_leases)) as repeats
+        from unnest(p_pids, p_groups) with ordinality as u (pid, consumer_group, ord)
+        join queen.log_consumers c on c.partition_id = u.pid and c.consumer_group = u.consumer_group
+        order by c.partition_id, c.consumer_group
+        for update of c
+    loop
+        v_cursors[v_locked.ord] := v_locked.cursor;
+        v_named[v_locked.ord] := v_locked.named;
+        v_repeats[v_locked.ord] := v_locked.repeats;
+    end loop;
     v_now := clock_timestamp();
-    v_named := array(select h.holder in (select l from unnest(p_leases) as l)
-                     from unnest(v_holders) with ordinality as h (holder, ord) order by h.ord);
-    if coalesce(cardinality(v_places), 0) < v_count then
-        select min(g) into v_refused from generate_series(1, v_count) as g where g not in (select p from unnest(v_places) as p);
+    v_refused := array_position(v_named, null);
+    if v_refused is not null then
         raise exception 'unresolvable: the consumer group has no cursor in this partition'
             using errcode = 'QT002', detail = jsonb_build_object('ack', v_refused - 1)::text;
     end if;
@@ -122,23 +119,23 @@ begin
     end loop;
 
     for i in 1 .. v_count loop
+        v_cursor := v_cursors[i];
         v_workers[i] := case
             when p_statuses[i] = '' then null -- all of its acks were in log_passed
             when p_workers[i] <> '' then p_workers[i]
-            when v_batch_ends[i] is not null and v_expiries[i] >= v_now and v_named[i] then v_holders[i]
+            when v_named[i] and queen.lease_is_live_v1(v_cursor, v_now) then v_cursor.worker_id
             else '' end;
         v_released[i] := false;
         v_dead[i] := '[]';
-        if v_workers[i] <> '' and not (v_batch_ends[i] is not null and v_expiries[i] >= v_now
-                                       and v_holders[i] is not distinct from v_workers[i]) then
+        if v_workers[i] <> '' and not queen.lease_is_held_v1(v_cursor, v_workers[i], v_now) then
             raise exception '%', c_lease using errcode = 'QT002', detail = jsonb_build_object('ack', i - 1)::text;
         end if;
-        if v_workers[i] <> '' and p_ends[i] = v_batch_ends[i] and v_untouched[i] then
+        if v_workers[i] <> '' and p_ends[i] = v_cursor.batch_end and v_cursor.committed < v_cursor.attempt_offset then
             v_whole := v_whole || i;
             v_released[i] := true;
         end if;
-        if v_workers[i] = '' and v_releasers[i] is not null then
-            v_workers[i] := v_releasers[i];
+        if v_workers[i] = '' and v_repeats[i] then
+            v_workers[i] := v_cursor.released_worker;
         end if;
     end loop;
     if cardinality(p_leases) > 0 and '' = any (v_workers) and queen.transaction_lease_lost_v1(p_leases, p_pids, p_groups, 0) then
@@ -193,8 +190,10 @@ begin
         if v_workers[i] = '' and cardinality(p_leases) > 0 and jsonb_array_length(v_settled) < length(v_bytes) / 16 then
             raise exception '%', c_lease using errcode = 'QT002', detail = jsonb_build_object('ack', i - 1)::text;
         end if;
-        if v_workers[i] <> '' and (v_answer ->> 'off')::bigint > v_firsts[i] then
-            perform queen.log_passed_add_v1(p_pids[i], p_groups[i], v_workers[i], v_expiries[i], v_firsts[i],
+        v_cursor := v_cursors[i];
+        v_first := greatest(v_cursor.committed + 1, v_cursor.attempt_offset);
+        if v_workers[i] <> '' and not v_cursor.lease_conflated and (v_answer ->> 'off')::bigint > v_first then
+            perform queen.log_passed_add_v1(p_pids[i], p_groups[i], v_workers[i], v_cursor.lease_expires_at, v_first,
                                             (v_answer ->> 'off')::bigint, v_hashes);
         end if;
         v_released[i] := v_answer -> 'leaseReleased' = 'true' or v_answer -> 'dlq' = 'true';

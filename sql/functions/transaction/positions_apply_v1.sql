@@ -8,16 +8,17 @@ returns void
 language plpgsql
 as $$
 declare
+    v_now constant timestamptz := clock_timestamp();
     v_back record;
 begin
     for v_back in
         with moved as (
             update queen.log_consumers c
-            set committed = coalesce(r.next_offset - 1, queen.log_offset_at_v1(r.partition_id, m.subscription_timestamp)),
-                position_metadata = case when r.next_offset is not null then r.metadata end,
-                batch_end = null, worker_id = null, lease_expires_at = null, lease_acquired_at = null,
-                batch_retry_count = 0, attempt_offset = null, attempt_count = 0, handoff_from = null, expiries = null,
-                released_at = clock_timestamp()
+            set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
+                 batch_retry_count, attempt_offset, attempt_count, expiries)
+                = (select * from queen.cursor_reset_v1(v_now, coalesce(r.next_offset - 1,
+                                                       queen.log_offset_at_v1(r.partition_id, m.subscription_timestamp)))),
+                position_metadata = case when r.next_offset is not null then r.metadata end
             from queen.positions_rows_v1(p_positions) as r
             join queen.consumer_groups_metadata m using (queue_id, consumer_group)
             join queen.log_consumers earlier using (partition_id, consumer_group)

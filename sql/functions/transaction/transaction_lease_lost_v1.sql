@@ -26,7 +26,8 @@ begin
                        and (c.released_worker in (select unnest(p_leases))) is not true as auto_acked
             from unnest(p_pids, p_groups) with ordinality as u (pid, consumer_group, ord)
             cross join lateral (
-                select x.*, p.queue_id, nullif(q.namespace, '') as namespace, nullif(q.task, '') as task
+                select x.*, queen.lease_is_live_v1(x, c_now) as live,
+                       p.queue_id, nullif(q.namespace, '') as namespace, nullif(q.task, '') as task
                 from queen.log_consumers x
                 join queen.log_partitions p on p.id = x.partition_id
                 join queen.queues q on q.id = p.queue_id
@@ -38,7 +39,7 @@ begin
             group by c.consumer_group, c.queue_id, c.namespace, c.task
         )
         select exists (select unnest(p_leases) except select c.worker_id from cursors c)
-            or exists (select from cursors c where c.named and c.lease_expires_at < c_now)
+            or exists (select from cursors c where c.named and not c.live)
             or exists (select from cursors c join pops o using (consumer_group)
                        where not c.named and not c.auto_acked and greatest(c.released_at, c.lease_acquired_at) >= o.leased_at
                          and (c.queue_id = o.queue_id or c.namespace = o.namespace or c.task = o.task)));

@@ -83,7 +83,7 @@ export class Cursor {
         Object.assign(this, { next, batch: null, lastBatch: null, failures: NO_FAILURES, changedAt: this.queue.nextEvent() });
     }
 
-    /* A seek, a position or a clear. */
+    /* A seek, a position, a clear or a dead letter by request. */
     moveTo(next) {
         this.#finish(next);
         this.expiries = NO_EXPIRIES;
@@ -144,7 +144,7 @@ export class Cursor {
     /* By an operator's request, which releases no lease. */
     deadLetterHead() {
         this.queue.deadLetters.add(this, this.head);
-        this.#finish(this.head + 1);
+        this.moveTo(this.head + 1);
     }
 
     /* The next message inherits neither the retries nor the pause of one that was deleted unconsumed. */

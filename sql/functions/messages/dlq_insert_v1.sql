@@ -1,0 +1,21 @@
+-- dlq_insert_v1: stores one dead letter of a cursor's group. The caller holds the cursor, and moves it.
+--
+-- Parameters: p_message_id, p_txn, p_payload  the snapshot; NULL when the message cannot be read
+--             p_id, p_created_at  NULL = a new id, and the time of the message's segment
+-- Returns:    the dead letter's id
+-- Tables:     log_dlq (insert), log_segments (read)
+create or replace function queen.dlq_insert_v1(p_cursor queen.log_consumers, p_off bigint, p_error text, p_retries int,
+                                               p_message_id uuid, p_txn bytea, p_payload bytea,
+                                               inout p_id uuid default null, p_created_at timestamptz default null)
+language plpgsql
+as $$
+begin
+    p_id := coalesce(p_id, queen.uuid_v7_v1());
+    insert into queen.log_dlq (id, partition_id, consumer_group, "offset", message_id, transaction_id, payload,
+                               error, retry_count, failed_at, created_at)
+    values (p_id, p_cursor.partition_id, p_cursor.consumer_group, p_off, p_message_id, p_txn, p_payload,
+            p_error, p_retries, clock_timestamp(),
+            coalesce(p_created_at, (select s.created_at
+                                    from queen.log_segments_at_v1(array[p_cursor.partition_id], array[p_off]) as s)));
+end
+$$;
