@@ -3,7 +3,7 @@ info:
   title: Queen HTTP API
   version: v1
   description: |
-    The routes and fields of the broker. api.md has the rules and limits, and input.md the other input forms that are accepted.
+    The routes and fields of the broker. api.md has the rules, the limits and the other input forms that are accepted.
 
     With authentication on, x-access names the access that a route needs (security.md). With tenancy on, the token or the
     X-Queen-Tenant header names the tenant.
@@ -3560,7 +3560,7 @@ components:
         reason: {type: string}
         detail: {type: string}
       additionalProperties: true
-    Time: {anyOf: [{type: string, description: 'RFC 3339, or another form that input.md lists.'}, {type: number}]}
+    Time: {anyOf: [{type: string, description: 'RFC 3339, or another form that api.md lists.'}, {type: number}]}
     Headers:
       type: object
       additionalProperties: {type: string}
@@ -3711,7 +3711,7 @@ components:
         ttl: {type: integer}
         retentionSinkHold: {type: string}
         retentionSinkHoldMaxSeconds: {type: integer}
-      description: clients.md explains each option. In a request, null restores the default.
+      description: queues.md explains each option. In a request, null restores the default.
     Seek:
       type: object
       properties:
@@ -3885,7 +3885,7 @@ components:
           properties:
             ms: {type: integer}
             count: {type: integer}
-      description: ephemeral.md explains each option. In a request, null restores the default.
+      description: queues.md explains each option. In a request, null restores the default.
     Gauge:
       type: object
       properties:

@@ -1,4 +1,4 @@
-/* Ephemeral queues: bounded queues in unlogged tables (docs/ephemeral.md). */
+/* Ephemeral queues: bounded queues in unlogged tables (docs/queues.md). */
 #ifndef WORKER_EPHEMERAL_H
 #define WORKER_EPHEMERAL_H
 
