@@ -37,6 +37,7 @@ test_packages=(
     clang-format
     clang-tidy
     git
+    jq
     libcmocka-dev
     libtap-parser-sourcehandler-pgtap-perl
     multiwatch
@@ -82,7 +83,7 @@ present() {
     nginx-light) PATH=$PATH:/usr/sbin command -v nginx ;;
     nodejs) command -v node && [ "$(node -p 'parseInt(process.versions.node)')" -ge 18 ] ;;
     postgresql) [[ $purpose == run && -n ${QUEEN_DATABASE_URL:-} ]] || newest_postgres ;;
-    chromium | clang-format | clang-tidy | curl | make | npm | multiwatch | spawn-fcgi) command -v "$1" ;;
+    chromium | clang-format | clang-tidy | curl | jq | make | npm | multiwatch | spawn-fcgi) command -v "$1" ;;
     *) dpkg-query -W -f '${db:Status-Status}\n' "$1" 2>/dev/null | grep -qx installed ;;
     esac >/dev/null 2>&1
 }

@@ -1,0 +1,38 @@
+// Every relative link of the manual and the READMEs leads to a file, and to a heading if it names one.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import path from 'node:path';
+import { describe, it } from 'node:test';
+import { checkout } from '../../lib/instance.mjs';
+import { anchorsOf, relativeLinksOf } from '../../lib/markdown.mjs';
+
+function pagesBelow(folder) {
+    return fs.readdirSync(path.join(checkout, folder), { withFileTypes: true }).flatMap((entry) => {
+        const name = path.join(folder, entry.name);
+        if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : pagesBelow(name);
+        return name.endsWith('.md') ? [name] : [];
+    });
+}
+
+function targetOf(page, link) {
+    const [file, anchor] = link.split('#');
+    return { file: file === '' ? page : path.join(path.dirname(page), file), anchor };
+}
+
+function resolves({ file, anchor }) {
+    return fs.existsSync(path.join(checkout, file)) && (anchor === undefined || anchorsOf(file).includes(anchor));
+}
+
+describe('the links of', () => {
+    for (const page of ['README.md', ...['app', 'deploy', 'docs', 'nginx', 'sql', 'tests'].flatMap(pagesBelow)]) {
+        it(`${page} resolve`, () => {
+            assert.deepEqual(relativeLinksOf(page).filter((link) => !resolves(targetOf(page, link))), []);
+        });
+    }
+
+    it('README.md reach every page of the manual', () => {
+        const linked = relativeLinksOf('README.md').map((link) => targetOf('README.md', link).file);
+        const manual = pagesBelow('docs').filter((page) => path.dirname(page) === 'docs');
+        assert.deepEqual(manual.filter((page) => !linked.includes(page)), []);
+    });
+});

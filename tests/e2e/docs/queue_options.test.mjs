@@ -1,0 +1,112 @@
+// The table of queue options in docs/queues.md has the product's options, defaults and ranges.
+import assert from 'node:assert/strict';
+import { before, describe, it } from 'node:test';
+import { readPage } from '../../lib/markdown.mjs';
+import { assertError, unique, useQueen } from '../../lib/queen.mjs';
+
+const INT_MIN = -(2 ** 31);
+const INT_MAX = 2 ** 31 - 1;
+
+/* {low, high, strict} of a numeric range, else undefined. */
+function numbersOf(range) {
+    if (range === 'any number') return { low: INT_MIN, high: INT_MAX, strict: false };
+    const match = /^(?:from (\d+)|(\d+) to (\d+))( strict)?$/.exec(range.replaceAll(',', ''));
+    return match ? { low: Number(match[1] ?? match[2]), high: Number(match[3] ?? INT_MAX), strict: match[4] !== undefined } : undefined;
+}
+
+function readTable() {
+    const section = readPage('docs/queues.md').split(/^## /m).find((text) => text.startsWith('Queue options\n'));
+    return section.split('\n').filter((line) => line.startsWith('|')).slice(2).map((line) => {
+        const [, option, value, mark, range] = /^\| `(\w+)` \| `(.+?)`( †)? \| (.+?) \| .+ \|$/.exec(line) ?? assert.fail(`unreadable row: ${line}`);
+        return { option, value: JSON.parse(value), unset: mark !== undefined, range, numbers: numbersOf(range) };
+    });
+}
+
+describe('the table of queue options', () => {
+    const c = useQueen();
+    const rows = readTable();
+    const documented = Object.fromEntries(rows.map((row) => [row.option, row.value]));
+    const configure = (queue, options) => c.queen.post('/api/v1/configure', { queue, options });
+    const stored = async (queue) => (await c.queen.get(`/api/v1/resources/queues/${queue}`)).json.options;
+
+    describe('agrees with queue_options_v1 on', () => {
+        let product;
+        before(async () => {
+            product = JSON.parse(await c.instance.psql('select json_object_agg(o.option, o) from queen.queue_options_v1() as o'));
+        });
+
+        it('the names', () => assert.deepEqual(rows.map((row) => row.option).sort(), Object.keys(product).sort()));
+
+        it('the defaults and numeric ranges', () => {
+            for (const { option, value, unset, numbers } of rows) {
+                const { default_value, low, high, refuse } = product[option];
+                assert.deepEqual({ option, value: unset ? null : value, numbers },
+                    { option, value: default_value, numbers: high > 0 ? { low, high, strict: refuse } : undefined });
+            }
+        });
+    });
+
+    it('has the defaults of a new queue', async () => {
+        const [configured, pushed] = [unique(), unique()];
+        const defaults = Object.fromEntries(rows.filter((row) => !row.unset).map((row) => [row.option, row.value]));
+        await c.queen.configure(configured);
+        await c.queen.push(pushed, ['a']);
+        assert.deepEqual(await stored(configured), defaults);
+        assert.deepEqual(await stored(pushed), { ...defaults, leaseTime: 60 });
+    });
+
+    it('has the values that apply while an option is unset', async () => {
+        const settings = await c.instance.queenctl('config');
+        const setting = (name) => new RegExp(`^QUEEN_DEFAULT_${name}=(\\S*)`, 'm').exec(settings)[1];
+        assert.equal(documented.enforce.join(), setting('ENFORCE'));
+        assert.equal(documented.retryScope, setting('RETRY_SCOPE'));
+        assert.equal(String(documented.maxDeliveries), setting('MAX_DELIVERIES'));
+        const pauseMs = async (columns, retry) => Number(await c.instance.psql(`select 1000 * extract(epoch from queen.retry_pause_v1(
+            jsonb_populate_record(null::queen.queues, '${JSON.stringify({ enforce: ['retryDelay'], retry_delay: 1000, ...columns })}'), ${retry}))`));
+        assert.equal(await pauseMs({}, 2), 1000 * documented.retryBackoff);
+        assert.equal(await pauseMs({ retry_backoff: 100 }, 9), documented.retryDelayMax);
+    });
+
+    for (const { option, range, numbers } of rows) {
+        it(`${option}: ${range}`, async () => {
+            const queue = unique();
+            const accepts = async (value, result = value) => {
+                const answer = await configure(queue, { [option]: value });
+                assert.equal(answer.status, 200, answer.text);
+                assert.deepEqual((await stored(queue))[option], result);
+                return answer.headers['queen-warning'] ?? '';
+            };
+            const refuses = async (value) => {
+                const earlier = await stored(queue);
+                assertError(await configure(queue, { [option]: value }), 400, new RegExp(option));
+                assert.deepEqual(await stored(queue), earlier);
+            };
+            const words = [...range.matchAll(/`"(\w+)"`/g)].map((match) => match[1]);
+            const length = /^up to (\d+) (bytes|of `A-Za-z0-9._-`)$/.exec(range);
+
+            if (numbers) {
+                for (const [end, beyond, warning] of [[numbers.low, numbers.low - 1, /raised to the minimum/], [numbers.high, numbers.high + 1, /lowered to the maximum/]]) {
+                    await accepts(end);
+                    if (numbers.strict || beyond < INT_MIN || beyond > INT_MAX) await refuses(beyond);
+                    else assert.match(await accepts(beyond, end), warning);
+                }
+                await refuses(numbers.low + 0.5);
+            } else if (range === 'boolean') {
+                await accepts(true);
+                await accepts(false);
+                await refuses('maybe');
+            } else if (length) {
+                await accepts('Az0._-'.padEnd(Number(length[1]), 'x'));
+                await refuses('x'.repeat(Number(length[1]) + 1));
+                await (length[2] === 'bytes' ? accepts : refuses)('a b');
+            } else {
+                const shape = (word) => (range.startsWith('list of ') ? [word] : word);
+                for (const word of words) await accepts(shape(word));
+                await refuses(shape('other'));
+                // The refusal lists every word that the product takes.
+                const { error } = (await configure(queue, { [option]: shape('other') })).json;
+                assert.deepEqual([...error.split(', found')[0].matchAll(/"(\w+)"/g)].map((match) => match[1]), words);
+            }
+        });
+    }
+});
