@@ -26,11 +26,23 @@ struct slice pop_call_lease(const struct pop_call *call)
     return (struct slice){call->lease_text, UUID_TEXT_SIZE};
 }
 
+void pop_call_move(struct pop_call *call, enum pop_state state, struct pop_calls *list, bool first)
+{
+    if (call->list != NULL)
+        TAILQ_REMOVE(call->list, call, link);
+    call->state = state;
+    call->list = list;
+    if (list != NULL && first)
+        TAILQ_INSERT_HEAD(list, call, link);
+    else if (list != NULL)
+        TAILQ_INSERT_TAIL(list, call, link);
+}
+
 bool pop_call_too_late(struct pop_call *call)
 {
     if (!call->wait || !call->looked || loop_now_ms(call->w->loop) < call->claim_until_ms)
         return false;
-    pop_park_call(call, true);
+    pop_call_move(call, POP_PARKED, &call->set->parked, true);
     pop_park_unprobed(call->set);
     return true;
 }
@@ -38,13 +50,8 @@ bool pop_call_too_late(struct pop_call *call)
 void pop_call_queue(struct pop_call *call, struct pop_line *line, bool first)
 {
     pop_settle_choose(call);
-    call->state = POP_QUEUED;
-    call->line = line;
+    pop_call_move(call, POP_QUEUED, &line->calls, first);
     fuse_arrived(&line->fuse, 1);
-    if (first)
-        TAILQ_INSERT_HEAD(&line->calls, call, link);
-    else
-        TAILQ_INSERT_TAIL(&line->calls, call, link);
     loop_task_queue(call->w->loop, &line->fire_task);
 }
 
@@ -55,14 +62,6 @@ void pop_call_claim(struct pop_call *call)
     if (call->set != NULL)
         call->set->probing++;
     pop_call_queue(call, pop_ready_serves(call) ? &engine->named : &engine->searched, false);
-}
-
-void pop_call_unclaim(struct pop_call *call)
-{
-    TAILQ_REMOVE(&call->line->calls, call, link);
-    call->state = POP_IDLE;
-    if (call->set != NULL)
-        pop_park_unprobed(call->set);
 }
 
 void pop_call_again(struct pop_call *call, struct pop_line *line)
@@ -84,8 +83,10 @@ void pop_call_free(struct pop_call *call)
 {
     struct worker *w = call->w;
     loop_timer_cancel(w->loop, &call->deadline_timer);
-    if (call->state == POP_QUEUED)
-        pop_call_unclaim(call);
+    bool was_queued = call->state == POP_QUEUED;
+    pop_call_move(call, POP_IDLE, NULL, false);
+    if (was_queued && call->set != NULL)
+        pop_park_unprobed(call->set); /* the set goes on looking with another call */
     if (call->wait) {
         pop_park_leave(call);
         w->pop->waiting--;
@@ -171,7 +172,7 @@ static bool pop_looks_again(struct pop_call *call, int64_t retry_after_ms)
         retry_after_ms > POP_SOON_MS ||
         since >= (retry_after_ms == 0 ? POP_MAKING_MS : POP_LOCKED_MS))
         return false;
-    call->state = POP_IDLE;
+    pop_call_move(call, POP_IDLE, NULL, false);
     loop_timer_set(call->w->loop, &call->deadline_timer, now + 1 + since);
     return true;
 }
@@ -186,9 +187,9 @@ void pop_call_empty(struct pop_call *call, int64_t retry_after_ms, bool held)
     bool leaves = call->r == NULL || !call->wait || call->w->stopping ||
                   maintenance_is_on(call->w->shm, MAINTENANCE_POP) ||
                   loop_now_ms(call->w->loop) >= call->deadline_ms;
-    call->state = POP_IDLE;
+    pop_call_move(call, POP_IDLE, NULL, false);
     if (!leaves)
-        pop_park_call(call, true);
+        pop_call_move(call, POP_PARKED, &set->parked, true);
     if (set != NULL)
         pop_park_probed(set, retry_after_ms, held); /* may send the call to look again */
     if (leaves)
@@ -205,7 +206,7 @@ void pop_call_failed(struct pop_call *call)
         pop_call_empty(call, call->w->settings.fallback_poll_ms, false);
         return;
     }
-    call->state = POP_IDLE;
+    pop_call_move(call, POP_IDLE, NULL, false);
     pop_answer_unavailable(call);
 }
 
@@ -221,7 +222,7 @@ void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int l
         if (++first == last)
             return;
     }
-    call->state = POP_IDLE;
+    pop_call_move(call, POP_IDLE, NULL, false);
     if (call->set != NULL)
         pop_park_served(call->set);
     if (call->r == NULL) {

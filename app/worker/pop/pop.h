@@ -25,20 +25,22 @@ enum pop_policy {
 /* What a parameter that may be left out says. */
 enum pop_wish { POP_UNSAID, POP_NO, POP_YES };
 
+TAILQ_HEAD(pop_calls, pop_call);
+
 /* Calls that wait for the same thing: same queue (or namespace and task), partition and group. */
 struct pop_set {
     struct table_node node; /* in pop_engine.sets */
     LIST_ENTRY(pop_set) gate_link;
     struct pop_engine *engine;
     struct pop_gate *gate;
-    TAILQ_HEAD(, pop_call) parked; /* oldest first */
-    size_t members;                /* calls that name this set, parked or not */
-    unsigned probing;              /* claims of members on their way */
-    bool again;                    /* a wake-up came that no later claim has looked at yet */
-    bool known_empty;              /* the last claim came back empty, no wake-up since */
-    struct loop_timer look_timer;  /* SQL said when something may become claimable */
-    uint64_t refused_until_ms;     /* no wake-up brings a claim before */
-    enum pop_policy policy;        /* what the last claim was told */
+    struct pop_calls parked;      /* oldest first */
+    size_t members;               /* calls that name this set, parked or not */
+    unsigned probing;             /* claims of members on their way */
+    bool again;                   /* a wake-up came that no later claim has looked at yet */
+    bool known_empty;             /* the last claim came back empty, no wake-up since */
+    struct loop_timer look_timer; /* SQL said when something may become claimable */
+    uint64_t refused_until_ms;    /* no wake-up brings a claim before */
+    enum pop_policy policy;       /* what the last claim was told */
     uint64_t queue_hash, partition_hash, group_hash;
     bool pinned, discovery;
     struct slice key; /* owned */
@@ -47,11 +49,11 @@ struct pop_set {
 struct pop_call {
     struct worker *w;
     struct request *r; /* NULL: the client left, or was answered, while the claim was on its way */
-    enum pop_state state;
-    TAILQ_ENTRY(pop_call) link; /* in line->calls or in set->parked */
-    struct pop_line *line;      /* queued there */
-    unsigned misses;            /* partitions that the board named for it and had nothing */
-    struct pop_set *set;        /* only with wait */
+    enum pop_state state;   /* only pop_call_move() changes this and the next two */
+    struct pop_calls *list; /* of its line while queued, of its set while parked, else NULL */
+    TAILQ_ENTRY(pop_call) link;
+    unsigned misses;     /* partitions that the board named for it and had nothing */
+    struct pop_set *set; /* only with wait */
     struct loop_timer deadline_timer;
     uint64_t started_ms;
     uint64_t deadline_ms;    /* when the caller is answered */
@@ -75,7 +77,7 @@ struct pop_call {
 
 /* Calls that want a claim, and what sends the next statement for them. */
 struct pop_line {
-    TAILQ_HEAD(, pop_call) calls;
+    struct pop_calls calls;
     struct loop_task fire_task;
     struct fuse fuse;
 };
@@ -107,10 +109,11 @@ void pop_answer_parked(struct worker *w);
 
 /* Fires pop_call.deadline_timer. */
 void pop_deadline(struct loop_timer *timer);
+/* Changes the state. The call leaves the list that holds it, and enters `list` unless that is NULL.
+ */
+void pop_call_move(struct pop_call *call, enum pop_state state, struct pop_calls *list, bool first);
 /* Queues a call for a claim. */
 void pop_call_claim(struct pop_call *call);
-/* Takes a queued call out of its line; its set goes on looking with another call. */
-void pop_call_unclaim(struct pop_call *call);
 /* Puts a call that still wants a claim into a line, first or last; its set counts it as looking
  * already. */
 void pop_call_queue(struct pop_call *call, struct pop_line *line, bool first);
@@ -230,7 +233,6 @@ int32_t pop_park_hold_ms(const struct pop_call *call);
 void pop_park_unprobed(struct pop_set *set);
 /* The ready board knows more about a queue and group: calls that it serves look again. */
 void pop_park_looked(struct pop_engine *engine, uint64_t queue, uint64_t group);
-void pop_park_call(struct pop_call *call, bool at_head);
 /* Takes out a parked call that waits for the next message of the partition, whichever it is: its
  * claim is on its way from now on. NULL: there is none, or more than that message is to be had. */
 struct pop_call *pop_park_offer(struct pop_engine *engine, struct slice queue,

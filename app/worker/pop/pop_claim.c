@@ -180,7 +180,7 @@ static struct pop_claim *pop_claim_new(struct worker *w, bool discovery)
 
 static void pop_claim_add(struct pop_claim *claim, struct pop_call *call)
 {
-    call->state = POP_CLAIMING;
+    pop_call_move(call, POP_CLAIMING, NULL, false);
     call->looked = true;
     if (call->set != NULL)
         call->set->again = false; /* this look sees every wake-up so far */
@@ -210,7 +210,6 @@ static void pop_claim_fire(struct loop_task *task)
         struct pop_claim *claim = pop_claim_new(w, discovery);
         while ((call = TAILQ_FIRST(&line->calls)) != NULL && call->discovery == discovery &&
                claim->count < (discovery ? 1 : CLAIM_MAX)) {
-            TAILQ_REMOVE(&line->calls, call, link);
             if (!pop_call_too_late(call))
                 pop_claim_add(claim, call);
         }

@@ -130,8 +130,6 @@ void pop_park_join(struct pop_call *call)
 void pop_park_leave(struct pop_call *call)
 {
     struct pop_set *set = call->set;
-    if (call->state == POP_PARKED)
-        TAILQ_REMOVE(&set->parked, call, link);
     if (--set->members == 0)
         pop_set_free(set);
     call->set = NULL;
@@ -140,15 +138,6 @@ void pop_park_leave(struct pop_call *call)
 bool pop_park_known_empty(const struct pop_call *call)
 {
     return call->set->known_empty && !TAILQ_EMPTY(&call->set->parked);
-}
-
-void pop_park_call(struct pop_call *call, bool at_head)
-{
-    call->state = POP_PARKED;
-    if (at_head)
-        TAILQ_INSERT_HEAD(&call->set->parked, call, link);
-    else
-        TAILQ_INSERT_TAIL(&call->set->parked, call, link);
 }
 
 /* Lets the oldest parked call that may still claim look. */
@@ -162,7 +151,6 @@ static bool pop_set_probe(struct pop_set *set)
     {
         if (now >= call->claim_until_ms)
             continue;
-        TAILQ_REMOVE(&set->parked, call, link);
         pop_call_claim(call);
         return true;
     }
@@ -187,8 +175,7 @@ struct pop_call *pop_park_offer(struct pop_engine *engine, struct slice queue,
             !slice_equal(call->queue, queue) || !pop_ready_serves(call) ||
             !board_is_drained(w->shm, key, partition))
             continue;
-        TAILQ_REMOVE(&set->parked, call, link);
-        call->state = POP_CLAIMING;
+        pop_call_move(call, POP_CLAIMING, NULL, false);
         call->misses = 0;
         set->probing++;
         return call;
@@ -244,8 +231,7 @@ static int64_t pop_set_hold(struct pop_set *set, int64_t retry_after_ms)
     }
     if (first == NULL)
         return retry_after_ms;
-    TAILQ_REMOVE(&set->parked, first, link);
-    TAILQ_INSERT_HEAD(&set->parked, first, link);
+    pop_call_move(first, POP_PARKED, &set->parked, true);
     int64_t left = pop_hold_until(first) <= now ? 0 : (int64_t)(pop_hold_until(first) - now);
     return left < retry_after_ms ? left : retry_after_ms;
 }

@@ -169,10 +169,8 @@ static void held_fire(struct loop_task *task)
     struct pop_line *line = TABLE_OWNER(task, struct pop_line, fire_task);
     struct pop_ready *ready = TABLE_OWNER(line, struct pop_ready, held);
     struct pop_call *call;
-    while (!ready_is_asking(ready) && (call = TAILQ_FIRST(&line->calls)) != NULL) {
-        TAILQ_REMOVE(&line->calls, call, link);
+    while (!ready_is_asking(ready) && (call = TAILQ_FIRST(&line->calls)) != NULL)
         pop_call_queue(call, &call->w->pop->named, false);
-    }
 }
 
 static void ready_ask(const struct pop_call *call, struct board_key key, int64_t from)
@@ -372,7 +370,7 @@ static void ready_more(struct ready_claim *claim, const struct pop_call *call, i
     }
 }
 
-/* Asks the board for a call that has left its line. */
+/* Asks the board for a call, and moves it out of its line. */
 static void ready_turn(struct ready_claim *claim, struct pop_call *call)
 {
     struct worker *w = call->w;
@@ -402,7 +400,7 @@ static void ready_turn(struct ready_claim *claim, struct pop_call *call)
         pop_call_empty(call, turn.again_ms, false);
         return;
     }
-    call->state = POP_CLAIMING;
+    pop_call_move(call, POP_CLAIMING, NULL, false);
     claim->partitions[claim->names++] = turn.partition;
     ready_more(claim, call, want);
     claim->ends[claim->count] = claim->names;
@@ -418,7 +416,6 @@ static void ready_fire(struct loop_task *task)
         struct ready_claim *claim = mem_zalloc(sizeof *claim);
         while (claim->count < READY_CLAIM_MAX && claim->names < READY_NAMES_MAX &&
                (call = TAILQ_FIRST(&line->calls)) != NULL) {
-            TAILQ_REMOVE(&line->calls, call, link);
             if (!pop_call_too_late(call))
                 ready_turn(claim, call);
         }

@@ -222,7 +222,7 @@ static void pop_start(struct pop_call *call)
     atomic_fetch_add(&w->slot.counters->pop_parked, 1);
     pop_park_join(call);
     if (pop_park_known_empty(call))
-        pop_park_call(call, false);
+        pop_call_move(call, POP_PARKED, &call->set->parked, false);
     else
         pop_call_claim(call);
 }
