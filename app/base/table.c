@@ -19,7 +19,7 @@ struct table_node *table_find(const struct table *t, uint64_t hash, const void *
     if (t->bucket_count == 0)
         return NULL;
     struct table_node *n = t->buckets[hash & (t->bucket_count - 1)];
-    while (n != NULL && (n->hash != hash || !t->equal(n, key)))
+    while (n != NULL && (n->hash != hash || (t->equal != NULL && !t->equal(n, key))))
         n = n->next;
     return n;
 }

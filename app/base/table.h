@@ -16,7 +16,7 @@ struct table {
     struct table_node **buckets;
     size_t bucket_count; /* power of two, 0 before the first insert */
     size_t count;
-    bool (*equal)(const struct table_node *node, const void *key);
+    bool (*equal)(const struct table_node *node, const void *key); /* NULL: the hash is the key */
 };
 
 /* Zero-initialise and set `equal` to start. Frees the buckets only. */

@@ -6,10 +6,10 @@
 #include "pg/session.h"
 #include "worker/ack/ack.h"
 #include "worker/core/gate.h"
-#include "worker/core/long_poll.h"
 #include "worker/core/memory.h"
 #include "worker/core/observe.h"
 #include "worker/core/queue_list.h"
+#include "worker/core/waiters.h"
 #include "worker/core/wake.h"
 #include "worker/pop/pop.h"
 #include "worker/push/push.h"
@@ -44,13 +44,6 @@ static void worker_screen(struct request *r, void *owner)
 static void worker_request(struct request *r, void *owner)
 {
     routes_dispatch(owner, r);
-}
-
-static void worker_wake(struct worker *w, uint64_t queue, uint64_t partition, uint64_t group)
-{
-    pop_wake(w, queue, partition, group);
-    if (group == 0) /* the end of a group's lease concerns only pops */
-        long_polls_wake(w, queue, partition);
 }
 
 static void worker_drained(void *owner)
@@ -92,7 +85,7 @@ static void worker_signal(struct loop_io *io, uint32_t events)
     p->w.stopping = true;
     loop_timer_set(p->w.loop, &p->drain_limit, loop_now_ms(p->w.loop) + DRAIN_MS);
     fcgi_server_stop(p->w.server);
-    long_polls_wake(&p->w, 0, 0);
+    waiters_wake(&p->w, 0, 0, 0);
     pop_answer_parked(&p->w);
 }
 
@@ -166,8 +159,7 @@ static bool worker_start(struct worker_process *p, struct err *err)
         return false;
     if (!shm_attach(s, &w->shm, err) || !slot_claim(w->shm, SLOT_WORKER, &w->slot, err))
         return false;
-    const struct wake_callbacks on_wake = {worker_wake, pop_answer_parked, push_fusion_turn};
-    long_polls_start(w);
+    const struct wake_callbacks on_wake = {pop_answer_parked, push_fusion_turn};
     pop_engine_start(w);
     push_fusion_start(w);
     if (!ack_pipe_start(w, err) || !wake_start(w, on_wake, err) || !push_spool_start(w, err))

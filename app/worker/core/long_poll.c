@@ -2,14 +2,13 @@
  * leaves. Every poll runs once more at its deadline. */
 #include "worker/core/long_poll.h"
 
+#include "worker/core/waiters.h"
+
 #include <stdlib.h>
 
-enum { WATCH_BUCKETS = 1024 };
-
 struct poll_watch {
-    LIST_ENTRY(poll_watch) link;
+    struct waiter waiter;
     struct poll_line *line;
-    uint64_t queue;
 };
 
 struct poll_line {
@@ -19,46 +18,41 @@ struct poll_line {
     struct poll_watch watches[];
 };
 
-struct long_polls {
-    struct table lines;
-    LIST_HEAD(, poll_watch) watches[WATCH_BUCKETS];
-};
+static void poll_wake(struct long_poll *poll);
 
-static bool line_has_key(const struct table_node *node, const void *key)
+static void line_wake(struct waiter *waiter, uint64_t partition, uint64_t group)
 {
-    return node->hash == *(const uint64_t *)key;
+    struct long_poll *first =
+        TAILQ_FIRST(&TABLE_OWNER(waiter, struct poll_watch, waiter)->line->polls);
+    /* The end of a group's lease concerns only pops. */
+    if (group == 0 && (partition == 0 || first->partition == 0 || first->partition == partition))
+        poll_wake(first);
 }
 
-void long_polls_start(struct worker *w)
-{
-    w->long_polls = mem_zalloc(sizeof *w->long_polls);
-    w->long_polls->lines.equal = line_has_key;
-}
-
-static struct poll_line *line_get(struct long_polls *all, uint64_t key, const uint64_t *queues,
+static struct poll_line *line_get(struct worker *w, uint64_t key, const uint64_t *queues,
                                   size_t count)
 {
-    struct table_node *node = table_find(&all->lines, key, &key);
+    struct table_node *node = table_find(&w->poll_lines, key, NULL);
     if (node != NULL)
         return TABLE_OWNER(node, struct poll_line, node);
     struct poll_line *line = mem_zalloc(sizeof *line + count * sizeof *line->watches);
     TAILQ_INIT(&line->polls);
-    table_insert(&all->lines, &line->node, key);
+    table_insert(&w->poll_lines, &line->node, key);
     for (size_t i = 0; i < count; i++) {
         if (i > 0 && queues[i] == queues[i - 1])
             continue;
         struct poll_watch *watch = &line->watches[line->watch_count++];
-        *watch = (struct poll_watch){.line = line, .queue = queues[i]};
-        LIST_INSERT_HEAD(&all->watches[watch->queue % WATCH_BUCKETS], watch, link);
+        *watch = (struct poll_watch){.waiter.wake = line_wake, .line = line};
+        waiter_add(w, &watch->waiter, queues[i]);
     }
     return line;
 }
 
-static void line_free(struct long_polls *all, struct poll_line *line)
+static void line_free(struct worker *w, struct poll_line *line)
 {
     for (size_t i = 0; i < line->watch_count; i++)
-        LIST_REMOVE(&line->watches[i], link);
-    table_remove(&all->lines, &line->node);
+        waiter_remove(w, &line->watches[i].waiter);
+    table_remove(&w->poll_lines, &line->node);
     free(line);
 }
 
@@ -86,7 +80,7 @@ static void poll_leave(struct long_poll *poll)
     atomic_fetch_sub(&w->slot.counters->pop_parked, 1);
     TAILQ_REMOVE(&line->polls, poll, link);
     if (TAILQ_EMPTY(&line->polls))
-        line_free(w->long_polls, line);
+        line_free(w, line);
     else if (was_first)
         poll_wake(TAILQ_FIRST(&line->polls));
 }
@@ -154,31 +148,11 @@ void long_poll_run(struct long_poll *poll, int64_t wait_ms, const uint64_t *queu
         request_set_state(poll->call.r, poll);
         /* Counted before the first run: other processes wake only workers with parked polls. */
         atomic_fetch_add(&w->slot.counters->pop_parked, 1);
-        poll->line = line_get(w->long_polls, poll->key, queues, count);
+        poll->line = line_get(w, poll->key, queues, count);
         TAILQ_INSERT_TAIL(&poll->line->polls, poll, link);
     }
     if (poll->line == NULL || TAILQ_FIRST(&poll->line->polls) == poll)
         poll_submit(poll);
     else
         poll_park(poll, poll->until_ms);
-}
-
-static void line_wake(struct poll_line *line, uint64_t partition)
-{
-    struct long_poll *first = TAILQ_FIRST(&line->polls);
-    if (partition == 0 || first->partition == 0 || first->partition == partition)
-        poll_wake(first);
-}
-
-void long_polls_wake(struct worker *w, uint64_t queue, uint64_t partition)
-{
-    struct long_polls *all = w->long_polls;
-    if (all->lines.count == 0)
-        return;
-    size_t first = queue % WATCH_BUCKETS, end = queue == 0 ? WATCH_BUCKETS : first + 1;
-    for (size_t i = first; i < end; i++)
-        for (struct poll_watch *watch = LIST_FIRST(&all->watches[i]); watch != NULL;
-             watch = LIST_NEXT(watch, link))
-            if (queue == 0 || watch->queue == queue)
-                line_wake(watch->line, partition);
 }

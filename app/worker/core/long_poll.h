@@ -29,12 +29,8 @@ struct long_poll {
     bool running, woken;
 };
 
-void long_polls_start(struct worker *w);
-
-/* queues: the hashes whose wake-ups (wake.h) make the statement run again. */
+/* queues: the hashes whose wake-ups (wake.h) make the statement run again. In a stopping worker,
+ * a woken poll answers. */
 void long_poll_run(struct long_poll *poll, int64_t wait_ms, const uint64_t *queues, size_t count);
-
-/* Takes hashes, or 0 for all. In a stopping worker the woken polls answer. */
-void long_polls_wake(struct worker *w, uint64_t queue, uint64_t partition);
 
 #endif

@@ -6,6 +6,7 @@
 #include "shm/board.h"
 #include "shm/fifo.h"
 #include "shm/maintenance.h"
+#include "worker/core/waiters.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -46,7 +47,7 @@ static void wake_read(struct loop_io *io, uint32_t events)
         if (records[i].group == WAKE_TURN)
             wake->on.turn(wake->w);
         else
-            wake->on.work(wake->w, records[i].queue, records[i].partition, records[i].group);
+            waiters_wake(wake->w, records[i].queue, records[i].partition, records[i].group);
     /* The switch was set before the wake-up was sent. */
     if (maintenance_is_on(wake->w->shm, MAINTENANCE_POP))
         wake->on.paused(wake->w);
@@ -151,7 +152,7 @@ static void wake_flush_timer(struct loop_timer *timer)
 static void wake_tell(struct worker *w, uint64_t queue, uint64_t partition, uint64_t group)
 {
     struct wake_out *wake = w->wake;
-    wake->on.work(w, queue, partition, group);
+    waiters_wake(w, queue, partition, group);
     struct wake_record record = {queue, partition, group};
     for (size_t i = 0; i < wake->pending_count; i++)
         if (memcmp(&wake->pending[i], &record, sizeof record) == 0)

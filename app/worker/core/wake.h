@@ -5,9 +5,8 @@
 
 #include "worker/core/worker.h"
 
-/* Called synchronously, also from within the functions below. */
+/* What the wake FIFO tells besides work, which goes to waiters.h. */
 struct wake_callbacks {
-    void (*work)(struct worker *w, uint64_t queue, uint64_t partition, uint64_t group);
     void (*paused)(struct worker *w); /* pop maintenance is on */
     void (*turn)(struct worker *w);   /* another worker's turn to push has ended */
 };

@@ -16,7 +16,6 @@
 struct cipher;
 struct queue_list;
 struct gate;
-struct long_polls;
 struct push_fusion;
 struct push_spool;
 struct pop_engine;
@@ -42,7 +41,8 @@ struct worker {
     struct push_fusion *push;
     struct push_spool *spool;
     struct pop_engine *pop;
-    struct long_polls *long_polls;
+    struct table waiters;    /* waiters.h */
+    struct table poll_lines; /* long_poll.c */
     struct ack_pipe *ack;
     struct wake_out *wake;
     struct segment_packer *packer;

@@ -6,6 +6,7 @@
 #include "pg/result.h"
 #include "worker/core/fuse.h"
 #include "worker/core/route_call.h"
+#include "worker/core/waiters.h"
 
 enum pop_state {
     POP_IDLE,     /* being handled right now */
@@ -30,9 +31,8 @@ TAILQ_HEAD(pop_calls, pop_call);
 /* Calls that wait for the same thing: same queue (or namespace and task), partition and group. */
 struct pop_set {
     struct table_node node; /* in pop_engine.sets */
-    LIST_ENTRY(pop_set) gate_link;
+    struct waiter waiter;   /* a discovery set waits for every queue */
     struct pop_engine *engine;
-    struct pop_gate *gate;
     struct pop_calls parked;      /* oldest first */
     size_t members;               /* calls that name this set, parked or not */
     unsigned probing;             /* claims of members on their way */
@@ -87,9 +87,8 @@ struct pop_engine {
     struct pop_line named;    /* the ready board names their partition: pop_ready.c */
     struct pop_line searched; /* SQL searches for it: pop_claim.c */
     struct pop_ready *ready;
-    struct table sets;  /* by key */
-    struct table gates; /* by queue hash; discovery sets hang on the gate of queue 0 */
-    uint64_t waiting;   /* calls with wait=true, for the gauge that other workers look at */
+    struct table sets; /* by key */
+    uint64_t waiting;  /* calls with wait=true, for the gauge that other workers look at */
     uint64_t keeper_looks, keeper_looked_ms; /* slot_keeper_looks(), and when it last moved */
     bool met_encrypted[1024];                /* by queue hash: pop_settle.h */
 };
@@ -97,8 +96,6 @@ struct pop_engine {
 void pop_engine_start(struct worker *w);
 /* The pop lane has a free connection. */
 void pop_lane_idle(void *worker);
-/* A wake-up (struct wake_record): parked calls that match look again. */
-void pop_wake(struct worker *w, uint64_t queue, uint64_t partition, uint64_t group);
 /* Once a second. The keeper looks for what no wake-up told of; while it is stopped or without a
  * database connection, all parked calls look for themselves. */
 void pop_watch_keeper(struct worker *w);

@@ -16,48 +16,34 @@ enum {
     POP_REFUSED_MS = 1000,
 };
 
-/* The sets of one queue. Discovery sets, which any queue may concern, hang on gate 0. */
-struct pop_gate {
-    struct table_node node;
-    LIST_HEAD(, pop_set) sets;
-};
-
 static bool pop_set_equal(const struct table_node *node, const void *key)
 {
     return slice_equal(TABLE_OWNER(node, const struct pop_set, node)->key,
                        *(const struct slice *)key);
 }
 
-/* Gates are told apart by the full 64-bit hash: two queues that collide wake each other. */
-static bool pop_gate_equal(const struct table_node *node, const void *key)
-{
-    return node->hash == *(const uint64_t *)key;
-}
-
 void pop_sets_init(struct pop_engine *engine)
 {
     engine->sets.equal = pop_set_equal;
-    engine->gates.equal = pop_gate_equal;
-}
-
-static struct pop_gate *pop_gate_find(struct pop_engine *engine, uint64_t queue)
-{
-    struct table_node *node = table_find(&engine->gates, queue, &queue);
-    return node == NULL ? NULL : TABLE_OWNER(node, struct pop_gate, node);
-}
-
-static struct pop_gate *pop_gate_get(struct pop_engine *engine, uint64_t queue)
-{
-    struct pop_gate *gate = pop_gate_find(engine, queue);
-    if (gate == NULL) {
-        gate = mem_zalloc(sizeof *gate);
-        LIST_INIT(&gate->sets);
-        table_insert(&engine->gates, &gate->node, queue);
-    }
-    return gate;
 }
 
 static void pop_set_wake(struct pop_set *set);
+
+static void pop_set_hear(struct waiter *waiter, uint64_t partition, uint64_t group)
+{
+    struct pop_set *set = TABLE_OWNER(waiter, struct pop_set, waiter);
+    if ((!set->pinned || partition == 0 || partition == set->partition_hash) &&
+        (group == 0 || group == set->group_hash))
+        pop_set_wake(set);
+}
+
+/* The first set among the waiters from this one on, or NULL. */
+static struct pop_set *pop_set_from(struct waiter *waiter)
+{
+    while (waiter != NULL && waiter->wake != pop_set_hear)
+        waiter = waiter_next(waiter);
+    return waiter == NULL ? NULL : TABLE_OWNER(waiter, struct pop_set, waiter);
+}
 
 static void pop_set_look(struct loop_timer *timer)
 {
@@ -93,8 +79,8 @@ static struct pop_set *pop_set_new(struct pop_engine *engine, const struct pop_c
     set->group_hash = table_hash(call->group, (struct slice){0});
     set->look_timer.fire = pop_set_look;
     TAILQ_INIT(&set->parked);
-    set->gate = pop_gate_get(engine, set->queue_hash);
-    LIST_INSERT_HEAD(&set->gate->sets, set, gate_link);
+    set->waiter.wake = pop_set_hear;
+    waiter_add(engine->w, &set->waiter, set->queue_hash);
     table_insert(&engine->sets, &set->node, hash);
     return set;
 }
@@ -103,11 +89,7 @@ static void pop_set_free(struct pop_set *set)
 {
     struct pop_engine *engine = set->engine;
     loop_timer_cancel(engine->w->loop, &set->look_timer);
-    LIST_REMOVE(set, gate_link);
-    if (LIST_EMPTY(&set->gate->sets)) {
-        table_remove(&engine->gates, &set->gate->node);
-        free(set->gate);
-    }
+    waiter_remove(engine->w, &set->waiter);
     table_remove(&engine->sets, &set->node);
     free((char *)set->key.p);
     free(set);
@@ -162,12 +144,10 @@ struct pop_call *pop_park_offer(struct pop_engine *engine, struct slice queue,
 {
     struct worker *w = engine->w;
     uint64_t now = loop_now_ms(w->loop);
-    struct pop_gate *gate = pop_gate_find(engine, table_hash(queue, (struct slice){0}));
-    struct pop_set *set;
-    if (gate == NULL || w->stopping)
+    if (w->stopping)
         return NULL;
-    LIST_FOREACH(set, &gate->sets, gate_link)
-    {
+    struct pop_set *set = pop_set_from(waiter_first(w, table_hash(queue, (struct slice){0})));
+    for (; set != NULL; set = pop_set_from(waiter_next(&set->waiter))) {
         struct pop_call *call = TAILQ_FIRST(&set->parked);
         struct board_key key = {set->queue_hash, set->group_hash};
         /* With autoAck the message would be lost with the connection. */
@@ -274,47 +254,12 @@ void pop_park_unprobed(struct pop_set *set)
     pop_set_wake(set);
 }
 
-static void pop_gate_wake(struct pop_gate *gate, uint64_t partition, uint64_t group)
-{
-    struct pop_set *set, *next;
-    for (set = LIST_FIRST(&gate->sets); set != NULL; set = next) {
-        next = LIST_NEXT(set, gate_link);
-        if (set->pinned && partition != 0 && partition != set->partition_hash)
-            continue;
-        if (group != 0 && group != set->group_hash)
-            continue;
-        pop_set_wake(set);
-    }
-}
-
 void pop_park_looked(struct pop_engine *engine, uint64_t queue, uint64_t group)
 {
-    struct pop_gate *gate = pop_gate_find(engine, queue);
-    struct pop_set *set;
-    if (gate == NULL)
-        return;
-    LIST_FOREACH(set, &gate->sets, gate_link)
-    {
+    struct pop_set *set = pop_set_from(waiter_first(engine->w, queue));
+    for (; set != NULL; set = pop_set_from(waiter_next(&set->waiter)))
         if (!set->pinned && set->group_hash == group)
             pop_set_wake(set);
-    }
-}
-
-void pop_wake(struct worker *w, uint64_t queue, uint64_t partition, uint64_t group)
-{
-    struct pop_engine *engine = w->pop;
-    if (queue == 0) {
-        for (size_t i = 0; i < engine->gates.bucket_count; i++)
-            for (struct table_node *n = engine->gates.buckets[i]; n != NULL; n = n->next)
-                pop_gate_wake(TABLE_OWNER(n, struct pop_gate, node), 0, group);
-        return;
-    }
-    struct pop_gate *gate = pop_gate_find(engine, queue);
-    if (gate != NULL)
-        pop_gate_wake(gate, partition, group);
-    gate = pop_gate_find(engine, 0);
-    if (gate != NULL)
-        pop_gate_wake(gate, 0, group);
 }
 
 void pop_watch_keeper(struct worker *w)
@@ -328,7 +273,7 @@ void pop_watch_keeper(struct worker *w)
                           KEEPER_SILENT_MS &&
                pg_lane_connected(w->pop_lane)) {
         board_doubt(w->shm, (struct board_key){0});
-        pop_wake(w, 0, 0, 0);
+        waiters_wake(w, 0, 0, 0);
     }
 }
 
