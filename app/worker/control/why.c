@@ -43,9 +43,7 @@ static void why_write_head(struct worker *w, const PGresult *r, int row, struct 
         BUF_PUT_LITERAL(body, ",\"transactionId\":");
         json_write_string(body, frame.transaction_id);
         payload_write_data(w, &payload, body);
-        payload_write_optional(body, "traceId", payload.attributes.trace_id);
-        payload_write_optional(body, "headers", payload.attributes.headers);
-        payload_write_optional(body, "replayOf", payload.attributes.replay_of);
+        payload_write_attributes(&payload, SHOW_ALL & ~SHOW_PRODUCER, 0, body);
     }
     buf_putc(body, '}');
 }

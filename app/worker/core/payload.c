@@ -197,3 +197,26 @@ void payload_write_data(struct worker *w, const struct payload *payload, struct 
     BUF_PUT_LITERAL(out, ",\"decryptionError\":");
     json_write_string(out, slice_of(err.text));
 }
+
+static void attribute_write(struct buf *out, struct slice key, struct slice json, bool as_null)
+{
+    if (json.n == 0 && !as_null)
+        return;
+    buf_put_slice(out, key);
+    buf_put_slice(out, json.n > 0 ? json : SLICE_LITERAL("null"));
+}
+
+void payload_write_attributes(const struct payload *payload, unsigned shown, unsigned as_null,
+                              struct buf *out)
+{
+    const struct attributes *a = &payload->attributes;
+    if (shown & SHOW_TRACE)
+        attribute_write(out, SLICE_LITERAL(",\"traceId\":"), a->trace_id, as_null & SHOW_TRACE);
+    if (shown & SHOW_PRODUCER)
+        attribute_write(out, SLICE_LITERAL(",\"producerSub\":"), a->producer,
+                        as_null & SHOW_PRODUCER);
+    if (shown & SHOW_HEADERS)
+        attribute_write(out, SLICE_LITERAL(",\"headers\":"), a->headers, as_null & SHOW_HEADERS);
+    if (shown & SHOW_REPLAY)
+        attribute_write(out, SLICE_LITERAL(",\"replayOf\":"), a->replay_of, as_null & SHOW_REPLAY);
+}

@@ -44,20 +44,11 @@ bool payload_write_json(struct worker *w, const struct payload *payload, struct 
 /* For listings: appends ,"data":... and, if that cannot be decrypted, ,"decryptionError":"...". */
 void payload_write_data(struct worker *w, const struct payload *payload, struct buf *out);
 
-/* Appends ,"name":json, with null for empty text. */
-static inline void payload_write_member(struct buf *out, const char *name, struct slice json)
-{
-    BUF_PUT_LITERAL(out, ",\"");
-    buf_put_slice(out, slice_of(name));
-    BUF_PUT_LITERAL(out, "\":");
-    buf_put_slice(out, json.n > 0 ? json : SLICE_LITERAL("null"));
-}
+enum { SHOW_TRACE = 1, SHOW_PRODUCER = 2, SHOW_HEADERS = 4, SHOW_REPLAY = 8, SHOW_ALL = 15 };
 
-/* The same, but appends nothing for empty text. */
-static inline void payload_write_optional(struct buf *out, const char *name, struct slice json)
-{
-    if (json.n > 0)
-        payload_write_member(out, name, json);
-}
+/* Appends ,"traceId":... and the other attributes in `shown`, in the order above. One that the
+ * message lacks is left out, unless it is in `as_null`. */
+void payload_write_attributes(const struct payload *payload, unsigned shown, unsigned as_null,
+                              struct buf *out);
 
 #endif

@@ -83,10 +83,7 @@ static bool answer_record(struct fetch_answer *a, const struct frame *frame, int
     a->bytes += (int64_t)(body->n - start);
     BUF_PUT_LITERAL(body, ",\"ts\":");
     json_write_time(body, pg_get_time_us(a->result, a->row, ROW_CREATED_AT));
-    payload_write_optional(body, "headers", payload.attributes.headers);
-    payload_write_optional(body, "replayOf", payload.attributes.replay_of);
-    payload_write_optional(body, "traceId", payload.attributes.trace_id);
-    payload_write_optional(body, "producerSub", payload.attributes.producer);
+    payload_write_attributes(&payload, SHOW_ALL, 0, body);
     buf_putc(body, '}');
     return true;
 }

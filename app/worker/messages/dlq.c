@@ -71,10 +71,7 @@ static void dlq_write_payload(struct worker *w, struct buf *body, const struct f
     struct payload payload;
     payload_open(frame, &payload);
     payload_write_data(w, &payload, body);
-    payload_write_member(body, "producerSub", payload.attributes.producer);
-    payload_write_optional(body, "traceId", payload.attributes.trace_id);
-    payload_write_optional(body, "headers", payload.attributes.headers);
-    payload_write_optional(body, "replayOf", payload.attributes.replay_of);
+    payload_write_attributes(&payload, SHOW_ALL, SHOW_PRODUCER, body);
     if (payload.encrypted)
         BUF_PUT_LITERAL(body, ",\"isEncrypted\":true");
 }

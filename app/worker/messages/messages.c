@@ -96,8 +96,7 @@ static void message_write_identity(struct buf *body, const struct frame *f)
 /* Clients read either `data` or `payload`. */
 static void message_write_payload(struct worker *w, struct buf *body, const struct payload *payload)
 {
-    payload_write_optional(body, "headers", payload->attributes.headers);
-    payload_write_optional(body, "replayOf", payload->attributes.replay_of);
+    payload_write_attributes(payload, SHOW_HEADERS | SHOW_REPLAY, 0, body);
     payload_write_data(w, payload, body);
     BUF_PUT_LITERAL(body, ",\"payload\":");
     payload_write_json(w, payload, body, NULL);
@@ -123,8 +122,7 @@ void message_write(struct worker *w, struct buf *body, const struct message_view
     message_write_member(body, "queueStatus", m->status);
     buf_printf(body, ",\"busStatus\":{\"consumedBy\":%d,\"totalGroups\":%d}", m->consumed_by,
                m->total_groups);
-    payload_write_member(body, "traceId", payload.attributes.trace_id);
-    payload_write_member(body, "producerSub", payload.attributes.producer);
+    payload_write_attributes(&payload, SHOW_TRACE | SHOW_PRODUCER, SHOW_ALL, body);
     buf_printf(body, ",\"queuePriority\":%d,\"payloadAvailable\":", m->priority);
     json_write_bool(body, f != NULL);
     buf_printf(body, ",\"segment\":{\"seq\":%lld,\"frameIdx\":%lld},\"createdAt\":",

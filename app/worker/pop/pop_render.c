@@ -61,13 +61,11 @@ static void pop_render_message(struct pop_rendering *p, const struct frame *f, i
     json_write_string(out, f->transaction_id);
     struct payload payload;
     payload_open(f, &payload);
-    payload_write_member(out, "traceId", payload.attributes.trace_id);
+    payload_write_attributes(&payload, SHOW_TRACE, SHOW_TRACE, out);
     BUF_PUT_LITERAL(out, ",\"data\":");
     if (!payload_write_json(p->call->w, &payload, out, p->err))
         p->undecryptable = true;
-    payload_write_member(out, "producerSub", payload.attributes.producer);
-    payload_write_optional(out, "headers", payload.attributes.headers);
-    payload_write_optional(out, "replayOf", payload.attributes.replay_of);
+    payload_write_attributes(&payload, SHOW_ALL & ~SHOW_TRACE, SHOW_PRODUCER, out);
     BUF_PUT_LITERAL(out, ",\"createdAt\":\"");
     buf_put(out, created, CLOCK_ISO_SIZE - 1);
     BUF_PUT_LITERAL(out, "\",\"offset\":");

@@ -223,9 +223,7 @@ static void timers_write_row(struct buf *body, struct slice queue, const PGresul
     json_write_uuid(body, &id);
     BUF_PUT_LITERAL(body, ",\"payloadZstd\":false,\"encrypted\":");
     json_write_bool(body, payload->encrypted);
-    payload_write_member(body, "producerSub", payload->attributes.producer);
-    payload_write_optional(body, "traceId", payload->attributes.trace_id);
-    payload_write_optional(body, "headers", payload->attributes.headers);
+    payload_write_attributes(payload, SHOW_ALL, SHOW_PRODUCER, body);
     buf_printf(body, ",\"attempts\":%d,\"lastError\":", (int)pg_get_int4(r, row, TIMER_ATTEMPTS));
     if (pg_is_null(r, row, TIMER_LAST_ERROR))
         BUF_PUT_LITERAL(body, "null");
