@@ -488,13 +488,6 @@ bool json_pick(struct json_value object, const struct json_field *fields, size_t
     return json_pick_members(&it, fields, count, &(bool){true}, err);
 }
 
-bool json_next_pick(struct json_iter *it, const struct json_field *fields, size_t count,
-                    struct err *err)
-{
-    struct json_value unmatched;
-    return json_next_match(it, fields, count, &unmatched, err);
-}
-
 bool json_next_match(struct json_iter *it, const struct json_field *fields, size_t count,
                      struct json_value *unmatched, struct err *err)
 {

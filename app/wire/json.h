@@ -58,11 +58,8 @@ MUST_CHECK bool json_pick(struct json_value object, const struct json_field *fie
                           struct err *err);
 
 /* The same for the next element of an array, which json_more() says is there: one walk over its
- * bytes instead of two. On success the iterator is behind it. */
-MUST_CHECK bool json_next_pick(struct json_iter *it, const struct json_field *fields, size_t count,
-                               struct err *err);
-
-/* The same. *unmatched is the element if it has a member that is not listed, else JSON_ABSENT. */
+ * bytes instead of two. On success the iterator is behind it. *unmatched is the element
+ * if it has a member that is not listed, else JSON_ABSENT. */
 MUST_CHECK bool json_next_match(struct json_iter *it, const struct json_field *fields, size_t count,
                                 struct json_value *unmatched, struct err *err);
 

@@ -40,7 +40,7 @@ MUST_CHECK bool json_field_array_body(struct slice text, const char *name, struc
 MUST_CHECK bool json_field_pick(struct json_value object, const struct json_field *fields,
                                 size_t count, struct err *err);
 
-/* The same for the next element of an array; see json_next_pick(). */
+/* The same for the next element of an array; see json_next_match(). */
 MUST_CHECK bool json_field_next_pick(struct json_iter *it, const struct json_field *fields,
                                      size_t count, struct err *err);
 

@@ -175,7 +175,7 @@ static void decode_all(struct json_value v)
     if (v.type == JSON_ARRAY) {
         struct json_iter picked = it;
         while (json_next(&it, &value)) {
-            if (value.type == JSON_OBJECT && json_next_pick(&picked, NULL, 0, &err))
+            if (value.type == JSON_OBJECT && json_next_match(&picked, NULL, 0, &key, &err))
                 assert_ptr_equal(picked.p, it.p);
             else
                 picked = it;

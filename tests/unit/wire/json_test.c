@@ -313,7 +313,7 @@ static void picking(void **state)
 
 static void picking_while_walking(void **state)
 {
-    struct json_value a, b;
+    struct json_value a, b, unmatched;
     const struct json_field fields[] = {{"a", &a}, {"b", &b}};
     (void)state;
     struct json_iter it = json_iterate(
@@ -322,7 +322,7 @@ static void picking_while_walking(void **state)
         {"{\"b\":[\"}]\"]}", "[{}]"}, {NULL, NULL}, {NULL, "2"}, {"3", NULL}};
     for (size_t i = 0; i < COUNT(expected); i++) {
         assert_true(json_more(&it));
-        assert_true(json_next_pick(&it, fields, 2, &err));
+        assert_true(json_next_match(&it, fields, 2, &unmatched, &err));
         for (size_t k = 0; k < 2; k++) {
             if (expected[i][k] != NULL)
                 assert_raw(*fields[k].out, expected[i][k]);
@@ -331,10 +331,10 @@ static void picking_while_walking(void **state)
         }
     }
     assert_true(json_more(&it));
-    assert_false(json_next_pick(&it, fields, 2, &err));
+    assert_false(json_next_match(&it, fields, 2, &unmatched, &err));
     assert_string_equal(err.text, "expected an object, found array");
     it = json_iterate(parse("[{\"a\":1}]"));
-    assert_true(json_next_pick(&it, fields, 2, &err));
+    assert_true(json_next_match(&it, fields, 2, &unmatched, &err));
     assert_false(json_more(&it));
 }
 
