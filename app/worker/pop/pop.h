@@ -165,16 +165,6 @@ enum {
 enum { POP_MORE = POP_AUTO_BATCH + 1 };
 
 struct slice pop_call_lease(const struct pop_call *call);
-/* An array parameter with an element for each call of a claim; value may use `call`. */
-#define POP_COLUMN(claim, params, oid, append, value)                                              \
-    do {                                                                                           \
-        pg_array_begin(params, oid);                                                               \
-        for (size_t i = 0; i < (claim)->count; i++) {                                              \
-            const struct pop_call *call = (claim)->calls[i];                                       \
-            append(params, value);                                                                 \
-        }                                                                                          \
-        pg_array_end(params);                                                                      \
-    } while (0)
 
 /* How long a statement that no client waits for is retried. */
 enum { POP_CLEANUP_MS = 180000 };

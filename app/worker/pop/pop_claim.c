@@ -50,7 +50,7 @@ static void pop_claim_build(struct pg_job *job, struct pg_params *params)
 {
     struct pop_claim *claim = TABLE_OWNER(job, struct pop_claim, job);
     char from[FROM_SIZE];
-    POP_COLUMN(claim, params, PG_TEXT, pg_array_bytes, call->queue);
+    PG_ARRAY(params, PG_TEXT, claim->count, claim->calls[i]->queue);
     pg_array_begin(params, PG_TEXT);
     for (size_t i = 0; i < claim->count; i++) {
         if (claim->calls[i]->pinned)
@@ -59,14 +59,14 @@ static void pop_claim_build(struct pg_job *job, struct pg_params *params)
             pg_array_null(params);
     }
     pg_array_end(params);
-    POP_COLUMN(claim, params, PG_TEXT, pg_array_bytes, call->group);
-    POP_COLUMN(claim, params, PG_INT4, pg_array_int4, call->batch);
-    POP_COLUMN(claim, params, PG_INT4, pg_array_int4, call->partitions);
-    POP_COLUMN(claim, params, PG_INT4, pg_array_int4, call->lease_seconds);
-    POP_COLUMN(claim, params, PG_TEXT, pg_array_bytes, pop_call_lease(call));
-    POP_COLUMN(claim, params, PG_BOOL, pg_array_bool, call->auto_ack);
-    POP_COLUMN(claim, params, PG_TEXT, pg_array_bytes, call->mode);
-    POP_COLUMN(claim, params, PG_TEXT, pg_array_bytes, pop_call_from(call, from));
+    PG_ARRAY(params, PG_TEXT, claim->count, claim->calls[i]->group);
+    PG_ARRAY(params, PG_INT4, claim->count, claim->calls[i]->batch);
+    PG_ARRAY(params, PG_INT4, claim->count, claim->calls[i]->partitions);
+    PG_ARRAY(params, PG_INT4, claim->count, claim->calls[i]->lease_seconds);
+    PG_ARRAY(params, PG_TEXT, claim->count, pop_call_lease(claim->calls[i]));
+    PG_ARRAY(params, PG_BOOL, claim->count, claim->calls[i]->auto_ack);
+    PG_ARRAY(params, PG_TEXT, claim->count, claim->calls[i]->mode);
+    PG_ARRAY(params, PG_TEXT, claim->count, pop_call_from(claim->calls[i], from));
     pg_array_begin(params, PG_BOOL);
     for (size_t i = 0; i < claim->count; i++) {
         if (claim->calls[i]->conflation == POP_UNSAID)
@@ -75,8 +75,8 @@ static void pop_claim_build(struct pg_job *job, struct pg_params *params)
             pg_array_bool(params, claim->calls[i]->conflation == POP_YES);
     }
     pg_array_end(params);
-    POP_COLUMN(claim, params, PG_INT4, pg_array_int4, pop_park_hold_ms(call));
-    POP_COLUMN(claim, params, PG_INT4, pg_array_int4, call->width);
+    PG_ARRAY(params, PG_INT4, claim->count, pop_park_hold_ms(claim->calls[i]));
+    PG_ARRAY(params, PG_INT4, claim->count, claim->calls[i]->width);
 }
 
 static void pop_discover_build(struct pg_job *job, struct pg_params *params)

@@ -229,21 +229,18 @@ static void claim_build(struct pg_job *job, struct pg_params *params)
         pg_array_int4(params, (int32_t)i + 1);
     }
     pg_array_end(params);
-    pg_array_begin(params, PG_UUID);
-    for (size_t name = 0; name < claim->names; name++)
-        pg_array_uuid(params, &claim->partitions[name]);
-    pg_array_end(params);
+    PG_ARRAY(params, PG_UUID, claim->names, &claim->partitions[i]);
     pg_array_begin(params, PG_TEXT);
     for (size_t i = 0, name = 0; name < claim->names; name++) {
         i += name == claim->ends[i];
         pg_array_bytes(params, claim->calls[i]->group);
     }
     pg_array_end(params);
-    POP_COLUMN(claim, params, PG_INT4, pg_array_int4, call->batch);
-    POP_COLUMN(claim, params, PG_INT4, pg_array_int4, call->lease_seconds);
-    POP_COLUMN(claim, params, PG_TEXT, pg_array_bytes, pop_call_lease(call));
-    POP_COLUMN(claim, params, PG_BOOL, pg_array_bool, call->auto_ack);
-    POP_COLUMN(claim, params, PG_TEXT, pg_array_bytes, call->queue);
+    PG_ARRAY(params, PG_INT4, claim->count, claim->calls[i]->batch);
+    PG_ARRAY(params, PG_INT4, claim->count, claim->calls[i]->lease_seconds);
+    PG_ARRAY(params, PG_TEXT, claim->count, pop_call_lease(claim->calls[i]));
+    PG_ARRAY(params, PG_BOOL, claim->count, claim->calls[i]->auto_ack);
+    PG_ARRAY(params, PG_TEXT, claim->count, claim->calls[i]->queue);
 }
 
 void pop_ready_leased(const struct pop_call *call, const PGresult *r, int row, bool more)

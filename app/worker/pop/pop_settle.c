@@ -59,22 +59,14 @@ struct pop_settle {
     struct buf body;
 };
 
-#define SETTLE_COLUMN(type, put)                                                                   \
-    do {                                                                                           \
-        pg_array_begin(params, (type));                                                            \
-        for (size_t i = 0; i < settle->count; i++)                                                 \
-            (put);                                                                                 \
-        pg_array_end(params);                                                                      \
-    } while (0)
-
 static void settle_build(struct pg_job *job, struct pg_params *params)
 {
     const struct pop_settle *settle = TABLE_OWNER(job, struct pop_settle, pg.job);
-    SETTLE_COLUMN(PG_UUID, pg_array_uuid(params, &settle->batches[i].partition));
+    PG_ARRAY(params, PG_UUID, settle->count, &settle->batches[i].partition);
     pg_param_text(params, settle->group);
     pg_param_text(params, settle->lease);
-    SETTLE_COLUMN(PG_INT8, pg_array_int8(params, settle->batches[i].last));
-    SETTLE_COLUMN(PG_INT4, pg_array_int4(params, settle->batches[i].size));
+    PG_ARRAY(params, PG_INT8, settle->count, settle->batches[i].last);
+    PG_ARRAY(params, PG_INT4, settle->count, settle->batches[i].size);
 }
 
 static void settle_done(struct pg_job *job, const struct pg_outcome *outcome)
