@@ -59,14 +59,17 @@ void pg_array_bytes(struct pg_params *p, struct slice v); /* text and bytea elem
 void pg_array_uuid(struct pg_params *p, const struct uuid *v);
 void pg_array_end(struct pg_params *p);
 
-/* Binds a whole array. The last argument is evaluated for each `i` below `count`. */
-#define PG_ARRAY(p, element, count, ...)                                                           \
+/* Binds a whole array. The arguments after `count` are evaluated for each `i` below it. An element
+ * is NULL unless `present` holds. */
+#define PG_ARRAY_IF(p, element, count, present, ...)                                               \
     do {                                                                                           \
         pg_array_begin(p, element);                                                                \
         for (size_t i = 0; i < (count); i++)                                                       \
-            element##_APPEND(p, __VA_ARGS__);                                                      \
+            (present) ? element##_APPEND(p, __VA_ARGS__) : pg_array_null(p);                       \
         pg_array_end(p);                                                                           \
     } while (0)
+#define PG_ARRAY(p, element, count, ...) PG_ARRAY_IF(p, element, count, true, __VA_ARGS__)
+
 #define PG_BOOL_APPEND        pg_array_bool
 #define PG_BYTEA_APPEND       pg_array_bytes
 #define PG_INT4_APPEND        pg_array_int4

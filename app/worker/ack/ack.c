@@ -179,7 +179,7 @@ static void ack_log_refusal(const struct ack_request *ack)
             continue;
         struct observed_message message = {&item->group->partition_id, ack->consumer_group,
                                            item->transaction_id, item->error};
-        observe_refused_ack(ack->w, ack->r, message);
+        observe_message(ack->w, ack->r, "ack refused", message);
         return;
     }
 }

@@ -20,10 +20,12 @@ void ack_group_start(struct ack_group *g);
 void ack_hash_start(struct ack_group *g);
 /* One positional advance by this worker: no flusher, or it did not answer. */
 void ack_positional_start(struct ack_group *g);
-/* Why a message is dead-lettered: the item marked dlq is its own nack. Fit for a text column. */
-struct slice ack_dead_letter_reason(struct ack_item *const *items, size_t count);
-/* Files the dead letter at g->poison.offset; then ends the group. */
-void ack_dead_letter_start(struct ack_group *g);
+/* The dead letter that a cursor's acks ask for, not read yet. The item marked dlq is its own nack.
+ */
+struct dead_letter ack_dead_letter_of(const struct uuid *partition_id, struct slice group,
+                                      int64_t offset, struct ack_item *const *items, size_t count);
+/* Files the dead letter at the offset; then ends the group. */
+void ack_dead_letter_start(struct ack_group *g, int64_t offset);
 
 /* The way to the flusher and back. */
 MUST_CHECK bool ack_pipe_start(struct worker *w, struct err *err);

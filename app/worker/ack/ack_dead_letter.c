@@ -3,9 +3,7 @@
  * releases the lease. A worker that dies in between leaves the lease: the ack is sent again. */
 #include "worker/ack/ack.h"
 
-#include "base/logger.h"
 #include "pg/result.h"
-#include "worker/core/observe.h"
 
 PG_STATEMENT(read_statement, "poison",
              "select base_offset, blob"
@@ -14,11 +12,11 @@ PG_STATEMENT(read_statement, "poison",
 
 PG_STATEMENT(file_statement, "dead_letter",
              "select coalesce((r->>'ok')::boolean, false), coalesce((r->>'filed')::boolean, false)"
-             " from queen.log_dlq_head_v1($1, $2, $3, $4, $5, $6, $7, $8) as r",
-             PG_UUID, PG_TEXT, PG_TEXT, PG_INT8, PG_UUID, PG_BYTEA, PG_BYTEA, PG_TEXT);
+             " from queen.log_dlq_head_v1($1, $2, $8, $3, $4, $5, $6, $7) as r",
+             DEAD_LETTER_TYPES, PG_TEXT);
 
 /* The nack of the poison itself wins, then the first reason given (contract 1, section 3). */
-struct slice ack_dead_letter_reason(struct ack_item *const *items, size_t count)
+static struct slice ack_dead_letter_reason(struct ack_item *const *items, size_t count)
 {
     struct slice reason = SLICE_LITERAL("Retries exhausted");
     bool have = false;
@@ -35,38 +33,12 @@ struct slice ack_dead_letter_reason(struct ack_item *const *items, size_t count)
     return reason;
 }
 
-/* What the client called the poison, when its frame cannot be read any more. */
-static void dead_letter_put_name(const struct ack_group *g, struct pg_params *params)
-{
-    for (size_t i = 0; i < g->count; i++) {
-        if (g->items[i]->dlq) {
-            pg_param_bytea(params, g->items[i]->transaction_id);
-            return;
-        }
-    }
-    pg_param_null(params);
-}
-
 static void dead_letter_file_build(struct pg_job *job, struct pg_params *params)
 {
     const struct ack_group *g = TABLE_OWNER(job, struct ack_group, pg.job);
-    pg_param_uuid(params, &g->partition_id);
-    pg_param_text(params, g->request->consumer_group);
+    dead_letter_bind(&g->poison, params);
     pg_param_text(params, g->lease_text);
-    pg_param_int8(params, g->poison.offset);
-    if (g->poison.readable) {
-        pg_param_uuid(params, &g->poison.message_id);
-        pg_param_bytea(params, g->poison.transaction_id);
-        pg_param_bytea(params, g->poison.payload);
-    } else {
-        pg_param_null(params);
-        dead_letter_put_name(g, params);
-        pg_param_null(params);
-    }
-    pg_param_text(params, ack_dead_letter_reason(g->items, g->count));
 }
-
-static void dead_letter_file_start(struct ack_group *g);
 
 static void dead_letter_file_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
@@ -82,37 +54,9 @@ static void dead_letter_file_done(struct pg_job *job, const struct pg_outcome *o
         return;
     }
     if (ok || g->pg.unsettled)
-        observe_dead_letter(g->request->w, g->request->r,
-                            (struct observed_message){&g->partition_id, g->request->consumer_group,
-                                                      g->poison.transaction_id,
-                                                      ack_dead_letter_reason(g->items, g->count)});
+        dead_letter_filed(&g->poison, 1, g->request->w, g->request->r);
     ack_group_released(g, true);
     ack_group_done(g);
-}
-
-static void dead_letter_file_start(struct ack_group *g)
-{
-    pg_call_run(&g->pg, &file_statement, dead_letter_file_build, dead_letter_file_done);
-}
-
-static void dead_letter_read_frame(struct ack_group *g, const PGresult *r)
-{
-    struct worker *w = g->request->w;
-    struct arena *arena = request_arena(g->request->r);
-    struct err err;
-    struct frame frame;
-    if (PQntuples(r) == 0)
-        return; /* retention took it: filed without payload, so that it does not redeliver for ever
-                 */
-    if (!segment_read_frame(w->unpacker, pg_get_bytes(r, 0, 1),
-                            g->poison.offset - pg_get_int8(r, 0, 0), &frame, &err)) {
-        logger_error("ack", "poison message cannot be read: %s", err.text);
-        return;
-    }
-    g->poison.readable = true;
-    g->poison.message_id = frame.message_id;
-    g->poison.transaction_id = arena_copy(arena, frame.transaction_id);
-    g->poison.payload = arena_copy(arena, frame.payload);
 }
 
 static void dead_letter_read_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -122,9 +66,12 @@ static void dead_letter_read_done(struct pg_job *job, const struct pg_outcome *o
         ack_group_give_up(g, outcome, SLICE_LITERAL("dlq rejected"));
         return;
     }
-    dead_letter_read_frame(g, outcome->result);
+    const PGresult *r = outcome->result;
+    if (PQntuples(r) > 0) /* otherwise retention took it */
+        dead_letter_read(&g->poison, g->request->w, request_arena(g->request->r),
+                         pg_get_bytes(r, 0, 1), pg_get_int8(r, 0, 0));
     g->pg.unsettled = false; /* reading changes nothing; from here on only the filing counts */
-    dead_letter_file_start(g);
+    pg_call_run(&g->pg, &file_statement, dead_letter_file_build, dead_letter_file_done);
 }
 
 static void dead_letter_read_build(struct pg_job *job, struct pg_params *params)
@@ -134,7 +81,22 @@ static void dead_letter_read_build(struct pg_job *job, struct pg_params *params)
     pg_param_int8(params, g->poison.offset);
 }
 
-void ack_dead_letter_start(struct ack_group *g)
+struct dead_letter ack_dead_letter_of(const struct uuid *partition_id, struct slice group,
+                                      int64_t offset, struct ack_item *const *items, size_t count)
 {
+    struct dead_letter letter = {.partition_id = *partition_id,
+                                 .group = group,
+                                 .offset = offset,
+                                 .reason = ack_dead_letter_reason(items, count)};
+    for (size_t i = 0; i < count; i++)
+        if (items[i]->dlq)
+            letter.transaction_id = items[i]->transaction_id;
+    return letter;
+}
+
+void ack_dead_letter_start(struct ack_group *g, int64_t offset)
+{
+    g->poison = ack_dead_letter_of(&g->partition_id, g->request->consumer_group, offset, g->items,
+                                   g->count);
     pg_call_run(&g->pg, &read_statement, dead_letter_read_build, dead_letter_read_done);
 }

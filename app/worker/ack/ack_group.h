@@ -3,7 +3,7 @@
 #define WORKER_ACK_GROUP_H
 
 #include "log/txn_hash.h"
-#include "worker/core/worker.h"
+#include "worker/core/dead_letter.h"
 
 enum ack_status { ACK_COMPLETED, ACK_FAILED, ACK_RETRY, ACK_DLQ };
 
@@ -39,13 +39,7 @@ struct ack_group {
     int64_t batch_end; /* of a recognised batch */
     uint32_t message_count;
     int32_t conflated; /* undelivered messages that this ack retires too; -1 = not conflated */
-    /* A poison message being dead-lettered. */
-    struct {
-        int64_t offset;
-        bool readable;
-        struct uuid message_id;
-        struct slice transaction_id, payload; /* in the request's arena */
-    } poison;
+    struct dead_letter poison;
 };
 
 struct ack_request {

@@ -153,11 +153,11 @@ static void ack_hash_done(struct pg_job *job, const struct pg_outcome *outcome)
     if (!pg_is_null(outcome->result, 0, 1))
         g->queue = table_hash(pg_get_bytes(outcome->result, 0, 1), (struct slice){0});
     ack_hash_verdicts(g, &a);
-    int64_t conflated;
+    int64_t conflated, poison;
     if (json_int64(a.conflated, &conflated) && conflated >= 0 && conflated <= INT32_MAX)
         g->conflated = (int32_t)conflated;
-    if (a.dlq.type == JSON_TRUE && json_int64(a.off, &g->poison.offset)) {
-        ack_dead_letter_start(g);
+    if (a.dlq.type == JSON_TRUE && json_int64(a.off, &poison)) {
+        ack_dead_letter_start(g, poison);
         return;
     }
     if (a.released.type == JSON_TRUE)

@@ -173,17 +173,19 @@ static void message_line_write(struct pg_job *job, const struct pg_outcome *outc
     free(line);
 }
 
-static void message_log(struct worker *w, struct request *r, const char *what,
-                        struct observed_message message)
+void observe_message(struct worker *w, struct request *r, const char *what,
+                     struct observed_message message)
 {
     struct logger_ticket ticket = {.level = LOGGER_WARN, .target = "ack", .message = what};
     if (!logger_admit(&ticket, what))
         return;
     struct message_line *line = mem_zalloc(sizeof *line);
     line->ticket = ticket;
-    line->key = route_key(r);
     line->partition_id = *message.partition_id;
-    line->request_id = arena_copy(&line->arena, request_head(r)->id);
+    if (r != NULL) {
+        line->key = route_key(r);
+        line->request_id = arena_copy(&line->arena, request_head(r)->id);
+    }
     line->group = arena_copy(&line->arena, message.group);
     line->transaction_id = arena_copy(&line->arena, message.transaction_id);
     line->reason = arena_copy(&line->arena, message.reason);
@@ -196,15 +198,4 @@ static void message_log(struct worker *w, struct request *r, const char *what,
         message_line_write(&line->job, &(struct pg_outcome){.status = PG_NOT_SENT});
     else
         pg_lane_submit(w->admin_lane, &line->job);
-}
-
-void observe_refused_ack(struct worker *w, struct request *r, struct observed_message message)
-{
-    message_log(w, r, "ack refused", message);
-}
-
-void observe_dead_letter(struct worker *w, struct request *r, struct observed_message message)
-{
-    WORKER_COUNT(w, ack_dead_letters, 1);
-    message_log(w, r, "message dead-lettered", message);
 }

@@ -17,8 +17,9 @@ struct observed_message {
     struct slice group, transaction_id, reason;
 };
 
-/* These copy what they need: the line is written once PostgreSQL has named the queue. */
-void observe_refused_ack(struct worker *w, struct request *r, struct observed_message message);
-void observe_dead_letter(struct worker *w, struct request *r, struct observed_message message);
+/* Logs `what`, a literal, once PostgreSQL has named the queue. Copies the message. r may be NULL.
+ */
+void observe_message(struct worker *w, struct request *r, const char *what,
+                     struct observed_message message);
 
 #endif

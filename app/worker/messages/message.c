@@ -8,7 +8,7 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/core/admin.h"
-#include "worker/core/observe.h"
+#include "worker/core/dead_letter.h"
 #include "worker/core/wake.h"
 
 enum {
@@ -36,9 +36,9 @@ PG_STATEMENT(delete_statement, "message_delete", "select queen.message_delete_v1
              PG_BYTEA);
 
 PG_STATEMENT(dead_letter_statement, "message_dead_letter",
-             "select queen.message_dead_letter_v2($1, $2, $3, $4, $5, $6,"
-             " timestamptz 'epoch' + $7 * interval '1 microsecond', $8, $9)",
-             PG_UUID, PG_UUID, PG_INT8, PG_UUID, PG_BYTEA, PG_BYTEA, PG_INT8, PG_TEXT, PG_TEXT);
+             "select queen.message_dead_letter_v2($8, $1, $3, $4, $5, $6,"
+             " timestamptz 'epoch' + $9 * interval '1 microsecond', $7, $2)",
+             DEAD_LETTER_TYPES, PG_UUID, PG_INT8);
 
 enum {
     DETAIL_PARTITION,
@@ -66,7 +66,6 @@ struct message_call {
     struct admin_call admin;
     struct uuid partition_id;
     struct slice transaction_id;
-    struct slice group; /* whose dead letter it becomes */
     struct txn_hash hash;
     int64_t offset;     /* -1 = not known yet */
     int64_t last_head;  /* the search at the cursors goes on above this offset */
@@ -74,9 +73,9 @@ struct message_call {
     int scanned;        /* segments */
     /* Only for a dead letter by request. */
     bool dead_letter;
-    struct uuid letter_id, message_id;
+    struct dead_letter letter;
+    struct uuid letter_id;
     int64_t created_us;
-    struct slice payload, reason;
 };
 
 static struct message_call *message_of_job(const struct pg_job *job)
@@ -166,15 +165,9 @@ static void detail_write(struct buf *body, const struct message_call *call, cons
 static void dead_letter_build(struct pg_job *job, struct pg_params *params)
 {
     const struct message_call *call = message_of_job(job);
+    dead_letter_bind(&call->letter, params);
     pg_param_uuid(params, &call->letter_id);
-    pg_param_uuid(params, &call->partition_id);
-    pg_param_int8(params, call->offset);
-    pg_param_uuid(params, &call->message_id);
-    pg_param_bytea(params, call->transaction_id);
-    pg_param_bytea(params, call->payload);
     pg_param_int8(params, call->created_us);
-    pg_param_text(params, call->reason);
-    pg_param_text(params, call->group);
 }
 
 static int dead_letter_render(struct admin_call *admin, const PGresult *r, struct buf *body)
@@ -184,11 +177,8 @@ static int dead_letter_render(struct admin_call *admin, const PGresult *r, struc
     buf_printf(body, "{\"success\":%s,", filed ? "true" : "false");
     message_write_address(body, call);
     if (filed) {
-        wake_send(admin->w, 0, 0, table_hash(call->group, (struct slice){0}));
-        observe_dead_letter(admin->w, admin->r,
-                            (struct observed_message){.partition_id = &call->partition_id,
-                                                      .transaction_id = call->transaction_id,
-                                                      .reason = call->reason});
+        wake_send(admin->w, 0, 0, table_hash(call->letter.group, (struct slice){0}));
+        dead_letter_filed(&call->letter, 1, admin->w, admin->r);
         BUF_PUT_LITERAL(body, ",\"dlqId\":");
         json_write_uuid(body, &call->letter_id);
         BUF_PUT_LITERAL(body, ",\"message\":\"Message moved to the dead-letter queue\"}");
@@ -203,10 +193,9 @@ static int dead_letter_render(struct admin_call *admin, const PGresult *r, struc
 static void dead_letter_start(struct message_call *call, const PGresult *r,
                               const struct frame *frame)
 {
-    call->offset = pg_get_int8(r, 0, DETAIL_OFFSET);
+    call->letter.offset = pg_get_int8(r, 0, DETAIL_OFFSET);
     call->created_us = pg_get_time_us(r, 0, DETAIL_CREATED);
-    call->message_id = frame->message_id;
-    call->payload = arena_copy(request_arena(call->admin.r), frame->payload);
+    dead_letter_copy(&call->letter, request_arena(call->admin.r), frame);
     admin_call_next(&call->admin, &dead_letter_statement, dead_letter_build, dead_letter_render);
 }
 
@@ -297,7 +286,7 @@ static void heads_build(struct pg_job *job, struct pg_params *params)
     const struct message_call *call = message_of_job(job);
     pg_param_uuid(params, &call->partition_id);
     if (call->dead_letter)
-        pg_param_text(params, call->group);
+        pg_param_text(params, call->letter.group);
     else
         pg_param_null(params);
     pg_param_int8(params, call->last_head);
@@ -407,8 +396,8 @@ void message_handle_dead_letter(const struct route_call *c)
     if (call == NULL)
         return;
     call->dead_letter = true;
-    call->reason = reason;
-    call->group = group;
+    call->letter =
+        (struct dead_letter){.partition_id = call->partition_id, .group = group, .reason = reason};
     call->letter_id = uuid_v7();
     admin_call_next(&call->admin, &heads_statement, heads_build, heads_render);
 }

@@ -51,14 +51,7 @@ static void pop_claim_build(struct pg_job *job, struct pg_params *params)
     struct pop_claim *claim = TABLE_OWNER(job, struct pop_claim, job);
     char from[FROM_SIZE];
     PG_ARRAY(params, PG_TEXT, claim->count, claim->calls[i]->queue);
-    pg_array_begin(params, PG_TEXT);
-    for (size_t i = 0; i < claim->count; i++) {
-        if (claim->calls[i]->pinned)
-            pg_array_bytes(params, claim->calls[i]->partition);
-        else
-            pg_array_null(params);
-    }
-    pg_array_end(params);
+    PG_ARRAY_IF(params, PG_TEXT, claim->count, claim->calls[i]->pinned, claim->calls[i]->partition);
     PG_ARRAY(params, PG_TEXT, claim->count, claim->calls[i]->group);
     PG_ARRAY(params, PG_INT4, claim->count, claim->calls[i]->batch);
     PG_ARRAY(params, PG_INT4, claim->count, claim->calls[i]->partitions);
@@ -67,14 +60,8 @@ static void pop_claim_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_BOOL, claim->count, claim->calls[i]->auto_ack);
     PG_ARRAY(params, PG_TEXT, claim->count, claim->calls[i]->mode);
     PG_ARRAY(params, PG_TEXT, claim->count, pop_call_from(claim->calls[i], from));
-    pg_array_begin(params, PG_BOOL);
-    for (size_t i = 0; i < claim->count; i++) {
-        if (claim->calls[i]->conflation == POP_UNSAID)
-            pg_array_null(params);
-        else
-            pg_array_bool(params, claim->calls[i]->conflation == POP_YES);
-    }
-    pg_array_end(params);
+    PG_ARRAY_IF(params, PG_BOOL, claim->count, claim->calls[i]->conflation != POP_UNSAID,
+                claim->calls[i]->conflation == POP_YES);
     PG_ARRAY(params, PG_INT4, claim->count, pop_park_hold_ms(claim->calls[i]));
     PG_ARRAY(params, PG_INT4, claim->count, claim->calls[i]->width);
 }

@@ -21,26 +21,16 @@ void pop_handover_offer(struct pop_handover **handover, struct worker *w, size_t
     (*handover)->segments[i].partition = *partition;
 }
 
-/* An array parameter with an element for each segment; value may use `call`. */
-#define HANDOVER_COLUMN(handover, params, oid, append, value)                                      \
-    do {                                                                                           \
-        pg_array_begin(params, oid);                                                               \
-        for (size_t i = 0; i < (handover)->count; i++) {                                           \
-            const struct pop_call *call = (handover)->segments[i].call;                            \
-            if (call == NULL)                                                                      \
-                pg_array_null(params);                                                             \
-            else                                                                                   \
-                append(params, value);                                                             \
-        }                                                                                          \
-        pg_array_end(params);                                                                      \
-    } while (0)
-
 void pop_handover_bind(const struct pop_handover *handover, struct pg_params *params)
 {
-    HANDOVER_COLUMN(handover, params, PG_TEXT, pg_array_bytes, call->group);
-    HANDOVER_COLUMN(handover, params, PG_INT4, pg_array_int4, call->batch);
-    HANDOVER_COLUMN(handover, params, PG_INT4, pg_array_int4, call->lease_seconds);
-    HANDOVER_COLUMN(handover, params, PG_TEXT, pg_array_bytes, pop_call_lease(call));
+    PG_ARRAY_IF(params, PG_TEXT, handover->count, handover->segments[i].call,
+                handover->segments[i].call->group);
+    PG_ARRAY_IF(params, PG_INT4, handover->count, handover->segments[i].call,
+                handover->segments[i].call->batch);
+    PG_ARRAY_IF(params, PG_INT4, handover->count, handover->segments[i].call,
+                handover->segments[i].call->lease_seconds);
+    PG_ARRAY_IF(params, PG_TEXT, handover->count, handover->segments[i].call,
+                pop_call_lease(handover->segments[i].call));
 }
 
 void pop_handover_end(struct pop_handover *handover, const PGresult *r)

@@ -97,14 +97,10 @@ static void add_dead_letter(struct transaction *t, size_t cursor, int64_t offset
         t->dead_letters = grown;
         t->dead_cap = cap;
     }
-    struct txn_dead_letter *d = &t->dead_letters[t->dead_count++];
-    *d = (struct txn_dead_letter){.cursor = cursor, .offset = offset};
-    for (size_t i = 0; i < c->count; i++) {
+    for (size_t i = 0; i < c->count; i++)
         c->acks[i]->dlq = memcmp(&c->acks[i]->hash, hash, sizeof *hash) == 0;
-        if (c->acks[i]->dlq)
-            d->transaction_id = c->acks[i]->transaction_id;
-    }
-    d->reason = ack_dead_letter_reason(c->acks, c->count);
+    t->dead_letters[t->dead_count++] = (struct txn_dead_letter){
+        cursor, ack_dead_letter_of(&c->partition_id, c->group, offset, c->acks, c->count)};
 }
 
 /* detail: what log_transaction_acks_v1 says with QT003. What was read before stays: the state may
@@ -140,44 +136,25 @@ static size_t read_end(const struct transaction *t)
 static void read_build(struct pg_job *job, struct pg_params *params)
 {
     const struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
-    size_t end = read_end(t);
-    pg_array_begin(params, PG_UUID);
-    for (size_t i = t->dead_read; i < end; i++)
-        pg_array_uuid(params, &t->cursors[t->dead_letters[i].cursor]->partition_id);
-    pg_array_end(params);
-    pg_array_begin(params, PG_INT8);
-    for (size_t i = t->dead_read; i < end; i++)
-        pg_array_int8(params, t->dead_letters[i].offset);
-    pg_array_end(params);
+    const struct txn_dead_letter *d = t->dead_letters + t->dead_read;
+    size_t count = read_end(t) - t->dead_read;
+    PG_ARRAY(params, PG_UUID, count, &d[i].letter.partition_id);
+    PG_ARRAY(params, PG_INT8, count, d[i].letter.offset);
 }
 
-/* A message that is gone or unreadable is filed without payload, so that it does not redeliver for
- * ever. */
 static void read_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
-    struct arena *arena = request_arena(t->r);
-    struct worker *w = t->w;
+    const PGresult *r = outcome->result;
     if (outcome->status != PG_DONE) {
         failed(t, outcome);
         return;
     }
-    for (int row = 0; row < PQntuples(outcome->result); row++) {
-        size_t at = t->dead_read + (size_t)pg_get_int4(outcome->result, row, READ_ORDINAL) - 1;
-        struct txn_dead_letter *d = at < t->dead_count ? &t->dead_letters[at] : NULL;
-        struct frame frame;
-        struct err err;
-        if (d == NULL)
-            continue;
-        d->readable = segment_read_frame(w->unpacker, pg_get_bytes(outcome->result, row, READ_BLOB),
-                                         d->offset - pg_get_int8(outcome->result, row, READ_BASE),
-                                         &frame, &err);
-        if (!d->readable) {
-            logger_error("transaction", "poison message cannot be read: %s", err.text);
-            continue;
-        }
-        d->message_id = frame.message_id;
-        d->payload = arena_copy(arena, frame.payload);
+    for (int row = 0; row < PQntuples(r); row++) {
+        size_t at = t->dead_read + (size_t)pg_get_int4(r, row, READ_ORDINAL) - 1;
+        if (at < t->dead_count)
+            dead_letter_read(&t->dead_letters[at].letter, t->w, request_arena(t->r),
+                             pg_get_bytes(r, row, READ_BLOB), pg_get_int8(r, row, READ_BASE));
     }
     t->dead_read = read_end(t);
     if (t->dead_read < t->dead_count)

@@ -36,10 +36,7 @@ struct txn_entry {
 /* The snapshot of a message that the transaction dead-letters. */
 struct txn_dead_letter {
     size_t cursor; /* place among the transaction's */
-    int64_t offset;
-    bool readable;
-    struct uuid message_id;
-    struct slice transaction_id, payload, reason; /* in the request's arena */
+    struct dead_letter letter;
 };
 
 /* In the request's arena. */

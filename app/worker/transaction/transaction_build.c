@@ -106,28 +106,15 @@ static void build_acks(const struct transaction *t, struct pg_params *params)
     build_marks(t, params);
 }
 
-/* One array with an element for each dead letter; NULL where the message is gone. */
-#define DEAD_ARRAY(type, always, put)                                                              \
-    do {                                                                                           \
-        pg_array_begin(params, (type));                                                            \
-        for (size_t i = 0; i < t->dead_count; i++) {                                               \
-            const struct txn_dead_letter *d = &t->dead_letters[i];                                 \
-            if (!(always) && !d->readable)                                                         \
-                pg_array_null(params);                                                             \
-            else                                                                                   \
-                put;                                                                               \
-        }                                                                                          \
-        pg_array_end(params);                                                                      \
-    } while (0)
-
 static void build_dead_letters(const struct transaction *t, struct pg_params *params)
 {
-    DEAD_ARRAY(PG_INT4, true, pg_array_int4(params, (int32_t)d->cursor + 1));
-    DEAD_ARRAY(PG_INT8, true, pg_array_int8(params, d->offset));
-    DEAD_ARRAY(PG_UUID, false, pg_array_uuid(params, &d->message_id));
-    DEAD_ARRAY(PG_BYTEA, true, pg_array_bytes(params, d->transaction_id));
-    DEAD_ARRAY(PG_BYTEA, false, pg_array_bytes(params, d->payload));
-    DEAD_ARRAY(PG_TEXT, true, pg_array_bytes(params, d->reason));
+    const struct txn_dead_letter *d = t->dead_letters;
+    PG_ARRAY(params, PG_INT4, t->dead_count, (int32_t)d[i].cursor + 1);
+    PG_ARRAY(params, PG_INT8, t->dead_count, d[i].letter.offset);
+    PG_ARRAY_IF(params, PG_UUID, t->dead_count, d[i].letter.readable, &d[i].letter.message_id);
+    PG_ARRAY(params, PG_BYTEA, t->dead_count, d[i].letter.transaction_id);
+    PG_ARRAY_IF(params, PG_BYTEA, t->dead_count, d[i].letter.readable, d[i].letter.payload);
+    PG_ARRAY(params, PG_TEXT, t->dead_count, d[i].letter.reason);
 }
 
 /* NULL unless SQL needs them and the lease index knows them all. */

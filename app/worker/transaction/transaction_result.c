@@ -72,17 +72,6 @@ void transaction_refuse(struct transaction *t, const struct txn_refusal *refusal
     request_answer(t->r, refusal->status, NULL, (struct slice){0}, &body);
 }
 
-static void cursor_log_dead_letter(const struct transaction *t, const struct txn_cursor *c)
-{
-    struct observed_message message = {.partition_id = &c->partition_id,
-                                       .group = c->group,
-                                       .reason = ack_dead_letter_reason(c->acks, c->count)};
-    for (size_t i = 0; i < c->count; i++)
-        if (c->acks[i]->dlq)
-            message.transaction_id = c->acks[i]->transaction_id;
-    observe_dead_letter(t->w, t->r, message);
-}
-
 /* Index of an operation, for the error text. */
 static size_t entry_of_push(const struct transaction *t, const struct push_item *item)
 {
@@ -246,8 +235,11 @@ static void note_acks(struct transaction *t, struct json_iter *it)
         bool dead = dead_hash(dlq, &hash);
         for (size_t i = 0; i < c->count; i++)
             c->acks[i]->dlq = dead && memcmp(&c->acks[i]->hash, &hash, sizeof hash) == 0;
-        if (dead)
-            cursor_log_dead_letter(t, c);
+        if (dead) {
+            struct dead_letter letter =
+                ack_dead_letter_of(&c->partition_id, c->group, -1, c->acks, c->count);
+            dead_letter_filed(&letter, 1, w, t->r);
+        }
         struct uuid key = scope_registry_key(t->pg.job.scope, &c->partition_id);
         if (!c->recognised && w->settings.ack_registry)
             registry_drop(w->shm, &key, c->group, uuid_read(c->lease, &lease) ? &lease : NULL);

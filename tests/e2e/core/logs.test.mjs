@@ -59,7 +59,23 @@ describe('logs', () => {
         }
         await c.queen.push('manual', ['a']);
         const [{ partitionId }] = (await c.queen.get('/api/v1/messages?queue=manual')).json.messages;
-        await assertLogged(await c.queen.post(`/api/v1/messages/${partitionId}/a/dlq`, {}), { ...expected, queue: 'manual' });
+        await assertLogged(await c.queen.post(`/api/v1/messages/${partitionId}/a/dlq`, {}), { ...expected, queue: 'manual', group: '__QUEUE_MODE__' });
+    });
+
+    it('counts and logs each damaged message once, however often its batch is delivered', async () => {
+        const queue = unique();
+        for (const names of [['a'], ['b', 'c'], ['d']]) await c.queen.push(queue, names);
+        await c.instance.psql(`update queen.log_segments s set blob = '\\xdeadbeef' from queen.log_partitions p join queen.queues q on q.id = p.queue_id
+                               where s.partition_id = p.id and q.name = '${queue}' and s.base_offset = 1`);
+        const counted = async () => (await c.queen.counters()).ack_dead_letters;
+        const before = await counted();
+        const { partitionId, leaseId } = await c.queen.take(queue, ['a', 'd'], { consumerGroup: 'g', batch: 4 });
+        const line = await until(() => lines('worker').find((l) => l.queue === queue), 'a line about the dead letters');
+        assert.deepEqual(line, { ...line, message: 'message dead-lettered', partition: 'Default', group: 'g', reason: 'the message cannot be read' });
+        assert.equal(await counted(), before + 2);
+        await c.queen.ack({ transactionId: 'a', partitionId, leaseId, consumerGroup: 'g', status: 'retry' });
+        await (await c.queen.take(queue, ['a', 'd'], { consumerGroup: 'g', batch: 4 })).complete();
+        assert.equal(await counted(), before + 2);
     });
 
     it('limits a flood on one route without hiding another', async () => {

@@ -1,0 +1,53 @@
+/* Reads, binds, counts and logs a dead letter. */
+#include "worker/core/dead_letter.h"
+
+#include "base/logger.h"
+#include "worker/core/observe.h"
+
+void dead_letter_copy(struct dead_letter *letter, struct arena *arena, const struct frame *frame)
+{
+    letter->readable = true;
+    letter->message_id = frame->message_id;
+    letter->transaction_id = arena_copy(arena, frame->transaction_id);
+    letter->payload = arena_copy(arena, frame->payload);
+}
+
+void dead_letter_read(struct dead_letter *letter, struct worker *w, struct arena *arena,
+                      struct slice blob, int64_t base_offset)
+{
+    struct frame frame;
+    struct err err;
+    if (segment_read_frame(w->unpacker, blob, letter->offset - base_offset, &frame, &err))
+        dead_letter_copy(letter, arena, &frame);
+    else
+        logger_error("dlq", "poison message cannot be read: %s", err.text);
+}
+
+void dead_letter_bind(const struct dead_letter *letter, struct pg_params *params)
+{
+    pg_param_uuid(params, &letter->partition_id);
+    pg_param_text(params, letter->group);
+    pg_param_int8(params, letter->offset);
+    if (letter->readable) {
+        pg_param_uuid(params, &letter->message_id);
+        pg_param_bytea(params, letter->transaction_id);
+        pg_param_bytea(params, letter->payload);
+    } else {
+        pg_param_null(params);
+        if (letter->transaction_id.p != NULL)
+            pg_param_bytea(params, letter->transaction_id);
+        else
+            pg_param_null(params);
+        pg_param_null(params);
+    }
+    pg_param_text(params, letter->reason);
+}
+
+void dead_letter_filed(const struct dead_letter *letter, uint64_t count, struct worker *w,
+                       struct request *r)
+{
+    WORKER_COUNT(w, ack_dead_letters, count);
+    observe_message(w, r, "message dead-lettered",
+                    (struct observed_message){&letter->partition_id, letter->group,
+                                              letter->transaction_id, letter->reason});
+}

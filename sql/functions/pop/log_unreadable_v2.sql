@@ -1,0 +1,59 @@
+-- log_unreadable_v2: dead letters for messages of a served batch that cannot be read any more.
+--
+-- Parameters: p_worker      the lease id; '' = it was committed at delivery
+--             p_from, p_to  aligned: runs of offsets, inclusive, in order
+--             p_whole       the batch has nothing else: it is completed, for no client could
+--             p_error       the reason
+-- Returns:    released  whether the lease was released; filed  the number of new dead letters
+-- Algorithm:  a later delivery of the same batch files nothing again. The lease ends before those at the
+--             batch's end, or acks of all that was delivered would not complete it.
+-- Tables:     log_consumers (update), log_dlq (insert), log_segments (read)
+-- Locks:      the log_consumers row FOR UPDATE
+create or replace function queen.log_unreadable_v2(p_partition_id uuid, p_group text, p_worker text,
+                                                   p_from bigint[], p_to bigint[], p_whole boolean, p_error text,
+                                                   out released boolean, out filed bigint)
+language plpgsql
+as $$
+declare
+    v_row queen.log_consumers;
+    v_end bigint;
+begin
+    released := false;
+    filed := 0;
+    select * into v_row from queen.log_consumers c
+    where c.partition_id = p_partition_id and c.consumer_group = p_group for update;
+    if not found then
+        return;
+    end if;
+    perform queen.dlq_insert_v1(v_row, o.off, p_error, 0, null, null, null)
+    from unnest(p_from, p_to) as r (low, high)
+    cross join lateral generate_series(r.low, r.high) as o (off)
+    where not exists (select from queen.log_dlq d
+                      where d.partition_id = p_partition_id and d.consumer_group = p_group and d."offset" = o.off);
+    get diagnostics filed = row_count;
+    if v_row.batch_end is null or v_row.worker_id is distinct from p_worker then
+        return;
+    end if;
+    if not p_whole then
+        v_end := v_row.batch_end;
+        for i in reverse cardinality(p_from) .. 1 loop
+            exit when p_to[i] <> v_end;
+            v_end := p_from[i] - 1;
+        end loop;
+        if v_end > v_row.committed then
+            update queen.log_consumers c
+            set batch_end = v_end
+            where c.partition_id = p_partition_id and c.consumer_group = p_group and c.batch_end > v_end;
+            return;
+        end if; -- else all that could be delivered is acknowledged already
+    end if;
+    update queen.log_consumers c
+    set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
+         batch_retry_count, attempt_offset, attempt_count, total_consumed, released_worker, released_from, released_end,
+         released_upto, released_signal, released_offset)
+        = (select * from queen.cursor_released_v1(c, clock_timestamp(), p_worker, coalesce(c.handoff_from, c.committed + 1),
+                                                  c.batch_end, c.batch_end - c.committed, 'dlq', c.batch_end))
+    where c.partition_id = p_partition_id and c.consumer_group = p_group;
+    released := true;
+end
+$$;
