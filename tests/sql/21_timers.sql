@@ -92,6 +92,13 @@ select is(pg_temp.schedule(k, 60000), 'scheduled', k) from unnest('{b,B,aa,ab,a}
 select is((select string_agg(timer_key, ' ') from queen.log_timers_page_v1('q', '', 100)), 'B a aa ab b', 'byte order');
 select is((select string_agg(timer_key, ' ') from queen.log_timers_page_v1('q', 'a', 2)), 'aa ab', 'a page');
 select is((select count(*) from queen.log_timers_page_v1('other', '', 100)), 0::bigint, 'another queue');
+select is((select string_agg(convert_from(blob, 'UTF8'), ' ') from queen.log_timers_page_v2('q', '', 100)), '<B> <a> <aa> <ab> <b>',
+          'with messages: byte order');
+select is((select string_agg(timer_key, ' ') from queen.log_timers_page_v2('q', 'a', 2)), 'aa ab', 'with messages: a page');
+select is((select count(*) from queen.log_timers_page_v2('other', '', 100)), 0::bigint, 'with messages: another queue');
+update queen.log_timers set blob = repeat('x', 32 << 20)::bytea where timer_key in ('B', 'a');
+select is((select string_agg(timer_key, ' ') from queen.log_timers_page_v2('q', '', 100) where blob is not null), 'B a',
+          'no message follows the first 64 MiB');
 select is(queen.log_timers_count_v1('q', 'a'), 3::bigint, 'count by prefix');
 select is(queen.log_timers_count_v1('q', 'x'), 0::bigint, 'count of nothing');
 select is((select partition || convert_from(blob, 'UTF8') from queen.log_timers_get_v1('q', 'aa')), 'Default<aa>', 'one timer');
