@@ -6,7 +6,9 @@ set -u
 cd "$(dirname "$(realpath "$0")")/.." || exit 1
 summary='' failed=0 running=()
 later=$(mktemp)
-trap 'rm -f "$later"' EXIT
+QUEEN_TEST_SKIPPED=$(mktemp) # tests append why they did not run
+export QUEEN_TEST_SKIPPED
+trap 'rm -f "$later" "$QUEEN_TEST_SKIPPED"' EXIT
 trap 'kill "${running[@]}"; exit 1' INT TERM
 
 start() {
@@ -37,4 +39,5 @@ for step in "$@"; do
     if [ "$step" = all ] && [ $failed -ne 0 ]; then break; fi
 done
 printf '=====\n%s' "$summary"
+cat "$QUEEN_TEST_SKIPPED"
 exit $failed

@@ -5,7 +5,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { checkout, run } from '../lib/instance.mjs';
 import { runInLanes } from '../lib/lanes.mjs';
-import { extractRelease, RELEASES } from '../lib/release.mjs';
+import { extractRelease, RELEASES, skipWithout } from '../lib/release.mjs';
 import { EXCEPTIONS } from './exceptions.mjs';
 
 const REPORTER = path.join(checkout, 'tests/compat/reporter.mjs');
@@ -67,6 +67,12 @@ async function runRelease(release, names) {
     } finally {
         fs.rmSync(tree, { recursive: true, force: true });
     }
+}
+
+const skipped = RELEASES.map((release) => skipWithout(release, 'make test-compat')).find(Boolean);
+if (skipped) {
+    console.log(`skipped: ${skipped}`);
+    process.exit(0);
 }
 
 const filesOf = {};

@@ -1,9 +1,11 @@
 // The project's own checks fail when they should.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
+import os from 'node:os';
 import path from 'node:path';
 import { after, describe, it } from 'node:test';
 import { checkout, run } from '../lib/instance.mjs';
+import { RELEASES } from '../lib/release.mjs';
 
 describe('checks', () => {
     const directory = fs.mkdtempSync(path.join(checkout, 'build', 'checks-'));
@@ -25,6 +27,26 @@ describe('checks', () => {
     }
 
     it('lint fails without a linter', () => assert.rejects(run(lint, [], { env: { PATH: directory } }), /clang-format is not installed/));
+
+    for (const [source, cause, makeHistory] of [
+        ['a source archive', 'this is not a git clone', ':'],
+        ['a shallow clone', 'this clone is shallow', 'git init -q && git -c user.name=t -c user.email=t@localhost commit -q --allow-empty -m t && git rev-parse HEAD >.git/shallow'],
+    ]) {
+        it(`in ${source}, the tests of old releases say why they are skipped, and CI fails`, async (t) => {
+            const tree = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-source-'));
+            t.after(() => fs.rmSync(tree, { recursive: true }));
+            for (const part of ['.ci', 'deploy/run-tests.sh', 'tests/lib', 'tests/compat', 'tests/e2e/system']) {
+                fs.cpSync(path.join(checkout, part), path.join(tree, part), { recursive: true });
+            }
+            fs.writeFileSync(path.join(tree, 'Makefile'),
+                'test: ; deploy/run-tests.sh upgrade\nupgrade: ; node --test tests/e2e/system/upgrade.test.mjs\n');
+            const inTree = (command) => run('sh', ['-c', command], { cwd: tree, env: { PATH: process.env.PATH } });
+            await inTree(makeHistory);
+            assert.match(await inTree('make -s test'), new RegExp(`upgrade +passed .*\\n(skipped: the upgrade test needs commit \\w+, but ${cause}.*\\n){${RELEASES.length}}$`));
+            assert.match(await inTree('node tests/compat/run.mjs'), new RegExp(`^skipped: .* but ${cause}`));
+            await assert.rejects(inTree('.ci/run'), new RegExp(`${cause}[^]*upgrade +FAILED`));
+        });
+    }
 
     it('undefined behaviour ends a sanitized program', async () => {
         const source = write('overflow.c', 'int main(void) { volatile int n = 2147483647; n = n + 1; return 0; }\n');

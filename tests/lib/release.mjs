@@ -1,4 +1,5 @@
 // A released version of the broker, built from this repository's history and cached under build/.
+import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -7,11 +8,24 @@ import { checkout, run } from './instance.mjs';
 /* Oldest first. */
 export const RELEASES = ['14fe627', 'f596b3d'];
 
+/* For a test's `skip`: why the release is not available, or false. With QUEEN_TEST_RELEASES_REQUIRED=1 it throws instead.
+ * The reason is also appended to the file QUEEN_TEST_SKIPPED, which ends the output of make test. */
+export function skipWithout(commit, what) {
+    const git = (...args) => spawnSync('git', ['-C', checkout, ...args], { encoding: 'utf8' });
+    const found = git('cat-file', '-e', `${commit}^{commit}`);
+    if (found.status === 0) return false;
+    let cause = `git cannot read it: ${found.error?.message ?? found.stderr.trim()}`;
+    if (!fs.existsSync(path.join(checkout, '.git'))) cause = 'this is not a git clone';
+    else if (git('rev-parse', '--is-shallow-repository').stdout?.trim() === 'true') cause = 'this clone is shallow; run git fetch --unshallow';
+    const reason = `${what} needs commit ${commit}, but ${cause}`;
+    if (process.env.QUEEN_TEST_RELEASES_REQUIRED === '1') throw new Error(reason);
+    if (process.env.QUEEN_TEST_SKIPPED) fs.appendFileSync(process.env.QUEEN_TEST_SKIPPED, `skipped: ${reason}\n`);
+    return reason;
+}
+
 export async function extractRelease(commit, directory) {
     const archive = path.join(directory, 'source.tar');
-    await run('git', ['-C', checkout, 'archive', '-o', archive, commit]).catch((cause) => {
-        throw new Error(`this test needs a git clone with commit ${commit}; in a shallow one, run git fetch --unshallow`, { cause });
-    });
+    await run('git', ['-C', checkout, 'archive', '-o', archive, commit]);
     await run('tar', ['-xf', archive, '-C', directory]);
 }
 

@@ -6,7 +6,7 @@ import { ephemeral } from '../../lib/ephemeral.mjs';
 import { Instance } from '../../lib/instance.mjs';
 import { makeOld } from '../../lib/old_queue.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
-import { buildRelease, RELEASES } from '../../lib/release.mjs';
+import { buildRelease, RELEASES, skipWithout } from '../../lib/release.mjs';
 
 const SETTINGS = { QUEEN_BUILD_DIR: '' };
 const SECOND_RELEASE_SETTINGS = { ...SETTINGS, QUEEN_TENANCY_HEADER: 'true', QUEEN_ENCRYPTION_KEY: 'a1'.repeat(32) };
@@ -275,7 +275,7 @@ async function workTogether(first, second, queue) {
 }
 
 for (const commit of RELEASES) {
-    describe(`an upgrade from ${commit} keeps`, () => {
+    describe(`an upgrade from ${commit} keeps`, { skip: skipWithout(commit, 'the upgrade test') }, () => {
         const isFirst = commit === RELEASES[0];
         const settings = isFirst ? SETTINGS : SECOND_RELEASE_SETTINGS;
         const stored = isFirst ? DATA : { ...DATA, ...SECOND_RELEASE_DATA };
