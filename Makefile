@@ -177,7 +177,7 @@ $(BUILD)/bin/null-worker: $(BUILD)/tests/bench/null_worker.o $(BUILD)/libqueen.a
 	$(call show,linking)$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $^ $(LDLIBS)
 .PHONY: bench-smoke bench
 bench-smoke: all $(BUILD)/bin/loadgen
-	node --test --test-reporter=spec tests/bench/loadgen.test.mjs
+	node --test --test-reporter=spec $(wildcard tests/bench/*.test.mjs)
 	node tests/bench/smoke.mjs
 bench: all $(BUILD)/bin/loadgen $(BUILD)/bin/peer-loadgen $(BUILD)/bin/null-worker
 	node tests/bench/bench.mjs

@@ -4,6 +4,7 @@
 //   QUEEN_BENCH_RESUME=1              keeps the parts that the last run finished
 //   QUEEN_BENCH_LIMIT_SECONDS (3600)  of the whole run; the page names what did not fit
 //   QUEEN_BENCH_SECONDS (3)           of a load
+//   QUEEN_BENCH_RUNS (3)              alternating runs behind each figure
 //   QUEEN_BENCH_MINUTES (10)          of the mixed run
 //   QUEEN_BENCH_OUTPUT (docs)         the directory of the page
 //
@@ -37,7 +38,7 @@ async function print(names) {
 /* A part runs in a process of its own, so that a crash or a hang costs only that part. */
 async function runPart(name, limitMs) {
     const started = Date.now();
-    const child = fork(process.argv[1], { env: { ...env, QUEEN_BENCH_ONLY: name }, timeout: limitMs });
+    const child = fork(process.argv[1], { env: { ...env, QUEEN_BENCH_ONLY: name.split(':')[0] }, timeout: limitMs });
     const lines = [];
     child.on('message', (line) => lines.push(line));
     const [code] = await once(child, 'close');
@@ -48,11 +49,10 @@ async function runPart(name, limitMs) {
 async function publish() {
     const deadline = Date.now() + 1000 * Number(env.QUEEN_BENCH_LIMIT_SECONDS || 3600);
     const results = env.QUEEN_BENCH_RESUME === '1' ? JSON.parse(fs.readFileSync(RESULTS, 'utf8')) : {};
-    const names = Object.keys(PUBLISHED);
-    const missing = () => names.filter((name) => !results[name]?.finished);
+    const missing = () => PUBLISHED.filter((name) => !results[name]?.finished);
     const save = () => {
         fs.writeFileSync(RESULTS, JSON.stringify(results));
-        const lines = names.flatMap((name) => results[name]?.lines ?? []);
+        const lines = PUBLISHED.flatMap((name) => results[name]?.lines ?? []);
         writePage(env.QUEEN_BENCH_OUTPUT || path.join(checkout, 'docs'), { lines, missing: missing(), seconds: context.seconds });
     };
     save();

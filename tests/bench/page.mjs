@@ -8,7 +8,7 @@ import { chart } from './chart.mjs';
 import { DELAYED, LOADS, QUEEN } from './loads.mjs';
 import { RUNS, SECONDS } from './patterns.mjs';
 import { brokers as peers } from './peers/brokers.mjs';
-import { round } from './report.mjs';
+import { median, round } from './report.mjs';
 
 const BROKERS = [QUEEN, ...peers.map((peer) => peer.name).reverse()];
 const LOAD_NAMES = LOADS.map((load) => load.name).filter(Boolean);
@@ -26,13 +26,25 @@ class Results {
     return this.lines.filter((line) => line.heading === heading).map((line) => line.cells);
   }
 
-  table(heading) {
+  /** The load, what it is compared with, and the ratio. The other columns appear only in the output of the run. */
+  ratios(heading) {
     const first = this.lines.find((line) => line.heading === heading);
-    return first ? markdown(first.header, this.rows(heading)) : 'Not measured in this run.';
+    return first ? markdown(first.header.slice(0, 3), this.rows(heading).map((row) => row.slice(0, 3))) : 'Not measured in this run.';
+  }
+
+  /** The median of each remaining column, over the rows that start with `key`. */
+  medians(heading, ...key) {
+    const runs = this.rows(heading).filter((row) => key.every((cell, i) => row[i] === cell));
+    return (runs[0] ?? []).map((_, column) => median(runs.map((row) => row[column]))).slice(key.length);
+  }
+
+  /** One row for each value of the first column. */
+  distinct(heading) {
+    return [...new Map(this.rows(heading).map((row) => [row[0], row])).values()];
   }
 
   load(broker, name) {
-    const [, , rate, cores, mib] = this.rows('Loads').find((row) => row[0] === broker && row[1] === name) ?? [];
+    const [rate, cores, mib] = this.medians('Loads', broker, name);
     return { rate, cores, mib };
   }
 }
@@ -53,7 +65,7 @@ ${missing.length > 0 ? `\nThese parts of the run did not finish: ${missing.join(
 function method(results, seconds) {
   const cpus = os.cpus();
   const [postgres] = /\d+\.\d+/.exec(execFileSync(path.join(postgresBin, 'postgres'), ['--version'], { encoding: 'utf8' }));
-  const durability = [[QUEEN, `PostgreSQL ${postgres}`, 'Messages, leases and acks are on disk before they are answered.'], ...results.rows('Durability')];
+  const durability = [[QUEEN, `PostgreSQL ${postgres}`, 'Messages, leases and acks are on disk before they are answered.'], ...results.distinct('Durability')];
   return `## Method
 
 \`make bench\` wrote this page on ${new Date().toISOString().slice(0, 10)}, on ${cpus.length} cores (${cpus[0].model.trim()}) with ${Math.round(os.totalmem() / 2 ** 30)} GiB of memory.
@@ -63,7 +75,7 @@ Each broker runs alone and shares these cores with the load generator. Queen run
 - Queen has 100 partitions and is reached over HTTP. The other brokers have 100 queues or streams and use their own protocols.
 - In the **thin cycle**, single messages pass through 100 queues, each with one consumer that waits, receives and acks.
 - With **ack each**, a consumer waits for the answer to one ack before it sends the next. RabbitMQ does not answer acks, so its consumers never wait.
-- Each figure above is one run of up to ${seconds} s, so small differences mean little, and checkpoints and vacuum are not included.
+- The brokers take turns, and each figure is the median of ${RUNS} runs. A run starts with empty storage and lasts up to ${seconds} s, so checkpoints and vacuum are not included.
 - A run counts only if no request failed and the broker holds the number of messages that the generator counted.
 
 ${markdown(['broker', 'version', 'durability'], durability)}
@@ -72,14 +84,14 @@ ${markdown(['broker', 'version', 'durability'], durability)}
 
 function sizing(results) {
   const rows = LOAD_NAMES.map((name) => {
-    const { rate, cores, mib } = results.load(QUEEN, name);
-    return [name, ratio(rate, cores), mib];
+    const { cores, mib } = results.load(QUEEN, name);
+    return [name, cores, mib];
   });
   return `## Sizing
 
-These figures cover nginx, the broker and PostgreSQL together, at full load.
+What nginx, the broker and PostgreSQL use together at the rates above.
 
-${markdown(['load', 'msg/s per core', 'memory, MiB'], rows)}
+${markdown(['load', 'cores', 'memory, MiB'], rows)}
 
 - **Batch first.** Most of the cost is per request, not per message.
 - **Use at least as many partitions as consumers in a group.** A partition has one lease per group at a time.
@@ -90,33 +102,31 @@ ${markdown(['load', 'msg/s per core', 'memory, MiB'], rows)}
 }
 
 function details(results) {
-  const [[added, roundTrip] = []] = results.rows('Delay');
-  const delayed = LOAD_NAMES.map((name) => {
-    const { rate } = results.load(DELAYED, name);
-    return [name, rate, ratio(rate, results.load(QUEEN, name).rate)];
-  });
+  const [added, roundTrip] = results.medians('Delay');
+  const delayed = LOAD_NAMES.map((name) => [name, ratio(results.load(DELAYED, name).rate, results.load(QUEEN, name).rate)]);
+  const latency = results.distinct('Latency').map(([rate]) => [rate, ...results.medians('Latency', rate)]);
   return `## Usage patterns
 
-Each load alternates with its reference in runs of ${SECONDS} s, with one worker unless stated. A row shows the median of ${RUNS} such pairs.
-The reference's figures are in parentheses.
+Each load alternates with its reference in runs of ${SECONDS} s, with one worker unless stated. The ratio is the load's rate divided by the reference's,
+as the median of ${RUNS} such pairs. The row about renewals compares CPU time instead, so lower is better there.
 
-${results.table('Patterns')}
+${results.ratios('Patterns')}
 
 ## Latency
 
 The time from when a push was due until a waiting consumer has the message, at a fixed rate over 20 queues.
 
-${results.table('Latency')}
+${markdown(['msg/s', 'p50 ms', 'p99 ms', 'cores'], latency)}
 
 ## A remote database
 
-${added ? `A relay on the same cores adds ${added} ms on the way to PostgreSQL, as with a managed database. An empty query took ${roundTrip} ms through it.\n\n` : ''}${markdown(['load', 'msg/s', 'relative to a local database'], delayed)}
+${added ? `A relay on the same cores adds ${added} ms on the way to PostgreSQL, as with a managed database. An empty query took ${roundTrip} ms through it.\n\n` : ''}${markdown(['load', 'rate relative to a local database'], delayed)}
 
 ## Security features
 
 Throughput relative to an instance without the feature, as the median of alternating runs.
 
-${results.table('Security')}
+${results.ratios('Security')}
 
 ## Running the benchmarks
 
@@ -127,7 +137,7 @@ QUEEN_BENCH_RESUME=1 make bench        # repeats only the parts that did not fin
 QUEEN_BENCH_ONLY=queen,kv make bench   # prints some parts and leaves this page alone
 \`\`\`
 
-\`tests/bench/parts.mjs\` lists the parts, including longer runs for idle cost, many partitions and sustained load.
+\`tests/bench/parts.mjs\` lists the parts, including longer runs for idle cost, many partitions and sustained load. The output of a run has more detail, such as commits and CPU time per message.
 `;
 }
 

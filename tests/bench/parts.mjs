@@ -1,18 +1,25 @@
 // The parts of the benchmark, by the names that QUEEN_BENCH_ONLY takes.
 import { baselines } from './baselines.mjs';
 import { delayedLoads, latency, queenLoads } from './loads.mjs';
-import { patterns } from './patterns.mjs';
+import { patterns, RUNS } from './patterns.mjs';
 import { peers } from './peers.mjs';
 import { plans } from './plans.mjs';
 import * as scenarios from './scenarios.mjs';
 import { security } from './security.mjs';
 import { mixed } from './soak.mjs';
 
-/** What docs/performance.md shows, in the order in which it is measured. */
-export const PUBLISHED = { queen: queenLoads, ...peers, delay: delayedLoads, latency, security, ...patterns };
+const ALTERNATING = { queen: queenLoads, ...peers, delay: delayedLoads, latency };
+const PAIRED = { security, ...patterns }; // each alternates with its own reference
+
+/** The runs behind docs/performance.md, in order. `queen:2` is the second run of the part `queen`. */
+export const PUBLISHED = [
+  ...Array.from({ length: RUNS }, (_, i) => Object.keys(ALTERNATING).map((part) => `${part}:${i + 1}`)).flat(),
+  ...Object.keys(PAIRED),
+];
 
 export const PARTS = {
-  ...PUBLISHED,
+  ...ALTERNATING,
+  ...PAIRED,
   baselines: async (context) => Object.assign(context, { base: await baselines(context.seconds) }),
   a: scenarios.push1,
   b: scenarios.push100,

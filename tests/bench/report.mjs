@@ -19,6 +19,8 @@ export function line(heading, header, cells) {
 
 export const round = (n, digits = 3) => Number(Number(n).toPrecision(digits));
 
+export const median = (values) => [...values].sort((a, b) => a - b)[values.length >> 1];
+
 /* Messages that a step of the run handled, by the product's own count. */
 function handled(m, step) {
     return m.count({ push: 'push_messages', ack: 'ack_items' }[step] ?? 'pop_messages');

@@ -5,7 +5,7 @@ import { generateKeyPairSync, randomBytes, randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { sign } from '../lib/tokens.mjs';
 import { configure, measure, onInstance } from './measure.mjs';
-import { line, round } from './report.mjs';
+import { line, median, round } from './report.mjs';
 
 const seconds = Number(process.env.QUEEN_BENCH_SECONDS ?? 1);
 const rounds = Number(process.env.QUEEN_BENCH_ROUNDS ?? 3);
@@ -30,8 +30,6 @@ async function turn(instance, variant, prefix) {
     const drain = await measure(instance, { ...common, scenario: 'drain', batch: 1, expect: push.load.loadgen.pushed, seconds: 2 * seconds, warmup: 0 });
     return { 'single pushes': push.load.push.msgs_per_s, 'pop + ack': drain.load.ack.msgs_per_s };
 }
-
-const median = (values) => values.sort((a, b) => a - b)[values.length >> 1];
 
 async function compare(instances) {
     const results = variants.map(() => []);

@@ -1,6 +1,6 @@
 // A mixed load over minutes, with retention: what grows although the load stays the same?
 import { asArguments, configure, generate, onInstance, parts } from './measure.mjs';
-import { line, note, round } from './report.mjs';
+import { line, median, note, round } from './report.mjs';
 
 /* Short, so that the log has its full size after the first minute. */
 const retention = { retentionEnabled: true, retentionSeconds: 30, completedRetentionSeconds: 10, dedupWindowSeconds: 60 };
@@ -29,7 +29,6 @@ async function state(instance) {
 /* The median of the last third of the minutes / that of the first; nothing where that was 0. */
 function drift(values) {
     const third = Math.ceil(values.length / 3);
-    const median = (list) => [...list].sort((a, b) => a - b)[list.length >> 1];
     const first = median(values.slice(0, third));
     return first > 0 ? round(median(values.slice(-third)) / first) : '';
 }
