@@ -104,6 +104,22 @@ void hints_wake(struct hints *h, const struct wake_record *records, size_t count
     hosts_tell(h->hosts, records, count);
 }
 
+void hints_wake_batch(struct hints *h, const struct spool_batch *batch)
+{
+    struct wake_record records[WAKES_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < batch->count; i++) {
+        const struct batch_segment *s = batch->segments[i];
+        records[count++] =
+            (struct wake_record){.queue = table_hash(s->queue, (struct slice){0}),
+                                 .partition = table_hash(s->partition, (struct slice){0})};
+        if (count == WAKES_MAX || i + 1 == batch->count) {
+            hints_wake(h, records, count);
+            count = 0;
+        }
+    }
+}
+
 static void hints_tell(struct hints *h, const PGresult *r)
 {
     struct wake_record records[WAKES_MAX] = {{0}};

@@ -4,6 +4,7 @@
 #define KEEPER_HINTS_H
 
 #include "keeper/keeper.h"
+#include "keeper/spool_batch.h"
 #include "shm/fifo.h"
 
 struct hints;
@@ -13,6 +14,8 @@ struct hints *hints_new(struct keeper *keeper, struct err *err);
 /* Tells every worker of this host that has somebody waiting, and the other hosts; at most PIPE_BUF
  * bytes of records. */
 void hints_wake(struct hints *hints, const struct wake_record *records, size_t count);
+/* The same for the partitions of a batch that was stored. */
+void hints_wake_batch(struct hints *hints, const struct spool_batch *batch);
 /* After the lane is gone. */
 void hints_free(struct hints *hints);
 

@@ -7,6 +7,7 @@
 #include "pg/lane.h"
 #include "shm/shm.h"
 #include "shm/slots.h"
+#include "store/store.h"
 
 struct keeper {
     struct settings settings;
@@ -14,6 +15,9 @@ struct keeper {
     struct shm *shm;
     struct slot slot;
     struct pg_lane *lane;
+    struct store store;             /* for the spool and the outbox */
+    struct buf hashes;              /* the store's scratch */
+    struct dedup_suspects suspects; /* the store's scratch */
     struct outbox *outbox;
     struct loop_timer heartbeat_timer, sweep_timer;
     struct loop_io signals;

@@ -87,6 +87,11 @@ static bool keeper_start(struct keeper *k, struct err *err)
                                   .statement_timeout_ms =
                                       (uint64_t)k->settings.statement_timeout_ms};
     k->lane = pg_lane_new(k->loop, &lane);
+    k->store = (struct store){.index = k->settings.dedup_cache ? k->shm : NULL,
+                              .counters = k->slot.counters,
+                              .packer = segment_packer_new((int)k->settings.zstd_level),
+                              .hashes = &k->hashes,
+                              .suspects = &k->suspects};
     k->heartbeat_timer.fire = keeper_heartbeat;
     k->sweep_timer.fire = keeper_sweep;
     keeper_heartbeat(&k->heartbeat_timer);
@@ -137,6 +142,9 @@ int main(int argc, char **argv)
     metrics_free(metrics);
     upkeep_free(upkeep);
     hints_free(hints);
+    segment_packer_free(k.store.packer);
+    buf_free(&k.hashes);
+    free(k.suspects.at);
     slot_release(&k.slot);
     shm_detach(k.shm);
     loop_free(k.loop);

@@ -4,7 +4,6 @@
 #include "keeper/outbox.h"
 
 #include "base/logger.h"
-#include "keeper/batch_store.h"
 #include "pg/result.h"
 
 #include <stdlib.h>
@@ -17,7 +16,6 @@ struct outbox {
     struct loop_timer timer; /* armed while no statement runs */
     struct pg_job read, move;
     struct spool_batch batch;
-    struct batch_store store;
     struct buf ids, repeats; /* int64_t, as outbox_store_v1 takes them */
     bool notified;           /* since the last read began */
     bool failing;            /* logged already */
@@ -29,7 +27,8 @@ PG_STATEMENT(read_statement, "outbox_read",
 enum { ROW_ID, ROW_MESSAGE_ID, ROW_QUEUE, ROW_PARTITION, ROW_TXN, ROW_PAYLOAD, ROW_DEDUPS };
 
 PG_STATEMENT(move_statement, "outbox_store",
-             "select " STORE_COLUMNS " from queen.outbox_store_v1(" STORE_PARAMS ", $18, $19)",
+             "select " STORE_COLUMNS " from queen.outbox_store_v1(" STORE_TELL_ARGS
+             ", p_ids => $18, p_repeats => $19)",
              STORE_TYPES, PG_INT8_ARRAY, PG_INT8_ARRAY);
 
 static void outbox_read_after(struct outbox *o, int64_t ms)
@@ -101,17 +100,21 @@ static void move_build(struct pg_job *job, struct pg_params *params)
 {
     struct outbox *o = TABLE_OWNER(job, struct outbox, move);
     struct uuid request_id = uuid_v7();
-    batch_store_bind(&o->store, o->batch.segments, o->batch.count, &request_id, false, params);
+    spool_batch_view(&o->batch, o->batch.segments, o->batch.count);
+    store_bind(o->keeper->store, o->batch.views, o->batch.count, &request_id, false, params);
     put_ids(&o->ids, params);
     put_ids(&o->repeats, params);
 }
 
-static void outbox_count_stored(const struct outbox *o, const PGresult *r)
+static void outbox_committed(const struct outbox *o, const PGresult *r)
 {
-    for (int row = 0; row < PQntuples(r); row++)
-        if (pg_get_int4(r, row, STORE_STATUS) != VERDICT_DUPLICATE)
-            slot_count(&o->keeper->slot.counters->push_messages,
-                       o->batch.segments[pg_get_int4(r, row, STORE_ORDINAL) - 1]->count);
+    for (int row = 0; row < PQntuples(r); row++) {
+        const struct store_segment *s = &o->batch.views[store_row_segment(r, row, o->batch.count)];
+        (void)store_note_row(o->keeper->store, s, r, row);
+        if (store_row_duplicates(r, row) == 0)
+            slot_count(&o->keeper->slot.counters->push_messages, s->count);
+    }
+    hints_wake_batch(o->hints, &o->batch);
 }
 
 static void move_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -122,9 +125,7 @@ static void move_done(struct pg_job *job, const struct pg_outcome *outcome)
         return;
     }
     o->failing = false;
-    batch_store_note(&o->store, outcome->result);
-    outbox_count_stored(o, outcome->result);
-    batch_store_wake(o->hints, &o->batch);
+    outbox_committed(o, outcome->result);
     outbox_read_after(o, 0);
 }
 
@@ -147,7 +148,6 @@ struct outbox *outbox_new(struct keeper *keeper, struct hints *hints)
         .read = {.statement = &read_statement, .build = read_build, .done = read_done},
         .move = {.statement = &move_statement, .build = move_build, .done = move_done},
     };
-    batch_store_init(&o->store, keeper);
     outbox_read_after(o, 0);
     return o;
 }
@@ -156,7 +156,6 @@ void outbox_free(struct outbox *outbox)
 {
     loop_timer_cancel(outbox->keeper->loop, &outbox->timer);
     spool_batch_clear(&outbox->batch);
-    batch_store_free(&outbox->store);
     buf_free(&outbox->ids);
     buf_free(&outbox->repeats);
     free(outbox);

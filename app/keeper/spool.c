@@ -4,7 +4,6 @@
 #include "keeper/spool.h"
 
 #include "base/logger.h"
-#include "keeper/batch_store.h"
 #include "keeper/spool_files.h"
 #include "pg/result.h"
 #include "pg/retry.h"
@@ -28,7 +27,6 @@ struct spool {
     struct hints *hints;
     const struct maintenance *maintenance;
     struct pg_lane *lane; /* its own: a long drain must hold up nothing else */
-    struct batch_store storing;
     struct loop_timer timer;
     struct spool_files files;
     struct spool_batch batch;
@@ -48,7 +46,7 @@ struct spool {
 };
 
 PG_STATEMENT(store_statement, "spool_store",
-             "select " STORE_COLUMNS " from queen.log_push_multi_v1(" STORE_PARAMS ")",
+             "select " STORE_COLUMNS " from queen.log_push_multi_v1(" STORE_TELL_ARGS ")",
              STORE_TYPES);
 
 static void spool_look_again(struct spool *spool, uint64_t after_ms)
@@ -148,7 +146,7 @@ static void batch_send(struct spool *spool)
     }
     spool->refused_ms = 0;
     spool->others = spool->sure = false;
-    batch_store_wake(spool->hints, b);
+    hints_wake_batch(spool->hints, b);
     slot_count(&spool->keeper->slot.counters->spool_drained, b->records);
     spool_files_commit(&spool->files);
     spool_batch_clear(b);
@@ -162,34 +160,34 @@ static void batch_send(struct spool *spool)
 static void store_build(struct pg_job *job, struct pg_params *params)
 {
     struct spool *spool = TABLE_OWNER(job, struct spool, store);
-    batch_store_bind(&spool->storing, spool->sent, spool->sent_count, &spool->files.batch_id,
-                     spool->retry, params);
+    spool_batch_view(&spool->batch, spool->sent, spool->sent_count);
+    store_bind(spool->keeper->store, spool->batch.views, spool->sent_count, &spool->files.batch_id,
+               spool->retry, params);
 }
 
-/* The index counts the items that were sent. */
+/* Removes the items that the row names as duplicates. */
 static void segment_strip(struct batch_segment *s, const PGresult *r, int row)
 {
-    size_t dups = pg_array_length(r, row, STORE_DUP_INDEX), sent = 0, d = 0;
-    for (size_t i = 0; i < s->count && d < dups; i++) {
-        if (s->items[i].stored)
-            continue;
-        if (sent++ == (size_t)pg_array_int(r, row, STORE_DUP_INDEX, d)) {
-            s->items[i].stored = true;
+    size_t dups = store_row_duplicates(r, row), d = 0;
+    for (size_t i = 0; i < s->count; i++) {
+        if (d < dups && i == (size_t)pg_array_int(r, row, STORE_DUP_INDEX, d))
             d++;
-        }
+        else
+            s->items[i - d] = s->items[i];
     }
-    if (dups == 0 || d < dups)
+    if (d < dups)
         die("log_push_multi_v1 names duplicates that were not sent");
-    s->settled = spool_segment_left(s) == 0;
+    s->count -= dups;
+    s->settled = s->count == 0;
 }
 
 static void store_committed(struct spool *spool, const PGresult *r)
 {
     spool->others = spool->refused_ms != 0;
-    batch_store_note(&spool->storing, r);
     for (int row = 0; row < PQntuples(r); row++) {
-        size_t i = (size_t)pg_get_int4(r, row, STORE_ORDINAL) - 1;
-        if (pg_get_int4(r, row, STORE_STATUS) == VERDICT_DUPLICATE)
+        size_t i = store_row_segment(r, row, spool->sent_count);
+        (void)store_note_row(spool->keeper->store, &spool->batch.views[i], r, row);
+        if (store_row_duplicates(r, row) > 0)
             segment_strip(spool->sent[i], r, row);
         else
             spool->sent[i]->settled = true;
@@ -213,7 +211,7 @@ static void segment_put_aside(struct spool *spool, struct batch_segment *s, cons
         return;
     }
     logger_error("spool", "%zu messages of queue \"%.*s\" were refused and put aside in %s: %s",
-                 spool_segment_left(s), SLICE_ARGS(s->queue), spool->failed.dir, why);
+                 s->count, SLICE_ARGS(s->queue), spool->failed.dir, why);
     s->settled = true;
     s->refused = false;
     batch_send(spool);
@@ -321,7 +319,6 @@ struct spool *spool_new(struct keeper *keeper, struct hints *hints,
     spool->keeper = keeper;
     spool->hints = hints;
     spool->maintenance = maintenance;
-    batch_store_init(&spool->storing, keeper);
     spool->store =
         (struct pg_job){.statement = &store_statement, .build = store_build, .done = store_done};
     struct pg_lane_config lane = {.name = "spool",
@@ -341,7 +338,6 @@ void spool_free(struct spool *spool)
     loop_timer_cancel(spool->keeper->loop, &spool->timer);
     spool_batch_clear(&spool->batch);
     spool_files_close(&spool->files);
-    batch_store_free(&spool->storing);
     free(spool->sent);
     free(spool);
 }

@@ -24,11 +24,10 @@ static bool id_equal(const struct table_node *node, const void *key)
 
 void spool_batch_clear(struct spool_batch *b)
 {
-    for (size_t i = 0; i < b->count; i++) {
-        buf_free(&b->segments[i]->frames);
+    for (size_t i = 0; i < b->count; i++)
         free(b->segments[i]->items);
-    }
     free(b->segments);
+    free(b->views);
     table_free(&b->table);
     table_free(&b->ids);
     arena_free(&b->arena);
@@ -67,81 +66,46 @@ bool spool_batch_add(struct spool_batch *b, const struct spool_record *r)
     struct batch_id *id = arena_alloc(&b->arena, sizeof *id);
     *id = key;
     table_insert(&b->ids, &id->node, hash);
-    struct frame frame = {
-        .message_id = r->message_id, .transaction_id = r->transaction_id, .payload = r->payload};
+    struct store_message message = {.transaction_id = arena_copy(&b->arena, r->transaction_id),
+                                    .payload = arena_copy(&b->arena, r->payload),
+                                    .id = r->message_id,
+                                    .hash = key.hash};
     if (s->count == s->cap) {
         s->cap = s->cap == 0 ? 16 : 2 * s->cap;
         s->items = mem_realloc(s->items, s->cap * sizeof *s->items);
     }
-    size_t at = s->frames.n;
-    frame_append(&s->frames, &frame);
-    s->items[s->count++] = (struct batch_item){.at = at, .hash = key.hash, .time_us = r->time_us};
+    s->items[s->count++] = (struct batch_item){message, r->time_us};
     b->records++;
-    b->bytes += s->frames.n - at;
+    b->bytes += store_message_bytes(&message);
     return true;
 }
 
-size_t spool_segment_left(const struct batch_segment *s)
+static const struct store_message *item_message(const void *items, size_t i)
 {
-    size_t left = 0;
-    for (size_t i = 0; i < s->count; i++)
-        left += !s->items[i].stored;
-    return left;
+    return &((const struct batch_item *)items)[i].message;
 }
 
-struct slice spool_segment_hashes(const struct batch_segment *s, struct buf *hashes)
+void spool_batch_view(struct spool_batch *b, struct batch_segment *const *segments, size_t count)
 {
-    buf_clear(hashes);
-    for (size_t i = 0; i < s->count; i++)
-        if (!s->items[i].stored)
-            buf_put(hashes, s->items[i].hash.bytes, TXN_HASH_SIZE);
-    return buf_slice(hashes);
-}
-
-static bool unstored_frame(const struct batch_segment *s, size_t i, struct frame *frame)
-{
-    size_t at = s->items[i].at;
-    return !s->items[i].stored && frame_read(buf_slice(&s->frames), &at, frame);
-}
-
-static void build_blob(const struct batch_segment *s, struct segment_packer *packer,
-                       struct pg_params *params)
-{
-    struct frame frame;
-    for (size_t i = 0; i < s->count; i++)
-        if (unstored_frame(s, i, &frame))
-            segment_append(packer, &frame);
-    pg_array_bytes(params, segment_finish(packer));
-}
-
-void spool_batch_build(struct batch_segment *const *segments, const struct dedup_vouch *vouches,
-                       size_t count, struct segment_packer *packer, struct pg_params *params)
-{
-    struct buf hashes = {0};
-    PG_ARRAY(params, PG_TEXT, count, segments[i]->queue);
-    PG_ARRAY(params, PG_TEXT, count, segments[i]->partition);
-    PG_ARRAY(params, PG_INT4, count, (int32_t)spool_segment_left(segments[i]));
-    PG_ARRAY(params, PG_BYTEA, count, spool_segment_hashes(segments[i], &hashes));
-    buf_free(&hashes);
-    dedup_put_upto(vouches, count, params);
-    pg_array_begin(params, PG_BYTEA);
+    b->views = mem_realloc(b->views, count * sizeof *b->views);
     for (size_t i = 0; i < count; i++)
-        build_blob(segments[i], packer, params);
-    pg_array_end(params);
+        b->views[i] = (struct store_segment){.queue = segments[i]->queue,
+                                             .partition = segments[i]->partition,
+                                             .list = segments[i]->items,
+                                             .count = segments[i]->count,
+                                             .message = item_message};
 }
 
 void spool_segment_records(const struct batch_segment *s, struct buf *out)
 {
     for (size_t i = 0; i < s->count; i++) {
-        struct frame frame;
-        if (!unstored_frame(s, i, &frame))
-            continue;
+        const struct store_message *message = &s->items[i].message;
         struct spool_record record = {.time_us = s->items[i].time_us,
-                                      .message_id = frame.message_id,
+                                      .message_id = message->id,
                                       .queue = s->queue,
                                       .partition = s->partition,
-                                      .transaction_id = frame.transaction_id,
-                                      .payload = frame.payload};
+                                      .transaction_id = message->transaction_id,
+                                      .payload = message->payload};
         spool_put(out, &record);
     }
 }

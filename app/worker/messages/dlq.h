@@ -3,6 +3,7 @@
 #ifndef WORKER_DLQ_H
 #define WORKER_DLQ_H
 
+#include "store/store.h"
 #include "worker/core/admin.h"
 #include "worker/core/route_call.h"
 
@@ -31,8 +32,8 @@ void dlq_bind_filters(const struct admin_call *call, struct pg_params *params);
 enum { LETTER_ID, LETTER_MESSAGE_ID, LETTER_TRANSACTION_ID, LETTER_PAYLOAD, LETTER_COLUMNS };
 
 /* The message that the dead letter in `row` becomes in `queue`. It lives as long as the request. */
-struct frame dlq_replay_frame(const struct admin_call *call, struct slice queue, const PGresult *r,
-                              int row);
+struct store_message dlq_replay_message(const struct admin_call *call, struct slice queue,
+                                        const PGresult *r, int row);
 
 /* True during push maintenance; the request is then answered. */
 MUST_CHECK bool dlq_replay_paused(struct worker *w, struct request *r);

@@ -3,11 +3,11 @@
  * request removed one of its dead letters in between, it is read again. */
 #include "worker/messages/dlq.h"
 
-#include "log/txn_hash.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/core/wake.h"
+#include "worker/push/push.h"
 
 enum { BULK_DEFAULT_LIMIT = 500, BULK_MAX_LIMIT = 1000 };
 
@@ -19,14 +19,9 @@ PG_STATEMENT(plan_statement, "dlq_replay_plan",
 enum { PLAN_PARTITION = LETTER_COLUMNS, PLAN_REPLAYABLE, PLAN_UNREADABLE, PLAN_UPTO, PLAN_GROUPS };
 
 PG_STATEMENT(step_statement, "dlq_replay_step",
-             "select queen.dlq_replay_step_v2($1, $2, $3, $4, $5, $6)", PG_UUID_ARRAY,
-             PG_UUID_ARRAY, PG_UUID_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY);
-
-struct bulk_segment {
-    struct uuid partition_id;
-    size_t first, count; /* its copies in the step */
-    struct slice blob;
-};
+             "select queen.dlq_replay_step_v2(" STORE_FRAMES_ARGS ","
+             " p_partition_ids => $4, p_ids => $5, p_message_ids => $6)",
+             STORE_FRAMES_TYPES, PG_UUID_ARRAY, PG_UUID_ARRAY, PG_UUID_ARRAY);
 
 struct bulk {
     struct admin_call admin; /* text[] holds the filters */
@@ -36,9 +31,9 @@ struct bulk {
     int64_t replayable, unreadable, upto_us;
     struct slice groups; /* a JSON array */
     struct uuid *ids;    /* of the dead letters; the first copy_count of them are pushed */
-    struct uuid *message_ids;
-    struct txn_hash *hashes;
-    struct bulk_segment *segments;
+    struct store_message *copies;
+    struct store_segment *segments;
+    struct uuid *partition_ids; /* of the segments */
     size_t letter_count, copy_count, segment_count;
 };
 
@@ -70,26 +65,10 @@ static void plan_build(struct pg_job *job, struct pg_params *params)
 static void step_build(struct pg_job *job, struct pg_params *params)
 {
     const struct bulk *bulk = TABLE_OWNER(job, struct bulk, admin.pg.job);
-    const struct bulk_segment *end = bulk->segments + bulk->segment_count;
+    store_bind_frames(push_store(bulk->admin.w), bulk->segments, bulk->segment_count, params);
+    PG_ARRAY(params, PG_UUID, bulk->segment_count, &bulk->partition_ids[i]);
     PG_ARRAY(params, PG_UUID, bulk->letter_count, &bulk->ids[i]);
-    PG_ARRAY(params, PG_UUID, bulk->copy_count, &bulk->message_ids[i]);
-    pg_array_begin(params, PG_UUID);
-    for (const struct bulk_segment *s = bulk->segments; s < end; s++)
-        pg_array_uuid(params, &s->partition_id);
-    pg_array_end(params);
-    pg_array_begin(params, PG_INT4);
-    for (const struct bulk_segment *s = bulk->segments; s < end; s++)
-        pg_array_int4(params, (int32_t)s->count);
-    pg_array_end(params);
-    pg_array_begin(params, PG_BYTEA);
-    for (const struct bulk_segment *s = bulk->segments; s < end; s++)
-        pg_array_bytes(params, (struct slice){(const char *)&bulk->hashes[s->first],
-                                              s->count * TXN_HASH_SIZE});
-    pg_array_end(params);
-    pg_array_begin(params, PG_BYTEA);
-    for (const struct bulk_segment *s = bulk->segments; s < end; s++)
-        pg_array_bytes(params, s->blob);
-    pg_array_end(params);
+    PG_ARRAY(params, PG_UUID, bulk->copy_count, &bulk->copies[i].id);
 }
 
 static int step_render(struct admin_call *admin, const PGresult *r, struct buf *body)
@@ -105,42 +84,28 @@ static int step_render(struct admin_call *admin, const PGresult *r, struct buf *
     return bulk_answer(bulk, body);
 }
 
-/* Packs the dead letters from number `first` on that are in the same partition. */
-static struct bulk_segment bulk_pack_segment(struct bulk *bulk, const PGresult *r, size_t first)
+/* The plan lists the dead letters that are pushed first, grouped by partition. */
+static void bulk_gather(struct bulk *bulk, const PGresult *r)
 {
     struct admin_call *admin = &bulk->admin;
-    struct bulk_segment segment = {.partition_id = pg_get_uuid(r, (int)first + 1, PLAN_PARTITION),
-                                   .first = first};
-    for (size_t i = first; i < bulk->copy_count; i++, segment.count++) {
-        int row = (int)i + 1;
-        struct uuid partition_id = pg_get_uuid(r, row, PLAN_PARTITION);
-        if (!uuid_equal(&partition_id, &segment.partition_id))
-            break;
-        struct frame frame = dlq_replay_frame(admin, admin->text[DLQ_FILTER_QUEUE], r, row);
-        bulk->message_ids[i] = frame.message_id;
-        bulk->hashes[i] = txn_hash_of(frame.transaction_id);
-        segment_append(admin->w->packer, &frame);
-    }
-    segment.blob = arena_copy(request_arena(admin->r), segment_finish(admin->w->packer));
-    return segment;
-}
-
-static void bulk_pack(struct bulk *bulk, const PGresult *r)
-{
-    struct arena *arena = request_arena(bulk->admin.r);
+    struct arena *arena = request_arena(admin->r);
     bulk->ids = arena_zarray(arena, bulk->letter_count, sizeof *bulk->ids);
-    bulk->message_ids = arena_zarray(arena, bulk->letter_count, sizeof *bulk->message_ids);
-    bulk->hashes = arena_zarray(arena, bulk->letter_count, sizeof *bulk->hashes);
+    bulk->copies = arena_zarray(arena, bulk->letter_count, sizeof *bulk->copies);
     bulk->segments = arena_zarray(arena, bulk->letter_count, sizeof *bulk->segments);
-    for (size_t i = 0; i < bulk->letter_count; i++) {
-        bulk->ids[i] = pg_get_uuid(r, (int)i + 1, LETTER_ID);
-        if (!pg_is_null(r, (int)i + 1, LETTER_PAYLOAD))
-            bulk->copy_count++;
-    }
-    for (size_t next = 0; next < bulk->copy_count;) {
-        struct bulk_segment segment = bulk_pack_segment(bulk, r, next);
-        bulk->segments[bulk->segment_count++] = segment;
-        next += segment.count;
+    bulk->partition_ids = arena_zarray(arena, bulk->letter_count, sizeof *bulk->partition_ids);
+    for (int row = 1; row < PQntuples(r); row++) {
+        bulk->ids[row - 1] = pg_get_uuid(r, row, LETTER_ID);
+        if (pg_is_null(r, row, LETTER_PAYLOAD))
+            continue;
+        struct store_message *copy = &bulk->copies[bulk->copy_count++];
+        *copy = dlq_replay_message(admin, admin->text[DLQ_FILTER_QUEUE], r, row);
+        struct uuid partition_id = pg_get_uuid(r, row, PLAN_PARTITION);
+        size_t n = bulk->segment_count;
+        if (n == 0 || !uuid_equal(&partition_id, &bulk->partition_ids[n - 1])) {
+            bulk->partition_ids[n] = partition_id;
+            bulk->segments[bulk->segment_count++].list = copy;
+        }
+        bulk->segments[bulk->segment_count - 1].count++;
     }
 }
 
@@ -159,7 +124,7 @@ static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *
     bulk->copy_count = bulk->segment_count = 0;
     if (bulk->letter_count == 0)
         return bulk_answer(bulk, body);
-    bulk_pack(bulk, r);
+    bulk_gather(bulk, r);
     admin->pg.once = true; /* retrying a committed step would go on to the next, beyond the limit */
     admin_call_next(admin, &step_statement, step_build, step_render);
     return 0;

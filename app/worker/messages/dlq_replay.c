@@ -5,13 +5,13 @@
 
 #include "base/logger.h"
 #include "pg/retry.h"
-#include "shm/dedup_params.h"
 #include "shm/maintenance.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/core/admin.h"
 #include "worker/core/payload.h"
 #include "worker/core/wake.h"
+#include "worker/push/push.h"
 
 #define REPLAY_ID_PREFIX "dlq:"
 enum { REPLAY_ID_SIZE = sizeof REPLAY_ID_PREFIX - 1 + UUID_TEXT_SIZE };
@@ -22,10 +22,9 @@ PG_STATEMENT(read_statement, "dlq_read",
              PG_UUID, PG_UUID, PG_BYTEA);
 
 PG_STATEMENT(move_statement, "dlq_move",
-             "select result, off, letter_id, message_id from queen.dlq_move_v2($1, $2, $3, $4, $5,"
-             " $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17)",
-             PG_UUID, PG_TEXT, PG_TEXT, PG_BYTEA, PG_BYTEA, PG_UUID, PG_BOOL, PG_INT8_ARRAY,
-             PG_INT8_ARRAY, PG_UUID_ARRAY, DEDUP_TIMES_TYPES, DEDUP_SUSPECTS_TYPES, PG_UUID);
+             "select result, off, letter_id, message_id"
+             " from queen.dlq_move_v2(" STORE_SINGLE_ARGS ", p_id => $18, p_message_id => $19)",
+             STORE_TYPES, PG_UUID, PG_UUID);
 
 enum { READ_QUEUE = LETTER_COLUMNS, READ_PARTITION, READ_GROUP };
 enum { MOVE_RESULT, MOVE_OFFSET, MOVE_LETTER_ID, MOVE_MESSAGE_ID };
@@ -41,10 +40,8 @@ struct replay {
     /* Of the row, copied. */
     struct slice group, original_id;
     bool has_original_id;
-    /* Of the new message. */
-    struct slice new_id;
-    struct uuid message_id, request_id;
-    struct slice blob;
+    struct store_message copy; /* the new message */
+    struct uuid request_id;
     bool moving; /* the move was sent: from then on its outcome counts */
 };
 
@@ -115,26 +112,12 @@ static void replay_fail(struct admin_call *admin, const struct pg_outcome *outco
 static void move_build(struct pg_job *job, struct pg_params *params)
 {
     const struct replay *replay = replay_of_job(job);
-    struct worker *w = replay->admin.w;
-    struct txn_hash hash = txn_hash_of(replay->new_id);
-    struct dedup_vouch vouch = {.from = 0, .upto = -1};
-    w->suspects.count = 0;
-    w->suspects.segment = 1;
-    if (w->settings.dedup_cache)
-        vouch = dedup_ask(w->shm, replay->queue, replay->partition, &hash, 1, &w->suspects);
+    struct store_segment segment = {
+        .queue = replay->queue, .partition = replay->partition, .list = &replay->copy, .count = 1};
+    store_bind(push_store(replay->admin.w), &segment, 1, &replay->request_id,
+               replay->admin.pg.unsettled, params);
     pg_param_uuid(params, &replay->id);
-    pg_param_text(params, replay->queue);
-    pg_param_text(params, replay->partition);
-    pg_param_bytea(params, (struct slice){(const char *)hash.bytes, TXN_HASH_SIZE});
-    pg_param_bytea(params, replay->blob);
-    pg_param_uuid(params, &replay->request_id);
-    pg_param_bool(params, replay->admin.pg.unsettled);
-    dedup_put_upto(&vouch, 1, params);
-    dedup_put_from(&vouch, 1, params);
-    dedup_put_ids(&vouch, 1, params);
-    dedup_put_times(&vouch, 1, params);
-    dedup_put_suspects(&w->suspects, params);
-    pg_param_uuid(params, &replay->message_id);
+    pg_param_uuid(params, &replay->copy.id);
 }
 
 static struct slice replay_transaction_id(struct arena *arena, struct uuid letter_id)
@@ -154,9 +137,9 @@ static int move_render(struct admin_call *admin, const PGresult *r, struct buf *
         return replay_not_found(replay, body);
     bool shares_copy = !pg_is_null(r, 0, MOVE_LETTER_ID);
     if (shares_copy) {
-        replay->new_id =
+        replay->copy.transaction_id =
             replay_transaction_id(request_arena(admin->r), pg_get_uuid(r, 0, MOVE_LETTER_ID));
-        replay->message_id = pg_get_uuid(r, 0, MOVE_MESSAGE_ID);
+        replay->copy.id = pg_get_uuid(r, 0, MOVE_MESSAGE_ID);
     } else if (moved) {
         WORKER_COUNT(admin->w, push_messages, 1);
         wake_send(admin->w, table_hash(replay->queue, (struct slice){0}),
@@ -174,8 +157,8 @@ static int move_render(struct admin_call *admin, const PGresult *r, struct buf *
     else
         BUF_PUT_LITERAL(body, ",\"originalTransactionId\":null");
     BUF_PUT_LITERAL(body, ",\"replayedAs\":{\"index\":0,\"message_id\":");
-    json_write_uuid(body, moved ? &replay->message_id : &nobody);
-    replay_write_text(body, "transaction_id", replay->new_id);
+    json_write_uuid(body, moved ? &replay->copy.id : &nobody);
+    replay_write_text(body, "transaction_id", replay->copy.transaction_id);
     replay_write_text(body, "queueName", scope_plain_name(replay->queue));
     buf_printf(body, ",\"status\":\"%s\",\"offset\":%lld},\"dlqRowRemoved\":%s}",
                moved && !shares_copy ? "queued" : "duplicate",
@@ -199,32 +182,20 @@ static void replay_write_original(struct buf *out, const PGresult *r, int row)
     buf_putc(out, '}');
 }
 
-struct frame dlq_replay_frame(const struct admin_call *call, struct slice queue, const PGresult *r,
-                              int row)
+struct store_message dlq_replay_message(const struct admin_call *call, struct slice queue,
+                                        const PGresult *r, int row)
 {
     struct arena *arena = request_arena(call->r);
     struct buf original = {0};
     replay_write_original(&original, r, row);
-    struct frame frame = {
-        .message_id = uuid_v7(),
+    struct store_message message = {
+        .id = uuid_v7(),
         .transaction_id = replay_transaction_id(arena, pg_get_uuid(r, row, LETTER_ID)),
         .payload = payload_reseal(call->w, arena, queue, pg_get_bytes(r, row, LETTER_PAYLOAD),
                                   buf_slice(&original))};
+    message.hash = txn_hash_of(message.transaction_id);
     buf_free(&original);
-    return frame;
-}
-
-/* The row as a segment of one frame, in the arena. */
-static void replay_pack(struct replay *replay, const PGresult *r)
-{
-    struct worker *w = replay->admin.w;
-    struct arena *arena = request_arena(replay->admin.r);
-    struct frame frame = dlq_replay_frame(&replay->admin, replay->queue, r, 0);
-    replay->new_id = frame.transaction_id;
-    replay->message_id = frame.message_id;
-    replay->request_id = uuid_v7();
-    segment_append(w->packer, &frame);
-    replay->blob = arena_copy(arena, segment_finish(w->packer));
+    return message;
 }
 
 static int read_render(struct admin_call *admin, const PGresult *r, struct buf *body)
@@ -248,7 +219,8 @@ static int read_render(struct admin_call *admin, const PGresult *r, struct buf *
     replay->has_original_id = !pg_is_null(r, 0, LETTER_TRANSACTION_ID);
     if (replay->has_original_id)
         replay->original_id = arena_copy(arena, pg_get_bytes(r, 0, LETTER_TRANSACTION_ID));
-    replay_pack(replay, r);
+    replay->copy = dlq_replay_message(admin, replay->queue, r, 0);
+    replay->request_id = uuid_v7();
     replay->moving = true;
     admin_call_next(admin, &move_statement, move_build, move_render);
     return 0;

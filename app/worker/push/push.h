@@ -2,7 +2,7 @@
 #ifndef WORKER_PUSH_H
 #define WORKER_PUSH_H
 
-#include "log/txn_hash.h"
+#include "store/store.h"
 #include "wire/json.h"
 #include "worker/core/route_call.h"
 #include "worker/push/push_gate.h"
@@ -10,7 +10,7 @@
 enum push_status {
     PUSH_PENDING,
     PUSH_QUEUED,    /* committed */
-    PUSH_DUPLICATE, /* message_id is the original's; all zero when its segment is gone */
+    PUSH_DUPLICATE, /* message.id is the original's; all zero when its segment is gone */
     PUSH_BUFFERED,  /* durable in the spool */
     PUSH_FAILED,    /* stored nowhere; request->failure says why */
     PUSH_UNKNOWN,   /* the deadline passed before it could be settled whether it is stored */
@@ -21,10 +21,8 @@ struct push_request;
 /* One item of a request. In the request's arena; slices point into its body. */
 struct push_item {
     struct push_request *request; /* NULL in a transaction or stream cycle */
-    struct slice queue, partition, transaction_id;
-    struct slice payload;   /* from payload_seal() */
-    struct uuid message_id; /* minted */
-    struct txn_hash hash;
+    struct slice queue, partition;
+    struct store_message message; /* its id is minted; its payload is from payload_seal() */
     enum push_status status;
     int64_t offset;           /* in a stream cycle: where it, or its original, is stored */
     struct push_item *leader; /* the request's first item of the same id and partition, or NULL */
@@ -71,13 +69,27 @@ struct push_group {
     size_t bytes; /* of their frames */
 };
 
-/* Of its frame. */
-size_t push_item_bytes(const struct push_item *item);
-
 /* Collects the pending items that have no leader: *group_count groups, in order of first mention.
  */
 struct push_group *push_items_group(struct arena *arena, struct push_item *items, size_t count,
                                     size_t *group_count);
+
+/* The worker's means of appending to the log. */
+static inline struct store push_store(struct worker *w)
+{
+    return (struct store){.index = w->settings.dedup_cache ? w->shm : NULL,
+                          .counters = w->slot.counters,
+                          .packer = w->packer,
+                          .hashes = &w->hashes,
+                          .suspects = &w->suspects};
+}
+
+/* store_segment.message for an array of pointers to items. */
+const struct store_message *push_items_message(const void *items, size_t i);
+
+/* A segment for each group, in the arena. They borrow the groups' items. */
+struct store_segment *push_groups_segments(struct arena *arena, const struct push_group *groups,
+                                           size_t count);
 
 /* Hands a group to the fusion: it becomes (part of) a segment of the partition's next flush, or,
  * when it is large, several that are stored one after the other. */

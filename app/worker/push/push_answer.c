@@ -18,9 +18,9 @@ static void push_write_item(struct buf *out, size_t index, const struct push_ite
     BUF_PUT_LITERAL(out, "{\"index\":");
     buf_put_int(out, (int64_t)index);
     BUF_PUT_LITERAL(out, ",\"message_id\":");
-    json_write_uuid(out, &id->message_id);
+    json_write_uuid(out, &id->message.id);
     BUF_PUT_LITERAL(out, ",\"transaction_id\":");
-    json_write_string(out, item->transaction_id);
+    json_write_string(out, item->message.transaction_id);
     BUF_PUT_LITERAL(out, ",\"queueName\":");
     json_write_string(out, scope_plain_name(item->queue));
     BUF_PUT_LITERAL(out, ",\"status\":\"");

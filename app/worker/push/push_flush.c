@@ -7,7 +7,6 @@
 #include "worker/core/wake.h"
 #include "worker/pop/pop.h"
 #include "worker/pop/pop_handover.h"
-#include "worker/push/push_bind.h"
 #include "worker/push/push_originals.h"
 #include "worker/push/push_spool.h"
 
@@ -17,35 +16,23 @@
 enum { AWAY_LOOK_MS = 50 }; /* while there is no connection */
 
 PG_STATEMENT(push_statement, "push",
-             "select ordinal, status, dup_index, dup_offset,"
-             " partition_id, base_offset, created_at, accepted, told, unknown_at, behind"
-             " from queen.log_push_multi_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13,"
-             " $14, $15, $16, $17)",
-             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_INT8_ARRAY,
-             PG_BYTEA_ARRAY, PG_UUID, PG_BOOL, PG_INT8_ARRAY, PG_UUID_ARRAY, DEDUP_TIMES_TYPES,
-             DEDUP_SUSPECTS_TYPES, PG_INT4);
-enum { PUSH_ORDINAL, PUSH_STATUS, PUSH_DUP_INDEX, PUSH_DUP_OFFSET, PUSH_PARTITION_ID, PUSH_BASE };
-enum { VERDICT_QUEUED = 1, VERDICT_DUPLICATE = 2 };
+             "select " STORE_COLUMNS " from queen.log_push_multi_v1(" STORE_TELL_ARGS ")",
+             STORE_TYPES);
 
 /* For segments that need no search. */
 PG_STATEMENT(known_statement, "push_known",
              "select ordinal, base_offset, created_at"
-             " from queen.log_allocate_v1($1, $2, $3, $4, $5, $6, $7, $8, $9)",
-             PG_UUID_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY, PG_UUID, PG_INT8_ARRAY,
-             PG_INT8_ARRAY, DEDUP_TIMES_TYPES);
-enum { KNOWN_ORDINAL, KNOWN_BASE, KNOWN_CREATED };
+             " from queen.log_allocate_v1(" STORE_KNOWN_ARGS ")",
+             STORE_KNOWN_TYPES);
+enum { KNOWN_BASE = STORE_ORDINAL + 1, KNOWN_CREATED };
 
 /* For segments that need no search, while calls wait for some of them. */
 PG_STATEMENT(lease_statement, "push_lease",
-             "select " POP_HANDOVER_COLUMNS
-             " from queen.log_push_lease_v1($1, $2, $3, $4, $5, $6, $7,"
-             " $8, $9, $10, $11, $12, $13)",
-             PG_UUID_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY, PG_UUID, PG_INT8_ARRAY,
-             PG_INT8_ARRAY, DEDUP_TIMES_TYPES, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
-             PG_TEXT_ARRAY);
+             "select " POP_HANDOVER_COLUMNS " from queen.log_push_lease_v1(" STORE_KNOWN_ARGS ","
+             " p_groups => $10, p_budgets => $11, p_lease_seconds => $12, p_workers => $13)",
+             STORE_KNOWN_TYPES, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_TEXT_ARRAY);
 
 static void push_flush_build(struct pg_job *job, struct pg_params *params);
-static void push_known_build(struct pg_job *job, struct pg_params *params);
 static void push_flush_done(struct pg_job *job, const struct pg_outcome *outcome);
 
 static void push_flush_free(struct push_flush *flush)
@@ -94,7 +81,6 @@ static void push_flush_search(struct push_flush *flush)
 {
     flush->known = false;
     flush->job.statement = &push_statement;
-    flush->job.build = push_flush_build;
 }
 
 struct push_flush *push_flush_new(struct worker *w, bool known)
@@ -104,7 +90,7 @@ struct push_flush *push_flush_new(struct worker *w, bool known)
     flush->request_id = uuid_v7();
     flush->known = known;
     flush->job.statement = known ? &known_statement : &push_statement;
-    flush->job.build = known ? push_known_build : push_flush_build;
+    flush->job.build = push_flush_build;
     flush->job.done = push_flush_done;
     flush->retry_timer.fire = push_flush_retry;
     fuse_fired(push_fuse(w));
@@ -147,67 +133,46 @@ void push_flush_submit(struct push_flush *flush)
     pg_lane_submit(flush->w->push_lane, &flush->job);
 }
 
-struct push_group push_segment_group(const struct push_segment *s)
+struct store_segment push_segment_view(const struct push_segment *s)
 {
-    return (struct push_group){.queue = s->partition->queue,
-                               .partition = s->partition->partition,
-                               .items = s->items,
-                               .count = s->count,
-                               .bytes = s->bytes};
+    return (struct store_segment){.queue = s->partition->queue,
+                                  .partition = s->partition->partition,
+                                  .list = s->items,
+                                  .count = s->count,
+                                  .message = push_items_message,
+                                  .vouch = s->vouch};
 }
 
 static void push_flush_build(struct pg_job *job, struct pg_params *params)
 {
     struct push_flush *flush = TABLE_OWNER(job, struct push_flush, job);
-    struct push_group groups[FLUSH_MAX_SEGMENTS];
-    struct dedup_vouch vouches[FLUSH_MAX_SEGMENTS];
+    struct store store = push_store(flush->w);
+    struct store_segment views[FLUSH_MAX_SEGMENTS];
     for (size_t i = 0; i < flush->count; i++)
-        groups[i] = push_segment_group(flush->segments[i]);
-    push_bind(flush->w, groups, flush->count, params, vouches);
-    pg_param_uuid(params, &flush->request_id);
-    pg_param_bool(params, flush->retry);
-    dedup_put_from(vouches, flush->count, params);
-    dedup_put_ids(vouches, flush->count, params);
-    dedup_put_times(vouches, flush->count, params);
-    dedup_put_suspects(&flush->w->suspects, params);
-    pg_param_int4(params, flush->w->settings.dedup_cache ? DEDUP_TELL_MAX : 0);
-    for (size_t i = 0; i < flush->count; i++)
-        flush->segments[i]->vouch = vouches[i];
-}
-
-static void push_known_build(struct pg_job *job, struct pg_params *params)
-{
-    struct push_flush *flush = TABLE_OWNER(job, struct push_flush, job);
-    struct push_group groups[FLUSH_MAX_SEGMENTS];
-    struct dedup_vouch vouches[FLUSH_MAX_SEGMENTS];
-    pg_array_begin(params, PG_UUID);
-    for (size_t i = 0; i < flush->count; i++) {
-        groups[i] = push_segment_group(flush->segments[i]);
-        vouches[i] = flush->segments[i]->vouch;
-        pg_array_uuid(params, &vouches[i].partition_id);
+        views[i] = push_segment_view(flush->segments[i]);
+    if (flush->known) {
+        store_bind_known(store, views, flush->count, &flush->request_id, params);
+        if (flush->handover != NULL)
+            pop_handover_bind(flush->handover, params);
+        return;
     }
-    pg_array_end(params);
-    push_bind_segments(flush->w, groups, flush->count, params);
-    pg_param_uuid(params, &flush->request_id);
-    dedup_put_from(vouches, flush->count, params);
-    dedup_put_upto(vouches, flush->count, params);
-    dedup_put_times(vouches, flush->count, params);
-    if (flush->handover != NULL)
-        pop_handover_bind(flush->handover, params);
+    store_bind(store, views, flush->count, &flush->request_id, flush->retry, params);
+    for (size_t i = 0; i < flush->count; i++)
+        flush->segments[i]->vouch = views[i].vouch;
 }
 
 /* Splits a segment with duplicates: those are looked up, the rest is pushed again. */
 static void push_segment_duplicates(struct worker *w, struct push_segment *s, const PGresult *r,
                                     int row)
 {
-    size_t dups = pg_array_length(r, row, PUSH_DUP_INDEX), found = 0;
-    struct uuid partition_id = pg_get_uuid(r, row, PUSH_PARTITION_ID);
+    size_t dups = store_row_duplicates(r, row), found = 0;
+    struct uuid partition_id = pg_get_uuid(r, row, STORE_PARTITION_ID);
     struct push_originals *o = push_originals_new(w, &partition_id, dups);
     for (size_t i = 0; i < dups; i++) {
-        size_t index = (size_t)pg_array_int(r, row, PUSH_DUP_INDEX, i);
+        size_t index = (size_t)pg_array_int(r, row, STORE_DUP_INDEX, i);
         if (index >= s->count || s->items[index] == NULL)
             continue;
-        push_originals_add(o, s->items[index], pg_array_int(r, row, PUSH_DUP_OFFSET, i));
+        push_originals_add(o, s->items[index], pg_array_int(r, row, STORE_DUP_OFFSET, i));
         s->items[index] = NULL;
         found++;
     }
@@ -229,18 +194,18 @@ static void push_segment_duplicates(struct worker *w, struct push_segment *s, co
 static void push_segment_stored(struct worker *w, struct push_segment *s,
                                 const struct uuid *partition_id, int64_t base)
 {
-    struct push_group group = push_segment_group(s);
+    const struct push_partition *p = s->partition;
     WORKER_COUNT(w, push_segments, 1);
-    wake_pushed(w, group.queue, group.partition, partition_id, base + (int64_t)group.count - 1);
+    wake_pushed(w, p->queue, p->partition, partition_id, base + (int64_t)s->count - 1);
     push_segment_landed(w, s);
 }
 
-static struct push_segment *push_flush_take(struct push_flush *flush, int32_t ordinal)
+static struct push_segment *push_flush_take(struct push_flush *flush, const PGresult *r, int row)
 {
-    size_t i = (size_t)ordinal - 1;
-    struct push_segment *s = i < flush->count ? flush->segments[i] : NULL;
+    size_t i = store_row_segment(r, row, flush->count);
+    struct push_segment *s = flush->segments[i];
     if (s == NULL)
-        die("a push answered ordinal %d of %zu", ordinal, flush->count);
+        die("a push answered ordinal %zu twice", i + 1);
     flush->segments[i] = NULL;
     return s;
 }
@@ -253,13 +218,13 @@ static size_t push_known_verdicts(struct push_flush *flush, const PGresult *r,
     bool leases = flush->handover != NULL;
     int base = leases ? POP_BASE : KNOWN_BASE, created = leases ? POP_CREATED : KNOWN_CREATED;
     for (int row = 0; row < PQntuples(r); row++) {
-        struct push_segment *s = push_flush_take(flush, pg_get_int4(r, row, KNOWN_ORDINAL));
-        struct push_group group = push_segment_group(s);
+        struct push_segment *s = push_flush_take(flush, r, row);
+        struct store_segment view = push_segment_view(s);
         struct dedup_news news = {.partition_id = s->vouch.partition_id,
                                   .base = pg_get_int8(r, row, base),
                                   .created_us = pg_get_time_us(r, row, created),
                                   .accepted = true};
-        push_note(flush->w, &group, &s->vouch, &news);
+        store_note(push_store(flush->w), &view, news);
         push_segment_stored(flush->w, s, &news.partition_id, news.base);
         stored[count++] = s;
     }
@@ -278,25 +243,18 @@ static size_t push_search_verdicts(struct push_flush *flush, const PGresult *r,
     size_t count = 0;
     bool contested = false;
     for (int row = 0; row < PQntuples(r); row++) {
-        struct push_segment *s = push_flush_take(flush, pg_get_int4(r, row, PUSH_ORDINAL));
-        struct push_group group = push_segment_group(s);
-        struct dedup_news news;
-        bool duplicate = pg_get_int4(r, row, PUSH_STATUS) == VERDICT_DUPLICATE;
-        size_t found = duplicate ? pg_array_length(r, row, PUSH_DUP_INDEX) : 0;
+        struct push_segment *s = push_flush_take(flush, r, row);
+        struct store_segment view = push_segment_view(s);
+        size_t found = store_row_duplicates(r, row);
         if (found < s->vouch.suspects)
             WORKER_COUNT(flush->w, dedup_false_suspects, s->vouch.suspects - found);
-        if (duplicate)
-            group.count = 0;
-        if (dedup_news_read(r, row, PUSH_PARTITION_ID, &news)) {
-            push_note(flush->w, &group, &s->vouch, &news);
-            contested |= news.accepted && news.told.n > 0;
-        }
-        if (duplicate) {
+        contested |= store_note_row(push_store(flush->w), &view, r, row);
+        if (found > 0) {
             push_segment_duplicates(flush->w, s, r, row);
             continue;
         }
-        struct uuid partition_id = pg_get_uuid(r, row, PUSH_PARTITION_ID);
-        push_segment_stored(flush->w, s, &partition_id, pg_get_int8(r, row, PUSH_BASE));
+        struct uuid partition_id = pg_get_uuid(r, row, STORE_PARTITION_ID);
+        push_segment_stored(flush->w, s, &partition_id, pg_get_int8(r, row, STORE_BASE));
         stored[count++] = s;
     }
     for (size_t i = 0; i < flush->count; i++)

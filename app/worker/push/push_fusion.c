@@ -6,7 +6,6 @@
 #include "shm/turn.h"
 #include "worker/core/fuse.h"
 #include "worker/core/wake.h"
-#include "worker/push/push_bind.h"
 #include "worker/push/push_spool.h"
 
 #include <stdio.h>
@@ -91,7 +90,8 @@ static size_t push_segment_slot(const struct push_segment *s, const struct txn_h
     uint64_t h;
     memcpy(&h, hash->bytes, sizeof h);
     size_t at = (size_t)h & s->index_mask;
-    while (s->index[at] != 0 && memcmp(&s->items[s->index[at] - 1]->hash, hash, sizeof *hash) != 0)
+    while (s->index[at] != 0 &&
+           memcmp(&s->items[s->index[at] - 1]->message.hash, hash, sizeof *hash) != 0)
         at = (at + 1) & s->index_mask;
     return at;
 }
@@ -101,7 +101,7 @@ static bool push_segment_has(const struct push_segment *s, const struct txn_hash
     if (s->index != NULL)
         return s->index[push_segment_slot(s, hash)] != 0;
     for (size_t i = 0; i < s->count; i++)
-        if (memcmp(&s->items[i]->hash, hash, sizeof *hash) == 0)
+        if (memcmp(&s->items[i]->message.hash, hash, sizeof *hash) == 0)
             return true;
     return false;
 }
@@ -115,7 +115,7 @@ static void push_segment_reindex(struct push_segment *s)
     s->index = mem_zalloc(size * sizeof *s->index);
     s->index_mask = size - 1;
     for (size_t i = 0; i < s->count; i++)
-        s->index[push_segment_slot(s, &s->items[i]->hash)] = (uint32_t)i + 1;
+        s->index[push_segment_slot(s, &s->items[i]->message.hash)] = (uint32_t)i + 1;
 }
 
 static void push_segment_append(struct push_segment *s, struct push_item **items, size_t count)
@@ -129,7 +129,7 @@ static void push_segment_append(struct push_segment *s, struct push_item **items
     }
     for (size_t i = 0; i < count; i++) {
         if (s->index != NULL)
-            s->index[push_segment_slot(s, &items[i]->hash)] = (uint32_t)s->count + 1;
+            s->index[push_segment_slot(s, &items[i]->message.hash)] = (uint32_t)s->count + 1;
         s->items[s->count++] = items[i];
     }
 }
@@ -143,7 +143,7 @@ static bool push_segment_admits(const struct push_segment *s, const struct push_
         group->items[0]->request->deadline_ms > s->deadline_ms + PATIENCE_SPREAD_MS)
         return false;
     for (size_t i = 0; i < group->count; i++)
-        if (push_segment_has(s, &group->items[i]->hash))
+        if (push_segment_has(s, &group->items[i]->message.hash))
             return false;
     return true;
 }
@@ -203,7 +203,7 @@ void push_fusion_add(struct worker *w, const struct push_group *group)
         .queue = group->queue, .partition = group->partition, .items = group->items};
     for (size_t i = 0; i < group->count; i++) {
         part.count++;
-        part.bytes += push_item_bytes(group->items[i]);
+        part.bytes += store_message_bytes(&group->items[i]->message);
         if (part.bytes < SEGMENT_FUSE_BYTES && i + 1 < group->count)
             continue;
         fusion_add_part(w, &part);
@@ -261,8 +261,8 @@ static bool push_segment_is_known(struct worker *w, struct push_segment *s)
 {
     if (s->search || !w->settings.dedup_cache || loop_now_ms(w->loop) < w->push->contested_until_ms)
         return false;
-    struct push_group group = push_segment_group(s);
-    s->vouch = push_vouch(w, &group);
+    struct store_segment view = push_segment_view(s);
+    s->vouch = store_vouch(push_store(w), &view);
     return s->vouch.from <= s->vouch.upto;
 }
 

@@ -2,7 +2,6 @@
 #ifndef WORKER_PUSH_FUSION_H
 #define WORKER_PUSH_FUSION_H
 
-#include "shm/dedup.h"
 #include "worker/core/fuse.h"
 #include "worker/push/push.h"
 
@@ -78,8 +77,8 @@ void push_segment_fail(struct push_segment *s, enum push_status status, const ch
 /* Spools all items of the segment, which is empty then. */
 void push_spool_segment(struct worker *w, struct push_segment *s, enum push_status otherwise);
 void push_segment_free(struct push_segment *s);
-/* Its items as a group; valid while it belongs to its partition. */
-struct push_group push_segment_group(const struct push_segment *s);
+/* Its items and vouch for the store; valid while it belongs to its partition. */
+struct store_segment push_segment_view(const struct push_segment *s);
 
 /* Counts the flushes under way. */
 struct fuse *push_fuse(struct worker *w);

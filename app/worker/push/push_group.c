@@ -1,8 +1,6 @@
 /* The items of one request: repeats found, and the rest grouped by partition. */
 #include "worker/push/push.h"
 
-enum { PUSH_FRAME_OVERHEAD = 23 /* bytes of a frame beside its ids and payload */ };
-
 /* Finds items that repeat an id of the same partition inside the request: the first wins. */
 struct push_seen {
     struct push_item **slots; /* open addressing, power of two, at most half full */
@@ -17,7 +15,7 @@ static bool push_same_partition(const struct push_item *a, const struct push_ite
 static struct push_item *push_seen_before(struct push_seen *seen, struct push_item *item)
 {
     uint64_t h;
-    memcpy(&h, item->hash.bytes, sizeof h);
+    memcpy(&h, item->message.hash.bytes, sizeof h);
     h ^= table_hash(item->queue, item->partition); /* one id may go to many partitions */
     for (size_t i = (size_t)h & seen->mask;; i = (i + 1) & seen->mask) {
         struct push_item *at = seen->slots[i];
@@ -25,7 +23,8 @@ static struct push_item *push_seen_before(struct push_seen *seen, struct push_it
             seen->slots[i] = item;
             return NULL;
         }
-        if (memcmp(&at->hash, &item->hash, sizeof at->hash) == 0 && push_same_partition(at, item))
+        if (memcmp(&at->message.hash, &item->message.hash, sizeof at->message.hash) == 0 &&
+            push_same_partition(at, item))
             return at;
     }
 }
@@ -67,11 +66,6 @@ static struct push_group_node *push_group_of(struct arena *arena, struct table *
     return g;
 }
 
-size_t push_item_bytes(const struct push_item *item)
-{
-    return item->payload.n + item->transaction_id.n + PUSH_FRAME_OVERHEAD;
-}
-
 struct push_group *push_items_group(struct arena *arena, struct push_item *items, size_t count,
                                     size_t *group_count)
 {
@@ -98,7 +92,25 @@ struct push_group *push_items_group(struct arena *arena, struct push_item *items
             g->items = arena_alloc(arena, node_of[i]->count * sizeof *g->items);
         }
         g->items[g->count++] = &items[i];
-        g->bytes += push_item_bytes(&items[i]);
+        g->bytes += store_message_bytes(&items[i].message);
     }
     return groups;
+}
+
+const struct store_message *push_items_message(const void *items, size_t i)
+{
+    return &((struct push_item *const *)items)[i]->message;
+}
+
+struct store_segment *push_groups_segments(struct arena *arena, const struct push_group *groups,
+                                           size_t count)
+{
+    struct store_segment *segments = arena_zarray(arena, count, sizeof *segments);
+    for (size_t i = 0; i < count; i++)
+        segments[i] = (struct store_segment){.queue = groups[i].queue,
+                                             .partition = groups[i].partition,
+                                             .list = groups[i].items,
+                                             .count = groups[i].count,
+                                             .message = push_items_message};
+    return segments;
 }

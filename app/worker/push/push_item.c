@@ -8,17 +8,17 @@
 static bool item_transaction_id(struct arena *arena, struct json_value v, struct push_item *item,
                                 struct err *err)
 {
-    if (!json_field_string(v, "transactionId", arena, &item->transaction_id, err))
+    if (!json_field_string(v, "transactionId", arena, &item->message.transaction_id, err))
         return false;
-    if (!json_present(v) || item->transaction_id.n == 0) {
+    if (!json_present(v) || item->message.transaction_id.n == 0) {
         char *text = arena_alloc(arena, UUID_TEXT_SIZE);
-        uuid_format(&item->message_id, text);
-        item->transaction_id = (struct slice){text, UUID_TEXT_SIZE};
+        uuid_format(&item->message.id, text);
+        item->message.transaction_id = (struct slice){text, UUID_TEXT_SIZE};
     }
-    if (item->transaction_id.n > TRANSACTION_ID_MAX_BYTES)
-        return err_set(err, "transactionId has %zu bytes, the limit is %d", item->transaction_id.n,
-                       TRANSACTION_ID_MAX_BYTES);
-    item->hash = txn_hash_of(item->transaction_id);
+    if (item->message.transaction_id.n > TRANSACTION_ID_MAX_BYTES)
+        return err_set(err, "transactionId has %zu bytes, the limit is %d",
+                       item->message.transaction_id.n, TRANSACTION_ID_MAX_BYTES);
+    item->message.hash = txn_hash_of(item->message.transaction_id);
     return true;
 }
 
@@ -52,8 +52,8 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
         return 400;
     }
     item->partition = SLICE_LITERAL("Default");
-    if (origin != PUSH_SINK || !payload_read_id(arena, "messageId", id, &item->message_id))
-        item->message_id = uuid_v7();
+    if (origin != PUSH_SINK || !payload_read_id(arena, "messageId", id, &item->message.id))
+        item->message.id = uuid_v7();
     if (!json_field_string(queue, "queue", arena, &item->queue, err) ||
         !json_field_string(partition, "partition", arena, &item->partition, err))
         return 400;
@@ -63,6 +63,6 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
     if (status != 0)
         return status;
     struct attributes attributes = payload_read_attributes(r, trace_id, headers);
-    item->payload = payload_seal(w, arena, item->queue, payload.raw, &attributes);
+    item->message.payload = payload_seal(w, arena, item->queue, payload.raw, &attributes);
     return item_transaction_id(arena, transaction_id, item, err) ? 0 : 400;
 }

@@ -67,7 +67,7 @@ static size_t segment_ids(struct push_originals *o, size_t next, int64_t base, s
         while (next < o->count && o->entries[next].offset < offset)
             next++; /* in no segment any more */
         if (next < o->count && o->entries[next].offset == offset)
-            o->entries[next++].item->message_id = frame.message_id;
+            o->entries[next++].item->message.id = frame.message_id;
     }
     return next;
 }
@@ -111,7 +111,7 @@ void push_originals_read(struct push_originals *o)
     qsort(o->entries, o->count, sizeof o->entries[0], original_compare);
     /* Contract 1, section 1.2: all zero when the original's segment is gone or unreadable. */
     for (size_t i = 0; i < o->count; i++)
-        o->entries[i].item->message_id = (struct uuid){{0}};
+        o->entries[i].item->message.id = (struct uuid){{0}};
     pg_call_init(&o->pg, o->w->loop, o->w->admin_lane, o->entries[0].item->request->deadline_ms);
     pg_call_run(&o->pg, &originals_statement, originals_build, originals_done);
 }

@@ -141,11 +141,11 @@ void push_spool_add(struct worker *w, struct push_item *item, enum push_status o
     struct push_spool *spool = w->spool;
     struct spool_batch *batch = &spool->open;
     struct spool_record record = {.time_us = spool_order_stamp(w->shm),
-                                  .message_id = item->message_id,
+                                  .message_id = item->message.id,
                                   .queue = item->queue,
                                   .partition = item->partition,
-                                  .transaction_id = item->transaction_id,
-                                  .payload = item->payload};
+                                  .transaction_id = item->message.transaction_id,
+                                  .payload = item->message.payload};
     spool_put(&batch->records, &record);
     if (batch->count == batch->cap) {
         batch->cap = batch->cap == 0 ? 64 : 2 * batch->cap;

@@ -14,17 +14,15 @@
 
 enum { CYCLE_LEASE_BYTES = 128, CYCLE_TYPE_BYTES = 64 };
 
-/* The types of SINK_PARAM_TYPES begin with the tenth parameter. */
 PG_STATEMENT(cycle_statement, "streams_cycle",
-             "select ordinal, status, dup_index, dup_offset, partition_id, base_offset, created_at,"
-             " accepted, told, unknown_at, behind, error, queue_name, ack_count, lease_released"
-             " from queen.streams_cycle_v1($1, $2, $3, $4, $5, $6, $7, $8, $9::text[]::float8[],"
-             " $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, $23, $24, $25, $26,"
-             " $27, $28)",
-             PG_UUID, PG_BOOL, PG_UUID, PG_UUID, PG_TEXT, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
-             PG_TEXT_ARRAY, PG_TEXT_ARRAY, SINK_PARAM_TYPES, PG_BOOL, PG_TEXT, PG_INT4, PG_BOOL,
-             SINK_LAST_TYPES);
-enum { CYCLE_ERROR = SINK_COLUMNS, CYCLE_QUEUE, CYCLE_ACK_COUNT, CYCLE_RELEASED };
+             "select " STORE_COLUMNS ", error, queue_name, ack_count, lease_released"
+             " from queen.streams_cycle_v1(" STORE_TELL_ARGS ","
+             " p_query_id => $18, p_partition_id => $19, p_group => $20, p_types => $21,"
+             " p_keys => $22, p_values => $23, p_window_ends => $24::text[]::float8[],"
+             " p_ok => $25, p_lease => $26, p_count => $27, p_release => $28)",
+             STORE_TYPES, PG_UUID, PG_UUID, PG_TEXT, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
+             PG_TEXT_ARRAY, PG_BOOL, PG_TEXT, PG_INT4, PG_BOOL);
+enum { CYCLE_ERROR = STORE_COLUMN_COUNT, CYCLE_QUEUE, CYCLE_ACK_COUNT, CYCLE_RELEASED };
 
 struct state_op {
     struct slice type, key;
@@ -206,8 +204,8 @@ static void op_text(struct pg_params *params, struct slice text)
 static void cycle_build(struct pg_job *job, struct pg_params *params)
 {
     struct cycle *c = TABLE_OWNER(job, struct cycle, pg.job);
-    pg_param_uuid(params, &c->request_id);
-    pg_param_bool(params, c->pg.unsettled);
+    store_bind(push_store(c->w), c->sinks.segments, c->sinks.segment_count, &c->request_id,
+               c->pg.unsettled, params);
     if (c->query_known)
         pg_param_uuid(params, &c->query_uuid);
     else
@@ -221,7 +219,6 @@ static void cycle_build(struct pg_job *job, struct pg_params *params)
     OP_ARRAY(pg_array_bytes(params, op->key));
     OP_ARRAY(op_text(params, op->value));
     OP_ARRAY(op_text(params, op->window_end));
-    stream_sinks_bind(c->w, &c->sinks, params);
     if (c->acks)
         pg_param_bool(params, c->ok);
     else
@@ -232,7 +229,6 @@ static void cycle_build(struct pg_job *job, struct pg_params *params)
     else
         pg_param_null(params);
     pg_param_bool(params, c->release);
-    stream_sinks_bind_last(c->w, &c->sinks, params);
 }
 
 static void cycle_unavailable(struct request *r, const char *code, const char *text)
@@ -319,7 +315,7 @@ static void cycle_done(struct pg_job *job, const struct pg_outcome *outcome)
     if (outcome->status == PG_DONE) {
         const PGresult *r = outcome->result;
         int row = PQntuples(r) - 1;
-        if (row < 0 || !pg_is_null(r, row, SINK_ORDINAL))
+        if (row < 0 || !pg_is_null(r, row, STORE_ORDINAL))
             die("streams_cycle_v1 did not say how the cycle ended");
         if (!pg_is_null(r, row, CYCLE_ERROR) &&
             slice_is(pg_get_bytes(r, row, CYCLE_ERROR), "duplicates") &&

@@ -53,7 +53,7 @@ struct transaction {
     size_t ack_count;
     struct push_group *groups;
     size_t group_count;
-    struct dedup_vouch *vouches; /* for the groups, of the last try */
+    struct store_segment *segments; /* for the groups, from the first try on */
     struct txn_cursor **cursors; /* in order of first mention */
     size_t cursor_count;
     struct slice *leases; /* all that the request names; own ones of acks too */

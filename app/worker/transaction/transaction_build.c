@@ -1,40 +1,31 @@
-/* A transaction as one statement: its parameters, in the order of log_transaction_call_v2. */
+/* A transaction as one statement: the parameters of log_transaction_call_v2. */
 #include "shm/lease_index.h"
-#include "worker/push/push_bind.h"
 #include "worker/transaction/transaction.h"
 
 enum { LEASE_PARTITIONS_MAX = 100000 }; /* beyond these, a scan of all cursors costs no more */
 
 const struct pg_statement transaction_statement = {
     .name = "transaction",
-    .sql = "select outcome, state, error, detail from queen.log_transaction_call_v2("
-           "$1, $2, $3::jsonb, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18,"
-           " $19, $20, $21, $22, $23, $24, $25, $26, $27, $28, $29, $30, $31, $32, $33, $34, $35,"
-           " $36, $37, $38, $39, $40, $41, $42::jsonb, $43, true)",
-    .param_count = 43,
-    .types = {PG_UUID, PG_BOOL, PG_TEXT, PG_TEXT_ARRAY, TIMER_PARAM_TYPES,
-              /* pushes */
-              PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_INT8_ARRAY,
-              PG_BYTEA_ARRAY, PG_INT8_ARRAY, PG_UUID_ARRAY,
+    .sql = "select outcome, state, error, detail from queen.log_transaction_call_v2(" STORE_ARGS
+           ", p_kv_ops => $18::jsonb, p_kv_values => $19,"
+           " p_timer_ops => $20, p_timer_queues => $21, p_timer_keys => $22,"
+           " p_timer_partitions => $23, p_timer_delays_us => $24, p_timer_txns => $25,"
+           " p_timer_ids => $26, p_timer_hashes => $27, p_timer_blobs => $28,"
+           " p_leases => $29, p_ack_pids => $30, p_ack_groups => $31, p_ack_workers => $32,"
+           " p_ack_ends => $33, p_ack_counts => $34, p_ack_hashes => $35, p_ack_statuses => $36,"
+           " p_dead_acks => $37, p_dead_offsets => $38, p_dead_ids => $39, p_dead_txns => $40,"
+           " p_dead_payloads => $41, p_dead_errors => $42,"
+           " p_positions => $43::jsonb, p_lease_pids => $44, p_restores => true)",
+    .param_count = 44,
+    .types = {STORE_TYPES, PG_TEXT, PG_TEXT_ARRAY, TIMER_PARAM_TYPES,
               /* acks */
               PG_TEXT_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY,
               PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_TEXT_ARRAY,
               /* dead letters */
               PG_INT4_ARRAY, PG_INT8_ARRAY, PG_UUID_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY,
               PG_TEXT_ARRAY,
-              /* what the vouches for the pushes say besides */
-              DEDUP_TIMES_TYPES, DEDUP_SUSPECTS_TYPES,
               /* positions, partitions of the leases */
               PG_TEXT, PG_UUID_ARRAY}};
-
-static void build_pushes(struct transaction *t, struct pg_params *params)
-{
-    if (t->vouches == NULL)
-        t->vouches = arena_zarray(request_arena(t->r), t->group_count, sizeof *t->vouches);
-    push_bind(t->w, t->groups, t->group_count, params, t->vouches);
-    dedup_put_from(t->vouches, t->group_count, params);
-    dedup_put_ids(t->vouches, t->group_count, params);
-}
 
 /* Hashes and status letters of each cursor. */
 static void build_marks(const struct transaction *t, struct pg_params *params)
@@ -143,8 +134,9 @@ static void build_lease_partitions(const struct transaction *t, struct pg_params
 void transaction_build(struct pg_job *job, struct pg_params *params)
 {
     struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
-    pg_param_uuid(params, &t->id);
-    pg_param_bool(params, t->pg.unsettled);
+    if (t->segments == NULL)
+        t->segments = push_groups_segments(request_arena(t->r), t->groups, t->group_count);
+    store_bind(push_store(t->w), t->segments, t->group_count, &t->id, t->pg.unsettled, params);
     if (t->kv.count > 0) {
         kv_ops_bind(&t->kv, params);
     } else {
@@ -152,11 +144,8 @@ void transaction_build(struct pg_job *job, struct pg_params *params)
         pg_param_null(params);
     }
     timer_ops_bind(t->w, &t->timers, params);
-    build_pushes(t, params);
     build_acks(t, params);
     build_dead_letters(t, params);
-    dedup_put_times(t->vouches, t->group_count, params);
-    dedup_put_suspects(&t->w->suspects, params);
     if (t->positions.count > 0)
         pg_param_text(params, t->positions.json);
     else

@@ -40,7 +40,7 @@ static void transaction_mark(struct transaction *t)
     for (size_t i = 0; i < t->timers.count; i++)
         *mark++ = table_hash(t->timers.list[i].queue, t->timers.list[i].key);
     for (size_t i = 0; i < t->push_count; i++)
-        *mark++ = table_hash(t->pushes[i].partition, t->pushes[i].transaction_id);
+        *mark++ = table_hash(t->pushes[i].partition, t->pushes[i].message.transaction_id);
     for (size_t i = 0; i < t->cursor_count; i++) {
         const struct uuid *id = &t->cursors[i]->partition_id;
         *mark++ = table_hash((struct slice){(const char *)id->bytes, sizeof id->bytes},

@@ -5,7 +5,6 @@
 #include "wire/json_write.h"
 #include "worker/core/observe.h"
 #include "worker/core/wake.h"
-#include "worker/push/push_bind.h"
 
 #include <stdio.h>
 
@@ -129,8 +128,9 @@ static void duplicate_text(const struct transaction *t, const struct refused_det
         text,
         "operation %zu: duplicate: transactionId \"%.*s\" is in queue \"%.100s\" already, "
         "at offset %lld",
-        entry_of_push(t, item), item->transaction_id.n > 128 ? 128 : (int)item->transaction_id.n,
-        item->transaction_id.n > 0 ? item->transaction_id.p : "",
+        entry_of_push(t, item),
+        item->message.transaction_id.n > 128 ? 128 : (int)item->message.transaction_id.n,
+        item->message.transaction_id.n > 0 ? item->message.transaction_id.p : "",
         arena_cstr(request_arena(t->r), scope_plain_name(item->queue)), (long long)offset);
 }
 
@@ -202,7 +202,7 @@ static void note_pushes(struct transaction *t, struct json_value pushes)
         struct dedup_news news;
         (void)json_next(&it, &element);
         if (read_push(t, element, &news))
-            push_note(w, g, &t->vouches[i], &news);
+            store_note(push_store(w), &t->segments[i], news);
         wake_pushed(w, g->queue, g->partition, &news.partition_id,
                     news.base + (int64_t)g->count - 1);
         WORKER_COUNT(w, push_messages, g->count);
@@ -262,9 +262,9 @@ static void write_entry(struct buf *body, size_t index, const struct txn_entry *
         json_write_bool(body, entry->ack->dlq);
     } else {
         BUF_PUT_LITERAL(body, ",\"type\":\"push\",\"success\":true,\"transactionId\":");
-        json_write_string(body, push->transaction_id);
+        json_write_string(body, push->message.transaction_id);
         BUF_PUT_LITERAL(body, ",\"messageId\":");
-        json_write_uuid(body, push->leader != NULL ? &push->leader->message_id : &push->message_id);
+        json_write_uuid(body, push->leader != NULL ? &push->leader->message.id : &push->message.id);
         BUF_PUT_LITERAL(body, ",\"queueName\":");
         json_write_string(body, scope_plain_name(push->queue));
         if (push->leader != NULL)

@@ -30,7 +30,7 @@ static void push_items(void **state)
     for (size_t i = 0; i <= PARTITIONS; i++)
         items[i] = (struct push_item){.queue = SLICE_LITERAL("orders"),
                                       .partition = partition_name(&arena, i % PARTITIONS),
-                                      .hash = txn_hash_of(SLICE_LITERAL("event-1"))};
+                                      .message.hash = txn_hash_of(SLICE_LITERAL("event-1"))};
     push_items_mark_repeats(&arena, items, PARTITIONS + 1);
     for (size_t i = 0; i < PARTITIONS; i++)
         assert_null(items[i].leader);

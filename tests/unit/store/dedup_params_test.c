@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/clock.h"
-#include "shm/dedup_params.h"
+#include "store/dedup_params.h"
 
 enum { ARRAY_HEAD = 20 }; /* bytes of a one-dimensional array before its first element */
 
@@ -26,19 +26,19 @@ static void vouches(void **state)
 {
     (void)state;
     struct pg_params p = {0};
-    const struct dedup_vouch vouches[] = {
-        {.from = 3, .upto = 9, .upto_us = CLOCK_PG_EPOCH_US + 5, .unknown_us = INT64_MIN},
-        {.from = 0, .upto = -1}};
-    dedup_put_upto(vouches, 2, &p);
-    dedup_put_from(vouches, 2, &p);
-    dedup_put_times(vouches, 2, &p);
-    assert_int_equal(p.count, 4);
-    assert_int_equal(element(&p, 0, 0, 8), 9);
-    assert_int_equal(element(&p, 0, 1, 8), -1);
+    const struct store_segment segments[] = {{.vouch = {.from = 3,
+                                                        .upto = 9,
+                                                        .upto_us = CLOCK_PG_EPOCH_US + 5,
+                                                        .unknown_us = INT64_MIN}},
+                                             {.vouch = {.from = 0, .upto = -1}}};
+    dedup_put_vouches(segments, 2, &p);
+    assert_int_equal(p.count, 5);
     assert_int_equal(element(&p, 1, 0, 8), 3);
-    assert_int_equal(element(&p, 2, 0, 8), 5);
-    assert_int_equal(element(&p, 3, 0, 8), INT64_MIN); /* -infinity */
-    assert_int_equal(element(&p, 3, 1, 8), -CLOCK_PG_EPOCH_US);
+    assert_int_equal(element(&p, 2, 0, 8), 9);
+    assert_int_equal(element(&p, 2, 1, 8), -1);
+    assert_int_equal(element(&p, 3, 0, 8), 5);
+    assert_int_equal(element(&p, 4, 0, 8), INT64_MIN); /* -infinity */
+    assert_int_equal(element(&p, 4, 1, 8), -CLOCK_PG_EPOCH_US);
     pg_params_free(&p);
 }
 

@@ -1,40 +1,22 @@
-/* See dedup_params.h. */
-#include "shm/dedup_params.h"
+/* Binds vouches and suspects, and reads the news in a result. */
+#include "store/dedup_params.h"
 
 #include "base/clock.h"
 #include "pg/result.h"
 
-/* Before all times that PostgreSQL knows: -infinity. */
-static void put_time(struct pg_params *params, int64_t us)
+/* A time before all that PostgreSQL knows becomes -infinity. */
+static int64_t pg_time(int64_t us)
 {
-    pg_array_int8(params, us < INT64_MIN + CLOCK_PG_EPOCH_US ? INT64_MIN : us - CLOCK_PG_EPOCH_US);
+    return us < INT64_MIN + CLOCK_PG_EPOCH_US ? INT64_MIN : us - CLOCK_PG_EPOCH_US;
 }
 
-void dedup_put_upto(const struct dedup_vouch *vouches, size_t count, struct pg_params *params)
+void dedup_put_vouches(const struct store_segment *segments, size_t count, struct pg_params *params)
 {
-    PG_ARRAY(params, PG_INT8, count, vouches[i].upto);
-}
-
-void dedup_put_from(const struct dedup_vouch *vouches, size_t count, struct pg_params *params)
-{
-    PG_ARRAY(params, PG_INT8, count, vouches[i].from);
-}
-
-void dedup_put_ids(const struct dedup_vouch *vouches, size_t count, struct pg_params *params)
-{
-    PG_ARRAY(params, PG_UUID, count, &vouches[i].partition_id);
-}
-
-void dedup_put_times(const struct dedup_vouch *vouches, size_t count, struct pg_params *params)
-{
-    pg_array_begin(params, PG_TIMESTAMPTZ);
-    for (size_t i = 0; i < count; i++)
-        put_time(params, vouches[i].upto_us);
-    pg_array_end(params);
-    pg_array_begin(params, PG_TIMESTAMPTZ);
-    for (size_t i = 0; i < count; i++)
-        put_time(params, vouches[i].unknown_us);
-    pg_array_end(params);
+    PG_ARRAY(params, PG_UUID, count, &segments[i].vouch.partition_id);
+    PG_ARRAY(params, PG_INT8, count, segments[i].vouch.from);
+    PG_ARRAY(params, PG_INT8, count, segments[i].vouch.upto);
+    PG_ARRAY(params, PG_TIMESTAMPTZ, count, pg_time(segments[i].vouch.upto_us));
+    PG_ARRAY(params, PG_TIMESTAMPTZ, count, pg_time(segments[i].vouch.unknown_us));
 }
 
 void dedup_put_suspects(const struct dedup_suspects *suspects, struct pg_params *params)

@@ -1,0 +1,131 @@
+/* Segments as the parameters of a statement, and its result as news for the dedup index. */
+#include "store/store.h"
+
+#include "pg/result.h"
+#include "store/dedup_params.h"
+
+enum {
+    TELL_MAX = 4096, /* hashes that a result may report of one partition; 64 kB */
+    STATUS_DUPLICATE = 2,
+};
+
+_Static_assert(STORE_COLUMN_COUNT == STORE_PARTITION_ID + DEDUP_NEWS_COLUMNS,
+               "the news are the last columns");
+
+static const struct dedup_vouch no_vouch = {.from = 0, .upto = -1};
+
+static const struct store_message *segment_message(const struct store_segment *s, size_t i)
+{
+    return s->message != NULL ? s->message(s->list, i) : (const struct store_message *)s->list + i;
+}
+
+/* Valid until the next call. */
+static struct slice segment_hashes(struct store store, const struct store_segment *s)
+{
+    buf_clear(store.hashes);
+    buf_reserve(store.hashes, s->count * TXN_HASH_SIZE);
+    for (size_t i = 0; i < s->count; i++)
+        buf_put(store.hashes, segment_message(s, i)->hash.bytes, TXN_HASH_SIZE);
+    return buf_slice(store.hashes);
+}
+
+/* Valid until the next call. */
+static struct slice segment_blob(struct store store, const struct store_segment *s)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        const struct store_message *m = segment_message(s, i);
+        struct frame frame = {
+            .message_id = m->id, .transaction_id = m->transaction_id, .payload = m->payload};
+        segment_append(store.packer, &frame);
+    }
+    return segment_finish(store.packer);
+}
+
+/* Appends to store.suspects. */
+static struct dedup_vouch segment_ask(struct store store, const struct store_segment *s)
+{
+    if (store.index == NULL)
+        return no_vouch;
+    const void *hashes = segment_hashes(store, s).p;
+    slot_count(&store.counters->dedup_lookups, s->count);
+    return dedup_ask(store.index, s->queue, s->partition, hashes, s->count, store.suspects);
+}
+
+struct dedup_vouch store_vouch(struct store store, const struct store_segment *segment)
+{
+    store.suspects->count = 0;
+    struct dedup_vouch vouch = segment_ask(store, segment);
+    return vouch.suspects == 0 ? vouch : no_vouch;
+}
+
+void store_bind_frames(struct store store, const struct store_segment *segments, size_t count,
+                       struct pg_params *params)
+{
+    PG_ARRAY(params, PG_INT4, count, (int32_t)segments[i].count);
+    PG_ARRAY(params, PG_BYTEA, count, segment_hashes(store, &segments[i]));
+    PG_ARRAY(params, PG_BYTEA, count, segment_blob(store, &segments[i]));
+}
+
+void store_bind_known(struct store store, const struct store_segment *segments, size_t count,
+                      const struct uuid *request_id, struct pg_params *params)
+{
+    store_bind_frames(store, segments, count, params);
+    dedup_put_vouches(segments, count, params);
+    pg_param_uuid(params, request_id);
+}
+
+void store_bind(struct store store, struct store_segment *segments, size_t count,
+                const struct uuid *request_id, bool retry, struct pg_params *params)
+{
+    store.suspects->count = 0;
+    for (size_t i = 0; i < count; i++) {
+        store.suspects->segment = (int32_t)i + 1;
+        segments[i].vouch = segment_ask(store, &segments[i]);
+        slot_count(&store.counters->dedup_suspects, segments[i].vouch.suspects);
+    }
+    store_bind_known(store, segments, count, request_id, params);
+    pg_param_bool(params, retry);
+    dedup_put_suspects(store.suspects, params);
+    PG_ARRAY(params, PG_TEXT, count, segments[i].queue);
+    PG_ARRAY(params, PG_TEXT, count, segments[i].partition);
+    pg_param_int4(params, store.index != NULL ? TELL_MAX : 0);
+}
+
+size_t store_row_segment(const PGresult *r, int row, size_t count)
+{
+    size_t i = (size_t)pg_get_int4(r, row, STORE_ORDINAL) - 1;
+    if (i >= count)
+        die("a push answered ordinal %zu of %zu", i + 1, count);
+    return i;
+}
+
+size_t store_row_duplicates(const PGresult *r, int row)
+{
+    if (pg_get_int4(r, row, STORE_STATUS) != STATUS_DUPLICATE)
+        return 0;
+    size_t count = pg_array_length(r, row, STORE_DUP_INDEX);
+    if (count == 0)
+        die("log_push_multi_v1 refuses a segment and names no duplicate");
+    return count;
+}
+
+void store_note(struct store store, const struct store_segment *segment, struct dedup_news news)
+{
+    if (store.index == NULL)
+        return;
+    news.stored = segment_hashes(store, segment);
+    dedup_note(store.index, segment->queue, segment->partition, &segment->vouch, &news);
+}
+
+bool store_note_row(struct store store, const struct store_segment *segment, const PGresult *r,
+                    int row)
+{
+    struct store_segment stored = *segment;
+    struct dedup_news news;
+    if (!dedup_news_read(r, row, STORE_PARTITION_ID, &news))
+        return false;
+    if (store_row_duplicates(r, row) > 0)
+        stored.count = 0;
+    store_note(store, &stored, news);
+    return news.accepted && news.told.n > 0;
+}

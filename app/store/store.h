@@ -1,0 +1,119 @@
+/* Appending to the log: packs messages into segments, asks the dedup index, binds the parameters
+ * and notes the result in the index. Callers run the statement, and keep their own rules for
+ * duplicates and retries. Nothing here fails; an impossible result from SQL ends the process. */
+#ifndef STORE_STORE_H
+#define STORE_STORE_H
+
+#include "log/segment.h"
+#include "pg/params.h"
+#include "shm/dedup.h"
+#include "shm/slots.h"
+
+#include <libpq-fe.h>
+
+/* The parts of a process that a write uses, all borrowed. The scratch parts hold nothing between
+ * two calls, so one thread's statements can share them. */
+struct store {
+    struct shm *index; /* NULL: the dedup index is off */
+    struct slot_counters *counters;
+    struct segment_packer *packer;
+    struct buf *hashes;              /* scratch */
+    struct dedup_suspects *suspects; /* scratch */
+};
+
+/* The slices are borrowed. */
+struct store_message {
+    struct slice transaction_id;
+    struct slice payload; /* as it is stored: sealed, with its attributes */
+    struct uuid id;
+    struct txn_hash hash; /* of transaction_id */
+};
+
+/* The messages that one statement appends to one partition. It borrows the caller's list, which
+ * must not change between binding and noting. */
+struct store_segment {
+    struct slice queue, partition;
+    const void *list;
+    size_t count;
+    /* Returns message `i` of the list. NULL: the list is an array of struct store_message. */
+    const struct store_message *(*message)(const void *list, size_t i);
+    struct dedup_vouch vouch; /* that SQL was given; store_bind() sets it */
+};
+
+/* Bytes of the message's frame, before compression. */
+static inline size_t store_message_bytes(const struct store_message *m)
+{
+    return sizeof(uint32_t) + FRAME_MIN_BODY + m->transaction_id.n + m->payload.n;
+}
+
+/* Parameters. Each of the three sets begins with the one before it. A statement binds one set
+ * first and its own parameters after it. Its _ARGS name the arguments of the SQL function. */
+
+/* $1 to $3, for a function that skips deduplication. */
+#define STORE_FRAMES_TYPES PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY
+#define STORE_FRAMES_ARGS  "p_counts => $1, p_hashes => $2, p_blobs => $3"
+void store_bind_frames(struct store store, const struct store_segment *segments, size_t count,
+                       struct pg_params *params);
+
+/* $1 to $9, for log_allocate_v1. The caller has set each vouch from store_vouch(). */
+#define STORE_KNOWN_TYPES                                                                          \
+    STORE_FRAMES_TYPES, PG_UUID_ARRAY, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_TIMESTAMPTZ_ARRAY,         \
+        PG_TIMESTAMPTZ_ARRAY, PG_UUID
+#define STORE_KNOWN_ARGS                                                                           \
+    STORE_FRAMES_ARGS ", p_partition_ids => $4, p_known_from => $5, p_known_upto => $6,"           \
+                      " p_known_at => $7, p_unknown_at => $8, p_request_id => $9"
+void store_bind_known(struct store store, const struct store_segment *segments, size_t count,
+                      const struct uuid *request_id, struct pg_params *params);
+
+/* $1 to $17, for log_push_multi_v1 and the functions that call it. It asks the dedup index.
+ * retry: an earlier try under this request id may have committed. */
+#define STORE_TYPES                                                                                \
+    STORE_KNOWN_TYPES, PG_BOOL, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_INT8_ARRAY,        \
+        PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4
+#define STORE_DEDUP_ARGS                                                                           \
+    "p_verified_ids => $4, p_verified_from => $5, p_verified => $6, p_verified_at => $7,"          \
+    " p_unverified_at => $8, p_request_id => $9, p_retry => $10, p_suspect_segments => $11,"       \
+    " p_suspect_items => $12, p_suspect_counts => $13, p_suspect_offsets => $14"
+#define STORE_ARGS STORE_FRAMES_ARGS ", " STORE_DEDUP_ARGS ", p_queues => $15, p_partitions => $16"
+/* For a function that returns STORE_COLUMNS. */
+#define STORE_TELL_ARGS STORE_ARGS ", p_tell => $17"
+/* For a function that takes one message in place of the arrays. */
+#define STORE_SINGLE_ARGS                                                                          \
+    "p_hash => $2[1], p_blob => $3[1], " STORE_DEDUP_ARGS                                          \
+    ", p_queue => $15[1], p_partition => $16[1]"
+void store_bind(struct store store, struct store_segment *segments, size_t count,
+                const struct uuid *request_id, bool retry, struct pg_params *params);
+
+/* Returns a vouch without suspects. It has from > upto if the index cannot rule out duplicates. */
+struct dedup_vouch store_vouch(struct store store, const struct store_segment *segment);
+
+/* Results. A statement selects these columns first; there is one row for each segment. */
+#define STORE_COLUMNS                                                                              \
+    "ordinal, status, dup_index, dup_offset, partition_id, base_offset, created_at, accepted,"     \
+    " told, unknown_at, behind"
+enum {
+    STORE_ORDINAL,
+    STORE_STATUS,
+    STORE_DUP_INDEX,  /* the messages that exist already, ascending from 0 */
+    STORE_DUP_OFFSET, /* where each of them is */
+    STORE_PARTITION_ID,
+    STORE_BASE,
+    STORE_COLUMN_COUNT = STORE_PARTITION_ID + 7
+};
+
+/* Returns the index of the row's segment among the `count` that were bound. */
+size_t store_row_segment(const PGresult *r, int row, size_t count);
+
+/* Returns how many of the segment's messages exist already. Unless that is 0, none was stored. */
+size_t store_row_duplicates(const PGresult *r, int row);
+
+/* After the commit: tells the dedup index of the segment's row. Returns whether the row shows that
+ * others have appended to the partition since the vouch. */
+bool store_note_row(struct store store, const struct store_segment *segment, const PGresult *r,
+                    int row);
+
+/* The same for a segment that was stored by a statement without STORE_COLUMNS. news.stored is
+ * ignored. */
+void store_note(struct store store, const struct store_segment *segment, struct dedup_news news);
+
+#endif
