@@ -298,7 +298,7 @@ static void cycle_answer(struct cycle *c, const PGresult *r, int row)
         BUF_PUT_LITERAL(&body, "[],\"ack_result\":null,\"error\":");
         json_write_string(&body, pg_get_bytes(r, row, CYCLE_ERROR));
     } else {
-        stream_sinks_committed(c->w, &c->sinks, r);
+        stream_sinks_committed(c->w, &c->sinks, r, c->pg.unsettled);
         stream_sinks_write(&c->sinks, &body);
         BUF_PUT_LITERAL(&body, ",\"ack_result\":");
         cycle_write_ack(c, r, row, &body);

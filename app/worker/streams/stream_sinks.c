@@ -57,7 +57,8 @@ bool stream_sinks_duplicates(struct stream_sinks *sinks, const PGresult *r)
     return any;
 }
 
-void stream_sinks_committed(struct worker *w, struct stream_sinks *sinks, const PGresult *r)
+void stream_sinks_committed(struct worker *w, struct stream_sinks *sinks, const PGresult *r,
+                            bool retry)
 {
     for (int row = 0; row < PQntuples(r) - 1; row++) {
         if (store_row_duplicates(r, row) > 0)
@@ -68,7 +69,8 @@ void stream_sinks_committed(struct worker *w, struct stream_sinks *sinks, const 
         struct uuid id = pg_get_uuid(r, row, STORE_PARTITION_ID);
         for (size_t k = 0; k < s->count; k++)
             s->items[k]->offset = base + (int64_t)k;
-        (void)store_note_row(push_store(w), &sinks->segments[i], r, row);
+        if (!retry)
+            (void)store_note_row(push_store(w), &sinks->segments[i], r, row);
         wake_pushed(w, s->queue, s->partition, &id, base + (int64_t)s->count - 1);
     }
 }

@@ -24,8 +24,10 @@ void stream_sinks_group(struct stream_sinks *sinks, struct arena *arena);
 /* Takes the duplicates that the rows name out; false when they name none. */
 MUST_CHECK bool stream_sinks_duplicates(struct stream_sinks *sinks, const PGresult *r);
 
-/* After the commit: offsets, what this host remembers, wake-ups. */
-void stream_sinks_committed(struct worker *w, struct stream_sinks *sinks, const PGresult *r);
+/* After the commit: offsets, what this host remembers, wake-ups.
+ * retry: an earlier try may have committed instead, so the dedup index learns nothing. */
+void stream_sinks_committed(struct worker *w, struct stream_sinks *sinks, const PGresult *r,
+                            bool retry);
 
 /* push_results. */
 void stream_sinks_write(const struct stream_sinks *sinks, struct buf *out);
