@@ -45,6 +45,14 @@ static void text_copy(char out[256], const char *text)
     out[n] = '\0';
 }
 
+/* "function f(arguments) does not exist": with named arguments, the cut would remove the reason. */
+static void text_drop_arguments(char out[256], const char *text)
+{
+    const char *open = strchr(text, '('), *close = strrchr(text, ')');
+    if (strlen(text) > 255 && open != NULL && close != NULL)
+        (void)snprintf(out, 256, "%.*s(...%s", (int)(open - text), text, close);
+}
+
 static uint64_t backoff_ms(unsigned failures)
 {
     if (failures == 0)
@@ -391,6 +399,8 @@ static void statement_note(struct connection *c, PGresult *r)
         c->refused = true;
         memcpy(c->sqlstate, state, sizeof c->sqlstate);
         text_copy(c->text, text != NULL ? text : "no text");
+        if (text != NULL && strcmp(state, "42883") == 0)
+            text_drop_arguments(c->text, text);
         /* A PANIC can strike after the commit was written; a FATAL behind the rows says nothing
          * about the commit; 08 comes from poolers that lost the server, 40003 says it itself. */
         c->uncertain |= severity == NULL || strcmp(severity, "PANIC") == 0 ||
