@@ -4,9 +4,9 @@
 #include "keeper/hints.h"
 
 #include "base/clock.h"
-#include "base/logger.h"
 #include "base/table.h"
 #include "keeper/hosts.h"
+#include "pg/periodic.h"
 #include "pg/result.h"
 #include "shm/board.h"
 #include "shm/fifo.h"
@@ -25,12 +25,9 @@ enum {
 struct hints {
     struct keeper *keeper;
     struct hosts *hosts;
-    struct loop_timer timer;
-    struct pg_job look;
-    uint64_t asked_ms;  /* when the look in flight was begun */
+    struct pg_periodic look;
     uint64_t looked_ms; /* everything written before this was told */
     bool everything;    /* something may have been missed: the next hint names every queue */
-    bool failing;       /* logged already */
     uint64_t lost;      /* pg_lane_lost() so far */
     uint32_t generations[WORKERS_MAX]; /* of the workers seen last, by slot */
     int writers[WORKERS_MAX];          /* wake FIFOs by slot; -1 = not open */
@@ -137,27 +134,27 @@ static void hints_tell(struct hints *h, const PGresult *r)
 
 static void look_build(struct pg_job *job, struct pg_params *params)
 {
-    struct hints *h = TABLE_OWNER(job, struct hints, look);
+    struct hints *h = TABLE_OWNER(job, struct hints, look.job);
     /* An age, not a time: the clocks of this host and of the server need not agree. */
     uint64_t age = clock_mono_ms() - h->looked_ms + OVERLAP_MS;
     pg_param_int8(params, (int64_t)age);
 }
 
-static void look_done(struct pg_job *job, const struct pg_outcome *outcome)
+static uint64_t look_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct hints *h = TABLE_OWNER(job, struct hints, look);
+    struct hints *h = TABLE_OWNER(job, struct hints, look.job);
     if (outcome->status == PG_DONE) {
-        h->looked_ms = h->asked_ms;
+        h->looked_ms = h->look.began_ms;
         slot_count(&h->keeper->slot.counters->keeper_looks, 1);
-        h->failing = false;
         hints_tell(h, outcome->result);
-        return;
+    } else {
+        h->everything = true;
     }
-    h->everything = true;
-    if (!h->failing && !h->keeper->stopping)
-        logger_warn("hints", "cannot look for recent writes: %s", outcome->text);
-    h->failing = true;
+    return pg_periodic_every(&h->look, (uint64_t)h->keeper->settings.fallback_poll_ms);
 }
+
+static const struct pg_step look_step = {&look_statement, look_build, look_done,
+                                         "cannot look for recent writes"};
 
 /* Workers that were not there at the last look may have missed hints of an earlier one. Returns how
  * many pops wait on this host. */
@@ -176,25 +173,21 @@ static uint64_t hints_count_parked(struct hints *h)
     return parked;
 }
 
-static void hints_tick(struct loop_timer *timer)
+static uint64_t look_skip(struct pg_job *job)
 {
-    struct hints *h = TABLE_OWNER(timer, struct hints, timer);
+    struct hints *h = TABLE_OWNER(job, struct hints, look.job);
     struct keeper *k = h->keeper;
     uint64_t now = loop_now_ms(k->loop), lost = pg_lane_lost(k->lane);
-    loop_timer_set(k->loop, timer, now + (uint64_t)k->settings.fallback_poll_ms);
-    if (h->look.state != PG_JOB_IDLE)
-        return;
     h->everything |= lost != h->lost;
     h->lost = lost;
     if (hints_count_parked(h) == 0) {
         /* A pop that parks later looks for itself first. */
         h->looked_ms = now;
         slot_count(&k->slot.counters->keeper_looks, 1);
-        return;
+        return (uint64_t)k->settings.fallback_poll_ms;
     }
-    h->asked_ms = now;
-    h->look.deadline_ms = now + LOOK_TIMEOUT_MS;
-    pg_lane_submit(k->lane, &h->look);
+    job->deadline_ms = now + LOOK_TIMEOUT_MS;
+    return 0;
 }
 
 struct hints *hints_new(struct keeper *keeper, struct err *err)
@@ -208,18 +201,17 @@ struct hints *hints_new(struct keeper *keeper, struct err *err)
     h->keeper = keeper;
     h->everything = true;
     h->looked_ms = loop_now_ms(keeper->loop);
-    h->look = (struct pg_job){.statement = &look_statement, .build = look_build, .done = look_done};
+    h->look = (struct pg_periodic){.first = &look_step, .component = "hints", .skip = look_skip};
     for (size_t i = 0; i < WORKERS_MAX; i++)
         h->writers[i] = -1;
-    h->timer.fire = hints_tick;
-    loop_timer_set(keeper->loop, &h->timer, loop_now_ms(keeper->loop));
+    pg_periodic_start(&h->look, keeper->loop, keeper->lane);
     return h;
 }
 
 void hints_free(struct hints *hints)
 {
     hosts_free(hints->hosts);
-    loop_timer_cancel(hints->keeper->loop, &hints->timer);
+    pg_periodic_stop(&hints->look);
     for (size_t i = 0; i < WORKERS_MAX; i++)
         if (hints->writers[i] >= 0)
             (void)close(hints->writers[i]);

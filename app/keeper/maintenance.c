@@ -3,6 +3,7 @@
 
 #include "base/logger.h"
 #include "base/table.h"
+#include "pg/periodic.h"
 #include "pg/result.h"
 #include "shm/maintenance.h"
 
@@ -13,8 +14,7 @@ enum { LOOK_MS = 1000 };
 struct maintenance {
     struct keeper *keeper;
     struct hints *hints;
-    struct loop_timer timer;
-    struct pg_job look;
+    struct pg_periodic look;
     uint64_t seen; /* the switches when the look was begun */
     bool known;
 };
@@ -25,44 +25,36 @@ PG_STATEMENT(look_statement, "maintenance_get",
 
 static void look_build(struct pg_job *job, struct pg_params *params)
 {
-    struct maintenance *m = TABLE_OWNER(job, struct maintenance, look);
+    struct maintenance *m = TABLE_OWNER(job, struct maintenance, look.job);
     (void)params;
     m->seen = maintenance_read(m->keeper->shm);
 }
 
-static void look_done(struct pg_job *job, const struct pg_outcome *outcome)
+static uint64_t look_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct maintenance *m = TABLE_OWNER(job, struct maintenance, look);
-    struct loop *loop = m->keeper->loop;
-    if (m->keeper->stopping)
-        return;
-    loop_timer_set(loop, &m->timer, loop_now_ms(loop) + LOOK_MS);
-    if (outcome->status != PG_DONE)
-        return; /* the lane says why; the switches stay as they are */
+    struct maintenance *m = TABLE_OWNER(job, struct maintenance, look.job);
+    if (m->keeper->stopping || outcome->status != PG_DONE)
+        return LOOK_MS; /* the lane says why; the switches stay as they are */
     bool push = pg_get_bool(outcome->result, 0, 0), pop = pg_get_bool(outcome->result, 0, 1);
     m->known = true;
     if (!maintenance_refresh(m->keeper->shm, m->seen, push, pop))
-        return;
+        return LOOK_MS;
     logger_info("maintenance", "push maintenance is %s, pop maintenance is %s", push ? "on" : "off",
                 pop ? "on" : "off");
     struct wake_record everything = {0};
     hints_wake(m->hints, &everything, 1);
+    return LOOK_MS;
 }
 
-static void maintenance_tick(struct loop_timer *timer)
-{
-    struct maintenance *m = TABLE_OWNER(timer, struct maintenance, timer);
-    pg_lane_submit(m->keeper->lane, &m->look);
-}
+static const struct pg_step look_step = {&look_statement, look_build, look_done, NULL};
 
 struct maintenance *maintenance_new(struct keeper *keeper, struct hints *hints)
 {
     struct maintenance *m = mem_zalloc(sizeof *m);
     m->keeper = keeper;
     m->hints = hints;
-    m->look = (struct pg_job){.statement = &look_statement, .build = look_build, .done = look_done};
-    m->timer.fire = maintenance_tick;
-    loop_timer_set(keeper->loop, &m->timer, loop_now_ms(keeper->loop));
+    m->look.first = &look_step;
+    pg_periodic_start(&m->look, keeper->loop, keeper->lane);
     return m;
 }
 
@@ -73,6 +65,6 @@ bool maintenance_known(const struct maintenance *m)
 
 void maintenance_free(struct maintenance *m)
 {
-    loop_timer_cancel(m->keeper->loop, &m->timer);
+    pg_periodic_stop(&m->look);
     free(m);
 }

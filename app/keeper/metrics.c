@@ -2,8 +2,8 @@
  * end of the instance takes the counters away, so a keeper that stops writes them first. */
 #include "keeper/metrics.h"
 
-#include "base/logger.h"
 #include "base/table.h"
+#include "pg/periodic.h"
 #include "pg/result.h"
 
 #include <limits.h>
@@ -24,12 +24,11 @@ enum {
 
 struct metrics {
     struct keeper *keeper;
-    struct loop_timer counters_timer, queues_timer, rates_timer;
-    struct pg_job counters, queues;
-    uint64_t look_began_ms;
+    struct loop_timer rates_timer, finish_timer;
+    struct pg_periodic counters, queues;
+    uint64_t look_began_ms; /* when the look got a connection; 0 = it has none yet */
     uint64_t rates_at_ms; /* of the last rates, and the counters then: */
     uint64_t rates_requests, rates_messages, rates_beats, rates_late_ms;
-    bool failing;        /* logged already */
     bool finishing;      /* metrics_finish() waits for the last counters */
     bool counters_final; /* those on their way were read since it began */
     char host[HOST_NAME_MAX + 1], instance[PATH_MAX];
@@ -47,7 +46,7 @@ PG_STATEMENT(queues_statement, "queue_metrics_rollup",
 
 static void counters_build(struct pg_job *job, struct pg_params *params)
 {
-    struct metrics *m = TABLE_OWNER(job, struct metrics, counters);
+    struct metrics *m = TABLE_OWNER(job, struct metrics, counters.job);
     struct slot_counters sum;
     m->counters_final = m->finishing;
     slot_counters_sum(m->keeper->shm, &sum);
@@ -79,54 +78,39 @@ static void counters_build(struct pg_job *job, struct pg_params *params)
 #undef GAUGE
 }
 
-static void metrics_done(struct metrics *m, const char *what, const struct pg_outcome *outcome)
+static uint64_t counters_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    if (outcome->status != PG_DONE && !m->failing && !m->keeper->stopping)
-        logger_warn("metrics", "%s were not recorded: %s", what, outcome->text);
-    m->failing = outcome->status != PG_DONE;
-}
-
-static void counters_done(struct pg_job *job, const struct pg_outcome *outcome)
-{
-    struct metrics *m = TABLE_OWNER(job, struct metrics, counters);
-    metrics_done(m, "counters", outcome);
+    struct metrics *m = TABLE_OWNER(job, struct metrics, counters.job);
+    (void)outcome;
     if (m->finishing && m->counters_final)
         loop_stop(m->keeper->loop);
     else if (m->finishing)
-        pg_lane_submit(m->keeper->lane, job);
+        return 0;
+    return pg_periodic_every(&m->counters, INTERVAL_MS);
 }
 
-static void counters_tick(struct loop_timer *timer)
-{
-    struct metrics *m = TABLE_OWNER(timer, struct metrics, counters_timer);
-    struct keeper *k = m->keeper;
-    loop_timer_set(k->loop, timer, loop_now_ms(k->loop) + INTERVAL_MS);
-    if (m->counters.state == PG_JOB_IDLE)
-        pg_lane_submit(k->lane, &m->counters);
-}
+static const struct pg_step counters_step = {&counters_statement, counters_build, counters_done,
+                                             "counters were not recorded"};
 
 static void queues_build(struct pg_job *job, struct pg_params *params)
 {
-    struct metrics *m = TABLE_OWNER(job, struct metrics, queues);
+    struct metrics *m = TABLE_OWNER(job, struct metrics, queues.job);
     m->look_began_ms = loop_now_ms(m->keeper->loop);
     pg_param_int4(params, LOOK_MIN_AGE_S);
 }
 
-static void queues_done(struct pg_job *job, const struct pg_outcome *outcome)
+static uint64_t queues_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct metrics *m = TABLE_OWNER(job, struct metrics, queues);
-    uint64_t now = loop_now_ms(m->keeper->loop), pause = (now - m->look_began_ms) * LOOK_SHARE;
-    metrics_done(m, "figures of queues", outcome);
-    loop_timer_set(m->keeper->loop, &m->queues_timer,
-                   now + (pause > INTERVAL_MS ? pause : INTERVAL_MS));
+    struct metrics *m = TABLE_OWNER(job, struct metrics, queues.job);
+    (void)outcome;
+    uint64_t began = m->look_began_ms != 0 ? m->look_began_ms : m->queues.began_ms;
+    uint64_t pause = (loop_now_ms(m->keeper->loop) - began) * LOOK_SHARE;
+    m->look_began_ms = 0;
+    return pause > INTERVAL_MS ? pause : INTERVAL_MS;
 }
 
-static void queues_tick(struct loop_timer *timer)
-{
-    struct metrics *m = TABLE_OWNER(timer, struct metrics, queues_timer);
-    m->look_began_ms = loop_now_ms(m->keeper->loop);
-    pg_lane_submit(m->keeper->lane, &m->queues);
-}
+static const struct pg_step queues_step = {&queues_statement, queues_build, queues_done,
+                                           "figures of queues were not recorded"};
 
 static uint64_t metrics_rate(uint64_t now, uint64_t before, uint64_t elapsed_ms)
 {
@@ -169,22 +153,18 @@ struct metrics *metrics_new(struct keeper *keeper)
     /* As the shared memory's name: the same directory under another name is the same instance. */
     if (realpath(keeper->settings.run_dir, m->instance) == NULL)
         (void)snprintf(m->instance, sizeof m->instance, "%s", keeper->settings.run_dir);
-    m->counters = (struct pg_job){
-        .statement = &counters_statement, .build = counters_build, .done = counters_done};
-    m->queues =
-        (struct pg_job){.statement = &queues_statement, .build = queues_build, .done = queues_done};
-    m->counters_timer.fire = counters_tick;
-    m->queues_timer.fire = queues_tick;
+    m->counters = (struct pg_periodic){.first = &counters_step, .component = "metrics"};
+    m->queues = (struct pg_periodic){.first = &queues_step, .component = "metrics"};
+    pg_periodic_start(&m->counters, keeper->loop, keeper->lane);
+    pg_periodic_start(&m->queues, keeper->loop, keeper->lane);
     m->rates_timer.fire = rates_tick;
-    loop_timer_set(keeper->loop, &m->counters_timer, now);
-    loop_timer_set(keeper->loop, &m->queues_timer, now);
     loop_timer_set(keeper->loop, &m->rates_timer, now);
     return m;
 }
 
 static void finish_late(struct loop_timer *timer)
 {
-    loop_stop(TABLE_OWNER(timer, struct metrics, counters_timer)->keeper->loop);
+    loop_stop(TABLE_OWNER(timer, struct metrics, finish_timer)->keeper->loop);
 }
 
 void metrics_finish(struct metrics *m)
@@ -193,10 +173,10 @@ void metrics_finish(struct metrics *m)
     if (!pg_lane_connected(k->lane))
         return;
     m->finishing = true;
-    m->counters_timer.fire = finish_late;
-    loop_timer_set(k->loop, &m->counters_timer, loop_now_ms(k->loop) + FINISH_MS);
-    if (m->counters.state == PG_JOB_IDLE)
-        pg_lane_submit(k->lane, &m->counters);
+    m->finish_timer.fire = finish_late;
+    loop_timer_set(k->loop, &m->finish_timer, loop_now_ms(k->loop) + FINISH_MS);
+    if (pg_periodic_pausing(&m->counters))
+        pg_periodic_wake(&m->counters, loop_now_ms(k->loop));
     loop_run(k->loop);
     m->finishing = false;
 }
@@ -204,8 +184,9 @@ void metrics_finish(struct metrics *m)
 void metrics_free(struct metrics *metrics)
 {
     struct loop *loop = metrics->keeper->loop;
-    loop_timer_cancel(loop, &metrics->counters_timer);
-    loop_timer_cancel(loop, &metrics->queues_timer);
+    pg_periodic_stop(&metrics->counters);
+    pg_periodic_stop(&metrics->queues);
+    loop_timer_cancel(loop, &metrics->finish_timer);
     loop_timer_cancel(loop, &metrics->rates_timer);
     free(metrics);
 }

@@ -3,22 +3,21 @@
  * only costs another read. */
 #include "keeper/outbox.h"
 
-#include "base/logger.h"
+#include "pg/periodic.h"
 #include "pg/result.h"
 
 #include <stdlib.h>
 
 enum { FAILED_PAUSE_MS = 500 };
+#define FAILURE "cannot drain, still trying"
 
 struct outbox {
     struct keeper *keeper;
     struct hints *hints;
-    struct loop_timer timer; /* armed while no statement runs */
-    struct pg_job read, move;
+    struct pg_periodic drain;
     struct spool_batch batch;
     struct buf ids, repeats; /* int64_t, as outbox_store_v1 takes them */
     bool notified;           /* since the last read began */
-    bool failing;            /* logged already */
 };
 
 PG_STATEMENT(read_statement, "outbox_read",
@@ -30,34 +29,6 @@ PG_STATEMENT(move_statement, "outbox_store",
              "select " STORE_COLUMNS " from queen.outbox_store_v1(" STORE_TELL_ARGS
              ", p_ids => $18, p_repeats => $19)",
              STORE_TYPES, PG_INT8_ARRAY, PG_INT8_ARRAY);
-
-static void outbox_read_after(struct outbox *o, int64_t ms)
-{
-    loop_timer_set(o->keeper->loop, &o->timer, loop_now_ms(o->keeper->loop) + (uint64_t)ms);
-}
-
-static void outbox_failed(struct outbox *o, const struct pg_outcome *outcome)
-{
-    if (!o->failing && !o->keeper->stopping)
-        logger_warn("outbox", "cannot drain, still trying: %s", outcome->text);
-    o->failing = true;
-    outbox_read_after(o, FAILED_PAUSE_MS);
-}
-
-static void outbox_tick(struct loop_timer *timer)
-{
-    struct outbox *o = TABLE_OWNER(timer, struct outbox, timer);
-    spool_batch_clear(&o->batch);
-    buf_clear(&o->ids);
-    buf_clear(&o->repeats);
-    pg_lane_submit(o->keeper->lane, &o->read);
-}
-
-static void read_build(struct pg_job *job, struct pg_params *params)
-{
-    (void)params;
-    TABLE_OWNER(job, struct outbox, read)->notified = false;
-}
 
 static void outbox_gather(struct outbox *o, const PGresult *r)
 {
@@ -77,20 +48,6 @@ static void outbox_gather(struct outbox *o, const PGresult *r)
     }
 }
 
-static void read_done(struct pg_job *job, const struct pg_outcome *outcome)
-{
-    struct outbox *o = TABLE_OWNER(job, struct outbox, read);
-    if (outcome->status != PG_DONE) {
-        outbox_failed(o, outcome);
-    } else if (PQntuples(outcome->result) > 0) {
-        outbox_gather(o, outcome->result);
-        pg_lane_submit(o->keeper->lane, &o->move);
-    } else {
-        o->failing = false;
-        outbox_read_after(o, o->notified ? 0 : o->keeper->settings.fallback_poll_ms);
-    }
-}
-
 static void put_ids(const struct buf *ids, struct pg_params *params)
 {
     PG_ARRAY(params, PG_INT8, ids->n / sizeof(int64_t), ((const int64_t *)(const void *)ids->p)[i]);
@@ -98,7 +55,7 @@ static void put_ids(const struct buf *ids, struct pg_params *params)
 
 static void move_build(struct pg_job *job, struct pg_params *params)
 {
-    struct outbox *o = TABLE_OWNER(job, struct outbox, move);
+    struct outbox *o = TABLE_OWNER(job, struct outbox, drain.job);
     struct uuid request_id = uuid_v7();
     spool_batch_view(&o->batch, o->batch.segments, o->batch.count);
     store_bind(o->keeper->store, o->batch.views, o->batch.count, &request_id, false, params);
@@ -117,25 +74,46 @@ static void outbox_committed(const struct outbox *o, const PGresult *r)
     hints_wake_batch(o->hints, &o->batch);
 }
 
-static void move_done(struct pg_job *job, const struct pg_outcome *outcome)
+static uint64_t move_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct outbox *o = TABLE_OWNER(job, struct outbox, move);
-    if (outcome->status != PG_DONE) {
-        outbox_failed(o, outcome);
-        return;
-    }
-    o->failing = false;
+    struct outbox *o = TABLE_OWNER(job, struct outbox, drain.job);
+    if (outcome->status != PG_DONE)
+        return FAILED_PAUSE_MS;
     outbox_committed(o, outcome->result);
-    outbox_read_after(o, 0);
+    return 0;
 }
+
+static const struct pg_step move_step = {&move_statement, move_build, move_done, FAILURE};
+
+static void read_build(struct pg_job *job, struct pg_params *params)
+{
+    (void)params;
+    TABLE_OWNER(job, struct outbox, drain.job)->notified = false;
+}
+
+static uint64_t read_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct outbox *o = TABLE_OWNER(job, struct outbox, drain.job);
+    spool_batch_clear(&o->batch);
+    buf_clear(&o->ids);
+    buf_clear(&o->repeats);
+    if (outcome->status != PG_DONE)
+        return FAILED_PAUSE_MS;
+    if (PQntuples(outcome->result) == 0)
+        return o->notified ? 0 : (uint64_t)o->keeper->settings.fallback_poll_ms;
+    outbox_gather(o, outcome->result);
+    return pg_periodic_continue(&o->drain, &move_step);
+}
+
+static const struct pg_step read_step = {&read_statement, read_build, read_done, FAILURE};
 
 void outbox_notified(void *keeper, const char *payload)
 {
     (void)payload;
     struct outbox *o = ((struct keeper *)keeper)->outbox;
     o->notified = true;
-    if (loop_timer_armed(&o->timer) && !o->failing)
-        outbox_read_after(o, 0);
+    if (pg_periodic_pausing(&o->drain) && !o->drain.failing)
+        pg_periodic_wake(&o->drain, loop_now_ms(o->keeper->loop));
 }
 
 struct outbox *outbox_new(struct keeper *keeper, struct hints *hints)
@@ -144,17 +122,15 @@ struct outbox *outbox_new(struct keeper *keeper, struct hints *hints)
     *o = (struct outbox){
         .keeper = keeper,
         .hints = hints,
-        .timer.fire = outbox_tick,
-        .read = {.statement = &read_statement, .build = read_build, .done = read_done},
-        .move = {.statement = &move_statement, .build = move_build, .done = move_done},
+        .drain = {.first = &read_step, .component = "outbox"},
     };
-    outbox_read_after(o, 0);
+    pg_periodic_start(&o->drain, keeper->loop, keeper->lane);
     return o;
 }
 
 void outbox_free(struct outbox *outbox)
 {
-    loop_timer_cancel(outbox->keeper->loop, &outbox->timer);
+    pg_periodic_stop(&outbox->drain);
     spool_batch_clear(&outbox->batch);
     buf_free(&outbox->ids);
     buf_free(&outbox->repeats);

@@ -4,24 +4,25 @@
 
 #include "base/logger.h"
 #include "base/table.h"
+#include "pg/periodic.h"
 #include "pg/result.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { UPKEEP_TASKS = 13 };
 
 struct upkeep_task {
-    struct upkeep *owner;
     const char *what;              /* for the log: "purged 7 hash rows" */
     struct pg_statement statement; /* two int4 arguments, one int8: how much was done */
     int32_t arguments[2];
     uint64_t interval_ms;
     _Atomic uint64_t *counter; /* NULL = none */
-    struct loop_timer timer;
-    struct pg_job step;
+    struct pg_periodic periodic;
+    struct pg_step step;
+    char failure[64];
     int64_t done; /* in this round */
-    bool failing; /* logged already */
 };
 
 struct upkeep {
@@ -32,54 +33,37 @@ struct upkeep {
 
 static void step_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct upkeep_task *t = TABLE_OWNER(job, struct upkeep_task, step);
+    const struct upkeep_task *t = TABLE_OWNER(job, struct upkeep_task, periodic.job);
     pg_param_int4(params, t->arguments[0]);
     pg_param_int4(params, t->arguments[1]);
 }
 
-static void step_done(struct pg_job *job, const struct pg_outcome *outcome)
+static uint64_t step_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct upkeep_task *t = TABLE_OWNER(job, struct upkeep_task, step);
-    struct keeper *keeper = t->owner->keeper;
-    if (outcome->status != PG_DONE) {
-        if (!t->failing && !keeper->stopping)
-            logger_warn("upkeep", "%s: failed: %s", t->what, outcome->text);
-        t->failing = true;
-        return;
-    }
-    t->failing = false;
-    int64_t rows = pg_get_int8(outcome->result, 0, 0);
+    struct upkeep_task *t = TABLE_OWNER(job, struct upkeep_task, periodic.job);
+    int64_t rows = outcome->status == PG_DONE ? pg_get_int8(outcome->result, 0, 0) : 0;
     t->done += rows;
     if (t->counter != NULL)
         slot_count(t->counter, (uint64_t)rows);
     /* Any bound may have ended the step, so only an empty one says that nothing is due. */
     if (rows > 0)
-        pg_lane_submit(keeper->lane, &t->step);
-    else if (t->done > 0)
+        return pg_periodic_continue(&t->periodic, &t->step);
+    if (outcome->status == PG_DONE && t->done > 0)
         logger_info("upkeep", "%s: %" PRId64, t->what, t->done);
-}
-
-static void task_tick(struct loop_timer *timer)
-{
-    struct upkeep_task *t = TABLE_OWNER(timer, struct upkeep_task, timer);
-    struct loop *loop = t->owner->keeper->loop;
-    loop_timer_set(loop, timer, loop_now_ms(loop) + t->interval_ms);
-    if (t->step.state != PG_JOB_IDLE)
-        return;
     t->done = 0;
-    pg_lane_submit(t->owner->keeper->lane, &t->step);
+    return pg_periodic_every(&t->periodic, t->interval_ms);
 }
 
 static void upkeep_add(struct upkeep *u, struct upkeep_task task)
 {
     struct upkeep_task *t = &u->tasks[u->count++];
     *t = task;
-    t->owner = u;
     t->statement.param_count = 2;
     t->statement.types[0] = t->statement.types[1] = PG_INT4;
-    t->step = (struct pg_job){.statement = &t->statement, .build = step_build, .done = step_done};
-    t->timer.fire = task_tick;
-    loop_timer_set(u->keeper->loop, &t->timer, loop_now_ms(u->keeper->loop));
+    (void)snprintf(t->failure, sizeof t->failure, "%s: failed", t->what);
+    t->step = (struct pg_step){&t->statement, step_build, step_done, t->failure};
+    t->periodic = (struct pg_periodic){.first = &t->step, .component = "upkeep"};
+    pg_periodic_start(&t->periodic, u->keeper->loop, u->keeper->lane);
 }
 
 /* Dead letters and traces are kept unless a setting limits their age. */
@@ -184,6 +168,6 @@ struct upkeep *upkeep_new(struct keeper *keeper)
 void upkeep_free(struct upkeep *upkeep)
 {
     for (size_t i = 0; i < upkeep->count; i++)
-        loop_timer_cancel(upkeep->keeper->loop, &upkeep->tasks[i].timer);
+        pg_periodic_stop(&upkeep->tasks[i].periodic);
     free(upkeep);
 }

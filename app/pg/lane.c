@@ -235,6 +235,11 @@ bool pg_lane_has_idle(const struct pg_lane *lane)
     return !lane->closing && lane_idle_count(lane) > lane->queued;
 }
 
+bool pg_lane_closing(const struct pg_lane *lane)
+{
+    return lane->closing;
+}
+
 bool pg_lane_connected(const struct pg_lane *lane)
 {
     return lane->up > 0;

@@ -101,6 +101,8 @@ void pg_lane_dispatch(struct pg_lane *lane);
 
 /* More connections are up and free than jobs are queued: a job submitted now runs at once. */
 bool pg_lane_has_idle(const struct pg_lane *lane);
+/* pg_lane_free() is ending its jobs. */
+bool pg_lane_closing(const struct pg_lane *lane);
 /* At least one connection is up. */
 bool pg_lane_connected(const struct pg_lane *lane);
 size_t pg_lane_queued(const struct pg_lane *lane);

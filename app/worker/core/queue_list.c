@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/logger.h"
+#include "pg/periodic.h"
 #include "pg/result.h"
 
 #include <stdlib.h>
@@ -10,9 +11,8 @@
 enum { POLL_MS = QUEUE_LIST_TRUST_MS / 4 };
 
 struct queue_list {
-    struct worker *w;
-    struct loop_timer timer;
-    struct pg_job poll;
+    struct pg_periodic poll;
+    struct pg_step step;
     uint64_t asked_ms, trusted_until_ms;
     int64_t digest;   /* of the list; 0 for the empty one */
     uint64_t *hashes; /* sorted; a collision only lists one queue more */
@@ -35,7 +35,7 @@ static int hash_compare(const void *left, const void *right)
 
 static void poll_build(struct pg_job *job, struct pg_params *params)
 {
-    struct queue_list *queues = TABLE_OWNER(job, struct queue_list, poll);
+    struct queue_list *queues = TABLE_OWNER(job, struct queue_list, poll.job);
     queues->asked_ms = clock_mono_ms();
     pg_param_int8(params, queues->digest);
 }
@@ -52,36 +52,26 @@ static void poll_replace_list(struct queue_list *queues, const PGresult *result)
     qsort(queues->hashes, queues->count, sizeof *queues->hashes, hash_compare);
 }
 
-static void poll_done(struct pg_job *job, const struct pg_outcome *outcome)
+static uint64_t poll_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct queue_list *queues = TABLE_OWNER(job, struct queue_list, poll);
-    struct loop *loop = queues->w->loop;
-    loop_timer_set(loop, &queues->timer, loop_now_ms(loop) + POLL_MS);
+    struct queue_list *queues = TABLE_OWNER(job, struct queue_list, poll.job);
     if (outcome->status == PG_REFUSED)
         logger_error("worker", "cannot poll %s: %s", job->statement->name, outcome->text);
     if (outcome->status != PG_DONE)
-        return;
+        return POLL_MS;
     if (PQntuples(outcome->result) > 0)
         poll_replace_list(queues, outcome->result);
     queues->trusted_until_ms = queues->asked_ms + QUEUE_LIST_TRUST_MS;
-}
-
-/* The ack lane has only short statements, so the poll rarely waits there. */
-static void poll_submit(struct loop_timer *timer)
-{
-    struct queue_list *queues = TABLE_OWNER(timer, struct queue_list, timer);
-    pg_lane_submit(queues->w->ack_lane, &queues->poll);
+    return POLL_MS;
 }
 
 static struct queue_list *queue_list_new(struct worker *w, const struct pg_statement *statement)
 {
     struct queue_list *list = mem_alloc(sizeof *list);
-    *list = (struct queue_list){
-        .w = w,
-        .timer.fire = poll_submit,
-        .poll = {.statement = statement, .build = poll_build, .done = poll_done},
-    };
-    poll_submit(&list->timer);
+    *list = (struct queue_list){.poll.first = &list->step,
+                                .step = {statement, poll_build, poll_done, NULL}};
+    /* The ack lane has only short statements, so the poll rarely waits there. */
+    pg_periodic_start(&list->poll, w->loop, w->ack_lane);
     return list;
 }
 
