@@ -1,6 +1,6 @@
 // Authentication with public keys: every algorithm, a static key, and a JWKS that rotates and fails.
 import assert from 'node:assert/strict';
-import { generateKeyPairSync } from 'node:crypto';
+import { constants, generateKeyPairSync, publicDecrypt } from 'node:crypto';
 import { once } from 'node:events';
 import http from 'node:http';
 import { after, before, test } from 'node:test';
@@ -93,6 +93,16 @@ test('a failing provider gives 503 at start and leaves the last good keys later'
     serve = (response) => response.end('<html>');
     await until(() => instance.log('worker').includes('keeping 1 keys'), 'a refresh fails');
     assert.equal(await verdict(token('ES256', 'ec')), 'accepted');
+});
+
+// With that exponent, the padded digest is a valid signature, and anyone can compute it.
+test('a published RSA key with the exponent 1 verifies nothing', async () => {
+    const [header, claims, signature] = (await token('RS256', 'rsa')).split('.');
+    const digest = publicDecrypt({ key: pem, padding: constants.RSA_NO_PADDING }, Buffer.from(signature, 'base64url'));
+    publish(jwk('rsa', { e: 'AQ' }), jwk('next'));
+    await restart();
+    assert.equal(await verdict(token('EdDSA', 'next')), 'accepted');
+    assert.equal(await verdict(`${header}.${claims}.${digest.toString('base64url')}`), 'Unknown key ID');
 });
 
 test('a static public key accepts its own algorithms only', async () => {

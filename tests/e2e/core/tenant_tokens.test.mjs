@@ -53,6 +53,18 @@ describe('the queues claim', () => {
         assert.deepEqual(await snapshot(other), other.before);
     });
 
+    it('refuses a stream query whose sink is a forbidden queue', async () => {
+        const query = { name: unique(), source_queue: reader.queue, config_hash: 'h' };
+        assertError(await reader.send('POST', '/streams/v1/queries', { ...query, sink_queue: other.queue }), 403, /does not cover sink_queue/);
+        assert.equal((await reader.ok('POST', '/streams/v1/queries', { ...query, sink_queue: reader.queue })).fresh, true);
+    });
+
+    it('counts only the groups of its queues in a listing of messages', async () => {
+        const modeOf = async (who) => (await who.ok('GET', '/api/v1/messages')).mode;
+        assert.deepEqual(await modeOf(await holder(c, { queues: [unique()] })), { hasQueueMode: false, busGroupsCount: 0, type: 'none' });
+        assert.deepEqual(await modeOf(await confined()), { hasQueueMode: false, busGroupsCount: 1, type: 'bus' });
+    });
+
     it('stores nothing of a push that names one forbidden queue', async () => {
         assertError(await reader.send('POST', '/api/v1/push', { items: [item(reader, 'x'), item(other, 'x')] }), 403, /items\[1\]/);
         assert.equal((await reader.send('GET', `/api/v1/messages/${reader.partitionId}/x`)).status, 404);

@@ -64,6 +64,14 @@ describe('least privilege', () => {
         await expectCtl(app, ['migrate'], 1, /run queenctl migrate as its owner/);
     });
 
+    it('the role cannot edit the record of migrations and functions', async () => {
+        for (const table of ['queen.schema_migrations', 'queen.schema_functions']) {
+            for (const sql of [`insert into ${table} default values`, `update ${table} set name = name`, `delete from ${table}`]) {
+                await assert.rejects(psql(app, sql), /permission denied/, sql);
+            }
+        }
+    });
+
     it('the grant covers what later migrations create', async () => {
         await psql(owner, "create table queen.later (id serial); create function queen.later_v1() returns int language sql as 'insert into queen.later default values returning id'");
         assert.equal(await psql(app, 'select queen.later_v1()'), '1');
