@@ -83,6 +83,10 @@ select is(queen.log_partitions_cleanup_v1(10, 45), 0::bigint, 'not idle for so l
 insert into queen.log_dlq (partition_id, consumer_group, "offset", error) values (pg_temp.pid('idle'), 'g', 0, 'why');
 select is(queen.log_partitions_cleanup_v1(10, 30), 0::bigint, 'a dead letter keeps it');
 delete from queen.log_dlq;
+insert into queen.log_consumers (partition_id, consumer_group, created_at, worker_id, batch_end, lease_expires_at)
+values (pg_temp.pid('idle'), 'g', now() - interval '50 days', 'w', 0, now() + interval '1 hour');
+select is(queen.log_partitions_cleanup_v1(10, 30), 0::bigint, 'a live lease keeps it');
+select pg_temp.expire('idle');
 select is(queen.log_partitions_cleanup_v1(10, 30), 1::bigint, 'now it goes');
 select is((select count(*) from queen.log_txns t where not exists (select from queen.log_partitions p where p.id = t.partition_id)),
           0::bigint, 'with its hash rows');

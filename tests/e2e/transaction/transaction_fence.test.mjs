@@ -102,6 +102,15 @@ describe('the lease of a transaction', { concurrency: 4 }, () => {
         for (const expected of [true, 'ack_rejected']) assert.equal(await step(batch, settle['a position'](batch, batch.messages[0])), expected);
     });
 
+    it('a position commits once under a lease that spans namespaces', async () => {
+        const task = unique();
+        for (const namespace of 'xy') await c.queen.push(`${namespace}${task}.${task}`, ['a']);
+        const { json } = await c.queen.popDiscover({ task, partitions: 2 });
+        assert.equal(json.messages.length, 2);
+        const batch = new Batch(c.queen, { ...json, queue: `x${task}.${task}` });
+        for (const expected of [true, 'ack_rejected']) assert.equal(await step(batch, settle['a position'](batch, batch.messages[0])), expected);
+    });
+
     it('a step without a lease is rolled back if its ack may be a repeat and leaves the batch open', async () => {
         const queue = unique();
         await c.queen.configure(queue, { dedupWindowSeconds: 0 });
