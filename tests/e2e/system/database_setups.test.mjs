@@ -56,6 +56,32 @@ describe('database set-ups', () => {
         });
     });
 
+    it('keeps synchronous_commit on when a reload of the server turns it off', async (t) => {
+        const reload = async (level) => {
+            await server.psql(`alter system set synchronous_commit = ${level}`);
+            await server.ctl('reload');
+            await until(async () => await server.psql('show synchronous_commit') === level, 'the server reloads');
+        };
+        t.after(() => reload('off'));
+        await reload('on');
+        await withBroker(await newDatabase('reloaded'), async (queen, instance) => {
+            assert.equal(await settingsOfPushes(queen, instance), 'on, read committed, t');
+            await reload('off');
+            assert.equal(await settingsOfPushes(queen, instance), 'on, read committed, t');
+        });
+    });
+
+    it('raises synchronous_commit=off for the changes of queenctl', async () => {
+        const url = await newDatabase('migrated');
+        await psql(url, `create table public.seen (level text);
+            create function public.note() returns event_trigger language plpgsql
+                as $$ begin insert into public.seen select current_setting('synchronous_commit'); end $$;
+            create event trigger note on ddl_command_end execute function public.note()`);
+        const { code, output } = await queenctl(url, ['migrate']);
+        assert.equal(code, 0, output);
+        assert.equal(await psql(url, 'select distinct level from public.seen'), 'on');
+    });
+
     it('keeps a level that the connection string chooses', async () => {
         await withBroker(`${databaseUrl([server])}?options=-csynchronous_commit%3Doff`, async (queen, instance) => {
             assert.equal(await settingsOfPushes(queen, instance), 'off, read committed, t');

@@ -154,9 +154,22 @@ const CALLS = {
     },
 };
 
+// A client's repeat only reads. It starts last, because its session would pass for that of dead-letter-replay.
+const REPEATED_REPLAY = {
+    name: 'repeated-replay',
+    statement: /dlq_read/,
+    prepare: async (queue) => {
+        const { id } = await deadLetter(queue);
+        assert.equal((await queen.post(`/api/v1/dlq/${id}/replay`, {})).status, 200);
+        return { id };
+    },
+    send: CALLS['dead-letter-replay'].send,
+};
+
 describe('a failover while commits wait for the standby', () => {
     let primary, standby;
     const calls = Object.entries(CALLS).map(([name, call]) => ({ name, ...call }));
+    const repeat = { ...REPEATED_REPLAY };
 
     /* Repeats the call after a server error, as clients do. */
     async function send(call) {
@@ -166,11 +179,11 @@ describe('a failover while commits wait for the standby', () => {
         }, `${call.name} is answered`, 120000);
     }
 
-    async function allWaitOrAreAnswered() {
+    async function allWaitOrAreAnswered(sent = calls) {
         let running, waiting;
         await until(async () => {
             waiting = await primary.psql("select application_name || ' ' || query from pg_stat_activity where wait_event = 'SyncRep'");
-            running = calls.filter((call) => !call.answer && !call.statement.test(waiting));
+            running = sent.filter((call) => !call.answer && !call.statement.test(waiting));
             return running.length === 0;
         }, () => `${running.map((call) => call.name)} wait for the standby, beside:\n${waiting}`);
     }
@@ -186,17 +199,19 @@ describe('a failover while commits wait for the standby', () => {
                 QUEEN_ADMIN_CONNECTIONS: '8', QUEEN_REPORT_CONNECTIONS: '8', QUEEN_KV_CONNECTIONS: '3',
             },
         }));
-        for (const call of calls) call.prepared = await call.prepare(call.name);
+        for (const call of [repeat, ...calls]) call.prepared = await call.prepare(call.name);
         await standby.ctl('stop', '-m', 'immediate');
         const answered = Promise.allSettled(calls.map(send));
         await allWaitOrAreAnswered();
         await primary.ctl('restart', '-m', 'immediate');
         await allWaitOrAreAnswered();
+        const repeated = Promise.allSettled([send(repeat)]);
+        await allWaitOrAreAnswered([repeat]);
         await primary.ctl('stop', '-m', 'immediate');
-        for (const call of calls) call.earlyAnswer = call.answer?.text;
+        for (const call of [repeat, ...calls]) call.earlyAnswer = call.answer?.text;
         await standby.ctl('start');
         await standby.ctl('promote');
-        await answered;
+        await Promise.all([answered, repeated]);
     }, { timeout: 240000 });
 
     after(async () => {
@@ -212,4 +227,9 @@ describe('a failover while commits wait for the standby', () => {
             await call.check(call.name, call.prepared);
         });
     }
+
+    it('a repeated replay learns that the dead letter is gone only once that is safe', () => {
+        assert.equal(repeat.earlyAnswer, undefined);
+        assert.equal(repeat.answer.status, 404, repeat.answer.text);
+    });
 });

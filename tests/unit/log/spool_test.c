@@ -9,21 +9,57 @@
 #include "log/spool.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 static char dir[64];
 static struct err err;
 
+/* A sync has no effect that a process can see, so this program replaces libc's two calls. */
+static struct syncs {
+    off_t file_bytes; /* the size of the file at its last sync */
+    int dir_count;
+    bool file_fails, dir_fails;
+} syncs;
+
+static int sync_observe(int fd, long call)
+{
+    struct stat st;
+    if (fstat(fd, &st) != 0)
+        return -1;
+    if (S_ISDIR(st.st_mode) ? syncs.dir_fails : syncs.file_fails) {
+        errno = EIO;
+        return -1;
+    }
+    if (S_ISDIR(st.st_mode))
+        syncs.dir_count++;
+    else
+        syncs.file_bytes = st.st_size;
+    return (int)syscall(call, fd);
+}
+
+int fsync(int fd)
+{
+    return sync_observe(fd, SYS_fsync);
+}
+
+int fdatasync(int fd)
+{
+    return sync_observe(fd, SYS_fdatasync);
+}
+
 static int begin(void **state)
 {
     (void)state;
+    syncs = (struct syncs){0};
     strcpy(dir, "/tmp/queen-spool-XXXXXX");
     return mkdtemp(dir) == NULL ? -1 : 0;
 }
@@ -377,6 +413,49 @@ static void test_failed_write_keeps_the_earlier_records(void **state)
     buf_free(&records);
 }
 
+static void append_fails_to_sync(struct spool_writer *w, int n)
+{
+    struct buf records = {0};
+    put(&records, n);
+    assert_false(spool_writer_append(w, &records, &err));
+    assert_non_null(strstr(err.text, strerror(EIO)));
+    buf_free(&records);
+}
+
+static void test_append_succeeds_only_after_its_records_are_synced(void **state)
+{
+    (void)state;
+    struct spool_writer w;
+    struct stat st;
+    int numbers[10];
+    int64_t torn, skipped;
+    assert_true(spool_writer_open(&w, dir, &err));
+    for (int n = 1; n <= 2; n++) {
+        append(&w, n, n);
+        assert_int_equal(stat(only_file(), &st), 0);
+        assert_int_equal(syncs.file_bytes, st.st_size);
+    }
+    syncs.file_fails = true;
+    append_fails_to_sync(&w, 3);
+    spool_writer_close(&w);
+    assert_int_equal(read_all(only_file(), numbers, 10, &torn, &skipped), 2);
+}
+
+static void test_new_file_is_used_only_after_its_directory_is_synced(void **state)
+{
+    (void)state;
+    static char names[2][PATH_MAX];
+    struct spool_writer w;
+    assert_true(spool_writer_open(&w, dir, &err));
+    syncs.dir_fails = true;
+    append_fails_to_sync(&w, 1);
+    assert_int_equal(files(names, 2), 0);
+    syncs = (struct syncs){0};
+    append(&w, 1, 1);
+    assert_int_equal(syncs.dir_count, 1);
+    spool_writer_close(&w);
+}
+
 static void test_foreign_file(void **state)
 {
     (void)state;
@@ -406,6 +485,8 @@ int main(void)
         CASE(test_killed_writer),
         CASE(test_several_files_in_order),
         CASE(test_failed_write_keeps_the_earlier_records),
+        CASE(test_append_succeeds_only_after_its_records_are_synced),
+        CASE(test_new_file_is_used_only_after_its_directory_is_synced),
         CASE(test_foreign_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
