@@ -1,5 +1,5 @@
 #!/bin/bash
-# install-dependencies.sh [run|test|failover|package|fuzz]: the packages needed on Debian 12 (or a derivative) to
+# install-dependencies.sh [run|test|clients|failover|package|fuzz]: the packages needed on Debian 12 (or a derivative) to
 # build and run the product, to test it as well (the default), to package it, or to fuzz it.
 #
 # Nothing missing: says nothing, changes nothing. Root: installs what is missing by apt, without
@@ -69,10 +69,11 @@ case $purpose in
 run) packages=("${build_packages[@]}" "${run_packages[@]}") ;;
 test) packages=("${build_packages[@]}" "${run_packages[@]}" "${test_packages[@]}") ;;
 failover) packages=("${build_packages[@]}" "${run_packages[@]}" "${failover_packages[@]}") ;;
+clients) packages=("${build_packages[@]}" "${run_packages[@]}" nodejs npm python3-venv) ;;
 package) packages=("${build_packages[@]}" "${packaging_packages[@]}") ;;
 fuzz) packages=("${build_packages[@]}" clang libclang-rt-dev) ;;
 *)
-    echo "usage: $0 [run|test|failover|package|fuzz]" >&2
+    echo "usage: $0 [run|test|clients|failover|package|fuzz]" >&2
     exit 2
     ;;
 esac

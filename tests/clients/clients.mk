@@ -1,0 +1,7 @@
+# Queen MQ's published libraries and schemathesis, installed under build/clients. They come from PyPI and crates.io,
+# so `make test` does not depend on this. FILES='tests/clients/rust.test.mjs' runs only these.
+.PHONY: test-clients
+test-clients:
+	@deploy/install-dependencies.sh clients
+	@$(MAKE) --no-print-directory $(JOBS) all test-tools
+	node --test --test-concurrency=2 --test-reporter=spec $(or $(FILES),$(sort $(wildcard tests/clients/*.test.mjs)))
