@@ -51,7 +51,7 @@ help:
 	@echo 'make bench-smoke  a ten-second run, one line of figures; make bench: all scenarios, to docs/performance.md'
 	@echo 'make all          build only; V=1 shows every command'
 	@echo 'make deps         install what is missing (root), or say what is missing'
-	@echo 'make lint         clang-format, clang-tidy, shellcheck, ESLint and type checks; make cppcheck'
+	@echo 'make lint         clang-format, clang-tidy, shellcheck, ESLint, flake8, phpcs and type checks; make cppcheck'
 	@echo 'make docs         docs/configuration.md from the table of settings'
 	@echo 'make revision     sql/revision, after a change of sql/functions'
 	@echo 'make clean        remove what was built; make purge: stop, and remove the run directory with its data'

@@ -36,6 +36,7 @@ test_packages=(
     chromium
     clang-format
     clang-tidy
+    flake8
     git
     jq
     libcmocka-dev
@@ -45,6 +46,8 @@ test_packages=(
     pgbouncer
     npm
     openssl
+    php-cli
+    php-codesniffer
     shellcheck
     prometheus
     systemd

@@ -22,6 +22,11 @@ describe('checks', () => {
         ['null.c', 'int f(void)\n{\n    int *p = 0;\n    return *p;\n}\n', /NullDereference/],
         ['unquoted', '#!/bin/sh\nls $1\n', /SC2086/],
         ['weak.test.mjs', "import assert from 'node:assert';\nassert.ok(process.x >= 0);\n", /null >= 0 is true/],
+        ['undefined.py', 'print(missing)\n', /F821/],
+        ['long.py', `x = '${'x'.repeat(135)}'\n`, /E501 line too long \(141 > 140/],
+        ['syntax.php', '<?php\n\necho (;\n', /Errors parsing/],
+        ['loose.php', '<?php\n\necho 1;\n', /RequireStrictTypes/],
+        ['untyped.php', '<?php\n\nfunction f($x)\n{\n}\n\nclass C\n{\n    public $y;\n}\n', /Declared\.Return[^]*Declared\.Parameter[^]*Declared\.Property/],
     ]) {
         it(`lint refuses ${name}`, () => assert.rejects(run(lint, [write(name, text)]), finding));
     }

@@ -6,7 +6,7 @@ cd "${0%/*}/../.."
 PATH=$PWD/tests/node_modules/.bin:$PATH
 EXEMPT=tests/lint/exempt.txt
 
-for tool in clang-format clang-tidy shellcheck eslint tsc; do
+for tool in clang-format clang-tidy shellcheck eslint tsc flake8 php phpcs; do
     command -v "$tool" >/dev/null || {
         echo "lint: $tool is not installed; make test installs it" >&2
         exit 1
@@ -14,7 +14,7 @@ for tool in clang-format clang-tidy shellcheck eslint tsc; do
 done
 
 all_files() {
-    find .ci app deploy docs nginx sql tests -name node_modules -prune -o -type f -print
+    find .ci app deploy docs nginx sql tests \( -name node_modules -o -name __pycache__ \) -prune -o -type f -print
 }
 
 if [ $# -gt 0 ]; then
@@ -26,13 +26,15 @@ else
     files=$(all_files | grep -vxFf $EXEMPT)
 fi
 
-sources=() headers=() scripts=() modules=() projects=()
+sources=() headers=() scripts=() modules=() projects=() python=() php=()
 while read -r file; do
     case $file in
     *.c) sources+=("$file") ;;
     *.h) headers+=("$file") ;;
     *.js | *.mjs) modules+=("$file") ;;
     */tsconfig.json) projects+=("$file") ;;
+    *.py) python+=("$file") ;;
+    *.php) php+=("$file") ;;
     *.sh | *.bash) scripts+=("$file") ;;
     *) if head -n 1 "$file" | grep -qE '^#!.*\b(ba)?sh\b'; then scripts+=("$file"); fi ;;
     esac
@@ -43,7 +45,7 @@ status=0
 check() {
     local -n list=$1
     shift
-    [ ${#list[@]} -eq 0 ] || printf '%s\0' "${list[@]}" | xargs -0 "$@" 2>&1 | sed '/warnings\? generated/d' || status=1
+    [ ${#list[@]} -eq 0 ] || printf '%s\0' "${list[@]}" | xargs -0 "$@" 2>&1 | sed '/warnings\? generated/d; /^No syntax errors/d' || status=1
 }
 
 read -ra flags <<<"${CPPFLAGS:-}"
@@ -54,5 +56,9 @@ check sources -P "$(nproc)" -I{} clang-tidy --quiet --header-filter="($new_heade
 check scripts shellcheck -x
 check modules eslint --config tests/lint/eslint.config.mjs --max-warnings 0
 check projects -n 1 tsc --noEmit -p
-echo "lint: checked $((${#sources[@]} + ${#headers[@]})) C, ${#scripts[@]} shell and ${#modules[@]} JavaScript files"
+check python flake8 --isolated --max-line-length 140
+check php -n 1 php -n -l
+check php phpcs -q -s --report=emacs --standard=tests/lint/phpcs.xml
+echo "lint: checked $((${#sources[@]} + ${#headers[@]})) C, ${#scripts[@]} shell, ${#modules[@]} JavaScript," \
+    "${#python[@]} Python and ${#php[@]} PHP files"
 exit $status
