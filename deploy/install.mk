@@ -60,6 +60,7 @@ install-help:
 
 install-docs:
 	$(Q)install -D -m 644 -t "$(TO_DOC)" docs/*.md docs/openapi.yaml docs/*.png
+	$(Q)install -D -m 644 -t "$(TO_DOC)/examples" docs/examples/*.mjs docs/examples/*.php docs/examples/*.py
 
 .PHONY: deb test-package
 deb:

@@ -31,6 +31,12 @@ describe('checks', () => {
         it(`lint refuses ${name}`, () => assert.rejects(run(lint, [write(name, text)]), finding));
     }
 
+    it('lint refuses an untyped example', () => {
+        write('untyped.mjs', 'export const twice = (n) => 2 * n;\n');
+        const project = { extends: path.join(checkout, 'docs/examples/tsconfig.json'), files: ['untyped.mjs'] };
+        return assert.rejects(run(lint, [write('tsconfig.json', JSON.stringify(project))]), /TS7006/);
+    });
+
     it('lint fails without a linter', () => assert.rejects(run(lint, [], { env: { PATH: directory } }), /clang-format is not installed/));
 
     for (const [source, cause, makeHistory] of [

@@ -5,18 +5,18 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import http from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { checkout, run, startInstance } from '../../lib/instance.mjs';
 import { blocksOf, proseOf, readPage } from '../../lib/markdown.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
+import { answer, hangUp, routeOf, startRelay } from './relay.mjs';
 
 const ADDRESS = 'http://127.0.0.1:6632';
 const END_OF_BLOCK = '--- end of block\n';
 
 /* Every block of these pages by language, so that none can drop out of the test unnoticed. '' is a diagram. */
 const PAGES = {
-    'README.md': { sh: 3, text: 2 },
+    'README.md': { sh: 4, text: 2, python: 1 },
     'docs/concepts.md': { '': 1, sh: 2, text: 2 },
     'docs/transactions.md': { sh: 9, text: 8, sql: 2 },
     'docs/queues.md': { sh: 2, text: 2 },
@@ -55,22 +55,6 @@ async function assertOutputs(t, blocks, url) {
     assert.deepEqual(shell.outputs(), [...blocks.map((block) => block.output), '']);
 }
 
-/* A relay to the broker. intercept(request, response) returns true if it has dealt with the request. */
-async function startRelay(t, url, intercept) {
-    const server = http.createServer((request, response) => {
-        if (intercept(request, response)) return;
-        const forwarded = http.request(url + request.url, { method: request.method, headers: request.headers, agent: false },
-            (answer) => answer.pipe(response.writeHead(answer.statusCode, answer.headers)));
-        request.pipe(forwarded.on('error', () => response.destroy()));
-    });
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    t.after(() => {
-        server.close();
-        server.closeAllConnections();
-    });
-    return `http://127.0.0.1:${server.address().port}`;
-}
-
 describe('the commands of the manual', { timeout: 240000 }, () => {
     let instance, queen;
     const pending = async (queue, group) => (await queen.get(`/api/v1/resources/queues/${queue}/depth?group=${group}`)).json.pending;
@@ -106,17 +90,15 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
     });
 
     it('README.md: push, pop, ack and retention', async (t) => {
-        await assertOutputs(t, commandsOf('README.md').slice(1), instance.url);
+        // The last block needs PyPI, so tests/clients/examples.test.mjs runs it.
+        assert.match(commandsOf('README.md').at(-1).text, /pip install/);
+        await assertOutputs(t, commandsOf('README.md').slice(1, -1), instance.url);
         assert.equal(await pending('orders', 'billing'), 0);
         const { options } = (await queen.get('/api/v1/resources/queues/orders')).json;
         assert.deepEqual([options.retentionEnabled, options.completedRetentionSeconds], [true, 24 * 3600]);
     });
 
     describe('docs/concepts.md: the consumer loop', () => {
-        const answer = (status, body) => (response) => response.writeHead(status).end(JSON.stringify(body));
-        const hangUp = (response) => response.destroy();
-        const routeOf = (request) => request.url.split('/')[3];
-
         /* Runs the page until the loop ends. reply(route) may return an answer that replaces the broker's. */
         async function consume(t, reply) {
             await queen.delete('invoices');

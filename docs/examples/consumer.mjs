@@ -1,0 +1,117 @@
+// A consumer loop over plain HTTP, for Node 18 or later. It runs until SIGTERM or Ctrl-C.
+//
+//   node consumer.mjs QUEUE GROUP
+//
+// QUEEN_URL is the broker's address, and QUEEN_TOKEN an optional bearer token.
+// LEASE_SECONDS is how far ahead the lease is renewed.
+import { setTimeout as sleep } from 'node:timers/promises';
+
+/** @typedef {{transactionId: string, partitionId: string, leaseId: string, data: any}} Message */
+/** @typedef {'completed' | 'failed' | 'retry'} Status */
+
+const { QUEEN_URL = 'http://127.0.0.1:6632', QUEEN_TOKEN, LEASE_SECONDS = '60' } = process.env;
+const [queue = 'invoices', consumerGroup = 'billing'] = process.argv.slice(2);
+const leaseSeconds = Number(LEASE_SECONDS);
+let stopping = false;
+
+/**
+ * Replace this with your own work, and throw to fail the message. A message can arrive twice, so make the work safe to repeat.
+ * @param {Message} message
+ * @param {AbortSignal} leaseLost
+ */
+async function work({ data }, leaseLost) {
+    if (!(data.total > 0)) throw new Error('the total must be positive');
+    await sleep((data.seconds ?? 0) * 1000, undefined, { signal: leaseLost });
+}
+
+/**
+ * Sends a GET, or a POST if there is a body. Repeats it after 429, 5xx or a lost connection, and throws after another error status.
+ * @param {string} path
+ * @param {{body?: object, attempts?: number}} options
+ * @returns {Promise<any>} the answer, or null after 204 or when the attempts are used up
+ */
+async function call(path, { body, attempts = 5 }) {
+    for (let attempt = 0; attempt < attempts; attempt++) {
+        const { status, text, retryAfter } = await fetch(`${QUEEN_URL}/api/v1/${path}`, {
+            method: body ? 'POST' : 'GET',
+            headers: { 'Content-Type': 'application/json', ...(QUEEN_TOKEN && { Authorization: `Bearer ${QUEEN_TOKEN}` }) },
+            body: JSON.stringify(body),
+            signal: AbortSignal.timeout(15000),
+        })
+            .then(async (answer) => ({ status: answer.status, text: await answer.text(), retryAfter: answer.headers.get('Retry-After') }))
+            .catch((error) => ({ status: 0, text: String(error.cause ?? error), retryAfter: null }));
+        if (status === 204) return null;
+        if (status === 200) return JSON.parse(text);
+        if (status !== 0 && status !== 429 && status < 500) throw new Error(`${path}: ${status} ${text}`);
+        const pause = Number(retryAfter) || 2 ** attempt / 2;
+        console.error(`${path}: ${status} ${text}; pausing for ${pause} s`);
+        await sleep(pause * 1000);
+    }
+    return null;
+}
+
+/**
+ * A refused ack or renewal has status 200 too, so read `success`.
+ * @param {Message} message
+ * @param {Status} status
+ * @param {string} [error]
+ * @returns {Promise<boolean>}
+ */
+async function ack({ transactionId, partitionId, leaseId }, status, error) {
+    const answer = await call('ack', { body: { transactionId, partitionId, leaseId, consumerGroup, status, error } });
+    const accepted = answer?.[0].success === true;
+    console.log(transactionId, accepted ? status : 'unconfirmed');
+    return accepted;
+}
+
+/**
+ * "retry" hands back this message and all later ones at once, and uses up no retry.
+ * @param {Message} message
+ * @param {AbortSignal} leaseLost
+ * @returns {Promise<{status: Status, error?: string}>}
+ */
+async function outcomeOf(message, leaseLost) {
+    if (stopping || leaseLost.aborted) return { status: 'retry' };
+    try {
+        await work(message, leaseLost);
+        return { status: 'completed' };
+    } catch (error) {
+        return leaseLost.aborted ? { status: 'retry' } : { status: 'failed', error: String(error) };
+    }
+}
+
+/** @param {Message[]} messages one partition's messages, in order and under one lease */
+async function consumeBatch(messages) {
+    const lost = new AbortController();
+    const renew = async () => {
+        const path = `lease/${encodeURIComponent(messages[0].leaseId)}/extend`;
+        const answer = await call(path, { body: { seconds: leaseSeconds } }).catch(console.error);
+        if (!answer?.success) lost.abort();
+    };
+    await renew(); // The queue's leaseTime may be shorter than the timer's interval.
+    const timer = setInterval(renew, leaseSeconds * 1000 / 3);
+    try {
+        for (const message of messages) {
+            const { status, error } = await outcomeOf(message, lost.signal);
+            const accepted = await ack(message, status, error);
+            // After a refusal or any other status, another consumer may have the rest of the batch.
+            if (!accepted || status !== 'completed') break;
+        }
+    } finally {
+        clearInterval(timer);
+    }
+}
+
+for (const signal of ['SIGTERM', 'SIGINT']) {
+    process.on(signal, () => {
+        console.error('stopping');
+        stopping = true;
+    });
+}
+
+// The poll is short and never cancelled, because an answer that is already on its way carries a lease.
+const query = new URLSearchParams({ consumerGroup, batch: '10', wait: 'true', timeout: '5000' });
+while (!stopping) {
+    const answer = await call(`pop/queue/${encodeURIComponent(queue)}?${query}`, { attempts: 1 });
+    if (answer?.messages.length) await consumeBatch(answer.messages);
+}
