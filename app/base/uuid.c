@@ -6,7 +6,11 @@
 #include <sys/random.h>
 #include <uuid/uuid.h>
 
-struct uuid uuid_v7(void)
+/* The sequence of an ordered id is the time in milliseconds with this many binary places. That is
+ * finer than a process can mint, so counting up does not run ahead of the clock. */
+#define FRACTION_BITS 18
+
+static struct uuid uuid_random_at(uint64_t ms)
 {
     /* The pool is refilled by the kernel, 256 ids a call, so minting costs no system call of its
      * own. Bytes are used once. */
@@ -22,7 +26,6 @@ struct uuid uuid_v7(void)
         left = sizeof pool;
     }
     struct uuid u;
-    uint64_t ms = (uint64_t)clock_wall_us() / 1000u;
     for (int i = 0; i < 6; i++)
         u.bytes[i] = (uint8_t)(ms >> (40 - 8 * i));
     left -= 10;
@@ -30,6 +33,24 @@ struct uuid uuid_v7(void)
     u.bytes[6] = (uint8_t)(0x70u | (u.bytes[6] & 0x0fu));
     u.bytes[8] = (uint8_t)(0x80u | (u.bytes[8] & 0x3fu));
     return u;
+}
+
+struct uuid uuid_v7(void)
+{
+    static uint64_t sequence = 0;
+    uint64_t us = (uint64_t)clock_wall_us();
+    uint64_t now = ((us / 1000u) << FRACTION_BITS) + ((us % 1000u) << FRACTION_BITS) / 1000u;
+    sequence = now > sequence ? now : sequence + 1;
+    struct uuid u = uuid_random_at(sequence >> FRACTION_BITS);
+    u.bytes[6] = (uint8_t)(0x70u | ((sequence >> 14) & 0x0fu));
+    u.bytes[7] = (uint8_t)(sequence >> 6);
+    u.bytes[8] = (uint8_t)(0x80u | (sequence & 0x3fu));
+    return u;
+}
+
+struct uuid uuid_v7_secret(void)
+{
+    return uuid_random_at((uint64_t)clock_wall_us() / 1000u);
 }
 
 void uuid_format(const struct uuid *u, char out[UUID_TEXT_SIZE])

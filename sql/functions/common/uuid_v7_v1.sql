@@ -1,14 +1,13 @@
--- uuid_v7_v1: a new UUID of version 7: 48 bits of milliseconds, then random ones (RFC 9562, section 5.7).
+-- uuid_v7_v1: a new UUID of version 7: 48 bits of milliseconds, 12 of their fraction, then random ones
+-- (RFC 9562, section 6.2, method 3). The clients' stream runners sort a batch by id, so successive ids must ascend.
 --
--- Algorithm:  a random UUID of version 4 under the time. Bits of a bytea count from the lowest of each byte:
---             52 and 53 make its version, 0100, a 0111.
+-- Algorithm:  the time and the version replace the first 8 bytes of a random UUID, which has the variant.
 -- Locks:      none
 create or replace function queen.uuid_v7_v1()
 returns uuid
 language sql volatile
 as $$
-    select encode(set_bit(set_bit(
-        overlay(uuid_send(gen_random_uuid())
-                placing substring(int8send(trunc(extract(epoch from clock_timestamp()) * 1000)::bigint) from 3) from 1),
-        52, 1), 53, 1), 'hex')::uuid;
+    select encode(overlay(uuid_send(gen_random_uuid())
+                          placing int8send(((t.us / 1000) << 16) | (7 << 12) | (t.us % 1000 * 4096 / 1000)) from 1), 'hex')::uuid
+    from (select (extract(epoch from clock_timestamp()) * 1000000)::bigint as us) t;
 $$;

@@ -92,18 +92,17 @@ static int by_bytes(const void *a, const void *b)
     return memcmp(a, b, sizeof(struct uuid));
 }
 
-static void minted_ids(void **state)
+static void check_minted(struct uuid (*mint)(void))
 {
     enum { COUNT = 100000 };
     struct uuid *u = malloc(COUNT * sizeof *u);
     uint8_t ones[16], zeros[16];
-    (void)state;
     assert_non_null(u);
     memset(ones, 0xff, sizeof ones); /* bits that were 1 in all ids */
     memset(zeros, 0xff, sizeof zeros);
     uint64_t before = (uint64_t)clock_wall_us() / 1000u;
     for (size_t i = 0; i < COUNT; i++)
-        u[i] = uuid_v7();
+        u[i] = mint();
     uint64_t after = (uint64_t)clock_wall_us() / 1000u;
     for (size_t i = 0; i < COUNT; i++) {
         assert_int_equal(u[i].bytes[6] >> 4, 7);
@@ -125,6 +124,24 @@ static void minted_ids(void **state)
     free(u);
 }
 
+static void minted_ids(void **state)
+{
+    (void)state;
+    check_minted(uuid_v7);
+    check_minted(uuid_v7_secret);
+}
+
+static void minted_ids_ascend(void **state)
+{
+    (void)state;
+    struct uuid last = uuid_v7();
+    for (size_t i = 0; i < 100000; i++) {
+        struct uuid next = uuid_v7();
+        assert_true(by_bytes(&last, &next) < 0);
+        last = next;
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -132,6 +149,7 @@ int main(void)
         cmocka_unit_test(every_byte_value_survives),
         cmocka_unit_test(other_forms_are_refused),
         cmocka_unit_test(minted_ids),
+        cmocka_unit_test(minted_ids_ascend),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
