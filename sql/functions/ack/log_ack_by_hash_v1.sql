@@ -17,7 +17,7 @@
 --             A repeat of the call that released the lease is decided against the span and the cursor
 --             of that time; if it comes to the same signal and position it is answered as the first
 --             time and changes nothing, else it is one with a stale lease.
--- Tables:     log_consumers (update), log_partitions, queues, those of log_ack_resolve_v1 (read)
+-- Tables:     log_consumers (update), log_failures (insert), log_partitions, queues, those of log_ack_resolve_v1 (read)
 -- Locks:      the log_consumers row FOR UPDATE, and no other
 drop function if exists queen.log_ack_by_hash_v1(uuid, text, text, bytea[], text[]);
 create or replace function queen.log_ack_by_hash_v1(p_partition_id uuid, p_group text, p_worker text,
@@ -128,6 +128,7 @@ begin
     if v_signal = 'failed' and v_row.batch_retry_count >= v_limit then
         v_new := v_off;
         v_signal := 'dropped';
+        insert into queen.log_failures values (p_partition_id);
         v_result := v_result || jsonb_build_object('dropped', true, 'off', v_off);
     elsif v_signal = 'failed' then
         if v_off < (select p.log_start from queen.log_partitions p where p.id = p_partition_id) then

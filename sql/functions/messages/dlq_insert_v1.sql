@@ -3,7 +3,7 @@
 -- Parameters: p_message_id, p_txn, p_payload  the snapshot; NULL when the message cannot be read
 --             p_id, p_created_at  NULL = a new id, and the time of the message's segment
 -- Returns:    the dead letter's id
--- Tables:     log_dlq (insert), log_segments (read)
+-- Tables:     log_dlq, log_failures (insert), log_segments (read)
 create or replace function queen.dlq_insert_v1(p_cursor queen.log_consumers, p_off bigint, p_error text, p_retries int,
                                                p_message_id uuid, p_txn bytea, p_payload bytea,
                                                inout p_id uuid default null, p_created_at timestamptz default null)
@@ -17,5 +17,6 @@ begin
             p_error, p_retries, clock_timestamp(),
             coalesce(p_created_at, (select s.created_at
                                     from queen.log_segments_at_v1(array[p_cursor.partition_id], array[p_off]) as s)));
+    insert into queen.log_failures values (p_cursor.partition_id);
 end
 $$;

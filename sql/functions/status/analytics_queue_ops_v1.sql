@@ -15,7 +15,7 @@ as $$
     ), points as materialized (
         select queen.time_bucket_v1(w.minutes, m.minute) as bucket, queen.name_plain_v1(q.name) as name,
                sum(m.seconds)::numeric as seconds,
-               sum(m.pushed) as pushed, sum(m.consumed) as consumed,
+               sum(m.pushed) as pushed, sum(m.consumed) as consumed, sum(m.failed) as failed,
                (array_agg(m.partitions order by m.minute desc))[1] as partitions,
                (array_agg(m.partitions order by m.minute desc))[1] - (array_agg(m.partitions order by m.minute))[1] as grown,
                round(avg(m.lag_avg_ms)) as lag_avg_ms, max(m.lag_max_ms) as lag_max_ms
@@ -31,7 +31,8 @@ as $$
         'timeRange', queen.time_range_json_v1(w.since, w.until), 'bucketMinutes', w.minutes,
         'series', (select coalesce(json_agg(json_build_object(
             'bucket', queen.time_text_v1(p.bucket)::json, 'queueName', p.name, 'pushRequests', null, 'pushMessages', p.pushed,
-            'popMessages', p.consumed, 'popEmpty', null, 'ackRequests', null, 'ackSuccess', p.consumed, 'ackFailed', null,
+            'popMessages', p.consumed, 'popEmpty', null, 'ackRequests', null,
+            'ackSuccess', greatest(p.consumed - p.failed, 0), 'ackFailed', p.failed,
             'transactions', null, 'partitionsCreated', greatest(p.grown, 0), 'partitionsDeleted', greatest(-p.grown, 0),
             'partitionCount', p.partitions, 'avgLagMs', p.lag_avg_ms, 'maxLagMs', p.lag_max_ms,
             'pushPerSecond', round(p.pushed / p.seconds, 2), 'popPerSecond', round(p.consumed / p.seconds, 2),

@@ -10,7 +10,7 @@
 --             queue counts only when the queue is young:
 --             made since the last look at any, or in the last five minutes.
 -- Tables:     queues, log_segments (sample), log_dlq, those of queue_load_v1 and metrics_backlog_v1 (read), queue_usage,
---             queue_metrics_minute, stats (insert, update), queue_usage (delete)
+--             queue_metrics_minute, stats (insert, update), queue_usage, log_failures (delete)
 -- Locks:      advisory (try)
 create or replace function queen.queue_metrics_rollup_v1(p_min_age_s int, out queues bigint, out partitions bigint)
 language plpgsql
@@ -85,10 +85,14 @@ begin
         from queen.log_segments s tablesample system (v_percent)
         join queen.log_partitions p on p.id = s.partition_id
         group by p.queue_id
+    ), taken as (
+        delete from queen.log_failures returning partition_id
+    ), failures as (
+        select p.queue_id, count(*) as failed from taken t join queen.log_partitions p on p.id = t.partition_id group by p.queue_id
     ), look as materialized (
         select q.id, coalesce(l.partitions, 0) as partitions, coalesce(l.pushed, 0) as pushed,
                coalesce(l.consumed, 0) as consumed, coalesce(l.pending, 0) as pending,
-               coalesce(u.segments, 0) as segments, coalesce(u.bytes, 0) as bytes, g.avg_ms, g.max_ms,
+               coalesce(u.segments, 0) as segments, coalesce(u.bytes, 0) as bytes, g.avg_ms, g.max_ms, coalesce(f.failed, 0) as failed,
                extract(epoch from v_now - case when o.queue_id is null then q.created_at else v_last end) as seconds,
                o.queue_id is null or (o.segments, o.bytes, o.pushed, o.consumed)
                    is distinct from (coalesce(u.segments, 0), coalesce(u.bytes, 0), coalesce(l.pushed, 0), coalesce(l.consumed, 0)) as changed,
@@ -99,17 +103,18 @@ begin
         left join usage u on u.queue_id = q.id
         left join queen.queue_usage o on o.queue_id = q.id
         left join queue_lag g on g.queue_id = q.id
+        left join failures f on f.queue_id = q.id
     ), series as (
         insert into queen.queue_metrics_minute as m (minute, queue_id, seconds, pushed, consumed, pending, partitions,
-                                                     lag_avg_ms, lag_max_ms)
+                                                     lag_avg_ms, lag_max_ms, failed)
         select date_trunc('minute', v_now - make_interval(secs => k.seconds::double precision / 2)), k.id,
                greatest(k.seconds, 0.001), greatest(k.pushed - k.old_pushed, 0), greatest(k.consumed - k.old_consumed, 0),
-               k.pending, k.partitions, k.avg_ms, k.max_ms
+               k.pending, k.partitions, k.avg_ms, k.max_ms, k.failed
         from look k
-        where k.pushed > k.old_pushed or k.consumed > k.old_consumed
+        where k.pushed > k.old_pushed or k.consumed > k.old_consumed or k.failed > 0
         on conflict (minute, queue_id) do update
         set seconds = m.seconds + excluded.seconds, pushed = m.pushed + excluded.pushed,
-            consumed = m.consumed + excluded.consumed, pending = excluded.pending,
+            consumed = m.consumed + excluded.consumed, failed = m.failed + excluded.failed, pending = excluded.pending,
             partitions = excluded.partitions, lag_avg_ms = excluded.lag_avg_ms,
             lag_max_ms = greatest(m.lag_max_ms, excluded.lag_max_ms)
     ), used as (

@@ -109,6 +109,23 @@ describe('status', { concurrency: 4 }, () => {
         assert.deepEqual(await get('/api/v1/status/buffers'), { pending: 0, failed: 0, dbHealthy: true, worker: 0 });
     });
 
+    it('queue-ops counts dead-lettered and dropped messages as failures, also after a purge', async () => {
+        for (const deadLetterQueue of [true, false]) {
+            const queue = unique();
+            await c.queen.configure(queue, { retryLimit: 0, deadLetterQueue, dlqAfterMaxRetries: deadLetterQueue });
+            await c.queen.push(queue, ['a', 'b', 'c']);
+            for (const [transactionId, status] of [['a', 'completed'], ['b', 'failed'], ['c', 'completed']]) {
+                const { partitionId, leaseId } = await c.queen.take(queue, [transactionId], { batch: 1 });
+                await c.queen.ack({ transactionId, partitionId, leaseId, status });
+            }
+            assert.equal((await c.queen.request('DELETE', `/api/v1/dlq?queue=${queue}`)).json.deleted, Number(deadLetterQueue));
+            await refreshed();
+            await refreshed();
+            const { series } = await get('/api/v1/analytics/queue-ops', { queue });
+            assert.deepEqual(['popMessages', 'ackSuccess', 'ackFailed'].map((key) => series.reduce((n, p) => n + p[key], 0)), [3, 2, 1]);
+        }
+    });
+
     it('queue-lag, queue-ops, retention', async () => {
         const queue = await worked();
         await refreshed();
