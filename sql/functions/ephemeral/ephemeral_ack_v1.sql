@@ -23,17 +23,17 @@ declare
 begin
     update queen.ephemeral_queues q set used_at = now() where q.name = p_name returning q.id into v_id;
     select string_agg(format('{"id":%s,"outcome":"%s"}', to_json(a.id),
-                             case when l.seq is not null then case when a.completed then 'acked' else 'redelivered' end
+                             case when l.seq is not null then case when a.completed or l.is_last then 'acked' else 'redelivered' end
                                   when a.seq is not null and a.epoch is distinct from v_id::text then 'stale'
                                   else 'unknown' end), ',' order by a.ord),
-           array_agg(l.seq) filter (where l.seq is not null and (a.completed or l.attempts >= c_retry_limit)),
-           array_agg(l.seq) filter (where not a.completed and l.attempts < c_retry_limit),
-           count(distinct l.seq) filter (where not a.completed and l.attempts >= c_retry_limit)
+           array_agg(l.seq) filter (where l.seq is not null and (a.completed or l.is_last)),
+           array_agg(l.seq) filter (where not a.completed and not l.is_last),
+           count(distinct l.seq) filter (where not a.completed and l.is_last)
     into v_results, v_finished, v_failed, v_exhausted
     from (select u.*, split_part(u.id, ':', 2) as epoch,
                  case when u.id ~ '^e:.+:.+:[0-9]{1,18}$' then split_part(u.id, ':', -1)::bigint end as seq
           from unnest(p_ids, p_completed) with ordinality as u (id, completed, ord)) as a
-    left join lateral (select * from queen.ephemeral_leases x
+    left join lateral (select x.seq, x.attempts + 1 >= c_retry_limit as is_last from queen.ephemeral_leases x
                        where a.epoch = v_id::text and x.queue_id = v_id and x.seq = a.seq and x.consumer_group = p_group
                        limit 1) as l on true;
     foreach v_seq in array coalesce(v_failed, '{}') loop

@@ -33,7 +33,7 @@ begin
     perform queen.ephemeral_finish_v1(c_id, p_group, array_agg(l.seq), count(*)::int)
     from queen.ephemeral_leases l
     where l.queue_id = c_id and l.consumer_group = p_group and l.expires_at <= c_now
-      and l.attempts >= (c_options -> 'retryLimit')::int;
+      and l.attempts + 1 >= (c_options -> 'retryLimit')::int;
 
     select d.seq into v_delivered from queen.ephemeral_delivered_v1(c_id, p_group, p_partition) as d;
     select array_agg(r.seq order by r.seq), array_agg(r.attempts order by r.seq), min(r.created_at)
@@ -63,7 +63,7 @@ begin
     end if;
 
     return query
-    select concat_ws(':', 'e', c_id, m.partition, m.seq), m.partition, u.attempts, m.payload, null::bigint, null::text
+    select concat_ws(':', 'e', c_id, m.partition, m.seq), m.partition, u.attempts + 1, m.payload, null::bigint, null::text
     from unnest(v_seqs, v_attempts) as u (seq, attempts)
     cross join lateral (select * from queen.ephemeral_messages x where x.queue_id = c_id and x.seq = u.seq limit 1) as m
     order by u.seq;

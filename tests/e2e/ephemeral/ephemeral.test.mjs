@@ -21,7 +21,7 @@ describe('ephemeral queues', () => {
         assert.deepEqual([await q.push([]), await q.push([{ a: '\0' }, null], 'a:b')], [{ pushed: 0 }, { pushed: 2 }]);
         await c.queen.nothing(q.queue);
         const messages = await q.pop();
-        assert.deepEqual(messages.map((m) => [m.partition, m.attempts, m.payload]), [['a:b', 0, { a: '\0' }], ['a:b', 0, null]]);
+        assert.deepEqual(messages.map((m) => [m.partition, m.attempts, m.payload]), [['a:b', 1, { a: '\0' }], ['a:b', 1, null]]);
         assert.deepEqual(await q.pop(), []);
         assert.deepEqual(await q.ack([messages[1], { id: 'x' }]), ['acked', 'unknown']);
         assert.deepEqual(await q.ack(messages), ['acked', 'unknown']);
@@ -30,13 +30,13 @@ describe('ephemeral queues', () => {
     });
 
     it('redelivers after a failure or an expired lease, up to retryLimit', async () => {
-        const q = await declared({ retryLimit: 1 });
+        const q = await declared({ retryLimit: 2 });
         await q.push(['fails', 'expires']);
-        for (const attempts of [0, 1]) {
+        for (const [attempts, outcome] of [[1, 'redelivered'], [2, 'acked']]) {
             const messages = await q.pop();
             assert.deepEqual(messages.map((m) => m.attempts), [attempts, attempts]);
             await age(q, 'leases', 'expires_at');
-            assert.deepEqual(await q.ack([messages[0]], 'failed'), ['redelivered']);
+            assert.deepEqual(await q.ack([messages[0]], 'failed'), [outcome]);
         }
         assert.deepEqual(await q.pop(), []);
         assert.deepEqual((await q.listed()).drops, { bounds: 0, ttl: 0, retry: 2 });
