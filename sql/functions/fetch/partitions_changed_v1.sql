@@ -36,12 +36,12 @@ begin
         if v_bytes > 16 << 20 then
             v_entry.most := 1; -- the answer is large enough; the cursor leads to the rest
         end if;
-        select string_agg(format('{"name":%s,"lastOffset":%s,"logStart":%s,"lastWriteAt":%s}', to_json(p.name),
+        select string_agg(format('{"id":"%s","name":%s,"lastOffset":%s,"logStart":%s,"lastWriteAt":%s}', p.id, to_json(p.name),
                                  p.last_offset, p.log_start, queen.time_text_v1(p.written_at)), ',' order by p.n)
                    filter (where p.n <= v_entry.most),
                case when count(*) > v_entry.most then min(p.name) filter (where p.n = v_entry.most) end
         into v_rows, v_last
-        from (select x.name, x.last_offset, x.log_start, greatest(x.last_created_at, x.last_write_at) as written_at,
+        from (select x.id, x.name, x.last_offset, x.log_start, greatest(x.last_created_at, x.last_write_at) as written_at,
                      row_number() over (order by x.name) as n
               from queen.log_partitions x
               where v_entry.error is null and x.queue_id = v_entry.id

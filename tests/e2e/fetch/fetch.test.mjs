@@ -93,6 +93,17 @@ describe('partitions/changed', () => {
         return { ...page, safeTime, names: page.partitions.map((p) => p.name).join('') };
     }
 
+    it('gives the id of each partition, which is new after a deletion', async () => {
+        const queue = unique(), ids = [];
+        for (let round = 0; round < 2; round++) {
+            await c.queen.push(queue, ['1']);
+            ids.push((await changed({ queue })).partitions[0].id);
+            assert.equal(ids[round], (await c.queen.take(queue, ['1'])).partitionId);
+            await c.queen.request('DELETE', `/api/v1/resources/queues/${queue}`);
+        }
+        assert.notEqual(ids[0], ids[1]);
+    });
+
     it('pages by name, and reports a write between two pages in the next round', async () => {
         const queue = unique();
         for (const partition of 'abc') await c.queen.push(queue, ['1'], partition);
