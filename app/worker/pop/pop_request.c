@@ -109,6 +109,14 @@ static bool pop_is_unfiltered(struct slice query, struct arena *arena, struct er
            (where.n == 0 || err_set(err, "where (filtered groups) is not supported"));
 }
 
+/* frames=true only permits a binary answer. Clients read JSON too, so the value does not matter. */
+static void pop_skip_frames(struct slice query, struct arena *arena)
+{
+    struct slice ignored;
+    if (!uri_param_text(query, "frames", arena, &ignored, NULL))
+        input_warn("frames was ignored: it must be true or false");
+}
+
 static bool pop_read_params(struct worker *w, struct request *r, struct pop_params *p,
                             struct err *err)
 {
@@ -121,6 +129,7 @@ static bool pop_read_params(struct worker *w, struct request *r, struct pop_para
         .timeout = pop_clamp(w->settings.pop_default_timeout_ms, 0, w->settings.pop_max_timeout_ms),
         .group = SLICE_LITERAL(QUEUE_MODE_GROUP),
         .mode = slice_of(w->settings.default_subscription_mode)};
+    pop_skip_frames(q, arena);
     return uri_param_int(q, "batch", &p->batch, err) &&
            uri_param_int(q, "partitions", &p->partitions, err) &&
            uri_param_int(q, "leaseSeconds", &p->lease_seconds, err) &&
