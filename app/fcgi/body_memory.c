@@ -88,6 +88,15 @@ void body_memory_leave(struct body_memory *m, struct channel *c)
         loop_task_queue(m->loop, &m->admit);
 }
 
+bool body_memory_grow(struct body_memory *m, struct channel *c, size_t n)
+{
+    if (n > 0 && m->used > c->request.body_reserved && !body_memory_fits(m, n))
+        return false;
+    c->request.body_reserved += n;
+    m->used += n;
+    return true;
+}
+
 void body_memory_release(struct body_memory *m, struct channel *c)
 {
     m->used -= c->request.body_reserved;

@@ -30,6 +30,9 @@ void body_memory_close(struct body_memory *m);
 MUST_CHECK bool body_memory_take(struct body_memory *m, struct channel *c);
 void body_memory_leave(struct body_memory *m, struct channel *c);
 
+/* Adds n bytes to what c holds, without waiting. False if they do not fit beside other bodies. */
+MUST_CHECK bool body_memory_grow(struct body_memory *m, struct channel *c, size_t n);
+
 /* Gives back what c holds, if anything. */
 void body_memory_release(struct body_memory *m, struct channel *c);
 

@@ -157,6 +157,15 @@ static void channel_answer_overloaded(struct request *r)
     request_answer(r, 429, NULL, (struct slice){header, (size_t)n}, &body);
 }
 
+bool request_reserve(struct request *r, size_t bytes)
+{
+    struct channel *c = channel_of(r);
+    if (body_memory_grow(&c->server->memory, c, bytes))
+        return true;
+    channel_answer_overloaded(r);
+    return false;
+}
+
 static void channel_drained(struct channel *c)
 {
     struct request *r = &c->request;

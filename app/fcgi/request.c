@@ -34,6 +34,11 @@ struct request_route request_route(const struct request *r)
     return r->route;
 }
 
+size_t request_reserved(const struct request *r)
+{
+    return r->body_reserved;
+}
+
 struct slice request_body(const struct request *r)
 {
     channel_of(r)->request.input.body_unread = false;

@@ -49,6 +49,12 @@ const void *request_identity(const struct request *r);
 /* The whole body, read before the application sees the request. */
 struct slice request_body(const struct request *r);
 
+/* Counts bytes that the body has expanded to against the server's memory for bodies. False: there
+ * is no room, and the request was answered 429. */
+MUST_CHECK bool request_reserve(struct request *r, size_t bytes);
+/* Bytes of the body and of all that was reserved. */
+size_t request_reserved(const struct request *r);
+
 /* Memory that lives as long as the request. */
 struct arena *request_arena(struct request *r);
 

@@ -45,8 +45,8 @@ const char *json_field_foreign_encoding(struct slice text)
         {{"BZh", 3}, "bzip2"},
         {{"\xfd\x37zXZ", 5}, "xz"},
         {{"PK\3\4", 4}, "zip"},
-        {{"QPB1", 4}, "a binary push"},
-        {{"QTB1", 4}, "a binary transaction"},
+        {{"QPB1", 4}, "a binary push on this route"},
+        {{"QTB1", 4}, "a binary transaction on this route"},
     };
     for (size_t i = 0; i < sizeof known / sizeof *known; i++)
         if (starts_with(text, known[i].magic))

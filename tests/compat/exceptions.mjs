@@ -11,6 +11,14 @@ const BOTH = [...FIRST, ...SECOND];
 
 const WRONG_RESULTS = [
     {
+        releases: SECOND, file: 'newer_combinations', test: 'a sink with a link stores a copy and says so', error: 'Received type undefined',
+        corrects: "A sink with a link lost its source's transactionId and headers, and only warned about it.",
+    },
+    ...[['delivers in order, and frees what is acknowledged', "'a:b'"], ['redelivers after a failure or an expired lease, up to retryLimit', '+   1']].map(([test, error]) => ({
+        releases: SECOND, file: 'ephemeral', test, error,
+        corrects: 'Ephemeral attempts started at 0, and a dropped message was reported as redelivered.',
+    })),
+    {
         releases: BOTH, file: 'configure', test: 'namespace and task: at the top or among the options, kept by merge', error: "+   'a'",
         corrects: 'A queue that configure created with a dotted name had no namespace, so pops by namespace missed it.',
     },
@@ -48,6 +56,10 @@ const WRONG_RESULTS = [
 ];
 
 const WRONG_REFUSALS = [
+    {
+        releases: SECOND, file: 'newer_clients', test: 'features that are not served are refused by name, and change nothing', error: '200 !== 400',
+        corrects: 'Links and binary bodies were refused.',
+    },
     {
         releases: BOTH, file: 'dlq_replay', test: 'bad bodies', error: '"result":"moved"',
         corrects: 'A replay with the body [], which is how PHP writes {}, was refused.',

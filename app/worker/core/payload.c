@@ -57,8 +57,15 @@ static struct slice header_fold_name(struct arena *arena, struct slice name)
     return (struct slice){folded, name.n};
 }
 
-static bool header_check_name(struct slice name, const struct slice *earlier, size_t count,
-                              struct err *err)
+static bool header_list_has(const struct header_list *list, struct slice name)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (slice_equal(name, list->names[i]))
+            return true;
+    return false;
+}
+
+static bool header_check_name(const struct header_list *list, struct slice name, struct err *err)
 {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789._-", reserved[] = "queen-";
     bool valid = name.n > 0 && name.n <= HEADER_NAME_MAX_BYTES;
@@ -69,10 +76,7 @@ static bool header_check_name(struct slice name, const struct slice *earlier, si
                        HEADER_NAME_MAX_BYTES);
     if (name.n >= strlen(reserved) && memcmp(name.p, reserved, strlen(reserved)) == 0)
         return err_set(err, "names that begin with %s are reserved", reserved);
-    for (size_t i = 0; i < count; i++)
-        if (slice_equal(name, earlier[i]))
-            return err_set(err, "an earlier header has the same name");
-    return true;
+    return !header_list_has(list, name) || err_set(err, "an earlier header has the same name");
 }
 
 static bool header_add(struct header_list *list, struct arena *arena, struct slice name,
@@ -85,7 +89,7 @@ static bool header_add(struct header_list *list, struct arena *arena, struct sli
         return err_set(err, "expected a string, a number or a boolean, found %s",
                        json_type_name(value.type));
     name = header_fold_name(arena, name);
-    if (!header_check_name(name, list->names, list->count, err) ||
+    if (!header_check_name(list, name, err) ||
         (value.type == JSON_STRING && !json_string(value, arena, &text, err)))
         return false;
     if (list->bytes + name.n + text.n > HEADERS_MAX_BYTES)
@@ -120,6 +124,29 @@ static struct slice headers_read(struct arena *arena, struct json_value headers)
     return payload_keep(arena, &list.json);
 }
 
+bool payload_override_headers(struct arena *arena, struct slice *headers, struct slice own,
+                              struct err *err)
+{
+    if (own.n == 0 || headers->n == 0) {
+        *headers = own.n > 0 ? own : *headers;
+        return true;
+    }
+    const struct slice sources[] = {own, *headers};
+    struct header_list list = {0};
+    struct json_value key, value;
+    bool whole = true;
+    for (size_t i = 0; i < 2; i++) {
+        struct json_iter it = json_iterate((struct json_value){JSON_OBJECT, sources[i]});
+        while (json_next_member(&it, &key, &value)) {
+            struct slice name = json_prose(key, arena);
+            whole &= header_list_has(&list, name) || header_add(&list, arena, name, value, err);
+        }
+    }
+    buf_putc(&list.json, '}');
+    *headers = payload_keep(arena, &list.json);
+    return whole;
+}
+
 struct attributes payload_read_attributes(struct request *r, struct json_value trace_id,
                                           struct json_value headers)
 {
@@ -150,21 +177,28 @@ struct slice payload_seal(struct worker *w, struct arena *arena, struct slice qu
                                           : arena_copy(arena, buf_slice(stored));
 }
 
+struct slice payload_copy(struct worker *w, struct arena *arena, struct slice queue,
+                          const struct payload *payload)
+{
+    struct slice content = payload->content.n > 0 ? payload->content : SLICE_LITERAL("null");
+    if (!cipher_is_envelope(content)) {
+        struct slice sealed = payload_seal(w, arena, queue, content, &payload->attributes);
+        return sealed.p == content.p ? arena_copy(arena, content) : sealed;
+    }
+    struct buf sealed = {0};
+    buf_put_slice(&sealed, content);
+    attributes_append(&sealed, &payload->attributes);
+    return payload_keep(arena, &sealed);
+}
+
 struct slice payload_reseal(struct worker *w, struct arena *arena, struct slice queue,
                             struct slice stored, struct slice replay_of)
 {
-    struct attributes attributes;
-    struct slice content = attributes_split(stored, &attributes);
-    if (attributes.replay_of.n == 0)
-        attributes.replay_of = replay_of;
-    if (content.n == 0)
-        content = SLICE_LITERAL("null");
-    if (!cipher_is_envelope(content))
-        return payload_seal(w, arena, queue, content, &attributes);
-    struct buf sealed = {0};
-    buf_put_slice(&sealed, content);
-    attributes_append(&sealed, &attributes);
-    return payload_keep(arena, &sealed);
+    struct payload payload;
+    payload_open(&(struct frame){.payload = stored}, &payload);
+    if (payload.attributes.replay_of.n == 0)
+        payload.attributes.replay_of = replay_of;
+    return payload_copy(w, arena, queue, &payload);
 }
 
 void payload_open(const struct frame *frame, struct payload *out)

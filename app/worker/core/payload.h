@@ -21,8 +21,8 @@ MUST_CHECK bool payload_read_id(struct arena *arena, const char *field, struct j
 struct slice payload_seal(struct worker *w, struct arena *arena, struct slice queue,
                           struct slice json, const struct attributes *attributes);
 
-/* The same for stored bytes that are replayed to a queue. What is encrypted stays so and needs no
- * key. `replay_of` is added to the attributes, unless they already name an original. */
+/* payload_copy() for stored bytes that are replayed to a queue. `replay_of` is added to the
+ * attributes, unless they already name an original. */
 struct slice payload_reseal(struct worker *w, struct arena *arena, struct slice queue,
                             struct slice stored, struct slice replay_of);
 
@@ -36,6 +36,15 @@ struct payload {
 
 /* For bytes that are stored outside a segment, pass a frame that has only its payload set. */
 void payload_open(const struct frame *frame, struct payload *out);
+
+/* The bytes to store for a copy in the queue. What is encrypted stays so and needs no key. */
+struct slice payload_copy(struct worker *w, struct arena *arena, struct slice queue,
+                          const struct payload *payload);
+
+/* Adds the members of `own` to *headers, replacing those of the same name. Both are valid
+ * attributes. False with err if one of *headers was left out to keep the limits. */
+MUST_CHECK bool payload_override_headers(struct arena *arena, struct slice *headers,
+                                         struct slice own, struct err *err);
 
 /* Appends the client's JSON. If that cannot be decrypted, appends null and returns false. */
 bool payload_write_json(struct worker *w, const struct payload *payload, struct buf *out,

@@ -3,6 +3,8 @@
 
 #include "base/clock.h"
 #include "wire/json_field.h"
+#include "wire/json_tree.h"
+#include "worker/push/push_binary.h"
 #include "worker/push/push_limit.h"
 #include "worker/push/push_spool.h"
 
@@ -29,7 +31,7 @@ static int push_parse_items(struct push_request *push, struct json_value items, 
             push_grow(push);
         struct push_item *item = &push->items[push->count];
         item->request = push;
-        int status = push_item_parse(push->w, push->r, &it, PUSH_ROUTE, item, err);
+        int status = push_item_parse(push->w, push->r, &it, PUSH_ROUTE, NULL, item, err);
         if (status != 0) {
             (void)err_prefix(err, "bad body: items[%zu]", push->count);
             return status;
@@ -52,6 +54,38 @@ static int push_parse(struct push_request *push, struct err *err)
         return 400;
     }
     return push_parse_items(push, items, err);
+}
+
+/* False: the request was answered. */
+static bool push_read_json(struct push_request *push)
+{
+    struct err err;
+    int status = push_parse(push, &err);
+    if (status != 0)
+        request_answer_error(push->r, status, "%s", err.text);
+    return status == 0;
+}
+
+/* False: the request was answered. */
+static bool push_read_binary(struct push_request *push)
+{
+    struct push_binary binary;
+    struct err err;
+    int status = push_binary_read(push->w, push->r, &binary, &err);
+    if (status != 0) {
+        struct json_object *answer = json_tree_new();
+        json_tree_add_text(answer, "error", err.text);
+        if (status == 400)
+            json_tree_add_text(answer, "code", "bad_body");
+        request_answer_json(push->r, status, answer);
+        return false;
+    }
+    push->counts_only = binary.counts_only;
+    push->items = binary.items;
+    push->count = binary.count;
+    for (size_t i = 0; i < push->count; i++)
+        push->items[i].request = push;
+    return request_reserve(push->r, binary.unpacked);
 }
 
 /* All items count as unsettled before the first group is handed over, since a group may settle at
@@ -109,7 +143,6 @@ void push_handle(const struct route_call *c)
 {
     struct worker *w = c->w;
     struct request *r = c->r;
-    struct err err;
     struct push_request *push = arena_zarray(request_arena(r), 1, sizeof *push);
     push->w = w;
     push->r = r;
@@ -117,15 +150,11 @@ void push_handle(const struct route_call *c)
     WORKER_COUNT(w, push_requests, 1);
     if (storage_refuses(w, r))
         return;
-    int status = push_parse(push, &err);
-    if (status != 0) {
-        request_answer_error(r, status, "%s", err.text);
+    bool binary = binary_body_kind(request_body(r)) == BINARY_PUSH;
+    if (!(binary ? push_read_binary(push) : push_read_json(push)))
         return;
-    }
     if (push->count == 0) {
-        struct buf body = {0};
-        BUF_PUT_LITERAL(&body, "[]");
-        request_answer(r, 201, NULL, (struct slice){0}, &body);
+        push_answer(push);
         return;
     }
     push_items_mark_repeats(request_arena(r), push->items, push->count);

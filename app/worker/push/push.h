@@ -17,6 +17,7 @@ enum push_status {
 };
 
 struct push_request;
+struct push_link;
 
 /* One item of a request. In the request's arena; slices point into its body. */
 struct push_item {
@@ -26,6 +27,7 @@ struct push_item {
     enum push_status status;
     int64_t offset;           /* in a stream cycle: where it, or its original, is stored */
     struct push_item *leader; /* the request's first item of the same id and partition, or NULL */
+    struct push_link *link;   /* NULL unless it copies a stored message */
 };
 
 struct push_request {
@@ -36,6 +38,7 @@ struct push_request {
     struct push_group *groups;
     size_t group_count;
     struct push_gate gate;
+    bool counts_only;     /* the answer has no result for each item */
     bool maintenance;     /* all of it went to the spool */
     size_t unsettled;     /* items in a segment that is not settled yet */
     uint64_t deadline_ms; /* clock_mono_ms() */
@@ -50,13 +53,27 @@ enum { PUSH_MAX_ITEMS = 100000 };
 enum push_origin {
     PUSH_ROUTE,
     PUSH_TRANSACTION,
-    PUSH_SINK, /* `data` replaces a null payload too, and a messageId is kept */
+    PUSH_SINK, /* `data` replaces a null payload too, a messageId is kept, and it may be a link */
 };
 
-/* Reads the item at the iterator, which must have one, and moves behind it. Returns 0, or the HTTP
- * status of the refusal with a text that does not say which item. */
+/* The next two return 0, or the HTTP status of the refusal with a text that does not say which
+ * item.
+ */
+
+/* Reads the item at the iterator, which must have one, and moves behind it. source: for a sink, the
+ * partition that its link means by default. */
 MUST_CHECK int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
-                               enum push_origin origin, struct push_item *item, struct err *err);
+                               enum push_origin origin, const struct uuid *source,
+                               struct push_item *item, struct err *err);
+
+/* Checks the item's queue and partition, and replaces the queue by its stored name. */
+MUST_CHECK int push_item_address(struct request *r, struct push_item *item, struct err *err);
+
+/* Checks and hashes the transaction id. An empty one becomes the text of the message id. */
+MUST_CHECK bool push_item_identify(struct arena *arena, struct push_item *item, struct err *err);
+
+/* Answers a request whose items are all settled, or that has none. */
+void push_answer(struct push_request *push);
 
 /* Sets the leader of every item that repeats an earlier one's id and partition. */
 void push_items_mark_repeats(struct arena *arena, struct push_item *items, size_t count);

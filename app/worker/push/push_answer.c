@@ -33,7 +33,27 @@ static void push_write_item(struct buf *out, size_t index, const struct push_ite
     buf_putc(out, '}');
 }
 
-static void push_answer(struct push_request *push)
+/* A buffered message is durable too, so it counts as queued. */
+static void push_write_counts(struct buf *out, size_t count, const size_t *tally)
+{
+    buf_printf(out, "{\"count\":%zu,\"queued\":%zu,\"duplicate\":%zu,\"error\":%zu}", count,
+               tally[PUSH_QUEUED] + tally[PUSH_BUFFERED], tally[PUSH_DUPLICATE],
+               tally[PUSH_FAILED]);
+}
+
+static void push_write_items(struct buf *out, const struct push_request *push)
+{
+    buf_reserve(out, push->count * 192);
+    buf_putc(out, '[');
+    for (size_t i = 0; i < push->count; i++) {
+        if (i > 0)
+            buf_putc(out, ',');
+        push_write_item(out, i, &push->items[i], push->failure);
+    }
+    buf_putc(out, ']');
+}
+
+void push_answer(struct push_request *push)
 {
     struct buf body = {0};
     size_t tally[PUSH_UNKNOWN + 1] = {0};
@@ -53,12 +73,10 @@ static void push_answer(struct push_request *push)
         request_answer(push->r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
         return;
     }
-    buf_reserve(&body, push->count * 192);
-    for (size_t i = 0; i < push->count; i++) {
-        buf_putc(&body, i == 0 ? '[' : ',');
-        push_write_item(&body, i, &push->items[i], push->failure);
-    }
-    buf_putc(&body, ']');
+    if (push->counts_only)
+        push_write_counts(&body, push->count, tally);
+    else
+        push_write_items(&body, push);
     int status = push->maintenance && tally[PUSH_FAILED] > 0 ? 500 : 201;
     if (tally[PUSH_FAILED] > 0)
         observe_failure(push->r, status, slice_of(push->failure));

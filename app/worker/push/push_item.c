@@ -4,26 +4,45 @@
 
 #include "wire/json_field.h"
 #include "worker/core/payload.h"
+#include "worker/push/push_link.h"
 
-static bool item_transaction_id(struct arena *arena, struct json_value v, struct push_item *item,
-                                struct err *err)
+int push_item_address(struct request *r, struct push_item *item, struct err *err)
 {
-    if (!json_field_string(v, "transactionId", arena, &item->message.transaction_id, err))
-        return false;
-    if (!json_present(v) || item->message.transaction_id.n == 0) {
+    int status = scope_queue(scope_of(r), "queue", &item->queue, err);
+    return status != 0 ? status : name_check("partition", item->partition, err);
+}
+
+bool push_item_identify(struct arena *arena, struct push_item *item, struct err *err)
+{
+    if (item->message.transaction_id.n == 0) {
         char *text = arena_alloc(arena, UUID_TEXT_SIZE);
         uuid_format(&item->message.id, text);
         item->message.transaction_id = (struct slice){text, UUID_TEXT_SIZE};
     }
+    item->message.hash = txn_hash_of(item->message.transaction_id);
     if (item->message.transaction_id.n > TRANSACTION_ID_MAX_BYTES)
         return err_set(err, "transactionId has %zu bytes, the limit is %d",
                        item->message.transaction_id.n, TRANSACTION_ID_MAX_BYTES);
-    item->message.hash = txn_hash_of(item->message.transaction_id);
     return true;
 }
 
+/* A sink with a payload can be stored without its link, so a wrong link only gets a warning. */
+static int item_link(struct request *r, struct json_value link, const struct uuid *source,
+                     bool has_payload, struct push_item *item, struct err *err)
+{
+    int status = push_link_parse(r, link, source, item, err);
+    if (status == 0)
+        return 0;
+    item->link = NULL;
+    (void)err_prefix(err, has_payload ? "link was ignored" : "link");
+    if (has_payload)
+        input_warn("%s", err->text);
+    return has_payload ? 0 : status;
+}
+
 int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
-                    enum push_origin origin, struct push_item *item, struct err *err)
+                    enum push_origin origin, const struct uuid *source, struct push_item *item,
+                    struct err *err)
 {
     struct arena *arena = request_arena(r);
     struct json_value queue, partition, payload, data, id, transaction_id, trace_id, headers, link;
@@ -38,12 +57,13 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
         return 400;
     if (origin == PUSH_SINK && !json_present(payload) && data.type != JSON_ABSENT)
         payload = data;
-    if (origin == PUSH_SINK && json_present(link) && payload.type == JSON_ABSENT) {
-        (void)err_set(err, "link without a payload to copy is not supported");
-        return 400;
+    if (origin == PUSH_SINK && json_present(link)) {
+        int refused = item_link(r, link, source, payload.type != JSON_ABSENT, item, err);
+        if (refused != 0)
+            return refused;
+        if (item->link != NULL)
+            item->link->payload = payload.raw;
     }
-    if (origin == PUSH_SINK && json_present(link))
-        input_warn("link is not supported; the payload is stored as a copy");
     if (origin != PUSH_ROUTE && payload.type == JSON_ABSENT)
         payload =
             data.type != JSON_ABSENT ? data : (struct json_value){JSON_OBJECT, SLICE_LITERAL("{}")};
@@ -52,17 +72,26 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
         return 400;
     }
     item->partition = SLICE_LITERAL("Default");
-    if (origin != PUSH_SINK || !payload_read_id(arena, "messageId", id, &item->message.id))
+    bool has_id = origin == PUSH_SINK && payload_read_id(arena, "messageId", id, &item->message.id);
+    if (!has_id)
         item->message.id = uuid_v7();
     if (!json_field_string(queue, "queue", arena, &item->queue, err) ||
         !json_field_string(partition, "partition", arena, &item->partition, err))
         return 400;
-    int status = scope_queue(scope_of(r), "queue", &item->queue, err);
-    if (status == 0)
-        status = name_check("partition", item->partition, err);
+    int status = push_item_address(r, item, err);
     if (status != 0)
         return status;
     struct attributes attributes = payload_read_attributes(r, trace_id, headers);
-    item->message.payload = payload_seal(w, arena, item->queue, payload.raw, &attributes);
-    return item_transaction_id(arena, transaction_id, item, err) ? 0 : 400;
+    if (!json_field_string(transaction_id, "transactionId", arena, &item->message.transaction_id,
+                           err))
+        return 400;
+    if (item->link == NULL) {
+        item->message.payload = payload_seal(w, arena, item->queue, payload.raw, &attributes);
+    } else {
+        item->link->attributes = attributes;
+        item->link->keeps_id = has_id;
+        if (item->message.transaction_id.n == 0) /* it gets the source's */
+            return 0;
+    }
+    return push_item_identify(arena, item, err) ? 0 : 400;
 }

@@ -178,7 +178,7 @@ static int cycle_parse(struct cycle *c, struct err *err)
     if (status == 0)
         status = cycle_parse_ops(c, ops, err);
     if (status == 0)
-        status = stream_sinks_parse(c->w, items, c->r, &c->sinks, err);
+        status = stream_sinks_parse(c->w, items, c->r, &c->partition_uuid, &c->sinks, err);
     return status;
 }
 
@@ -274,37 +274,55 @@ static void cycle_write_ack(const struct cycle *c, const PGresult *r, int row, s
     BUF_PUT_LITERAL(body, ",\"dlq\":false}");
 }
 
-/* row: the one about the whole cycle. A failed one reports nothing as done, since nothing was. */
+/* The members that every answer begins with. queue: a stored name; p = NULL if it is not known. */
+static void cycle_write_head(const struct cycle *c, bool success, struct slice queue,
+                             struct buf *body)
+{
+    BUF_PUT_LITERAL(body, "{\"success\":");
+    json_write_bool(body, success);
+    BUF_PUT_LITERAL(body, ",\"query_id\":");
+    json_write_string(body, c->query_id);
+    BUF_PUT_LITERAL(body, ",\"partition_id\":");
+    json_write_string(body, c->partition_id);
+    BUF_PUT_LITERAL(body, ",\"queueName\":");
+    if (queue.p != NULL)
+        json_write_string(body, scope_plain_name(queue));
+    else
+        BUF_PUT_LITERAL(body, "null");
+    BUF_PUT_LITERAL(body, ",\"state_ops_applied\":");
+    buf_put_int(body, success ? (int64_t)c->op_count : 0);
+    BUF_PUT_LITERAL(body, ",\"push_results\":");
+}
+
+/* A failed cycle reports nothing as done, since nothing was. */
+static void cycle_answer_failure(struct cycle *c, struct slice queue, struct slice error)
+{
+    struct buf body = {0};
+    observe_failure(c->r, 200, error);
+    cycle_write_head(c, false, queue, &body);
+    BUF_PUT_LITERAL(&body, "[],\"ack_result\":null,\"error\":");
+    json_write_string(&body, error);
+    buf_putc(&body, '}');
+    request_answer(c->r, 200, NULL, (struct slice){0}, &body);
+}
+
+/* row: the one about the whole cycle. */
 static void cycle_answer(struct cycle *c, const PGresult *r, int row)
 {
     struct buf body = {0};
-    bool failed = !pg_is_null(r, row, CYCLE_ERROR), known = !pg_is_null(r, row, CYCLE_QUEUE);
-    BUF_PUT_LITERAL(&body, "{\"success\":");
-    json_write_bool(&body, !failed);
-    BUF_PUT_LITERAL(&body, ",\"query_id\":");
-    json_write_string(&body, c->query_id);
-    BUF_PUT_LITERAL(&body, ",\"partition_id\":");
-    json_write_string(&body, c->partition_id);
-    BUF_PUT_LITERAL(&body, ",\"queueName\":");
-    if (known)
-        json_write_string(&body, scope_plain_name(pg_get_bytes(r, row, CYCLE_QUEUE)));
-    else
-        BUF_PUT_LITERAL(&body, "null");
-    BUF_PUT_LITERAL(&body, ",\"state_ops_applied\":");
-    buf_put_int(&body, failed ? 0 : (int64_t)c->op_count);
-    BUF_PUT_LITERAL(&body, ",\"push_results\":");
-    if (failed) {
-        observe_failure(c->r, 200, pg_get_bytes(r, row, CYCLE_ERROR));
-        BUF_PUT_LITERAL(&body, "[],\"ack_result\":null,\"error\":");
-        json_write_string(&body, pg_get_bytes(r, row, CYCLE_ERROR));
-    } else {
-        stream_sinks_committed(c->w, &c->sinks, r, c->pg.unsettled);
-        stream_sinks_write(&c->sinks, &body);
-        BUF_PUT_LITERAL(&body, ",\"ack_result\":");
-        cycle_write_ack(c, r, row, &body);
-        if (pg_get_bool(r, row, CYCLE_RELEASED))
-            cycle_released(c, pg_get_bytes(r, row, CYCLE_QUEUE));
+    struct slice queue =
+        pg_is_null(r, row, CYCLE_QUEUE) ? (struct slice){0} : pg_get_bytes(r, row, CYCLE_QUEUE);
+    if (!pg_is_null(r, row, CYCLE_ERROR)) {
+        cycle_answer_failure(c, queue, pg_get_bytes(r, row, CYCLE_ERROR));
+        return;
     }
+    stream_sinks_committed(c->w, &c->sinks, r, c->pg.unsettled);
+    cycle_write_head(c, true, queue, &body);
+    stream_sinks_write(&c->sinks, &body);
+    BUF_PUT_LITERAL(&body, ",\"ack_result\":");
+    cycle_write_ack(c, r, row, &body);
+    if (pg_get_bool(r, row, CYCLE_RELEASED))
+        cycle_released(c, queue);
     buf_putc(&body, '}');
     request_answer(c->r, 200, NULL, (struct slice){0}, &body);
 }
@@ -339,6 +357,31 @@ static void cycle_gate_done(struct push_gate *gate, enum push_gate_result result
         pg_call_run(&c->pg, &cycle_statement, cycle_build, cycle_done);
 }
 
+static void cycle_start(struct cycle *c)
+{
+    stream_sinks_group(&c->sinks, request_arena(c->r));
+    for (size_t i = 0; i < c->sinks.segment_count; i++)
+        push_gate_add(&c->gate, c->w, c->sinks.segments[i].queue, c->sinks.segments[i].partition);
+    push_gate_wait(&c->gate, c->w, c->pg.job.deadline_ms, cycle_gate_done);
+}
+
+static void cycle_links_read(struct push_links *links, enum push_links_result result,
+                             const struct pg_outcome *outcome)
+{
+    struct cycle *c = TABLE_OWNER(links, struct cycle, sinks.links);
+    if (result == LINKS_READ)
+        cycle_start(c);
+    else if (result == LINKS_SOURCE_REFUSED)
+        cycle_answer_failure(c, (struct slice){0}, slice_of(links->reason));
+    else if (result == LINKS_TOO_LARGE)
+        request_answer_error(c->r, 413, "push_items[%zu]: %s", links->unread->index,
+                             links->error.text);
+    else if (outcome->status == PG_REFUSED)
+        cycle_give_up(c, outcome);
+    else
+        cycle_unavailable(c->r, "timeout", "the database is not available");
+}
+
 void streams_handle_cycle(const struct route_call *route)
 {
     struct worker *w = route->w;
@@ -355,11 +398,11 @@ void streams_handle_cycle(const struct route_call *route)
     if (c->sinks.count > 0 && storage_refuses(w, r))
         return;
     WORKER_COUNT(w, stream_cycles, 1);
-    stream_sinks_group(&c->sinks, request_arena(r));
     c->request_id = uuid_v7();
     pg_call_init(&c->pg, w->loop, w->streams_lane, worker_deadline_ms(w));
     c->pg.job.scope = scope_text(scope_of(c->r));
-    for (size_t i = 0; i < c->sinks.segment_count; i++)
-        push_gate_add(&c->gate, w, c->sinks.segments[i].queue, c->sinks.segments[i].partition);
-    push_gate_wait(&c->gate, w, worker_deadline_ms(w), cycle_gate_done);
+    if (c->sinks.links.first != NULL)
+        push_links_read(&c->sinks.links, w, r, &c->pg, cycle_links_read);
+    else
+        cycle_start(c);
 }

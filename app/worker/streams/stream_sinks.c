@@ -7,7 +7,7 @@
 #include "worker/streams/streams.h"
 
 int stream_sinks_parse(struct worker *w, struct json_value array, struct request *r,
-                       struct stream_sinks *out, struct err *err)
+                       const struct uuid *source, struct stream_sinks *out, struct err *err)
 {
     struct arena *arena = request_arena(r);
     *out = (struct stream_sinks){.count = streams_count(array)};
@@ -23,18 +23,19 @@ int stream_sinks_parse(struct worker *w, struct json_value array, struct request
     out->items = arena_zarray(arena, out->count, sizeof *out->items);
     struct json_iter it = json_iterate(array);
     for (size_t i = 0; i < out->count && json_more(&it); i++) {
-        int status = push_item_parse(w, r, &it, PUSH_SINK, &out->items[i], err);
+        int status = push_item_parse(w, r, &it, PUSH_SINK, source, &out->items[i], err);
         if (status != 0) {
             (void)err_prefix(err, "push_items[%zu]", i);
             return status;
         }
+        push_links_add(&out->links, &out->items[i], i);
     }
-    push_items_mark_repeats(arena, out->items, out->count);
     return 0;
 }
 
 void stream_sinks_group(struct stream_sinks *sinks, struct arena *arena)
 {
+    push_items_mark_repeats(arena, sinks->items, sinks->count);
     sinks->groups = push_items_group(arena, sinks->items, sinks->count, &sinks->segment_count);
     sinks->segments = push_groups_segments(arena, sinks->groups, sinks->segment_count);
 }

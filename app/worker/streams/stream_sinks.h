@@ -2,7 +2,7 @@
 #ifndef WORKER_STREAM_SINKS_H
 #define WORKER_STREAM_SINKS_H
 
-#include "worker/push/push.h"
+#include "worker/push/push_link.h"
 
 struct stream_sinks {
     size_t count;
@@ -10,13 +10,16 @@ struct stream_sinks {
     struct push_group *groups;
     struct store_segment *segments; /* one for each group */
     size_t segment_count;
+    struct push_links links;
 };
 
-/* push_items of a cycle, from a validated text; absent = none. Returns 0 or the HTTP status. */
+/* push_items of a cycle, from a validated text; absent = none. source: the cycle's partition.
+ * Returns 0 or the HTTP status. */
 MUST_CHECK int stream_sinks_parse(struct worker *w, struct json_value array, struct request *r,
-                                  struct stream_sinks *out, struct err *err);
+                                  const struct uuid *source, struct stream_sinks *out,
+                                  struct err *err);
 
-/* Makes the segments of what is not known to be a duplicate. */
+/* Makes the segments of what is not known to be a duplicate. The links must have been read. */
 void stream_sinks_group(struct stream_sinks *sinks, struct arena *arena);
 
 /* In the results below, every row but the last is that of a segment. */

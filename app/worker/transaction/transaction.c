@@ -178,6 +178,21 @@ static void restored(struct pg_call *call, const struct pg_outcome *failure)
         run(t);
 }
 
+static void group_pushes(struct transaction *t)
+{
+    t->groups = push_items_group(request_arena(t->r), t->pushes, t->push_count, &t->group_count);
+    t->segments = NULL;
+}
+
+/* The refusal may be recorded under the request id, so the rest runs under a new one. */
+static void run_without_duplicates(struct transaction *t)
+{
+    t->id = uuid_v7();
+    t->pg.unsettled = false;
+    group_pushes(t);
+    run(t);
+}
+
 static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
@@ -196,6 +211,8 @@ static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
         need_dead_letters(t, detail);
     else if (slice_is(state, "QT006"))
         ack_restore_start(t->w, t->r, &t->pg, detail, restored);
+    else if (slice_is(state, "QT001") && transaction_skip_duplicate_links(t, detail))
+        run_without_duplicates(t);
     else
         transaction_refused(t, state, pg_get_bytes(r, 0, TXN_ERROR), detail);
 }
@@ -238,6 +255,34 @@ static void check_limits(struct transaction *t)
         (struct push_limit){t->groups, t->group_count, acked, t->cursor_count, admitted, t});
 }
 
+static void start(struct transaction *t)
+{
+    push_items_mark_repeats(request_arena(t->r), t->pushes, t->push_count);
+    group_pushes(t);
+    if (push_limit_applies(t->w, t->groups, t->group_count))
+        check_limits(t);
+    else
+        admitted(t);
+}
+
+static void links_read(struct push_links *links, enum push_links_result result,
+                       const struct pg_outcome *outcome)
+{
+    struct transaction *t = TABLE_OWNER(links, struct transaction, links);
+    if (result == LINKS_READ) {
+        start(t);
+    } else if (result == LINKS_FAILED) {
+        failed(t, outcome);
+    } else {
+        struct txn_refusal refusal = {.status = result == LINKS_TOO_LARGE ? 413 : 200};
+        (void)snprintf(refusal.reason, sizeof refusal.reason, "%s",
+                       result == LINKS_TOO_LARGE ? "payload_too_large" : links->reason);
+        (void)err_set(&refusal.text, "operation %zu: %.200s", links->unread->index,
+                      links->error.text);
+        transaction_refuse(t, &refusal, (struct slice){0});
+    }
+}
+
 void transaction_handle(const struct route_call *c)
 {
     struct worker *w = c->w;
@@ -258,11 +303,12 @@ void transaction_handle(const struct route_call *c)
         transaction_refuse(t, &refusal, (struct slice){0});
     } else if (t->entry_count + t->kv.count + t->timers.count + t->positions.count == 0) {
         transaction_committed(t, SLICE_LITERAL("{}"));
-    } else if ((t->push_count == 0 && !timer_ops_schedule(&t->timers)) ||
-               !storage_refuses(w, c->r)) {
-        if (push_limit_applies(w, t->groups, t->group_count))
-            check_limits(t);
+    } else if (((t->push_count == 0 && !timer_ops_schedule(&t->timers)) ||
+                !storage_refuses(w, c->r)) &&
+               request_reserve(c->r, t->unpacked)) {
+        if (t->links.first != NULL)
+            push_links_read(&t->links, w, c->r, &t->pg, links_read);
         else
-            admitted(t);
+            start(t);
     }
 }

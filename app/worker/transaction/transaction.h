@@ -7,7 +7,7 @@
 #include "worker/core/group_commit.h"
 #include "worker/core/route_call.h"
 #include "worker/kv/kv_ops.h"
-#include "worker/push/push.h"
+#include "worker/push/push_link.h"
 #include "worker/timers/timer_ops.h"
 
 enum { TXN_MAX_KV_OPS = 64 };
@@ -45,16 +45,19 @@ struct transaction {
     struct request *r;
     struct uuid id; /* the answer's transactionId, and the request id of all tries */
 
+    bool counts_only; /* the answer counts the entries instead of listing them */
+    size_t unpacked;  /* bytes of a binary body */
     struct txn_entry *entries;
     size_t entry_count;
     struct push_item *pushes;
     size_t push_count;
+    struct push_links links; /* of those pushes that are links */
     struct ack_item *acks;
     size_t ack_count;
     struct push_group *groups;
     size_t group_count;
     struct store_segment *segments; /* for the groups, from the first try on */
-    struct txn_cursor **cursors; /* in order of first mention */
+    struct txn_cursor **cursors;    /* in order of first mention */
     size_t cursor_count;
     struct slice *leases; /* all that the request names; own ones of acks too */
     size_t lease_count;
@@ -100,7 +103,7 @@ struct txn_refusal {
     struct err text;
 };
 
-/* Reads the body, gathers items and acks. */
+/* Reads the body and gathers the acks. The pushes are grouped later, when the links are read. */
 MUST_CHECK bool transaction_parse(struct transaction *t, struct txn_refusal *refusal);
 MUST_CHECK bool transaction_parse_positions(struct transaction *t, struct json_value list,
                                             struct txn_refusal *refusal);
@@ -113,6 +116,9 @@ void transaction_build(struct pg_job *job, struct pg_params *params);
 /* Fills t->member. False if the transaction has to run alone. */
 MUST_CHECK bool transaction_group_prepare(struct transaction *t);
 void transaction_group_run(struct group *group);
+
+/* For a refusal of duplicates, with its detail: if all are links, marks them and returns true. */
+MUST_CHECK bool transaction_skip_duplicate_links(struct transaction *t, struct slice detail);
 
 /* Answers of status 503. */
 void transaction_answer_unknown(struct transaction *t);

@@ -2,6 +2,8 @@
 #include "worker/transaction/transaction.h"
 
 #include "wire/json_field.h"
+#include "worker/core/payload.h"
+#include "worker/push/push_binary.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -27,6 +29,7 @@ struct txn_parse {
     struct table cursors;
     struct txn_cursor *first, *last;
     size_t lease_cap;
+    struct push_binary binary; /* empty for a JSON body */
 };
 
 /* First pass: what there is, so that arrays can be made. */
@@ -44,6 +47,8 @@ static bool count_operation(struct txn_parse *p, size_t index, struct json_value
         return refuse(p->refusal, 400, "operations[%zu]: %s", index, err.text);
     if (slice_is(name, "ack")) {
         p->t->ack_count++;
+    } else if (slice_is(name, "link")) {
+        p->t->push_count++;
     } else if (slice_is(name, "push")) {
         if (json_present(items) && items.type != JSON_ARRAY)
             return refuse(p->refusal, 400, "operations[%zu].items must be an array, found %s",
@@ -71,9 +76,39 @@ static bool parse_push(struct txn_parse *p, struct json_iter *at, const char *wh
     struct transaction *t = p->t;
     struct push_item *item = &t->pushes[t->push_count++];
     struct err err;
-    int status = push_item_parse(t->w, t->r, at, PUSH_TRANSACTION, item, &err);
+    int status = push_item_parse(t->w, t->r, at, PUSH_TRANSACTION, NULL, item, &err);
     if (status != 0)
         return refuse(p->refusal, status, "%s: %s", where, err.text);
+    t->entries[t->entry_count++].push = item;
+    return true;
+}
+
+static bool parse_link(struct txn_parse *p, struct json_value op, size_t index)
+{
+    struct transaction *t = p->t;
+    struct push_item *item = &t->pushes[t->push_count++];
+    struct json_value queue, partition, from, headers;
+    const struct json_field fields[] = {{"queue", &queue},
+                                        {"partition", &partition},
+                                        {"from", &from},
+                                        {"headers", &headers},
+                                        {"type", NULL}};
+    struct err err;
+    item->partition = SLICE_LITERAL("Default");
+    if (!json_field_pick(op, JSON_FIELDS(fields), &err) ||
+        !json_field_string(queue, "queue", p->arena, &item->queue, &err) ||
+        !json_field_string(partition, "partition", p->arena, &item->partition, &err))
+        return refuse(p->refusal, 400, "operations[%zu]: %s", index, err.text);
+    if (!json_present(queue) || !json_present(from))
+        return refuse(p->refusal, 400, "operations[%zu]: a link needs queue and from", index);
+    int status = push_item_address(t->r, item, &err);
+    if (status != 0)
+        return refuse(p->refusal, status, "operations[%zu]: %s", index, err.text);
+    status = push_link_parse(t->r, from, NULL, item, &err);
+    if (status != 0)
+        return refuse(p->refusal, status, "operations[%zu].from: %s", index, err.text);
+    item->link->attributes = payload_read_attributes(t->r, (struct json_value){0}, headers);
+    push_links_add(&t->links, item, t->entry_count);
     t->entries[t->entry_count++].push = item;
     return true;
 }
@@ -212,6 +247,8 @@ static bool parse_operation(struct txn_parse *p, size_t index, struct json_value
         return refuse(p->refusal, 400, "operations[%zu]: %s", index, err.text);
     if (slice_is(name, "ack"))
         return parse_ack(p, op, index);
+    if (slice_is(name, "link"))
+        return parse_link(p, op, index);
     if (!json_present(items)) {
         (void)snprintf(where, sizeof where, "operations[%zu]", index);
         return parse_push(p, &(struct json_iter){op.raw.p, op.raw.p + op.raw.n}, where);
@@ -232,6 +269,7 @@ static bool parse_operations(struct txn_parse *p, struct json_value operations)
     struct transaction *t = p->t;
     struct json_value op;
     size_t index = 0;
+    t->push_count = p->binary.count;
     for (struct json_iter it = json_iterate(operations); json_next(&it, &op); index++) {
         if (!count_operation(p, index, op))
             return false;
@@ -247,6 +285,10 @@ static bool parse_operations(struct txn_parse *p, struct json_value operations)
     for (struct json_iter it = json_iterate(operations); json_next(&it, &op); index++)
         if (!parse_operation(p, index, op))
             return false;
+    for (size_t i = 0; i < p->binary.count; i++) {
+        t->pushes[t->push_count] = p->binary.items[i];
+        t->entries[t->entry_count++].push = &t->pushes[t->push_count++];
+    }
     return true;
 }
 
@@ -337,12 +379,10 @@ static bool parse_riders(struct txn_parse *p, struct json_value kv, struct json_
     return true;
 }
 
-/* Gives the partitions their items and the cursors their acks, in request order. */
+/* Gives the cursors their acks, in request order. */
 static void gather(struct txn_parse *p)
 {
     struct transaction *t = p->t;
-    push_items_mark_repeats(p->arena, t->pushes, t->push_count);
-    t->groups = push_items_group(p->arena, t->pushes, t->push_count, &t->group_count);
     t->cursors = arena_alloc(p->arena, t->cursor_count * sizeof *t->cursors);
     size_t at = 0;
     for (struct txn_cursor *c = p->first; c != NULL; c = c->next) {
@@ -355,6 +395,23 @@ static void gather(struct txn_parse *p)
         if (c != NULL)
             c->acks[c->count++] = t->entries[i].ack;
     }
+}
+
+/* Finds the body's JSON. A binary body has its pushes beside it. */
+static bool parse_envelope(struct txn_parse *p, struct slice *json)
+{
+    struct transaction *t = p->t;
+    *json = request_body(t->r);
+    if (binary_body_kind(*json) != BINARY_TRANSACTION)
+        return true;
+    struct txn_refusal *refusal = p->refusal;
+    refusal->status = push_binary_read(t->w, t->r, &p->binary, &refusal->text);
+    (void)snprintf(refusal->reason, sizeof refusal->reason, "%s",
+                   refusal->status == 400 ? "bad_body" : "bad_request");
+    t->counts_only = p->binary.counts_only;
+    t->unpacked = p->binary.unpacked;
+    *json = p->binary.head.n > 0 ? p->binary.head : SLICE_LITERAL("{}");
+    return refusal->status == 0;
 }
 
 bool transaction_parse(struct transaction *t, struct txn_refusal *refusal)
@@ -370,11 +427,15 @@ bool transaction_parse(struct transaction *t, struct txn_refusal *refusal)
                                         {"timers", &timers},
                                         {"positions", &positions}};
     struct err err;
-    if (!json_field_body(request_body(t->r), JSON_FIELDS(fields), &err))
+    struct slice json;
+    if (!parse_envelope(&p, &json))
+        return false;
+    if (!json_field_body(json, JSON_FIELDS(fields), &err))
         return refuse(refusal, 400, "bad body: %s", err.text);
     bool ok = parse_riders(&p, kv, timers) && transaction_parse_positions(t, positions, refusal);
     if (ok && operations.type != JSON_ARRAY &&
-        (json_present(operations) || t->kv.count + t->timers.count + t->positions.count == 0))
+        (json_present(operations) ||
+         t->kv.count + t->timers.count + t->positions.count + p.binary.count == 0))
         ok = refuse(refusal, 400,
                     "transaction requires an operations array (or a top-level kv/timers array)");
     ok = ok && parse_operations(&p, operations) && parse_leases(&p, leases);

@@ -99,47 +99,87 @@ static size_t entry_of_ack(const struct transaction *t, const struct txn_cursor 
     return c->first;
 }
 
-struct refused_detail {
-    struct json_value ack, hash, push, index, off;
-};
-
-static bool read_detail(struct slice text, struct refused_detail *d)
+/* The first ack that SQL refused: {ack, hash}. */
+static void ack_text(const struct transaction *t, struct slice detail, struct slice error,
+                     struct err *text)
 {
-    const struct json_field fields[] = {{"ack", &d->ack},
-                                        {"hash", &d->hash},
-                                        {"push", &d->push},
-                                        {"index", &d->index},
-                                        {"off", &d->off}};
-    struct json_value whole;
-    struct err err;
-    return json_validate(text, &whole, &err) && json_pick(whole, fields, 5, &err);
+    struct json_value whole, ack, hash;
+    const struct json_field fields[] = {{"ack", &ack}, {"hash", &hash}};
+    int64_t place;
+    if (!json_validate(detail, &whole, NULL) || !json_pick(whole, fields, 2, NULL) ||
+        !json_int64(ack, &place) || place < 0 || (size_t)place >= t->cursor_count)
+        die("log_transaction_acks_v1 refuses an ack that it does not name");
+    (void)err_set(text, "operation %zu: %.*s", entry_of_ack(t, t->cursors[place], hash),
+                  SLICE_ARGS(error));
 }
 
-static void duplicate_text(const struct transaction *t, const struct refused_detail *d,
-                           struct err *text)
+/* The elements of "all" in the detail of a refusal of duplicates. */
+static struct json_iter duplicates_of(struct slice detail)
 {
-    int64_t push, index, offset;
-    if (!json_int64(d->push, &push) || !json_int64(d->index, &index) ||
-        !json_int64(d->off, &offset) || push < 0 || (size_t)push >= t->group_count || index < 0 ||
-        (size_t)index >= t->groups[push].count)
+    struct json_value whole, all;
+    if (!json_validate(detail, &whole, NULL) ||
+        !json_pick(whole, &(struct json_field){"all", &all}, 1, NULL))
+        die("log_transaction_wire_v2 refuses with something else than JSON");
+    return json_iterate(all);
+}
+
+/* Returns the item of the next [segment, item, offset], or NULL at the end. */
+static struct push_item *duplicate_next(const struct transaction *t, struct json_iter *it)
+{
+    struct json_value element, number;
+    int64_t n[3];
+    if (!json_next(it, &element))
+        return NULL;
+    struct json_iter numbers = json_iterate(element);
+    for (size_t i = 0; i < 3; i++)
+        if (!json_next(&numbers, &number) || !json_int64(number, &n[i]) || n[i] < 0)
+            die("log_transaction_wire_v2 names a duplicate that cannot be read");
+    if ((size_t)n[0] >= t->group_count || (size_t)n[1] >= t->groups[n[0]].count)
         die("log_transaction_wire_v2 names a duplicate that was not pushed");
-    const struct push_item *item = t->groups[push].items[index];
+    struct push_item *item = t->groups[n[0]].items[n[1]];
+    item->offset = n[2];
+    return item;
+}
+
+/* The first duplicate that is no link, or NULL. */
+static const struct push_item *duplicate_push(const struct transaction *t, struct slice detail)
+{
+    struct json_iter it = duplicates_of(detail);
+    const struct push_item *item;
+    do
+        item = duplicate_next(t, &it);
+    while (item != NULL && item->link != NULL);
+    return item;
+}
+
+bool transaction_skip_duplicate_links(struct transaction *t, struct slice detail)
+{
+    struct json_iter it = duplicates_of(detail);
+    if (!json_more(&it) || duplicate_push(t, detail) != NULL)
+        return false;
+    for (struct push_item *item; (item = duplicate_next(t, &it)) != NULL;)
+        item->status = PUSH_DUPLICATE;
+    return true;
+}
+
+static void duplicate_text(const struct transaction *t, struct slice detail, struct err *text)
+{
+    const struct push_item *item = duplicate_push(t, detail);
+    if (item == NULL)
+        die("log_transaction_wire_v2 refuses a duplicate that it does not name");
+    struct slice id = item->message.transaction_id;
     (void)err_set(
         text,
         "operation %zu: duplicate: transactionId \"%.*s\" is in queue \"%.100s\" already, "
         "at offset %lld",
-        entry_of_push(t, item),
-        item->message.transaction_id.n > 128 ? 128 : (int)item->message.transaction_id.n,
-        item->message.transaction_id.n > 0 ? item->message.transaction_id.p : "",
-        arena_cstr(request_arena(t->r), scope_plain_name(item->queue)), (long long)offset);
+        entry_of_push(t, item), id.n > 128 ? 128 : (int)id.n, id.n > 0 ? id.p : "",
+        arena_cstr(request_arena(t->r), scope_plain_name(item->queue)), (long long)item->offset);
 }
 
 void transaction_refused(struct transaction *t, struct slice state, struct slice error,
                          struct slice detail)
 {
     struct txn_refusal refusal = {.status = 200, .reason = "kv_precondition"};
-    struct refused_detail d;
-    int64_t place;
     if (slice_is(state, "QT004"))
         (void)snprintf(refusal.reason, sizeof refusal.reason, "queue_not_found");
     if (slice_is(state, "QT005"))
@@ -149,17 +189,12 @@ void transaction_refused(struct transaction *t, struct slice state, struct slice
         transaction_refuse(t, &refusal, detail);
         return;
     }
-    if (!read_detail(detail, &d))
-        die("log_transaction_wire_v2 refuses with something else than JSON");
     if (slice_is(state, "QT001")) {
         (void)snprintf(refusal.reason, sizeof refusal.reason, "duplicate");
-        duplicate_text(t, &d, &refusal.text);
+        duplicate_text(t, detail, &refusal.text);
     } else {
         (void)snprintf(refusal.reason, sizeof refusal.reason, "ack_rejected");
-        if (!json_int64(d.ack, &place) || place < 0 || (size_t)place >= t->cursor_count)
-            die("log_transaction_acks_v1 refuses an ack that it does not name");
-        (void)err_set(&refusal.text, "operation %zu: %.*s",
-                      entry_of_ack(t, t->cursors[place], d.hash), SLICE_ARGS(error));
+        ack_text(t, detail, error, &refusal.text);
     }
     transaction_refuse(t, &refusal, (struct slice){0});
 }
@@ -250,6 +285,20 @@ static void note_acks(struct transaction *t, struct json_iter *it)
     WORKER_COUNT(w, ack_items, t->ack_count);
 }
 
+static bool push_is_repeat(const struct push_item *push)
+{
+    return push->leader != NULL || push->status == PUSH_DUPLICATE;
+}
+
+static void write_counts(const struct transaction *t, struct buf *body)
+{
+    size_t repeats = 0;
+    for (size_t i = 0; i < t->push_count; i++)
+        repeats += push_is_repeat(&t->pushes[i]);
+    buf_printf(body, ",\"pushed\":%zu,\"duplicate\":%zu,\"acked\":%zu", t->push_count - repeats,
+               repeats, t->ack_count);
+}
+
 static void write_entry(struct buf *body, size_t index, const struct txn_entry *entry)
 {
     const struct push_item *push = entry->push;
@@ -261,13 +310,15 @@ static void write_entry(struct buf *body, size_t index, const struct txn_entry *
         BUF_PUT_LITERAL(body, ",\"error\":null,\"dlq\":");
         json_write_bool(body, entry->ack->dlq);
     } else {
-        BUF_PUT_LITERAL(body, ",\"type\":\"push\",\"success\":true,\"transactionId\":");
+        buf_put_slice(body, push->link != NULL ? SLICE_LITERAL(",\"type\":\"link\"")
+                                               : SLICE_LITERAL(",\"type\":\"push\""));
+        BUF_PUT_LITERAL(body, ",\"success\":true,\"transactionId\":");
         json_write_string(body, push->message.transaction_id);
         BUF_PUT_LITERAL(body, ",\"messageId\":");
         json_write_uuid(body, push->leader != NULL ? &push->leader->message.id : &push->message.id);
         BUF_PUT_LITERAL(body, ",\"queueName\":");
         json_write_string(body, scope_plain_name(push->queue));
-        if (push->leader != NULL)
+        if (push_is_repeat(push))
             BUF_PUT_LITERAL(body, ",\"duplicate\":true");
     }
     buf_putc(body, '}');
@@ -275,8 +326,9 @@ static void write_entry(struct buf *body, size_t index, const struct txn_entry *
 
 static void write_rider_head(struct buf *body, size_t index, size_t place, const char *type)
 {
-    buf_printf(body, "%s{\"index\":%zu,\"opIndex\":%zu,\"type\":\"%s\",", index == 0 ? "" : ",",
-               index, place, type);
+    bool first = body->p[body->n - 1] == '[';
+    buf_printf(body, "%s{\"index\":%zu,\"opIndex\":%zu,\"type\":\"%s\",", first ? "" : ",", index,
+               place, type);
 }
 
 /* A result of kv_apply_v1 is the text of an object that is not empty. */
@@ -345,8 +397,11 @@ static void answer_committed(struct transaction *t, struct committed *c)
     buf_reserve(&body, t->entry_count * 192 + 128);
     BUF_PUT_LITERAL(&body, "{\"transactionId\":");
     json_write_uuid(&body, &t->id);
-    BUF_PUT_LITERAL(&body, ",\"success\":true,\"results\":[");
-    for (size_t i = 0; i < t->entry_count; i++) {
+    BUF_PUT_LITERAL(&body, ",\"success\":true");
+    if (t->counts_only)
+        write_counts(t, &body);
+    BUF_PUT_LITERAL(&body, ",\"results\":[");
+    for (size_t i = 0; i < t->entry_count && !t->counts_only; i++) {
         if (i > 0)
             buf_putc(&body, ',');
         write_entry(&body, i, &t->entries[i]);

@@ -11,7 +11,8 @@
 -- Returns:    {"kv":[result as a JSON text],"timers":[{status,deliverUs,txn (hex)}],
 --             "pushes":[{id,base,atUs,accepted,unknownUs,behind}],"acks":[as of log_transaction_acks_v1]}, in the order of the parameters
 -- Raises:     as kv_apply_v1, log_timers_apply_v1, log_transaction_acks_v1; QT001 with
---             {"push":place from 0,"index":item in it,"off"} as DETAIL when a pushed id is inside its window;
+--             {"push":place from 0,"index":item in it,"off","all"} as DETAIL when a pushed id is inside its window.
+--             "all" has [push, index, off] of every such id;
 --             QT005 when a transaction with positions, or without acks, has lost a lease
 -- Algorithm:  the parts, in lock order; the record of the outcome is written with them.
 -- Tables:     those of the functions called; request_outcomes (insert)
@@ -72,14 +73,17 @@ begin
                    'id', m.partition_id, 'base', m.base_offset, 'accepted', m.accepted, 'behind', m.behind,
                    'atUs', (extract(epoch from m.created_at) * 1000000)::bigint,
                    'unknownUs', (extract(epoch from m.unknown_at) * 1000000)::bigint) order by m.ordinal),
-               (jsonb_agg(jsonb_build_object('push', m.ordinal - 1, 'index', m.dup_index[1], 'off', m.dup_offset[1])
-                          order by m.ordinal) filter (where m.status <> 1)) -> 0
+               jsonb_agg(jsonb_build_object('push', m.ordinal - 1, 'index', m.dup_index, 'off', m.dup_offset)
+                         order by m.ordinal) filter (where m.status <> 1)
         into v_pushes, v_again
         from queen.log_push_multi_v1(p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs,
                                      p_request_id, false, p_verified_from, p_verified_ids, p_verified_at,
                                      p_unverified_at, p_suspect_segments, p_suspect_items, p_suspect_counts,
                                      p_suspect_offsets) as m;
         if v_again is not null then
+            select jsonb_agg(jsonb_build_array(s.push, d.index, d.off) order by s.push, d.index) into v_again
+            from jsonb_to_recordset(v_again) as s (push int, index int[], off bigint[]), unnest(s.index, s.off) as d (index, off);
+            v_again := jsonb_build_object('push', v_again -> 0 -> 0, 'index', v_again -> 0 -> 1, 'off', v_again -> 0 -> 2, 'all', v_again);
             raise exception 'a pushed transactionId is in the log already' using errcode = 'QT001', detail = v_again::text;
         end if;
     end if;

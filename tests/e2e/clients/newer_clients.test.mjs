@@ -1,6 +1,5 @@
 // Fields of 2.x clients on the existing routes: each is served or refused by name.
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { ERROR_UNRESOLVABLE, assertError, unique, useQueen } from '../../lib/queen.mjs';
 
@@ -41,15 +40,10 @@ describe('fields of newer clients', { concurrency: 4 }, () => {
     it('features that are not served are refused by name, and change nothing', async () => {
         const queue = unique();
         assertError(await c.queen.pop(queue, { consumerGroup: 'g', where: 'data.n > 1' }), 400, /where .* not supported/);
-        const cycle = { query_id: randomUUID(), partition_id: randomUUID(), consumer_group: 'g' };
         for (const [route, body, error] of [
             ['/api/v1/consumer-groups/g/subscription', { queue, where: 'data.n > 1' }, /where .* not supported/],
             ['/api/v1/configure', { queue, options: { from: 'source' } }, /from .* not supported/],
             ['/api/v1/configure', { queue, where: [] }, /where .* not supported/],
-            ['/api/v1/transaction', { operations: [{ type: 'push', queue }, { type: 'link', queue }] }, /link/],
-            ['/streams/v1/cycle', { ...cycle, push_items: [{ queue, link: { offset: 0 } }] }, /link .* not supported/],
-            ['/api/v1/push', 'QPB1\0\0\0\0\0', /binary .* not supported/],
-            ['/api/v1/transaction', 'QTB1\0\0\0\0\0', /binary .* not supported/],
         ]) assertError(await c.queen.post(route, body), 400, error);
         assertError(await c.queen.get(`/api/v1/resources/queues/${queue}`), 404);
         for (const route of ['feed', 'tokens']) assertError(await c.queen.post(`/api/v1/${route}`, {}), 404);

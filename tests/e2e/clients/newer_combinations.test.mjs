@@ -86,17 +86,4 @@ describe('newer features in combination', { concurrency: 4 }, () => {
         await hasty.queen.pushItems([{ queue, payload: 1 }]);
         assert.ok(performance.now() - start > 700, 'it waits for the push in flight'); // load can only lengthen this
     });
-
-    it('a sink with a link stores a copy and says so', async () => {
-        const [source, queue] = [unique(), unique()];
-        const query = await c.queen.post('/streams/v1/queries', { name: source, source_queue: source, config_hash: 'h' });
-        await c.queen.push(source, ['a']);
-        const { partitionId } = await c.queen.take(source, ['a']);
-        const answer = await c.queen.post('/streams/v1/cycle', {
-            query_id: query.json.query_id, partition_id: partitionId, consumer_group: 'g',
-            push_items: [{ queue, payload: 7, link: { offset: 0, transactionId: 'a' } }],
-        });
-        assert.match(answer.headers['queen-warning'], /link .* copy/);
-        assert.equal((await c.queen.pop(queue)).json.messages[0].data, 7);
-    });
 });

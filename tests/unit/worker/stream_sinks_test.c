@@ -41,10 +41,17 @@ struct dedup_vouch dedup_ask(struct shm *shm, struct slice queue, struct slice p
     abort();
 }
 
-int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
-                    enum push_origin origin, struct push_item *item, struct err *err)
+void push_links_add(struct push_links *links, struct push_item *item, size_t index)
 {
-    (void)w, (void)r, (void)at, (void)origin, (void)item, (void)err;
+    (void)links, (void)item, (void)index;
+    abort();
+}
+
+int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
+                    enum push_origin origin, const struct uuid *source, struct push_item *item,
+                    struct err *err)
+{
+    (void)w, (void)r, (void)at, (void)origin, (void)source, (void)item, (void)err;
     abort();
 }
 

@@ -1,0 +1,61 @@
+/* Turns the messages of a binary body into items. */
+#include "worker/push/push_binary.h"
+
+#include "wire/utf8.h"
+#include "worker/core/payload.h"
+
+static int item_fill(struct worker *w, struct request *r, const struct binary_message *m,
+                     struct push_item *item, struct err *err)
+{
+    struct json_value payload, headers = {m->headers.n > 0 ? JSON_OBJECT : JSON_ABSENT, m->headers};
+    item->message.id = m->has_id ? m->id : uuid_v7();
+    item->message.transaction_id = m->transaction_id;
+    if (!utf8_valid(m->transaction_id)) {
+        (void)err_set(err, "transactionId is not valid UTF-8");
+        return 400;
+    }
+    if (!json_validate(m->payload, &payload, err)) {
+        (void)err_prefix(err, "payload");
+        return 400;
+    }
+    struct attributes attributes = payload_read_attributes(r, (struct json_value){0}, headers);
+    item->message.payload =
+        payload_seal(w, request_arena(r), item->queue, payload.raw, &attributes);
+    return push_item_identify(request_arena(r), item, err) ? 0 : 400;
+}
+
+static int items_fill(struct worker *w, struct request *r, const struct binary_message *messages,
+                      struct push_binary *out, struct err *err)
+{
+    out->items = arena_zarray(request_arena(r), out->count, sizeof *out->items);
+    for (size_t i = 0; i < out->count; i++) {
+        struct push_item *item = &out->items[i];
+        item->queue = messages[i].queue;
+        item->partition = messages[i].partition;
+        int status = push_item_address(r, item, err);
+        if (status == 0)
+            status = item_fill(w, r, &messages[i], item, err);
+        if (status != 0) {
+            (void)err_prefix(err, "message %zu", i);
+            return status;
+        }
+    }
+    return 0;
+}
+
+int push_binary_read(struct worker *w, struct request *r, struct push_binary *out, struct err *err)
+{
+    const struct binary_limits limits = {(size_t)w->settings.max_body_bytes, PUSH_MAX_ITEMS};
+    struct binary_body body;
+    int status;
+    if (binary_body_read(request_body(r), limits, request_arena(r), &body, err)) {
+        *out = (struct push_binary){body.counts_only, body.head, NULL, body.count, body.unpacked};
+        status = items_fill(w, r, (const void *)body.messages.p, out, err);
+    } else {
+        status = body.too_large ? 413 : 400;
+    }
+    buf_free(&body.messages);
+    if (status != 0)
+        (void)err_prefix(err, "bad body");
+    return status;
+}

@@ -1,0 +1,21 @@
+/* The items of a binary push or transaction body. They follow the same rules as JSON items. */
+#ifndef WORKER_PUSH_BINARY_H
+#define WORKER_PUSH_BINARY_H
+
+#include "wire/binary_body.h"
+#include "worker/push/push.h"
+
+/* In the request's arena. */
+struct push_binary {
+    bool counts_only;
+    struct slice head; /* a transaction's JSON */
+    struct push_item *items;
+    size_t count;
+    size_t unpacked; /* bytes; the caller passes them to request_reserve() */
+};
+
+/* Reads the request's body, which must be a binary one. Returns 0 or the HTTP status. */
+MUST_CHECK int push_binary_read(struct worker *w, struct request *r, struct push_binary *out,
+                                struct err *err);
+
+#endif

@@ -1,0 +1,64 @@
+/* Links: items that copy a stored message, with its ids, payload and attributes. Transactions and
+ * stream cycles read the sources first, and then store the items like any others. */
+#ifndef WORKER_PUSH_LINK_H
+#define WORKER_PUSH_LINK_H
+
+#include "log/attributes.h"
+#include "worker/push/push.h"
+
+/* In the request's arena. The item's message is complete only after push_links_read(). */
+struct push_link {
+    struct push_link *next;
+    struct push_item *item;
+    size_t index; /* of the operation or sink, for errors */
+    /* The source. Without a queue, partition_id names its partition. */
+    struct uuid partition_id;
+    struct slice queue, partition;
+    int64_t offset;
+    struct slice transaction_id; /* that it must have; empty = any */
+    /* What the request sets in the source's place. With a payload, the source may be missing. */
+    struct attributes attributes;
+    struct slice payload; /* JSON; empty = none */
+    bool keeps_id;        /* the item has its message id already */
+};
+
+enum push_links_result {
+    LINKS_READ,
+    LINKS_SOURCE_REFUSED, /* `reason` and `error` say why */
+    LINKS_TOO_LARGE,      /* `error` names the limit */
+    LINKS_FAILED,         /* the statement did */
+};
+
+/* The links of one request; zero-initialised. */
+struct push_links {
+    struct push_link *first, *last;
+    struct push_link *unread; /* after a failure, the one at fault */
+    const char *reason;       /* source_gone or source_mismatch */
+    struct err error;
+
+    /* Private. */
+    size_t bytes, limit; /* of the copies */
+    struct worker *w;
+    struct request *r;
+    struct pg_call pg;
+    void (*done)(struct push_links *links, enum push_links_result result,
+                 const struct pg_outcome *outcome);
+};
+
+/* Reads a link's source into a new item->link. default_partition: NULL = the source must name one.
+ * Returns 0 or the HTTP status. */
+MUST_CHECK int push_link_parse(struct request *r, struct json_value source,
+                               const struct uuid *default_partition, struct push_item *item,
+                               struct err *err);
+
+/* Appends item->link, if the item has one. */
+void push_links_add(struct push_links *links, struct push_item *item, size_t index);
+
+/* Completes the items of links that are not empty, with the lane, deadline and scope of `like`.
+ * done() runs once, unless the worker has no memory for the copies: then it answers r with 429. */
+void push_links_read(struct push_links *links, struct worker *w, struct request *r,
+                     const struct pg_call *like,
+                     void (*done)(struct push_links *links, enum push_links_result result,
+                                  const struct pg_outcome *outcome));
+
+#endif
