@@ -1,5 +1,5 @@
-// Decoders of the typed clients: a key that must be there, a type that must fit, a word that must be
-// known. Each throws where that client's decoder would fail the whole answer.
+// Decoders of the Go client's imitation: a key that must be there, a type that must fit.
+// Each throws where that client's decoder would fail the whole answer.
 
 export class DecodeError extends Error {}
 
@@ -18,7 +18,6 @@ export const nullable = (type) => (v, at) => (v === null ? null : type(v, at));
 /* Absent is as good as a value, null is not. */
 export const defaulted = (type, value) => Object.assign((v, at) => (v === undefined ? value : type(v, at)), { absent: true });
 export const list = (type) => (v, at) => (Array.isArray(v) ? v.map((e, i) => type(e, `${at}[${i}]`)) : fail(at, 'array expected'));
-export const word = (...words) => (v, at) => (words.includes(v) ? v : fail(at, `unknown variant ${JSON.stringify(v)}`));
 
 /* Keys that the type does not know are ignored. */
 export const struct = (fields) => (v, at) => {
