@@ -57,17 +57,6 @@ static void shard_put_lease(struct pg_params *params, const struct uuid *id)
     pg_array_bytes(params, (struct slice){lease, UUID_TEXT_SIZE});
 }
 
-/* An array parameter of shard_build(); value may use `row`. */
-#define SHARD_COLUMN(oid, append, value)                                                           \
-    do {                                                                                           \
-        pg_array_begin(params, oid);                                                               \
-        for (size_t i = from; i < end; i++) {                                                      \
-            const struct fold_row *row = b->rows[i];                                               \
-            append(params, value);                                                                 \
-        }                                                                                          \
-        pg_array_end(params);                                                                      \
-    } while (0)
-
 static void shard_build(struct pg_job *job, struct pg_params *params)
 {
     struct shard *s = TABLE_OWNER(job, struct shard, job);
@@ -76,15 +65,19 @@ static void shard_build(struct pg_job *job, struct pg_params *params)
     /* Until now records could still join; from here on a repeat must be of the same rows. */
     s->sealed = true;
     shard_range(s, &from, &end);
-    SHARD_COLUMN(PG_UUID, pg_array_uuid, &row->partition_id);
-    SHARD_COLUMN(PG_TEXT, pg_array_bytes, row->group);
-    SHARD_COLUMN(PG_TEXT, shard_put_lease, &row->lease_id);
+    struct fold_row *const *rows = b->rows + from;
+    PG_ARRAY(params, PG_UUID, end - from, &rows[i]->partition_id);
+    PG_ARRAY(params, PG_TEXT, end - from, rows[i]->group);
+    pg_array_begin(params, PG_TEXT);
+    for (size_t i = 0; i < end - from; i++)
+        shard_put_lease(params, &rows[i]->lease_id);
+    pg_array_end(params);
     if (b->by_hash) {
-        SHARD_COLUMN(PG_BYTEA, pg_array_bytes, row->hashes);
-        SHARD_COLUMN(PG_TEXT, pg_array_bytes, row->scope);
+        PG_ARRAY(params, PG_BYTEA, end - from, rows[i]->hashes);
+        PG_ARRAY(params, PG_TEXT, end - from, rows[i]->scope);
     } else {
-        SHARD_COLUMN(PG_INT8, pg_array_int8, row->batch_end);
-        SHARD_COLUMN(PG_INT4, pg_array_int4, row->message_count);
+        PG_ARRAY(params, PG_INT8, end - from, rows[i]->batch_end);
+        PG_ARRAY(params, PG_INT4, end - from, rows[i]->message_count);
     }
 }
 

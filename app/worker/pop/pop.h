@@ -97,7 +97,7 @@ void pop_engine_start(struct worker *w);
 /* The pop lane has a free connection. */
 void pop_lane_idle(void *worker);
 /* Once a second. The keeper looks for what no wake-up told of; while it is stopped or without a
- * database connection, all parked calls look for themselves. */
+ * database connection, all waiters (waiters.h) look for themselves. */
 void pop_watch_keeper(struct worker *w);
 /* SIGTERM: every parked call is answered 204. */
 void pop_answer_parked(struct worker *w);

@@ -182,25 +182,6 @@ static int cycle_parse(struct cycle *c, struct err *err)
     return status;
 }
 
-/* One array with a value per state operation. */
-#define OP_ARRAY(put)                                                                              \
-    do {                                                                                           \
-        pg_array_begin(params, PG_TEXT);                                                           \
-        for (size_t i = 0; i < c->op_count; i++) {                                                 \
-            const struct state_op *op = &c->ops[i];                                                \
-            put;                                                                                   \
-        }                                                                                          \
-        pg_array_end(params);                                                                      \
-    } while (0)
-
-static void op_text(struct pg_params *params, struct slice text)
-{
-    if (text.p == NULL)
-        pg_array_null(params);
-    else
-        pg_array_bytes(params, text);
-}
-
 static void cycle_build(struct pg_job *job, struct pg_params *params)
 {
     struct cycle *c = TABLE_OWNER(job, struct cycle, pg.job);
@@ -215,10 +196,10 @@ static void cycle_build(struct pg_job *job, struct pg_params *params)
     else
         pg_param_null(params);
     pg_param_text(params, c->group);
-    OP_ARRAY(pg_array_bytes(params, op->type));
-    OP_ARRAY(pg_array_bytes(params, op->key));
-    OP_ARRAY(op_text(params, op->value));
-    OP_ARRAY(op_text(params, op->window_end));
+    PG_ARRAY(params, PG_TEXT, c->op_count, c->ops[i].type);
+    PG_ARRAY(params, PG_TEXT, c->op_count, c->ops[i].key);
+    PG_ARRAY_IF(params, PG_TEXT, c->op_count, c->ops[i].value.p, c->ops[i].value);
+    PG_ARRAY_IF(params, PG_TEXT, c->op_count, c->ops[i].window_end.p, c->ops[i].window_end);
     if (c->acks)
         pg_param_bool(params, c->ok);
     else

@@ -317,20 +317,6 @@ static void timer_bind_blobs(struct worker *w, const struct timer_ops *ops,
     pg_array_end(params);
 }
 
-/* One array; `put` appends the value of an operation, NULL for a cancel unless `always`. */
-#define TIMER_ARRAY(type, always, put)                                                             \
-    do {                                                                                           \
-        pg_array_begin(params, (type));                                                            \
-        for (size_t i = 0; i < ops->count; i++) {                                                  \
-            const struct timer_op *op = &ops->list[i];                                             \
-            if (!(always) && op->cancel)                                                           \
-                pg_array_null(params);                                                             \
-            else                                                                                   \
-                put;                                                                               \
-        }                                                                                          \
-        pg_array_end(params);                                                                      \
-    } while (0)
-
 bool timer_ops_schedule(const struct timer_ops *ops)
 {
     for (size_t i = 0; i < ops->count; i++)
@@ -342,16 +328,16 @@ bool timer_ops_schedule(const struct timer_ops *ops)
 void timer_ops_bind(struct worker *w, struct timer_ops *ops, struct pg_params *params)
 {
     ops->bound_ms = clock_mono_ms();
-    TIMER_ARRAY(PG_TEXT, true, pg_array_bytes(params, op->name));
-    TIMER_ARRAY(PG_TEXT, true, pg_array_bytes(params, op->queue));
-    TIMER_ARRAY(PG_TEXT, true, pg_array_bytes(params, op->key));
-    TIMER_ARRAY(PG_TEXT, false, pg_array_bytes(params, op->partition));
-    TIMER_ARRAY(PG_INT8, false, pg_array_int8(params, op->delay_us));
-    TIMER_ARRAY(PG_BYTEA, false, pg_array_bytes(params, op->txn));
-    TIMER_ARRAY(PG_UUID, false, pg_array_uuid(params, &op->message_id));
-    TIMER_ARRAY(
-        PG_BYTEA, false,
-        pg_array_bytes(params, ((struct slice){(const char *)op->hash.bytes, TXN_HASH_SIZE})));
+    const struct timer_op *op = ops->list;
+    PG_ARRAY(params, PG_TEXT, ops->count, op[i].name);
+    PG_ARRAY(params, PG_TEXT, ops->count, op[i].queue);
+    PG_ARRAY(params, PG_TEXT, ops->count, op[i].key);
+    PG_ARRAY_IF(params, PG_TEXT, ops->count, !op[i].cancel, op[i].partition);
+    PG_ARRAY_IF(params, PG_INT8, ops->count, !op[i].cancel, op[i].delay_us);
+    PG_ARRAY_IF(params, PG_BYTEA, ops->count, !op[i].cancel, op[i].txn);
+    PG_ARRAY_IF(params, PG_UUID, ops->count, !op[i].cancel, &op[i].message_id);
+    PG_ARRAY_IF(params, PG_BYTEA, ops->count, !op[i].cancel,
+                (struct slice){(const char *)op[i].hash.bytes, TXN_HASH_SIZE});
     timer_bind_blobs(w, ops, params);
 }
 

@@ -54,33 +54,6 @@ static void build_marks(const struct transaction *t, struct pg_params *params)
     buf_free(&marks);
 }
 
-/* One array with an element for each cursor. */
-#define CURSOR_ARRAY(type, put)                                                                    \
-    do {                                                                                           \
-        pg_array_begin(params, (type));                                                            \
-        for (size_t at = 0; at < t->cursor_count; at++) {                                          \
-            const struct txn_cursor *c = t->cursors[at];                                           \
-            put;                                                                                   \
-        }                                                                                          \
-        pg_array_end(params);                                                                      \
-    } while (0)
-
-static void put_batch_end(struct pg_params *params, const struct txn_cursor *c)
-{
-    if (c->recognised)
-        pg_array_int8(params, c->batch.batch_end);
-    else
-        pg_array_null(params);
-}
-
-static void put_batch_count(struct pg_params *params, const struct txn_cursor *c)
-{
-    if (c->recognised)
-        pg_array_int4(params, (int32_t)c->batch.message_count);
-    else
-        pg_array_null(params);
-}
-
 static void build_acks(const struct transaction *t, struct pg_params *params)
 {
     pg_array_begin(params, PG_TEXT);
@@ -89,11 +62,13 @@ static void build_acks(const struct transaction *t, struct pg_params *params)
     if (t->names_leases && t->lease_count == 0)
         pg_array_bytes(params, SLICE_LITERAL("")); /* leases are named, none of them can be held */
     pg_array_end(params);
-    CURSOR_ARRAY(PG_UUID, pg_array_uuid(params, &c->partition_id));
-    CURSOR_ARRAY(PG_TEXT, pg_array_bytes(params, c->group));
-    CURSOR_ARRAY(PG_TEXT, pg_array_bytes(params, c->lease));
-    CURSOR_ARRAY(PG_INT8, put_batch_end(params, c));
-    CURSOR_ARRAY(PG_INT4, put_batch_count(params, c));
+    struct txn_cursor *const *c = t->cursors;
+    PG_ARRAY(params, PG_UUID, t->cursor_count, &c[i]->partition_id);
+    PG_ARRAY(params, PG_TEXT, t->cursor_count, c[i]->group);
+    PG_ARRAY(params, PG_TEXT, t->cursor_count, c[i]->lease);
+    PG_ARRAY_IF(params, PG_INT8, t->cursor_count, c[i]->recognised, c[i]->batch.batch_end);
+    PG_ARRAY_IF(params, PG_INT4, t->cursor_count, c[i]->recognised,
+                (int32_t)c[i]->batch.message_count);
     build_marks(t, params);
 }
 
