@@ -54,6 +54,10 @@ select pg_temp.cheap($$select string_agg(partition || ':' || take, ' ') from que
 select pg_temp.cheap($$select next_ms::text from queen.log_pop_ready_v1('{small}', '{g}', 1000)$$, 20, 'what is ready in a small queue');
 select pg_temp.cheap($$select cardinality(ready)::text from queen.log_pop_ready_v1('{big}', '{g}', 1000)$$, 2000 * 4 + 10, 'what is ready of 2000 pending partitions');
 select pg_temp.cheap($$select count(*)::text from queen.log_segments_at_v1(array[pg_temp.pid('big', 'p7'), pg_temp.pid('small')], '{3,1}')$$, 10, 'reading segments');
+select pg_temp.cheap($$select count(blob)::text from queen.link_sources_v1(array[null, pg_temp.pid('small')], '{big,null}', '{p7,null}', '{3,1}')$$, 15,
+                     'the sources of links');
+select is((select string_agg(concat(base_offset, ':', blob is not null), ' ') from queen.link_sources_v1('{null,null,null,null}', '{big,big,big,big}', '{p7,p7,p7,p7}', '{2,3,9,4}')),
+          '2:t 2:f :f 4:t', 'links into one segment get it once');
 select pg_temp.cheap($$select count(*)::text from queen.log_recent_writes_v1(clock_timestamp() + interval '1 second')$$, 5, 'recent writes, none');
 select pg_temp.cheap($$select queen.log_txns_purge_v1(100, 1000)::text$$, 5, 'a purge with nothing due');
 select pg_temp.age('small', 'p', interval '2 hours') \g /dev/null

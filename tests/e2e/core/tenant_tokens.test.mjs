@@ -53,6 +53,15 @@ describe('the queues claim', () => {
         assert.deepEqual(await snapshot(other), other.before);
     });
 
+    it('links neither from nor into a forbidden queue', async () => {
+        const w = await confined();
+        const link = (queue, from) => w.send('POST', '/api/v1/transaction', { operations: [{ type: 'link', queue, from: { ...from, offset: 1 } }] });
+        assertError(await link(other.queue, { partitionId: w.partitionId }), 403, /queues claim/);
+        assertError(await link(w.queue, { queue: other.queue, partition: other.mark }), 403, /queues claim/);
+        assert.equal((await link(w.queue, { partitionId: other.partitionId })).json.reason, 'source_gone');
+        assert.equal((await link(w.queue, { partitionId: w.partitionId })).json.success, true);
+    });
+
     it('refuses a stream query whose sink is a forbidden queue', async () => {
         const query = { name: unique(), source_queue: reader.queue, config_hash: 'h' };
         assertError(await reader.send('POST', '/streams/v1/queries', { ...query, sink_queue: other.queue }), 403, /does not cover sink_queue/);
