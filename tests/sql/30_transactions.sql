@@ -99,7 +99,7 @@ select is((select jsonb_build_array(outcome, refusal)::text from pg_temp.txn()),
 -- duplicates
 select is((select refusal from pg_temp.txn('d/p:a,b', p_kv => '[{"op":"put","ns":"n","key":"d","forever":true}]', p_kv_values => array['1'])), '', 'pushed');
 select is((select refusal from pg_temp.txn('d/p2:n d/p:x,b,a', p_kv => '[{"op":"put","ns":"n","key":"d","forever":true}]', p_kv_values => array['2'])),
-          'QT001 a pushed transactionId is in the log already {"all": [[1, 1, 1]], "off": 1, "push": 1, "index": 1}', 'a duplicate');
+          'QT001 a pushed transactionId is in the log already {"all": [[1, 1, 1], [1, 2, 0]], "off": 1, "push": 1, "index": 1}', 'a duplicate');
 select is((select value from queen.kv where key = 'd'), '1', 'the key is as it was');
 select is(pg_temp.pid('d', 'p2'), null, 'no partition is left');
 select pg_temp.configure('nodedup', '{"dedupWindowSeconds":0}');
