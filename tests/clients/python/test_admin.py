@@ -32,6 +32,18 @@ class Administration(Scenario):
             await self.admin.get_queue(self.name)
         self.assertEqual(raised.exception.response.status_code, 404)
 
+    async def test_options_that_need_a_switch_warn_until_it_is_set(self):
+        options = {"priority": 2, "max_size": 1, "retention_seconds": 600, "completed_retention_seconds": 600}
+        await self.queue().config(options).create()
+        self.expected_warnings = {
+            "option priority has no effect until enforce lists priority",
+            "option maxSize has no effect until enforce lists maxSize",
+            "option retentionSeconds has no effect until retentionEnabled is true",
+            "option completedRetentionSeconds has no effect until retentionEnabled is true",
+        }
+        await self.queue().config({**options, "enforce": ["priority", "maxSize"], "retention_enabled": True}).create()
+        self.assertNotIn("Queen-Warning", self.responses[-1].headers)
+
     async def test_listings_count_the_messages_of_a_queue(self):
         name, admin = self.name, self.admin
         await self.queue().namespace(name).task(name).create()
