@@ -372,7 +372,9 @@ static void warn_about_guess(const struct scan *s, const char *name, int64_t wal
     input_warn("%s was read as %s: %s", name, iso, s->guess);
 }
 
-bool timestamp_parse(struct slice text, const char *name, int64_t *wall_us, struct err *err)
+/* *guessed: the text is ambiguous or outside the range of years. */
+static bool read_time(struct slice text, const char *name, int64_t *wall_us, bool *guessed,
+                      struct err *err)
 {
     char copy[TIMESTAMP_MAX_BYTES + 1] = "";
     struct scan s = {.p = copy};
@@ -384,6 +386,7 @@ bool timestamp_parse(struct slice text, const char *name, int64_t *wall_us, stru
             if (s.guess != NULL && input_current() != NULL && input_current()->exact_times)
                 return err_set(err, "%s is ambiguous; use ISO 8601 (2026-03-01T12:00:00Z)", name);
             warn_about_guess(&s, name, *wall_us);
+            *guessed = s.guess != NULL;
             return true;
         }
     }
@@ -393,9 +396,16 @@ bool timestamp_parse(struct slice text, const char *name, int64_t *wall_us, stru
                    name, INPUT_QUOTE(text));
 }
 
+bool timestamp_parse(struct slice text, const char *name, int64_t *wall_us, struct err *err)
+{
+    bool guessed;
+    return read_time(text, name, wall_us, &guessed, err);
+}
+
 static bool is_rfc_3339(const char *text)
 {
-    if (fnmatch("[0-9]??[0-9]-[01]?-[0-3]?T[0-2]?:[0-5]?:[0-5][0-9]*", text, 0) != 0)
+    if (fnmatch("[0-9]??[0-9]-[01]?-[0-3]?T[0-2]?:[0-5]?:[0-5][0-9]*", text, 0) != 0 ||
+        strstr(text, "T24:") != NULL)
         return false;
     const char *zone = text + strlen("2026-03-01T12:00:00");
     if (*zone == '.')
@@ -407,11 +417,14 @@ bool timestamp_normalize(const char *name, struct arena *arena, struct slice *te
 {
     char iso[CLOCK_ISO_SIZE];
     int64_t wall_us = 0;
+    bool guessed = false;
     if (text->n == 0)
         return true;
-    if (!timestamp_parse(*text, name, &wall_us, err))
+    if (!read_time(*text, name, &wall_us, &guessed, err))
         return false;
-    if (!is_rfc_3339(arena_cstr(arena, *text))) {
+    /* PostgreSQL would round further digits of the last microsecond into the year 10000. */
+    bool is_last = wall_us == LATEST_US + SECOND_US - 1;
+    if (guessed || is_last || !is_rfc_3339(arena_cstr(arena, *text))) {
         clock_iso_utc(wall_us, iso);
         *text = arena_copy(arena, slice_of(iso));
     }

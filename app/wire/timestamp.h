@@ -13,8 +13,8 @@
 MUST_CHECK bool timestamp_parse(struct slice text, const char *name, int64_t *wall_us,
                                 struct err *err);
 
-/* Rewrites *text as RFC 3339, for SQL and for answers. Empty text and text that is RFC 3339 already
- * stay unchanged. */
+/* Rewrites *text as RFC 3339, for SQL and for answers. Empty text stays unchanged, and so does
+ * RFC 3339 within the years 1 to 9999. */
 MUST_CHECK bool timestamp_normalize(const char *name, struct arena *arena, struct slice *text,
                                     struct err *err);
 

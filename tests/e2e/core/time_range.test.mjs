@@ -1,0 +1,50 @@
+// Times at the ends of the years 1 to 9999 come back as valid RFC 3339.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { query, unique, useQueen } from '../../lib/queen.mjs';
+
+const FIRST = '0001-01-01T00:00:00.000000Z';
+const LAST = '9999-12-31T23:59:59.000000Z';
+const REWRITTEN = [
+    ['9999-12-31T23:59:59-12:00', LAST],
+    ['9999-12-31T23:59:59.9999999Z', '9999-12-31T23:59:59.999999Z'], // .NET's largest time, which PostgreSQL rounds up
+    ['0001-01-01T00:00:00+14:00', FIRST],
+    ['2026-03-01T24:00:00Z', '2026-03-02T00:00:00.000000Z'],
+];
+const SERIES = ['status', 'status/analytics', 'analytics/system-metrics', 'analytics/worker-metrics', 'analytics/queue-ops', 'analytics/retention'];
+
+describe('the range of times', () => {
+    const c = useQueen();
+    const ok = async (request) => {
+        const answer = await request;
+        assert.equal(answer.status, 200, answer.text);
+        return answer.json;
+    };
+    const range = async (route, parameters) => {
+        const json = await ok(c.queen.get(`/api/v1/${route}${query(parameters)}`));
+        return json.timeRange ?? { from: json.from, to: json.to };
+    };
+
+    it('holds for the window of a time series', async () => {
+        for (const route of SERIES) {
+            for (const [sent, read] of REWRITTEN) assert.deepEqual(await range(route, { from: sent, to: sent }), { from: read, to: read }, route);
+        }
+    });
+
+    it('holds for the default start of a window', async () => {
+        for (const route of SERIES) assert.deepEqual(await range(route, { to: FIRST }), { from: FIRST, to: FIRST }, route);
+    });
+
+    it('holds for a seek and a subscription', async () => {
+        const queue = unique(), group = unique('g');
+        await c.queen.push(queue, ['a']);
+        await c.queen.take(queue, ['a'], { consumerGroup: group });
+        const post = (route, body) => ok(c.queen.post(`/api/v1/${route}`, body));
+        const seek = async (timestamp) => (await post(`consumer-groups/${group}/queues/${queue}/seek`, { timestamp })).targetTimestamp;
+        for (const [sent, read] of REWRITTEN) {
+            assert.equal(await seek(sent), read);
+            assert.equal((await post(`consumer-groups/${group}/subscription`, { subscriptionTimestamp: sent })).newTimestamp, read);
+        }
+        for (const inside of ['0001-01-01T00:00:00Z', '9999-12-31T23:59:59Z']) assert.equal(await seek(inside), inside);
+    });
+});
