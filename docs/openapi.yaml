@@ -9,6 +9,7 @@ info:
     X-Queen-Tenant header names the tenant.
 
     In a request, null counts as absent, except in payloads, values, expect and where stated. Answers may gain fields.
+    In a request, maxLength counts bytes of UTF-8.
     Every answer has an X-Request-Id header and Cache-Control no-store. Queen-Warning reports input that was ignored or adjusted.
 servers:
   - url: http://localhost:6632
@@ -106,6 +107,7 @@ paths:
     get:
       operationId: popDiscover
       summary: Lease messages by namespace or task
+      description: At least one of namespace and task is required.
       tags: [Messaging]
       x-access: read-write
       parameters:
@@ -142,7 +144,7 @@ paths:
               type: object
               required: [transactionId, partitionId]
               properties:
-                transactionId: {type: string}
+                transactionId: {$ref: '#/components/schemas/TransactionId'}
                 partitionId: {type: string, format: uuid}
                 leaseId: {type: string}
                 status:
@@ -150,7 +152,7 @@ paths:
                   default: completed
                   description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed.
                 error: {type: string, description: The reason kept with a dead letter.}
-                consumerGroup: {type: string}
+                consumerGroup: {$ref: '#/components/schemas/Name'}
                 answer: {type: string, enum: [counts]}
       responses:
         '200':
@@ -171,7 +173,7 @@ paths:
               type: object
               required: [acknowledgments]
               properties:
-                consumerGroup: {type: string}
+                consumerGroup: {$ref: '#/components/schemas/Name'}
                 acknowledgments: {type: array, items: {$ref: '#/components/schemas/Ack'}}
                 answer: {type: string, enum: [counts]}
       responses:
@@ -223,6 +225,11 @@ paths:
           application/json:
             schema:
               type: object
+              anyOf:
+                - required: [operations]
+                - {required: [kv], properties: {kv: {type: array, minItems: 1}}, additionalProperties: true}
+                - {required: [timers], properties: {timers: {type: array, minItems: 1}}, additionalProperties: true}
+                - {required: [positions], properties: {positions: {type: array, minItems: 1}}, additionalProperties: true}
               properties:
                 operations:
                   type: array
@@ -237,17 +244,17 @@ paths:
                         required: [type, queue]
                         properties:
                           type: {type: string, enum: [push]}
-                          queue: {type: string}
+                          queue: {$ref: '#/components/schemas/Name'}
                           payload: {}
-                          partition: {type: string, default: Default}
-                          transactionId: {type: string, description: The deduplication key; generated when absent.}
+                          partition: {$ref: '#/components/schemas/Name', default: Default}
+                          transactionId: {$ref: '#/components/schemas/TransactionId', description: The deduplication key; generated when absent.}
                           traceId: {type: string}
                           headers: {$ref: '#/components/schemas/Headers'}
                       - type: object
                         required: [type, transactionId, partitionId]
                         properties:
                           type: {type: string, enum: [ack]}
-                          transactionId: {type: string}
+                          transactionId: {$ref: '#/components/schemas/TransactionId'}
                           partitionId: {type: string, format: uuid}
                           leaseId: {type: string}
                           status:
@@ -255,11 +262,17 @@ paths:
                             default: completed
                             description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed.
                           error: {type: string, description: The reason kept with a dead letter.}
-                          consumerGroup: {type: string}
+                          consumerGroup: {$ref: '#/components/schemas/Name'}
                 requiredLeases: {type: array, items: {type: string}}
-                kv: {type: array, items: {$ref: '#/components/schemas/KvOperation'}}
-                timers: {type: array, items: {$ref: '#/components/schemas/TimerOperation'}}
-                positions: {type: array, items: {$ref: '#/components/schemas/Position'}}
+                kv:
+                  type: array
+                  maxItems: 64
+                  items:
+                    allOf:
+                      - $ref: '#/components/schemas/KvOperation'
+                      - {type: object, properties: {op: {enum: [get, getMany, put, putIfAbsent, delete, incr, check]}}, additionalProperties: true}
+                timers: {type: array, maxItems: 256, items: {$ref: '#/components/schemas/TransactionTimer'}}
+                positions: {type: array, maxItems: 16384, items: {$ref: '#/components/schemas/Position'}}
       responses:
         '200':
           description: OK
@@ -319,6 +332,7 @@ paths:
     post:
       operationId: configureQueue
       summary: Create a queue or change its options
+      description: A NUL character in the options gets 400, also in an unknown one. Without an options object, this holds for the whole body.
       tags: [Queues]
       x-access: read-write
       requestBody:
@@ -329,9 +343,9 @@ paths:
               type: object
               required: [queue]
               properties:
-                queue: {type: string}
-                namespace: {type: string}
-                task: {type: string}
+                queue: {$ref: '#/components/schemas/Name'}
+                namespace: {$ref: '#/components/schemas/NameOrEmpty'}
+                task: {$ref: '#/components/schemas/NameOrEmpty'}
                 mode: {type: string, enum: [merge, replace], default: merge}
                 options: {$ref: '#/components/schemas/QueueOptions'}
       responses:
@@ -579,7 +593,7 @@ paths:
       x-access: admin
       parameters:
         - $ref: '#/components/parameters/queueInPath'
-        - $ref: '#/components/parameters/partition'
+        - {name: partition, in: query, description: Only this partition., schema: {$ref: '#/components/schemas/Name'}}
       responses:
         '200':
           description: OK
@@ -928,7 +942,7 @@ paths:
               type: object
               required: [subscriptionTimestamp]
               properties:
-                subscriptionTimestamp: {$ref: '#/components/schemas/Time'}
+                subscriptionTimestamp: {allOf: [{$ref: '#/components/schemas/Time'}, {not: {const: ''}}]}
       responses:
         '200':
           description: OK
@@ -1030,7 +1044,7 @@ paths:
         - $ref: '#/components/parameters/from'
         - $ref: '#/components/parameters/to'
         - $ref: '#/components/parameters/limit'
-        - $ref: '#/components/parameters/offset'
+        - {name: offset, in: query, description: Rows to skip., schema: {type: integer, format: int64, maximum: 10000, default: 0}}
       responses:
         '200':
           description: OK
@@ -1217,7 +1231,7 @@ paths:
             schema:
               type: object
               properties:
-                consumerGroup: {type: string}
+                consumerGroup: {$ref: '#/components/schemas/Name'}
                 error: {type: string}
       responses:
         '200':
@@ -1361,14 +1375,15 @@ paths:
             schema:
               type: object
               required: [queue]
+              additionalProperties: false
               properties:
-                queue: {type: string}
-                consumerGroup: {type: string}
-                partition: {type: string}
-                reason: {type: string}
+                queue: {$ref: '#/components/schemas/Name'}
+                consumerGroup: {$ref: '#/components/schemas/NameOrEmpty'}
+                partition: {$ref: '#/components/schemas/NameOrEmpty'}
+                reason: {$ref: '#/components/schemas/NameOrEmpty'}
                 from: {$ref: '#/components/schemas/Time'}
                 to: {$ref: '#/components/schemas/Time', description: Repeat the call with the returned value until remaining is 0.}
-                limit: {type: integer, default: 500}
+                limit: {type: integer, format: int64, default: 500}
                 dryRun: {type: boolean}
       responses:
         '200':
@@ -1388,6 +1403,7 @@ paths:
                   to: {type: string, format: date-time}
                   groups: {type: array, items: {type: string}}
                   note: {type: string}
+        '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/dlq/{id}/replay:
     post:
@@ -1421,13 +1437,13 @@ paths:
               type: object
               required: [transactionId, partitionId, data]
               properties:
-                transactionId: {type: string}
+                transactionId: {$ref: '#/components/schemas/Text', minLength: 1, maxLength: 1024}
                 partitionId: {type: string, format: uuid}
                 data: {}
-                consumerGroup: {type: string}
-                eventType: {type: string, default: info}
-                traceNames: {anyOf: [{type: string}, {type: array, items: {type: string}}]}
-                workerId: {type: string}
+                consumerGroup: {$ref: '#/components/schemas/Name'}
+                eventType: {$ref: '#/components/schemas/Name', default: info}
+                traceNames: {anyOf: [{$ref: '#/components/schemas/Name'}, {type: array, maxItems: 100, items: {$ref: '#/components/schemas/Name'}}]}
+                workerId: {$ref: '#/components/schemas/Name'}
       responses:
         '201':
           description: Created
@@ -1439,6 +1455,7 @@ paths:
                 properties:
                   success: {type: boolean}
                   traceId: {type: string}
+        '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/traces/names:
     get:
@@ -1516,7 +1533,7 @@ paths:
       tags: [Traces]
       x-access: read
       parameters:
-        - $ref: '#/components/parameters/partitionIdInPath'
+        - {name: partitionId, in: path, required: true, schema: {type: string, format: uuid}}
         - $ref: '#/components/parameters/transactionIdInPath'
         - $ref: '#/components/parameters/limit'
         - $ref: '#/components/parameters/offset'
@@ -1557,8 +1574,8 @@ paths:
                 - type: object
                   required: [operations]
                   properties:
-                    operations: {type: array, items: {$ref: '#/components/schemas/KvOperation'}}
-                - {type: array, items: {$ref: '#/components/schemas/KvOperation'}}
+                    operations: {type: array, maxItems: 256, items: {$ref: '#/components/schemas/KvOperation'}}
+                - {type: array, maxItems: 256, items: {$ref: '#/components/schemas/KvOperation'}}
       responses:
         '200':
           description: OK
@@ -1601,11 +1618,12 @@ paths:
             schema:
               type: object
               required: [value]
+              allOf: [{$ref: '#/components/schemas/Expiry'}]
               properties:
                 value: {}
-                ttlSeconds: {type: integer, description: A write needs either this or forever.}
+                ttlSeconds: {$ref: '#/components/schemas/TtlSeconds', description: A write needs either this or forever.}
                 forever: {type: boolean}
-                expect: {type: integer, description: The version that the key must have; 0 = absent.}
+                expect: {type: integer, format: int64, minimum: 0, description: The version that the key must have; 0 = absent.}
                 required: {type: boolean, description: Write nothing of the call if this operation does not apply.}
       responses:
         '200':
@@ -1627,7 +1645,7 @@ paths:
             schema:
               type: object
               properties:
-                expect: {type: integer}
+                expect: {type: integer, format: int64, minimum: 0}
                 required: {type: boolean}
       responses:
         '200':
@@ -1671,10 +1689,10 @@ paths:
               type: object
               required: [namespace]
               properties:
-                namespace: {type: string}
-                prefix: {type: string}
-                after: {type: string}
-                limit: {type: integer, default: 100}
+                namespace: {$ref: '#/components/schemas/KvNamespace'}
+                prefix: {$ref: '#/components/schemas/Text'}
+                after: {$ref: '#/components/schemas/Text'}
+                limit: {type: integer, format: int64, default: 100}
                 keysOnly: {type: boolean}
                 includeExpired: {type: boolean}
       responses:
@@ -1706,8 +1724,8 @@ paths:
                 - type: object
                   required: [operations]
                   properties:
-                    operations: {type: array, items: {$ref: '#/components/schemas/LockOperation'}}
-                - {type: array, items: {$ref: '#/components/schemas/LockOperation'}}
+                    operations: {type: array, maxItems: 64, items: {$ref: '#/components/schemas/LockOperation'}}
+                - {type: array, maxItems: 64, items: {$ref: '#/components/schemas/LockOperation'}}
       responses:
         '200':
           description: OK
@@ -1734,8 +1752,8 @@ paths:
                 - type: object
                   required: [operations]
                   properties:
-                    operations: {type: array, items: {$ref: '#/components/schemas/TimerOperation'}}
-                - {type: array, items: {$ref: '#/components/schemas/TimerOperation'}}
+                    operations: {type: array, maxItems: 256, items: {$ref: '#/components/schemas/TimerOperation'}}
+                - {type: array, maxItems: 256, items: {$ref: '#/components/schemas/TimerOperation'}}
       responses:
         '200':
           description: OK
@@ -1860,17 +1878,18 @@ paths:
               properties:
                 entries:
                   type: array
+                  maxItems: 1024
                   items:
                     type: object
                     required: [queue, offset]
                     properties:
-                      queue: {type: string}
-                      partition: {anyOf: [{type: string}, {type: integer}]}
-                      offset: {type: integer}
-                      maxBytes: {type: integer, default: 1048576, description: 'Compressed bytes, up to 8 MiB.'}
-                maxWaitMs: {type: integer, default: 0}
-                minBytes: {type: integer, default: 1}
-                maxBytes: {type: integer, description: Payload bytes of the whole call.}
+                      queue: {$ref: '#/components/schemas/Name'}
+                      partition: {anyOf: [{$ref: '#/components/schemas/Name'}, {type: integer, format: int64}]}
+                      offset: {type: integer, format: int64, minimum: 0}
+                      maxBytes: {type: integer, format: int64, default: 1048576, description: 'Compressed bytes, up to 8 MiB.'}
+                maxWaitMs: {type: integer, format: int64, default: 0}
+                minBytes: {type: integer, format: int64, default: 1}
+                maxBytes: {type: integer, format: int64, description: Payload bytes of the whole call.}
       responses:
         '200':
           description: OK
@@ -1922,13 +1941,14 @@ paths:
               properties:
                 entries:
                   type: array
+                  maxItems: 1024
                   items:
                     type: object
                     required: [queue, timestamp]
                     properties:
-                      queue: {type: string}
-                      partition: {anyOf: [{type: string}, {type: integer}]}
-                      timestamp: {anyOf: [{type: string}, {type: integer, description: Milliseconds since 1970.}]}
+                      queue: {$ref: '#/components/schemas/Name'}
+                      partition: {anyOf: [{$ref: '#/components/schemas/Name'}, {type: integer, format: int64}]}
+                      timestamp: {anyOf: [{type: string, minLength: 1}, {type: integer, minimum: 0, maximum: 253402300799999, description: Milliseconds since 1970.}]}
       responses:
         '200':
           description: OK
@@ -1968,14 +1988,15 @@ paths:
               properties:
                 entries:
                   type: array
+                  maxItems: 1024
                   items:
                     type: object
                     required: [queue]
                     properties:
-                      queue: {type: string}
+                      queue: {$ref: '#/components/schemas/Name'}
                       since: {$ref: '#/components/schemas/Time'}
-                      after: {type: string, description: next of the previous page.}
-                      limit: {type: integer, default: 1000}
+                      after: {$ref: '#/components/schemas/Text', description: next of the previous page.}
+                      limit: {type: integer, format: int64, default: 1000}
       responses:
         '200':
           description: OK
@@ -2021,10 +2042,11 @@ paths:
               type: object
               required: [queue, messages]
               properties:
-                queue: {type: string}
-                partition: {type: string, default: Default}
+                queue: {$ref: '#/components/schemas/EphemeralName'}
+                partition: {$ref: '#/components/schemas/EphemeralNameOrEmpty', default: Default}
                 messages:
                   type: array
+                  maxItems: 10000
                   items:
                     type: object
                     required: [payload]
@@ -2049,9 +2071,9 @@ paths:
       tags: [Ephemeral queues]
       x-access: read-write
       parameters:
-        - $ref: '#/components/parameters/queueRequired'
-        - $ref: '#/components/parameters/partition'
-        - $ref: '#/components/parameters/group'
+        - {name: queue, in: query, required: true, description: A queue name., schema: {$ref: '#/components/schemas/EphemeralName'}}
+        - {name: partition, in: query, description: A partition name., schema: {$ref: '#/components/schemas/EphemeralNameOrEmpty'}}
+        - {name: group, in: query, description: A consumer group., schema: {$ref: '#/components/schemas/EphemeralNameOrEmpty'}}
         - $ref: '#/components/parameters/batch'
         - $ref: '#/components/parameters/wait'
         - $ref: '#/components/parameters/timeout'
@@ -2093,15 +2115,16 @@ paths:
               type: object
               required: [queue, acks]
               properties:
-                queue: {type: string}
-                group: {type: string}
+                queue: {$ref: '#/components/schemas/EphemeralName'}
+                group: {$ref: '#/components/schemas/EphemeralNameOrEmpty'}
                 acks:
                   type: array
+                  maxItems: 10000
                   items:
                     type: object
                     required: [id]
                     properties:
-                      id: {type: string}
+                      id: {type: string, minLength: 1, pattern: '^[^\x00]*$'}
                       status: {type: string, enum: [completed, failed, retry], default: completed}
       responses:
         '200':
@@ -2135,7 +2158,7 @@ paths:
               type: object
               required: [queue]
               properties:
-                queue: {type: string}
+                queue: {$ref: '#/components/schemas/EphemeralName'}
                 options: {$ref: '#/components/schemas/EphemeralOptions'}
       responses:
         '201':
@@ -2164,7 +2187,7 @@ paths:
               type: object
               required: [queue]
               properties:
-                queue: {type: string}
+                queue: {$ref: '#/components/schemas/EphemeralName'}
       responses:
         '200':
           description: OK
@@ -2184,7 +2207,7 @@ paths:
       tags: [Ephemeral queues]
       x-access: read-write
       parameters:
-        - $ref: '#/components/parameters/queueInPath'
+        - {name: queue, in: path, required: true, schema: {$ref: '#/components/schemas/EphemeralName'}}
       responses:
         '200':
           description: OK
@@ -2244,8 +2267,8 @@ paths:
       tags: [Ephemeral queues]
       x-access: read
       parameters:
-        - $ref: '#/components/parameters/queueInPath'
-        - $ref: '#/components/parameters/group'
+        - {name: queue, in: path, required: true, schema: {$ref: '#/components/schemas/EphemeralName'}}
+        - {name: group, in: query, description: A consumer group., schema: {$ref: '#/components/schemas/EphemeralNameOrEmpty'}}
       responses:
         '200':
           description: OK
@@ -2293,10 +2316,10 @@ paths:
               type: object
               required: [name, source_queue, config_hash]
               properties:
-                name: {type: string}
-                source_queue: {type: string}
-                sink_queue: {type: string}
-                config_hash: {type: string}
+                name: {$ref: '#/components/schemas/Name'}
+                source_queue: {$ref: '#/components/schemas/Name'}
+                sink_queue: {$ref: '#/components/schemas/NameOrEmpty'}
+                config_hash: {$ref: '#/components/schemas/Name'}
                 reset: {type: boolean, description: Delete the state of the query.}
       responses:
         '200':
@@ -2331,8 +2354,8 @@ paths:
               properties:
                 query_id: {type: string, format: uuid}
                 partition_id: {type: string, format: uuid}
-                keys: {type: array, items: {type: string}}
-                key_prefix: {type: string}
+                keys: {type: array, items: {$ref: '#/components/schemas/StateKey'}}
+                key_prefix: {$ref: '#/components/schemas/Text'}
                 ripe_at_or_before: {type: number, description: Only values whose windowEnd is at or below this.}
       responses:
         '200':
@@ -2368,9 +2391,9 @@ paths:
               required: [query_id]
               properties:
                 query_id: {type: string, format: uuid}
-                untouched_for_ms: {type: integer}
+                untouched_for_ms: {type: integer, format: int64, minimum: 0}
                 after: {type: string, format: uuid}
-                limit: {type: integer, default: 1000}
+                limit: {type: integer, format: int64, default: 1000}
       responses:
         '200':
           description: OK
@@ -2405,9 +2428,9 @@ paths:
               required: [query_id, partition_ids]
               properties:
                 query_id: {type: string, format: uuid}
-                consumer_group: {type: string}
-                partition_ids: {type: array, items: {type: string, format: uuid}}
-                lease_seconds: {type: integer, default: 30}
+                consumer_group: {$ref: '#/components/schemas/Name'}
+                partition_ids: {type: array, maxItems: 1000, items: {type: string, format: uuid}}
+                lease_seconds: {type: integer, minimum: 1, maximum: 86400, default: 30}
       responses:
         '200':
           description: OK
@@ -2447,7 +2470,7 @@ paths:
               properties:
                 query_id: {type: string, format: uuid}
                 partition_id: {type: string, format: uuid}
-                consumer_group: {type: string}
+                consumer_group: {$ref: '#/components/schemas/Name'}
                 state_ops:
                   type: array
                   items:
@@ -2455,17 +2478,17 @@ paths:
                     required: [type, key]
                     properties:
                       type: {type: string, enum: [upsert, delete]}
-                      key: {type: string}
+                      key: {$ref: '#/components/schemas/StateKey'}
                       value: {}
                 push_items: {type: array, items: {$ref: '#/components/schemas/SinkItem'}}
                 ack:
                   type: object
                   required: [leaseId]
                   properties:
-                    transactionId: {type: string}
+                    transactionId: {$ref: '#/components/schemas/TransactionId'}
                     leaseId: {type: string}
                     status: {type: string}
-                    count: {type: integer}
+                    count: {type: integer, minimum: 0, maximum: 2147483647}
                 release_lease: {type: boolean, default: true}
       responses:
         '200':
@@ -3416,6 +3439,7 @@ paths:
           application/json:
             schema:
               type: object
+              anyOf: [{required: [kv]}, {required: [timersSchedule]}, {required: [timersFire]}]
               properties:
                 kv: {type: boolean}
                 timersSchedule: {type: boolean}
@@ -3478,13 +3502,13 @@ components:
   securitySchemes:
     token: {type: http, scheme: bearer, bearerFormat: JWT}
   parameters:
-    queueInPath: {name: queue, in: path, required: true, schema: {type: string}}
-    consumerGroup: {name: consumerGroup, in: query, description: A consumer group., schema: {type: string}}
-    batch: {name: batch, in: query, description: 'Most messages, up to 10,000.', schema: {type: integer}}
-    partitions: {name: partitions, in: query, description: Most partitions to claim., schema: {type: integer, default: 1}}
-    leaseSeconds: {name: leaseSeconds, in: query, description: Overrides the leaseTime of the queue., schema: {type: integer}}
+    queueInPath: {name: queue, in: path, required: true, schema: {$ref: '#/components/schemas/Name'}}
+    consumerGroup: {name: consumerGroup, in: query, description: A consumer group., schema: {$ref: '#/components/schemas/Name'}}
+    batch: {name: batch, in: query, description: 'Most messages, up to 10,000.', schema: {type: integer, format: int64}}
+    partitions: {name: partitions, in: query, description: Most partitions to claim., schema: {type: integer, format: int64, default: 1}}
+    leaseSeconds: {name: leaseSeconds, in: query, description: Overrides the leaseTime of the queue., schema: {type: integer, format: int64}}
     wait: {name: wait, in: query, description: Wait for messages., schema: {type: boolean, default: false}}
-    timeout: {name: timeout, in: query, description: Longest wait in milliseconds., schema: {type: integer, default: 30000}}
+    timeout: {name: timeout, in: query, description: Longest wait in milliseconds., schema: {type: integer, format: int64, default: 30000}}
     autoAck: {name: autoAck, in: query, description: 'Commit on delivery, without a lease.', schema: {type: boolean, default: false}}
     commitOnDelivery: {name: commitOnDelivery, in: query, description: Another name for autoAck., schema: {type: boolean, default: false}}
     subscriptionMode:
@@ -3492,63 +3516,82 @@ components:
       in: query
       description: Where a new group starts.
       schema: {type: string, enum: [all, new]}
-    subscriptionFrom: {name: subscriptionFrom, in: query, description: 'A time, or now, at which a new group starts.', schema: {type: string}}
-    conflation: {name: conflation, in: query, description: Deliver only the newest message of each partition., schema: {type: boolean}}
+    subscriptionFrom: {name: subscriptionFrom, in: query, description: 'A time, or now, at which a new group starts.', schema: {$ref: '#/components/schemas/Text'}}
+    conflation:
+      name: conflation
+      in: query
+      description: Deliver only the newest message of each partition. true needs consumerGroup, and is refused with autoAck or commitOnDelivery.
+      schema: {type: boolean}
     autopilot:
       name: autopilot
       in: query
       description: Let the broker choose batch and partitions.
       schema: {type: boolean, default: false}
-    partitionInPath: {name: partition, in: path, required: true, schema: {type: string}}
-    namespace: {name: namespace, in: query, description: Only queues of this namespace., schema: {type: string}}
-    task: {name: task, in: query, description: Only queues of this task., schema: {type: string}}
+    partitionInPath: {name: partition, in: path, required: true, schema: {$ref: '#/components/schemas/Name'}}
+    namespace: {name: namespace, in: query, description: Only queues of this namespace., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
+    task: {name: task, in: query, description: Only queues of this task., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
     leaseIdInPath: {name: leaseId, in: path, required: true, schema: {type: string}}
-    search: {name: search, in: query, description: 'Part of a name, in any letter case.', schema: {type: string}}
+    search: {name: search, in: query, description: 'Part of a name, in any letter case.', schema: {$ref: '#/components/schemas/NameOrEmpty'}}
     sort: {name: sort, in: query, description: Order of the rows., schema: {type: string, enum: [name, pending]}}
     count: {name: count, in: query, description: Also count all matching rows., schema: {type: boolean, default: false}}
-    limit: {name: limit, in: query, description: Rows per page., schema: {type: integer}}
-    offset: {name: offset, in: query, description: Rows to skip., schema: {type: integer, default: 0}}
-    group: {name: group, in: query, description: A consumer group., schema: {type: string}}
-    partition: {name: partition, in: query, description: A partition name., schema: {type: string}}
-    queue: {name: queue, in: query, description: A queue name., schema: {type: string}}
-    minutes: {name: minutes, in: query, description: 'Minutes of history, up to 60.', schema: {type: integer, default: 0}}
-    minLagSeconds: {name: minLagSeconds, in: query, description: Least lag to list., schema: {type: integer, default: 3600}}
-    groupInPath: {name: group, in: path, required: true, schema: {type: string}}
+    limit: {name: limit, in: query, description: Rows per page., schema: {type: integer, format: int64}}
+    offset: {name: offset, in: query, description: Rows to skip., schema: {type: integer, format: int64, default: 0}}
+    group: {name: group, in: query, description: A consumer group., schema: {$ref: '#/components/schemas/Name'}}
+    partition: {name: partition, in: query, description: A partition name., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
+    queue: {name: queue, in: query, description: A queue name., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
+    minutes: {name: minutes, in: query, description: Minutes of history., schema: {type: integer, minimum: 0, maximum: 60, default: 0}}
+    minLagSeconds: {name: minLagSeconds, in: query, description: Least lag to list., schema: {type: integer, format: int64, default: 3600}}
+    groupInPath: {name: group, in: path, required: true, schema: {$ref: '#/components/schemas/Name'}}
     deleteMetadata: {name: deleteMetadata, in: query, description: Also delete the subscription., schema: {type: boolean, default: true}}
     status:
       name: status
       in: query
       description: Only messages in this state.
       schema: {type: string, enum: [pending, processing, completed, dead_letter]}
-    from: {name: from, in: query, description: Start of the time range., schema: {type: string}}
+    from: {name: from, in: query, description: Start of the time range. A time series covers up to ten years., schema: {type: string}}
     to: {name: to, in: query, description: End of the time range., schema: {type: string}}
     partitionIdInPath: {name: partitionId, in: path, required: true, schema: {type: string}}
     transactionIdInPath: {name: transactionId, in: path, required: true, schema: {type: string}}
-    reason: {name: reason, in: query, description: A reason as /api/v1/dlq/reasons lists it., schema: {type: string}}
-    queueRequired: {name: queue, in: query, required: true, description: A queue name., schema: {type: string}}
+    reason: {name: reason, in: query, description: A reason as /api/v1/dlq/reasons lists it., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
+    queueRequired: {name: queue, in: query, required: true, description: A queue name., schema: {$ref: '#/components/schemas/Name'}}
     idInPath: {name: id, in: path, required: true, schema: {type: string}}
-    nameInPath: {name: name, in: path, required: true, schema: {type: string}}
-    nsInPath: {name: ns, in: path, required: true, schema: {type: string}}
-    keyInPath: {name: key, in: path, required: true, schema: {type: string}}
-    after: {name: after, in: query, description: nextAfter of the previous page., schema: {type: string}}
-    mode: {name: mode, in: query, description: Count instead of listing., schema: {type: string, enum: [count]}}
-    prefix: {name: prefix, in: query, description: 'With mode=count, the start of the keys.', schema: {type: string}}
-    txn: {name: txn, in: query, description: The transaction id of the timer., schema: {type: string}}
+    nameInPath: {name: name, in: path, required: true, schema: {$ref: '#/components/schemas/Name'}}
+    nsInPath: {name: ns, in: path, required: true, schema: {$ref: '#/components/schemas/KvNamespace'}}
+    keyInPath: {name: key, in: path, required: true, schema: {$ref: '#/components/schemas/Name'}}
+    after: {name: after, in: query, description: nextAfter of the previous page., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
+    mode: {name: mode, in: query, description: Count instead of listing. Not with after or limit., schema: {type: string, enum: [count]}}
+    prefix: {name: prefix, in: query, description: 'The start of the keys. mode=count needs it, and it must not be empty.', schema: {$ref: '#/components/schemas/Text', maxLength: 128}}
+    txn: {name: txn, in: query, description: The transaction id of the timer., schema: {$ref: '#/components/schemas/Text'}}
     interval: {name: interval, in: query, description: Width of a bucket., schema: {type: string, enum: [minute, hour, day]}}
-    hostname: {name: hostname, in: query, description: Only this host., schema: {type: string}}
-    workerId: {name: workerId, in: query, description: Only this instance., schema: {type: string}}
+    hostname: {name: hostname, in: query, description: Only this host., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
+    workerId: {name: workerId, in: query, description: Only this instance., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
+  headers:
+    RequestId: {required: true, description: The id of the request in the logs., schema: {type: string, minLength: 1}}
+    RetryAfter: {description: Seconds to wait before repeating the request., schema: {type: integer, minimum: 0}}
   responses:
     NotFound:
       description: It does not exist.
+      headers:
+        X-Request-Id: {$ref: '#/components/headers/RequestId'}
       content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
     Conflict:
       description: The stored state does not allow it.
+      headers:
+        X-Request-Id: {$ref: '#/components/headers/RequestId'}
       content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
     QueueFull:
       description: The queue is full, or the broker is overloaded.
+      headers:
+        X-Request-Id: {$ref: '#/components/headers/RequestId'}
+        Retry-After: {$ref: '#/components/headers/RetryAfter'}
       content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
     Error:
-      description: 400 or 413 for bad input, 401 or 403 for a token that is missing or insufficient, 429 or 503 for overload or an outage.
+      description: >-
+        400 or 413 for bad input, 401 or 403 for a token that is missing or insufficient,
+        403 for a timer beyond the horizon, 429 or 503 for overload, maintenance or an outage.
+      headers:
+        X-Request-Id: {$ref: '#/components/headers/RequestId'}
+        Retry-After: {$ref: '#/components/headers/RetryAfter'}
       content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
   schemas:
     Error:
@@ -3560,6 +3603,20 @@ components:
         reason: {type: string}
         detail: {type: string}
       additionalProperties: true
+    Text: {type: string, pattern: '^[^\x00]*$'}
+    Name: {type: string, minLength: 1, maxLength: 512, pattern: '^[^\x00]*$'}
+    NameOrEmpty: {type: string, maxLength: 512, pattern: '^[^\x00]*$'}
+    EphemeralName: {type: string, minLength: 1, maxLength: 512, pattern: '^[^\x00-\x1f]*$'}
+    EphemeralNameOrEmpty: {type: string, maxLength: 512, pattern: '^[^\x00-\x1f]*$'}
+    TransactionId: {type: string, maxLength: 1024}
+    StateKey: {type: string, maxLength: 2048, pattern: '^[^\x00]*$'}
+    KvNamespace: {type: string, pattern: '^[A-Za-z0-9._-]{1,64}$'}
+    TtlSeconds: {type: integer, minimum: 1, maximum: 3155760000}
+    Expiry:
+      type: object
+      oneOf:
+        - required: [ttlSeconds]
+        - {required: [forever], properties: {forever: {const: true}}, additionalProperties: true}
     Time: {anyOf: [{type: string, description: 'RFC 3339, or another form that api.md lists.'}, {type: number}]}
     Headers:
       type: object
@@ -3578,22 +3635,22 @@ components:
       type: object
       required: [queue, payload]
       properties:
-        queue: {type: string}
+        queue: {$ref: '#/components/schemas/Name'}
         payload: {}
-        partition: {type: string, default: Default}
-        transactionId: {type: string, description: The deduplication key; generated when absent.}
+        partition: {$ref: '#/components/schemas/Name', default: Default}
+        transactionId: {$ref: '#/components/schemas/TransactionId', description: The deduplication key; generated when absent.}
         traceId: {type: string}
         headers: {$ref: '#/components/schemas/Headers'}
     SinkItem:
       type: object
       required: [queue]
       properties:
-        queue: {type: string}
+        queue: {$ref: '#/components/schemas/Name'}
         payload: {}
         data: {description: Another name for payload.}
         messageId: {type: string, format: uuid}
-        partition: {type: string, default: Default}
-        transactionId: {type: string, description: The deduplication key; generated when absent.}
+        partition: {$ref: '#/components/schemas/Name', default: Default}
+        transactionId: {$ref: '#/components/schemas/TransactionId', description: The deduplication key; generated when absent.}
         traceId: {type: string}
         headers: {$ref: '#/components/schemas/Headers'}
     PushResult:
@@ -3650,7 +3707,7 @@ components:
       type: object
       required: [transactionId, partitionId]
       properties:
-        transactionId: {type: string}
+        transactionId: {$ref: '#/components/schemas/TransactionId'}
         partitionId: {type: string, format: uuid}
         leaseId: {type: string}
         status:
@@ -3658,7 +3715,7 @@ components:
           default: completed
           description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed.
         error: {type: string, description: The reason kept with a dead letter.}
-        consumerGroup: {type: string}
+        consumerGroup: {$ref: '#/components/schemas/Name'}
     AckAnswer:
       anyOf:
         - type: array
@@ -3685,35 +3742,38 @@ components:
     QueueOptions:
       type: object
       properties:
-        namespace: {type: string}
-        task: {type: string}
-        leaseTime: {type: integer}
-        retryLimit: {type: integer}
+        namespace: {$ref: '#/components/schemas/NameOrEmpty'}
+        task: {$ref: '#/components/schemas/NameOrEmpty'}
+        leaseTime: {type: integer, format: int32}
+        retryLimit: {type: integer, format: int32}
         retryScope: {type: string, enum: [batch, message]}
-        maxDeliveries: {type: integer}
-        enforce: {type: array, items: {type: string, enum: [retryDelay, maxSize, priority]}}
-        retryDelay: {type: integer}
-        retryBackoff: {type: integer}
-        retryDelayMax: {type: integer}
-        maxSize: {type: integer}
-        priority: {type: integer}
+        maxDeliveries: {type: integer, minimum: 0, maximum: 1000000}
+        enforce: {type: array, maxItems: 3, items: {type: string, enum: [retryDelay, maxSize, priority]}}
+        retryDelay: {type: integer, format: int32}
+        retryBackoff: {type: integer, minimum: 1, maximum: 100}
+        retryDelayMax: {type: integer, minimum: 1, maximum: 2147483647}
+        maxSize: {type: integer, format: int32}
+        priority: {type: integer, format: int32}
         deadLetterQueue: {type: boolean}
         dlqAfterMaxRetries: {type: boolean}
         retentionEnabled: {type: boolean}
-        retentionSeconds: {type: integer}
-        completedRetentionSeconds: {type: integer}
-        maxWaitTimeSeconds: {type: integer}
-        dedupWindowSeconds: {type: integer}
-        delayedProcessing: {type: integer}
-        windowBuffer: {type: integer}
-        minPopWaitTime: {type: integer}
+        retentionSeconds: {type: integer, format: int32}
+        completedRetentionSeconds: {type: integer, format: int32}
+        maxWaitTimeSeconds: {type: integer, format: int32}
+        dedupWindowSeconds: {type: integer, format: int32}
+        delayedProcessing: {type: integer, format: int32}
+        windowBuffer: {type: integer, format: int32}
+        minPopWaitTime: {type: integer, format: int32}
         encryptionEnabled: {type: boolean}
-        ttl: {type: integer}
-        retentionSinkHold: {type: string}
-        retentionSinkHoldMaxSeconds: {type: integer}
+        ttl: {type: integer, format: int32}
+        retentionSinkHold: {type: string, pattern: '^[A-Za-z0-9._-]{0,64}$'}
+        retentionSinkHoldMaxSeconds: {type: integer, minimum: 60, maximum: 31536000}
       description: queues.md explains each option. In a request, null restores the default.
     Seek:
       type: object
+      anyOf:
+        - {required: [toEnd], properties: {toEnd: {const: true}}, additionalProperties: true}
+        - {required: [timestamp], properties: {timestamp: {not: {const: ''}}}, additionalProperties: true}
       properties:
         toEnd: {type: boolean}
         timestamp: {$ref: '#/components/schemas/Time'}
@@ -3721,8 +3781,8 @@ components:
     Destination:
       type: object
       properties:
-        queue: {type: string}
-        partition: {type: string}
+        queue: {$ref: '#/components/schemas/Name'}
+        partition: {$ref: '#/components/schemas/Name'}
       description: Where the message goes; by default, where it came from.
     Replay:
       type: object
@@ -3739,20 +3799,29 @@ components:
         dlqRowRemoved: {type: boolean}
     KvOperation:
       type: object
+      description: A call may write a key once. It may name 1,024 keys, and a transaction 256.
       required: [op, ns]
+      anyOf:
+        - {required: [key], properties: {op: {enum: [get, delete]}}, additionalProperties: true}
+        - {required: [keys], properties: {op: {enum: [getMany]}}, additionalProperties: true}
+        - {required: [prefix], properties: {op: {enum: [getPrefix]}}, additionalProperties: true}
+        - {required: [key, expect], properties: {op: {enum: [check]}}, additionalProperties: true}
+        - {required: [key, value], properties: {op: {enum: [put]}}, allOf: [{$ref: '#/components/schemas/Expiry'}], additionalProperties: true}
+        - {required: [key, value], properties: {op: {enum: [putIfAbsent]}, expect: {const: 0}}, allOf: [{$ref: '#/components/schemas/Expiry'}], additionalProperties: true}
+        - {required: [key, delta], properties: {op: {enum: [incr]}, expect: false}, allOf: [{$ref: '#/components/schemas/Expiry'}], additionalProperties: true}
       properties:
         op: {type: string, enum: [get, getMany, getPrefix, put, putIfAbsent, delete, incr, check]}
-        ns: {type: string}
-        key: {type: string}
-        keys: {type: array, items: {type: string}}
-        prefix: {type: string}
-        after: {type: string}
-        limit: {type: integer}
+        ns: {$ref: '#/components/schemas/KvNamespace'}
+        key: {$ref: '#/components/schemas/Name'}
+        keys: {type: array, maxItems: 1024, items: {$ref: '#/components/schemas/Name'}}
+        prefix: {$ref: '#/components/schemas/Text', minLength: 1}
+        after: {$ref: '#/components/schemas/Text'}
+        limit: {type: integer, format: int64}
         keysOnly: {type: boolean}
         value: {}
-        ttlSeconds: {type: integer, description: A write needs either this or forever.}
+        ttlSeconds: {$ref: '#/components/schemas/TtlSeconds', description: A write needs either this or forever.}
         forever: {type: boolean}
-        expect: {type: integer, description: The version that the key must have; 0 = absent.}
+        expect: {type: integer, format: int64, minimum: 0, description: The version that the key must have; 0 = absent.}
         required: {type: boolean, description: Write nothing of the call if this operation does not apply.}
         delta: {type: number}
         min: {type: number}
@@ -3797,15 +3866,21 @@ components:
       description: A required operation did not apply, and nothing was written.
     LockOperation:
       type: object
+      description: A call may name a lock once.
       required: [op, name]
+      anyOf:
+        - {properties: {op: {enum: [get]}}, additionalProperties: true}
+        - {required: [ttlSeconds], properties: {op: {enum: [acquire]}}, additionalProperties: true}
+        - {required: [ttlSeconds, token], properties: {op: {enum: [renew]}}, additionalProperties: true}
+        - {required: [token], properties: {op: {enum: [release]}}, additionalProperties: true}
       properties:
         op: {type: string, enum: [acquire, renew, release, get]}
-        name: {type: string}
-        owner: {type: string}
-        ttlSeconds: {type: integer, description: Required for acquire and renew.}
-        limit: {type: integer, default: 1, description: 'Permits, up to 1,024.'}
-        token: {type: integer, description: Required for renew and release.}
-        slot: {type: integer, description: 'If absent, the token identifies the permit.'}
+        name: {type: string, minLength: 1, maxLength: 256, pattern: '^[^\x00-\x1f#]*$'}
+        owner: {type: string, minLength: 1, maxLength: 256, pattern: '^[^\x00-\x1f]*$'}
+        ttlSeconds: {$ref: '#/components/schemas/TtlSeconds', description: Required for acquire and renew.}
+        limit: {type: integer, minimum: 1, maximum: 1024, default: 1, description: 'Permits. A call may name 4,096 in all.'}
+        token: {type: integer, format: int64, minimum: 1, description: Required for renew and release.}
+        slot: {type: integer, minimum: 0, maximum: 1023, description: 'If absent, the token identifies the permit.'}
     LockResult:
       type: object
       required: [index, op, name]
@@ -3837,20 +3912,48 @@ components:
               renewedAt: {type: string, format: date-time}
     TimerOperation:
       type: object
-      required: [queue]
+      description: A call may name a timer once.
+      required: [op, queue, timerKey]
+      anyOf:
+        - {properties: {op: {enum: [cancel]}}, additionalProperties: true}
+        - {required: [delayMs, txn, payload], properties: {op: {enum: [schedule, reschedule]}}, additionalProperties: true}
       properties:
         op: {type: string, enum: [schedule, reschedule, cancel]}
-        queue: {type: string}
-        timerKey: {type: string}
-        partition: {type: string, default: Default}
+        queue: {$ref: '#/components/schemas/Name'}
+        timerKey: {$ref: '#/components/schemas/Name'}
+        partition: {$ref: '#/components/schemas/Name', default: Default}
         delayMs: {type: number}
-        txn: {type: string, description: The transaction id of the message.}
-        payload: {description: JSON as base64. A transaction also takes plain JSON.}
+        txn: {type: string, minLength: 1, maxLength: 1024, description: The transaction id of the message.}
         payloadZstd: {type: boolean}
         traceId: {type: string}
         headers: {$ref: '#/components/schemas/Headers'}
-        key: {type: string, description: 'In a transaction, another name for timerKey.'}
-        delaySeconds: {type: number, description: In a transaction only.}
+        payload:
+          type: string
+          contentEncoding: base64
+          contentMediaType: application/json
+          pattern: '^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/][AQgw]==|[A-Za-z0-9+/]{2}[AEIMQUYcgkosw048]=)?$'
+    TransactionTimer:
+      type: object
+      description: A transaction may name a timer once.
+      required: [op, queue]
+      allOf: [{anyOf: [{required: [timerKey]}, {required: [key]}]}]
+      anyOf:
+        - {properties: {op: {enum: [cancel]}}, additionalProperties: true}
+        - {required: [delayMs, txn, payload], properties: {op: {enum: [schedule, reschedule]}}, additionalProperties: true}
+        - {required: [delaySeconds, txn, payload], properties: {op: {enum: [schedule, reschedule]}}, additionalProperties: true}
+      properties:
+        op: {type: string, enum: [schedule, reschedule, cancel]}
+        queue: {$ref: '#/components/schemas/Name'}
+        timerKey: {$ref: '#/components/schemas/Name'}
+        partition: {$ref: '#/components/schemas/Name', default: Default}
+        delayMs: {type: number}
+        txn: {type: string, minLength: 1, maxLength: 1024, description: The transaction id of the message.}
+        payloadZstd: {type: boolean}
+        traceId: {type: string}
+        headers: {$ref: '#/components/schemas/Headers'}
+        payload: {description: 'JSON, plain or as base64.'}
+        key: {$ref: '#/components/schemas/Name', description: Another name for timerKey.}
+        delaySeconds: {type: number}
     TimerResult:
       type: object
       properties:
@@ -3865,26 +3968,27 @@ components:
       type: object
       required: [queue, consumerGroup, offset]
       properties:
-        queue: {type: string}
-        consumerGroup: {type: string}
-        partition: {type: string, default: Default}
-        offset: {type: [integer, 'null'], description: The next offset to read; null removes the position.}
+        queue: {$ref: '#/components/schemas/Name'}
+        consumerGroup: {$ref: '#/components/schemas/Name'}
+        partition: {$ref: '#/components/schemas/Name', default: Default}
+        offset: {type: [integer, 'null'], minimum: 0, maximum: 9007199254740991, description: The next offset to read; null removes the position.}
         subscriptionMode: {type: string, enum: [all, new]}
-        metadata: {type: string}
+        metadata: {$ref: '#/components/schemas/Text', maxLength: 4096}
     EphemeralOptions:
       type: object
+      additionalProperties: false
       properties:
-        maxBytes: {type: integer}
-        maxLength: {type: integer}
+        maxBytes: {type: integer, minimum: 1, maximum: 1099511627776}
+        maxLength: {type: integer, minimum: 1, maximum: 2147483647}
         policy: {type: string, enum: [reject, dropOldest]}
-        ttlSeconds: {type: integer}
-        leaseSeconds: {type: integer}
-        retryLimit: {type: integer}
+        ttlSeconds: {type: integer, minimum: 0, maximum: 2147483647}
+        leaseSeconds: {type: integer, minimum: 1, maximum: 2147483647}
+        retryLimit: {type: integer, minimum: 0, maximum: 2147483647}
         windowBuffer:
           type: object
           properties:
-            ms: {type: integer}
-            count: {type: integer}
+            ms: {type: integer, minimum: 0, maximum: 2147483647}
+            count: {type: integer, minimum: 0, maximum: 2147483647}
       description: queues.md explains each option. In a request, null restores the default.
     Gauge:
       type: object
