@@ -34,6 +34,7 @@ paths:
     post:
       operationId: push
       summary: Push messages
+      description: Also takes a binary body that begins with QPB1, which can ask for counts instead of results. See "Binary bodies" in api.md.
       tags: [Messaging]
       x-access: write
       requestBody:
@@ -67,6 +68,7 @@ paths:
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/autoAck'
         - $ref: '#/components/parameters/commitOnDelivery'
+        - $ref: '#/components/parameters/frames'
         - $ref: '#/components/parameters/subscriptionMode'
         - $ref: '#/components/parameters/subscriptionFrom'
         - $ref: '#/components/parameters/conflation'
@@ -94,6 +96,7 @@ paths:
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/autoAck'
         - $ref: '#/components/parameters/commitOnDelivery'
+        - $ref: '#/components/parameters/frames'
         - $ref: '#/components/parameters/subscriptionMode'
         - $ref: '#/components/parameters/subscriptionFrom'
         - $ref: '#/components/parameters/conflation'
@@ -121,6 +124,7 @@ paths:
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/autoAck'
         - $ref: '#/components/parameters/commitOnDelivery'
+        - $ref: '#/components/parameters/frames'
         - $ref: '#/components/parameters/subscriptionMode'
         - $ref: '#/components/parameters/subscriptionFrom'
         - $ref: '#/components/parameters/conflation'
@@ -217,6 +221,7 @@ paths:
     post:
       operationId: commitTransaction
       summary: Commit acks, pushes, keys, timers and positions together
+      description: Also takes a binary body that begins with QTB1. See "Binary bodies" in api.md.
       tags: [Messaging]
       x-access: read-write
       requestBody:
@@ -250,6 +255,17 @@ paths:
                           transactionId: {$ref: '#/components/schemas/TransactionId', description: The deduplication key; generated when absent.}
                           traceId: {type: string}
                           headers: {$ref: '#/components/schemas/Headers'}
+                      - type: object
+                        required: [type, queue, from]
+                        properties:
+                          type: {type: string, enum: [link]}
+                          queue: {$ref: '#/components/schemas/Name'}
+                          partition: {$ref: '#/components/schemas/Name', default: Default}
+                          from:
+                            allOf:
+                              - $ref: '#/components/schemas/LinkSource'
+                              - anyOf: [{required: [partitionId]}, {required: [queue]}]
+                          headers: {$ref: '#/components/schemas/Headers', description: Replace the source's headers of the same name.}
                       - type: object
                         required: [type, transactionId, partitionId]
                         properties:
@@ -291,6 +307,9 @@ paths:
                   kvReason: {type: string}
                   version: {type: integer}
                   value: {}
+                  pushed: {type: integer, description: Only for a binary body that asks for counts.}
+                  duplicate: {type: integer}
+                  acked: {type: integer}
                   results:
                     type: array
                     items:
@@ -299,7 +318,7 @@ paths:
                       properties:
                         index: {type: integer}
                         opIndex: {type: integer}
-                        type: {type: string, enum: [push, ack, kv, timer, position]}
+                        type: {type: string, enum: [push, link, ack, kv, timer, position]}
                         success: {type: boolean}
                         transactionId: {type: string}
                         queueName: {type: string}
@@ -2019,8 +2038,9 @@ paths:
                           type: array
                           items:
                             type: object
-                            required: [name, lastOffset, logStart, lastWriteAt]
+                            required: [id, name, lastOffset, logStart, lastWriteAt]
                             properties:
+                              id: {type: string, format: uuid, description: New after a deletion.}
                               name: {type: string}
                               lastOffset: {type: integer}
                               logStart: {type: integer}
@@ -3510,6 +3530,7 @@ components:
     wait: {name: wait, in: query, description: Wait for messages., schema: {type: boolean, default: false}}
     timeout: {name: timeout, in: query, description: Longest wait in milliseconds., schema: {type: integer, format: int64, default: 30000}}
     autoAck: {name: autoAck, in: query, description: 'Commit on delivery, without a lease.', schema: {type: boolean, default: false}}
+    frames: {name: frames, in: query, description: Permits a binary answer. The answer is JSON all the same., schema: {type: boolean, default: false}}
     commitOnDelivery: {name: commitOnDelivery, in: query, description: Another name for autoAck., schema: {type: boolean, default: false}}
     subscriptionMode:
       name: subscriptionMode
@@ -3653,6 +3674,18 @@ components:
         transactionId: {$ref: '#/components/schemas/TransactionId', description: The deduplication key; generated when absent.}
         traceId: {type: string}
         headers: {$ref: '#/components/schemas/Headers'}
+        link: {$ref: '#/components/schemas/LinkSource', description: Only in a stream cycle. Its partition is the cycle's by default.}
+    LinkSource:
+      type: object
+      description: A stored message that is copied with its ids and headers.
+      required: [offset]
+      properties:
+        partitionId: {type: string, format: uuid}
+        queue: {$ref: '#/components/schemas/Name'}
+        partition: {$ref: '#/components/schemas/Name', default: Default}
+        offset: {type: integer, minimum: 0, maximum: 9223372036854775807}
+        transactionId: {$ref: '#/components/schemas/TransactionId', description: The id that the message must have.}
+        consumerGroup: {type: string, description: Has no effect.}
     PushResult:
       type: object
       required: [index, message_id, transaction_id, queueName, status]
