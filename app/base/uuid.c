@@ -35,7 +35,7 @@ static struct uuid uuid_random_at(uint64_t ms)
     return u;
 }
 
-struct uuid uuid_v7(void)
+struct uuid uuid_v7_ordered(void)
 {
     static uint64_t sequence = 0;
     uint64_t us = (uint64_t)clock_wall_us();
@@ -48,7 +48,7 @@ struct uuid uuid_v7(void)
     return u;
 }
 
-struct uuid uuid_v7_secret(void)
+struct uuid uuid_v7(void)
 {
     return uuid_random_at((uint64_t)clock_wall_us() / 1000u);
 }

@@ -13,15 +13,15 @@ struct uuid {
 
 #define UUID_TEXT_SIZE 36 /* without NUL */
 
-/* Mints a version 7 UUID that sorts after all that this process minted before: the wall-clock time
- * (RFC 9562, section 6.2, method 3), then 56 bits from getrandom(2). The clients' stream runners
- * sort a batch by createdAt and id, so the ids of one push must ascend. Not for use by several
- * threads at once. */
+/* Mints a version 7 UUID: 48 bits of wall-clock milliseconds, then 74 bits from getrandom(2). Lease
+ * ids are bearer tokens, so the random part must not be guessable. Not for use by several threads
+ * at once. */
 struct uuid uuid_v7(void);
 
-/* The same without an order inside a millisecond, and with 74 random bits. For lease ids, which are
- * bearer tokens. */
-struct uuid uuid_v7_secret(void);
+/* For message ids: one that sorts after all that this process minted before (RFC 9562, section 6.2,
+ * method 3). The clients' stream runners sort a batch by createdAt and id. Its time stays ahead
+ * after the clock steps back, so it cannot be a request id, whose age SQL reads. */
+struct uuid uuid_v7_ordered(void);
 
 /* Lower case, dashes, no NUL: exactly UUID_TEXT_SIZE bytes. */
 void uuid_format(const struct uuid *u, char out[UUID_TEXT_SIZE]);

@@ -189,7 +189,7 @@ struct store_message dlq_replay_message(const struct admin_call *call, struct sl
     struct buf original = {0};
     replay_write_original(&original, r, row);
     struct store_message message = {
-        .id = uuid_v7(),
+        .id = uuid_v7_ordered(),
         .transaction_id = replay_transaction_id(arena, pg_get_uuid(r, row, LETTER_ID)),
         .payload = payload_reseal(call->w, arena, queue, pg_get_bytes(r, row, LETTER_PAYLOAD),
                                   buf_slice(&original))};

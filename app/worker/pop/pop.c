@@ -201,7 +201,7 @@ void pop_call_failed(struct pop_call *call)
     if (call->wait) {
         /* Its lease id may hold something that nobody was told of, which must run out: the next
          * claim is another lease. */
-        call->lease_id = uuid_v7_secret();
+        call->lease_id = uuid_v7();
         uuid_format(&call->lease_id, call->lease_text);
         pop_call_empty(call, call->w->settings.fallback_poll_ms, false);
         return;

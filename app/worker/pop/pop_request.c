@@ -190,7 +190,7 @@ static struct pop_call *pop_call_new(struct worker *w, struct request *r,
     call->task = pop_keep(&at, p->task);
     call->scope = pop_keep(&at, scope);
     call->mode = p->mode;
-    call->lease_id = uuid_v7_secret();
+    call->lease_id = uuid_v7();
     uuid_format(&call->lease_id, call->lease_text);
     uint64_t now = loop_now_ms(w->loop);
     uint64_t timeout =

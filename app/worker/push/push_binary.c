@@ -8,7 +8,7 @@ static int item_fill(struct worker *w, struct request *r, const struct binary_me
                      struct push_item *item, struct err *err)
 {
     struct json_value payload, headers = {m->headers.n > 0 ? JSON_OBJECT : JSON_ABSENT, m->headers};
-    item->message.id = m->has_id ? m->id : uuid_v7();
+    item->message.id = m->has_id ? m->id : uuid_v7_ordered();
     item->message.transaction_id = m->transaction_id;
     if (!utf8_valid(m->transaction_id)) {
         (void)err_set(err, "transactionId is not valid UTF-8");

@@ -74,7 +74,7 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
     item->partition = SLICE_LITERAL("Default");
     bool has_id = origin == PUSH_SINK && payload_read_id(arena, "messageId", id, &item->message.id);
     if (!has_id)
-        item->message.id = uuid_v7();
+        item->message.id = uuid_v7_ordered();
     if (!json_field_string(queue, "queue", arena, &item->queue, err) ||
         !json_field_string(partition, "partition", arena, &item->partition, err))
         return 400;

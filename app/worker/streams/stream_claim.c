@@ -43,7 +43,7 @@ static bool claim_read(struct admin_call *call, struct err *err)
     if (call->text[1].n == 0)
         call->text[1] = SLICE_LITERAL(QUEUE_MODE_GROUP);
     call->text[2] = ids.raw;
-    struct uuid lease = uuid_v7_secret();
+    struct uuid lease = uuid_v7();
     char *lease_text = arena_alloc(arena, UUID_TEXT_SIZE);
     uuid_format(&lease, lease_text);
     call->text[3] = (struct slice){lease_text, UUID_TEXT_SIZE};

@@ -274,7 +274,7 @@ static bool timer_op_parse(const struct timer_parse *p, struct json_value elemen
         return false;
     struct attributes attributes = payload_read_attributes(p->r, m.trace_id, m.headers);
     op->payload = payload_seal(p->w, p->arena, op->queue, op->payload, &attributes);
-    op->message_id = uuid_v7();
+    op->message_id = uuid_v7_ordered();
     op->hash = txn_hash_of(op->txn);
     return true;
 }

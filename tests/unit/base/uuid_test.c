@@ -128,15 +128,15 @@ static void minted_ids(void **state)
 {
     (void)state;
     check_minted(uuid_v7);
-    check_minted(uuid_v7_secret);
+    check_minted(uuid_v7_ordered);
 }
 
 static void minted_ids_ascend(void **state)
 {
     (void)state;
-    struct uuid last = uuid_v7();
+    struct uuid last = uuid_v7_ordered();
     for (size_t i = 0; i < 100000; i++) {
-        struct uuid next = uuid_v7();
+        struct uuid next = uuid_v7_ordered();
         assert_true(by_bytes(&last, &next) < 0);
         last = next;
     }
