@@ -185,5 +185,9 @@ select is(queen.metrics_purge_v1(90, 2), 1::bigint, 'the rest');
 select is(queen.metrics_purge_v1(90, 2), 0::bigint, 'nothing is due');
 select is((select count(*) from queen.metrics_minute) || ' ' || (select count(*) from queen.retention_history), '2 3', 'the young stay');
 
+set local client_min_messages = error; -- the server warns that its wal_level cannot publish
+create publication everything for all tables;
+select lives_ok('select queen.queue_metrics_rollup_v1(0)', 'the roll-up runs in a database that publishes all its tables');
+
 select * from finish();
 rollback;

@@ -9,7 +9,7 @@
 -- Algorithm:  files the row with the retry budget consumed, moves the cursor past the one frame (never
 --             backwards), resets retry and attempt state, releases the lease. A second call finds no
 --             lease and does nothing.
--- Tables:     log_consumers (update), log_dlq (insert), log_segments (read)
+-- Tables:     log_consumers (update), log_dlq, log_failures (insert), log_segments (read)
 -- Locks:      the log_consumers row FOR UPDATE
 create or replace function queen.log_dlq_head_v1(p_partition_id uuid, p_group text, p_worker text,
                                                  p_off bigint, p_message_id uuid, p_txn bytea,

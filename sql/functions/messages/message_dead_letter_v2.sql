@@ -11,7 +11,7 @@
 --             lease and the retry state go. Where nobody has consumed yet, the first stored message is
 --             the next, and the queue mode is registered, as a first pop does. Where only named groups
 --             consume, it is not: a cursor that nobody moves would keep everything pending.
--- Tables:     log_partitions, log_segments (read), log_consumers (update), log_dlq (insert); those of
+-- Tables:     log_partitions, log_segments (read), log_consumers (update), log_dlq, log_failures (insert); those of
 --             log_group_register_v1
 -- Locks, in order: those of log_group_register_v1, when it is needed; the group's log_consumers row FOR
 --             UPDATE

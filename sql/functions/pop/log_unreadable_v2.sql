@@ -7,7 +7,7 @@
 -- Returns:    released  whether the lease was released; filed  the number of new dead letters
 -- Algorithm:  a later delivery of the same batch files nothing again. The lease ends before those at the
 --             batch's end, or acks of all that was delivered would not complete it.
--- Tables:     log_consumers (update), log_dlq (insert), log_segments (read)
+-- Tables:     log_consumers (update), log_dlq, log_failures (insert), log_segments (read)
 -- Locks:      the log_consumers row FOR UPDATE
 create or replace function queen.log_unreadable_v2(p_partition_id uuid, p_group text, p_worker text,
                                                    p_from bigint[], p_to bigint[], p_whole boolean, p_error text,

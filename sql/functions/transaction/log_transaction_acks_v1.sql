@@ -22,7 +22,7 @@
 --             of them holds only for settled messages (of an autoAck pop), and only if it has lost no lease.
 --             Recognised batches go through log_ack_multi_v1 at once, the rest
 --             through log_ack_by_hash_v1 one by one; log_dlq_head_v1 files what that hands over.
--- Tables:     log_consumers (update), log_dlq (insert), log_passed, queues, log_partitions, log_txns, log_segments (read)
+-- Tables:     log_consumers (update), log_dlq, log_failures (insert), log_passed, queues, log_partitions, log_txns, log_segments (read)
 -- Locks, in order: log_consumers FOR UPDATE ascending by (partition_id, consumer_group).
 drop function if exists queen.log_transaction_acks_v1(text[], uuid[], text[], text[], bigint[], int[], bytea[], text[],
                                                       int[], bigint[], uuid[], bytea[], bytea[], text[]);
