@@ -148,7 +148,7 @@ void channel_overloaded(struct channel *c)
 }
 
 /* Contract 1, section 6: those who are refused together do not come back together. */
-static void channel_answer_overloaded(struct request *r)
+void request_answer_overloaded(struct request *r)
 {
     struct buf body = {0};
     char header[32];
@@ -160,10 +160,7 @@ static void channel_answer_overloaded(struct request *r)
 bool request_reserve(struct request *r, size_t bytes)
 {
     struct channel *c = channel_of(r);
-    if (body_memory_grow(&c->server->memory, c, bytes))
-        return true;
-    channel_answer_overloaded(r);
-    return false;
+    return body_memory_grow(&c->server->memory, c, bytes);
 }
 
 static void channel_drained(struct channel *c)
@@ -177,7 +174,7 @@ static void channel_drained(struct channel *c)
         c->fcgi.keepConnection = 0;
     c->stage = CHANNEL_OPEN;
     if (r->status == 429)
-        channel_answer_overloaded(r);
+        request_answer_overloaded(r);
     else
         request_answer_error(r, r->status, "%s", r->refusal);
 }

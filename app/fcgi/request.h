@@ -50,7 +50,7 @@ const void *request_identity(const struct request *r);
 struct slice request_body(const struct request *r);
 
 /* Counts bytes that the body has expanded to against the server's memory for bodies. False: there
- * is no room, and the request was answered 429. */
+ * is no room; answer with request_answer_overloaded(). */
 MUST_CHECK bool request_reserve(struct request *r, size_t bytes);
 /* Bytes of the body and of all that was reserved. */
 size_t request_reserved(const struct request *r);
@@ -84,6 +84,9 @@ void request_answer(struct request *r, int status, const char *content_type, str
 
 /* Answers with a json-c tree (wire/json_tree.h), and releases it. */
 void request_answer_json(struct request *r, int status, struct json_object *tree);
+
+/* 429 with Retry-After. */
+void request_answer_overloaded(struct request *r);
 
 /* {"error":"<text>"} with the text escaped. */
 void request_answer_error(struct request *r, int status, const char *fmt, ...) PRINTF_LIKE(3, 4);

@@ -16,7 +16,7 @@ const WRONG_RESULTS = [
     },
     ...[['delivers in order, and frees what is acknowledged', "'a:b'"], ['redelivers after a failure or an expired lease, up to retryLimit', '+   1']].map(([test, error]) => ({
         releases: SECOND, file: 'ephemeral', test, error,
-        corrects: 'Ephemeral attempts started at 0, and a dropped message was reported as redelivered.',
+        corrects: 'Ephemeral attempts started at 0, so retryLimit allowed one delivery too many, and a dropped message was reported as redelivered.',
     })),
     {
         releases: BOTH, file: 'configure', test: 'namespace and task: at the top or among the options, kept by merge', error: "+   'a'",

@@ -160,35 +160,37 @@ struct attributes payload_read_attributes(struct request *r, struct json_value t
     return attributes;
 }
 
+static struct slice payload_pack(struct worker *w, struct arena *arena, bool encrypt,
+                                 struct slice content, const struct attributes *attributes)
+{
+    struct buf *stored = &w->sealing;
+    buf_clear(stored);
+    if (encrypt)
+        cipher_seal(w->cipher, content, stored);
+    else
+        buf_put_slice(stored, content);
+    attributes_append(stored, attributes);
+    return stored->n > SCRATCH_KEPT_BYTES ? payload_keep(arena, stored)
+                                          : arena_copy(arena, buf_slice(stored));
+}
+
 struct slice payload_seal(struct worker *w, struct arena *arena, struct slice queue,
                           struct slice json, const struct attributes *attributes)
 {
     bool encrypt = queue_list_may_have(w->encrypted_queues, queue);
-    if (!encrypt && !attributes_any(attributes))
-        return json;
-    struct buf *stored = &w->sealing;
-    buf_clear(stored);
-    if (encrypt)
-        cipher_seal(w->cipher, json, stored);
-    else
-        buf_put_slice(stored, json);
-    attributes_append(stored, attributes);
-    return stored->n > SCRATCH_KEPT_BYTES ? payload_keep(arena, stored)
-                                          : arena_copy(arena, buf_slice(stored));
+    return encrypt || attributes_any(attributes) ? payload_pack(w, arena, encrypt, json, attributes)
+                                                 : json;
 }
 
 struct slice payload_copy(struct worker *w, struct arena *arena, struct slice queue,
                           const struct payload *payload)
 {
     struct slice content = payload->content.n > 0 ? payload->content : SLICE_LITERAL("null");
-    if (!cipher_is_envelope(content)) {
-        struct slice sealed = payload_seal(w, arena, queue, content, &payload->attributes);
-        return sealed.p == content.p ? arena_copy(arena, content) : sealed;
-    }
-    struct buf sealed = {0};
-    buf_put_slice(&sealed, content);
-    attributes_append(&sealed, &payload->attributes);
-    return payload_keep(arena, &sealed);
+    bool has_key = w->encrypted_queues != NULL;
+    bool secret =
+        (payload->encrypted && has_key) || queue_list_may_have(w->encrypted_queues, queue);
+    return payload_pack(w, arena, secret && !cipher_is_envelope(content), content,
+                        &payload->attributes);
 }
 
 struct slice payload_reseal(struct worker *w, struct arena *arena, struct slice queue,

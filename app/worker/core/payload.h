@@ -37,7 +37,9 @@ struct payload {
 /* For bytes that are stored outside a segment, pass a frame that has only its payload set. */
 void payload_open(const struct frame *frame, struct payload *out);
 
-/* The bytes to store for a copy in the queue. What is encrypted stays so and needs no key. */
+/* The bytes to store for a copy in the queue. What is encrypted stays so and needs no key. If the
+ * caller has replaced encrypted content, the new content is encrypted too where the host has a key.
+ */
 struct slice payload_copy(struct worker *w, struct arena *arena, struct slice queue,
                           const struct payload *payload);
 

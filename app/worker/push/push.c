@@ -72,6 +72,10 @@ static bool push_read_binary(struct push_request *push)
     struct push_binary binary;
     struct err err;
     int status = push_binary_read(push->w, push->r, &binary, &err);
+    if (status == 429) {
+        request_answer_overloaded(push->r);
+        return false;
+    }
     if (status != 0) {
         struct json_object *answer = json_tree_new();
         json_tree_add_text(answer, "error", err.text);
@@ -85,7 +89,7 @@ static bool push_read_binary(struct push_request *push)
     push->count = binary.count;
     for (size_t i = 0; i < push->count; i++)
         push->items[i].request = push;
-    return request_reserve(push->r, binary.unpacked);
+    return true;
 }
 
 /* All items count as unsettled before the first group is handed over, since a group may settle at

@@ -2,7 +2,12 @@
 #include "worker/push/push_binary.h"
 
 #include "wire/utf8.h"
+#include "worker/core/gate.h"
 #include "worker/core/payload.h"
+
+/* What an item holds besides its payload and producer. A few bytes can unpack to very many items.
+ */
+enum { ITEM_BYTES = 256 };
 
 static int item_fill(struct worker *w, struct request *r, const struct binary_message *m,
                      struct push_item *item, struct err *err)
@@ -48,11 +53,15 @@ int push_binary_read(struct worker *w, struct request *r, struct push_binary *ou
     const struct binary_limits limits = {(size_t)w->settings.max_body_bytes, PUSH_MAX_ITEMS};
     struct binary_body body;
     int status;
-    if (binary_body_read(request_body(r), limits, request_arena(r), &body, err)) {
-        *out = (struct push_binary){body.counts_only, body.head, NULL, body.count, body.unpacked};
-        status = items_fill(w, r, (const void *)body.messages.p, out, err);
-    } else {
+    size_t item_bytes = ITEM_BYTES + gate_caller(r)->subject_json.n;
+    if (!binary_body_read(request_body(r), limits, request_arena(r), &body, err)) {
         status = body.too_large ? 413 : 400;
+    } else if (!request_reserve(r, body.unpacked + body.count * item_bytes)) {
+        (void)err_set(err, "overloaded");
+        status = 429;
+    } else {
+        *out = (struct push_binary){body.counts_only, body.head, NULL, body.count};
+        status = items_fill(w, r, (const void *)body.messages.p, out, err);
     }
     buf_free(&body.messages);
     if (status != 0)

@@ -11,10 +11,10 @@ struct push_binary {
     struct slice head; /* a transaction's JSON */
     struct push_item *items;
     size_t count;
-    size_t unpacked; /* bytes; the caller passes them to request_reserve() */
 };
 
-/* Reads the request's body, which must be a binary one. Returns 0 or the HTTP status. */
+/* Reads the request's body, which must be a binary one. Returns 0 or the HTTP status; for 429, the
+ * caller uses request_answer_overloaded(). */
 MUST_CHECK int push_binary_read(struct worker *w, struct request *r, struct push_binary *out,
                                 struct err *err);
 

@@ -1,5 +1,6 @@
-/* Links: items that copy a stored message, with its ids, payload and attributes. Transactions and
- * stream cycles read the sources first, and then store the items like any others. */
+/* Links: items that copy a stored message, with its ids, payload, trace id and headers.
+ * Transactions and stream cycles read the sources first, and then store the items like any others.
+ */
 #ifndef WORKER_PUSH_LINK_H
 #define WORKER_PUSH_LINK_H
 
@@ -20,24 +21,29 @@ struct push_link {
     struct attributes attributes;
     struct slice payload; /* JSON; empty = none */
     bool keeps_id;        /* the item has its message id already */
+    bool stands_for_push; /* a later push of the request has the same id and partition */
 };
 
 enum push_links_result {
     LINKS_READ,
     LINKS_SOURCE_REFUSED, /* `reason` and `error` say why */
     LINKS_TOO_LARGE,      /* `error` names the limit */
+    LINKS_NO_MEMORY,      /* never passed to done() */
     LINKS_FAILED,         /* the statement did */
 };
 
 /* The links of one request; zero-initialised. */
 struct push_links {
-    struct push_link *first, *last;
-    struct push_link *unread; /* after a failure, the one at fault */
-    const char *reason;       /* source_gone or source_mismatch */
+    size_t count;
+    size_t culprit;     /* after a refusal: the index of the link at fault */
+    const char *reason; /* source_gone or source_mismatch */
     struct err error;
 
     /* Private. */
-    size_t bytes, limit; /* of the copies */
+    struct push_link *first;
+    struct push_link **sorted; /* by source, so that each segment is unpacked once */
+    size_t read;               /* of `sorted` */
+    size_t copied;             /* bytes of the messages that have no payload of their own */
     struct worker *w;
     struct request *r;
     struct pg_call pg;
@@ -51,7 +57,7 @@ MUST_CHECK int push_link_parse(struct request *r, struct json_value source,
                                const struct uuid *default_partition, struct push_item *item,
                                struct err *err);
 
-/* Appends item->link, if the item has one. */
+/* Adds item->link, if the item has one. */
 void push_links_add(struct push_links *links, struct push_item *item, size_t index);
 
 /* Completes the items of links that are not empty, with the lane, deadline and scope of `like`.

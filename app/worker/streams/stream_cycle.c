@@ -355,8 +355,7 @@ static void cycle_links_read(struct push_links *links, enum push_links_result re
     else if (result == LINKS_SOURCE_REFUSED)
         cycle_answer_failure(c, (struct slice){0}, slice_of(links->reason));
     else if (result == LINKS_TOO_LARGE)
-        request_answer_error(c->r, 413, "push_items[%zu]: %s", links->unread->index,
-                             links->error.text);
+        request_answer_error(c->r, 413, "push_items[%zu]: %s", links->culprit, links->error.text);
     else if (outcome->status == PG_REFUSED)
         cycle_give_up(c, outcome);
     else
@@ -382,7 +381,7 @@ void streams_handle_cycle(const struct route_call *route)
     c->request_id = uuid_v7();
     pg_call_init(&c->pg, w->loop, w->streams_lane, worker_deadline_ms(w));
     c->pg.job.scope = scope_text(scope_of(c->r));
-    if (c->sinks.links.first != NULL)
+    if (c->sinks.links.count > 0)
         push_links_read(&c->sinks.links, w, r, &c->pg, cycle_links_read);
     else
         cycle_start(c);

@@ -258,6 +258,9 @@ static void check_limits(struct transaction *t)
 static void start(struct transaction *t)
 {
     push_items_mark_repeats(request_arena(t->r), t->pushes, t->push_count);
+    for (const struct push_item *item = t->pushes; item < t->pushes + t->push_count; item++)
+        if (item->link == NULL && item->leader != NULL && item->leader->link != NULL)
+            item->leader->link->stands_for_push = true;
     group_pushes(t);
     if (push_limit_applies(t->w, t->groups, t->group_count))
         check_limits(t);
@@ -277,8 +280,7 @@ static void links_read(struct push_links *links, enum push_links_result result,
         struct txn_refusal refusal = {.status = result == LINKS_TOO_LARGE ? 413 : 200};
         (void)snprintf(refusal.reason, sizeof refusal.reason, "%s",
                        result == LINKS_TOO_LARGE ? "payload_too_large" : links->reason);
-        (void)err_set(&refusal.text, "operation %zu: %.200s", links->unread->index,
-                      links->error.text);
+        (void)err_set(&refusal.text, "operation %zu: %.200s", links->culprit, links->error.text);
         transaction_refuse(t, &refusal, (struct slice){0});
     }
 }
@@ -295,7 +297,10 @@ void transaction_handle(const struct route_call *c)
     t->pg.job.scope = scope_text(scope_of(t->r));
     WORKER_COUNT(w, transactions, 1);
     if (!transaction_parse(t, &refusal)) {
-        transaction_refuse(t, &refusal, (struct slice){0});
+        if (refusal.status == 429)
+            request_answer_overloaded(c->r);
+        else
+            transaction_refuse(t, &refusal, (struct slice){0});
     } else if (t->hopeless.text.p != NULL) {
         refusal = (struct txn_refusal){.status = 200, .reason = "ack_rejected"};
         (void)err_set(&refusal.text, "operation %zu: %.*s", t->hopeless.index,
@@ -303,10 +308,9 @@ void transaction_handle(const struct route_call *c)
         transaction_refuse(t, &refusal, (struct slice){0});
     } else if (t->entry_count + t->kv.count + t->timers.count + t->positions.count == 0) {
         transaction_committed(t, SLICE_LITERAL("{}"));
-    } else if (((t->push_count == 0 && !timer_ops_schedule(&t->timers)) ||
-                !storage_refuses(w, c->r)) &&
-               request_reserve(c->r, t->unpacked)) {
-        if (t->links.first != NULL)
+    } else if ((t->push_count == 0 && !timer_ops_schedule(&t->timers)) ||
+               !storage_refuses(w, c->r)) {
+        if (t->links.count > 0)
             push_links_read(&t->links, w, c->r, &t->pg, links_read);
         else
             start(t);

@@ -46,7 +46,6 @@ struct transaction {
     struct uuid id; /* the answer's transactionId, and the request id of all tries */
 
     bool counts_only; /* the answer counts the entries instead of listing them */
-    size_t unpacked;  /* bytes of a binary body */
     struct txn_entry *entries;
     size_t entry_count;
     struct push_item *pushes;

@@ -23,7 +23,7 @@ static bool transaction_can_merge(const struct transaction *t)
         if (!c->all_completed || (t->names_leases && cursor_lease(t, c).n == 0))
             return false;
     }
-    return !t->kv.unmarked && t->links.first == NULL && t->positions.count == 0 &&
+    return !t->kv.unmarked && t->links.count == 0 && t->positions.count == 0 &&
            !transaction_seeks_leases(t);
 }
 
@@ -34,7 +34,7 @@ static void transaction_mark(struct transaction *t)
     t->member = (struct group_member){.call = &t->pg,
                                       .marks = mark,
                                       .mark_count = count,
-                                      .bytes = request_body(t->r).n + t->unpacked,
+                                      .bytes = request_reserved(t->r),
                                       .kv_count = t->kv.count};
     for (size_t i = 0; i < t->kv.count; i++)
         *mark++ = t->kv.marks[i];

@@ -409,7 +409,6 @@ static bool parse_envelope(struct txn_parse *p, struct slice *json)
     (void)snprintf(refusal->reason, sizeof refusal->reason, "%s",
                    refusal->status == 400 ? "bad_body" : "bad_request");
     t->counts_only = p->binary.counts_only;
-    t->unpacked = p->binary.unpacked;
     *json = p->binary.head.n > 0 ? p->binary.head : SLICE_LITERAL("{}");
     return refusal->status == 0;
 }

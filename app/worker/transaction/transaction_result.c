@@ -141,14 +141,14 @@ static struct push_item *duplicate_next(const struct transaction *t, struct json
     return item;
 }
 
-/* The first duplicate that is no link, or NULL. */
+/* The first duplicate that was pushed, not only linked, or NULL. */
 static const struct push_item *duplicate_push(const struct transaction *t, struct slice detail)
 {
     struct json_iter it = duplicates_of(detail);
     const struct push_item *item;
     do
         item = duplicate_next(t, &it);
-    while (item != NULL && item->link != NULL);
+    while (item != NULL && item->link != NULL && !item->link->stands_for_push);
     return item;
 }
 

@@ -62,6 +62,14 @@ describe('the queues claim', () => {
         assert.equal((await link(w.queue, { partitionId: w.partitionId })).json.success, true);
     });
 
+    it('names the caller of a link as the producer of the copy', async () => {
+        const [author, linker] = [await holder(c, { sub: 'author' }), await holder(c, { sub: 'linker' })];
+        const [source, queue] = [unique(), unique()];
+        await author.ok('POST', '/api/v1/push', { items: [{ queue: source, payload: 1 }] });
+        await linker.ok('POST', '/api/v1/transaction', { operations: [{ type: 'link', queue, from: { queue: source, offset: 0 } }] });
+        assert.equal((await author.ok('GET', `/api/v1/pop/queue/${queue}`)).messages[0].producerSub, 'linker');
+    });
+
     it('refuses a stream query whose sink is a forbidden queue', async () => {
         const query = { name: unique(), source_queue: reader.queue, config_hash: 'h' };
         assertError(await reader.send('POST', '/streams/v1/queries', { ...query, sink_queue: other.queue }), 403, /does not cover sink_queue/);

@@ -129,17 +129,20 @@ describe('binary bodies', () => {
         assert.equal((await push(binaryPush(FRAMES, half))).status, 201);
     });
 
-    it("unpacked bodies count against the worker's memory for bodies", async () => {
-        const queue = unique();
-        await c.queen.push(queue, ['first'], 'p');
-        const body = binaryPush(FRAMES, [queue, 'p', [{ payload: text(LIMIT - 1000) }]]);
-        const release = await hold(c.instance, 'lock table queen.log_partitions in exclusive mode');
-        const answers = [];
-        const sent = Array.from({ length: 9 }, async () => answers.push(await push(body)));
-        await until(() => answers.length > 0, 'the refusal').finally(release);
-        assertError(answers[0], 429, /overloaded/);
-        await Promise.all(sent);
-        assert.deepEqual(answers.map((answer) => answer.status), [429, ...Array(8).fill(201)]);
-        assert.equal((await push(body)).status, 201);
-    });
+    // Each has a little less than an eighth of the worker's memory.
+    for (const [what, messages] of [['bytes', [{ payload: text(LIMIT - 5000) }]], ['messages', Array(31000).fill(one)]]) {
+        it(`unpacked ${what} count against the worker's memory for bodies`, async () => {
+            const queue = unique();
+            await c.queen.push(queue, ['first'], 'p');
+            const body = binaryPush(ZSTD | COUNTS, [queue, 'p', messages]);
+            const release = await hold(c.instance, 'lock table queen.log_partitions in exclusive mode');
+            const answers = [];
+            const sent = Array.from({ length: 9 }, async () => answers.push(await push(body)));
+            await until(() => answers.length > 0, 'the refusal').finally(release);
+            assertError(answers[0], 429, /overloaded/);
+            await Promise.all(sent);
+            assert.deepEqual(answers.map((answer) => answer.status), [429, ...Array(8).fill(201)]);
+            assert.equal((await push(body)).status, 201);
+        });
+    }
 });

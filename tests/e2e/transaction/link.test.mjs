@@ -8,7 +8,7 @@ const LIMIT = 4 << 20;
 const TENANT = { headers: { 'X-Queen-Tenant': '11111111-1111-4111-8111-111111111111' } };
 const HEADERS = { kind: 'order', region: 'eu' };
 
-describe('links', { concurrency: 4 }, () => {
+describe('links', () => {
     const c = useQueen({ workers: 1, env: { QUEEN_MAX_BODY_BYTES: String(LIMIT), QUEEN_TENANCY_HEADER: 'true', QUEEN_ENCRYPTION_KEY: 'a1'.repeat(32) } });
     const commit = (operations, options) => c.queen.post('/api/v1/transaction', { operations }, options);
     const popAll = async (queue) => (await c.queen.pop(queue, { batch: 10000, autoAck: true })).json?.messages ?? [];
@@ -42,6 +42,7 @@ describe('links', { concurrency: 4 }, () => {
         const pushOf = (transactionId) => ({ type: 'push', queue: target, transactionId, payload: 0 });
         const refused = await commit([link(target, a), link(target, b), pushOf('t2')]);
         assert.deepEqual([refused.json.reason, refused.json.error.slice(0, 12)], ['duplicate', 'operation 2:']);
+        assert.equal((await commit([link(target, a), pushOf('t0')])).json.reason, 'duplicate');
         const { json } = await commit([link(target, a), link(target, b), link(target, d), link(target, b), pushOf('new')]);
         assert.deepEqual(json.results.map((r) => r.duplicate ?? false), [true, false, true, true, false]);
         assert.deepEqual((await commit([link(target, a)])).json.results.map((r) => r.duplicate), [true]);
@@ -56,6 +57,18 @@ describe('links', { concurrency: 4 }, () => {
         assert.equal((await commit(operations)).json.success, true);
         assert.equal((await commit(operations)).json.results.filter((r) => r.duplicate).length, 2500);
         assert.deepEqual((await popAll(target)).map(content), order.map(content));
+    });
+
+    it('reads each segment once, however the links alternate between segments', async () => {
+        const [{ messages: left }, { messages: right }] = [await source(40), await source(40)];
+        const target = unique();
+        const order = left.flatMap((m, i) => [m, right[39 - i]]);
+        // log_segment_size_v1 runs once for each segment that is returned.
+        await c.instance.psql(`create sequence segments_read; alter function queen.log_segment_size_v1 rename to real_size;
+            create function queen.log_segment_size_v1(b bytea) returns bigint language sql as
+            $$ select queen.real_size(b) + case when current_query() like '%link_sources%' then 0 * nextval('public.segments_read') else 0 end $$`);
+        assert.equal((await commit(order.map((m, i) => link(target, m, { partition: `p${i % 2}` })))).json.success, true);
+        assert.equal(await c.instance.psql('select last_value from segments_read'), '2');
     });
 
     it('rolls back when the source is gone, foreign or another message', async () => {
@@ -113,6 +126,13 @@ describe('links', { concurrency: 4 }, () => {
                 assert.deepEqual(answer.json.push_results.map((r) => [r.transactionId, r.status]), [['t0', status], ['t1', status]]);
             }
             assert.deepEqual((await popAll(sink)).map(content), [{ ...content(a), data: 7 }, content(b)]);
+        });
+
+        it('encrypts the payload if the source is encrypted', async () => {
+            const { queue, messages: [a] } = await source(1, () => 'secret', { encryptionEnabled: true });
+            const sink = unique();
+            await cycle(queue, a, [{ queue: sink, payload: 'secret', link: { offset: 0 } }]);
+            assert.deepEqual((await c.queen.get(`/api/v1/messages?queue=${sink}`)).json.messages.map((m) => [m.data, m.isEncrypted]), [['secret', true]]);
         });
 
         it('stores its payload with a warning if the link is unusable, and fails without one', async () => {
