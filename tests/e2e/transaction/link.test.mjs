@@ -64,11 +64,11 @@ describe('links', () => {
         const target = unique();
         const order = left.flatMap((m, i) => [m, right[39 - i]]);
         // log_segment_size_v1 runs once for each segment that is returned.
-        await c.instance.psql(`create sequence segments_read; alter function queen.log_segment_size_v1 rename to real_size;
+        await c.instance.psql(`create sequence public.segments_read; alter function queen.log_segment_size_v1 rename to real_size;
             create function queen.log_segment_size_v1(b bytea) returns bigint language sql as
             $$ select queen.real_size(b) + case when current_query() like '%link_sources%' then 0 * nextval('public.segments_read') else 0 end $$`);
         assert.equal((await commit(order.map((m, i) => link(target, m, { partition: `p${i % 2}` })))).json.success, true);
-        assert.equal(await c.instance.psql('select last_value from segments_read'), '2');
+        assert.equal(await c.instance.psql('select last_value from public.segments_read'), '2');
     });
 
     it('rolls back when the source is gone, foreign or another message', async () => {
