@@ -194,7 +194,8 @@ static void test_backpressure(void **state)
                            .partition_id = partition(1)};
     unsigned sent = 1, full_for = 0;
     uint64_t until = clock_mono_ms() + PATIENCE_MS;
-    while (full_for < 200 && clock_mono_ms() < until) {
+    /* The FIFO also fills when the flusher merely gets no processor time. */
+    while ((full_for < 200 || !log_has("too many acks wait")) && clock_mono_ms() < until) {
         r.ticket = sent;
         r.lease_id = lease(1000 + sent % 50000);
         if (fifo_write(ack_fd, &r, sizeof r) == FIFO_DONE) {
