@@ -44,6 +44,7 @@ help:
 	@echo 'make install      install under PREFIX (/usr/local) and DESTDIR; make deb; make test-package'
 	@echo 'make test         the linters and all tests; make check: a quick selection'
 	@echo '  unit, unit-sanitize, test-sql, test-deploy, test-e2e, test-instances, test-dashboard, test-chaos: each alone'
+	@echo 'make test-clients the published Python and Rust libraries, and schemathesis; needs PyPI, crates.io and cargo'
 	@echo 'make test-compat  the HTTP tests of every release, unedited, against this build'
 	@echo 'make soak         the model test of push, pop and ack at length, from a new seed'
 	@echo 'make fuzz         libFuzzer on the input readers, two minutes each'
