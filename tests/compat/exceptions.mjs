@@ -85,6 +85,10 @@ const WRONG_REFUSALS = [
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
     {
+        releases: SECOND, file: 'openapi', test: 'POST api/v1/partitions/changed', error: '"additionalProperty":"id"',
+        corrects: 'A changed partition lacked the id that the clients read.',
+    },
+    {
         releases: SECOND, file: 'openapi', test: 'POST api/v1/dlq/replay', error: '"additionalProperty":"copies"',
         corrects: 'A bulk replay pushed one copy for each dead letter, so its answer had no separate count of copies.',
     },
