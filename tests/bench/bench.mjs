@@ -2,10 +2,12 @@
 //
 //   QUEEN_BENCH_ONLY=queen,kv         runs these parts (parts.mjs) and only prints
 //   QUEEN_BENCH_RESUME=1              keeps the parts that the last run finished
-//   QUEEN_BENCH_LIMIT_SECONDS (3600)  of the whole run; the page names what did not fit
+//   QUEEN_BENCH_LIMIT_SECONDS (5400)  of the whole run; the page names what did not fit
 //   QUEEN_BENCH_SECONDS (3)           of a load
 //   QUEEN_BENCH_RUNS (3)              alternating runs behind each figure
 //   QUEEN_BENCH_MINUTES (10)          of the mixed run
+//   QUEEN_BENCH_PARTITIONS (1000000)  idle ones, in the part million
+//   QUEEN_BENCH_PREVIOUS              the build directory that the part previous compares with; by default the last release
 //   QUEEN_BENCH_OUTPUT (docs)         the directory of the page
 //
 // Exit code 1 when a part failed. A missed goal is not a failure.
@@ -15,7 +17,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { checkout } from '../lib/instance.mjs';
 import { writePage } from './page.mjs';
-import { GROUPS, PARTS, PUBLISHED } from './parts.mjs';
+import { EXTRA_SECONDS, GROUPS, PARTS, PUBLISHED } from './parts.mjs';
 
 const { env } = process;
 const context = { seconds: Number(env.QUEEN_BENCH_SECONDS || 3), minutes: Number(env.QUEEN_BENCH_MINUTES || 10), base: null };
@@ -47,7 +49,7 @@ async function runPart(name, limitMs) {
 }
 
 async function publish() {
-    const deadline = Date.now() + 1000 * Number(env.QUEEN_BENCH_LIMIT_SECONDS || 3600);
+    const deadline = Date.now() + 1000 * Number(env.QUEEN_BENCH_LIMIT_SECONDS || 5400);
     const results = env.QUEEN_BENCH_RESUME === '1' ? JSON.parse(fs.readFileSync(RESULTS, 'utf8')) : {};
     const missing = () => PUBLISHED.filter((name) => !results[name]?.finished);
     const save = () => {
@@ -59,7 +61,7 @@ async function publish() {
     for (const name of missing()) {
         const leftMs = deadline - Date.now();
         if (leftMs <= 0) break;
-        results[name] = await runPart(name, Math.min(leftMs, PART_LIMIT_MS));
+        results[name] = await runPart(name, Math.min(leftMs, PART_LIMIT_MS + 1000 * (EXTRA_SECONDS[name] ?? 0)));
         save();
     }
     if (missing().length === 0) return;

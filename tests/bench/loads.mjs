@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import net from 'node:net';
 import path from 'node:path';
 import { run } from '../lib/instance.mjs';
-import { measure, onInstance, onSecondHost } from './measure.mjs';
+import { measure, onInstance, onPlainInstance } from './measure.mjs';
 import { line, round } from './report.mjs';
 
 const DELAY_MS = 2;
@@ -22,22 +22,29 @@ export const LOADS = [
 export const QUEEN = 'Queen';
 export const DELAYED = 'Queen, delayed';
 
-export function reportLoad(broker, load, { rate, cores, mib }) {
-  line('Loads', ['broker', 'load', 'msg/s', 'cores', 'MiB'], [broker, load, round(rate), round(cores, 2), Math.round(mib)]);
+export function reportLoad(broker, load, { rate, cores, mib, walBytes }) {
+  const wal = walBytes === undefined ? [] : [round(walBytes)];
+  line('Loads', ['broker', 'load', 'msg/s', 'cores', 'MiB', 'WAL B/msg'], [broker, load, round(rate), round(cores, 2), Math.round(mib), ...wal]);
 }
 
 const total = (parts) => Object.values(parts).reduce((a, b) => a + b);
 
-/** `instance` has the database; the load goes to `second` if there is one. */
-async function runLoads(broker, seconds, instance, second) {
-  const pushed = {};
+/** `instance` has the database; the load goes to `second` if there is one.
+ * @returns {Promise<Record<string, {rate: number, microseconds: number, walBytes: number}>>} by load; CPU time and WAL are per message */
+export async function runLoads(broker, seconds, instance, second) {
+  const pushed = {}, results = {};
   for (const { name, options } of LOADS) {
     const backlog = options.batch ? { expect: pushed[options.prefix], warmup: 0 } : {};
     const m = await measure(instance, { port: (second ?? instance).port, partitions: 100, seconds, ...options, ...backlog }, second);
     pushed[options.prefix] = m.load.loadgen.pushed;
+    if (!name) continue;
     const step = { push: 'push', cycle: 'delivery' }[options.scenario] ?? 'ack';
-    if (name) reportLoad(broker, name, { rate: m.load[step].msgs_per_s, cores: total(m.cpu), mib: total(m.memory) });
+    const messages = step === 'push' ? m.load.loadgen.pushed : m.load.loadgen.acked;
+    const cores = total(m.cpu);
+    results[name] = { rate: m.load[step].msgs_per_s, microseconds: (1e6 * cores * m.seconds) / messages, walBytes: m.walBytes / messages };
+    reportLoad(broker, name, { ...results[name], cores, mib: total(m.memory) });
   }
+  return results;
 }
 
 export const queenLoads = ({ seconds }) => onInstance({}, (instance) => runLoads(QUEEN, seconds, instance));
@@ -68,7 +75,7 @@ export function delayedLoads({ seconds }) {
     const url = `host=127.0.0.1 port=${relay.address().port} user=queen dbname=queen sslmode=disable`;
     try {
       line('Delay', ['added, ms', 'round trip, ms'], [DELAY_MS, round(await roundTripMs(url), 2)]);
-      await onSecondHost({ workers: '', env: { QUEEN_DATABASE_URL: url } }, (second) => runLoads(DELAYED, seconds, instance, second));
+      await onPlainInstance({ workers: '', env: { QUEEN_DATABASE_URL: url } }, (second) => runLoads(DELAYED, seconds, instance, second));
     } finally {
       relay.close();
     }

@@ -69,8 +69,8 @@ async function using(started, body) {
  * program is interrupted. */
 export const onInstance = (options, body) => using(startMeasured({ workers: '', ...options }), body);
 
-/* The same for an instance whose options name the database of another. */
-export const onSecondHost = (options, body) => using(startInstance(options), body);
+/* The same without the counting of statements, so not for measure(), except as its second host. */
+export const onPlainInstance = (options, body) => using(startInstance(options), body);
 
 /* Creates the partitions that the load generator pushes to, in each of its queues. */
 export function provision(instance, { prefix, queues = 1, partitions }) {

@@ -6,6 +6,7 @@ import path from 'node:path';
 import { postgresBin } from '../lib/postgres.mjs';
 import { chart } from './chart.mjs';
 import { DELAYED, LOADS, QUEEN } from './loads.mjs';
+import { AFTERMATH_SECONDS } from './million.mjs';
 import { RUNS, SECONDS } from './patterns.mjs';
 import { brokers as peers } from './peers/brokers.mjs';
 import { median, round } from './report.mjs';
@@ -26,8 +27,8 @@ class Results {
     return this.lines.filter((line) => line.heading === heading).map((line) => line.cells);
   }
 
-  /** The load, what it is compared with, and the ratio. The other columns appear only in the output of the run. */
-  ratios(heading) {
+  /** The first three columns. The others appear only in the output of the run. */
+  table(heading) {
     const first = this.lines.find((line) => line.heading === heading);
     return first ? markdown(first.header.slice(0, 3), this.rows(heading).map((row) => row.slice(0, 3))) : 'Not measured in this run.';
   }
@@ -44,8 +45,8 @@ class Results {
   }
 
   load(broker, name) {
-    const [rate, cores, mib] = this.medians('Loads', broker, name);
-    return { rate, cores, mib };
+    const [rate, cores, mib, walBytes] = this.medians('Loads', broker, name);
+    return { rate, cores, mib, walBytes };
   }
 }
 
@@ -84,14 +85,14 @@ ${markdown(['broker', 'version', 'durability'], durability)}
 
 function sizing(results) {
   const rows = LOAD_NAMES.map((name) => {
-    const { cores, mib } = results.load(QUEEN, name);
-    return [name, cores, mib];
+    const { cores, mib, walBytes } = results.load(QUEEN, name);
+    return [name, cores, mib, walBytes];
   });
   return `## Sizing
 
-What nginx, the broker and PostgreSQL use together at the rates above.
+What nginx, the broker and PostgreSQL use together at the rates above, and what PostgreSQL writes to its log (WAL).
 
-${markdown(['load', 'cores', 'memory, MiB'], rows)}
+${markdown(['load', 'cores', 'memory, MiB', 'WAL bytes per message'], rows)}
 
 - **Batch first.** Most of the cost is per request, not per message.
 - **Use at least as many partitions as consumers in a group.** A partition has one lease per group at a time.
@@ -99,6 +100,30 @@ ${markdown(['load', 'cores', 'memory, MiB'], rows)}
 - **Keep the default of one worker per two cores** until a worker fills a core. Each worker opens its own database connections; see [Scaling](operations.md#scaling).
 - **Avoid long transactions on the primary.** An open snapshot, such as that of \`pg_dump\`, keeps old row versions and slows busy partitions until it ends.
 `;
+}
+
+function manyPartitions(results) {
+  const [size] = results.rows('Migration');
+  if (!size) return '## Many idle partitions\n\nNot measured in this run.';
+  const [partitions, release, seconds] = size;
+  return `## Many idle partitions
+
+One queue has ${show(partitions)} idle partitions with one message each, which three groups have consumed. The data starts in the schema of release ${release}.
+With the broker stopped, \`queenctl migrate\` took ${show(seconds)} s. The tables are vacuumed before the following measurements.
+
+The loads run in that queue. The ratio compares each with an empty database whose queue has the same groups and 100 partitions, as the median of ${RUNS} alternating pairs.
+
+${results.table('Loads among idle partitions')}
+
+Each request and each page is timed up to ${RUNS} times. The pops follow a seek, while their group holds a lease. A page sends all its API calls at once.
+
+${results.table('Requests among idle partitions')}
+
+${results.table('Dashboard among idle partitions')}
+
+Producers push to busy, idle and new partitions of the queue during each of these operations, and for ${AFTERMATH_SECONDS} s after it.
+
+${results.table('Operations among idle partitions')}`;
 }
 
 function details(results) {
@@ -110,7 +135,9 @@ function details(results) {
 Each load alternates with its reference in runs of ${SECONDS} s, with one worker unless stated. The ratio is the load's rate divided by the reference's,
 as the median of ${RUNS} such pairs. The row about renewals compares CPU time instead, so lower is better there.
 
-${results.ratios('Patterns')}
+${results.table('Patterns')}
+
+${manyPartitions(results)}
 
 ## Latency
 
@@ -126,7 +153,7 @@ ${added ? `A relay on the same cores adds ${added} ms on the way to PostgreSQL, 
 
 Throughput relative to an instance without the feature, as the median of alternating runs.
 
-${results.ratios('Security')}
+${results.table('Security')}
 
 ## Running the benchmarks
 
@@ -135,9 +162,10 @@ sudo tests/bench/install-peers.sh      # RabbitMQ, NATS and Redis; starts no ser
 make bench                             # measures everything and rewrites this page
 QUEEN_BENCH_RESUME=1 make bench        # repeats only the parts that did not finish
 QUEEN_BENCH_ONLY=queen,kv make bench   # prints some parts and leaves this page alone
+QUEEN_BENCH_ONLY=previous make bench   # compares with the last release, or the build directory in QUEEN_BENCH_PREVIOUS
 \`\`\`
 
-\`tests/bench/parts.mjs\` lists the parts, including longer runs for idle cost, many partitions and sustained load. The output of a run has more detail, such as commits and CPU time per message.
+\`tests/bench/parts.mjs\` lists the parts, including longer runs for idle cost and sustained load. The output of a run has more detail, such as commits and CPU time per message.
 `;
 }
 

@@ -9,6 +9,13 @@ import { DELAYED, QUEEN } from './loads.mjs';
 import { writePage } from './page.mjs';
 import { PUBLISHED } from './parts.mjs';
 
+function pageOf(t, lines) {
+    const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-page-'));
+    t.after(() => fs.rmSync(directory, { recursive: true }));
+    writePage(directory, { lines, missing: [], seconds: 3 });
+    return fs.readFileSync(path.join(directory, 'performance.md'), 'utf8');
+}
+
 describe('the performance page', () => {
     it('is measured in alternating runs', () => {
         const round = ['queen', 'redis', 'nats', 'amqp'];
@@ -17,8 +24,6 @@ describe('the performance page', () => {
     });
 
     it('gives the median of each rate once, and no goal', (t) => {
-        const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-page-'));
-        t.after(() => fs.rmSync(directory, { recursive: true }));
         const runs = (broker, rates) => rates.map((rate) => ({ heading: 'Loads', cells: [broker, 'push 1', rate, 1, 100] }));
         const lines = [
             ...runs(QUEEN, [9000, 20000, 12000]),
@@ -28,10 +33,27 @@ describe('the performance page', () => {
             { heading: 'Patterns', header: ['load', 'reference', 'ratio', 'goal', 'msg/s'], cells: ['KV put', 'single push', 0.7, '>= 0.5', '14,000'] },
             { heading: 'Security', header: ['load', 'feature', 'ratio', 'goal', 'msg/s'], cells: ['single pushes', 'encryption', 0.9, '>= 0.8', 13000] },
         ];
-        writePage(directory, { lines, missing: [], seconds: 3 });
-        const page = fs.readFileSync(path.join(directory, 'performance.md'), 'utf8');
+        const page = pageOf(t, lines);
         assert.deepEqual(page.match(/\d+,000/g), ['12,000', '24,000']);
         for (const row of ['24,000 (0.5×) |', '| push 1 | 0.25 |', '| 200 | 4 | 40 | 0.5 |', '| KV put | single push | 0.7 |\n']) assert.ok(page.includes(row), row);
+        assert.doesNotMatch(page, /goal|>=/);
+    });
+
+    it('gives the WAL per message', (t) => {
+        const lines = [900, 400, 500].map((bytes) => ({ heading: 'Loads', cells: [QUEEN, 'pop 1 + ack', 3000, 1.5, 140, bytes] }));
+        assert.ok(pageOf(t, lines).includes('| pop 1 + ack | 1.5 | 140 | 500 |\n'));
+    });
+
+    it('has a section on idle partitions, which shows a timeout as such', (t) => {
+        assert.ok(PUBLISHED.includes('million'));
+        assert.match(pageOf(t, []), /## Many idle partitions\n\nNot measured/);
+        const rows = { Loads: ['single pushes', 9000, 0.9], Requests: ['autopilot pop', 4, 12], Dashboard: ['overview', 'timed out', 'timed out'], Operations: ['clear', 1500, 40] };
+        const page = pageOf(t, [
+            { heading: 'Migration', cells: [1000000, 'abc1234', 42] },
+            ...Object.entries(rows).map(([kind, cells]) => ({ heading: `${kind} among idle partitions`, header: ['a', 'b', 'c', 'goal'], cells: [...cells, '>= 0.8'] })),
+        ]);
+        const expected = ['1,000,000 idle partitions', 'took 42 s', '| single pushes | 9,000 | 0.9 |\n', '| autopilot pop | 4 | 12 |\n', '| overview | timed out |', '| clear | 1,500 | 40 |\n'];
+        for (const text of expected) assert.ok(page.includes(text), text);
         assert.doesNotMatch(page, /goal|>=/);
     });
 

@@ -1,21 +1,26 @@
 // The parts of the benchmark, by the names that QUEEN_BENCH_ONLY takes.
 import { baselines } from './baselines.mjs';
 import { delayedLoads, latency, queenLoads } from './loads.mjs';
-import { patterns, RUNS } from './patterns.mjs';
+import { million } from './million.mjs';
+import { patterns, RUNS, SNAPSHOT_SECONDS } from './patterns.mjs';
 import { peers } from './peers.mjs';
 import { plans } from './plans.mjs';
+import { previous } from './previous.mjs';
 import * as scenarios from './scenarios.mjs';
 import { security } from './security.mjs';
 import { mixed } from './soak.mjs';
 
 const ALTERNATING = { queen: queenLoads, ...peers, delay: delayedLoads, latency };
-const PAIRED = { security, ...patterns }; // each alternates with its own reference
+const PAIRED = { security, ...patterns, million }; // each alternates with its own reference
 
 /** The runs behind docs/performance.md, in order. `queen:2` is the second run of the part `queen`. */
 export const PUBLISHED = [
   ...Array.from({ length: RUNS }, (_, i) => Object.keys(ALTERNATING).map((part) => `${part}:${i + 1}`)).flat(),
   ...Object.keys(PAIRED),
 ];
+
+/** The seconds that a published part gets beyond the usual limit. */
+export const EXTRA_SECONDS = { snapshot: SNAPSHOT_SECONDS.at(-1), million: 900 };
 
 export const PARTS = {
   ...ALTERNATING,
@@ -34,6 +39,7 @@ export const PARTS = {
   k: scenarios.workers,
   l: mixed,
   plans,
+  previous,
 };
 
 /** Names for several parts. */

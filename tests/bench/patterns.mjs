@@ -3,18 +3,18 @@
 //   QUEEN_BENCH_ROWS=each,last   these rows only
 //   QUEEN_BENCH_RUNS (3)         pairs of runs; the pair with the median ratio is reported
 //   QUEEN_BENCH_SECONDS (2)      of a run
-//   QUEEN_BENCH_SNAPSHOT_SECONDS (120)   of load under the open snapshot before it is measured
+//   QUEEN_BENCH_SNAPSHOT_SECONDS (120,600)   of load under one open snapshot, rising; a row for each
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
-import { measure, onInstance, onSecondHost, provision } from './measure.mjs';
+import { measure, onInstance, onPlainInstance, provision } from './measure.mjs';
 import { line, round } from './report.mjs';
 import { fill } from './scenarios.mjs';
 import { SCRAPE_SECONDS, watched } from './watchers.mjs';
 
 export const RUNS = Number(process.env.QUEEN_BENCH_RUNS || 3);
 export const SECONDS = Number(process.env.QUEEN_BENCH_SECONDS || 2);
-const SNAPSHOT_SECONDS = Number(process.env.QUEEN_BENCH_SNAPSHOT_SECONDS || 120);
+export const SNAPSHOT_SECONDS = (process.env.QUEEN_BENCH_SNAPSHOT_SECONDS || '120,600').split(',').map(Number);
 const HEADER = ['load', 'reference', 'ratio', 'goal', 'msg/s', 'commits/request', 'commits/msg', 'CPU µs/msg', 'of that PostgreSQL'];
 
 const database = (instance) => `host='${path.join(instance.runDir, 'postgres')}' user=queen dbname=queen`;
@@ -73,7 +73,7 @@ async function compare(load, reference, figure = 'rate') {
   return pairs.sort((a, b) => a.ratio - b.ratio)[Math.floor(RUNS / 2)];
 }
 
-const withSecondHost = (instance, body) => onSecondHost({ workers: 1, env: { QUEEN_DATABASE_URL: database(instance) } }, body);
+const withSecondHost = (instance, body) => onPlainInstance({ workers: 1, env: { QUEEN_DATABASE_URL: database(instance) } }, body);
 
 async function renewAmongMany(few, many) {
   await fetch(`${many.url}/api/v1/pop/queue/idle-0?consumerGroup=bench`);
@@ -85,13 +85,22 @@ async function renewAmongMany(few, many) {
   return compare(renew(many), renew(few), 'cpu');
 }
 
+function report(title, referenceTitle, goal, { ratio, load, reference }) {
+  const figures = Object.keys(load).map((figure) => `${round(load[figure])} (${round(reference[figure])})`);
+  line('Patterns', HEADER, [title, referenceTitle, round(ratio, 2), goal, ...figures]);
+}
+
 async function cycleUnderSnapshot(plain, held) {
   const session = spawn('psql', ['-XqAt', '-d', database(held)], { stdio: ['pipe', 'pipe', 'inherit'] });
   try {
     session.stdin.write('begin isolation level repeatable read; select 1;\n');
     await once(session.stdout, 'data');
-    await cycle(held, SNAPSHOT_SECONDS)();
-    return await compare(cycle(held), cycle(plain));
+    let loaded = 0;
+    for (const seconds of SNAPSHOT_SECONDS) {
+      if (seconds > loaded) await cycle(held, seconds - loaded)();
+      report(`thin cycle ${seconds} s into an open snapshot`, 'without', '>= 0.7', await compare(cycle(held), cycle(plain)));
+      loaded = Math.max(loaded, seconds) + RUNS * SECONDS;
+    }
   } finally {
     session.stdin.end();
   }
@@ -114,17 +123,16 @@ const ROWS = {
   'workers-push': ['single pushes, 4 workers', '1 worker', '>= 0.85', (i) => withWorkers(4, (four) => compare(push(four), push(i)))],
   'workers-cycle': ['thin cycle, 4 workers', '1 worker', '>= 0.85', (i) => withWorkers(4, (four) => compare(cycle(four), cycle(i)))],
   renew: ['lease renewal with 100,000 cursors, CPU', 'with 100', '<= 1.5', (i) => withWorkers(1, (many) => renewAmongMany(i, many))],
-  snapshot: [`thin cycle ${SNAPSHOT_SECONDS} s into an open snapshot`, 'without', '>= 0.5',
-    (i) => withWorkers(1, (held) => cycleUnderSnapshot(i, held))],
   watched: [`thin cycle with an open dashboard and a scrape every ${SCRAPE_SECONDS} s, in runs of that length`, 'without', '>= 0.95',
     (i) => compare(watched(i, cycle(i, SCRAPE_SECONDS)), cycle(i, SCRAPE_SECONDS))],
 };
 
 async function reportRow([title, referenceTitle, goal, measurement]) {
-  const { ratio, load, reference } = await withWorkers(1, measurement);
-  const figures = Object.keys(load).map((figure) => `${round(load[figure])} (${round(reference[figure])})`);
-  line('Patterns', HEADER, [title, referenceTitle, round(ratio, 2), goal, ...figures]);
+  report(title, referenceTitle, goal, await withWorkers(1, measurement));
 }
 
-/** A part of the benchmark for each row. */
-export const patterns = Object.fromEntries(Object.entries(ROWS).map(([name, row]) => [name, () => reportRow(row)]));
+/** A part of the benchmark for each row, and one for the rows of the open snapshot. */
+export const patterns = {
+  ...Object.fromEntries(Object.entries(ROWS).map(([name, row]) => [name, () => reportRow(row)])),
+  snapshot: () => withWorkers(1, (plain) => withWorkers(1, (held) => cycleUnderSnapshot(plain, held))),
+};

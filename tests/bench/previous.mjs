@@ -1,0 +1,36 @@
+// The standard loads on the current build against another one: QUEEN_BENCH_PREVIOUS (a build directory), or the last release.
+import path from 'node:path';
+import { buildRelease, RELEASES, skipWithout } from '../lib/release.mjs';
+import { runLoads } from './loads.mjs';
+import { onInstance } from './measure.mjs';
+import { RUNS } from './patterns.mjs';
+import { line, median, round } from './report.mjs';
+
+const FIGURES = { rate: 'msg/s', microseconds: 'CPU µs/msg', walBytes: 'WAL B/msg' };
+const HEADER = ['load', ...Object.values(FIGURES).flatMap((unit) => [`ratio of ${unit}`, 'current (previous)'])];
+
+async function previousBuild() {
+  if (process.env.QUEEN_BENCH_PREVIOUS) return path.resolve(process.env.QUEEN_BENCH_PREVIOUS);
+  const reason = skipWithout(RELEASES.at(-1), 'without QUEEN_BENCH_PREVIOUS, the comparison');
+  if (reason) throw new Error(reason);
+  return path.join(await buildRelease(RELEASES.at(-1)), 'build');
+}
+
+/** @param {{seconds: number}} context */
+export async function previous({ seconds }) {
+  const env = { QUEEN_BUILD_DIR: await previousBuild() };
+  const pairs = [];
+  for (let i = 0; i < RUNS; i++) {
+    pairs.push({
+      before: await onInstance({ env }, (instance) => runLoads('previous', seconds, instance)),
+      now: await onInstance({}, (instance) => runLoads('current', seconds, instance)),
+    });
+  }
+  for (const load of Object.keys(pairs[0].now)) {
+    const cells = Object.keys(FIGURES).flatMap((figure) => {
+      const typical = (build) => round(median(pairs.map((pair) => pair[build][load][figure])));
+      return [round(median(pairs.map(({ now, before }) => now[load][figure] / before[load][figure])), 2), `${typical('now')} (${typical('before')})`];
+    });
+    line('The current build relative to the previous one', HEADER, [load, ...cells]);
+  }
+}
