@@ -36,8 +36,8 @@ PG_STATEMENT(list_statement, "dlq_list",
              " from queen.dlq_list_v2(" DLQ_FILTER_SQL ", $7, $8)",
              DLQ_FILTER_TYPES, PG_INT4, PG_INT4);
 
-PG_STATEMENT(count_statement, "dlq_count",
-             "select count(*) from queen.dlq_matching_v1(" DLQ_FILTER_SQL ")", DLQ_FILTER_TYPES);
+PG_STATEMENT(count_statement, "dlq_count", "select queen.dlq_count_v1(" DLQ_FILTER_SQL ")",
+             DLQ_FILTER_TYPES);
 
 PG_STATEMENT(reasons_statement, "dlq_reasons",
              "select queen.dlq_reasons_v1(" DLQ_FILTER_SQL ", $7, $8)", DLQ_FILTER_TYPES, PG_INT4,

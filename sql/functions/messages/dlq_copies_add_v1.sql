@@ -18,23 +18,23 @@ begin
     insert into queen.dlq_copies select * from unnest(p_copies) on conflict do nothing;
 
     with served as materialized (
-        select d.id, c."offset"
+        select d.id, c.partition_id, c."offset", d.consumer_group, d.transaction_id
         from unnest(p_copies) as c
         cross join unnest(queen.dlq_of_origin_v1(c.partition_id, c.origin)) as letter (id)
-        join queen.log_dlq d on d.id = letter.id
-        where queen.dlq_group_awaits_v1(c.partition_id, d.consumer_group, c."offset")
-        for update of d skip locked
+        cross join lateral (select e.id, e.consumer_group, e.transaction_id from queen.log_dlq e
+                            where e.id = letter.id
+                              and queen.dlq_group_awaits_v1(c.partition_id, e.consumer_group, c."offset")
+                            for update skip locked) as d
     ), removed as (
-        delete from queen.log_dlq d using served s where d.id = s.id
-        returning d.id, d.partition_id, s."offset", d.consumer_group, d.transaction_id
+        delete from queen.log_dlq d where d.id = any (array(select s.id from served s))
     )
-    insert into queen.dlq_receipts select * from removed on conflict do nothing;
+    insert into queen.dlq_receipts select * from served on conflict do nothing;
 
     delete from queen.dlq_copies gone
     where gone.ctid = any (array(
         select c.ctid
         from (select n.partition_id, count(*) as added from unnest(p_copies) as n group by n.partition_id) as t
-        join queen.log_partitions p on p.id = t.partition_id
+        cross join lateral (select x.id, x.log_start from queen.log_partitions x where x.id = t.partition_id limit 1) as p
         cross join lateral (select o.ctid, o."offset" from queen.dlq_copies o
                             where o.partition_id = p.id and o."offset" < p.log_start
                             order by o."offset" limit 2 * t.added + 20) as c

@@ -4,6 +4,7 @@
 --             p_limit, p_offset
 -- Returns:    one row per dead letter
 -- Raises:     54000, see listing_fits_v1
+-- Algorithm:  merges the newest p_offset + p_limit of each queue, so other tenants' dead letters are not read.
 -- Tables:     log_dlq, log_partitions, queues (read)
 -- Locks:      none
 create or replace function queen.dlq_list_v2(p_queue text, p_group text, p_partition text,
@@ -12,19 +13,29 @@ create or replace function queen.dlq_list_v2(p_queue text, p_group text, p_parti
 returns table (id uuid, transaction_id bytea, partition_id uuid, queue text, partition text,
                consumer_group text, error text, retry_count int, payload bytea, message_id uuid,
                created_at timestamptz, failed_at timestamptz)
-language sql volatile -- so that it is not inlined: a malformed time is refused whatever rows there are
+language plpgsql stable
+set enable_seqscan = off
+set enable_sort = off
+set enable_incremental_sort = off
+set plan_cache_mode = force_custom_plan
+set jit = off
 as $$
+declare
+    c_limit constant bigint := greatest(p_limit, 0);
+    c_offset constant bigint := greatest(p_offset, 0);
+begin
+    return query
     with page as materialized (
-        select d.*, queen.name_plain_v1(q.name) as queue, p.name as partition
-        from queen.dlq_matching_v1(p_queue, p_group, p_partition, p_from, p_to, p_reason) as d
-        join queen.log_partitions p on p.id = d.partition_id
-        join queen.queues q on q.id = p.queue_id
-        order by d.failed_at desc, d.id
-        limit greatest(p_limit, 0) offset greatest(p_offset, 0)
+        select d.id, d.transaction_id, d.partition_id, queen.name_plain_v1(n.queue), n.partition, d.consumer_group,
+               d.error, d.retry_count, d.payload, d.message_id, d.created_at, d.failed_at
+        from (select m.sort_id as id
+              from queen.dlq_matching_v1(p_queue, p_group, p_partition, p_from, p_to, p_reason, c_offset + c_limit) as m
+              order by m.failed_at desc, m.sort_id limit c_limit offset c_offset) as chosen
+        cross join lateral (select * from queen.log_dlq e where e.id = chosen.id limit 1) as d
+        cross join lateral queen.partition_names_v1(d.partition_id) as n
     )
-    select g.id, g.transaction_id, g.partition_id, g.queue, g.partition, g.consumer_group, g.error, g.retry_count,
-           g.payload, g.message_id, g.created_at, g.failed_at
-    from page g
+    select g.* from page g
     where queen.listing_fits_v1((select sum(length(b.payload)) from page b))
     order by g.failed_at desc, g.id;
+end
 $$;

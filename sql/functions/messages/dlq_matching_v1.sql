@@ -1,23 +1,46 @@
--- dlq_matching_v1: the dead letters that a filter selects. Listing, purge and replay share it.
+-- dlq_matching_v1: the dead letters that a filter selects. Listing, counts and purge share it.
 --
 -- Parameters: p_queue, p_group, p_partition  '' or NULL = all
 --             p_from, p_to  of failed_at, inclusive; NULL = open
---             p_reason      as dlq_reason_v1 gives it; '' = all
+--             p_reason      '' = all
+--             p_newest      only this many of each queue; NULL = all
 -- Returns:    rows of log_dlq, unordered. The planner inlines the function.
--- Tables:     log_dlq, log_partitions, queues (read)
+-- Algorithm:  one branch runs, on the index of the first given filter of partition, reason and group. Further filters
+--             are checked row by row. `= any` keeps a column in the sort order, which only one index then provides.
+--             So statistics cannot mislead a caller that turns sorts off and uses custom plans.
+-- Tables:     log_dlq (read); those of dlq_queues_v1
 -- Locks:      none
+drop function if exists queen.dlq_matching_v1(text, text, text, timestamptz, timestamptz, text);
 create or replace function queen.dlq_matching_v1(p_queue text, p_group text, p_partition text,
-                                                 p_from timestamptz, p_to timestamptz, p_reason text)
+                                                 p_from timestamptz, p_to timestamptz, p_reason text,
+                                                 p_newest bigint default null)
 returns setof queen.log_dlq
 language sql stable
 as $$
-    select d.*
-    from queen.log_dlq d
-    join queen.log_partitions p on p.id = d.partition_id
-    join queen.queues q on q.id = p.queue_id
-    where (coalesce(p_queue, '') = '' or q.name = p_queue) and queen.scope_has_v1(q.name)
-      and (coalesce(p_group, '') = '' or d.consumer_group = p_group)
-      and (coalesce(p_partition, '') = '' or p.name = p_partition)
-      and (p_reason = '' or queen.dlq_reason_v1(d.error) = p_reason)
-      and (p_from is null or d.failed_at >= p_from) and (p_to is null or d.failed_at <= p_to);
+    select m.*
+    from queen.dlq_queues_v1(p_queue, p_partition) as q
+    cross join lateral (
+        (select d.* from queen.log_dlq d
+         where p_partition <> ''
+           and d.partition_id = any (array[q.partition_id])
+           and queen.dlq_selects_v1(row(d.*), p_group, p_from, p_to, p_reason)
+         order by d.partition_id, d.failed_at desc, d.sort_id limit p_newest)
+        union all
+        (select d.* from queen.log_dlq d
+         where coalesce(p_partition, '') = '' and p_reason <> ''
+           and d.reason = any (array[p_reason]) and d.queue_id = q.id
+           and queen.dlq_selects_v1(row(d.*), p_group, p_from, p_to, '')
+         order by d.reason, d.failed_at desc, d.sort_id limit p_newest)
+        union all
+        (select d.* from queen.log_dlq d
+         where coalesce(p_partition, '') = '' and p_reason = '' and p_group <> ''
+           and d.consumer_group = any (array[p_group]) and d.queue_id = q.id
+           and queen.dlq_selects_v1(row(d.*), '', p_from, p_to, '')
+         order by d.consumer_group, d.failed_at desc, d.sort_id limit p_newest)
+        union all
+        (select d.* from queen.log_dlq d
+         where coalesce(p_partition, '') = '' and p_reason = '' and coalesce(p_group, '') = ''
+           and d.queue_id = any (array[q.id])
+           and queen.dlq_selects_v1(row(d.*), '', p_from, p_to, '')
+         order by d.queue_id, d.failed_at desc, d.sort_id limit p_newest)) as m;
 $$;

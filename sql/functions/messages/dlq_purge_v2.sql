@@ -9,7 +9,11 @@ create or replace function queen.dlq_purge_v2(p_queue text, p_group text, p_part
                                               p_from timestamptz, p_to timestamptz, p_reason text, p_limit int)
 returns bigint
 language plpgsql
+set enable_seqscan = off
+set enable_sort = off
+set enable_incremental_sort = off
 set plan_cache_mode = force_custom_plan
+set jit = off
 as $$
 declare
     v_deleted bigint;
@@ -18,9 +22,8 @@ begin
     where gone.id = any (array(
         select d.id
         from queen.dlq_matching_v1(p_queue, p_group, p_partition, p_from, p_to, p_reason) as m
-        join queen.log_dlq d on d.id = m.id
-        limit p_limit
-        for update of d skip locked));
+        cross join lateral (select e.id from queen.log_dlq e where e.id = m.id for update skip locked) as d
+        limit p_limit));
     get diagnostics v_deleted = row_count;
     perform queen.await_standby_v1();
     return v_deleted;

@@ -8,22 +8,17 @@
 create or replace function queen.dlq_read_v1(p_id uuid, p_partition_id uuid, p_txn bytea)
 returns table (id uuid, queue text, partition text, consumer_group text, transaction_id bytea, payload bytea)
 language plpgsql
+set enable_seqscan = off
 as $$
-#variable_conflict use_column
+declare
+    c_id constant uuid := coalesce(p_id, (select a.id from queen.dlq_of_address_v1(p_partition_id, p_txn) as a
+                                          order by a.failed_at desc, a.id limit 1));
 begin
     return query
-    select d.id, q.name, p.name, d.consumer_group, d.transaction_id, d.payload
-    from (
-        (select e.* from queen.log_dlq e where e.id = p_id)
-        union all
-        (select e.* from queen.log_dlq e
-         where p_id is null and e.partition_id = p_partition_id and md5(e.transaction_id) = md5(p_txn)
-           and e.transaction_id = p_txn
-         order by e.failed_at desc, e.id limit 1)
-    ) as d
-    join queen.log_partitions p on p.id = d.partition_id
-    join queen.queues q on q.id = p.queue_id
-    where queen.scope_has_v1(q.name);
+    select d.id, n.queue, n.partition, d.consumer_group, d.transaction_id, d.payload
+    from queen.log_dlq d
+    cross join lateral queen.partition_names_v1(d.partition_id) as n
+    where d.id = c_id;
     if not found then -- which tells a repeated replay that the first one succeeded
         perform queen.await_standby_v1();
     end if;

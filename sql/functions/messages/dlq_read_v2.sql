@@ -7,6 +7,7 @@ create or replace function queen.dlq_read_v2(p_id uuid, p_partition_id uuid, p_t
 returns table (id uuid, message_id uuid, transaction_id bytea, payload bytea,
                queue text, partition text, consumer_group text)
 language plpgsql
+set enable_seqscan = off
 as $$
 #variable_conflict use_column
 begin
@@ -18,13 +19,11 @@ begin
         return;
     end if;
     return query
-    select r.id, null::uuid, r.transaction_id, ''::bytea, q.name, p.name, r.consumer_group
+    select r.id, null::uuid, r.transaction_id, ''::bytea, n.queue, n.partition, r.consumer_group
     from queen.dlq_receipts r
-    join queen.log_partitions p on p.id = r.partition_id
-    join queen.queues q on q.id = p.queue_id
-    where (r.id = p_id
-           or r.partition_id = p_partition_id and md5(r.transaction_id) = md5(p_txn) and r.transaction_id = p_txn)
-      and queen.scope_has_v1(q.name)
+    cross join lateral queen.partition_names_v1(r.partition_id) as n
+    where r.id = p_id
+       or r.partition_id = p_partition_id and md5(r.transaction_id) = md5(p_txn) and r.transaction_id = p_txn
     order by r.id desc limit 1;
 end
 $$;

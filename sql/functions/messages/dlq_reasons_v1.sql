@@ -9,16 +9,19 @@ create or replace function queen.dlq_reasons_v1(p_queue text, p_group text, p_pa
                                                 p_to timestamptz, p_reason text, p_limit int, p_offset int)
 returns text
 language plpgsql stable
+set enable_seqscan = off
+set enable_sort = off
+set enable_incremental_sort = off
 set plan_cache_mode = force_custom_plan
+set jit = off
 as $$
 begin
     return (
         with reasons as materialized (
-            select p.queue_id, queen.dlq_reason_v1(d.error) as reason, count(*) as letters,
+            select d.queue_id, d.reason collate "default" as reason, count(*) as letters,
                    min(d.failed_at) as first_at, max(d.failed_at) as last_at
             from queen.dlq_matching_v1(p_queue, p_group, p_partition, p_from, p_to, p_reason) as d
-            join queen.log_partitions p on p.id = d.partition_id
-            group by 1, 2
+            group by d.queue_id, d.reason
         )
         select json_build_object(
             'total', (select count(*) from reasons),

@@ -9,13 +9,17 @@
 --             then a row with the other columns for each dead letter of the step. Those to push come first,
 --             one for each original, by partition id and offset; the others have no payload.
 --             A step ends once it holds 4 MiB.
--- Tables:     log_dlq, log_partitions, queues, consumer_groups_metadata (read); those of dlq_pending_copy_v1
+-- Algorithm:  the step is the start of the index log_dlq_replayable. As in dlq_matching_v1, the orders select the indexes.
+-- Tables:     log_dlq, queues, consumer_groups_metadata (read); those of dlq_count_v1 and dlq_pending_copy_v1
 -- Locks:      none
 create or replace function queen.dlq_replay_plan_v2(p_queue text, p_group text, p_partition text, p_from timestamptz,
                                                     p_to timestamptz, p_reason text, p_limit int)
 returns table (replayable bigint, unreadable bigint, upto timestamptz, groups text,
                partition_id uuid, id uuid, message_id uuid, transaction_id bytea, payload bytea)
 language plpgsql
+set enable_seqscan = off
+set enable_sort = off
+set enable_incremental_sort = off
 set plan_cache_mode = force_custom_plan
 set jit = off
 as $$
@@ -23,19 +27,22 @@ as $$
 declare
     c_step_bytes constant bigint := 4 << 20;
     v_upto constant timestamptz := least(p_to, clock_timestamp());
-    v_queue constant uuid := (select q.id from queen.queues q where q.name = p_queue);
+    v_queue constant uuid := (select q.id from queen.queues q where q.name = p_queue and queen.scope_has_v1(q.name));
+    v_partition constant uuid := (select q.partition_id from queen.dlq_queues_v1(p_queue, p_partition) as q);
 begin
     if v_queue is null then
         return;
     end if;
     return query
     with matching as not materialized (
-        select * from queen.dlq_matching_v1(p_queue, p_group, p_partition, p_from, v_upto, p_reason)
+        select d.* from queen.log_dlq d
+        where d.queue_id = any (array[v_queue]) and (coalesce(p_partition, '') = '' or d.partition_id = v_partition)
+          and queen.dlq_selects_v1(row(d.*), p_group, p_from, v_upto, p_reason)
     ), originals as (
         select distinct on (d.partition_id, origin) d.*, queen.dlq_origin_v1(d.partition_id, d."offset") as origin
         from (select m.id, m.partition_id, m."offset", length(m.payload) as bytes
               from matching m where m.payload is not null
-              order by m.partition_id, m."offset", m.failed_at, m.id limit p_limit) as d
+              order by m.queue_id, m.partition_id, m."offset", m.failed_at limit p_limit) as d
         order by d.partition_id, origin, d."offset", d.id
     ), placed as (
         select o.*, row_number() over w as place, sum(o.bytes) over w - o.bytes as bytes_before
@@ -47,16 +54,18 @@ begin
                                over (partition by o.place) as pushed
         from placed o
         cross join unnest(queen.dlq_of_origin_v1(o.partition_id, o.origin)) as letter (id)
-        cross join lateral (select * from matching m where m.id = letter.id limit 1) as d
-        where o.bytes_before < c_step_bytes
+        cross join lateral (select * from queen.log_dlq e where e.id = letter.id limit 1) as d
+        where o.bytes_before < c_step_bytes and queen.dlq_selects_v1(row(d.*), p_group, p_from, v_upto, p_reason)
     )
     select t.replayable, t.unreadable, v_upto, t.groups, t.partition_id, t.id, t.message_id, t.transaction_id, t.payload
-    from (select 0 as place, count(m.payload) as replayable, count(*) - count(m.payload) as unreadable,
+    from (select 0 as place,
+                 queen.dlq_count_v1(p_queue, p_group, p_partition, p_from, v_upto, p_reason) - count(*) as replayable,
+                 count(*) as unreadable,
                  (select coalesce(json_agg(g.consumer_group order by g.consumer_group), '[]')::text
                   from queen.consumer_groups_metadata g where g.queue_id = v_queue) as groups,
                  null::uuid as partition_id, null::uuid as id, null::uuid as message_id,
                  null::bytea as transaction_id, null::bytea as payload
-          from matching m
+          from (select from matching m where m.payload is null order by m.queue_id, m."offset") as without_payload
           union all
           select case when s.pushed then s.place end, null, null, null, s.partition_id, s.id, s.message_id,
                  case when s.pushed then s.transaction_id end, case when s.pushed then s.payload end

@@ -11,6 +11,8 @@ create or replace function queen.dlq_replay_step_v2(p_ids uuid[], p_message_ids 
                                                     p_counts int[], p_hashes bytea[], p_blobs bytea[])
 returns boolean
 language plpgsql
+set enable_seqscan = off
+set jit = off
 as $$
 declare
     v_partitions bigint;

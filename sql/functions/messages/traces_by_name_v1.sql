@@ -11,27 +11,22 @@ create or replace function queen.traces_by_name_v1(p_name text, p_limit int, p_o
 returns table (total bigint, id uuid, event_type text, data text, consumer_group text, worker_id text,
                created_at timestamptz, names text, transaction_id bytea, partition_id uuid, queue text, partition text)
 language sql stable
+set enable_seqscan = off
 as $$
-    with page as materialized (
-        select m.*, queen.name_plain_v1(q.name) as queue, p.name as partition
+    with visible as not materialized (
+        select m.*, queen.name_plain_v1(p.queue) as queue, p.partition, n.created_at as named_at, n.trace_id
         from queen.message_trace_names n
-        join queen.message_traces m on m.id = n.trace_id
-        join queen.log_partitions p on p.id = m.partition_id
-        join queen.queues q on q.id = p.queue_id
-        where n.trace_name = p_name and queen.scope_has_v1(q.name)
-        order by n.created_at, n.trace_id
-        limit p_limit offset p_offset
+        cross join lateral (select * from queen.message_traces t where t.id = n.trace_id limit 1) as m
+        cross join lateral queen.partition_names_v1(m.partition_id) as p
+        where n.trace_name = p_name
+    ), page as materialized (
+        select * from visible v order by v.named_at, v.trace_id limit p_limit offset p_offset
     )
     select a.total, t.id, t.event_type, t.data, t.consumer_group, t.worker_id, t.created_at,
            (select json_agg(queen.name_plain_v1(o.trace_name) order by o.trace_name)::text
             from queen.message_trace_names o where o.trace_id = t.id),
            t.transaction_id, t.partition_id, t.queue, t.partition
-    from (select count(*) as total
-          from queen.message_trace_names n
-          join queen.message_traces m on m.id = n.trace_id
-          join queen.log_partitions p on p.id = m.partition_id
-          join queen.queues q on q.id = p.queue_id
-          where n.trace_name = p_name and queen.scope_has_v1(q.name)) as a
+    from (select count(*) as total from visible) as a
     left join page t on true
     where queen.listing_fits_v1((select sum(octet_length(b.data)) from page b))
     order by t.created_at, t.id;

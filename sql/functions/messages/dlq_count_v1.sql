@@ -1,0 +1,28 @@
+-- dlq_count_v1: how many dead letters a filter selects.
+--
+-- Parameters: as for dlq_matching_v1
+-- Algorithm:  whole queues have stored counts, from which the dead letters after p_to are subtracted.
+--             With any other filter the matches are counted.
+-- Tables:     those of dlq_matching_v1 and queue_load_v1
+-- Locks:      none
+create or replace function queen.dlq_count_v1(p_queue text, p_group text, p_partition text,
+                                              p_from timestamptz, p_to timestamptz, p_reason text)
+returns bigint
+language plpgsql stable
+set enable_seqscan = off
+set enable_sort = off
+set enable_incremental_sort = off
+set plan_cache_mode = force_custom_plan
+set jit = off
+as $$
+declare
+    v_queues uuid[];
+begin
+    if concat(p_group, p_partition, p_from, p_reason) <> '' then
+        return (select count(*) from queen.dlq_matching_v1(p_queue, p_group, p_partition, p_from, p_to, p_reason));
+    end if;
+    v_queues := array(select q.id from queen.dlq_queues_v1(p_queue, '') as q);
+    return (select coalesce(sum(l.dead), 0) from queen.queue_load_v1(v_queues) as l)
+         - (select count(*) from queen.dlq_matching_v1(p_queue, '', '', p_to, null, '') as d where d.failed_at > p_to);
+end
+$$;

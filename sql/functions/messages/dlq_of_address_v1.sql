@@ -1,0 +1,17 @@
+-- dlq_of_address_v1: the dead letters of a message, in all groups.
+--
+-- Parameters: p_partition_id, p_txn  its address
+-- Algorithm:  the range and its order select the index log_dlq_transaction, whatever the statistics say.
+-- Tables:     log_dlq (read)
+-- Locks:      none
+create or replace function queen.dlq_of_address_v1(p_partition_id uuid, p_txn bytea)
+returns table (id uuid, failed_at timestamptz)
+language sql stable strict
+set enable_sort = off
+as $$
+    select d.id, d.failed_at
+    from queen.log_dlq d
+    where d.partition_id = p_partition_id and md5(d.transaction_id) between md5(p_txn) and md5(p_txn)
+      and d.transaction_id = p_txn
+    order by md5(d.transaction_id);
+$$;

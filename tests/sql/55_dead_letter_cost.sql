@@ -1,0 +1,131 @@
+-- Reading, purging and replaying dead letters costs the same with ten times the dead letters and idle partitions.
+-- Each call is measured in buffers without statistics, with fresh ones, and with misleading ones.
+begin;
+\ir helpers.psql
+select no_plan();
+
+create function pg_temp.tenant() returns text language sql as $$ select '11111111-1111-1111-1111-111111111111' $$;
+create function pg_temp.theirs() returns text language sql as $$ select rpad(pg_temp.tenant(), 513, '.') || 'q' $$;
+select queen.log_provision_v1(array['q', 'q', 'small', pg_temp.theirs()], '{p,rare,p,p}') \g /dev/null
+update queen.log_partitions set last_offset = 1000000;
+
+create function pg_temp.fail(p_queue text, p_partition text, p_group text, p_error text, p_from int, p_to int)
+returns void language sql as $$
+    insert into queen.log_dlq (id, partition_id, consumer_group, "offset", transaction_id, payload, error, failed_at)
+    select md5(p_queue || p_partition || n)::uuid, (select pg_temp.pid(p_queue, p_partition)), p_group, n, ('t' || n)::bytea,
+           '1', p_error, to_timestamp(n)
+    from generate_series(p_from, p_to) as n $$;
+create function pg_temp.grow(p_from int, p_to int) returns void language sql as $$
+    select pg_temp.fail('q', 'p', 'g', 'common', 1000 + p_from, 1000 + p_to);
+    select queen.log_provision_v1(array_agg('q'::text), array_agg('idle' || n)) from generate_series(p_from / 4 + 1, p_to / 4) as n $$;
+
+-- The rare ones are the oldest, so a scan by time alone reads all others first.
+select pg_temp.fail('q', 'rare', 'rare', 'rare', 1, 60), pg_temp.fail('small', 'p', 'g', 'common', 1, 60),
+       pg_temp.fail(pg_temp.theirs(), 'p', 'g', 'common', 1, 60) \g /dev/null
+update queen.log_dlq set payload = null where "offset" = 60;
+select queen.trace_add_v1(gen_random_uuid(), pg_temp.pid('q'), 't', 'g', 'e', '1', null, '{name}') from generate_series(1, 50) \g /dev/null
+
+create temp table calls (what text, statement text, answer bigint, scope text default '');
+insert into calls
+select 'a page ' || f.what, format('select count(*) from queen.dlq_list_v2(%s, 50, 0)', f.filter), f.answer, f.scope
+from (values
+    ('of all', $$'', '', '', null, null, ''$$, 50, ''),
+    ('of a large queue', $$'q', '', '', null, null, ''$$, 50, ''),
+    ('of a small queue', $$'small', '', '', null, null, ''$$, 50, ''),
+    ('of a common group', $$'q', 'g', '', null, null, ''$$, 50, ''),
+    ('of a rare group', $$'', 'rare', '', null, null, ''$$, 50, ''),
+    ('of an unknown group', $$'q', 'nobody', '', null, null, ''$$, 0, ''),
+    ('of a large partition', $$'q', '', 'p', null, null, ''$$, 50, ''),
+    ('of a small partition', $$'', '', 'rare', null, null, ''$$, 50, ''),
+    ('of an idle partition', $$'q', '', 'idle1', null, null, ''$$, 0, ''),
+    ('of a common reason', $$'', '', '', null, null, 'common'$$, 50, ''),
+    ('of a rare reason', $$'q', '', '', null, null, 'rare'$$, 50, ''),
+    ('before a time', $$'q', '', '', null, to_timestamp(1100), ''$$, 50, ''),
+    ('of a reason between two times', $$'q', '', '', to_timestamp(1101), to_timestamp(1110), 'common'$$, 10, ''),
+    ('of a tenant whose neighbour has many', $$'', '', '', null, null, ''$$, 50, pg_temp.tenant())) as f (what, filter, answer, scope);
+insert into calls values
+    ('the count of a rare reason', $$select queen.dlq_count_v1('q', '', '', null, null, 'rare')$$, 60),
+    ('the reasons of a small queue', $$select queen.dlq_reasons_v1('small', '', '', null, null, '', 50, 0)::json ->> 'deadLetters'$$, 60),
+    ('a step of a purge', $$select queen.dlq_purge_v2('q', '', '', null, null, '', 50)$$, 50),
+    ('a purge by reason', $$select queen.dlq_purge_v2('q', '', '', null, null, 'rare', 100)$$, 60),
+    ('a step of a replay',
+     format($$select queen.dlq_replay_step_v2(a.ids, a.ids, array[%L::uuid], '{50}', array[repeat('h', 800)::bytea], array['\x01'::bytea])::int
+              from (select array_agg(md5('qp' || n)::uuid) as ids from generate_series(1001, 1050) as n) as a$$, pg_temp.pid('q')), 1),
+    ('a dead letter by id', $$select count(*) from queen.dlq_read_v2(md5('qp1001')::uuid, null, null)$$, 1),
+    ('a dead letter by address', format($$select count(*) from queen.dlq_read_v2(null, %L, 't1001')$$, pg_temp.pid('q')), 1),
+    ('an unknown address', format($$select count(*) from queen.dlq_read_v2(null, %L, 'none')$$, pg_temp.pid('q')), 0),
+    ('a deletion by address', format($$select queen.message_delete_v1(%L, 't1001')$$, pg_temp.pid('q')), 1),
+    ('traces by name', $$select count(id) from queen.traces_by_name_v1('name', 50, 0)$$, 50);
+
+-- These read the stored count of the queue, whose own cost is subtracted.
+create temp table counting (like calls including defaults);
+insert into counting values
+    ('the count of a queue', $$select sign(queen.dlq_count_v1('q', '', '', null, null, ''))$$, 1),
+    ('the plan of a replay', $$select count(id) from queen.dlq_replay_plan_v2('q', '', '', null, null, '', 50)$$, 50);
+
+create function pg_temp.buffers() returns numeric language sql as $$
+    select sum(pg_stat_get_xact_blocks_fetched(c.oid)) from pg_class c where c.relnamespace = 'queen'::regnamespace $$;
+-- Runs a statement and undoes it.
+create function pg_temp.cost(p_sql text, p_scope text, out buffers numeric, out answer bigint) language plpgsql as $$
+begin
+    perform set_config('queen.scope', p_scope, true);
+    buffers := pg_temp.buffers();
+    execute p_sql into answer;
+    buffers := pg_temp.buffers() - buffers;
+    raise sqlstate 'QT000';
+exception when sqlstate 'QT000' then
+    return;
+end $$;
+create function pg_temp.stored_count(p_queue uuid) returns numeric language sql
+set enable_seqscan = off set enable_sort = off set enable_incremental_sort = off set jit = off as $$
+    select (pg_temp.cost(format('select sum(dead) from queen.queue_load_v1(%L)', array[p_queue]), '')).buffers $$;
+create function pg_temp.costs() returns table (what text, buffers numeric, correct boolean) language sql as $$
+    select c.what, m.buffers, m.answer = c.answer from calls c, pg_temp.cost(c.statement, c.scope) as m
+    union all
+    select c.what, m.buffers - pg_temp.stored_count((select id from queen.queues where name = 'q')), m.answer = c.answer
+    from counting c, pg_temp.cost(c.statement, c.scope) as m $$;
+create temp table small (what text, buffers numeric, correct boolean);
+create function pg_temp.flat(p_when text) returns setof text language sql as $$
+    select ok(s.correct and l.correct and l.buffers <= 2.5 * s.buffers,
+              format('%s, %s: %s buffers, then %s', s.what, p_when, s.buffers, l.buffers))
+    from small s join pg_temp.costs() as l using (what) $$;
+
+select pg_temp.grow(1, 2000) \g /dev/null
+insert into small select * from pg_temp.costs();
+select pg_temp.grow(2001, 20000) \g /dev/null
+select pg_temp.flat('without statistics');
+analyze queen.log_dlq, queen.log_partitions, queen.queues, queen.message_traces, queen.message_trace_names;
+select pg_temp.flat('with fresh statistics');
+
+-- Stores the dead letters again, with statistics from a time when only those with the error p_known existed.
+create temp table letters as
+select id, partition_id, consumer_group, "offset", transaction_id, payload, error, failed_at from queen.log_dlq;
+create function pg_temp.mislead(p_known text) returns void language plpgsql as $$
+declare
+    c_insert constant text := 'insert into queen.log_dlq (id, partition_id, consumer_group, "offset", transaction_id,
+                                                          payload, error, failed_at) select * from letters where ';
+begin
+    delete from queen.log_dlq; -- which the stored counts follow
+    truncate queen.log_dlq;
+    execute c_insert || 'error = $1' using p_known;
+    perform pg_temp.fail('small', 'p', 'gone', 'gone', 0, 0); -- a table without pages would count as unknown, not as empty
+    delete from queen.log_dlq where error = 'gone';
+    analyze queen.log_dlq;
+    execute c_insert || 'error <> $1' using p_known;
+end $$;
+select pg_temp.mislead('rare') \g /dev/null
+select pg_temp.flat('with statistics of the rare ones');
+select pg_temp.mislead('none') \g /dev/null
+select pg_temp.flat('with statistics of an emptied table');
+
+delete from queen.queues where name = 'small';
+select is((select count(*) from queen.dlq_list_v2('', '', '', null, to_timestamp(60), 'common', 50, 0))
+          + queen.dlq_count_v1('', '', '', null, to_timestamp(60), 'common')
+          + (select count(*) from queen.dlq_read_v2(md5('smallp1')::uuid, null, null)), 0::bigint,
+          'dead letters that outlast their queue are invisible');
+select is(queen.dlq_count_v1('q', '', '', null, to_timestamp(1010), ''), 70::bigint, 'a count up to a time includes that time');
+select is(pg_temp.rows($$select replayable, unreadable from queen.dlq_replay_plan_v2('q', '', '', null, to_timestamp(1010), '', 0)$$),
+          '(69,1)', 'a replay counts those without a payload apart');
+
+select * from finish();
+rollback;
