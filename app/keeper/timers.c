@@ -3,6 +3,7 @@
  * repeats one. */
 #include "keeper/timers.h"
 
+#include "base/clock.h"
 #include "base/logger.h"
 #include "base/table.h"
 #include "pg/periodic.h"
@@ -18,6 +19,7 @@ enum {
     FIRE_MAX = 100,       /* payloads of at most 1 MiB by default make a segment that can be read */
     LOCKED_PAUSE_MS = 10, /* what is due is being fired by another host */
     FAILED_PAUSE_MS = 200,
+    FULL_SCAN_MS = 1000, /* between searches from the first timer, which find late commits */
     WAKES_MAX = PIPE_BUF / sizeof(struct wake_record),
     RECORDS_MAX = PIPE_BUF / sizeof(struct timer_record),
 };
@@ -28,15 +30,20 @@ struct timers {
     struct pg_lane *lane; /* its own: no purge step may make a timer late */
     struct loop_io in;
     struct pg_periodic fire;
-    int32_t limit;    /* timers of the next statement; 1 while looking for one that fails */
-    int32_t alone;    /* how many of them are left to try */
-    bool everything;  /* a commit whose outcome is unknown may have stored something */
-    char why[256];    /* of the timer to be put off */
+    int32_t limit;         /* timers of the next statement; 1 while looking for one that fails */
+    int32_t alone;         /* how many of them are left to try */
+    bool everything;       /* a commit whose outcome is unknown may have stored something */
+    int64_t resume_us;     /* where the next search may start, by the database's clock */
+    uint64_t full_scan_ms; /* when a search must start from the first timer again */
+    bool resumed;          /* the running search started at resume_us */
+    char why[256];         /* of the timer to be put off */
 };
 
 PG_STATEMENT(fire_statement, "timers_fire",
-             "select queue, partition, fired, next_us from queen.log_timers_fire_v2($1)", PG_INT4);
-enum { FIRE_QUEUE, FIRE_PARTITION, FIRE_FIRED, FIRE_NEXT_US };
+             "select queue, partition, fired, next_us, resume_at"
+             " from queen.log_timers_fire_v2($1, $2, $3)",
+             PG_INT4, PG_TIMESTAMPTZ, PG_INT4);
+enum { FIRE_QUEUE, FIRE_PARTITION, FIRE_FIRED, FIRE_NEXT_US, FIRE_RESUME_AT };
 
 PG_STATEMENT(defer_statement, "timers_defer", "select from queen.log_timers_defer_v1($1)", PG_TEXT);
 
@@ -70,7 +77,14 @@ static uint64_t timers_wait(const struct timers *t, const PGresult *r, uint64_t 
 
 static void fire_build(struct pg_job *job, struct pg_params *params)
 {
-    pg_param_int4(params, TABLE_OWNER(job, struct timers, fire.job)->limit);
+    struct timers *t = TABLE_OWNER(job, struct timers, fire.job);
+    t->resumed = loop_now_ms(t->keeper->loop) < t->full_scan_ms;
+    pg_param_int4(params, t->limit);
+    if (t->resumed)
+        pg_param_int8(params, t->resume_us - CLOCK_PG_EPOCH_US);
+    else
+        pg_param_null(params);
+    pg_param_int4(params, (int32_t)t->keeper->settings.fallback_poll_ms);
 }
 
 static void timers_wake(struct timers *t, const PGresult *r)
@@ -102,6 +116,9 @@ static uint64_t fire_committed(struct timers *t, const PGresult *r)
     bool more = !pg_is_null(r, last, FIRE_NEXT_US) && pg_get_int8(r, last, FIRE_NEXT_US) == 0;
     if (t->limit == 1 && (!more || --t->alone == 0))
         t->limit = FIRE_MAX;
+    t->resume_us = pg_get_time_us(r, last, FIRE_RESUME_AT);
+    if (!t->resumed)
+        t->full_scan_ms = loop_now_ms(t->keeper->loop) + FULL_SCAN_MS;
     slot_count(&t->keeper->slot.counters->timers_fired, (uint64_t)fired);
     timers_wake(t, r);
     return timers_wait(t, r, fired == 0 ? LOCKED_PAUSE_MS : 0);

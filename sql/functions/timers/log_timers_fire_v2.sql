@@ -1,9 +1,13 @@
 -- log_timers_fire_v2: stores the messages of timers that are due and deletes the timers, in one
 -- transaction: every timer delivers once, whoever fires and whenever it dies.
 --
--- Parameters: p_limit  most timers
+-- Parameters: p_limit     most timers
+--             p_from      resume_at of the last call, to pass over the old versions of fired timers; NULL = from the
+--                         first. A timer that commits over a second late may lie before it, so pass NULL regularly.
+--             p_ahead_ms  how far to look for the next timer; NULL = no limit
 -- Returns:    a row per partition whose timers were fired, and one with NULL as queue: how many were, and in how
---             many microseconds the next is due (0 = now; NULL = there is none, or firing is switched off)
+--             many microseconds the next is due (0 = now; NULL = there is none, or firing is switched off),
+--             and resume_at
 -- Algorithm:  timers whose time has come by this server's clock, earliest first, passing over those that
 --             another host is firing. Those of a partition become one segment: blobs of one frame each,
 --             put together, are a blob. At most 64 KiB are put together, or one larger timer: log_segment_size_v1
@@ -13,14 +17,23 @@
 -- Locks, in order: log_timers rows (never waiting), those of log_provision_v1 (only when something is
 --             missing), log_partitions FOR NO KEY UPDATE ascending by id
 -- (Keepers of the release before go on with its log_timers_due_v1 and log_timers_fire_v1, which stay.)
-create or replace function queen.log_timers_fire_v2(p_limit int)
-returns table (queue text, partition text, fired bigint, next_us bigint)
+drop function if exists queen.log_timers_fire_v2(int);
+create or replace function queen.log_timers_fire_v2(p_limit int, p_from timestamptz default null, p_ahead_ms int default null)
+returns table (queue text, partition text, fired bigint, next_us bigint, resume_at timestamptz)
 language plpgsql
+set enable_seqscan = off
+set enable_bitmapscan = off
+set plan_cache_mode = force_generic_plan
+set jit = off
 as $$
 #variable_conflict use_column
 declare
     v_now constant timestamptz := clock_timestamp(); -- the index on visible_at serves no volatile function
-    v_next timestamptz := (select t.visible_at from queen.log_timers t order by t.visible_at limit 1);
+    v_until constant timestamptz := coalesce(v_now + p_ahead_ms * interval '1 ms', 'infinity');
+    v_first constant timestamptz := (select t.visible_at from queen.log_timers t
+                                     where t.visible_at between coalesce(p_from, '-infinity') and v_until
+                                     order by t.visible_at limit 1);
+    v_next timestamptz := v_first;
     v_queues text[];
     v_partitions text[];
     v_counts int[];
@@ -33,19 +46,18 @@ begin
         v_next := null;
     elsif v_next <= v_now then
         with due as (
-            select t.queue, t.timer_key, t.visible_at, queen.log_segment_size_v1(t.blob) as size
+            select t.ctid as place, t.queue, t.timer_key, t.visible_at, queen.log_segment_size_v1(t.blob) as size
             from queen.log_timers t
-            where t.visible_at <= v_now
+            where t.visible_at between v_first and v_now
             order by t.visible_at
             limit p_limit
             for update skip locked
         ), few as (
-            select s.queue, s.timer_key
+            select s.place
             from (select d.*, sum(d.size) over (order by d.visible_at, d.queue, d.timer_key) as upto from due d) as s
             where s.upto <= 65536 or s.upto = s.size
         ), taken as (
-            delete from queen.log_timers t using few d
-            where t.queue = d.queue and t.timer_key = d.timer_key
+            delete from queen.log_timers t where t.ctid = any (array(select d.place from few d))
             returning t.queue, t.timer_key, t.partition, t.deliver_at, t.hash, t.blob
         ), segments as (
             select k.queue, k.partition, count(*)::int as count,
@@ -57,7 +69,8 @@ begin
         select array_agg(s.queue), array_agg(s.partition), array_agg(s.count), array_agg(s.hashes), array_agg(s.blob)
         into v_queues, v_partitions, v_counts, v_hashes, v_blobs
         from segments s;
-        select t.visible_at into v_next from queen.log_timers t order by t.visible_at limit 1;
+        select t.visible_at into v_next from queen.log_timers t
+        where t.visible_at between v_first and v_until order by t.visible_at limit 1;
     end if;
 
     if v_queues is not null then
@@ -79,7 +92,7 @@ begin
             perform queen.log_provision_v1(v_queues, v_partitions);
         end loop;
         return query
-        select v_queues[a.ordinal], v_partitions[a.ordinal], v_counts[a.ordinal]::bigint, null::bigint
+        select v_queues[a.ordinal], v_partitions[a.ordinal], v_counts[a.ordinal]::bigint, null::bigint, null::timestamptz
         from queen.log_allocate_v1(v_ids, v_counts, v_hashes, v_blobs, null) as a;
         get diagnostics v_stored = row_count;
         if v_stored < cardinality(v_queues) then
@@ -89,6 +102,7 @@ begin
     return query
     select null::text, null::text, coalesce((select sum(c) from unnest(v_counts) as c), 0)::bigint,
            (select greatest(ceil(extract(epoch from v_next - clock_timestamp()) * 1000000), 0)::bigint
-            where v_next is not null);
+            where v_next is not null),
+           least(coalesce(v_next, v_first), v_now - interval '1 second');
 end
 $$;

@@ -230,6 +230,14 @@ describe('timers', () => {
         assert.equal((await one('DELETE', queue, 'bad')).json.status, 'cancelled');
     });
 
+    it('one that commits long after its time fires, although later ones have fired', async () => {
+        const queue = unique('t');
+        const [late, first] = await run(c, [timer(queue, 'late'), timer(queue, 'first', { delayMs: 0 })]);
+        assertOnce(await drain(c, queue, 1), [first]);
+        await c.instance.psql(`update queen.log_timers set visible_at = now() - interval '1 hour' where queue = '${queue}'`);
+        assert.deepEqual((await drain(c, queue, 1)).map((m) => m.id), [late.messageId]);
+    });
+
     it('after a failure that passed they fire together again', async () => {
         const queue = unique('t');
         const times = async () => {
