@@ -19,6 +19,10 @@ create or replace function queen.kv_apply_v1(p_ops jsonb, p_values text[], p_now
                                              p_in_transaction boolean)
 returns text[]
 language plpgsql
+set enable_seqscan = off
+set enable_sort = off
+set plan_cache_mode = force_generic_plan
+set jit = off
 as $$
 declare
     c_budget constant bigint := 4 * 1024 * 1024;
@@ -28,18 +32,22 @@ declare
     v_op jsonb;
     v_index int;
     v_head text;
-    v_row queen.kv%rowtype;
+    v_row record;
     v_write record;
     v_page record;
     v_bytes bigint := 0;
 begin
     perform queen.kv_check_v1(p_ops, p_values, p_in_transaction);
     v_results := array_fill(null::text, array[jsonb_array_length(p_ops)]);
-    if exists (select 1 from jsonb_array_elements(p_ops) as e (op) where e.op ->> 'op' <> 'delete') then
+    if p_ops @? '$[*] ? (@.op != "delete")' then
         perform queen.kv_require_on_v1();
     end if;
     if jsonb_array_length(p_ops) > 1 and not p_ops @? '$[*] ? (@.op != "put" || exists(@.expect))' then
-        return queen.kv_put_many_v1(p_ops, p_values, v_now, c_prefix);
+        begin
+            return queen.kv_put_many_v1(p_ops, p_values, v_now, c_prefix);
+        exception when sqlstate 'QK001' then
+            null; -- the loop below waits for each key
+        end;
     end if;
 
     for v_op, v_index in
@@ -55,9 +63,8 @@ begin
         end if;
         v_head := '{"op":' || (v_op -> 'op')::text;
         if v_op ->> 'op' = 'get' then
-            select * into v_row from queen.kv k
-            where k.namespace = v_op ->> 'ns' and k.key = v_op ->> 'key'
-              and (k.expires_at is null or k.expires_at > v_now);
+            select * into v_row from queen.kv_row_v1(v_op ->> 'ns', v_op ->> 'key') as k
+            where queen.kv_is_live_v1(k.deleted, k.expires_at, v_now);
             if found then
                 v_results[v_index + 1] := v_head || ',"found":true,'
                     || queen.kv_entry_text_v1(v_row.key, v_row.value, v_row.version, v_row.expires_at,

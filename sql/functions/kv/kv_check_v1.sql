@@ -47,7 +47,8 @@ begin
                 then 'kv_unknown_op: get, getMany, getPrefix, put, putIfAbsent, delete, incr or check is needed'
             when v_name = 'getPrefix' and p_in_transaction
                 then 'kv_get_prefix_not_allowed_in_transaction: getPrefix is only on POST /api/v1/kv'
-            when jsonb_typeof(v_op -> 'ns') is distinct from 'string' or v_op ->> 'ns' !~ '^[A-Za-z0-9._-]{1,64}$'
+            when jsonb_typeof(v_op -> 'ns') is distinct from 'string' or octet_length(v_op ->> 'ns') > 64
+                 or v_op ->> 'ns' !~ '^[A-Za-z0-9._-]+$' -- a bound in the pattern makes it much slower
                 then 'kv_bad_namespace: ns must be 1 to 64 of A-Z a-z 0-9 . _ -'
         end;
 
@@ -139,9 +140,11 @@ begin
     if v_keys > c_max_keys then
         raise exception 'kv_too_many_keys: % keys, the limit is %', v_keys, c_max_keys using errcode = '22023';
     end if;
-    if exists (select 1 from jsonb_array_elements(p_ops) as e (op)
-               where e.op ->> 'op' in ('put', 'putIfAbsent', 'delete', 'incr')
-               group by e.op ->> 'ns', e.op ->> 'key' having count(*) > 1) then
+    if v_keys < 2 then
+        return;
+    elsif exists (select 1 from jsonb_array_elements(p_ops) as e (op)
+                  where e.op ->> 'op' in ('put', 'putIfAbsent', 'delete', 'incr')
+                  group by e.op ->> 'ns', e.op ->> 'key' having count(*) > 1) then
         raise exception 'kv_duplicate_key_in_call: a key is written more than once' using errcode = '22023';
     end if;
 end

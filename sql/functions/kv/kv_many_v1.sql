@@ -17,11 +17,10 @@ as $$
         from jsonb_array_elements_text(p_keys) with ordinality as a (key, ord)
         group by a.key
     ), found as (
-        select a.ord, k.*,
-               sum(octet_length(k.value)) over (order by k.key) - octet_length(k.value) as before
+        select a.ord, a.key, k.value, k.version, k.expires_at, k.updated_at,
+               sum(octet_length(k.value)) over (order by a.key) - octet_length(k.value) as before
         from asked a
-        join queen.kv k on k.namespace = p_ns and k.key = a.key
-                       and (k.expires_at is null or k.expires_at > p_now)
+        join lateral queen.kv_row_v1(p_ns, a.key) as k on queen.kv_is_live_v1(k.deleted, k.expires_at, p_now)
     )
     select '[' || coalesce(string_agg('{' || queen.kv_entry_text_v1(f.key, f.value, f.version, f.expires_at, f.updated_at)
                                       || '}', ',' order by f.key) filter (where f.before <= p_budget), '') || ']',

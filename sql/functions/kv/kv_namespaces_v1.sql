@@ -14,16 +14,18 @@ as $$
     with recursive tenant (prefix) as (
         select queen.tenant_prefix_v1(queen.scope_tenant_v1())
     ), names (namespace, n) as ( -- n counts the caller's namespaces before this one
-        select (select k.namespace from queen.kv k where k.namespace > t.prefix order by k.namespace limit 1), 0
+        select (select k.namespace from queen.kv k where k.namespace > t.prefix and not k.deleted
+                order by k.namespace limit 1), 0
         from tenant t
         union all
-        select (select k.namespace from queen.kv k where k.namespace > names.namespace order by k.namespace limit 1),
+        select (select k.namespace from queen.kv k where k.namespace > names.namespace and not k.deleted
+                order by k.namespace limit 1),
                names.n + (strpos(substr(names.namespace, length(t.prefix) + 1), '/') = 0)::int
         from names, tenant t
         where starts_with(names.namespace, t.prefix) and names.n < p_limit
     )
     select substr(names.namespace, length(t.prefix) + 1),
-           (select count(*) from queen.kv k where k.namespace = names.namespace)
+           (select count(*) from queen.kv k where k.namespace = names.namespace and not k.deleted)
     from names, tenant t
     where starts_with(names.namespace, t.prefix) and strpos(substr(names.namespace, length(t.prefix) + 1), '/') = 0
       and names.n < p_limit

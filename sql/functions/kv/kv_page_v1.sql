@@ -35,7 +35,7 @@ begin
         order by k.key
     loop
         exit when not starts_with(v_row.key, p_prefix);
-        continue when p_expired is not true and v_row.expires_at <= p_now;
+        continue when v_row.deleted or p_expired is not true and v_row.expires_at <= p_now;
         if v_count = p_limit or bytes > p_budget then
             truncated := true;
             exit;

@@ -1,4 +1,4 @@
--- kv_sweep_v1: deletes expired keys, a bounded step.
+-- kv_sweep_v1: deletes expired keys and tombstones, a bounded step.
 --
 -- Parameters: p_limit  most rows
 -- Returns:    rows deleted
@@ -7,16 +7,16 @@
 create or replace function queen.kv_sweep_v1(p_limit int)
 returns int
 language plpgsql
+set enable_seqscan = off
 as $$
 declare
     v_rows int;
 begin
     delete from queen.kv k
-    using (select x.namespace, x.key from queen.kv x
-           where x.expires_at <= now()
-           order by x.expires_at limit p_limit
-           for update skip locked) as d
-    where k.namespace = d.namespace and k.key = d.key;
+    where k.ctid = any (array(select x.ctid from queen.kv x
+                              where x.expires_at <= now()
+                              order by x.expires_at limit p_limit
+                              for update skip locked));
     get diagnostics v_rows = row_count;
     return v_rows;
 end

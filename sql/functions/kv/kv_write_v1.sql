@@ -9,6 +9,8 @@
 --             was faster decides again. A version is taken while the key is held, so that versions of a
 --             key grow also across its deletion: after an insert, which takes the key and a version in
 --             one step, a number that is no longer the sequence's last is replaced.
+--             The delete of a young or often written key leaves a tombstone for a minute, because a look-up
+--             that finds no row reads all old versions of the key.
 -- Tables:     kv (read, insert, update, delete)
 -- Locks:      the key's row, or its unique index entry
 create or replace function queen.kv_write_v1(p_op jsonb, p_value text, p_now timestamptz,
@@ -18,6 +20,7 @@ language plpgsql
 as $$
 #variable_conflict use_column
 declare
+    c_busy constant interval := '1 minute';
     v_name text := p_op ->> 'op';
     v_ns text := p_op ->> 'ns';
     v_key text := p_op ->> 'key';
@@ -27,15 +30,20 @@ declare
                                            then (p_op -> 'ttlSeconds')::float8 end);
     v_new text;
     v_number numeric;
-    v_row queen.kv%rowtype;
+    v_row record;
+    v_place tid;
     v_there boolean;
     v_live boolean;
+    v_moved boolean;
     v_version bigint;
+    v_last bigint;
 begin
     loop
-        select * into v_row from queen.kv k where k.namespace = v_ns and k.key = v_key for update;
+        select k.ctid as place, k.* into v_row from queen.kv k
+        where k.namespace = v_ns and k.key = v_key
+        order by k.generation desc limit 1 for update;
         v_there := found;
-        v_live := v_there and (v_row.expires_at is null or v_row.expires_at > p_now);
+        v_live := v_there and queen.kv_is_live_v1(v_row.deleted, v_row.expires_at, p_now);
 
         reason := case
             when v_expect = 0 and v_live then 'exists'
@@ -55,49 +63,56 @@ begin
         end if;
 
         applied := reason is null;
-        if applied and v_name = 'check' and not v_there then
-            -- Other writers of the key wait for this row's index entry until the commit, although it is deleted.
-            insert into queen.kv (namespace, key, value, version, created_at, updated_at)
-            values (v_ns, v_key, 'null', 0, p_now, p_now)
-            on conflict do nothing;
+        if applied and not v_there and v_name <> 'delete' then
+            insert into queen.kv as k (namespace, key, value, version, expires_at, created_at, updated_at)
+            values (v_ns, v_key, coalesce(v_new, 'null'),
+                    case when v_name = 'check' then 0 else nextval('queen.kv_version_seq') end, v_expires, p_now, p_now)
+            on conflict do nothing
+            returning k.ctid, k.version into v_place, v_version;
             continue when not found;
-            delete from queen.kv k where k.namespace = v_ns and k.key = v_key;
+            select exists (select from queen.kv_moved_v1(v_ns, v_key)), s.last_value into v_moved, v_last
+            from queen.kv_version_seq s;
+            -- After a check, other writers wait for this row's index entry until the commit, although it is deleted.
+            if v_moved or v_name = 'check' then
+                delete from queen.kv k where k.ctid = v_place;
+                continue when v_moved;
+            elsif v_version <> v_last then
+                update queen.kv k set version = nextval('queen.kv_version_seq') where k.ctid = v_place
+                returning k.version into v_version;
+            end if;
         end if;
+
         if not applied or v_name in ('delete', 'check') then
             perform queen.await_standby_v1();
             value := case when v_live then v_row.value end;
             version := case when v_live then v_row.version else 0 end;
-            if applied and v_live and v_name = 'delete' then
-                delete from queen.kv k where k.namespace = v_ns and k.key = v_key;
+            if not (applied and v_live and v_name = 'delete') then
+                return;
+            elsif v_row.generation = queen.kv_first_generation_v1() and v_row.created_at < p_now - c_busy then
+                delete from queen.kv k where k.ctid = v_row.place;
+                return;
             end if;
-            return;
+            v_new := 'null';
+            v_expires := clock_timestamp() + c_busy;
         end if;
 
-        value := v_new;
         if v_there then
+            v_version := nextval('queen.kv_version_seq');
             update queen.kv k
-            set value = v_new,
-                version = nextval('queen.kv_version_seq'),
+            set (generation, rewrites) = (select * from queen.kv_rewritten_v1(k.generation, k.rewrites, v_version)),
+                value = v_new,
+                version = v_version,
+                deleted = v_name = 'delete',
                 expires_at = case when v_name = 'incr' and v_live then k.expires_at else v_expires end,
                 created_at = case when v_live then k.created_at else p_now end,
                 updated_at = p_now
-            where k.namespace = v_ns and k.key = v_key
-            returning k.version into version;
-            return;
+            where k.ctid = v_row.place;
         end if;
-        insert into queen.kv as k (namespace, key, value, version, expires_at, created_at, updated_at)
-        values (v_ns, v_key, v_new, nextval('queen.kv_version_seq'), v_expires, p_now, p_now)
-        on conflict do nothing
-        returning k.version into v_version;
-        if v_version is not null then
-            if v_version <> (select s.last_value from queen.kv_version_seq s) then
-                update queen.kv k set version = nextval('queen.kv_version_seq')
-                where k.namespace = v_ns and k.key = v_key
-                returning k.version into v_version;
-            end if;
+        if v_name <> 'delete' then
+            value := v_new;
             version := v_version;
-            return;
         end if;
+        return;
     end loop;
 end
 $$;

@@ -16,6 +16,8 @@ declare
     c_value constant text := '{"owner":' || p_owner || '}';
     v_taken int[];
     v_write record;
+    v_place tid;
+    v_fresh bigint;
 begin
     select coalesce(array_agg(p.slot), '{}'), min(p.slot) filter (where p.owner = nullif(p_owner, 'null'))
     into v_taken, slot
@@ -37,9 +39,17 @@ begin
             end if;
         end loop;
     end if;
-    update queen.kv k set expires_at = greatest(k.expires_at, p_now + make_interval(secs => p_ttl))
-    where already and k.namespace = p_ns and k.key = p_name || '#' || slot and k.value = c_value
-    returning k.version into token;
-    reason := case when not found then 'contended' end;
+    if already then
+        select k.ctid into v_place from queen.kv k
+        where k.namespace = p_ns and k.key = p_name || '#' || slot
+        order by k.generation desc limit 1 for update;
+        v_fresh := nextval('queen.kv_version_seq');
+        update queen.kv k
+        set expires_at = greatest(k.expires_at, p_now + make_interval(secs => p_ttl)),
+            (generation, rewrites) = (select * from queen.kv_rewritten_v1(k.generation, k.rewrites, v_fresh))
+        where k.ctid = v_place and k.value = c_value
+        returning k.version into token;
+    end if;
+    reason := case when token is null then 'contended' end;
 end
 $$;

@@ -37,8 +37,7 @@ begin
     else
         select p.slot, p.owner, k.key into v_permit
         from queen.lock_permits_v1(c_ns, c_name, c_now) as p
-        cross join lateral (select * from queen.kv x
-                            where x.namespace = c_ns and x.key = c_name || '#' || p.slot limit 1) as k
+        cross join lateral queen.kv_row_v1(c_ns, c_name || '#' || p.slot) as k
         where p.slot = coalesce(v_slot, p.slot) and v_owner in ('null', p.owner)
           and c_token in (k.version, k.renewed_from);
         v_slot := coalesce(v_slot, v_permit.slot, 0);

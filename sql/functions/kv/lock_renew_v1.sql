@@ -17,7 +17,7 @@ begin
     update queen.kv k
     set renewed_from = p_token, renewed_to = k.version, updated_at = p_now,
         expires_at = greatest(k.expires_at, p_now + make_interval(secs => p_ttl))
-    where k.namespace = p_ns and k.key = p_key
+    where k.ctid = (select r.place from queen.kv_row_v1(p_ns, p_key) as r)
       and (v_write.applied or k.renewed_from = p_token and k.renewed_to = v_write.version)
     returning k.version into token;
 end

@@ -9,12 +9,14 @@ returns table (id bigint, message_id uuid, queue text, partition text, transacti
 language plpgsql stable
 set enable_seqscan = off
 as $$
+declare
+    c_first constant bigint := queen.outbox_first_id_v1();
 begin
     return query
     select o.id, o.message_id, o.queue, o.partition, o.transaction_id, o.payload,
            coalesce((select q.dedup_window_seconds > 0 from queen.queues q where q.name = o.queue), true)
     from (select x.*, sum(octet_length(x.payload)) over (order by x.id) - octet_length(x.payload) as before
-          from queen.outbox x order by x.id limit 1000) as o
+          from queen.outbox x where x.id >= c_first order by x.id limit 1000) as o
     where o.before < 8 << 20 and not (select m.push from queen.maintenance_get_v1() as m)
     order by o.id;
 end

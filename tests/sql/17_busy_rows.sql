@@ -1,0 +1,168 @@
+-- Keys, locks, timers and the outbox cost the same however many old row versions an open snapshot keeps,
+-- and the means to that end neither duplicate a key nor skip a row.
+\set ON_ERROR_STOP 1
+\getenv url QUEEN_TEST_DATABASE_URL
+set statement_timeout = '100s';
+set synchronous_commit = off;
+create extension if not exists dblink;
+\ir helpers.psql
+select no_plan();
+
+select dblink_connect(n, :'url') from unnest('{snapshot,a,b}'::text[]) as n \g /dev/null
+create function pg_temp.on(p_name text, p_sql text) returns text language sql as $$
+    select string_agg(x, ' ') from dblink(p_name, p_sql) as t (x text) $$;
+select dblink_exec('snapshot', 'begin isolation level repeatable read'), pg_temp.on('snapshot', 'select pg_current_xact_id()') \g /dev/null
+
+create function kv(p_op text, p_key text, p_more jsonb default '{}') returns jsonb language sql as $$
+    select (queen.kv_apply_v1(jsonb_build_array(jsonb_build_object('op', p_op, 'ns', 'n', 'key', p_key) || p_more),
+                              array[case when p_op = 'put' then '0' end], null, false))[1]::jsonb $$;
+create function incr(p_key text) returns jsonb language sql as $$ select kv('incr', p_key, '{"delta":1,"forever":true}') $$;
+create function put_many(p_keys text[]) returns text[] language sql as $$
+    select queen.kv_apply_v1(jsonb_agg(jsonb_build_object('op', 'put', 'ns', 'n', 'key', k, 'forever', true)), array_agg('7'::text), null, false)
+    from unnest(p_keys) as k $$;
+create function permit(p_op text, p_name text, p_token jsonb default null) returns jsonb language sql as $$
+    select queen.locks_call_v1(jsonb_build_array(jsonb_build_object(
+        'op', p_op, 'name', p_name, 'owner', 'me', 'limit', 1, 'ttlSeconds', 600, 'token', p_token)))::jsonb #> '{results,0}' $$;
+create function schedule(p_key text, p_delay_us bigint, p_now timestamptz default null) returns text language sql as $$
+    select status from queen.log_timers_apply_v1('{schedule}', '{q}', array[p_key], '{p}', array[p_delay_us], '{t}',
+                                                 array[gen_random_uuid()], array[decode(md5(p_key), 'hex')], array['\x28b52ffd2001090000'::bytea || 'b'], p_now) $$;
+
+create function pg_temp.blocks(p_table regclass) returns bigint language sql as $$
+    select pg_stat_get_xact_blocks_fetched(p_table) + sum(pg_stat_get_xact_blocks_fetched(i.indexrelid))::bigint
+    from pg_index i where i.indrelid = p_table $$;
+
+-- Runs p_before and p_sql p_times, each time in a transaction. Returns the mean blocks of p_sql in the last 64 runs.
+create procedure pg_temp.repeat(p_table regclass, p_before text, p_sql text, p_times int, inout blocks numeric default 0)
+language plpgsql as $$
+declare
+    v_start bigint;
+begin
+    for i in 1 .. p_times loop
+        execute p_before;
+        commit;
+        v_start := case when i > p_times - 64 then pg_temp.blocks(p_table) end;
+        execute p_sql;
+        if v_start is not null then
+            blocks := blocks + (pg_temp.blocks(p_table) - v_start) / 64.0;
+        end if;
+        commit;
+    end loop;
+end $$;
+
+-- Compares the cost after 192 runs with that after 1,920.
+create procedure pg_temp.flat(p_name text, p_table regclass, p_before text, p_sql text, inout result text default null)
+language plpgsql as $$
+declare
+    v_few numeric := 0;
+    v_many numeric := 0;
+begin
+    call pg_temp.repeat(p_table, p_before, p_sql, 192, v_few);
+    call pg_temp.repeat(p_table, p_before, p_sql, 1728, v_many);
+    result := cmp_ok(v_many, '<=', 1.5 * v_few, p_name);
+end $$;
+
+-- Cost. The counter is planned without statistics, the rest with those of a table that has one row.
+call pg_temp.flat('a counter', 'queen.kv', '', $$select incr('counter'), kv('get', 'counter')$$);
+select is(kv('get', 'counter') -> 'value', '1920', 'which counts across generations');
+analyze queen.kv;
+call pg_temp.flat('a lock', 'queen.kv', '', $$
+    select permit('release', 'l', permit('renew', 'l', permit('acquire', 'l') -> 'token') -> 'token')$$);
+call pg_temp.flat('an acquire by the holder', 'queen.kv', '', $$select permit('acquire', 'held')$$);
+call pg_temp.flat('a key that is put and deleted', 'queen.kv', '', $$select kv('put', 'flag', '{"ttlSeconds":600}'), kv('delete', 'flag')$$);
+call pg_temp.flat('many puts, and getMany', 'queen.kv', '', $$select put_many('{x,y}'), kv('getMany', null, '{"keys":["x","y"]}')$$);
+
+-- A tombstone is no key.
+select is(kv('get', 'flag') -> 'found', 'false', 'get finds no tombstone');
+select is(kv('getMany', null, '{"keys":["flag"]}') -> 'missing', '["flag"]', 'nor does getMany');
+select is((queen.kv_page_v1('n', 'flag', '', 10, 1000, false, true, now())).rows, '[]', 'nor a page with expired keys');
+select is(pg_temp.rows('select * from queen.kv_namespaces_v1(10)'), '(n,3) (queen-locks,1)', 'nor the count of a namespace');
+select is(permit('get', 'l') -> 'held', 'false', 'a released lock is free');
+select put_many('{flag,x}') \g /dev/null
+select is((select (value, deleted, expires_at, created_at = updated_at)::text from queen.kv where key = 'flag'), '(7,f,,t)', 'a put revives the key');
+select kv('delete', 'flag') \g /dev/null
+update queen.kv set expires_at = expires_at - interval '1 minute' where key = 'flag';
+select is(queen.kv_sweep_v1(10), 1, 'a tombstone is swept after a minute');
+select pg_temp.on('a', $$select count(kv('put', 'flag', '{"ttlSeconds":600}')) from generate_series(1, 40)$$) \g /dev/null
+select is(kv('get', 'flag') -> 'found', 'true', 'the key can be put again');
+call pg_temp.repeat('queen.kv', '', $$select kv('get', 'flag')$$, 64) \gset
+select cmp_ok(:blocks::numeric, '<', 30::numeric, 'and is found before the versions that it had earlier');
+
+-- A key stays unique. Session b waits while a creates or holds the key and moves it to another generation.
+create function pg_temp.race(p_key text, p_sql text) returns text language plpgsql as $$
+declare
+    c_pid constant int := pg_temp.on('b', 'select pg_backend_pid()');
+begin
+    perform dblink_exec('a', 'begin'), pg_temp.on('a', format('select incr(%L)', p_key)), dblink_send_query('b', p_sql);
+    while pg_blocking_pids(c_pid) = '{}' loop
+        perform pg_sleep(0.01);
+    end loop;
+    perform pg_temp.on('a', format('select count(incr(%L)) from generate_series(1, 39)', p_key)), dblink_exec('a', 'commit');
+    perform from dblink_get_result('b') as t (x text);
+    perform from dblink_get_result('b') as t (x text);
+    return (select string_agg(k.value, ' ') from queen.kv k where k.key = p_key);
+end $$;
+select is(pg_temp.race('r1', $$select incr('r1')$$), '41', 'an increment of a new key');
+select is(pg_temp.race('r1', $$select incr('r1')$$), '82', 'an increment of a busy key');
+select is(pg_temp.race('r2', $$select put_many('{r0,r2}')$$), '7', 'many puts with a new key');
+select is(pg_temp.race('r2', $$select put_many('{r0,r2}')$$), '7', 'many puts with a busy key');
+select is(pg_temp.race('r3', $$select kv('check', 'r3', '{"expect":0}')$$), '40', 'a check');
+
+-- Timers. Half of them fire, and half are cancelled an hour before their time.
+create temp table keeper as select null::timestamptz as resume_at;
+create function pg_temp.fire(p_limit int default 100) returns bigint language sql as $$
+    with fire as (select * from queen.log_timers_fire_v2(p_limit, (select resume_at from keeper), 1000) where queue is null)
+    update keeper set resume_at = fire.resume_at from fire returning fire.fired $$;
+create function pg_temp.fire_after(p_timers int) returns bigint language plpgsql as $$
+declare
+    v_start bigint;
+begin
+    perform schedule(p_timers || ' ' || i, i % 2 * 7200e6::bigint, now() - interval '1 hour') from generate_series(1, p_timers) as i;
+    delete from queen.log_timers where visible_at > now();
+    update keeper set resume_at = null;
+    while pg_temp.fire(p_timers) > 0 loop end loop;
+    perform schedule('one', 0, clock_timestamp());
+    v_start := pg_temp.blocks('queen.log_timers');
+    assert pg_temp.fire() = 1;
+    return pg_temp.blocks('queen.log_timers') - v_start;
+end $$;
+select pg_temp.fire_after(400) as few \gset
+select cmp_ok(pg_temp.fire_after(4000), '<=', 2::bigint * :few, 'a fire');
+analyze queen.log_timers;
+select cmp_ok(pg_temp.fire_after(4001), '<=', 2::bigint * :few, 'a fire with statistics');
+
+select schedule('late ' || i, 0, now() - i * interval '1 hour') from generate_series(1, 3) as i \g /dev/null
+update keeper set resume_at = null;
+select is(pg_temp.fire(1), 1::bigint, 'a search from the first timer finds those that committed late');
+select is(pg_temp.fire(), 2::bigint, 'and the next search resumes at the rest');
+
+-- The outbox
+create function pg_temp.drain() returns text language plpgsql as $$
+declare
+    v_ids bigint[];
+    v_payloads text;
+begin
+    select array_agg(o.id), string_agg(o.payload, ' ') into v_ids, v_payloads from queen.outbox_read_v1() as o;
+    delete from queen.outbox o where o.id = any (v_ids);
+    return v_payloads;
+end $$;
+call pg_temp.flat('a read of the outbox', 'queen.outbox', $$select queen.push('q', 'p', '1'::text)$$, 'select pg_temp.drain()');
+analyze queen.outbox;
+select count(queen.push('q', 'p', '1'::text)) from generate_series(1, 1001) \g /dev/null
+select is(length(pg_temp.drain()), 1999, 'a read is bounded');
+select is(pg_temp.drain(), '1', 'and the next one finds the rest');
+call pg_temp.repeat('queen.outbox', $$select queen.push('q', 'p', '1'::text)$$, 'select pg_temp.drain()', 128) \gset
+select cmp_ok(:blocks::numeric, '<', 40::numeric, 'a read with statistics');
+
+select dblink_exec('a', 'begin; set constraints all immediate'), pg_temp.on('a', $$select queen.push('q', 'p', '1'::text)$$),
+       pg_temp.on('b', $$select queen.push('q', 'p', '2'::text)$$) \g /dev/null
+select is(pg_temp.drain(), '2', 'a row overtakes one whose commit is slow');
+select is(pg_temp.drain(), null, 'which stays invisible');
+select dblink_exec('a', 'commit'), pg_temp.on('a', $$select queen.push('q', 'p', '3'::text)$$) \g /dev/null
+select is(pg_temp.drain(), '1 3', 'the slow row still comes before the next one of its sender');
+
+insert into queen.outbox (message_id, queue, partition, transaction_id, payload, pushed_by) values (gen_random_uuid(), 'q', 'p', 't', '4', '3');
+update queen.outbox set id = 1;
+select set_config('queen.outbox_seen', array[pg_current_snapshot()::text, null, (now() - interval '1 s')::text]::text, false) \g /dev/null
+select is(pg_temp.drain(), '4', 'a restored row is found when the memory of the session has expired');
+
+select * from finish();
