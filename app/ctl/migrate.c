@@ -255,26 +255,41 @@ static bool encoding_check(PGconn *pg, struct err *err)
 struct progress {
     struct migration known[MIGRATIONS_MAX];
     size_t count;
-    const struct migration *applied; /* by the last step; NULL when none was left */
+    size_t first, applied;           /* the migrations of the last step: where they begin, how many */
+    bool finished;                   /* that step was the last */
     size_t functions;                /* files applied */
     bool ahead;                      /* the database has migrations of a newer release */
     bool newer;                      /* it has functions of a newer release */
 };
 
-/* Applies the first missing migration or, when there is none, the functions. */
+/* The functions before such a migration would do wrong on its tables. */
+static bool migration_needs_functions(const struct migration *m)
+{
+    static const char mark[] = "-- commits with the functions\n";
+    return strncmp(m->text, mark, sizeof mark - 1) == 0;
+}
+
+/* Applies the first missing migration or, when there is none, the functions. A migration that needs
+ * the functions is followed by everything else in the same step. */
 static bool step_apply(PGconn *pg, struct progress *p, struct err *err)
 {
-    p->applied = NULL;
+    p->applied = 0;
+    p->finished = true;
     if (!schema_is_ours(pg, err) || !sql_run(pg, bootstrap_sql, 0, NULL, err) ||
         !migrations_compare(pg, p->known, p->count, &p->ahead, err))
         return false;
     if (p->ahead)
         return true;
     for (size_t i = 0; i < p->count; i++) {
-        if (p->known[i].text != NULL) {
-            p->applied = &p->known[i];
-            return migration_apply(pg, p->applied, err);
-        }
+        if (p->known[i].text == NULL)
+            continue;
+        if (p->applied++ == 0)
+            p->first = i;
+        if (!migration_apply(pg, &p->known[i], err))
+            return false;
+        p->finished = migration_needs_functions(&p->known[p->first]);
+        if (!p->finished)
+            return true;
     }
     return functions_are_newer(pg, &p->newer, err) &&
            (p->newer || functions_apply(pg, &p->functions, err));
@@ -304,13 +319,13 @@ static bool migrate_all(PGconn *pg, bool allow_newer, struct err *err)
     size_t migrated = 0;
     if (!migrations_known(p.known, &p.count, err))
         return false;
-    for (;; migrated++) {
+    do {
         if (!step_run(pg, &p, err))
             return false;
-        if (p.applied == NULL)
-            break;
-        logger_info("migrate", "applied %s", p.applied->name);
-    }
+        for (size_t i = 0; i < p.applied; i++)
+            logger_info("migrate", "applied %s", p.known[p.first + i].name);
+        migrated += p.applied;
+    } while (!p.finished);
     if (p.ahead && !allow_newer)
         return err_set(err, "the database belongs to a newer release (--allow-newer leaves it as "
                             "it is)");

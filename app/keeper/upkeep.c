@@ -11,13 +11,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { UPKEEP_TASKS = 13 };
+enum { UPKEEP_TASKS = 15 };
 
 struct upkeep_task {
     const char *what;              /* for the log: "purged 7 hash rows" */
     struct pg_statement statement; /* two int4 arguments, one int8: how much was done */
     int32_t arguments[2];
     uint64_t interval_ms;
+    bool routine;              /* has work all the time, so only failures are logged */
     _Atomic uint64_t *counter; /* NULL = none */
     struct pg_periodic periodic;
     struct pg_step step;
@@ -48,7 +49,7 @@ static uint64_t step_done(struct pg_job *job, const struct pg_outcome *outcome)
     /* Any bound may have ended the step, so only an empty one says that nothing is due. */
     if (rows > 0)
         return pg_periodic_continue(&t->periodic, &t->step);
-    if (outcome->status == PG_DONE && t->done > 0)
+    if (outcome->status == PG_DONE && t->done > 0 && !t->routine)
         logger_info("upkeep", "%s: %" PRId64, t->what, t->done);
     t->done = 0;
     return pg_periodic_every(&t->periodic, t->interval_ms);
@@ -83,6 +84,23 @@ static void upkeep_add_history(struct upkeep *u, const struct settings *s)
                                         .sql = "select queen.retention_traces_v1($1, $2)"},
                           .arguments = {1000, (int32_t)s->trace_retention_days},
                           .interval_ms = (uint64_t)s->retention_interval_ms});
+}
+
+/* The work list is kept short, and new groups find their partitions (sql/README.md). */
+static void upkeep_add_work(struct upkeep *u)
+{
+    upkeep_add(u, (struct upkeep_task){
+                      .what = "finished work unlisted",
+                      .statement = {.name = "sweep", .sql = "select queen.log_sweep_v1($1, $2)"},
+                      .arguments = {500, 20},
+                      .interval_ms = 1000,
+                      .routine = true});
+    upkeep_add(u,
+               (struct upkeep_task){.what = "steps of seeding new groups",
+                                    .statement = {.name = "groups_seed",
+                                                  .sql = "select queen.log_groups_seed_v1($1, $2)"},
+                                    .arguments = {10, 20},
+                                    .interval_ms = 1000});
 }
 
 struct upkeep *upkeep_new(struct keeper *keeper)
@@ -162,6 +180,7 @@ struct upkeep *upkeep_new(struct keeper *keeper)
                           .arguments = {100, (int32_t)s->partition_cleanup_days},
                           .interval_ms = 60000});
     upkeep_add_history(u, s);
+    upkeep_add_work(u);
     return u;
 }
 

@@ -32,7 +32,7 @@ create function queen.log_dlq_set_queue() returns trigger
 language plpgsql
 as $$
 begin
-    new.queue_id := queen.log_dlq_queue_of(new.partition_id);
+    new.queue_id := coalesce(queen.log_dlq_queue_of(new.partition_id), '00000000-0000-0000-0000-000000000000');
     return new;
 end
 $$;

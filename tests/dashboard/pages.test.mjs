@@ -329,9 +329,8 @@ describe('dashboard', () => {
 
     it('pages and searches 10,000 queues and 100,000 partitions', async () => {
         await instance.psql(`insert into queen.queues (id, name) select gen_random_uuid(), 'many-' || lpad(n::text, 5, '0') from generate_series(1, 10000) n;
-            insert into queen.log_partitions (id, queue_id, name) select gen_random_uuid(), id, 'many-' || lpad(n::text, 6, '0')
-            from queen.queues, generate_series(1, 100000) n where name = 'many-00001';
-            analyze queen.queues, queen.log_partitions`);
+            select queen.log_provision_v1(array_agg('many-00001'::text), array_agg('many-' || lpad(n::text, 6, '0'))) from generate_series(1, 100000) n;
+            analyze queen.queues, queen.log_partitions, queen.log_catalog`);
         for (const [name, query, total, last] of [
             ['queues', { search: 'many', sort: 'name' }, '10,000', 'many-10000'],
             ['queue', { queue: 'many-00001', tab: 'partitions' }, '100,000', 'many-100000'],

@@ -150,8 +150,7 @@ select is((select count(*) from queen.consumer_groups_metadata where consumer_gr
 
 -- A cursor row that is gone while the subscription stayed
 delete from queen.log_consumers where partition_id = pg_temp.pid('deep');
-select is(pg_temp.pop('deep', 'w', 2), 'wait 0', 'a missing cursor row is made again');
-select is(pg_temp.pop('deep', 'w', 2), 'p:m1,m2', 'and served');
+select is(pg_temp.pop('deep', 'w', 2), 'p:m1,m2', 'a missing cursor row is made again, and served');
 
 select * from finish();
 rollback;

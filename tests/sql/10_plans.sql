@@ -11,6 +11,7 @@ select queen.log_push_multi_v1((select array_agg('big'::text) from generate_seri
 from generate_series(1, 3) k \g /dev/null
 select pg_temp.push('small', 'p', array['x' || k, 'y' || k]) from generate_series(1, 3) k \g /dev/null
 select pg_temp.pop('big', 'w', 1, 1), pg_temp.pop('small', 'w', 1, 1, 'other') \g /dev/null
+select pg_temp.upkeep() \g /dev/null
 
 create function pg_temp.counters(out scans bigint, out fetched bigint, out updated bigint, out hot bigint) language sql as $$
     select sum(seq_scan), sum(coalesce(idx_tup_fetch, 0)), sum(n_tup_upd), sum(n_tup_hot_upd) from pg_stat_xact_user_tables
@@ -76,9 +77,6 @@ select pg_temp.cheap($$select next_ms::text from queen.log_pop_ready_v1('{small}
 select pg_temp.cheap($$select pg_temp.pop('small', 'w', 3, 1, 'g', 'p')$$, 40, 'after analyze: a pinned pop');
 select pg_temp.cheap($$select pg_temp.pop('small', 'w', 3, 1)$$, 60, 'after analyze: a pop');
 
-update queen.log_partitions p set last_write_at = now() + n.row * interval '1 ms'
-from (select x.id, row_number() over () as row from queen.log_partitions x where x.queue_id = (select id from queen.queues where name = 'big')) as n
-where n.id = p.id;
 select pg_temp.cheap($$select cardinality(ready)::text from queen.log_pop_ready_v1('{big}', '{g}', 100, '{-infinity}')$$, 100 * 5, 'a part of what is ready');
 
 select * from finish();

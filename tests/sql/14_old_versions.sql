@@ -1,32 +1,83 @@
--- A claim and an ack do not read the old versions of their rows, which an open snapshot keeps.
-begin;
-\ir helpers.psql
+-- Calls do not read the old versions of partitions, cursors and the work list, which an open snapshot keeps.
+\ir sessions.psql
 select no_plan();
+select pg_temp.hurry();
+select pg_temp.do('a', 'begin isolation level repeatable read'), pg_temp.on('a', 'select 1::text');
 
-create function pg_temp.blocks() returns bigint language sql as $$
-    select pg_stat_get_xact_blocks_fetched('queen.log_consumers'::regclass) + pg_stat_get_xact_blocks_fetched('queen.log_partitions'::regclass) $$;
-
--- The blocks that one message's claim and ack cost.
-create function pg_temp.cycle() returns bigint language plpgsql as $$
+create function pg_temp.blocks() returns numeric language sql as $$
+    select sum(pg_stat_get_xact_blocks_fetched(oid)) from pg_class
+    where relnamespace = 'queen'::regnamespace and relname !~ '^log_(segments|txns)' $$;
+create temp table costs (n int, what text, blocks numeric);
+create function pg_temp.measure(p_n int, p_what text, p_sql text) returns void language plpgsql as $$
 declare
-    v_row queen.log_partitions := (select p from queen.log_partitions p where p.id = (select pg_temp.pid('q')));
-    v_ids constant uuid[] := array[v_row.id];
-    v_before bigint;
+    c_before constant numeric := pg_temp.blocks();
+    v_done boolean;
 begin
-    perform queen.log_allocate_v1(v_ids, '{1}', array[pg_temp.hash('a')], '{a}', null, '{0}', array[v_row.last_offset], array[v_row.last_created_at]);
-    v_before := pg_temp.blocks();
-    perform queen.log_pop_serve_v1('{1}', v_ids, '{g}', '{10}', '{60}', '{w}', '{f}');
-    assert (select ok from queen.log_ack_multi_v1(v_ids, '{g}', array[v_row.last_offset + 1], '{w}', '{1}'));
-    return pg_temp.blocks() - v_before;
+    execute p_sql into v_done using array[pg_temp.pid('q')], 'm' || p_n;
+    assert v_done, p_what;
+    insert into costs values (p_n, p_what, pg_temp.blocks() - c_before);
 end $$;
 
-select is(pg_temp.push('q', 'p', '{x}'), 'queued 0');
-select is(pg_temp.pop('q', 'w', p_auto => true), 'p:x');
--- Within one transaction, every update of a row would check its foreign keys again.
-set local session_replication_role = replica;
--- The minimum leaves out updates that move a row to a new page: their uniqueness check reads every version.
-select cmp_ok(min(c.blocks) filter (where c.n > 480), '<=', min(c.blocks) + 2, 'the 500th message costs no more than the first')
-from (select n, pg_temp.cycle() as blocks from generate_series(1, 500) as n) as c;
+-- In order; $1 has the partition, and $2 is new in each round.
+create temp table calls (place serial, what text, sql text);
+insert into calls (what, sql) values
+    ('push', $$select pg_temp.push('q', 'p', array[$2 || 'a', $2 || 'b', $2 || 'c', $2 || 'd']) like 'queued%'$$),
+    ('claim of one', $$select take = 1 from queen.log_pop_one_v1('{1}', $1, '{g}', '{1}', '{60}', '{w}', '{f}', '{q}')$$),
+    ('fused ack by hash', $$select released from queen.log_ack_completed_v1($1, '{g}', '{w}', array[pg_temp.hash($2 || 'a')], '{""}')$$),
+    ('searching pop', $$select pg_temp.pop('q', 'w', 1) like 'p:%'$$),
+    ('renewal', $$select renewed = 1 from queen.log_renew_lease_v2('w', 60, $1)$$),
+    ('ack by hash', $$select pg_temp.ack('q', 'w', $2 || 'b:completed') like 'done released%'$$),
+    ('ready board', $$select ready = $1 from queen.log_pop_ready_v1('{q}', '{g}', 100, '{-infinity}')$$),
+    ('claim', $$select take = 2 from queen.log_pop_serve_v1('{1}', $1, '{g}', '{10}', '{60}', '{w}', '{f}')$$),
+    ('transaction', $$select queen.log_transaction_acks_v1('{w}', $1, '{g}', '{w}', '{null}', '{null}',
+                          array[pg_temp.hash($2 || 'c') || pg_temp.hash($2 || 'd')], '{cc}', '{}', '{}', '{}', '{}', '{}', '{}') -> 0 -> 'released'$$),
+    ('push that leases', $$select take = 1 from queen.log_push_lease_v1($1, '{1}', array[pg_temp.hash($2)], '{x}', null, null, null, null, null,
+                                                                         '{g}', '{1}', '{60}', '{w}')$$),
+    ('ack by offset', $$select ok from queen.log_partition_v1($1[1]) as p, queen.log_ack_multi_v1($1, '{g}', array[p.last_offset], '{w}', '{1}')$$),
+    ('empty pop', $$select pg_temp.pop('q', 'w') = 'nothing'$$),
+    ('depth', $$select pending = 0 from queen.queue_load_v1(array(select id from queen.queues))$$),
+    ('retention', $$select segments > 0 from queen.log_retention_cut_v1($1[1], null, 'infinity', 99)$$);
+
+-- Other rounds only leave old versions behind, as 3,000 messages would.
+create procedure pg_temp.rounds(p_from int, p_to int, p_churn int) language plpgsql as $$
+declare
+    c_ids constant uuid[] := array[pg_temp.pid('q')];
+    v_call record;
+    v_end bigint;
+begin
+    for i in 1 .. p_churn loop
+        select base_offset into v_end from queen.log_push_lease_v1(c_ids, '{1}', array[pg_temp.hash('x')], '{x}', null, null, null, null, null, '{g}', '{1}', '{60}', '{w}');
+        perform queen.log_ack_multi_v1(c_ids, '{g}', array[v_end], '{w}', '{1}');
+        commit;
+    end loop;
+    perform queen.log_retention_cut_v1(c_ids[1], null, 'infinity', 9999);
+    for n in p_from .. p_to loop
+        for v_call in select * from calls where what <> 'retention' or n % 20 = 0 order by place loop
+            perform pg_temp.measure(n, v_call.what, v_call.sql);
+            commit;
+        end loop;
+    end loop;
+end $$;
+
+select pg_temp.configure('q', '{"dedupWindowSeconds": 0}'), pg_temp.push('q', 'p', '{x}'), pg_temp.pop('q', 'w', p_auto => true);
+call pg_temp.rounds(1, 40, 100);
+call pg_temp.rounds(41, 80, 3000);
+select cmp_ok(avg(blocks) filter (where n > 40), '<=', 1.5 * avg(blocks) filter (where n <= 40), what || ' costs the same after 3,000 more messages')
+from costs group by what;
+
+-- One partition keeps its lease while 40,000 rows enter and leave the list.
+select pg_temp.push('q', 'p', '{held}'), pg_temp.pop('q', 'w', p_lease => 3600);
+select queen.log_provision_v1('{q}', '{other}');
+create function pg_temp.entries() returns bigint language plpgsql as $$
+declare c_before constant bigint := pg_stat_get_xact_tuples_returned('queen.log_work_pkey'::regclass);
+begin
+    assert pg_temp.pop('q', 'w') like 'wait %';
+    return pg_stat_get_xact_tuples_returned('queen.log_work_pkey'::regclass) - c_before;
+end $$;
+select queen.log_work_add_v1(queue_id, id, array_fill(pg_temp.pid('q', 'other'), '{20000}')) from queen.log_groups;
+select pg_temp.upkeep();
+analyze queen.log_work;
+select pg_temp.upkeep();
+select cmp_ok(pg_temp.entries(), '<', 100::bigint, 'a pop does not read the rows that have left');
 
 select * from finish();
-rollback;

@@ -6,8 +6,8 @@ select no_plan();
 
 create function pg_temp.lag(p_queue text, p_group text default 'g') returns text language sql as $$
     select string_agg(c.partition || ':' || c.lag || case when c.oldest is null then ' none' else '' end
-                      || case when c.leased then ' leased' else '' end, ', ' order by c.partition)
-    from queen.consumer_lag_v1(p_group) c where c.queue = p_queue $$;
+                      || case when queen.lease_is_live_v1(c.cursor, clock_timestamp()) then ' leased' else '' end, ', ' order by c.partition)
+    from queen.queues q, queen.log_active_v1(q.id) a, queen.cursor_lag_v1(a.id, p_group) c where q.name = p_queue $$;
 
 -- lag
 select is(pg_temp.push('q', 'p', '{a,b,c}'), 'queued 0', 'push');

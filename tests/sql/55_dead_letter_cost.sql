@@ -1,8 +1,8 @@
 -- Reading, purging and replaying dead letters costs the same with ten times the dead letters and idle partitions.
 -- Each call is measured in buffers without statistics, with fresh ones, and with misleading ones.
-begin;
 \ir helpers.psql
 select no_plan();
+select pg_temp.no_autovacuum();
 
 create function pg_temp.tenant() returns text language sql as $$ select '11111111-1111-1111-1111-111111111111' $$;
 create function pg_temp.theirs() returns text language sql as $$ select rpad(pg_temp.tenant(), 513, '.') || 'q' $$;
@@ -57,9 +57,7 @@ insert into calls values
     ('a deletion by address', format($$select queen.message_delete_v1(%L, 't1001')$$, pg_temp.pid('q')), 1),
     ('traces by name', $$select count(id) from queen.traces_by_name_v1('name', 50, 0)$$, 50);
 
--- These read the stored count of the queue, whose own cost is subtracted.
-create temp table counting (like calls including defaults);
-insert into counting values
+insert into calls values
     ('the count of a queue', $$select sign(queen.dlq_count_v1('q', '', '', null, null, ''))$$, 1),
     ('the plan of a replay', $$select count(id) from queen.dlq_replay_plan_v2('q', '', '', null, null, '', 50)$$, 50);
 
@@ -76,14 +74,8 @@ begin
 exception when sqlstate 'QT000' then
     return;
 end $$;
-create function pg_temp.stored_count(p_queue uuid) returns numeric language sql
-set enable_seqscan = off set enable_sort = off set enable_incremental_sort = off set jit = off as $$
-    select (pg_temp.cost(format('select sum(dead) from queen.queue_load_v1(%L)', array[p_queue]), '')).buffers $$;
 create function pg_temp.costs() returns table (what text, buffers numeric, correct boolean) language sql as $$
-    select c.what, m.buffers, m.answer = c.answer from calls c, pg_temp.cost(c.statement, c.scope) as m
-    union all
-    select c.what, m.buffers - pg_temp.stored_count((select id from queen.queues where name = 'q')), m.answer = c.answer
-    from counting c, pg_temp.cost(c.statement, c.scope) as m $$;
+    select c.what, m.buffers, m.answer = c.answer from calls c, pg_temp.cost(c.statement, c.scope) as m $$;
 create temp table small (what text, buffers numeric, correct boolean);
 create function pg_temp.flat(p_when text) returns setof text language sql as $$
     select ok(s.correct and l.correct and l.buffers <= 2.5 * s.buffers,
@@ -91,8 +83,12 @@ create function pg_temp.flat(p_when text) returns setof text language sql as $$
     from small s join pg_temp.costs() as l using (what) $$;
 
 select pg_temp.grow(1, 2000) \g /dev/null
+select pg_temp.upkeep();
+select queen.log_sweep_v1(500, 20); -- raises the floor
 insert into small select * from pg_temp.costs();
 select pg_temp.grow(2001, 20000) \g /dev/null
+select pg_temp.upkeep();
+select queen.log_sweep_v1(500, 20); -- raises the floor
 select pg_temp.flat('without statistics');
 analyze queen.log_dlq, queen.log_partitions, queen.queues, queen.message_traces, queen.message_trace_names;
 select pg_temp.flat('with fresh statistics');
@@ -128,4 +124,3 @@ select is(pg_temp.rows($$select replayable, unreadable from queen.dlq_replay_pla
           '(69,1)', 'a replay counts those without a payload apart');
 
 select * from finish();
-rollback;

@@ -118,8 +118,6 @@ select is(pg_temp.pop('r', 'w1', 10, 3, 'g', null, 40), 'z:z1 y:y1', 'all are');
 select matches(pg_temp.ready('r'), '^none, next (29\d\d\d|30000)$', 'the first end');
 select pg_temp.ack('r', 'w1', x || '1:completed', 'g', x) from unnest('{x,y,z}'::text[]) x;
 select is(pg_temp.ready('r'), 'none', 'nothing is pending');
-select ok((select drained_before > clock_timestamp() - interval '1 minute' from queen.consumer_groups_metadata
-           where consumer_group = 'g' and queue_id = (select id from queen.queues where name = 'r')), 'which is remembered');
 select pg_temp.push('r', 'x', '{x2}');
 delete from queen.log_consumers where partition_id = pg_temp.pid('r', 'x');
 select is(pg_temp.ready('r'), 'none, next 0', 'a missing cursor row is made again');
@@ -127,7 +125,7 @@ select is(pg_temp.ready('r'), 'x', 'and counts');
 select is(pg_temp.rows($$select ordinal, cardinality(ready), next_ms from queen.log_pop_ready_v1('{r,nobody,q,r}', '{g,g,g,h}', 10) order by 1$$),
           '(1,1,) (2,,0) (3,1,) (4,,0)', 'a row for each pair');
 
--- A large queue in parts, by last write: 'b a | c d | e' for parts of two.
+-- A large queue in parts, in the order of listing: 'b a | c d | e' for parts of two.
 create function pg_temp.parts(p_queue text, p_limit int) returns text language plpgsql as $$
 declare v_after timestamptz := '-infinity'; v_text text := ''; v_part record;
 begin
@@ -142,8 +140,8 @@ begin
     end loop;
     return v_text;
 end $$;
-select pg_temp.push('parts', x, array[x || 1]) from unnest('{a,b,c,d,e}'::text[]) x;
 select is(pg_temp.pop('parts', 'w0', 1, 1, 'g', 'nowhere'), 'nothing', 'registered');
+select pg_temp.push('parts', x, array[x || 1]) from unnest('{a,b,c,d,e}'::text[]) x;
 select pg_temp.age('parts', x, 10 * (6 - ord) * interval '1 minute') from unnest('{a,b,c,d,e}'::text[]) with ordinality as u (x, ord);
 update queen.log_segments set created_at = created_at - interval '5 hours' where partition_id = pg_temp.pid('parts', 'b');
 select is(pg_temp.parts('parts', 2), 'b a | c d | e', 'each part with its oldest first');
@@ -151,9 +149,6 @@ select is(pg_temp.parts('parts', 5), 'b a c d e | none', 'whether something is b
 select is(pg_temp.parts('parts', 6), 'b a c d e', 'all in one');
 select is(pg_temp.pop('parts', 'w1', 1, 1, 'g', 'd'), 'd:d1', 'one is leased');
 select is(pg_temp.parts('parts', 2), 'b a | c | e', 'and not named');
-update queen.log_partitions set last_write_at = now() where queue_id = (select id from queen.queues where name = 'parts');
-select is(pg_temp.parts('parts', 4), 'b a c e | none', 'written at once: in one part');
-select is(left(pg_temp.parts('parts', 3), 16), 'b a c | b a c | ', 'of which more than asked for are ready: it goes on where it began');
 
 create function pg_temp.closed(p_options jsonb) returns text language sql as $$
     select pg_temp.configure('c', p_options); select pg_temp.ready('c') $$;

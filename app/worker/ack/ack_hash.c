@@ -13,8 +13,7 @@
 
 PG_STATEMENT(hash_statement, "ack_by_hash",
              "select queen.log_ack_by_hash_v1(queen.scope_partition_v1($1), $2, $3, $4, $5, true),"
-             " (select q.name from queen.log_partitions p join queen.queues q on q.id = p.queue_id"
-             "   where p.id = $1)",
+             " (select q.name from queen.log_queue_of_v1($1) as q)",
              PG_UUID, PG_TEXT, PG_TEXT, PG_BYTEA_ARRAY, PG_TEXT_ARRAY);
 
 static void ack_hash_build(struct pg_job *job, struct pg_params *params)

@@ -30,7 +30,8 @@ PG_STATEMENT(partitions_statement, "partitions_list",
              "select queen.partitions_list_v2($1, $2, $3, $4, $5, $6 <> 0)", PG_TEXT, PG_TEXT,
              PG_TEXT, PG_INT4, PG_INT4, PG_INT4);
 
-PG_STATEMENT(clear_statement, "queue_clear", "select queen.queue_clear_v1($1, $2)", PG_TEXT,
+PG_STATEMENT(clear_statement, "queue_clear",
+             "select cleared, next from queen.queue_clear_v2($1, $2, $3, 100)", PG_TEXT, PG_TEXT,
              PG_TEXT);
 
 static void resources_page(struct report *report)
@@ -108,6 +109,14 @@ void resources_handle_partitions(const struct route_call *c)
         report_start(report);
 }
 
+static void clear_fail_midway(struct admin_call *call, const struct pg_outcome *outcome)
+{
+    call->pg.unsettled = true; /* a part is cleared */
+    admin_call_fail(call, outcome);
+}
+
+/* A large queue takes many steps, each with its own deadline. text[2] is where the next one begins,
+ * and number[0] what was cleared so far. */
 static int clear_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     if (pg_is_null(r, 0, 0)) {
@@ -115,10 +124,18 @@ static int clear_render(struct admin_call *call, const PGresult *r, struct buf *
                    call->text[1].n > 0 ? "Queue or partition not found" : queue_not_found);
         return 404;
     }
+    call->number[0] += pg_get_int8(r, 0, 0);
+    if (!pg_is_null(r, 0, 1)) {
+        call->text[2] = arena_copy(request_arena(call->r), pg_get_bytes(r, 0, 1));
+        call->fail = clear_fail_midway;
+        call->pg.job.deadline_ms = worker_deadline_ms(call->w);
+        admin_call_next(call, &clear_statement, call->pg.job.build, clear_render);
+        return 0;
+    }
     wake_send(call->w, table_hash(call->text[0], (struct slice){0}), 0, 0); /* leases have ended */
     BUF_PUT_LITERAL(body, "{\"success\":true,\"queue\":");
     json_write_string(body, scope_plain_name(call->text[0]));
-    buf_printf(body, ",\"cleared\":%lld}", (long long)pg_get_int8(r, 0, 0));
+    buf_printf(body, ",\"cleared\":%lld}", (long long)call->number[0]);
     return 200;
 }
 

@@ -143,7 +143,7 @@ struct message_line {
 };
 
 PG_STATEMENT(names_statement, "partition_names",
-             "select queen.name_qualified_v1(q.name), p.name from queen.log_partitions p"
+             "select queen.name_qualified_v1(q.name), p.name from queen.log_catalog p"
              " join queen.queues q on q.id = p.queue_id where p.id = $1",
              PG_UUID);
 

@@ -26,7 +26,8 @@ begin
     end if;
 
     select * into v_row from queen.log_consumers c
-    where c.partition_id = p_partition_id and c.consumer_group = p_group for update;
+    where c.partition_id = p_partition_id and c.consumer_group = p_group
+    order by c.generation desc limit 1 for update;
     if not found then
         return jsonb_build_object('ok', false, 'error', 'consumer not found');
     end if;
@@ -36,7 +37,7 @@ begin
     update queen.log_consumers c
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at)
         = (select * from queen.cursor_unleased_v1(clock_timestamp()))
-    where c.partition_id = p_partition_id and c.consumer_group = p_group;
+    where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;
     return jsonb_build_object('ok', true, 'acked', 0);
 end
 $$;

@@ -53,7 +53,8 @@ begin
         raise exception 'QACK misaligned arrays' using errcode = '22023';
     end if;
     select * into v_row from queen.log_consumers c
-    where c.partition_id = p_partition_id and c.consumer_group = p_group for update;
+    where c.partition_id = p_partition_id and c.consumer_group = p_group
+    order by c.generation desc limit 1 for update;
     if not found then
         return jsonb_build_object('ok', false, 'error', 'consumer not found');
     end if;
@@ -108,9 +109,7 @@ begin
         v_signal := null;    -- nothing is leased there: it changes nothing
     end if;
     if v_signal in ('failed', 'dlq') then
-        select q.* into v_queue
-        from queen.log_partitions p join queen.queues q on q.id = p.queue_id
-        where p.id = p_partition_id;
+        select * into v_queue from queen.log_queue_of_v1(p_partition_id);
         v_limit := v_queue.retry_limit;
         v_dlq_on := v_queue.dead_letter_queue or v_queue.dlq_after_max_retries;
         v_row.batch_retry_count := queen.retry_budget_used_v1(v_queue, v_row, v_off);
@@ -121,7 +120,7 @@ begin
         update queen.log_consumers c
         set committed = v_new, total_consumed = c.total_consumed + v_new - v_row.committed,
             handoff_from = v_cursor + 1, batch_retry_count = v_row.batch_retry_count
-        where c.partition_id = p_partition_id and c.consumer_group = p_group;
+        where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;
         return v_result || jsonb_build_object('dlq', true, 'off', v_off, 'dlqHashes', v_dead);
     end if;
 
@@ -131,7 +130,7 @@ begin
         insert into queen.log_failures values (p_partition_id);
         v_result := v_result || jsonb_build_object('dropped', true, 'off', v_off);
     elsif v_signal = 'failed' then
-        if v_off < (select p.log_start from queen.log_partitions p where p.id = p_partition_id) then
+        if v_off < (select p.log_start from queen.log_partition_v1(p_partition_id) as p) then
             v_row.batch_retry_count := 0;    -- retention has deleted the message, so no retry follows
         else
             v_row.batch_retry_count := v_row.batch_retry_count + 1;
@@ -147,8 +146,10 @@ begin
         set committed = v_new, total_consumed = c.total_consumed + v_new - v_row.committed,
             batch_retry_count = case when v_row.batch_end is null and v_new >= v_row.released_end then 0
                                      else c.batch_retry_count end,
-            released_at = case when v_new >= c.failed_offset and c.released_at > v_now then v_now else c.released_at end
-        where c.partition_id = p_partition_id and c.consumer_group = p_group and v_new > c.committed;
+            released_at = case when v_new >= c.failed_offset and c.released_at > v_now then v_now else c.released_at end,
+            changes = c.changes + 1, generation = c.changes / 16
+        where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation
+          and v_new > c.committed;
         return v_result;
     end if;
     update queen.log_consumers c
@@ -158,7 +159,7 @@ begin
         = (select * from queen.cursor_released_v1(v_row, v_now + v_pause, p_worker, v_cursor + 1, v_new,
                                                   v_new - v_row.committed, v_signal, v_off)),
         failed_offset = v_row.failed_offset
-    where c.partition_id = p_partition_id and c.consumer_group = p_group;
+    where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;
     return v_result || jsonb_build_object('leaseReleased', true);
 end
 $$;

@@ -69,7 +69,7 @@ begin
     return query
     select i.ord::int, j.done, case when not j.done then
                case when c.partition_id is null then 'consumer not found'
-                    when i.worker <> '' and not queen.lease_is_held_v1(c, i.worker, clock_timestamp())
+                    when i.worker <> '' and not queen.lease_is_held_v1(row(c.*), i.worker, clock_timestamp())
                         then 'invalid or expired lease'
                     when c.batch_end is null then 'no leased batch'
                     when p_whole and i.upto <= c.batch_end then 'batch is partly acked'
@@ -77,10 +77,7 @@ begin
                end end
     from unnest(p_pids, p_groups, p_ends, p_workers) with ordinality
          as i (pid, consumer_group, upto, worker, ord)
-    left join lateral (
-        select x.* from queen.log_consumers x
-        where x.partition_id = i.pid and x.consumer_group = i.consumer_group
-        limit 1) as c on true
+    left join lateral queen.log_cursor_v1(i.pid, i.consumer_group) as c on true
     cross join lateral (
         select i.ord in (select a from unnest(v_advanced) as a)
                or coalesce(c.released_signal is null and c.worker_id is distinct from i.worker

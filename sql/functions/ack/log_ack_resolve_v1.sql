@@ -41,7 +41,7 @@ declare
 begin
     lists := '{"noopHashes":[],"staleHashes":[],"unresolvedHashes":[]}';
     select p.txns_start, least(greatest(p_low, p.log_start) + c_batch - 1, p_high) into v_purged, v_reach
-    from queen.log_partitions p where p.id = c_id;
+    from queen.log_partition_v1(c_id) as p;
     if p_cursor.lease_conflated and c_end >= p_low then
         v_newest := (select t.hash from queen.log_txns_between_v1(c_id, c_end, c_end) as t);
         gap := queen.log_hash_gap_v1(c_id, c_end, c_end, c_end);

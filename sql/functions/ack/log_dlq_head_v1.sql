@@ -23,7 +23,8 @@ declare
     v_now timestamptz;
 begin
     select * into v_row from queen.log_consumers c
-    where c.partition_id = p_partition_id and c.consumer_group = p_group for update;
+    where c.partition_id = p_partition_id and c.consumer_group = p_group
+    order by c.generation desc limit 1 for update;
     if not found then
         return jsonb_build_object('ok', false, 'error', 'consumer not found');
     end if;
@@ -41,7 +42,7 @@ begin
          released_upto, released_signal, released_offset)
         = (select * from queen.cursor_released_v1(c, v_now, p_worker, coalesce(c.handoff_from, c.committed + 1),
                                                   p_off, 1, 'dlq', p_off))
-    where c.partition_id = p_partition_id and c.consumer_group = p_group;
+    where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;
     return jsonb_build_object('ok', true, 'id', v_id);
 end
 $$;

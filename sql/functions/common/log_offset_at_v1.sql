@@ -23,8 +23,7 @@ begin
     select p.last_offset, p.log_start,
            case when p.last_created_at < p_at then p.log_start else p.last_offset + 1 end
     into v_last, v_low, v_high
-    from queen.log_partitions p
-    where p.id = p_partition_id;
+    from queen.log_partition_v1(p_partition_id) as p;
     if v_low >= v_high then
         return v_last;
     end if;

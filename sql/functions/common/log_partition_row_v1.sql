@@ -1,13 +1,13 @@
--- log_partition_row_v1: where the visible version of a partition's row is stored.
+-- log_partition_row_v1: how a statement that locks or updates a partition finds its row.
 --
--- Returns:    its ctid, or no row. A statement that updates by it may miss a row that was changed meanwhile.
--- Algorithm:  an open snapshot keeps every old version of a busy row. The index orders them by ctid, so a
---             backward scan usually finds the newest first. With "=" the planner would scan forward.
+-- Returns:    place       its ctid. A statement that uses it misses a row that was changed meanwhile.
+--             generation  a statement that asks for this one or a later one follows such a change
 -- Tables:     log_partitions (read)
 -- Locks:      none
-create or replace function queen.log_partition_row_v1(p_id uuid)
-returns table (place tid)
+drop function if exists queen.log_partition_row_v1(uuid);
+create function queen.log_partition_row_v1(p_id uuid)
+returns table (place tid, generation bigint)
 language sql stable
 as $$
-    select p.ctid from queen.log_partitions p where p.id between p_id and p_id order by p.id desc limit 1;
+    select p.ctid, p.generation from queen.log_partitions p where p.id = p_id order by p.generation desc limit 1;
 $$;

@@ -6,7 +6,7 @@
 --             span_from, span_to  spans under a live lease, aligned
 --             lease_expires_at    of the queue-mode lease, NULL when it holds none
 --             committed           positions of the named groups
--- Tables:     log_consumers (read)
+-- Tables:     log_partitions, those of log_cursors_v1 (read)
 -- Locks:      none
 create or replace function queen.log_progress_v1(p_partition_id uuid)
 returns table (completed_upto bigint, span_from bigint[], span_to bigint[], lease_expires_at timestamptz,
@@ -15,12 +15,12 @@ language sql stable
 as $$
     select coalesce(max(c.committed) filter (where not t.named), min(c.committed) filter (where t.named), -1),
            coalesce(array_agg(c.committed + 1) filter (where t.leased), '{}'),
-           coalesce(array_agg(c.batch_end) filter (where t.leased), '{}'),
-           max(c.lease_expires_at) filter (where not t.named and t.leased),
+           coalesce(array_agg((c.cursor).batch_end) filter (where t.leased), '{}'),
+           max((c.cursor).lease_expires_at) filter (where not t.named and t.leased),
            coalesce(array_agg(c.committed) filter (where t.named), '{}')
-    from queen.log_consumers c
+    from queen.log_partition_v1(p_partition_id) as p
+    cross join lateral queen.log_cursors_v1(row(p.*)) as c
     cross join lateral (
         select c.consumer_group <> '__QUEUE_MODE__' as named,
-               queen.lease_is_live_v1(c, clock_timestamp()) as leased) as t
-    where c.partition_id = p_partition_id;
+               queen.lease_is_live_v1(c.cursor, clock_timestamp()) as leased) as t;
 $$;

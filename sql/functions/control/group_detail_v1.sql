@@ -4,26 +4,41 @@
 --             p_limit, p_offset  cursors, counted over all queues in order of (queue, partition)
 -- Returns:    the answer of GET /api/v1/consumer-groups/:group (contract 2, section 2), as text; {} when
 --             the group has no cursor
--- Tables:     those of consumer_lag_v1, consumer_groups_metadata (read)
+-- Tables:     queues, log_groups, log_catalog, consumer_groups_metadata, those of cursor_lag_v1 (read)
 -- Locks:      none
 create or replace function queen.group_detail_v1(p_group text, p_limit int, p_offset int)
 returns text
 language sql stable
+set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
 as $$
+    with page as materialized (
+        select g.queue_id, queen.name_plain_v1(q.name) as queue, k.id, k.name
+        from queen.log_groups g
+        join queen.queues q on q.id = g.queue_id
+        cross join lateral (
+            select x.id, x.name from queen.log_catalog x
+            where x.queue_id = g.queue_id
+              and (g.cursors_from is not null or (select true from queen.log_cursor_row_v1(x.id, p_group)))
+            order by x.name limit p_limit::bigint + p_offset) as k
+        where g.consumer_group = p_group and queen.scope_has_v1(q.name)
+        order by queue, k.name
+        limit p_limit offset p_offset
+    )
     select coalesce(json_object_agg(t.queue, json_build_object(
                'conflation', queen.group_conflates_v1(m), 'partitions', t.partitions) order by t.queue), '{}')::text
-    from (select c.queue_id, c.queue, json_agg(
-                     case when k.position_metadata is null then entry
-                          else (entry::jsonb || jsonb_build_object('metadata', k.position_metadata))::json end
+    from (select p.queue_id, p.queue, json_agg(
+                     case when (c.cursor).position_metadata is null then entry
+                          else (entry::jsonb || jsonb_build_object('metadata', (c.cursor).position_metadata))::json end
                      order by c.partition) as partitions
-          from (select x.* from queen.consumer_lag_v1(p_group) as x
-                order by x.queue, x.partition
-                limit p_limit offset p_offset) as c
-          join queen.log_consumers k using (partition_id, consumer_group)
+          from page p
+          cross join lateral queen.cursor_lag_v1(p.id, p_group) as c
           cross join lateral json_build_object(
-                     'partition', c.partition, 'workerId', c.worker_id, 'lastConsumedAt', null,
-                     'totalConsumed', c.total_consumed, 'offsetLag', c.lag,
-                     'timeLagSeconds', queen.seconds_since_v1(c.oldest), 'leaseActive', c.leased) as entry
-          group by c.queue_id, c.queue) as t
+                     'partition', c.partition, 'workerId', (c.cursor).worker_id, 'lastConsumedAt', null,
+                     'totalConsumed', coalesce((c.cursor).total_consumed, 0), 'offsetLag', c.lag,
+                     'timeLagSeconds', queen.seconds_since_v1(c.oldest),
+                     'leaseActive', queen.lease_is_live_v1(c.cursor, clock_timestamp())) as entry
+          group by p.queue_id, p.queue) as t
     left join queen.consumer_groups_metadata m on m.queue_id = t.queue_id and m.consumer_group = p_group;
 $$;

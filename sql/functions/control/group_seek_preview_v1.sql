@@ -2,21 +2,25 @@
 --
 -- Parameters: p_group, p_queue; p_partition  '' = all; p_moment  NULL = the end
 -- Returns:    the answer of a seek with dryRun, as text; NULL = no such queue or partition
--- Tables:     queues, log_partitions, log_consumers, log_segments (read)
+-- Tables:     queues, log_catalog, log_partitions, log_segments, those of log_cursors_v1 (read)
 -- Locks:      none
 create or replace function queen.group_seek_preview_v1(p_group text, p_queue text, p_partition text,
                                                        p_moment timestamptz)
 returns text
 language sql
+set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
 as $$
     with moves as materialized (
-        select greatest(queen.group_seek_target_v1(p, p_moment), p.log_start - 1)
+        select greatest(queen.group_seek_target_v1(row(p.*), p_moment), p.log_start - 1)
                    - greatest(c.committed, p.log_start - 1) as forward,
-               queen.lease_is_live_v1(c, now()) as leased, c.partition_id is null as is_new
+               queen.lease_is_live_v1(c.cursor, now()) as leased, c.committed is null as is_new
         from queen.queues q
-        join queen.log_partitions p on p.queue_id = q.id
-        left join queen.log_consumers c on c.partition_id = p.id and c.consumer_group = p_group
-        where q.name = p_queue and (p_partition = '' or p.name = p_partition)
+        cross join lateral queen.log_partition_ids_v1(q.id, nullif(p_partition, '')) as k
+        cross join lateral queen.log_partition_v1(k.id) as p
+        left join lateral queen.log_cursors_v1(row(p.*)) as c on c.consumer_group = p_group
+        where q.name = p_queue
     )
     select json_build_object('success', true, 'dryRun', true, 'partitions', count(*),
                              'skipped', sum(greatest(m.forward, 0)), 'redelivered', sum(greatest(-m.forward, 0)),

@@ -7,13 +7,16 @@
 --             p_count   returns {groups, total} instead of the bare array
 -- Returns:    the answer of GET /api/v1/consumer-groups, as text
 -- Algorithm:  watermarks choose the page; only the page's cursors cost a probe of the segments
--- Tables:     queues, log_partitions, log_consumers, log_segments, consumer_groups_metadata (read)
+-- Tables:     queues, consumer_groups_metadata, those of groups_idle_v1 and cursor_lag_v1 (read)
 -- Locks:      none
 create or replace function queen.groups_list_v2(p_queue text, p_group text, p_search text, p_sort text,
                                                 p_limit int, p_offset int, p_count boolean)
 returns text
 language plpgsql stable
 set plan_cache_mode = force_custom_plan
+set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
 as $$
 declare
     v_queues constant uuid[] := array(
@@ -23,13 +26,18 @@ declare
 begin
     with matching as materialized (
         select s.*, queen.name_plain_v1(q.name) as queue, case when p_sort = 'pending' then s.lag end as weight
-        from (select c.consumer_group, p.queue_id, count(*) as cursors, count(*) filter (where l.lag > 0) as lagging,
-                     sum(l.lag) as lag, max(c.total_consumed) as consumed
-              from queen.log_partitions p
-              join queen.log_consumers c on c.partition_id = p.id
-              cross join lateral (select greatest(p.last_offset - greatest(c.committed, p.log_start - 1), 0) as lag) as l
-              where p.queue_id = any (v_queues) and (p_group = '' or c.consumer_group = p_group)
-              group by c.consumer_group, p.queue_id) as s
+        from (select c.consumer_group, u.id as queue_id, sum(c.cursors) as cursors, sum(c.lagging) as lagging,
+                     sum(c.lag) as lag, bool_or(c.has_consumed) as has_consumed, bool_or(c.rests and c.lag > 0) as lags_at_rest
+              from unnest(v_queues) as u (id)
+              cross join lateral (
+                  select i.consumer_group, i.cursors, i.partitions_pending as lagging, i.pending as lag, i.has_consumed, true as rests
+                  from queen.groups_idle_v1(u.id) as i
+                  where p_group in ('', i.consumer_group)
+                  union all
+                  select l.consumer_group, 1, least(l.lag, 1), l.lag, (l.cursor).total_consumed > 0, false
+                  from queen.log_active_v1(u.id) as a, queen.cursor_lag_v1(a.id, nullif(p_group, '')) as l) as c
+              group by c.consumer_group, u.id
+              having sum(c.cursors) > 0) as s
         join queen.queues q on q.id = s.queue_id
         where queen.listing_finds_v1(s.consumer_group, p_search)
            or queen.listing_finds_v1(queen.name_plain_v1(q.name), p_search)
@@ -40,7 +48,7 @@ begin
                'name', t.consumer_group, 'topics', json_build_array(t.queue), 'queueName', t.queue,
                'members', t.cursors, 'partitionCursors', t.cursors, 'partitionsWithLag', t.lagging,
                'totalLag', t.lag, 'maxTimeLag', a.age,
-               'state', case when a.age > 300 then 'Lagging' when t.consumed > 0 then 'Stable' else 'Dead' end,
+               'state', case when a.age > 300 then 'Lagging' when t.has_consumed then 'Stable' else 'Dead' end,
                'storage', 'segments', 'subscriptionMode', m.subscription_mode,
                'subscriptionTimestamp', queen.time_text_v1(m.subscription_timestamp)::json,
                'subscriptionCreatedAt', queen.time_text_v1(m.created_at)::json,
@@ -49,14 +57,9 @@ begin
     into v_groups, v_total
     from page t
     cross join lateral (
-        select queen.seconds_since_v1(min(h.created_at)) as age
-        from queen.log_partitions p
-        cross join lateral (select x.committed from queen.log_consumers x
-                            where x.partition_id = p.id and x.consumer_group = t.consumer_group
-                              and x.committed < p.last_offset
-                            limit 1) as c
-        cross join lateral queen.log_head_v1(p.id, greatest(c.committed + 1, p.log_start)) as h
-        where t.lag > 0 and p.queue_id = t.queue_id) as a
+        select queen.seconds_since_v1(least(min(l.oldest), case when t.lags_at_rest then queen.queue_idle_oldest_v1(t.queue_id) end)) as age
+        from queen.log_active_v1(t.queue_id) as x, queen.cursor_lag_v1(x.id, t.consumer_group) as l
+        where t.lag > 0) as a
     left join queen.consumer_groups_metadata m on m.queue_id = t.queue_id and m.consumer_group = t.consumer_group;
     return case when p_count then json_build_object('groups', v_groups, 'total', v_total) else v_groups end::text;
 end

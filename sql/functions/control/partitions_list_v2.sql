@@ -6,31 +6,35 @@
 --             p_limit, p_offset
 --             p_count   adds the total, and each partition's message counts and oldest pending message
 -- Returns:    the answer of GET /api/v1/resources/partitions, as text
--- Tables:     queues, log_partitions, log_segments, those of partition_load_v1 (read)
+-- Tables:     queues, log_catalog, those of partitions_by_backlog_v1 (read)
 -- Locks:      none
 create or replace function queen.partitions_list_v2(p_queue text, p_search text, p_sort text,
                                                     p_limit int, p_offset int, p_count boolean)
 returns text
 language plpgsql stable
 set plan_cache_mode = force_custom_plan
+set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
 as $$
 declare
     v_queues constant uuid[] := array(
-        select q.id from queen.queues q where (p_queue = '' or q.name = p_queue) and queen.scope_has_v1(q.name));
+        select q.id from queen.queues q where (p_queue = '' or q.name = p_queue) and queen.scope_has_v1(q.name)
+        order by q.name);
+    c_first constant bigint := p_limit::bigint + p_offset;
     v_page uuid[];
 begin
     if p_sort = 'pending' then
         v_page := array(
-            select l.partition_id from queen.partition_load_v1(v_queues) as l
-            where queen.listing_finds_v1(l.partition, p_search)
-            order by l.pending desc, l.partition, l.queue_id
+            select l.id from unnest(v_queues) as q (id), queen.partitions_by_backlog_v1(q.id, p_search, c_first) as l
+            order by l.pending desc, l.name, q.id
             limit p_limit offset p_offset);
     else
         v_page := array(
-            select p.id from queen.queues q
-            join queen.log_partitions p on p.queue_id = q.id
-            where q.id = any (v_queues) and queen.listing_finds_v1(p.name, p_search)
-            order by q.name, p.name
+            select p.id from unnest(v_queues) as q (id)
+            cross join lateral (select k.id from queen.log_catalog k
+                                where k.queue_id = q.id and queen.listing_finds_v1(k.name, p_search)
+                                order by k.name limit c_first) as p
             limit p_limit offset p_offset);
     end if;
     return (
@@ -41,15 +45,15 @@ begin
             (select json_build_object(
                  'messages', json_build_object('total', l.total, 'pending', l.pending, 'processing', l.processing,
                                                'deadLetter', l.dead),
-                 'oldestSeconds', queen.seconds_since_v1(
-                     (select h.created_at from queen.log_head_v1(l.partition_id, l.wanted) as h)))
-             from queen.partition_load_v1(array[p.queue_id]) as l
-             where p_count and l.partition_id = p.id)) order by g.place), '[]')),
-            case when p_count then json_build_object('total', (
-                select count(*) from queen.log_partitions x
-                where x.queue_id = any (v_queues) and queen.listing_finds_v1(x.name, p_search))) end)::text
+                 'oldestSeconds', queen.seconds_since_v1(l.oldest))
+             from queen.partition_load_v2(p.id) as l
+             where p_count)) order by g.place), '[]')),
+            case when p_count then json_build_object('total', case
+                when p_search = '' then (select coalesce(sum(l.partitions), 0) from queen.queue_load_v1(v_queues) as l)
+                else (select count(*) from queen.log_catalog x
+                      where x.queue_id = any (v_queues) and queen.listing_finds_v1(x.name, p_search)) end) end)::text
         from unnest(v_page) with ordinality as g (id, place)
-        join queen.log_partitions p on p.id = g.id
+        cross join lateral queen.log_partition_v1(g.id) as p
         join queen.queues q on q.id = p.queue_id);
 end
 $$;

@@ -4,11 +4,14 @@
 --             p_limit, p_offset  of its partitions, by name; the totals are over all
 -- Returns:    the answer of GET /api/v1/resources/queues/:queue (contract 2, section 1), as text; NULL = no
 --             such queue
--- Tables:     queues, queue_usage, log_segments, those of partition_load_v1 (read)
+-- Tables:     queues, queue_usage, those of queue_load_v1 (read)
 -- Locks:      none
 create or replace function queen.queue_get_v1(p_queue text, p_limit int, p_offset int)
 returns text
 language sql stable
+set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
 as $$
     select json_build_object(
         'id', q.id, 'name', queen.name_plain_v1(q.name), 'namespace', q.namespace, 'task', q.task,
@@ -28,11 +31,8 @@ as $$
                    'createdAt', queen.time_text_v1(p.created_at)::json,
                    'stats', queen.load_json_v1(p.total, p.pending, p.processing,
                                                greatest(p.total - p.pending - p.dead, 0), p.dead),
-                   'oldestMessage', queen.time_text_v1(h.created_at)::json,
+                   'oldestMessage', queen.time_text_v1(p.oldest)::json,
                    'newestMessage', queen.time_text_v1(p.newest)::json) order by p.partition) as partitions
-        from (select * from queen.partition_load_v1(array[q.id]) as x
-              order by x.partition limit p_limit offset p_offset) as p
-        left join lateral (select y.created_at from queen.log_head_v1(p.partition_id, p.wanted) as y
-                           where p.pending > 0) as h on true) as l
+        from queen.log_catalog_page_v1(q.id, '', p_limit, p_offset) as k, queen.partition_load_v2(k.id) as p) as l
     where q.name = p_queue;
 $$;

@@ -5,13 +5,16 @@
 --             p_limit, p_offset
 --             p_count   adds the total, and each queue's dead letters and oldest pending message
 -- Returns:    the answer of GET /api/v1/resources/queues, as text
--- Algorithm:  only the partitions of the page are read, unless it is sorted by backlog
--- Tables:     queues, queue_usage, log_segments, those of partition_load_v1 (read)
+-- Algorithm:  only the queues of the page are counted, unless it is sorted by backlog
+-- Tables:     queues, queue_usage, those of queue_load_v1 (read)
 -- Locks:      none
 create or replace function queen.queues_list_v2(p_search text, p_sort text, p_limit int, p_offset int, p_count boolean)
 returns text
 language plpgsql stable
 set plan_cache_mode = force_custom_plan
+set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
 as $$
 declare
     v_found constant uuid[] := array(
@@ -21,7 +24,7 @@ declare
     v_page constant uuid[] := array(
         select f.id
         from unnest(v_found) with ordinality as f (id, place)
-        left join queen.queue_load_v1(v_found) as l on p_sort = 'pending' and l.queue_id = f.id
+        left join queen.queue_load_v1(case when p_sort = 'pending' then v_found end) as l on l.queue_id = f.id
         order by coalesce(l.pending, 0) desc, f.place
         limit p_limit offset p_offset);
 begin
@@ -36,18 +39,17 @@ begin
                     json_build_object('total', coalesce(l.total, 0), 'pending', coalesce(l.pending, 0),
                                       'processing', coalesce(l.processing, 0)),
                     case when p_count then json_build_object('deadLetter', coalesce(l.dead, 0)) end)),
-            case when p_count then json_build_object('oldestSeconds', queen.seconds_since_v1(l.oldest)) end)
+            case when p_count then json_build_object('oldestSeconds', queen.seconds_since_v1(o.oldest)) end)
             order by g.place), '[]')),
             case when p_count then json_build_object('total', cardinality(v_found)) end)::text
         from unnest(v_page) with ordinality as g (id, place)
         join queen.queues q on q.id = g.id
         left join queen.queue_usage u on u.queue_id = q.id
-        left join (
-            select x.queue_id, count(*) as partitions, sum(x.total) as total, sum(x.pending) as pending,
-                   sum(x.processing) as processing, sum(case when p_count then x.dead end) as dead,
-                   min((select h.created_at from queen.log_head_v1(x.partition_id, x.wanted) as h))
-                       filter (where p_count and x.pending > 0) as oldest
-            from queen.partition_load_v1(v_page) as x
-            group by x.queue_id) as l on l.queue_id = q.id);
+        left join queen.queue_load_v1(v_page) as l on l.queue_id = q.id
+        left join lateral (
+            select least((select min(x.oldest) from queen.log_active_v1(q.id) as a, queen.partition_load_v2(a.id) as x),
+                         (select queen.queue_idle_oldest_v1(q.id) from queen.queue_idle_v1(q.id) as i where i.pending > 0)) as oldest
+            where p_count and l.pending > 0
+            offset 0) as o on true);
 end
 $$;

@@ -8,13 +8,16 @@
 --             rows before it hold 32 MiB.
 -- Algorithm:  a group holds back the messages that every other group has consumed: in each partition, its
 --             distance to the second slowest cursor.
--- Tables:     those of why_cursors_v2, log_dlq, system_state (read)
+-- Tables:     those of why_cursors_v2, groups_idle_v1 and queue_load_v1, system_state (read)
 -- Locks:      none
 create or replace function queen.why_queue_v1(p_queue text, p_group text, p_partition text, p_limit int, p_offset int)
 returns table (entry text, head bigint, created_at timestamptz, base_offset bigint, blob bytea)
 language plpgsql stable
 set plan_cache_mode = force_custom_plan
 set work_mem = '32MB'
+set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
 as $$
 #variable_conflict use_column
 declare
@@ -22,28 +25,39 @@ declare
     v_now constant timestamptz := clock_timestamp();
     v_queue queen.queues;
     v_maintenance record;
+    v_load record;
 begin
     select * into v_queue from queen.queues q where q.name = p_queue;
     if not found then
         return;
     end if;
     select * into v_maintenance from queen.maintenance_get_v1();
+    select * into v_load from queen.queue_load_v1(array[v_queue.id]);
     return query
     with cursors as materialized (
         select c.*, case when row_number() over w = 1 then c.pending - lead(c.pending) over w end as holds_back
         from queen.why_cursors_v2(v_queue.id, v_now) as c
         window w as (partition by c.partition_id order by c.pending desc)
+    ), counted as (
+        select c.consumer_group, 1 as cursors, c.pending, least(c.pending, 1) as partitions_pending, c.leased_until, c.oldest,
+               c.active_at, c.holds_back
+        from cursors c
+        union all
+        select i.consumer_group, i.cursors, i.pending, i.partitions_pending, null,
+               case when i.pending > 0 then queen.queue_idle_oldest_v1(v_queue.id) end, i.active_at, null
+        from queen.groups_idle_v1(v_queue.id) as i
     ), by_group as (
         select c.consumer_group, sum(c.pending) as pending, json_build_object(
             'name', c.consumer_group, 'queueMode', c.consumer_group = '__QUEUE_MODE__', 'pending', sum(c.pending),
-            'partitionsPending', count(*) filter (where c.pending > 0), 'leases', count(c.leased_until),
+            'partitionsPending', sum(c.partitions_pending), 'leases', count(c.leased_until),
             'oldestSeconds', queen.seconds_since_v1(min(c.oldest)),
             'lastActiveAt', queen.time_text_v1(max(c.active_at))::json,
             'holdsBack', coalesce(sum(c.holds_back), 0),
             'holdsRetention', (v_queue.retention_enabled and v_queue.completed_retention_seconds > 0
                 and min(c.oldest) < v_now - make_interval(secs => v_queue.completed_retention_seconds)) is true) as entry
-        from cursors c
+        from counted c
         group by c.consumer_group
+        having sum(c.cursors) > 0
     ), behind as not materialized (
         select c.*, c.attempts > 1 or c.retries_used > 0 or c.lease_expired as failing
         from cursors c
@@ -60,8 +74,7 @@ begin
     ), entries (place, entry, head, created_at, base_offset, blob) as (
         select 0, json_build_object(
             'queue', queen.name_plain_v1(v_queue.name),
-            'pending', coalesce((select l.pending from queen.queue_load_v1(array[v_queue.id]) as l), 0),
-            'deadLetters', (select count(*) from queen.dlq_matching_v1(p_queue, '', '', null, null, '')),
+            'pending', coalesce(v_load.pending, 0), 'deadLetters', coalesce(v_load.dead, 0),
             'maintenance', json_build_object('push', v_maintenance.push, 'pop', v_maintenance.pop),
             'heldBackBy', (select g.consumer_group from by_group g where g.pending > 0
                            order by g.pending desc, g.consumer_group limit 1),

@@ -4,20 +4,25 @@
 -- Algorithm:  safeTime is the start of the oldest open transaction, read before the partitions are: a write
 --             that this call cannot see is stamped later. Pages go by name. A cursor carries the safeTime of
 --             the first page, so that a write to a name already passed shows up in the next round.
---             The indexed last_write_at lags the exact last_created_at by up to a second.
--- Tables:     queues, log_partitions (read)
+--             The indexed last_write_at lags the exact last_created_at by up to a second. Few changed
+--             partitions are found by it and sorted; many are found by a walk through the names.
+-- Tables:     queues, log_catalog, log_partitions (read)
 -- Locks:      none
 create or replace function queen.partitions_changed_v1(p_entries jsonb)
 returns text
 language plpgsql
+set enable_seqscan = off
+set enable_bitmapscan = off
 set jit = off
 as $$
 declare
     v_safe timestamptz := queen.log_pop_horizon_v1();
     c_degraded constant boolean := v_safe is null;
+    c_few constant int := 10000;
     v_entry record;
     v_rows text;
     v_last text;
+    v_changed uuid[];
     v_results text[] := '{}';
     v_bytes bigint := 0;
 begin
@@ -36,19 +41,28 @@ begin
         if v_bytes > 16 << 20 then
             v_entry.most := 1; -- the answer is large enough; the cursor leads to the rest
         end if;
+        v_changed := array(select x.id from queen.log_partitions x
+                           where v_entry.error is null and v_entry.since > '-infinity' and x.queue_id = v_entry.id
+                             and x.last_write_at >= v_entry.since - interval '1 second'
+                           limit c_few);
         select string_agg(format('{"id":"%s","name":%s,"lastOffset":%s,"logStart":%s,"lastWriteAt":%s}', p.id, to_json(p.name),
                                  p.last_offset, p.log_start, queen.time_text_v1(p.written_at)), ',' order by p.n)
                    filter (where p.n <= v_entry.most),
                case when count(*) > v_entry.most then min(p.name) filter (where p.n = v_entry.most) end
         into v_rows, v_last
-        from (select x.id, x.name, x.last_offset, x.log_start, greatest(x.last_created_at, x.last_write_at) as written_at,
-                     row_number() over (order by x.name) as n
-              from queen.log_partitions x
-              where v_entry.error is null and x.queue_id = v_entry.id
-                and x.name >= coalesce(v_entry.after, '') and x.name is distinct from v_entry.after
-                and x.last_write_at >= v_entry.since - interval '1 second'
-                and greatest(x.last_created_at, x.last_write_at) >= v_entry.since
-              order by x.name limit v_entry.most + 1) as p;
+        from (select t.*, row_number() over (order by t.name) as n
+              from (select x.id, x.name, x.last_offset, x.log_start, greatest(x.last_created_at, x.last_write_at) as written_at
+                    from ((select k.id, k.name from unnest(v_changed) as u (id), queen.log_catalog_v1(u.id) as k
+                           where cardinality(v_changed) < c_few and k.name > coalesce(v_entry.after, '')
+                           order by k.name)
+                          union all
+                          (select k.id, k.name from queen.log_catalog k
+                           where (cardinality(v_changed) = c_few or v_entry.since = '-infinity') and v_entry.error is null
+                             and k.queue_id = v_entry.id and k.name > coalesce(v_entry.after, '')
+                           order by k.name)) as named
+                    cross join lateral queen.log_partition_v1(named.id) as x
+                    where greatest(x.last_created_at, x.last_write_at) >= v_entry.since
+                    limit v_entry.most + 1) as t) as p;
         v_bytes := v_bytes + coalesce(octet_length(v_rows), 0);
         v_results := v_results || format(
             '{"queue":%s,"partitions":[%s],"next":%s%s}', to_json(queen.name_plain_v1(v_entry.queue)), v_rows,

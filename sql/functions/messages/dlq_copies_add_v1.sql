@@ -34,7 +34,7 @@ begin
     where gone.ctid = any (array(
         select c.ctid
         from (select n.partition_id, count(*) as added from unnest(p_copies) as n group by n.partition_id) as t
-        cross join lateral (select x.id, x.log_start from queen.log_partitions x where x.id = t.partition_id limit 1) as p
+        cross join lateral queen.log_partition_v1(t.partition_id) as p
         cross join lateral (select o.ctid, o."offset" from queen.dlq_copies o
                             where o.partition_id = p.id and o."offset" < p.log_start
                             order by o."offset" limit 2 * t.added + 20) as c

@@ -5,7 +5,7 @@
 -- Returns:    one row per dead letter
 -- Raises:     54000, see listing_fits_v1
 -- Algorithm:  merges the newest p_offset + p_limit of each queue, so other tenants' dead letters are not read.
--- Tables:     log_dlq, log_partitions, queues (read)
+-- Tables:     log_dlq, log_catalog, queues (read)
 -- Locks:      none
 create or replace function queen.dlq_list_v2(p_queue text, p_group text, p_partition text,
                                              p_from timestamptz, p_to timestamptz, p_reason text,

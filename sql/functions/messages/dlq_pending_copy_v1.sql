@@ -17,9 +17,9 @@ declare
                                  where c.partition_id = p_partition_id and c.origin = v_origin);
 begin
     return (select v_newest
-            from queen.log_partitions p join queen.queues q on q.id = p.queue_id
-            where v_newest > p_offset and p.id = p_partition_id
+            from queen.log_queue_of_v1(p_partition_id) as q
+            where v_newest > p_offset
               and q.max_wait_time_seconds = 0 and not (q.retention_enabled and q.retention_seconds > 0)
-              and queen.dlq_group_awaits_v1(p.id, p_group, v_newest));
+              and queen.dlq_group_awaits_v1(p_partition_id, p_group, v_newest));
 end
 $$;

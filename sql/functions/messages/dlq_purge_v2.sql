@@ -3,7 +3,7 @@
 -- Parameters: p_queue .. p_reason  as for dlq_matching_v1
 --             p_limit  most rows; call again as long as that many were deleted
 -- Returns:    how many were deleted; rows that another transaction is deleting are skipped
--- Tables:     log_dlq (delete), log_partitions, queues (read)
+-- Tables:     log_dlq (delete), log_catalog, queues (read)
 -- Locks:      the rows, never waiting
 create or replace function queen.dlq_purge_v2(p_queue text, p_group text, p_partition text,
                                               p_from timestamptz, p_to timestamptz, p_reason text, p_limit int)

@@ -3,7 +3,7 @@
 -- Parameters: p_id  its id; NULL: the newest of the address is meant
 --             p_partition_id, p_txn  the address
 -- Returns:    one row, or none
--- Tables:     log_dlq, log_partitions, queues (read)
+-- Tables:     log_dlq, log_catalog, queues (read)
 -- Locks:      none
 create or replace function queen.dlq_read_v1(p_id uuid, p_partition_id uuid, p_txn bytea)
 returns table (id uuid, queue text, partition text, consumer_group text, transaction_id bytea, payload bytea)

@@ -1,7 +1,7 @@
 -- dlq_read_v2: the dead letter that dlq_read_v1 finds, with its message id, or else its receipt.
 --
 -- Returns:    one row, or none. A receipt has an empty payload, which dlq_move_v2 never stores.
--- Tables:     log_dlq, dlq_receipts, log_partitions, queues (read)
+-- Tables:     log_dlq, dlq_receipts, log_catalog, queues (read)
 -- Locks:      none
 create or replace function queen.dlq_read_v2(p_id uuid, p_partition_id uuid, p_txn bytea)
 returns table (id uuid, message_id uuid, transaction_id bytea, payload bytea,

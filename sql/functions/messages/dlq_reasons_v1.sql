@@ -3,7 +3,7 @@
 -- Parameters: p_queue .. p_reason  as for dlq_matching_v1
 --             p_limit, p_offset    of the reasons
 -- Returns:    the answer of GET /api/v1/dlq/reasons, as text
--- Tables:     log_dlq, log_partitions, queues (read)
+-- Tables:     log_dlq, log_catalog, queues (read)
 -- Locks:      none
 create or replace function queen.dlq_reasons_v1(p_queue text, p_group text, p_partition text, p_from timestamptz,
                                                 p_to timestamptz, p_reason text, p_limit int, p_offset int)

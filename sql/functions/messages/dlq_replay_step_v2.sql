@@ -19,8 +19,7 @@ declare
     v_letters bigint;
     v_copies queen.dlq_copies[];
 begin
-    perform from queen.log_partitions p where p.id = any (p_partition_ids) order by p.id for no key update;
-    get diagnostics v_partitions = row_count;
+    v_partitions := cardinality(queen.log_partitions_lock_v1(p_partition_ids, true));
     perform from queen.log_dlq d where d.id = any (p_ids) order by d.id for update;
     get diagnostics v_letters = row_count;
     if v_partitions < cardinality(p_partition_ids) or v_letters < cardinality(p_ids) then
@@ -28,7 +27,7 @@ begin
     end if;
     v_copies := array(
         select (d.partition_id,
-                (select p.last_offset from queen.log_partitions p where p.id = d.partition_id)
+                (select p.last_offset from queen.log_partition_v1(d.partition_id) as p)
                     + row_number() over (partition by d.partition_id order by u.place),
                 queen.dlq_origin_v1(d.partition_id, d."offset"), d.id, u.message_id)::queen.dlq_copies
         from unnest(p_message_ids) with ordinality as u (message_id, place)

@@ -13,8 +13,8 @@
 --             consume, it is not: a cursor that nobody moves would keep everything pending.
 -- Tables:     log_partitions, log_segments (read), log_consumers (update), log_dlq, log_failures (insert); those of
 --             log_group_register_v1
--- Locks, in order: those of log_group_register_v1, when it is needed; the group's log_consumers row FOR
---             UPDATE
+-- Locks, in order: those of log_group_register_v1 and log_cursors_ensure_v1, when they are needed; the
+--             group's log_consumers row FOR UPDATE
 create or replace function queen.message_dead_letter_v2(p_id uuid, p_partition_id uuid, p_off bigint, p_message_id uuid,
                                                         p_txn bytea, p_payload bytea, p_created_at timestamptz,
                                                         p_error text, p_group text)
@@ -29,15 +29,14 @@ declare
     v_next bigint;
 begin
     perform queen.log_group_register_v1(array[p.queue_id], '{__QUEUE_MODE__}', '{all}', '{""}', '{null}')
-    from queen.log_partitions p
-    where p.id = p_partition_id and not c_named
-      and not exists (select 1 from queen.log_consumers c where c.partition_id = p.id)
+    from queen.log_partition_v1(p_partition_id) as p
+    where not c_named and not exists (select from queen.log_cursors_v1(p))
       and p_off = (select min(s.base_offset) from queen.log_segments s where s.partition_id = p.id);
-    select * into v_row from queen.log_consumers c
-    where c.partition_id = p_partition_id and c.consumer_group = p_group for update;
+    perform queen.log_cursors_ensure_v1(array[p_partition_id], array[p_group]);
+    select * into v_row from queen.log_cursors_lock_v1(array[p_partition_id], array[p_group]);
     if not found and c_named then
         return 'the group does not consume this partition';
-    elsif not found and exists (select 1 from queen.log_consumers c where c.partition_id = p_partition_id) then
+    elsif not found and exists (select 1 from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(p)) then
         return 'only named groups consume this partition';
     elsif not found then
         return c_not_next;
@@ -61,7 +60,7 @@ begin
          batch_retry_count, attempt_offset, attempt_count, expiries)
         = (select * from queen.cursor_reset_v1(clock_timestamp(), p_off)),
         total_consumed = c.total_consumed + 1
-    where c.partition_id = p_partition_id and c.consumer_group = p_group;
+    where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;
     return null;
 end
 $$;

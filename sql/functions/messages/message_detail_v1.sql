@@ -20,19 +20,18 @@ as $$
                queen.message_status_v1(p.id, s.off, g.completed_upto, g.span_from, g.span_to) end,
            (select count(*) from unnest(g.committed) as c (o) where c.o >= s.off)::int, cardinality(g.committed),
            g.lease_expires_at,
-           exists (select 1 from queen.log_consumers c
-                   where c.partition_id = p.id and c.consumer_group = '__QUEUE_MODE__'),
+           exists (select 1 from queen.log_cursors_v1(p) as c where c.consumer_group = '__QUEUE_MODE__'),
            d.error, coalesce(d.retry_count, 0),
            json_build_object('leaseTime', q.lease_time, 'retryLimit', q.retry_limit, 'retryDelay', q.retry_delay,
                              'ttl', q.ttl, 'priority', q.priority)::text,
            coalesce((select json_agg(json_build_object(
                          'name', c.consumer_group, 'group', c.consumer_group, 'consumed', c.committed >= s.off,
-                         'leaseExpiresAt', case when queen.lease_is_live_v1(c, clock_timestamp())
-                                                then queen.time_text_v1(c.lease_expires_at)::json end)
+                         'leaseExpiresAt', case when queen.lease_is_live_v1(c.cursor, clock_timestamp())
+                                                then queen.time_text_v1((c.cursor).lease_expires_at)::json end)
                          order by c.consumer_group)
-                     from queen.log_consumers c
-                     where c.partition_id = p.id and c.consumer_group <> '__QUEUE_MODE__')::text, '[]')
-    from queen.log_partitions p
+                     from queen.log_cursors_v1(p) as c
+                     where c.consumer_group <> '__QUEUE_MODE__')::text, '[]')
+    from queen.log_partition_v1(p_partition_id) as p
     join queen.queues q on q.id = p.queue_id
     cross join lateral queen.log_progress_v1(p.id) as g
     left join lateral (
@@ -43,5 +42,5 @@ as $$
     left join lateral (
         select e.error, e.retry_count from queen.log_dlq e
         where e.partition_id = p.id and e."offset" = s.off order by e.failed_at desc limit 1) as d on true
-    where p.id = p_partition_id and queen.scope_has_v1(q.name);
+    where queen.scope_has_v1(q.name);
 $$;

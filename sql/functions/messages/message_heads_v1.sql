@@ -12,11 +12,11 @@ returns table (base_offset bigint, blob bytea, first bigint)
 language sql stable
 as $$
     with cursors as (
-        select c.committed + 1 as first from queen.log_consumers c
-        where c.partition_id = p_partition_id and c.consumer_group = coalesce(p_group, c.consumer_group)
+        select c.committed + 1 as first from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(p) as c
+        where c.consumer_group = coalesce(p_group, c.consumer_group)
     ), heads as (
         select s.base_offset, s.bytes, case when p_group is null then 0 else min(r.first) end as first
-        from queen.log_partitions p
+        from queen.log_partition_v1(queen.scope_partition_v1(p_partition_id)) as p
         cross join (select c.first from cursors c
                     union
                     select 0 where p_group is null or not exists (select from cursors)) as r
@@ -25,7 +25,7 @@ as $$
             select l.base_offset, length(l.blob) as bytes from queen.log_segments l
             where l.partition_id = p.id and l.base_offset = h.base_offset and h.base_offset > p_above
             limit 1) as s
-        where p.id = queen.scope_partition_v1(p_partition_id) and (p_group is not null or s.base_offset < p.txns_start)
+        where p_group is not null or s.base_offset < p.txns_start
         group by s.base_offset, s.bytes
         order by s.base_offset
         limit p_limit

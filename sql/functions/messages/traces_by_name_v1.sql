@@ -5,7 +5,7 @@
 -- Returns:    the number of all of them on every row; then one row per trace of the page. A page
 --             without traces is one row whose id is NULL
 -- Raises:     54000, see listing_fits_v1
--- Tables:     message_traces, message_trace_names, log_partitions, queues (read)
+-- Tables:     message_traces, message_trace_names, log_catalog, queues (read)
 -- Locks:      none
 create or replace function queen.traces_by_name_v1(p_name text, p_limit int, p_offset int)
 returns table (total bigint, id uuid, event_type text, data text, consumer_group text, worker_id text,

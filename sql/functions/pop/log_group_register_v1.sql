@@ -6,15 +6,14 @@
 -- Returns:    per element: registered: is the group registered on the queue now? false: another call is
 --             at it, or the queue is gone; the caller looks again soon. conflation: the stored policy,
 --             NULL when not registered.
--- Algorithm:  registered pairs cost one index probe. For the rest: a try-lock keeps concurrent first
+-- Algorithm:  registered pairs cost two index probes. For the rest: a try-lock keeps concurrent first
 --             pops from queueing up behind each other; the queue rows are locked FOR UPDATE, which
---             waits for pushes that are creating partitions and holds off new ones (the foreign key
---             of log_partitions takes KEY SHARE): a partition is either seen here and seeded, or its
---             creator sees the record and seeds it. Then records, then cursor rows.
---             A record that positions_prepare_v1 wrote has no policy yet, and only gets that.
--- Tables:     consumer_groups_metadata (insert, update), queues, log_partitions (read), log_consumers (insert)
--- Locks, in order: advisory (try), queues FOR UPDATE ascending by id, log_partitions KEY SHARE and new
---             log_consumers rows ascending by (partition_id, consumer_group).
+--             waits for pushes that are creating partitions and holds off new ones: a partition is either
+--             seeded, or its creator sees the group. Then records, then the first step of seeding.
+--             A record that positions_prepare_v1 wrote has no policy yet, and only gets that. One whose cursors
+--             were deleted is only seeded again, and waits for no lock.
+-- Tables:     consumer_groups_metadata (insert, update), queues (read), those of log_consumers_seed_v1
+-- Locks, in order: advisory (try), queues FOR UPDATE ascending by id, those of log_consumers_seed_v1.
 drop function if exists queen.log_group_register_v1(uuid[], text[], text[], text[]);
 create or replace function queen.log_group_register_v1(p_queue_ids uuid[], p_groups text[],
                                                        p_sub_modes text[], p_sub_froms text[],
@@ -28,11 +27,11 @@ declare
     v_groups text[];
     v_alive uuid[];
 begin
-    select array_agg(m.conflation is not null order by u.ord), array_agg(m.conflation order by u.ord)
+    select array_agg(m.conflation is not null and g.cursors_from is not null order by u.ord), array_agg(m.conflation order by u.ord)
     into registered, conflation
     from unnest(p_queue_ids, p_groups) with ordinality as u (queue_id, consumer_group, ord)
-    left join queen.consumer_groups_metadata m
-        on m.queue_id = u.queue_id and m.consumer_group = u.consumer_group;
+    left join queen.consumer_groups_metadata m using (queue_id, consumer_group)
+    left join queen.log_groups g using (queue_id, consumer_group);
     if not (false = any (registered)) or registered is null then
         return;
     end if;
@@ -48,7 +47,10 @@ begin
     end if;
 
     select array_agg(t.id) into v_alive
-    from (select q.id from queen.queues q where q.id = any (v_queue_ids) order by q.id for update) as t;
+    from (select q.id from queen.queues q
+          where q.id = any (v_queue_ids)
+            and q.id = any (array(select u.id from unnest(p_queue_ids, log_group_register_v1.conflation) as u (id, policy) where u.policy is null))
+          order by q.id for update) as t;
 
     insert into queen.consumer_groups_metadata (queue_id, consumer_group, subscription_mode,
                                                 subscription_timestamp, conflation)
@@ -66,12 +68,14 @@ begin
     on conflict (queue_id, consumer_group) do update set conflation = excluded.conflation
     where consumer_groups_metadata.conflation is null;
 
-    perform queen.log_consumers_seed_v1(v_queue_ids, v_groups);
+    perform queen.log_consumers_seed_v1(array_agg(u.id), array_agg(u.name))
+    from unnest(v_queue_ids, v_groups) as u (id, name)
+    cross join lateral (select from queen.queues q where q.id = u.id for key share skip locked) as held;
 
-    select array_agg(m.conflation is not null order by u.ord), array_agg(m.conflation order by u.ord)
+    select array_agg(m.conflation is not null and g.cursors_from is not null order by u.ord), array_agg(m.conflation order by u.ord)
     into registered, conflation
     from unnest(p_queue_ids, p_groups) with ordinality as u (queue_id, consumer_group, ord)
-    left join queen.consumer_groups_metadata m
-        on m.queue_id = u.queue_id and m.consumer_group = u.consumer_group;
+    left join queen.consumer_groups_metadata m using (queue_id, consumer_group)
+    left join queen.log_groups g using (queue_id, consumer_group);
 end
 $$;

@@ -5,7 +5,7 @@
 -- Returns:    the same two arrays without zeros
 -- Algorithm:  partitions: as many as have been ready for longer than the other consumers need to come for
 --             them (25 ms), 1 to 64. Budget: what is ready on so many, 100 to 1000.
--- Tables:     those of log_pop_pending_v1 (read)
+-- Tables:     those of log_pop_pending_v2 (read)
 -- Locks:      none
 create or replace function queen.log_pop_autopilot_v1(p_queue_ids uuid[], p_partitions text[], p_groups text[],
                                                       p_budgets int[], p_max_partitions int[],
@@ -22,7 +22,7 @@ as $$
         select array_agg(k.sure order by k.claimable_at) as sure,
                count(*) filter (where k.claimable_at < n.now - interval '25 milliseconds') as overdue
         from (select x.sure, x.claimable_at
-              from queen.log_pop_pending_v1(array[u.queue_id], u.partition, u.consumer_group, n.now) as x
+              from queen.log_pop_pending_v2(array[u.queue_id], u.partition, u.consumer_group, n.now) as x
               where (u.budget = 0 or u.max_partitions = 0) and x.claimable_at < n.now
               order by x.claimable_at
               limit 64) as k) as r

@@ -20,6 +20,7 @@ returns table (claim int, queue text, partition_id uuid, partition text, batch_e
                held boolean, auto_partitions int, auto_batch int)
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
 set plan_cache_mode = force_generic_plan
@@ -70,7 +71,7 @@ begin
                    array_agg(p.id order by u.ord) filter (where p.queue_id = any (v_newest_queues))
             into v_partitions, v_newest
             from unnest(v_partitions) with ordinality as u (id, ord)
-            join queen.log_partitions p on p.id = u.id;
+            cross join lateral queen.log_partition_v1(u.id) as p;
         end if;
         return query
         select 1, s.queue, s.partition_id, s.partition, s.batch_end, s.lease_seconds, s.attempt,

@@ -7,7 +7,7 @@
 -- Returns:    per claim: NULL = serve it now, else ask again in so many milliseconds
 -- Algorithm:  a claim is held while something is claimable, but less than its budget on all partitions of
 --             the queue, and the first of it has been claimable for less than minPopWaitTime.
--- Tables:     those of log_pop_pending_v1 (read)
+-- Tables:     those of log_pop_pending_v2 (read)
 -- Locks:      none
 create or replace function queen.log_pop_hold_v1(p_queue_ids uuid[], p_partitions text[], p_groups text[],
                                                  p_budgets int[], p_waits int[], p_hold_ms int[])
@@ -22,6 +22,6 @@ as $$
              as u (queue_id, partition, consumer_group, budget, wait, hold_ms, ord)
     cross join lateral (
         select sum(k.sure) as ready, min(k.claimable_at) + make_interval(secs => u.wait / 1000.0) as until
-        from queen.log_pop_pending_v1(array[u.queue_id], u.partition, u.consumer_group, n.now) as k
+        from queen.log_pop_pending_v2(array[u.queue_id], u.partition, u.consumer_group, n.now) as k
         where u.wait > 0 and u.hold_ms > 0 and u.budget > 1 and k.claimable_at < n.now) as e;
 $$;

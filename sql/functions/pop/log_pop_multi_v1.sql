@@ -39,6 +39,7 @@ returns table (claim int, queue text, partition_id uuid, partition text, batch_e
                held boolean, auto_partitions int, auto_batch int)
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
 set plan_cache_mode = force_generic_plan

@@ -27,17 +27,18 @@ begin
     update queen.log_consumers c
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
          batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated)
-        = (select * from queen.cursor_leased_v1(row(c.*), v_now, u.worker, q.lease_seconds, k.wanted, k.wanted))
+        = (select * from queen.cursor_leased_v1(row(c.*), v_now, u.worker, q.lease_seconds, k.wanted, k.wanted)),
+        changes = c.changes + 1, generation = c.changes / 16
     from unnest(p_partition_ids, p_groups, p_workers) with ordinality as u (id, consumer_group, worker, rank)
+    cross join lateral queen.log_cursor_row_v1(u.id, u.consumer_group) as seen
     cross join lateral (
         select x.ctid as place, x.committed + 1 as wanted from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
-        where x.partition_id = u.id and x.consumer_group = u.consumer_group
-          and hold.reason is null and x.attempt_offset is null and x.expiries is null
+        where x.ctid = seen.place and hold.reason is null and x.attempt_offset is null and x.expiries is null
         limit 1
         for update of x skip locked) as k
     cross join lateral (
-        select x.queue_id, x.name, x.last_offset from queen.log_partitions x
-        where x.id = u.id and x.log_start <= k.wanted
+        select x.queue_id, x.name, x.last_offset from queen.log_partition_v1(u.id) as x
+        where x.log_start <= k.wanted
         limit 1) as p
     cross join lateral (
         select x.name, queen.lease_seconds_v1(x, p_lease_seconds[u.rank]) as lease_seconds
@@ -57,9 +58,8 @@ begin
     if v_served < cardinality(p_claims) then
         return query
         select * from queen.log_pop_serve_v1(p_claims,
-            array(select case when not exists (select 1 from queen.log_consumers c
-                                               where c.partition_id = u.id and c.consumer_group = u.consumer_group
-                                                 and c.lease_acquired_at = v_now) then u.id end
+            array(select case when not exists (select 1 from queen.log_cursor_v1(u.id, u.consumer_group) as c
+                                               where c.lease_acquired_at = v_now) then u.id end
                   from unnest(p_partition_ids, p_groups) with ordinality as u (id, consumer_group, rank)
                   order by u.rank),
             p_groups, p_budgets, p_lease_seconds, p_workers, p_auto_ack, p_queues);

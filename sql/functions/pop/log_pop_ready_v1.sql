@@ -2,15 +2,16 @@
 --
 -- Parameters: p_queues, p_groups  aligned: names
 --             p_limit             partitions at most, each
---             p_after             aligned: look at about p_limit partitions only, those last written after this
---                                 moment ('-infinity' = the first); NULL = at all
+--             p_after             aligned: look only at the next p_limit rows of the work list, from here on
+--                                 ('-infinity' = the first); NULL = at all
 -- Returns:    per pair, by its ordinal: ready: the partitions, oldest claimable first. NULL unless the
 --             claims are plain (claim_is_plain_v1).
 --             next_ms: in how many milliseconds there may be others; 0 = there are now, or the group is
 --             not registered yet; NULL = nothing else is pending, or ready is NULL for good.
 --             reached: the p_after that goes on; NULL = nothing is left to look at
--- Algorithm:  log_pop_pending_v1. Where nothing is claimable, or a cursor row is missing, log_pop_wait_v1 says
+-- Algorithm:  log_pop_pending_v2. Where nothing is claimable, or the list is untidy, log_pop_wait_v1 says
 --             when to ask again, and mends what it mends for the pops that ask PostgreSQL themselves.
+--             Hosts keep p_after as a time, so a position travels as microseconds since 1970.
 -- Tables:     those of log_pop_wait_v1
 -- Locks:      those of log_pop_wait_v1
 drop function if exists queen.log_pop_ready_v1(text[], text[], int);
@@ -19,10 +20,9 @@ create or replace function queen.log_pop_ready_v1(p_queues text[], p_groups text
 returns table (ordinal int, ready uuid[], next_ms int, reached timestamptz)
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
-set enable_sort = off -- in the order of their index, or a part costs what all do
-set enable_incremental_sort = off
 set plan_cache_mode = force_generic_plan
 set jit = off
 as $$
@@ -32,28 +32,31 @@ declare
 begin
     return query
     select u.ord::int, r.ids[1 : p_limit],
-           case when m.conflation is null or (cardinality(r.ids) > p_limit and u.after is null) then 0
-                when r.missing or (r.ids = '{}' and r.upto is null) then queen.log_pop_wait_v1(array[q.id], null, u.consumer_group)
+           case when m.conflation is null or g.cursors_from is null or (cardinality(r.ids) > p_limit and u.after is null) then 0
+                when r.untidy or (r.ids = '{}' and r.upto is null)
+                    then queen.log_pop_wait_v1(array[q.id], null, u.consumer_group, r.after, r.upto)
+                when g.seed_after is not null and r.ids is not null then 100
                 when r.next_at is not null then least(ceil(1000 * extract(epoch from r.next_at - v_now)), 2147483647)::int end,
-           case when cardinality(r.ids) > p_limit then u.after else r.upto end
+           timestamptz 'epoch' + r.upto * interval '1 microsecond'
     from unnest(p_queues, p_groups, p_after) with ordinality as u (queue, consumer_group, after, ord)
     left join queen.queues q on q.name = u.queue
     left join queen.consumer_groups_metadata m on m.queue_id = q.id and m.consumer_group = u.consumer_group
+    left join queen.log_groups g on g.queue_id = q.id and g.consumer_group = u.consumer_group
     left join lateral (
-        select w.upto, k.*
-        from (select 1) as one
-        left join lateral ( -- the last partition of this look; none = all that are left
-            select l.last_write_at as upto from queen.log_partitions l
-            where (l.queue_id, l.last_write_at) > (q.id, greatest(m.drained_before, u.after))
-              and (l.queue_id, l.last_write_at) <= (q.id, 'infinity')
-            order by l.queue_id, l.last_write_at
+        select a.after, w.upto, k.*
+        from (select (1000000 * extract(epoch from greatest(u.after, 'epoch')))::bigint as after) as a
+        left join lateral ( -- the last row of this look; none = all that are left
+            select l.position as upto from queen.log_listed_v1(q.id, g.id, a.after) as l
             offset p_limit - 1 limit 1) as w on u.after is not null
         cross join lateral (
             select coalesce(array_agg(k.partition_id order by k.claimable_at, k.partition_id)
-                                filter (where k.claimable_at < v_now and not k.missing), '{}') as ids,
-                   min(k.claimable_at) filter (where k.claimable_at >= v_now) as next_at, bool_or(k.missing) as missing
-            from queen.log_pop_pending_v1(array[q.id], null, u.consumer_group, v_now, u.after,
-                                          coalesce(w.upto, 'infinity')) as k) as k
-    ) as r on queen.claim_is_plain_v1(q, m);
+                                filter (where k.claimable_at < v_now), '{}') as ids,
+                   min(k.claimable_at) filter (where k.claimable_at >= v_now) as next_at,
+                   queen.log_pop_is_untidy_v1(count(*) filter (where k.missing), count(*) filter (where k.finished)) as untidy
+            from queen.log_pop_pending_v2(array[q.id], null, u.consumer_group, v_now, a.after,
+                                          coalesce(w.upto, 9223372036854775807)) as k) as k
+        where queen.claim_is_plain_v1(q, m) and g.cursors_from is not null
+        offset 0
+    ) as r on true;
 end
 $$;

@@ -8,11 +8,15 @@
 create or replace function queen.log_pop_return_v1(p_partition_ids uuid[], p_group text, p_worker text)
 returns bigint
 language sql
+set enable_seqscan = off
 as $$
     with held as materialized (
-        select c.partition_id from queen.log_consumers c
-        where c.partition_id = any (p_partition_ids) and c.consumer_group = p_group and c.worker_id = p_worker
-        order by c.partition_id for update
+        select c.partition_id, c.generation
+        from queen.log_cursors_lock_v1(
+            array(select u.id from unnest(p_partition_ids) as u (id), queen.log_cursor_v1(u.id, p_group) as x
+                  where x.worker_id = p_worker),
+            array_fill(p_group, array[coalesce(cardinality(p_partition_ids), 0)])) as c
+        where c.worker_id = p_worker
     ), freed as (
         update queen.log_consumers c
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at)
@@ -20,7 +24,7 @@ as $$
             attempt_offset = case when c.attempt_count > 1 then c.attempt_offset end,
             attempt_count = greatest(c.attempt_count - 1, 0)
         from held h
-        where c.partition_id = h.partition_id and c.consumer_group = p_group
+        where c.partition_id = h.partition_id and c.consumer_group = p_group and c.generation = h.generation
         returning 1
     )
     select count(*) from freed;

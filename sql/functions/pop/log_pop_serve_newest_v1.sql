@@ -25,23 +25,22 @@ declare
 begin
     return query
     with newest as (
-        select u.claim, u.rank, q.name as queue, p.id, p.name, c.consumer_group, c.committed,
+        select u.claim, u.rank, q.name as queue, p.id, p.name, c.consumer_group, c.generation, c.committed,
                p_workers[u.claim] as worker, p_auto_ack[u.claim] as auto_ack,
                queen.lease_seconds_v1(q, p_lease_seconds[u.claim]) as lease_seconds,
                greatest(c.committed + 1, h.base_offset) as wanted,
-               queen.cursor_attempt_v1(c, greatest(c.committed + 1, h.base_offset)) as attempt,
+               queen.cursor_attempt_v1(row(c.*), greatest(c.committed + 1, h.base_offset)) as attempt,
                s.base_offset, s.end_offset, s.created_at, s.blob,
                coalesce(sum(queen.log_segment_size_v1(s.blob)) over (partition by u.claim order by u.rank
                                                                      rows between unbounded preceding and 1 preceding),
                         0) as bytes
         from unnest(p_claims, p_partition_ids, p_groups) with ordinality
              as u (claim, partition_id, consumer_group, rank)
-        join queen.log_consumers c
-            on c.partition_id = u.partition_id and c.consumer_group = u.consumer_group
-        join queen.log_partitions p on p.id = c.partition_id
+        cross join lateral queen.log_cursor_v1(u.partition_id, u.consumer_group) as c
+        cross join lateral queen.log_partition_v1(u.partition_id) as p
         join queen.queues q on q.id = p.queue_id
         cross join lateral queen.log_head_v1(p.id, greatest(c.committed + 1, p.log_start)) as h
-        cross join lateral queen.claim_hold_v1(c, v_now, q, p.last_offset - greatest(c.committed, p.log_start - 1),
+        cross join lateral queen.claim_hold_v1(row(c.*), v_now, q, p.last_offset - greatest(c.committed, p.log_start - 1),
                                                h.created_at) as hold
         cross join lateral (
             select x.base_offset, x.end_offset, x.created_at, x.blob
@@ -57,9 +56,10 @@ begin
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
              batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated)
             = (select * from queen.cursor_leased_v1(c, v_now, s.worker, s.lease_seconds, s.wanted, s.end_offset, true,
-                                                    case when s.auto_ack then s.end_offset - c.committed end))
+                                                    case when s.auto_ack then s.end_offset - c.committed end)),
+            changes = c.changes + 1, generation = c.changes / 16
         from served s
-        where c.partition_id = s.id and c.consumer_group = s.consumer_group
+        where c.partition_id = s.id and c.consumer_group = s.consumer_group and c.generation = s.generation
     )
     select s.claim, s.rank, s.queue, s.id, s.name, s.end_offset, s.lease_seconds,
            case when s.auto_ack then 1 else s.attempt end,

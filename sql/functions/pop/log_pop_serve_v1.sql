@@ -62,10 +62,7 @@ begin
             limit 1
             for update of x skip locked) as locked
         cross join lateral (select (locked.cursor).*) as c
-        cross join lateral (
-            select x.* from queen.log_partition_row_v1(u.partition_id) as r
-            join queen.log_partitions x on x.ctid = r.place
-            limit 1) as p
+        cross join lateral queen.log_partition_v1(u.partition_id) as p
         join queen.queues q on q.id = p.queue_id and q.name = coalesce(p_queues[u.claim], q.name)
         cross join lateral queen.log_head_v1(p.id, greatest(c.committed + 1, p.log_start)) as h
         cross join lateral queen.claim_hold_v1(locked.cursor, v_now, q, p.last_offset - greatest(c.committed, p.log_start - 1),
@@ -102,7 +99,7 @@ begin
              batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated)
             = (select * from queen.cursor_leased_v1(row(c.*), v_now, b.worker, b.lease_seconds, b.wanted, b.batch_end, false,
                                                     case when b.auto_ack then b.messages end)),
-            expiries = b.expiries
+            expiries = b.expiries, changes = c.changes + 1, generation = c.changes / 16
         from (select s.place, s.auto_ack, s.worker, s.lease_seconds, s.wanted, s.batch_end,
                      s.expiries, sum(s.take)::bigint as messages
               from served s

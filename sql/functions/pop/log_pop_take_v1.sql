@@ -10,8 +10,9 @@
 --             then to the next. One statement locks what was dealt, no more than the claims need,
 --             passing over rows that another call holds or has just leased; for those there is another
 --             round. What a locked row really gives is read by log_pop_serve_v1, under the lock.
--- Tables:     those of log_pop_pending_v1 (read)
--- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED: never waits.
+--             A work list that turns out to be untidy is mended first, and read again.
+-- Tables:     those of log_pop_pending_v2 (read) and log_pop_wait_v1
+-- Locks, in order: those of log_pop_wait_v1, log_consumers FOR UPDATE SKIP LOCKED: never waits.
 create or replace function queen.log_pop_take_v1(p_targets int[], p_queue_ids uuid[], p_partitions text[],
                                                  p_groups text[], p_claim_targets int[], p_budgets int[],
                                                  p_max_partitions int[])
@@ -26,6 +27,7 @@ declare
     v_targets int[];        -- candidates: target, partition, messages for sure
     v_ids uuid[];
     v_sure bigint[];
+    v_untidy int[];         -- targets
     v_next int[];           -- by target: its next candidate, and its last
     v_last int[];
     v_turn int[];           -- by target: place in v_claims of the claim that is served, and of the last one
@@ -45,23 +47,37 @@ begin
     from unnest(p_claim_targets) with ordinality as c (target, ord)
     where c.target is not null;
 
-    select array_agg(k.target order by k.target, k.claimable_at, k.partition_id),
-           array_agg(k.partition_id order by k.target, k.claimable_at, k.partition_id),
-           array_agg(k.sure order by k.target, k.claimable_at, k.partition_id)
-    into v_targets, v_ids, v_sure
-    from (select t.target, k.*
-          from (select s.target, array_agg(s.queue_id) as queue_ids
-                from unnest(p_targets, p_queue_ids) as s (target, queue_id)
-                group by s.target) as t
-          join (select c.target, sum(c.max_partitions) as want
-                from unnest(p_claim_targets, p_max_partitions) as c (target, max_partitions)
-                group by c.target) as n on n.target = t.target
-          cross join lateral (
-              select x.partition_id, x.sure, x.claimable_at
-              from queen.log_pop_pending_v1(t.queue_ids, p_partitions[t.target], p_groups[t.target], v_now) as x
-              where x.claimable_at < v_now
-              order by x.claimable_at, x.partition_id
-              limit n.want + c_spare) as k) as k;
+    for v_try in 1 .. 2 loop
+        select array_agg(k.target order by k.target, k.claimable_at, k.partition_id) filter (where k.sure is not null),
+               array_agg(k.partition_id order by k.target, k.claimable_at, k.partition_id) filter (where k.sure is not null),
+               array_agg(k.sure order by k.target, k.claimable_at, k.partition_id) filter (where k.sure is not null),
+               array_agg(k.target) filter (where k.sure is null)
+        into v_targets, v_ids, v_sure, v_untidy
+        from (select t.target, k.*
+              from (select s.target, array_agg(s.queue_id) as queue_ids
+                    from unnest(p_targets, p_queue_ids) as s (target, queue_id)
+                    group by s.target) as t
+              join (select c.target, sum(c.max_partitions) as want
+                    from unnest(p_claim_targets, p_max_partitions) as c (target, max_partitions)
+                    group by c.target) as n on n.target = t.target
+              cross join lateral (
+                  with listed as materialized (
+                      select x.partition_id, x.sure, x.claimable_at, x.missing, x.finished
+                      from queen.log_pop_pending_v2(t.queue_ids, p_partitions[t.target], p_groups[t.target], v_now) as x
+                  )
+                  (select l.partition_id, l.sure, l.claimable_at from listed l
+                   where l.claimable_at < v_now
+                   order by l.claimable_at, l.partition_id
+                   limit n.want + c_spare)
+                  union all
+                  select null, null, null from listed l
+                  having queen.log_pop_is_untidy_v1(count(*) filter (where l.missing), count(*) filter (where l.finished))
+              ) as k) as k;
+        exit when v_untidy is null or v_try = 2;
+        perform queen.log_pop_wait_v1(array(select s.queue_id from unnest(p_targets, p_queue_ids) as s (target, queue_id)
+                                            where s.target = u.target), p_partitions[u.target], p_groups[u.target])
+        from unnest(v_untidy) as u (target);
+    end loop;
 
     for i in 1 .. coalesce(cardinality(v_targets), 0) loop
         v_target := v_targets[i];
@@ -103,10 +119,10 @@ begin
         for v_row in
             select d.candidate, v_targets[d.candidate] as target
             from unnest(v_dealt) with ordinality as d (candidate, ord)
+            cross join lateral queen.log_cursor_row_v1(v_ids[d.candidate], p_groups[v_targets[d.candidate]]) as seen
             cross join lateral (
                 select 1 from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
-                where x.partition_id = v_ids[d.candidate] and x.consumer_group = p_groups[v_targets[d.candidate]]
-                  and hold.reason is null
+                where x.ctid = seen.place and hold.reason is null
                 limit 1
                 for update of x skip locked) as c
             order by d.ord

@@ -7,8 +7,11 @@
 create or replace function queen.log_recent_writes_v1(p_since timestamptz)
 returns table (queue text)
 language sql stable
+set enable_seqscan = off
+set jit = off
 as $$
     select q.name
-    from (select distinct p.queue_id from queen.log_partitions p where p.last_write_at >= p_since) as t
+    from (select distinct p.queue_id from queen.log_partitions p
+          where p.last_write_at >= p_since and p.queue_id <> '00000000-0000-0000-0000-000000000000') as t
     join queen.queues q on q.id = t.queue_id;
 $$;

@@ -21,7 +21,8 @@ begin
     released := false;
     filed := 0;
     select * into v_row from queen.log_consumers c
-    where c.partition_id = p_partition_id and c.consumer_group = p_group for update;
+    where c.partition_id = p_partition_id and c.consumer_group = p_group
+    order by c.generation desc limit 1 for update;
     if not found then
         return;
     end if;
@@ -43,7 +44,8 @@ begin
         if v_end > v_row.committed then
             update queen.log_consumers c
             set batch_end = v_end
-            where c.partition_id = p_partition_id and c.consumer_group = p_group and c.batch_end > v_end;
+            where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation
+              and c.batch_end > v_end;
             return;
         end if; -- else all that could be delivered is acknowledged already
     end if;
@@ -53,7 +55,7 @@ begin
          released_upto, released_signal, released_offset)
         = (select * from queen.cursor_released_v1(c, clock_timestamp(), p_worker, coalesce(c.handoff_from, c.committed + 1),
                                                   c.batch_end, c.batch_end - c.committed, 'dlq', c.batch_end))
-    where c.partition_id = p_partition_id and c.consumer_group = p_group;
+    where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;
     released := true;
 end
 $$;

@@ -7,12 +7,13 @@
 --                              p_verified_from, p_verified, p_verified_at, p_unverified_at of
 --                              log_push_multi_v1, without suspects. NULL = it has looked for duplicates itself.
 -- Returns:    per stored element its ordinal (1-based), base offset and created_at. With p_known_*, an
---             element whose partition is gone, or where something inside the dedup window is not vouched for,
---             is not stored.
+--             element whose partition or queue is gone, or where something inside the dedup window is not
+--             vouched for, is not stored.
 -- Algorithm:  one statement: advance last_offset, insert the segment and its hash row. created_at is
 --             the clock, and never earlier than the partition's last one.
 --             A blob that its writer has split becomes several segments with the same created_at.
 --             last_write_at is indexed, so it moves at most once a second.
+--             The update lists a dormant partition (log_partition_changed_v1).
 -- Tables:     log_partitions (update), log_segments, log_txns (insert), queues (read, with p_known_*)
 -- Locks, in order: log_partitions FOR NO KEY UPDATE in the order of p_partition_ids: whoever does not hold
 --             them already passes them ascending. (The plan is a nested loop over the elements.)
@@ -44,14 +45,15 @@ begin
             last_write_at = case when p.last_write_at <= v_now - interval '1 second' then v_now
                                  else p.last_write_at end,
             oldest_live_at = coalesce(p.oldest_live_at, v_now),
-            oldest_txn_at = coalesce(p.oldest_txn_at, v_now)
+            oldest_txn_at = coalesce(p.oldest_txn_at, v_now),
+            dormant = false, changes = p.changes + 1, generation = p.changes / 32
         from unnest(p_partition_ids, p_counts) with ordinality as u (id, count, ord)
-        where p.id = u.id
+        where p.id = u.id and p.generation >= (select r.generation from queen.log_partition_row_v1(u.id) as r)
           and (p_known_upto is null
                or (p.last_offset = p_known_upto[u.ord] and p.last_created_at = p_known_at[u.ord]
-                   and (p.txns_start >= p_known_from[u.ord]
-                        or p_unknown_at[u.ord] < clock_timestamp() - make_interval(
-                               secs => (select q.dedup_window_seconds from queen.queues q where q.id = p.queue_id)))))
+                   and (select p.txns_start >= p_known_from[u.ord]
+                               or p_unknown_at[u.ord] < clock_timestamp() - make_interval(secs => q.dedup_window_seconds)
+                        from queen.queues q where q.id = p.queue_id)))
         returning u.ord, p.id, p.last_offset - u.count + 1 as base, p.last_offset as last,
                   p.last_created_at as created, queen.log_is_split_v1(p_blobs[u.ord]) as split
     ), segments as (

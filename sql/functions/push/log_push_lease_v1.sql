@@ -36,29 +36,31 @@ begin
         from queen.log_allocate_v1(p_partition_ids, p_counts, p_hashes, p_blobs, p_request_id, p_known_from,
                                    p_known_upto, p_known_at, p_unknown_at) as a
     ), free as materialized (
-        select s.ordinal, s.base_offset, c.partition_id, c.consumer_group, q.name as queue, p.name as partition,
+        select s.ordinal, s.base_offset, c.place, c.partition_id, q.name as queue, p.name as partition,
                least(p_counts[s.ordinal], p_budgets[s.ordinal]) as take,
                queen.lease_seconds_v1(q, p_lease_seconds[s.ordinal]) as lease_seconds, c.attempt
         from stored s
+        cross join lateral queen.log_cursor_row_v1(p_partition_ids[s.ordinal], p_groups[s.ordinal]) as seen
         cross join lateral (
-            select x.partition_id, x.consumer_group, queen.cursor_attempt_v1(x, s.base_offset) as attempt
+            select x.ctid as place, x.partition_id, x.consumer_group, queen.cursor_attempt_v1(x, s.base_offset) as attempt
             from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
-            where x.partition_id = p_partition_ids[s.ordinal] and x.consumer_group = p_groups[s.ordinal]
-              and x.committed = s.base_offset - 1 and x.batch_end is null and hold.reason is null
+            where x.ctid = seen.place and x.committed = s.base_offset - 1 and x.batch_end is null and hold.reason is null
             limit 1
             for update of x skip locked) as c
-        join queen.log_partitions p on p.id = c.partition_id
+        cross join lateral queen.log_partition_v1(c.partition_id) as p
         join queen.queues q on q.id = p.queue_id
-        where exists (select 1 from queen.consumer_groups_metadata m
+        where c.place = seen.place
+          and exists (select 1 from queen.consumer_groups_metadata m
                       where m.queue_id = q.id and m.consumer_group = c.consumer_group and queen.claim_is_plain_v1(row(q.*), m))
     ), leased as (
         update queen.log_consumers c
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
              batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated)
             = (select * from queen.cursor_leased_v1(row(c.*), v_now, p_workers[f.ordinal], f.lease_seconds, f.base_offset,
-                                                    f.base_offset + f.take - 1))
+                                                    f.base_offset + f.take - 1)),
+            changes = c.changes + 1, generation = c.changes / 16
         from free f
-        where c.partition_id = f.partition_id and c.consumer_group = f.consumer_group
+        where c.ctid = f.place
     )
     select s.ordinal, s.base_offset, s.created_at, f.queue, f.partition_id, f.partition,
            f.base_offset + f.take - 1, f.lease_seconds, f.attempt, 0, f.take,

@@ -25,8 +25,7 @@
 --             and in what is inside the window and not vouched for; allocate the rest.
 -- Tables:     queues, log_partitions, log_consumers (new partitions), log_txns, log_segments
 -- Locks, in order: those of log_provision_v1 (only when something is missing, before any other), then
---             log_partitions FOR NO KEY UPDATE ascending by id: whoever creates cursor rows (foreign key)
---             does not wait for it.
+--             log_partitions FOR NO KEY UPDATE ascending by id.
 drop function if exists queen.log_push_multi_v1(text[], text[], int[], bytea[], bigint[], bytea[], uuid, boolean,
                                                 bigint[], uuid[]);
 create or replace function queen.log_push_multi_v1(p_queues text[], p_partitions text[], p_counts int[],
@@ -89,7 +88,7 @@ begin
         into v_all, v_windows
         from unnest(p_queues, p_partitions) with ordinality as u (queue, partition, ord)
         join queen.queues q on q.name = u.queue
-        cross join lateral queen.log_partition_named_v1(q.id, u.partition) as p;
+        cross join lateral queen.log_catalog_named_v1(q.id, u.partition) as p;
         exit when coalesce(cardinality(v_all), 0) = v_count;
         perform queen.log_provision_v1(p_queues, p_partitions);
     end loop;
@@ -102,11 +101,11 @@ begin
                                     and (coalesce(u.start, 0) <= p.txns_start
                                          or u.unverified_at < clock_timestamp() - make_interval(secs => u.secs)),
                                     false) end as complete
-          from unnest(v_all, v_windows, p_verified, p_verified_from, p_verified_ids, p_verified_at, p_unverified_at)
-               with ordinality as u (id, secs, upto, start, vouched_id, upto_at, unverified_at, ord)
-          join queen.log_partitions p on p.id = u.id
-          order by p.id
-          for no key update of p) as l;
+          from (select * from unnest(v_all, v_windows, p_verified, p_verified_from, p_verified_ids, p_verified_at, p_unverified_at)
+                              with ordinality as x (id, secs, upto, start, vouched_id, upto_at, unverified_at, ord)
+                order by x.id) as u
+          cross join lateral (select x.id, x.last_offset, x.last_created_at, x.txns_start from queen.log_partitions x
+                              where x.id = u.id order by x.generation desc limit 1 for no key update) as p) as l;
     if v_locked is distinct from v_count then
         raise exception 'QMULTI % of % segments have a partition: a queue was deleted meanwhile',
             coalesce(v_locked, 0), v_count using errcode = '40001';
@@ -168,7 +167,7 @@ begin
             from unnest(v_ids, v_complete, v_windows, p_hashes, p_verified, p_verified_from, p_verified_ids,
                         p_verified_at, p_unverified_at)
                  with ordinality as u (id, complete, secs, hashes, upto, start, vouched_id, upto_at, unverified_at, ord)
-            join queen.log_partitions p on p.id = u.id
+            cross join lateral queen.log_partition_v1(u.id) as p
             cross join lateral (
                 select string_agg(t.hashes, ''::bytea order by t.base_offset) filter (where t.base_offset > u.upto) as told,
                        bool_or(t.end_offset = u.upto and t.created_at = u.upto_at) as same_log
@@ -216,8 +215,8 @@ begin
         from (select u.segment, u.item, min(u.off) as off
               from unnest(v_segments, v_items, v_offsets) as u (segment, item, off)
               group by u.segment, u.item) as d
-        join queen.log_partitions p on p.id = v_all[d.segment]
-        group by d.segment, p.id;
+        cross join lateral queen.log_partition_v1(v_all[d.segment]) as p
+        group by d.segment, p.id, p.last_offset, p.last_created_at;
         v_ids := array(select case when u.ord not in (select s from unnest(v_segments) as s) then u.id end
                        from unnest(v_ids) with ordinality as u (id, ord) order by u.ord);
     end if;

@@ -35,8 +35,10 @@ begin
     select p.txns_start, p.last_offset, p.last_created_at,
            clock_timestamp() - make_interval(secs => q.dedup_window_seconds)
     into v_start, v_last, v_last_at, v_since
-    from queen.log_partitions p join queen.queues q on q.id = p.queue_id
-    where p.id = p_partition_id;
+    from queen.log_partition_v1(p_partition_id) as p join queen.queues q on q.id = p.queue_id;
+    if not found then
+        raise exception 'QMULTI a queue was deleted meanwhile' using errcode = '40001';
+    end if;
 
     accepted := case when p_upto is null or p_upto > v_last then false
                      when p_upto = v_last then p_upto_at is null or p_upto_at = v_last_at

@@ -26,8 +26,8 @@ declare
     v_low bigint;
 begin
     select clock_timestamp() - make_interval(secs => q.dedup_window_seconds), p.txns_start into v_since, v_start
-    from queen.log_partitions p join queen.queues q on q.id = p.queue_id
-    where p.id = p_partition_id and q.dedup_window_seconds > 0;
+    from queen.log_partition_v1(p_partition_id) as p join queen.queues q on q.id = p.queue_id
+    where q.dedup_window_seconds > 0;
     if not found or not queen.log_txn_row_v1(p_partition_id, p_upto, p_upto_at) then
         return;
     end if;

@@ -7,7 +7,7 @@
 --             pushes in flight are in the way, and the caller asks again.
 -- Algorithm:  what is promised but not received yet is in flight. Duplicates and failed pushes never arrive, so
 --             the promise lapses two seconds after the last admission.
--- Tables:     queue_admissions (insert, update); queues, those of partition_load_v1 (read)
+-- Tables:     queue_admissions (insert, update); queues, those of queue_load_v1 (read)
 -- Locks:      queue_admissions ascending by queue id; a new row takes its queue KEY SHARE
 create or replace function queen.queue_admit_v1(p_queues text[], p_counts int[], p_acked uuid[])
 returns table (queue text, max_size bigint, pending bigint, pushed bigint)
@@ -26,14 +26,14 @@ begin
         from unnest(p_queues, p_counts) as u (name, count)
         join queen.queues q on q.name = u.name
         where q.max_size > 0 and queen.queue_enforces_v1(q.enforce, 'maxSize')
-          and not exists (select from queen.log_partitions p where p.id = any (p_acked) and p.queue_id = q.id)
+          and not exists (select from unnest(p_acked) as a (id), queen.log_catalog_v1(a.id) as k where k.queue_id = q.id)
         group by q.id order by q.id
     loop
         insert into queen.queue_admissions as a (queue_id) values (v_id)
         on conflict (queue_id) do update set promised = a.promised
         returning case when a.expires_at > clock_timestamp() then a.promised end into v_promised;
-        select coalesce(sum(l.pending), 0), coalesce(sum(l.last_offset + 1), 0) into pending, v_received
-        from queen.partition_load_v1(array[v_id]) as l;
+        select coalesce(sum(l.pending), 0), coalesce(sum(l.pushed), 0) into pending, v_received
+        from queen.queue_load_v1(array[v_id]) as l;
         v_promised := greatest(v_promised, v_received) + pushed;
         if pending + v_promised - v_received > max_size then
             return next;

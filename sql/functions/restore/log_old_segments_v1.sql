@@ -8,8 +8,8 @@ returns table (base_offset bigint, end_offset bigint, blob bytea, restored boole
 language sql stable
 as $$
     select s.*
-    from (select least(p_to, x.txns_start - 1) as last, x.log_start from queen.log_partitions x
-          where x.id = p_partition_id and p_from < x.txns_start limit 1) as p
+    from (select least(p_to, x.txns_start - 1) as last, x.log_start from queen.log_partition_v1(p_partition_id) as x
+          where p_from < x.txns_start limit 1) as p
     cross join lateral (
         select o.base_offset, o.end_offset, o.blob, false
         from queen.log_old_txns o

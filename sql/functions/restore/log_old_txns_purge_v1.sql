@@ -13,9 +13,9 @@ set jit = off
 as $$
     with due as materialized (
         select o.ctid as place,
-               exists (select from queen.log_consumers c
-                       where c.partition_id = o.partition_id and queen.lease_is_live_v1(c, now())
-                         and c.attempt_offset <= o.end_offset and c.batch_end >= o.base_offset) as leased
+               exists (select from queen.log_partition_v1(o.partition_id) as p, queen.log_cursors_v1(row(p.*)) as c
+                       where queen.lease_is_live_v1(c.cursor, now())
+                         and (c.cursor).attempt_offset <= o.end_offset and (c.cursor).batch_end >= o.base_offset) as leased
         from queen.log_old_txns o
         where o.kept_at < now() - make_interval(secs => p_keep_s)
         order by o.kept_at

@@ -5,10 +5,10 @@
 -- Algorithm:  no segment, no dead letter, no stream state, no live lease, and neither created, written
 --             nor consumed from within p_days. A later push creates the name anew, under another id and
 --             from offset 0.
--- Tables:     log_partitions, log_consumers (by cascade), log_txns, queen.stream_cycles
---             (delete), log_dlq, queen.stream_state (read)
--- Locks, in order: advisory (try), log_partitions FOR UPDATE SKIP LOCKED ascending by id, their
---             queen.stream_cycles, log_consumers (by cascade): both are idle.
+-- Tables:     log_txns, queen.stream_cycles (delete), log_dlq, queen.stream_state (read), those of
+--             log_partitions_drop_v1 and log_totals_add_v1
+-- Locks, in order: that of log_sweep_turn_v1, log_partitions FOR UPDATE SKIP LOCKED, their
+--             queen.stream_cycles, those of log_partitions_drop_v1: all are idle.
 create or replace function queen.log_partitions_cleanup_v1(p_max_partitions int, p_days int)
 returns bigint
 language plpgsql
@@ -17,7 +17,7 @@ declare
     v_cutoff timestamptz := clock_timestamp() - make_interval(days => p_days);
     v_ids uuid[];
 begin
-    if not pg_try_advisory_xact_lock(hashtextextended('queen.log_partitions_cleanup', 42)) then
+    if not queen.log_sweep_turn_v1() then
         return 0;
     end if;
     select array_agg(t.id) into v_ids
@@ -35,15 +35,14 @@ begin
                                          or c.created_at >= v_cutoff))
                 order by x.last_write_at
                 limit p_max_partitions) as d
-          join queen.log_partitions p on p.id = d.id and p.oldest_live_at is null
-          order by p.id
-          for update of p skip locked) as t;
+          cross join lateral (select x.id from queen.log_partitions x where x.id = d.id and x.oldest_live_at is null
+                              for update skip locked) as p) as t;
     if v_ids is null then
         return 0;
     end if;
     delete from queen.log_txns t where t.partition_id = any (v_ids);
     delete from queen.stream_cycles c where c.partition_id = any (v_ids);
-    delete from queen.log_partitions p where p.id = any (v_ids);
+    perform queen.log_totals_add_v1(queen.log_partitions_drop_v1(v_ids), null, null);
     return cardinality(v_ids);
 end
 $$;

@@ -6,7 +6,7 @@
 --             the partitions with something old enough in id order, a bounded number per step, and goes on
 --             where the last step ended (system_state 'retention_walk'). A backlog that nobody has consumed
 --             costs two index probes per partition and walk. upkeep_until_v1 ends the step.
--- Tables:     queues, log_consumers (read), log_partitions (update), log_segments (delete),
+-- Tables:     queues, log_catalog, log_consumers (read), log_partitions (update), log_segments (delete),
 --             retention_history (insert), system_state (upsert)
 -- Locks, in order: advisory (try), log_partitions FOR NO KEY UPDATE SKIP LOCKED ascending by id, system_state.
 create or replace function queen.log_retention_completed_v1(p_max_partitions int, p_max_segments int)
@@ -18,13 +18,14 @@ declare
     v_seen int := 0;
     v_more boolean := false;
     v_after uuid;
+    v_due uuid[];
     v_row record;
     v_cut record;
     v_started constant timestamptz := clock_timestamp();
     v_found timestamptz;
     v_until timestamptz;
 begin
-    if not exists (select from queen.log_partitions p where p.oldest_live_at is not null) then
+    if not exists (select from queen.log_catalog p where p.oldest_live_at is not null) then
         return 0; -- however many queues there are
     end if;
     if not pg_try_advisory_xact_lock(hashtextextended('queen.log_retention_completed', 42))
@@ -33,16 +34,29 @@ begin
     end if;
     select (s.value ->> 'after')::uuid into v_after from queen.system_state s where s.key = 'retention_walk';
     v_after := coalesce(v_after, '00000000-0000-0000-0000-000000000000');
+    v_due := array(
+        select x.id
+        from queen.queues k
+        cross join lateral (select y.id from queen.log_catalog y
+                            where y.queue_id = k.id
+                              and y.oldest_live_at < v_started - make_interval(secs => k.completed_retention_seconds)
+                            order by y.oldest_live_at limit 10 * p_max_partitions) as x
+        where k.retention_enabled and k.completed_retention_seconds > 0
+        limit 10 * p_max_partitions);
     for v_row in
         select p.id, p.queue_id,
                clock_timestamp() - make_interval(secs => q.completed_retention_seconds) as before
-        from (select x.id from queen.log_partitions x
-              join queen.queues k on k.id = x.queue_id
-              where x.id > v_after and k.retention_enabled and k.completed_retention_seconds > 0
-                and x.oldest_live_at < clock_timestamp() - make_interval(secs => k.completed_retention_seconds)
-              order by x.id
-              limit p_max_partitions) as d
-        join queen.log_partitions p on p.id = d.id
+        from ((select u.id from unnest(v_due) as u (id)
+               where cardinality(v_due) < 10 * p_max_partitions and u.id > v_after
+               order by u.id limit p_max_partitions)
+              union all -- so many are due that a walk through all partitions finds them sooner
+              (select x.id from queen.log_catalog x
+               join queen.queues k on k.id = x.queue_id
+               where cardinality(v_due) = 10 * p_max_partitions
+                 and x.id > v_after and k.retention_enabled and k.completed_retention_seconds > 0
+                 and x.oldest_live_at < clock_timestamp() - make_interval(secs => k.completed_retention_seconds)
+               order by x.id limit p_max_partitions)) as d
+        cross join lateral queen.log_catalog_v1(d.id) as p
         join queen.queues q on q.id = p.queue_id
         order by p.id
     loop

@@ -9,26 +9,35 @@
 create or replace function queen.log_retention_cursors_v1(p_partition_id uuid, p_end bigint)
 returns void
 language plpgsql
+set enable_seqscan = off
+set enable_hashjoin = off
+set enable_mergejoin = off
 as $$
+declare
+    v_ids uuid[];
+    v_groups text[];
+    v_cursors queen.log_consumers[];
 begin
-    perform from queen.log_consumers c
-    where c.partition_id = p_partition_id
-      and (c.committed < p_end or (c.batch_end is not null and c.attempt_offset <= p_end))
-    order by c.consumer_group for update;
-    if not found then
+    select array_agg(p.id), array_agg(c.consumer_group) into v_ids, v_groups
+    from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(row(p.*)) as c
+    where c.committed < p_end or ((c.cursor).batch_end is not null and (c.cursor).attempt_offset <= p_end);
+    if v_ids is null then
         return;
     end if;
+    v_cursors := array(select c from queen.log_cursors_lock_v1(v_ids, v_groups) as c);
     update queen.log_consumers c
     set batch_retry_count = case when c.failed_offset > p_end then c.batch_retry_count else 0 end,
         released_at = case when c.failed_offset <= p_end and c.released_at > now() then now() else c.released_at end
-    where c.partition_id = p_partition_id and c.committed < p_end;
+    from unnest(v_cursors) as l
+    where (c.partition_id, c.consumer_group, c.generation) = (p_partition_id, l.consumer_group, l.generation)
+      and c.committed < p_end;
 
     insert into queen.log_old_txns (partition_id, base_offset, end_offset, blob)
     select s.partition_id, s.base_offset, s.end_offset, s.blob
     from queen.log_segments s
     where s.partition_id = p_partition_id and s.base_offset <= p_end
-      and exists (select from queen.log_consumers c
-                  where c.partition_id = p_partition_id and c.committed < c.batch_end and c.batch_end >= s.base_offset
+      and exists (select from unnest(v_cursors) as c
+                  where c.committed < c.batch_end and c.batch_end >= s.base_offset
                     and s.end_offset >= case when c.lease_conflated then c.batch_end else c.attempt_offset end)
     order by s.base_offset
     on conflict (partition_id, base_offset) do update set kept_at = now();

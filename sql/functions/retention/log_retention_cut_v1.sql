@@ -11,11 +11,12 @@
 --             oldest_live_at is cleared, or the partition would be found due for ever.
 -- Tables:     log_segments (delete), log_partitions (update), those of log_retention_cursors_v1
 -- Locks:      the partition's row in log_partitions FOR NO KEY UPDATE SKIP LOCKED, then those of log_retention_cursors_v1.
---             FOR UPDATE would deadlock with the foreign key check of a transaction that updates a cursor twice.
 create or replace function queen.log_retention_cut_v1(p_partition_id uuid, p_before timestamptz,
                                                       p_completed_before timestamptz, p_max_segments int,
                                                       out segments bigint, out messages bigint)
 language plpgsql
+set enable_seqscan = off
+set jit = off
 as $$
 declare
     v_end bigint;
@@ -26,15 +27,15 @@ begin
        and exists (select from queen.log_segments s where s.partition_id = p_partition_id) then
         return;
     end if;
-    perform 1 from queen.log_partitions p where p.id = p_partition_id for no key update skip locked;
-    if not found then
+    if queen.log_partitions_lock_v1(array[p_partition_id], false) = '{}' then
         return;
     end if;
     v_end := queen.log_retention_end_v1(p_partition_id, p_before, p_completed_before, p_max_segments);
     if v_end is null then
         update queen.log_partitions p
         set oldest_live_at = null
-        where p.id = p_partition_id and not exists (select from queen.log_segments s where s.partition_id = p.id);
+        where p.ctid = (select r.place from queen.log_partition_row_v1(p_partition_id) as r)
+          and not exists (select from queen.log_segments s where s.partition_id = p.id);
         return;
     end if;
     perform queen.log_retention_cursors_v1(p_partition_id, v_end);
@@ -48,6 +49,6 @@ begin
     set log_start = v_end + 1,
         oldest_live_at = (select s.created_at from queen.log_segments s
                           where s.partition_id = p_partition_id order by s.base_offset limit 1)
-    where p.id = p_partition_id;
+    where p.ctid = (select r.place from queen.log_partition_row_v1(p_partition_id) as r);
 end
 $$;

@@ -3,8 +3,8 @@
 -- Parameters: those of log_retention_cut_v1
 -- Returns:    the last offset; NULL = nothing may go
 -- Algorithm:  created_at never goes back within a partition and cursors are prefixes, so what may go is a
---             prefix: one range. A partition without cursor rows has consumed nothing.
--- Tables:     log_segments, log_consumers (read)
+--             prefix: one range. A partition without groups has consumed nothing.
+-- Tables:     log_segments, log_partitions, those of log_cursors_v1 (read)
 -- Locks:      none
 create or replace function queen.log_retention_end_v1(p_partition_id uuid, p_before timestamptz,
                                                       p_completed_before timestamptz, p_max_segments int)
@@ -16,7 +16,7 @@ declare
 begin
     if p_completed_before is not null then
         select coalesce(min(c.committed), -1) into v_consumed
-        from queen.log_consumers c where c.partition_id = p_partition_id;
+        from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(row(p.*)) as c;
     end if;
     return (select max(t.end_offset)
             from (select s.end_offset, s.created_at from queen.log_segments s

@@ -7,7 +7,7 @@
 --             (queue_id, oldest_live_at), read from queue to queue: the cost follows the queues that hold
 --             anything, not the partitions and not the queues that are empty.
 --             upkeep_until_v1 ends the step.
--- Tables:     queues (read), log_partitions (update), log_segments (delete), retention_history (insert)
+-- Tables:     queues, log_catalog (read), log_partitions (update), log_segments (delete), retention_history (insert)
 -- Locks, in order: advisory (try), log_partitions FOR NO KEY UPDATE SKIP LOCKED ascending by id.
 create or replace function queen.log_retention_expired_v1(p_max_partitions int, p_max_segments int)
 returns bigint
@@ -26,9 +26,9 @@ begin
     end if;
     for v_row in
         with recursive live as (
-            (select p.queue_id from queen.log_partitions p where p.oldest_live_at is not null order by p.queue_id limit 1)
+            (select p.queue_id from queen.log_catalog p where p.oldest_live_at is not null order by p.queue_id limit 1)
             union all
-            select (select p.queue_id from queen.log_partitions p
+            select (select p.queue_id from queen.log_catalog p
                     where p.oldest_live_at is not null and p.queue_id > l.queue_id order by p.queue_id limit 1)
             from live l where l.queue_id is not null
         )
@@ -48,13 +48,13 @@ begin
                     ) as r
                     where coalesce(r.retention, r.wait) is not null) as k
               cross join lateral (
-                  select x.id, x.oldest_live_at from queen.log_partitions x
+                  select x.id, x.oldest_live_at from queen.log_catalog x
                   where x.queue_id = k.queue_id and x.oldest_live_at < k.before
                   order by x.oldest_live_at
                   limit p_max_partitions) as w
               order by w.oldest_live_at
               limit p_max_partitions) as d
-        join queen.log_partitions p on p.id = d.id
+        cross join lateral queen.log_catalog_v1(d.id) as p
         order by p.id
     loop
         exit when clock_timestamp() > v_until;

@@ -6,8 +6,8 @@
 --             work list is found as in log_retention_expired_v1, by oldest_txn_at. Per partition the
 --             oldest rows go in one range, txns_start moves behind them. One host at a time: an advisory
 --             lock is tried, a miss purges nothing. upkeep_until_v1 ends the step.
--- Tables:     queues (read), log_partitions (update), log_txns (delete)
--- Locks, in order: advisory (try), log_partitions FOR UPDATE ascending by id, skipping locked ones.
+-- Tables:     queues, log_catalog (read), log_partitions (update), log_txns (delete)
+-- Locks, in order: advisory (try), log_partitions FOR NO KEY UPDATE ascending by id, skipping locked ones.
 create or replace function queen.log_txns_purge_v1(p_max_partitions int, p_max_rows int)
 returns bigint
 language plpgsql
@@ -26,9 +26,9 @@ begin
     end if;
     for v_row in
         with recursive live as (
-            (select p.queue_id from queen.log_partitions p where p.oldest_txn_at is not null order by p.queue_id limit 1)
+            (select p.queue_id from queen.log_catalog p where p.oldest_txn_at is not null order by p.queue_id limit 1)
             union all
-            select (select p.queue_id from queen.log_partitions p
+            select (select p.queue_id from queen.log_catalog p
                     where p.oldest_txn_at is not null and p.queue_id > l.queue_id order by p.queue_id limit 1)
             from live l where l.queue_id is not null
         )
@@ -38,7 +38,7 @@ begin
                            greatest(q.dedup_window_seconds, q.completed_retention_seconds, 900) as age
                     from live l join queen.queues q on q.id = l.queue_id) as k
               cross join lateral (
-                  select x.id, k.age, x.oldest_txn_at from queen.log_partitions x
+                  select x.id, k.age, x.oldest_txn_at from queen.log_catalog x
                   where x.queue_id = k.queue_id
                     and x.oldest_txn_at < now() - make_interval(secs => k.age)
                   order by x.oldest_txn_at limit p_max_partitions) as w
@@ -46,8 +46,7 @@ begin
         order by d.id
     loop
         exit when v_total >= p_max_rows or clock_timestamp() > v_until;
-        perform 1 from queen.log_partitions p where p.id = v_row.id for update skip locked;
-        continue when not found;
+        continue when queen.log_partitions_lock_v1(array[v_row.id], false) = '{}';
         v_until := coalesce(v_until, queen.upkeep_until_v1(v_started, clock_timestamp()));
         select max(t.end_offset), count(*) into v_end, v_count
         from (select x.end_offset, x.created_at from queen.log_txns x
@@ -60,7 +59,7 @@ begin
         set txns_start = coalesce(v_end + 1, p.txns_start),
             oldest_txn_at = (select t.created_at from queen.log_txns t
                              where t.partition_id = v_row.id order by t.base_offset limit 1)
-        where p.id = v_row.id;
+        where p.ctid = (select r.place from queen.log_partition_row_v1(v_row.id) as r);
         v_total := v_total + coalesce(v_count, 0);
     end loop;
     return v_total;

@@ -15,8 +15,8 @@ declare
                                                 p_payload, p_error) ->> 'id';
 begin
     delete from queen.log_dlq d
-    using queen.log_partitions p join queen.queues q on q.id = p.queue_id
-    where d.id = c_id and p.id = p_partition_id and not (q.dead_letter_queue or q.dlq_after_max_retries);
+    using queen.log_queue_of_v1(p_partition_id) as q
+    where d.id = c_id and not (q.dead_letter_queue or q.dlq_after_max_retries);
     return c_id is not null and not found;
 end
 $$;

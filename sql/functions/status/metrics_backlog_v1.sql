@@ -8,19 +8,23 @@
 --             partition; without a group, everything retained is pending. The cursors that lag most are probed.
 --             The others take the age of their newest message, which is a lower bound.
 --             Series are kept in turn by count and by age, so one old message is not crowded out.
--- Tables:     log_partitions, log_consumers, log_segments (read)
+-- Tables:     queues, log_segments, those of groups_idle_v1 and log_cursors_v1 (read)
 -- Locks:      none
 create or replace function queen.metrics_backlog_v1(p_series int, p_probes int)
 returns jsonb
 language sql stable
-set jit = off
 set work_mem = '32MB'
+set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
 as $$
     with cursors as (
         select p.queue_id, p.id, c.consumer_group, p.last_created_at, w.wanted,
                greatest(p.last_offset - w.wanted + 1, 0) as pending
-        from queen.log_partitions p
-        left join queen.log_consumers c on c.partition_id = p.id
+        from queen.queues q
+        cross join lateral queen.log_active_v1(q.id) as a
+        cross join lateral queen.log_partition_v1(a.id) as p
+        left join lateral queen.log_cursors_v1(row(p.*)) as c on true
         cross join lateral (select greatest(c.committed + 1, p.log_start) as wanted) as w
     ), dated as materialized (
         select c.queue_id, c.id, c.consumer_group, c.pending,
@@ -28,6 +32,13 @@ as $$
                     when c.place > p_probes then nullif(c.last_created_at, '-infinity')
                     else (select h.created_at from queen.log_head_v1(c.id, c.wanted) as h) end as oldest
         from (select x.*, row_number() over (order by x.pending desc) as place from cursors x) as c
+        union all -- the resting partitions of a queue count as one
+        select q.id, null, i.consumer_group, i.pending, case when i.pending > 0 then queen.queue_idle_oldest_v1(q.id) end
+        from queen.queues q
+        cross join lateral (select null as consumer_group, x.partitions, x.pending from queen.queue_idle_v1(q.id) as x
+                            union all
+                            select x.consumer_group, x.cursors, x.pending from queen.groups_idle_v1(q.id) as x) as i
+        where i.partitions > 0
     ), series (queue_id, consumer_group, pending, oldest) as (
         select d.queue_id, d.consumer_group, sum(d.pending), min(d.oldest)
         from dated d where d.consumer_group is not null

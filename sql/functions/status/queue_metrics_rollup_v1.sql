@@ -4,12 +4,12 @@
 -- Parameters: p_min_age_s  nothing is done when the last look is younger
 -- Returns:    queues and partitions measured; NULL when another host is at it or has just been
 -- Algorithm:  watermarks, all of them; segments and lags by a sample: everything while there are at most
---             c_pages pages of segments and c_cursors cursors, else about that many (a lag costs one or two
---             index probes), so the cost grows with the partitions only. A queue that was neither
+--             c_pages pages of segments and c_cursors rows in the work list, else about that many (a lag costs
+--             one or two index probes), so the cost grows with the active partitions only. A queue that was neither
 --             written nor consumed gets no row in the series, and what did not change is not written again. What was there before the first look at a
 --             queue counts only when the queue is young:
 --             made since the last look at any, or in the last five minutes.
--- Tables:     queues, log_segments (sample), log_dlq, those of queue_load_v1 and metrics_backlog_v1 (read), queue_usage,
+-- Tables:     queues, log_segments (sample), log_catalog, those of queue_load_v1 and metrics_backlog_v1 (read), queue_usage,
 --             queue_metrics_minute, stats (insert, update), queue_usage, log_failures (delete)
 -- Locks:      advisory (try)
 create or replace function queen.queue_metrics_rollup_v1(p_min_age_s int, out queues bigint, out partitions bigint)
@@ -18,7 +18,7 @@ set jit = off -- compiling costs more than it saves
 as $$
 #variable_conflict use_column
 declare
-    c_pages constant numeric := 10000;
+    c_pages constant numeric := 2000;
     v_now constant timestamptz := clock_timestamp();
     v_last timestamptz; -- read under the lock: another host may just have looked
     c_cursors constant numeric := 100000;
@@ -36,15 +36,16 @@ begin
     v_young := least(v_last, v_now - interval '5 minutes');
     v_percent := least(100, 100 * c_pages * 8192 / greatest(pg_relation_size('queen.log_segments'), 1));
     v_cursors_percent := (select least(100, 100 * c_cursors / greatest(t.reltuples, 1)::numeric) from pg_class t
-                          where t.oid = 'queen.log_consumers'::regclass);
+                          where t.oid = 'queen.log_work'::regclass);
 
-    with lag as materialized (
-        select p.queue_id, p.last_offset - greatest(c.committed, p.log_start - 1) as lag,
-               greatest(1000 * extract(epoch from v_now - h.created_at), 0)::bigint as age_ms
-        from queen.log_consumers c tablesample system (v_cursors_percent)
-        join queen.log_partitions p on p.id = c.partition_id
-        left join lateral (select x.created_at from queen.log_head_v1(p.id, greatest(c.committed + 1, p.log_start)) as x) as h on true
-        where p.last_offset > greatest(c.committed, p.log_start - 1)
+    with load as materialized (
+        select * from queen.queue_load_v1(array(select x.id from queen.queues x))
+    ), lag as materialized (
+        select l.queue_id, c.lag, greatest(1000 * extract(epoch from v_now - c.oldest), 0)::bigint as age_ms
+        from load l
+        cross join lateral (select x.id from queen.log_active_v1(l.queue_id) as x where 100 * random() < v_cursors_percent) as a
+        cross join lateral queen.cursor_lag_v1(a.id) as c
+        where l.pending > 0 and c.lag > 0
     ), summed as (
         select jsonb_build_object(
             'time', jsonb_build_object('avg', coalesce(round(avg(l.age_ms) / 1000), 0),
@@ -68,10 +69,7 @@ begin
         from (select * from queue_lag x order by x.max_ms desc, x.queue_id limit 1000) as l
         on conflict (topic) do update set value = excluded.value, measured_at = excluded.measured_at
     ), letters as (
-        select p.queue_id, sum(d.letters) as letters
-        from (select x.partition_id, count(*) as letters from queen.log_dlq x group by x.partition_id) as d
-        join queen.log_partitions p on p.id = d.partition_id
-        group by p.queue_id
+        select l.queue_id, l.dead as letters from load l where l.dead > 0
     ), letters_kept as (
         insert into queen.stats (topic, value, measured_at)
         select 'dead_letters', jsonb_build_object(
@@ -80,15 +78,16 @@ begin
                               from (select * from letters x order by x.letters desc, x.queue_id limit 1000) as l)), v_now
         on conflict (topic) do update set value = excluded.value, measured_at = excluded.measured_at
     ), usage as (
-        select p.queue_id, round(count(*) * 100 / v_percent)::bigint as segments,
-               round(sum(octet_length(s.blob)) * 100 / v_percent)::bigint as bytes
-        from queen.log_segments s tablesample system (v_percent)
-        join queen.log_partitions p on p.id = s.partition_id
+        select p.queue_id, round(sum(s.segments) * 100 / v_percent)::bigint as segments,
+               round(sum(s.bytes) * 100 / v_percent)::bigint as bytes
+        from (select x.partition_id, count(*) as segments, sum(octet_length(x.blob)) as bytes
+              from queen.log_segments x tablesample system (v_percent) group by x.partition_id) as s
+        cross join lateral queen.log_catalog_v1(s.partition_id) as p
         group by p.queue_id
     ), taken as (
         delete from queen.log_failures returning partition_id
     ), failures as (
-        select p.queue_id, count(*) as failed from taken t join queen.log_partitions p on p.id = t.partition_id group by p.queue_id
+        select p.queue_id, count(*) as failed from taken t, queen.log_catalog_v1(t.partition_id) as p group by p.queue_id
     ), look as materialized (
         select q.id, coalesce(l.partitions, 0) as partitions, coalesce(l.pushed, 0) as pushed,
                coalesce(l.consumed, 0) as consumed, coalesce(l.pending, 0) as pending,
@@ -99,7 +98,7 @@ begin
                coalesce(o.pushed, case when q.created_at > v_young then 0 else l.pushed end) as old_pushed,
                coalesce(o.consumed, case when q.created_at > v_young then 0 else l.consumed end) as old_consumed
         from queen.queues q
-        left join queen.queue_load_v1(array(select x.id from queen.queues x)) as l on l.queue_id = q.id
+        left join load l on l.queue_id = q.id
         left join usage u on u.queue_id = q.id
         left join queen.queue_usage o on o.queue_id = q.id
         left join queue_lag g on g.queue_id = q.id

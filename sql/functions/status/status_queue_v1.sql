@@ -4,11 +4,14 @@
 --             p_limit, p_offset  of its partitions, by name; the totals are over all
 -- Returns:    the answer of GET /api/v1/status/queues/:queue (contract 2, section 8), as text; NULL = no
 --             such queue
--- Tables:     queues, log_segments, those of partition_load_v1 (read)
+-- Tables:     queues, those of queue_load_v1 (read)
 -- Locks:      none
 create or replace function queen.status_queue_v1(p_queue text, p_limit int, p_offset int)
 returns text
 language sql stable
+set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
 as $$
     select json_build_object(
         'queue', json_build_object(
@@ -24,16 +27,12 @@ as $$
     cross join lateral (
         select json_agg(json_build_object(
                    'id', p.partition_id, 'name', p.partition, 'createdAt', queen.time_text_v1(p.created_at)::json,
-                   'messages', p.load, 'stats', p.load,
+                   'messages', m.load, 'stats', m.load,
                    'cursor', json_build_object('totalConsumed', p.consumed, 'batchesConsumed', 0),
                    'lastActivity', queen.time_text_v1(nullif(p.last_write_at, '-infinity'))::json,
-                   'oldestMessage', queen.time_text_v1(h.created_at)::json,
+                   'oldestMessage', queen.time_text_v1(p.oldest)::json,
                    'newestMessage', queen.time_text_v1(p.newest)::json) order by p.partition) as partitions
-        from (select x.*, queen.load_json_v1(x.total, x.pending, x.processing,
-                                             greatest(x.total - x.pending - x.dead, 0), x.dead) as load
-              from queen.partition_load_v1(array[q.id]) as x
-              order by x.partition limit p_limit offset p_offset) as p
-        left join lateral (select y.created_at from queen.log_head_v1(p.partition_id, p.wanted) as y
-                           where p.pending > 0) as h on true) as l
+        from queen.log_catalog_page_v1(q.id, '', p_limit, p_offset) as k, queen.partition_load_v2(k.id) as p,
+             queen.load_json_v1(p.total, p.pending, p.processing, greatest(p.total - p.pending - p.dead, 0), p.dead) as m (load)) as l
     where q.name = p_queue;
 $$;

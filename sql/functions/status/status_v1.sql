@@ -14,6 +14,9 @@
 create or replace function queen.status_v1(p_from text, p_to text, p_queue text, p_namespace text, p_task text)
 returns text
 language sql stable
+set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
 as $$
     with w as materialized (
         select x.*, p_queue <> '' or p_namespace <> '' or p_task <> '' as filtered
@@ -65,8 +68,7 @@ as $$
     ), letters as materialized (
         select d.partition_id, left(d.error, 200) as error
         from queen.log_dlq d
-        join queen.log_partitions p on p.id = d.partition_id
-        where p.queue_id in (select c.id from chosen c)
+        where d.queue_id in (select l.queue_id from load l where l.dead > 0) and (select sum(l.dead) > 0 from load l)
         order by d.failed_at desc limit 10000
     )
     select json_build_object(
@@ -100,10 +102,9 @@ as $$
             'batchEfficiency', json_build_object('push', t.per_push, 'pop', t.per_pop, 'ack', t.per_ack)) from load l),
         'leases', (select json_build_object(
             'active', count(*), 'partitionsWithLeases', count(distinct c.partition_id),
-            'totalBatchSize', coalesce(sum(c.batch_end - c.committed), 0), 'totalAcked', 0)
-            from queen.log_consumers c
-            join queen.log_partitions p on p.id = c.partition_id
-            where queen.lease_is_live_v1(c, clock_timestamp()) and p.queue_id in (select x.id from chosen x)),
+            'totalBatchSize', coalesce(sum((c.cursor).batch_end - (c.cursor).committed), 0), 'totalAcked', 0)
+            from chosen x, queen.log_active_v1(x.id) as a, queen.cursor_lag_v1(a.id) as c
+            where queen.lease_is_live_v1(c.cursor, clock_timestamp())),
         'deadLetterQueue', json_build_object(
             'totalMessages', (select coalesce(sum(l.dead), 0) from load l),
             'currentMessages', (select coalesce(sum(l.dead), 0) from load l),

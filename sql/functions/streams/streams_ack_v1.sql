@@ -22,7 +22,8 @@ begin
     count := 0;
     released := false;
     select * into v_row from queen.log_consumers c
-    where c.partition_id = p_partition_id and c.consumer_group = p_group for update;
+    where c.partition_id = p_partition_id and c.consumer_group = p_group
+    order by c.generation desc limit 1 for update;
     if p_lease = '' or not queen.lease_is_held_v1(v_row, p_lease, clock_timestamp()) then
         error := 'invalid or expired lease';
         return;
@@ -43,7 +44,8 @@ begin
         count := v_to.frames;
         update queen.log_consumers c
         set committed = v_to.upto, total_consumed = c.total_consumed + v_to.upto - c.committed
-        where c.partition_id = p_partition_id and c.consumer_group = p_group and v_to.upto > c.committed;
+        where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation
+          and v_to.upto > c.committed;
         return;
     end if;
 

@@ -53,8 +53,8 @@ declare
     v_sinks uuid[] := '{}';
 begin
     select q.name into v_queue
-    from queen.log_partitions p join queen.queues q on q.id = p.queue_id
-    where p.id = p_partition_id and queen.scope_has_v1(q.name);
+    from queen.log_queue_of_v1(p_partition_id) as q
+    where queen.scope_has_v1(q.name);
     begin
         if v_queue is null then
             raise exception 'partition not found' using errcode = 'QS002';
@@ -106,8 +106,7 @@ begin
         end if;
 
         if p_ok is null then
-            perform 1 from queen.log_consumers c
-            where c.partition_id = p_partition_id and c.consumer_group = p_group for update;
+            perform from queen.log_cursors_lock_v1(array[p_partition_id], array[p_group]);
         else
             select * into v_ack from queen.streams_ack_v1(p_partition_id, p_group, p_lease, p_ok, p_count, p_release);
             if v_ack.error is not null then

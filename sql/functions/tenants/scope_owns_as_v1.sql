@@ -1,7 +1,7 @@
 -- scope_owns_as_v1: scope_owns_v1 for a statement that serves callers of several scopes.
 --
 -- Parameters: p_scope  as scope_v1 returns it
--- Tables:     log_partitions, queues (read)
+-- Tables:     those of scope_owns_v1
 create or replace function queen.scope_owns_as_v1(p_scope text, p_partition_id uuid)
 returns boolean
 language plpgsql

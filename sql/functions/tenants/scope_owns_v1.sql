@@ -8,7 +8,6 @@ set enable_seqscan = off
 set plan_cache_mode = force_generic_plan
 as $$
 begin
-    return coalesce((select queen.scope_has_v1(q.name) from queen.queues q
-                     where q.id = (select p.queue_id from queen.log_partitions p where p.id = p_partition_id)), false);
+    return coalesce((select queen.scope_has_v1(q.name) from queen.log_queue_of_v1(p_partition_id) as q), false);
 end
 $$;

@@ -1,18 +1,18 @@
 -- tenants_list_v1: every tenant that has data, and how much. Tenants are not registered anywhere.
 --
--- Tables:     queues, log_partitions, kv, log_timers, message_traces, stream_queries, ephemeral queues (read in full)
+-- Tables:     queues, kv, log_timers, message_traces, stream_queries, ephemeral queues (read in full), those of queue_load_v1
 create or replace function queen.tenants_list_v1()
 returns table (tenant text, queues bigint, messages bigint, keys bigint, timers bigint, traces bigint, streams bigint)
 language sql stable
 as $$
     with owned (tenant, kind, messages) as (
         select queen.name_tenant_v1(q.name), 'queue',
-               (select sum(p.last_offset - p.log_start + 1) from queen.log_partitions p where p.queue_id = q.id)
+               (select l.total from queen.queue_load_v1(array[q.id]) as l)
         from queen.queues q
         union all
         select queen.name_tenant_v1(e.name), 'queue', 0 from queen.ephemeral_names_v1() as e
         union all
-        select coalesce(substring(k.namespace from '^(.*)/'), queen.tenant_default_v1()), 'key', 0 from queen.kv k
+        select coalesce(substring(k.namespace from '^(.*)/'), queen.tenant_default_v1()), 'key', 0 from queen.kv k where not k.deleted
         union all
         select queen.name_tenant_v1(t.queue), 'timer', 0 from queen.log_timers t
         union all

@@ -86,12 +86,13 @@ begin
 
     v_named := array_fill(null::boolean, array[v_count]);
     for v_locked in
-        select u.ord, c as cursor, (c.worker_id in (select unnest(p_leases))) is true as named,
+        select u.ord, row(c.*)::queen.log_consumers as cursor, (c.worker_id in (select unnest(p_leases))) is true as named,
                p_only_acks and c.released_worker in (select unnest(p_leases)) as repeats
-        from unnest(p_pids, p_groups) with ordinality as u (pid, consumer_group, ord)
-        join queen.log_consumers c on c.partition_id = u.pid and c.consumer_group = u.consumer_group
-        order by c.partition_id, c.consumer_group
-        for update of c
+        from (select * from unnest(p_pids, p_groups) with ordinality as x (pid, consumer_group, ord)
+              order by x.pid, x.consumer_group) as u
+        cross join lateral (select * from queen.log_consumers x
+                            where x.partition_id = u.pid and x.consumer_group = u.consumer_group
+                            order by x.generation desc limit 1 for update) as c
     loop
         v_cursors[v_locked.ord] := v_locked.cursor;
         v_named[v_locked.ord] := v_locked.named;
@@ -219,12 +220,11 @@ begin
         raise exception 'dead letters without a snapshot' using errcode = 'QT003', detail = v_missing::text;
     end if;
 
-    select jsonb_agg(jsonb_build_object('queue', q.name, 'released', v_released[u.ord], 'dlq', v_dead[u.ord])
+    select jsonb_agg(jsonb_build_object('queue', coalesce(q.name, ''), 'released', v_released[u.ord], 'dlq', v_dead[u.ord])
                      order by u.ord)
     into v_result
     from unnest(p_pids) with ordinality as u (pid, ord)
-    join queen.log_partitions p on p.id = u.pid
-    join queen.queues q on q.id = p.queue_id;
+    left join lateral queen.log_queue_of_v1(u.pid) as q on true;
     return v_result;
 end
 $$;

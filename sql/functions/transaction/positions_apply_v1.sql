@@ -1,11 +1,13 @@
 -- positions_apply_v1: moves the cursors that transaction_lock_v1 has locked, and ends their leases as a seek does.
 --
 -- Algorithm:  a NULL offset returns the cursor to where the group's subscription starts.
--- Tables:     log_consumers, consumer_groups_metadata (update)
--- Locks:      consumer_groups_metadata of cursors that move back, by group and then ascending by queue
+-- Tables:     log_consumers (update), log_work (insert), consumer_groups_metadata, log_groups (read)
+-- Locks:      no further rows
 create or replace function queen.positions_apply_v1(p_positions jsonb)
 returns void
 language plpgsql
+set enable_seqscan = off
+set jit = off
 as $$
 declare
     v_now constant timestamptz := clock_timestamp();
@@ -18,17 +20,20 @@ begin
                  batch_retry_count, attempt_offset, attempt_count, expiries)
                 = (select * from queen.cursor_reset_v1(v_now, coalesce(r.next_offset - 1,
                                                        queen.log_offset_at_v1(r.partition_id, m.subscription_timestamp)))),
-                position_metadata = case when r.next_offset is not null then r.metadata end
+                position_metadata = case when r.next_offset is not null then r.metadata end,
+                changes = c.changes + 1, generation = c.changes / 16
             from queen.positions_rows_v1(p_positions) as r
             join queen.consumer_groups_metadata m using (queue_id, consumer_group)
-            join queen.log_consumers earlier using (partition_id, consumer_group)
-            where c.partition_id = r.partition_id and c.consumer_group = r.consumer_group
-            returning r.queue_id, r.consumer_group, c.committed < earlier.committed as back
+            cross join lateral queen.log_cursor_v1(r.partition_id, r.consumer_group) as earlier
+            where (c.partition_id, c.consumer_group, c.generation) = (earlier.partition_id, earlier.consumer_group, earlier.generation)
+            returning r.queue_id, r.consumer_group, r.partition_id, c.committed < earlier.committed as back
         )
-        select x.consumer_group, array_agg(distinct x.queue_id) as queue_ids
-        from moved x where x.back group by x.consumer_group order by x.consumer_group
+        select g.queue_id, g.id, array_agg(x.partition_id) as partition_ids
+        from moved x join queen.log_groups g using (queue_id, consumer_group)
+        where x.back
+        group by g.queue_id, g.id
     loop
-        perform queen.group_moved_v1(v_back.queue_ids, v_back.consumer_group);
+        perform queen.log_work_add_v1(v_back.queue_id, v_back.id, v_back.partition_ids);
     end loop;
 end
 $$;

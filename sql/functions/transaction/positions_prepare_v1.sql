@@ -4,7 +4,7 @@
 -- Raises:     QT004 for an unknown queue
 -- Tables:     those of log_provision_v1; consumer_groups_metadata (insert)
 -- Locks, in order: new queues rows; queues ascending by id, FOR UPDATE if a group is new and KEY SHARE otherwise;
---             new partitions and cursor rows
+--             new partitions; those of log_cursors_ensure_v1
 create or replace function queen.positions_prepare_v1(p_positions jsonb, p_queues text[], p_partitions text[])
 returns void
 language plpgsql
@@ -51,12 +51,7 @@ begin
     end if;
     perform queen.log_consumers_seed_v1(v_ids, v_groups);
 
-    insert into queen.log_consumers (partition_id, consumer_group)
-    select r.partition_id, r.consumer_group
-    from queen.positions_rows_v1(p_positions) as r
-    where not exists (select from queen.log_consumers c
-                      where c.partition_id = r.partition_id and c.consumer_group = r.consumer_group)
-    order by r.partition_id, r.consumer_group
-    on conflict do nothing;
+    perform queen.log_cursors_ensure_v1(array_agg(r.partition_id), array_agg(r.consumer_group), true)
+    from queen.positions_rows_v1(p_positions) as r;
 end
 $$;

@@ -2,7 +2,7 @@
 --
 -- Parameters: p_positions  [{queue (stored name), partition, group, mode, offset, metadata}], checked by the worker
 -- Returns:    place counts from 0; the ids are NULL for what does not exist
--- Tables:     queues, log_partitions (read)
+-- Tables:     queues, log_catalog (read)
 create or replace function queen.positions_rows_v1(p_positions jsonb)
 returns table (place bigint, queue text, partition text, consumer_group text, mode text, next_offset bigint,
                metadata text, queue_id uuid, partition_id uuid)
@@ -14,6 +14,6 @@ as $$
                     as (queue text, partition text, "group" text, mode text, "offset" bigint, metadata text))
          with ordinality as u
     left join queen.queues q on q.name = u.queue
-    left join lateral queen.log_partition_named_v1(q.id, u.partition) as p on true
+    left join lateral queen.log_catalog_named_v1(q.id, u.partition) as p on true
     order by u.queue, u.partition, u."group", u.ordinality desc;
 $$;

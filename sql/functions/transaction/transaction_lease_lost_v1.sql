@@ -26,12 +26,9 @@ begin
                        and (c.released_worker in (select unnest(p_leases))) is not true as auto_acked
             from unnest(p_pids, p_groups) with ordinality as u (pid, consumer_group, ord)
             cross join lateral (
-                select x.*, queen.lease_is_live_v1(x, c_now) as live,
-                       p.queue_id, nullif(q.namespace, '') as namespace, nullif(q.task, '') as task
-                from queen.log_consumers x
-                join queen.log_partitions p on p.id = x.partition_id
-                join queen.queues q on q.id = p.queue_id
-                where x.partition_id = u.pid and x.consumer_group = u.consumer_group
+                select x.*, queen.lease_is_live_v1(row(x.*), c_now) as live,
+                       q.id as queue_id, nullif(q.namespace, '') as namespace, nullif(q.task, '') as task
+                from queen.log_cursor_v1(u.pid, u.consumer_group) as x, queen.log_queue_of_v1(u.pid) as q
                 limit 1) as c
         ), pops as materialized (
             select c.consumer_group, c.queue_id, c.namespace, c.task, min(c.lease_acquired_at) as leased_at

@@ -2,7 +2,7 @@
 --
 -- Parameters: p_lease_pids  all partitions that p_leases may hold; NULL = unknown
 -- Returns:    whether it still holds its leases (transaction_lease_lost_v1)
--- Algorithm:  a lease that none of its own cursors holds is looked for as in log_renew_lease_v2.
+-- Algorithm:  a lease that none of its own cursors holds is looked for by log_leased_v1.
 -- Tables:     log_consumers, and those of the functions called (read)
 -- Locks:      log_consumers FOR UPDATE ascending by (partition_id, consumer_group)
 create or replace function queen.transaction_lock_v1(p_positions jsonb, p_ack_pids uuid[], p_ack_groups text[],
@@ -23,23 +23,14 @@ begin
     v_elsewhere := array(
         select unnest(p_leases)
         except
-        select (select c.worker_id from queen.log_consumers c where c.partition_id = u.id and c.consumer_group = u.name)
+        select (select c.worker_id from queen.log_cursor_v1(u.id, u.name) as c)
         from unnest(v_pids, v_groups) as u (id, name) where p_leases <> '{}');
     if v_elsewhere <> '{}' then
-        if p_lease_pids is null then
-            p_lease_pids := array(select c.partition_id from queen.log_consumers c
-                                  where c.worker_id in (select unnest(v_elsewhere)));
-        end if;
-        select v_pids || array_agg(c.partition_id), v_groups || array_agg(c.consumer_group) into v_pids, v_groups
-        from queen.log_consumers c
-        where c.partition_id = any (p_lease_pids) and c.worker_id in (select unnest(v_elsewhere))
-          and queen.scope_owns_v1(c.partition_id);
+        select v_pids || l.partition_ids, v_groups || l.groups into v_pids, v_groups
+        from queen.log_leased_v1(v_elsewhere, p_lease_pids) as l;
     end if;
 
-    perform from queen.log_consumers c
-    where (c.partition_id, c.consumer_group) in (select * from unnest(v_pids, v_groups))
-    order by c.partition_id, c.consumer_group
-    for update;
+    perform from queen.log_cursors_lock_v1(v_pids, v_groups);
     return p_leases = '{}' or not queen.transaction_lease_lost_v1(p_leases, v_pids, v_groups, v_positions);
 end
 $$;

@@ -74,8 +74,9 @@ static inline void make_leases(unsigned first, unsigned count)
         " select ('9a000000-0000-0000-0000-0000' || lpad(to_hex(n), 8, '0'))::uuid, 'billing', -1,"
         "        100, '1ea5e000-0000-0000-0000-0000' || lpad(to_hex(n), 8, '0'),"
         "        now() + interval '1 hour' from generate_series(%u, %u) n"
-        " on conflict (partition_id, consumer_group) do update set batch_end = excluded.batch_end,"
-        "     worker_id = excluded.worker_id, lease_expires_at = excluded.lease_expires_at",
+        " on conflict (partition_id, consumer_group, generation) do update"
+        " set batch_end = excluded.batch_end, worker_id = excluded.worker_id,"
+        "     lease_expires_at = excluded.lease_expires_at",
         first, first + count - 1);
 }
 

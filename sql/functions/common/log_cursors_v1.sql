@@ -1,0 +1,15 @@
+-- log_cursors_v1: where the groups stand in a partition, including those whose cursor is not made yet.
+--
+-- Returns:    a row per group; all fields of `cursor` are NULL if it is not made
+-- Tables:     log_groups, log_consumers, those of log_cursor_start_v1 (read)
+-- Locks:      none
+create or replace function queen.log_cursors_v1(p_partition queen.log_partitions)
+returns table (group_id bigint, consumer_group text, committed bigint, cursor queen.log_consumers)
+language sql stable
+as $$
+    select g.id, g.consumer_group, coalesce(c.committed, queen.log_cursor_start_v1(p_partition, g.cursors_from)),
+           row(c.*)::queen.log_consumers
+    from queen.log_groups g
+    left join lateral queen.log_cursor_v1(p_partition.id, g.consumer_group) as c on true
+    where g.queue_id = p_partition.queue_id and (c.partition_id is not null or g.cursors_from is not null);
+$$;

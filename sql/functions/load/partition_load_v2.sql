@@ -1,0 +1,33 @@
+-- partition_load_v2: what lies in a partition and how far it is consumed, by watermarks alone.
+--
+-- Parameters: p_group  whose cursor counts; NULL = the lowest over all groups
+-- Returns:    one row. total = retained messages; pending = behind the cursor (without one: everything retained),
+--             leased ones included; processing = in live leases, at most pending; wanted = first offset not
+--             consumed; consumed = positions retired, over the groups that count; oldest = when the first pending
+--             message was pushed. dead and oldest cost a look-up, and only when they are asked for.
+-- Tables:     log_partitions, log_catalog, log_work, log_segments, those of log_cursors_v1 (read)
+-- Locks:      none
+create or replace function queen.partition_load_v2(p_partition_id uuid, p_group text default null)
+returns table (queue_id uuid, partition_id uuid, partition text, created_at timestamptz,
+               last_write_at timestamptz, newest timestamptz, last_offset bigint, log_start bigint,
+               wanted bigint, total bigint, pending bigint, processing bigint, consumed bigint, dead bigint,
+               oldest timestamptz)
+language sql stable
+as $$
+    select p.queue_id, p.id, p.name, p.created_at, p.last_write_at,
+           case when p.oldest_live_at is not null then p.last_created_at end, p.last_offset, p.log_start,
+           t.wanted, greatest(p.last_offset - p.log_start + 1, 0), n.pending, least(t.leased, n.pending), t.consumed,
+           (select k.dead + (select coalesce(sum(w.dead), 0) from queen.log_work w where w.partition_id = p.id)::bigint
+            from queen.log_catalog_v1(p.id) as k),
+           case when n.pending > 0 then (select h.created_at from queen.log_head_v1(p.id, t.wanted) as h) end
+    from queen.log_partition_v1(p_partition_id) as p
+    cross join lateral (
+        select greatest(min(c.committed) + 1, p.log_start) as wanted,
+               coalesce(sum(greatest((c.cursor).batch_end - greatest(c.committed, p.log_start - 1), 0))
+                            filter (where queen.lease_is_live_v1(c.cursor, statement_timestamp())), 0)::bigint as leased,
+               coalesce(sum((c.cursor).total_consumed), 0)::bigint as consumed
+        from queen.log_cursors_v1(row(p.*)) as c
+        where p_group is null or c.consumer_group = p_group) as t
+    cross join lateral (select greatest(p.last_offset - t.wanted + 1, 0) as pending) as n
+    offset 0;
+$$;

@@ -1,0 +1,32 @@
+-- queue_load_v1: partition_load_v2, summed per queue. Only the active partitions are read.
+--
+-- Parameters: p_queue_ids
+-- Returns:    a row per queue that has partitions; completed = neither pending nor dead-lettered
+-- Tables:     those of queue_idle_v1 and partition_load_v2 (read)
+-- Locks:      none
+create or replace function queen.queue_load_v1(p_queue_ids uuid[])
+returns table (queue_id uuid, partitions bigint, total bigint, pending bigint, processing bigint,
+               completed bigint, dead bigint, consumed bigint, pushed bigint)
+language plpgsql stable
+set enable_seqscan = off
+set enable_bitmapscan = off
+set plan_cache_mode = force_generic_plan
+set jit = off
+as $$
+#variable_conflict use_column
+begin
+    return query
+    select q.id, t.*
+    from unnest(p_queue_ids) as q (id)
+    cross join lateral (
+        select sum(s.partitions)::bigint as partitions, sum(s.total)::bigint, sum(s.pending)::bigint, sum(s.processing)::bigint,
+               sum(s.completed)::bigint, sum(s.dead)::bigint, sum(s.consumed)::bigint, sum(s.pushed)::bigint
+        from (select i.partitions, i.total, i.pending, 0 as processing, i.completed, i.dead, i.consumed, i.pushed
+              from queen.queue_idle_v1(q.id) as i
+              union all
+              select 1, l.total, l.pending, l.processing, greatest(l.total - l.pending - l.dead, 0), l.dead, l.consumed,
+                     l.last_offset + 1
+              from queen.log_active_v1(q.id) as a, queen.partition_load_v2(a.id) as l) as s) as t
+    where t.partitions > 0;
+end
+$$;

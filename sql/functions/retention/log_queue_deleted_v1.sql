@@ -1,0 +1,15 @@
+-- log_queue_deleted_v1: the trigger that hands a deleted queue to log_deleted_purge_v1.
+--
+-- Tables:     log_deleted_queues (insert)
+create or replace function queen.log_queue_deleted_v1()
+returns trigger
+language plpgsql
+as $$
+begin
+    insert into queen.log_deleted_queues values (old.id);
+    return null;
+end
+$$;
+
+create or replace trigger log_queue_deleted after delete on queen.queues for each row
+execute function queen.log_queue_deleted_v1();

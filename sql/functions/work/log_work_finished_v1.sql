@@ -1,0 +1,24 @@
+-- log_work_finished_v1: the rows of some partitions that may leave log_work.
+--
+-- Returns:    in a quiet partition, the rows of groups with nothing to read and no lease, and the partition's own
+--             rows if that is true of all groups. All rows of a deleted partition.
+-- Tables:     log_work, log_partitions, those of log_cursors_v1 (read)
+-- Locks:      none
+create or replace function queen.log_work_finished_v1(p_partition_ids uuid[])
+returns table (place tid, partition_id uuid, deleted boolean)
+language sql stable
+as $$
+    select w.place, u.id, p.id is null
+    from unnest(p_partition_ids) as u (id)
+    left join lateral queen.log_partition_v1(u.id) as p on true
+    cross join lateral (
+        select array_agg(c.group_id) as group_ids
+        from queen.log_cursors_v1(row(p.*)) as c
+        where p.last_offset >= greatest(c.committed + 1, p.log_start)
+           or queen.lease_is_live_v1(c.cursor, statement_timestamp())) as busy
+    cross join lateral (
+        select x.ctid as place from queen.log_work x
+        where x.partition_id = u.id and (busy.group_ids is null or x.group_id <> all (0::bigint || busy.group_ids))
+        offset 0) as w
+    where p.id is null or queen.log_is_quiet_v1(p.last_write_at);
+$$;
