@@ -103,14 +103,12 @@ alter table queen.dlq_copies drop constraint dlq_copies_partition_id_fkey;
 alter table queen.log_consumers
     drop constraint log_consumers_partition_id_fkey,
     drop constraint log_consumers_pkey,
-    add column changes bigint not null default 0,
     add column generation bigint not null default 0,
     add primary key (partition_id, consumer_group, generation);
 alter table queen.log_partitions
     drop constraint log_partitions_queue_id_fkey,
     drop constraint log_partitions_queue_id_name_key,
     drop constraint log_partitions_pkey,
-    add column changes bigint not null default 0,
     add column generation bigint not null default 0,
     add column dormant boolean not null default true,  -- some group may lack a row in log_work
     add primary key (id, generation);

@@ -24,6 +24,7 @@ set enable_seqscan = off
 set enable_bitmapscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
+set enable_memoize = off
 set plan_cache_mode = force_generic_plan
 set jit = off
 set lock_timeout = '200ms'
@@ -104,7 +105,7 @@ begin
                       c.total_consumed + a.upto - c.committed, c.released_worker, c.released_from, c.released_end,
                       c.released_upto, c.released_signal, c.released_offset
                where a.open),
-            changes = c.changes + 1, generation = c.changes / 16
+            generation = greatest(c.generation, c.total_consumed / 32)
         from (select r.pid, r.consumer_group, r.worker, r.generation, r.committed, r.batch_end, r.queue_id,
                      max(r.highest) as upto, max(r.highest) < r.batch_end as open,
                      coalesce((array_agg(r.highest order by r.ord desc))[2], min(r.low) - 1) as before,

@@ -12,6 +12,7 @@ language plpgsql
 set enable_seqscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
+set enable_memoize = off
 set plan_cache_mode = force_generic_plan
 set jit = off
 as $$
@@ -26,8 +27,7 @@ begin
     with moved as (
         update queen.log_consumers c
         set lease_expires_at = greatest(c.lease_expires_at,
-                                        clock_timestamp() + make_interval(secs => greatest(p_seconds, 1))),
-            changes = c.changes + 1, generation = c.changes / 16
+                                        clock_timestamp() + make_interval(secs => greatest(p_seconds, 1)))
         from unnest(v_held) as h
         where c.partition_id = h.partition_id and c.consumer_group = h.consumer_group and c.generation = h.generation
         returning c.partition_id, c.consumer_group, c.lease_expires_at

@@ -15,6 +15,7 @@ language plpgsql
 set enable_seqscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
+set enable_memoize = off
 set plan_cache_mode = force_generic_plan
 set jit = off
 as $$
@@ -27,33 +28,34 @@ begin
     update queen.log_consumers c
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
          batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated)
-        = (select * from queen.cursor_leased_v1(row(c.*), v_now, u.worker, q.lease_seconds, k.wanted, k.wanted)),
-        changes = c.changes + 1, generation = c.changes / 16
-    from unnest(p_partition_ids, p_groups, p_workers) with ordinality as u (id, consumer_group, worker, rank)
-    cross join lateral queen.log_cursor_row_v1(u.id, u.consumer_group) as seen
-    cross join lateral (
-        select x.ctid as place, x.committed + 1 as wanted from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
-        where x.ctid = seen.place and hold.reason is null and x.attempt_offset is null and x.expiries is null
-        limit 1
-        for update of x skip locked) as k
-    cross join lateral (
-        select x.queue_id, x.name, x.last_offset from queen.log_partition_v1(u.id) as x
-        where x.log_start <= k.wanted
-        limit 1) as p
-    cross join lateral (
-        select x.name, queen.lease_seconds_v1(x, p_lease_seconds[u.rank]) as lease_seconds
-        from queen.queues x
-        join queen.consumer_groups_metadata m on m.queue_id = x.id and m.consumer_group = u.consumer_group
-        where x.id = p.queue_id and x.name = p_queues[u.rank] and queen.claim_is_plain_v1(x, m)
-        limit 1) as q
-    cross join lateral (
-        select x.base_offset, x.end_offset, x.created_at, x.blob from queen.log_segments x
-        where x.partition_id = u.id and x.base_offset <= k.wanted
-        order by x.base_offset desc
-        limit 1) as s
-    where c.ctid = k.place and s.end_offset >= k.wanted and s.created_at <= v_now
-    returning u.rank::int, u.rank, q.name, u.id, p.name, k.wanted, q.lease_seconds, 1, s.base_offset,
-              (k.wanted - s.base_offset)::int, 1, s.created_at, s.blob, p.last_offset > k.wanted;
+        = (select * from queen.cursor_leased_v1(row(c.*), v_now, p_workers[t.rank], t.lease_seconds, t.wanted, t.wanted)),
+        generation = greatest(c.generation, c.total_consumed / 32)
+    from (
+        select u.rank::int, k.place, k.wanted, p.name as partition, p.last_offset > k.wanted as more, q.lease_seconds,
+               s.base_offset, s.created_at, s.blob
+        from unnest(p_partition_ids) with ordinality as u (id, rank)
+        cross join lateral (
+            select x.ctid as place, x.committed + 1 as wanted from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
+            where x.ctid = (select r.place from queen.log_cursor_row_v1(u.id, p_groups[u.rank]) as r)
+              and hold.reason is null and x.attempt_offset is null and x.expiries is null
+            for update of x skip locked) as k
+        cross join lateral queen.log_partition_v1(u.id) as p
+        cross join lateral (
+            select queen.lease_seconds_v1(x, p_lease_seconds[u.rank]) as lease_seconds
+            from queen.queues x
+            join queen.consumer_groups_metadata m on m.queue_id = x.id and m.consumer_group = p_groups[u.rank]
+            where x.id = p.queue_id and x.name = p_queues[u.rank] and queen.claim_is_plain_v1(x, m)
+            offset 0) as q
+        cross join lateral (
+            select x.base_offset, x.end_offset, x.created_at, x.blob from queen.log_segments x
+            where x.partition_id = u.id and x.base_offset <= k.wanted
+            order by x.base_offset desc
+            limit 1) as s
+        where p.log_start <= k.wanted and s.end_offset >= k.wanted and s.created_at <= v_now
+        offset 0) as t
+    where c.ctid = t.place
+    returning t.rank, t.rank::bigint, p_queues[t.rank], c.partition_id, t.partition, t.wanted, t.lease_seconds, 1, t.base_offset,
+              (t.wanted - t.base_offset)::int, 1, t.created_at, t.blob, t.more;
     get diagnostics v_served = row_count;
     if v_served < cardinality(p_claims) then
         return query

@@ -57,7 +57,7 @@ begin
              batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated)
             = (select * from queen.cursor_leased_v1(c, v_now, s.worker, s.lease_seconds, s.wanted, s.end_offset, true,
                                                     case when s.auto_ack then s.end_offset - c.committed end)),
-            changes = c.changes + 1, generation = c.changes / 16
+            generation = greatest(c.generation, c.total_consumed / 32)
         from served s
         where c.partition_id = s.id and c.consumer_group = s.consumer_group and c.generation = s.generation
     )

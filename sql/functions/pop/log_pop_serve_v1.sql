@@ -30,6 +30,7 @@ language plpgsql
 set enable_seqscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
+set enable_memoize = off
 set plan_cache_mode = force_generic_plan
 set jit = off
 as $$
@@ -99,7 +100,7 @@ begin
              batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated)
             = (select * from queen.cursor_leased_v1(row(c.*), v_now, b.worker, b.lease_seconds, b.wanted, b.batch_end, false,
                                                     case when b.auto_ack then b.messages end)),
-            expiries = b.expiries, changes = c.changes + 1, generation = c.changes / 16
+            expiries = b.expiries, generation = greatest(c.generation, c.total_consumed / 32)
         from (select s.place, s.auto_ack, s.worker, s.lease_seconds, s.wanted, s.batch_end,
                      s.expiries, sum(s.take)::bigint as messages
               from served s

@@ -30,6 +30,7 @@ language plpgsql
 set enable_seqscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
+set enable_memoize = off
 set plan_cache_mode = force_generic_plan
 set jit = off
 as $$
@@ -46,7 +47,7 @@ begin
                                  else p.last_write_at end,
             oldest_live_at = coalesce(p.oldest_live_at, v_now),
             oldest_txn_at = coalesce(p.oldest_txn_at, v_now),
-            dormant = false, changes = p.changes + 1, generation = p.changes / 32
+            dormant = false, generation = greatest(p.generation, p.last_offset / 32)
         from unnest(p_partition_ids, p_counts) with ordinality as u (id, count, ord)
         where p.id = u.id and p.generation >= (select r.generation from queen.log_partition_row_v1(u.id) as r)
           and (p_known_upto is null

@@ -22,6 +22,7 @@ language plpgsql
 set enable_seqscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
+set enable_memoize = off
 set plan_cache_mode = force_generic_plan
 set jit = off
 set lock_timeout = '100ms'
@@ -58,7 +59,7 @@ begin
              batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated)
             = (select * from queen.cursor_leased_v1(row(c.*), v_now, p_workers[f.ordinal], f.lease_seconds, f.base_offset,
                                                     f.base_offset + f.take - 1)),
-            changes = c.changes + 1, generation = c.changes / 16
+            generation = greatest(c.generation, c.total_consumed / 32)
         from free f
         where c.ctid = f.place
     )
