@@ -20,6 +20,7 @@ enum {
     LOCKED_PAUSE_MS = 10, /* what is due is being fired by another host */
     FAILED_PAUSE_MS = 200,
     FULL_SCAN_MS = 1000, /* between searches from the first timer, which find late commits */
+    LATE_MS = 1000,      /* how far back log_timers_fire_v2 resumes */
     WAKES_MAX = PIPE_BUF / sizeof(struct wake_record),
     RECORDS_MAX = PIPE_BUF / sizeof(struct timer_record),
 };
@@ -36,6 +37,7 @@ struct timers {
     int64_t resume_us;     /* where the next search may start, by the database's clock */
     uint64_t full_scan_ms; /* when a search must start from the first timer again */
     bool resumed;          /* the running search started at resume_us */
+    bool late;             /* a worker has committed a timer that may lie before resume_us */
     char why[256];         /* of the timer to be put off */
 };
 
@@ -61,8 +63,10 @@ static void timers_read(struct loop_io *io, uint32_t events)
     struct timers *t = TABLE_OWNER(io, struct timers, in);
     struct timer_record records[RECORDS_MAX];
     ssize_t n = read(io->fd, records, sizeof records);
-    for (ssize_t i = 0; i < n / (ssize_t)sizeof *records; i++)
+    for (ssize_t i = 0; i < n / (ssize_t)sizeof *records; i++) {
+        t->late |= records[i].due_ms + LATE_MS <= clock_mono_ms();
         pg_periodic_wake(&t->fire, records[i].due_ms);
+    }
 }
 
 /* The pause until the next timer is due. */
@@ -78,6 +82,9 @@ static uint64_t timers_wait(const struct timers *t, const PGresult *r, uint64_t 
 static void fire_build(struct pg_job *job, struct pg_params *params)
 {
     struct timers *t = TABLE_OWNER(job, struct timers, fire.job);
+    if (t->late)
+        t->full_scan_ms = 0;
+    t->late = false;
     t->resumed = loop_now_ms(t->keeper->loop) < t->full_scan_ms;
     pg_param_int4(params, t->limit);
     if (t->resumed)
@@ -117,7 +124,9 @@ static uint64_t fire_committed(struct timers *t, const PGresult *r)
     if (t->limit == 1 && (!more || --t->alone == 0))
         t->limit = FIRE_MAX;
     t->resume_us = pg_get_time_us(r, last, FIRE_RESUME_AT);
-    if (!t->resumed)
+    if (t->resumed)
+        pg_periodic_wake(&t->fire, t->full_scan_ms);
+    else
         t->full_scan_ms = loop_now_ms(t->keeper->loop) + FULL_SCAN_MS;
     slot_count(&t->keeper->slot.counters->timers_fired, (uint64_t)fired);
     timers_wake(t, r);

@@ -305,6 +305,34 @@ describe('without the fallback poll', () => {
         }
         assertOnce((await c.queen.pop(queue, { wait: true, timeout: 25000, autoAck: true, consumerGroup: 'g0' })).json.messages, [later]);
     });
+
+    it('a search that resumed is followed by one from the first timer', async () => {
+        const queue = unique('t');
+        await run(c, [timer(queue, 'late')]);
+        await sleep(1100); // so that the next search starts from the first timer, and the one after it resumes
+        await run(c, [timer(queue, 'first', { delayMs: 0 })]);
+        await drain(c, queue, 1);
+        await c.instance.psql(`update queen.log_timers set visible_at = now() - interval '1 hour' where queue = '${queue}'`);
+        await run(c, [timer(queue, 'next', { delayMs: 0 })]);
+        await drain(c, queue, 2, 10000);
+    });
+
+    it('a timer whose commit was slow fires before one that is scheduled after it', async () => {
+        const queue = unique('t');
+        await run(c, [timer(queue, 'slow')]);
+        const holder = c.instance.psql(`do $$ begin
+            perform from queen.log_timers where queue = '${queue}' for update;
+            while not exists (select from queen.queues where name = '${queue}-other') loop perform pg_sleep(0.02); end loop;
+        end $$`);
+        await until(async () => Number(await c.instance.psql(
+            "select count(*) from pg_stat_activity where datname = current_database() and wait_event = 'PgSleep'")) > 0, 'the timer is locked');
+        await run(c, [timer(`${queue}-other`, 'ends-the-wait', { delayMs: 1500 })]);
+        await run(c, [timer(queue, 'slow', { delayMs: 0 })]);
+        await run(c, [timer(queue, 'after', { delayMs: 0 })]);
+        const [first] = await drain(c, queue, 1, 10000);
+        assert.equal(first.transactionId, 'txn-slow');
+        await holder;
+    });
 });
 
 describe('timers across failures', () => {
