@@ -154,7 +154,7 @@ struct upkeep *upkeep_new(struct keeper *keeper)
                                                          : twice_s)},
                       .interval_ms = 10000});
     upkeep_add(u, (struct upkeep_task){
-                      .what = "expired keys deleted",
+                      .what = "expired or deleted keys swept",
                       .statement = {.name = "kv_sweep",
                                     .sql = "select queen.kv_sweep_v1($1 + 0 * $2)::bigint"},
                       .arguments = {1000, 0},

@@ -67,8 +67,10 @@ select is(kv('get', 'counter') -> 'value', '1920', 'which counts across generati
 analyze queen.kv;
 call pg_temp.flat('a lock', 'queen.kv', '', $$
     select permit('release', 'l', permit('renew', 'l', permit('acquire', 'l') -> 'token') -> 'token')$$);
+call pg_temp.flat('a lock that is never renewed', 'queen.kv', '', $$select permit('release', 'm', permit('acquire', 'm') -> 'token')$$);
 call pg_temp.flat('an acquire by the holder', 'queen.kv', '', $$select permit('acquire', 'held')$$);
-call pg_temp.flat('a key that is put and deleted', 'queen.kv', '', $$select kv('put', 'flag', '{"ttlSeconds":600}'), kv('delete', 'flag')$$);
+select count(incr('flag')) from generate_series(1, 40) \g /dev/null
+call pg_temp.flat('a busy key that is put and deleted', 'queen.kv', '', $$select kv('put', 'flag', '{"ttlSeconds":600}'), kv('delete', 'flag')$$);
 call pg_temp.flat('many puts, and getMany', 'queen.kv', '', $$select put_many('{x,y}'), kv('getMany', null, '{"keys":["x","y"]}')$$);
 
 -- A tombstone is no key.
@@ -81,6 +83,7 @@ select put_many('{flag,x}') \g /dev/null
 select is((select (value, deleted, expires_at, created_at = updated_at)::text from queen.kv where key = 'flag'), '(7,f,,t)', 'a put revives the key');
 select kv('delete', 'flag') \g /dev/null
 update queen.kv set expires_at = expires_at - interval '1 minute' where key = 'flag';
+select matches(queen.metrics_prometheus_v1(), '(?n)^queen_kv_expired_not_pruned 0$', 'a tombstone is no expired key');
 select is(queen.kv_sweep_v1(10), 1, 'a tombstone is swept after a minute');
 select pg_temp.on('a', $$select count(kv('put', 'flag', '{"ttlSeconds":600}')) from generate_series(1, 40)$$) \g /dev/null
 select is(kv('get', 'flag') -> 'found', 'true', 'the key can be put again');
@@ -164,5 +167,18 @@ insert into queen.outbox (message_id, queue, partition, transaction_id, payload,
 update queen.outbox set id = 1;
 select set_config('queen.outbox_seen', array[pg_current_snapshot()::text, null, (now() - interval '1 s')::text]::text, false) \g /dev/null
 select is(pg_temp.drain(), '4', 'a restored row is found when the memory of the session has expired');
+
+-- A function in front of pg_catalog plays the standby.
+create function public.pg_is_in_recovery() returns boolean language sql as 'select true';
+select set_config('search_path', current_setting('search_path') || ', pg_catalog', false) \g /dev/null
+set queen.outbox_seen = '';
+select queen.outbox_first_id_v1() \g /dev/null
+select is(current_setting('queen.outbox_seen'), '', 'a session on a standby remembers nothing');
+drop function public.pg_is_in_recovery();
+
+-- A page and the list of namespaces read every row in their range, so a used-up key must leave none.
+select count(incr('job:' || i % 10)) from generate_series(1, 15) as i \g /dev/null
+select count(kv('delete', 'job:' || i)) from generate_series(0, 9) as i \g /dev/null
+select is((select count(*) from queen.kv where key like 'job:%'), 0::bigint, 'a key that was written once or twice leaves no tombstone');
 
 select * from finish();

@@ -9,8 +9,8 @@
 --             was faster decides again. A version is taken while the key is held, so that versions of a
 --             key grow also across its deletion: after an insert, which takes the key and a version in
 --             one step, a number that is no longer the sequence's last is replaced.
---             The delete of a young or often written key leaves a tombstone for a minute, because a look-up
---             that finds no row reads all old versions of the key.
+--             The delete of a permit or an often written key leaves a tombstone for a minute, because a look-up
+--             that finds no row reads all old versions of the key. Other keys leave none: a page reads them all.
 -- Tables:     kv (read, insert, update, delete)
 -- Locks:      the key's row, or its unique index entry
 create or replace function queen.kv_write_v1(p_op jsonb, p_value text, p_now timestamptz,
@@ -20,7 +20,6 @@ language plpgsql
 as $$
 #variable_conflict use_column
 declare
-    c_busy constant interval := '1 minute';
     v_name text := p_op ->> 'op';
     v_ns text := p_op ->> 'ns';
     v_key text := p_op ->> 'key';
@@ -88,12 +87,12 @@ begin
             version := case when v_live then v_row.version else 0 end;
             if not (applied and v_live and v_name = 'delete') then
                 return;
-            elsif v_row.generation = queen.kv_first_generation_v1() and v_row.created_at < p_now - c_busy then
+            elsif v_row.generation = queen.kv_first_generation_v1() and split_part(v_ns, '/', -1) <> 'queen-locks' then
                 delete from queen.kv k where k.ctid = v_row.place;
                 return;
             end if;
             v_new := 'null';
-            v_expires := clock_timestamp() + c_busy;
+            v_expires := clock_timestamp() + interval '1 minute';
         end if;
 
         if v_there then

@@ -34,8 +34,8 @@ begin
         v_expires := now() + interval '1 minute';
     end if;
     select o.id into v_first from queen.outbox o where o.id >= v_from order by o.id limit 1;
-    -- A snapshot does not list its own transaction, which may still push.
-    if pg_current_xact_id_if_assigned() is null then
+    -- A snapshot does not list its own transaction, which may still push. On a standby it lists no running ones.
+    if pg_current_xact_id_if_assigned() is null and not pg_is_in_recovery() then
         perform set_config('queen.outbox_seen', array[pg_current_snapshot()::text, v_first::text, v_expires::text]::text, false);
     end if;
     return v_first;

@@ -69,7 +69,7 @@ as $$
         from (select x.visible_at from queen.log_timers x where x.visible_at <= now() order by x.visible_at limit 10000) as t
         union all
         select 'keys', count(*), coalesce(extract(epoch from now() - min(k.expires_at)), 0)
-        from (select x.expires_at from queen.kv x where x.expires_at <= now() order by x.expires_at limit 10000) as k
+        from (select x.expires_at from queen.kv x where x.expires_at <= now() and not x.deleted order by x.expires_at limit 10000) as k
         union all
         select 'outbox', count(*), queen.seconds_since_v1(min(o.pushed_at))
         from (select x.pushed_at from queen.outbox x order by x.id limit 10000) as o
