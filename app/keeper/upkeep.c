@@ -86,7 +86,7 @@ static void upkeep_add_history(struct upkeep *u, const struct settings *s)
                           .interval_ms = (uint64_t)s->retention_interval_ms});
 }
 
-/* The work list is kept short, and new groups find their partitions (sql/README.md). */
+/* The work list is kept short, and new or deleted groups reach all partitions (sql/README.md). */
 static void upkeep_add_work(struct upkeep *u)
 {
     upkeep_add(u, (struct upkeep_task){
@@ -96,9 +96,9 @@ static void upkeep_add_work(struct upkeep *u)
                       .interval_ms = 1000,
                       .routine = true});
     upkeep_add(u,
-               (struct upkeep_task){.what = "steps of seeding new groups",
-                                    .statement = {.name = "groups_seed",
-                                                  .sql = "select queen.log_groups_seed_v1($1, $2)"},
+               (struct upkeep_task){.what = "steps through the partitions of changed groups",
+                                    .statement = {.name = "walks",
+                                                  .sql = "select queen.log_walks_v1($1, $2)"},
                                     .arguments = {10, 20},
                                     .interval_ms = 1000});
 }

@@ -35,10 +35,17 @@ create table queen.log_groups (
     consumer_group text not null,
     id bigserial unique,       -- changes when the group's cursors are deleted
     cursors_from timestamptz,  -- where a cursor stands that is not made yet; NULL = the group has only those that exist
-    seed_after text,           -- partitions with later names may still lack a cursor that has work; NULL = none does
+    seeding boolean not null default false,  -- some partitions may still lack a cursor that has work
     primary key (queue_id, consumer_group)
 );
-create index log_groups_seeding on queen.log_groups (id) where seed_after is not null;
+
+-- Passes through all partitions of a queue, by name, that are under way.
+create table queen.log_walks (
+    queue_id uuid not null references queen.queues (id) on delete cascade,
+    group_id bigint not null,  -- the group that is seeded; 0 = the partitions are counted again
+    next text not null default '',
+    primary key (queue_id, group_id)
+);
 
 -- What rarely changes about a partition: its identity, and what log_totals counts for it.
 create table queen.log_catalog (

@@ -62,6 +62,7 @@ select is(queen.log_retention_end_v1(pg_temp.pid('big', 'p2599'), null, 'infinit
 select is(pg_temp.pop('big', 'w', 1, 1, 'all', 'p2599', p_auto => true), 'p2599:old', 'a pop by name makes its cursor');
 select is(queen.message_dead_letter_v2(gen_random_uuid(), pg_temp.pid('big', 'p2598'), 0, null, 'old', '1', now(), 'no', 'all'), null,
           'and so does a dead letter by request');
+select is(pg_temp.ack('big', '', 'old:completed', 'all', 'p2597'), 'done acked=1', 'and an ack without a lease');
 create function pg_temp.drain(p_group text) returns int language plpgsql as $$
 declare v_answer text; v_count int := 0;
 begin
@@ -72,9 +73,23 @@ begin
     end loop;
     return v_count;
 end $$;
-select is(pg_temp.drain('all'), 1599, 'pops alone finish the seeding');
+select is(pg_temp.drain('all'), 1598, 'pops alone finish the seeding');
 select cmp_ok((select count(*) from queen.log_work w join queen.log_groups g on g.id = w.group_id where g.consumer_group = 'all'), '<', 700::bigint,
               'and keep their list short');
+
+-- Neither a seek nor the deletion of a group makes every partition active.
+create function pg_temp.active() returns bigint language sql as $$
+    select count(*) from queen.queues q, queen.log_active_v1(q.id) where q.name = 'big' $$;
+select pg_temp.upkeep();
+select is(queen.group_seek_v1('new', 'big', null, true, null), 1600::bigint, 'a seek counts all partitions');
+select is(array[pg_temp.made('new'), pg_temp.active()], '{2,0}', 'but makes no cursor that would stand where it stood');
+select is(queen.group_delete_v1('all', 'big', true)::text || pg_temp.active(), '(1600,1)0', 'a deleted group leaves the partitions at rest');
+select pg_temp.upkeep();
+select is((select consumed from queen.queue_load_v1(array(select id from queen.queues where name = 'big'))), 2::bigint, 'and a walk counts them again');
+select queen.group_seek_v1('unregistered', 'big', null, true, null);
+select is(pg_temp.listed('big') ~ 'p2000:unregistered', false, 'finished cursors of a seek stay out of the group''s list');
+select is(pg_temp.depth('unregistered'), 0, 'and count at once');
+select is(queen.group_delete_v1('new', 'big', true)::text, '(1600,1)', 'a deletion counts the cursors that were not made');
 
 -- Clear and delete take bounded steps.
 select pg_temp.push('big', 'p1002', array['m' || n]) from generate_series(1, 150) as n \g /dev/null

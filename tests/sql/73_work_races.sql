@@ -45,13 +45,31 @@ from unnest('{AaBb,ABab,ABba,BAab,BAba,BbAa}'::text[]) as o,
              ('a position', $$select queen.positions_apply_v1(jsonb_build_array(jsonb_build_object('queue', %L, 'partition', 'p', 'group', 'g', 'offset', 0)))::text$$, 'g', '1 p:old'),
              ('a new group', $$select pg_temp.pop(%L, 'w', p_group => 'h', p_partition => 'none')$$, 'h', '1 p:old')) as c (name, sql, consumer_group, delivered);
 
--- A push that began before a registration does not see the new group.
-select pg_temp.on('b', $$select queen.log_provision_v1(array_agg('wide'::text), array_agg('p' || n))::text from generate_series(1000, 1700) as n$$), pg_temp.sweep();
+-- A push that began before a registration does not see the new group. Group `first` finishes before any sweep.
+select pg_temp.on('b', $$select queen.log_provision_v1(array_agg('wide'::text), array_agg('p' || n))::text from generate_series(1000, 2700) as n$$);
+select pg_temp.on('b', $$select pg_temp.pop('wide', 'w', p_group => 'first')$$), pg_temp.sweep();
 select pg_temp.do('b', 'begin'), pg_temp.on('b', $$select pg_temp.push('wide', 'p1600', '{unseen}')$$);
 select pg_temp.on('c', $$select pg_temp.pop('wide', 'w')$$), pg_temp.sweep();
-select is((select seed_after from queen.log_groups g join queen.queues q on q.id = g.queue_id where q.name = 'wide'), null, 'the seeding has passed it');
-select pg_temp.do('b', 'commit'), pg_temp.sweep();
-select is(pg_temp.pop('wide', 'w'), 'p1600:unseen', 'the sweep lists it for that group');
+select is((select count(*) from queen.log_walks), 0::bigint, 'the seeding has passed it');
+select pg_temp.do('b', 'commit'), pg_temp.on('b', $$select pg_temp.pop('wide', 'w', p_group => 'first', p_auto => true)$$), pg_temp.sweep();
+select is(pg_temp.pop('wide', 'w', p_auto => true), 'p1600:unseen', 'the sweep lists it for that group');
+
+select pg_temp.do('c', 'begin'), pg_temp.on('c', $$select pg_temp.pop('wide', 'w', p_group => 'slow', p_mode => 'new')$$);
+select pg_temp.on('b', $$select pg_temp.push('wide', 'p1001', '{meanwhile}')$$);
+select pg_temp.on('b', format($$select pg_temp.pop('wide', 'w', p_group => %L, p_auto => true)$$, g)) from unnest('{first,g}'::text[]) as g;
+select pg_temp.sweep(), pg_temp.do('c', 'commit'), pg_temp.sweep();
+select is(pg_temp.pop('wide', 'w', p_group => 'slow'), 'p1001:meanwhile', 'nor does a partition come to rest during a registration');
+
+-- The cleanup passes over a partition in which a cursor is being made.
+select pg_temp.on('b', $$select queen.log_provision_v1('{old}', '{p}')::text$$);
+update queen.log_partitions set created_at = now() - interval '9 days' where id = pg_temp.pid('old');
+select pg_temp.do('b', 'begin'), pg_temp.on('b', $$select queen.group_seek_v1('g', 'old', 'p', true, null)::text$$);
+select pg_temp.send('c', 'select queen.log_partitions_cleanup_v1(9, 5)::text');
+select is(pg_temp.blocked('c'), false, 'the cleanup does not wait for a seek');
+select pg_temp.do('b', 'commit');
+select is(pg_temp.fetch('c'), '0', 'and keeps its partition');
+select is(left(pg_temp.raises($$delete from queen.log_partitions where id = pg_temp.pid('old')$$), 5), '40001',
+          'a cleanup of the last release, which does not know the catalog, is repeated');
 
 -- The floor must not rise above a row that is not committed yet.
 select pg_temp.on('b', $$select queen.queue_delete_v1(name)::text from queen.queues$$);

@@ -18,7 +18,7 @@
 --             of that time; if it comes to the same signal and position it is answered as the first
 --             time and changes nothing, else it is one with a stale lease.
 -- Tables:     log_consumers (update), log_failures (insert), log_partitions, queues, those of log_ack_resolve_v1 (read)
--- Locks:      the log_consumers row FOR UPDATE, and no other
+-- Locks:      the log_consumers row FOR UPDATE; before it those of log_cursors_ensure_v1, if it is not made yet
 drop function if exists queen.log_ack_by_hash_v1(uuid, text, text, bytea[], text[]);
 create or replace function queen.log_ack_by_hash_v1(p_partition_id uuid, p_group text, p_worker text,
                                                     p_hashes bytea[], p_statuses text[],
@@ -55,7 +55,11 @@ begin
     select * into v_row from queen.log_consumers c
     where c.partition_id = p_partition_id and c.consumer_group = p_group
     order by c.generation desc limit 1 for update;
-    if not found then
+    if not found and p_worker = '' then
+        perform queen.log_cursors_ensure_v1(array[p_partition_id], array[p_group]);
+        select * into v_row from queen.log_cursors_lock_v1(array[p_partition_id], array[p_group]);
+    end if;
+    if v_row.partition_id is null then
         return jsonb_build_object('ok', false, 'error', 'consumer not found');
     end if;
     v_now := clock_timestamp();

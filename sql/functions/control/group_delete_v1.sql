@@ -3,11 +3,13 @@
 -- Parameters: p_group
 --             p_queue     NULL = every queue
 --             p_metadata  its subscriptions too; else they place the cursors that its next pop makes
--- Returns:    number of cursors deleted, number of subscriptions deleted
+-- Returns:    number of cursors deleted, including those not made yet; number of subscriptions deleted
 -- Algorithm:  while its row of log_groups is held, the group gets no new cursor, and no push waits. A new id
 --             detaches the group from its work list and totals. Dead letters stay.
+--             The partitions have to be counted again. In a large queue that keeps a subscribed group, only the
+--             number of consumed messages changes, and a walk does it without making them all active at once.
 -- Tables:     queues, log_catalog (read), log_consumers, consumer_groups_metadata (delete), log_groups (update, delete),
---             log_work (insert)
+--             log_work (insert), log_walks (insert, update, delete)
 -- Locks, in order: the group's queues KEY SHARE and its log_groups FOR UPDATE, both ascending by id; its
 --             log_consumers FOR UPDATE ascending by partition_id
 create or replace function queen.group_delete_v1(p_group text, p_queue text, p_metadata boolean,
@@ -18,7 +20,8 @@ as $$
 declare
     v_queues uuid[];
     v_partitions uuid[];
-    v_gone record;
+    v_held uuid[];
+    v_queue record;
 begin
     v_queues := array(select q.id from queen.queues q
                       where (p_queue is null or q.name = p_queue) and queen.scope_has_v1(q.name)
@@ -28,16 +31,29 @@ begin
                       where g.queue_id = any (v_queues) and g.consumer_group = p_group
                       order by g.id for update);
     v_partitions := array(select k.id from unnest(v_queues) as q (id), queen.log_partition_ids_v1(q.id, null) as k);
-    v_partitions := array(select c.partition_id from queen.log_consumers c
-                          where c.partition_id = any (v_partitions) and c.consumer_group = p_group
-                          order by c.partition_id for update);
-    delete from queen.log_consumers c where c.partition_id = any (v_partitions) and c.consumer_group = p_group;
-    get diagnostics cursors = row_count;
-    for v_gone in
-        select k.queue_id, array_agg(k.id) as ids from unnest(v_partitions) as u (id), queen.log_catalog_v1(u.id) as k
-        group by k.queue_id
+    v_held := array(select c.partition_id from queen.log_consumers c
+                    where c.partition_id = any (v_partitions) and c.consumer_group = p_group
+                    order by c.partition_id for update);
+    delete from queen.log_consumers c where c.partition_id = any (v_held) and c.consumer_group = p_group;
+    cursors := 0;
+    for v_queue in
+        select g.queue_id as id, g.id as group_id, g.cursors_from is not null as follows, coalesce(h.ids, '{}') as ids
+        from queen.log_groups g
+        left join (select k.queue_id, array_agg(k.id) as ids from unnest(v_held) as u (id), queen.log_catalog_v1(u.id) as k
+                   group by k.queue_id) as h using (queue_id)
+        where g.queue_id = any (v_queues) and g.consumer_group = p_group
     loop
-        perform queen.log_work_add_v1(v_gone.queue_id, 0, v_gone.ids);
+        cursors := cursors + case when v_queue.follows then (select count(*) from queen.log_partition_ids_v1(v_queue.id, null))
+                                  else cardinality(v_queue.ids) end;
+        delete from queen.log_walks w where w.queue_id = v_queue.id and w.group_id = v_queue.group_id;
+        if cardinality(v_queue.ids) > 500
+           and exists (select from queen.log_groups g
+                       where g.queue_id = v_queue.id and g.id <> v_queue.group_id and g.cursors_from is not null) then
+            insert into queen.log_walks (queue_id, group_id) values (v_queue.id, 0)
+            on conflict (queue_id, group_id) do update set next = '';
+        else
+            perform queen.log_work_add_v1(v_queue.id, 0, v_queue.ids);
+        end if;
     end loop;
 
     perform queen.await_standby_v1();
@@ -46,7 +62,7 @@ begin
     delete from queen.log_groups g
     where g.queue_id = any (v_queues) and g.consumer_group = p_group
       and not exists (select from queen.consumer_groups_metadata m where m.queue_id = g.queue_id and m.consumer_group = p_group);
-    update queen.log_groups g set id = default, cursors_from = null, seed_after = null
+    update queen.log_groups g set id = default, cursors_from = null, seeding = false
     where g.queue_id = any (v_queues) and g.consumer_group = p_group;
 end
 $$;

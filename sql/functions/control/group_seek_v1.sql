@@ -6,7 +6,8 @@
 --             p_timestamp  .. this time: text as the client sent it; what does not parse is refused with
 --                          SQLSTATE 22007
 -- Returns:    number of cursors; 0 = no such queue or partition
--- Algorithm:  cursors that do not exist are made; no subscription is recorded. See cursor_reset_v1.
+-- Algorithm:  cursors that do not exist are made, unless the subscription already puts them at the target.
+--             No subscription is recorded. See cursor_reset_v1.
 --             The watermarks are read under the cursors' locks. Only a cursor that moves back gains work.
 -- Tables:     queues, log_catalog, log_partitions, log_segments (read), log_groups, log_consumers (insert, update),
 --             log_work (insert)
@@ -28,6 +29,7 @@ declare
     v_ids uuid[];
     v_back uuid[];
     v_rows bigint;
+    v_is_new boolean;
     v_now timestamptz;
 begin
     select q.id into v_queue from queen.queues q where q.name = p_queue for key share;
@@ -35,10 +37,21 @@ begin
     if v_ids is null then
         return 0;
     end if;
-    insert into queen.log_groups as g (queue_id, consumer_group) values (v_queue, p_group)
-    on conflict (queue_id, consumer_group) do update set seed_after = g.seed_after
-    returning g.* into v_group;
-    perform queen.log_cursors_make_v1(v_group, v_ids);
+    v_rows := cardinality(v_ids);
+    while v_group.id is null loop
+        insert into queen.log_groups (queue_id, consumer_group) values (v_queue, p_group) on conflict do nothing;
+        v_is_new := found;
+        select * into v_group from queen.log_groups g where g.queue_id = v_queue and g.consumer_group = p_group for no key update;
+    end loop;
+    if v_group.cursors_from is not null then
+        v_ids := array(
+            select u.id from unnest(v_ids) as u (id)
+            where (select true from queen.log_cursor_row_v1(u.id, p_group))
+               or (select queen.log_cursor_start_v1(p, v_group.cursors_from) <> queen.group_seek_target_v1(p, v_moment)
+                   from queen.log_partition_v1(u.id) as p));
+    end if;
+    v_group.cursors_from := coalesce(v_moment, 'infinity'); -- new cursors start at the target
+    perform queen.log_cursors_make_v1(v_group, v_ids, false);
 
     perform from queen.log_cursors_lock_v1(v_ids, array_fill(p_group, array[cardinality(v_ids)]));
     v_now := clock_timestamp();
@@ -51,7 +64,11 @@ begin
         where (c.partition_id, c.consumer_group, c.generation) = (earlier.partition_id, p_group, earlier.generation)
         returning c.partition_id, c.committed < earlier.committed as back
     )
-    select count(*), array_agg(m.partition_id) filter (where m.back) into v_rows, v_back from moved m;
+    select array_agg(m.partition_id) into v_back from moved m where m.back;
+    -- Pushes have not seen a new group meanwhile.
+    v_back := v_back || array(select distinct p.id from queen.log_partitions p
+                              where v_is_new and p.queue_id = v_queue and p.last_write_at > now() - interval '2 seconds'
+                                and (p_partition is null or p.id = v_ids[1]));
     perform queen.log_work_add_v1(v_queue, v_group.id, v_back);
     return v_rows;
 end

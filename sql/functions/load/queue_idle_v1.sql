@@ -20,7 +20,7 @@ as $$
         from queen.log_groups g
         left join lateral (
             select x.total, x.filled from queen.queue_rest_v1(p_queue_id, g.id) as x
-            where g.cursors_from is null or (g.seed_after is not null and g.cursors_from <= 'epoch')
+            where g.cursors_from is null or (g.seeding and g.cursors_from <= 'epoch')
             offset 0) as s on true
         where g.queue_id = p_queue_id and coalesce(g.consumer_group = p_group, g.cursors_from is not null)) as n;
 $$;

@@ -70,7 +70,7 @@ begin
 
     perform queen.log_consumers_seed_v1(array_agg(u.id), array_agg(u.name))
     from unnest(v_queue_ids, v_groups) as u (id, name)
-    cross join lateral (select from queen.queues q where q.id = u.id for key share skip locked) as held;
+    cross join lateral (select from queen.queues q where q.id = u.id for no key update skip locked) as held;
 
     select array_agg(m.conflation is not null and g.cursors_from is not null order by u.ord), array_agg(m.conflation order by u.ord)
     into registered, conflation

@@ -36,7 +36,7 @@ begin
            case when m.conflation is null or g.cursors_from is null or (cardinality(r.ids) > p_limit and u.after is null) then 0
                 when r.untidy or (r.ids = '{}' and r.upto is null)
                     then queen.log_pop_wait_v1(array[q.id], null, u.consumer_group, r.after, r.upto)
-                when g.seed_after is not null and r.ids is not null then 100
+                when g.seeding and r.ids is not null then 100
                 when r.next_at is not null then least(ceil(1000 * extract(epoch from r.next_at - v_now)), 2147483647)::int end,
            timestamptz 'epoch' + r.upto * interval '1 microsecond'
     from unnest(p_queues, p_groups, p_after) with ordinality as u (queue, consumer_group, after, ord)

@@ -66,7 +66,7 @@ begin
     -- A group in mode `new` expects nothing old, so its pops are answered without waiting for the last step.
     select g.id, m.subscription_mode = 'new' as is_new into v_seeding
     from queen.log_groups g join queen.consumer_groups_metadata m using (queue_id, consumer_group)
-    where p_partition is null and g.queue_id = any (p_queue_ids) and g.consumer_group = p_group and g.seed_after is not null
+    where p_partition is null and g.queue_id = any (p_queue_ids) and g.consumer_group = p_group and g.seeding
     order by is_new limit 1;
     if found and (v_at < v_now) is not true then
         if queen.log_group_seed_v1(v_seeding.id) > 0 or not v_seeding.is_new then

@@ -7,7 +7,7 @@
 --             from offset 0.
 -- Tables:     log_txns, queen.stream_cycles (delete), log_dlq, queen.stream_state (read), those of
 --             log_partitions_drop_v1 and log_totals_add_v1
--- Locks, in order: that of log_sweep_turn_v1, log_partitions FOR UPDATE SKIP LOCKED, their
+-- Locks, in order: that of log_sweep_turn_v1, log_partitions and log_catalog FOR UPDATE SKIP LOCKED, their
 --             queen.stream_cycles, those of log_partitions_drop_v1: all are idle.
 create or replace function queen.log_partitions_cleanup_v1(p_max_partitions int, p_days int)
 returns bigint
@@ -36,7 +36,10 @@ begin
                 order by x.last_write_at
                 limit p_max_partitions) as d
           cross join lateral (select x.id from queen.log_partitions x where x.id = d.id and x.oldest_live_at is null
-                              for update skip locked) as p) as t;
+                              for update skip locked) as p
+          cross join lateral (select from queen.log_catalog k where k.id = p.id for update skip locked) as k) as t;
+    select array_agg(u.id) into v_ids from unnest(v_ids) as u (id) -- a cursor may have been made before the lock
+    where (select true from queen.log_consumers c where c.partition_id = u.id and c.created_at >= v_cutoff limit 1) is null;
     if v_ids is null then
         return 0;
     end if;

@@ -68,6 +68,10 @@ begin
         perform queen.positions_prepare_v1(p_positions, p_queues, p_partitions);
     end if;
 
+    if cardinality(p_leases) = 0 and '' = any (p_ack_workers) then
+        perform queen.log_cursors_ensure_v1(array(select queen.scope_partition_v1(unnest(p_ack_pids))), p_ack_groups);
+    end if;
+
     if cardinality(p_queues) > 0 then
         select jsonb_agg(jsonb_build_object(
                    'id', m.partition_id, 'base', m.base_offset, 'accepted', m.accepted, 'behind', m.behind,

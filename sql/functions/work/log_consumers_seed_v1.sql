@@ -2,7 +2,7 @@
 --
 -- Parameters: p_queue_ids, p_groups  the (queue, group) pairs, aligned; the caller holds the queues, FOR UPDATE if a group is new
 -- Returns:    number of cursors made
--- Tables:     log_groups (insert, update), consumer_groups_metadata (read), those of log_group_seed_v1
+-- Tables:     log_groups (insert, update), log_walks (insert), consumer_groups_metadata (read), those of log_group_seed_v1
 -- Locks:      log_groups FOR NO KEY UPDATE SKIP LOCKED
 create or replace function queen.log_consumers_seed_v1(p_queue_ids uuid[], p_groups text[])
 returns bigint
@@ -20,7 +20,7 @@ begin
 
     with placed as (
         update queen.log_groups g
-        set cursors_from = least(t.subscription_timestamp, clock_timestamp()), seed_after = ''
+        set cursors_from = least(t.subscription_timestamp, clock_timestamp()), seeding = true
         from (select x.id, m.subscription_timestamp
               from unnest(p_queue_ids, p_groups) as u (queue_id, consumer_group)
               join queen.consumer_groups_metadata m using (queue_id, consumer_group)
@@ -28,7 +28,9 @@ begin
               where x.cursors_from is null
               for no key update of x skip locked) as t
         where g.id = t.id
-        returning g.id
+        returning g.queue_id, g.id
+    ), walks as (
+        insert into queen.log_walks (queue_id, group_id) select * from placed
     )
     select array_agg(p.id) into v_ids from placed p;
     return (select coalesce(sum(queen.log_group_seed_v1(u.id)), 0) from unnest(v_ids) as u (id));

@@ -3,7 +3,7 @@
 -- Returns:    number of cursors made; 0 also if another call holds the group
 -- Algorithm:  the steps go through the queue by name. Each also takes the latest writes, so that a new message
 --             does not wait for its turn. A queue that needs only one step gets all its cursors.
--- Tables:     log_groups (update), log_catalog, log_partitions (read), those of log_cursors_make_v1
+-- Tables:     log_groups (update), log_walks (update, delete), log_catalog, log_partitions (read), those of log_cursors_make_v1
 -- Locks:      the log_groups row FOR NO KEY UPDATE SKIP LOCKED: never waits
 create or replace function queen.log_group_seed_v1(p_group_id bigint)
 returns bigint
@@ -18,16 +18,15 @@ declare
     c_latest constant int := 100;
     v_group queen.log_groups;
     v_ids uuid[];
-    v_next text;
+    v_step record;
 begin
-    select * into v_group from queen.log_groups g where g.id = p_group_id and g.seed_after is not null
-    for no key update skip locked;
+    select * into v_group from queen.log_groups g where g.id = p_group_id and g.seeding for no key update skip locked;
     if not found then
         return 0;
     end if;
-    select array_agg(k.id), case when count(*) > c_step then max(k.name) end into v_ids, v_next
-    from queen.log_catalog_page_v1(v_group.queue_id, v_group.seed_after, c_step + 1) as k;
-    if v_group.seed_after <> '' or v_next is not null then
+    select * into v_step from queen.log_walk_step_v1(v_group.queue_id, p_group_id, c_step);
+    v_ids := v_step.ids;
+    if not (v_step.first and v_step.last) then
         v_ids := array(
             select p.id from unnest(v_ids) as u (id), queen.log_partition_v1(u.id) as p
             where not p.dormant or (p.last_created_at >= v_group.cursors_from and p.last_offset >= p.log_start)
@@ -37,7 +36,7 @@ begin
                and p.queue_id <= v_group.queue_id
              order by p.queue_id desc, p.last_write_at desc limit c_latest));
     end if;
-    update queen.log_groups g set seed_after = v_next where g.id = p_group_id;
+    update queen.log_groups g set seeding = false where g.id = p_group_id and v_step.last;
     return queen.log_cursors_make_v1(v_group, v_ids);
 end
 $$;

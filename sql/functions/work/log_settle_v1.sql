@@ -2,9 +2,11 @@
 --
 -- Returns:    rows removed; 0 also if another call has the turn
 -- Algorithm:  the rows are chosen again under the partition's lock. A push that committed before it is seen, and
---             a later one finds the partition dormant and lists it again.
+--             a later one finds the partition dormant and lists it again. A push that overlapped a registration
+--             missed the new group, so that group is listed first, and a registration under way is not passed.
 -- Tables:     log_work (delete), log_partitions (update), those of log_work_finished_v1 and log_totals_count_v1
--- Locks, in order: that of log_sweep_turn_v1, log_partitions FOR NO KEY UPDATE SKIP LOCKED, their log_catalog rows
+-- Locks, in order: that of log_sweep_turn_v1; queues FOR SHARE and log_partitions FOR NO KEY UPDATE, both SKIP LOCKED;
+--             their log_catalog rows
 create or replace function queen.log_settle_v1(p_partition_ids uuid[])
 returns bigint
 language plpgsql
@@ -26,13 +28,20 @@ begin
     if not queen.log_sweep_turn_v1() then
         return 0;
     end if;
-    select array_agg(distinct f.partition_id) filter (where not f.deleted), array_agg(distinct f.partition_id) filter (where f.deleted)
-    into v_ids, v_deleted
-    from queen.log_work_finished_v1(p_partition_ids) as f;
+    with finished as materialized (
+        select distinct f.partition_id as id, f.queue_id from queen.log_work_finished_v1(p_partition_ids) as f
+    )
+    select array(select f.id from finished f
+                 where f.queue_id = any (array(select q.id from queen.queues q
+                                               where q.id = any (array(select x.queue_id from finished x))
+                                               for share skip locked))),
+           array(select f.id from finished f where f.queue_id is null)
+    into v_ids, v_deleted;
     v_ids := queen.log_partitions_lock_v1(v_ids, false) || v_deleted;
     if v_ids = '{}' then
         return 0;
     end if;
+    perform queen.log_work_renew_v1(v_ids, 0);
 
     with removed as (
         delete from queen.log_work w where w.ctid = any (array(select f.place from queen.log_work_finished_v1(v_ids) as f))

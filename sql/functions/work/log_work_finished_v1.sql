@@ -1,14 +1,14 @@
 -- log_work_finished_v1: the rows of some partitions that may leave log_work.
 --
 -- Returns:    in a quiet partition, the rows of groups with nothing to read and no lease, and the partition's own
---             rows if that is true of all groups. All rows of a deleted partition.
+--             rows if that is true of all groups. All rows of a deleted partition, with NULL as queue_id.
 -- Tables:     log_work, log_partitions, those of log_cursors_v1 (read)
 -- Locks:      none
 create or replace function queen.log_work_finished_v1(p_partition_ids uuid[])
-returns table (place tid, partition_id uuid, deleted boolean)
+returns table (place tid, partition_id uuid, queue_id uuid)
 language sql stable
 as $$
-    select w.place, u.id, p.id is null
+    select w.place, u.id, p.queue_id
     from unnest(p_partition_ids) as u (id)
     left join lateral queen.log_partition_v1(u.id) as p on true
     cross join lateral (

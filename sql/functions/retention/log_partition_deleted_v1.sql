@@ -1,0 +1,19 @@
+-- log_partition_deleted_v1: the trigger that refuses to delete a partition that the catalog still has.
+--
+-- Its name could never be used again. A cleanup of 0.2.0 that has waited for the migration would do this.
+-- Tables:     log_catalog (read)
+create or replace function queen.log_partition_deleted_v1()
+returns trigger
+language plpgsql
+set enable_seqscan = off
+as $$
+begin
+    if exists (select from deleted d, queen.log_catalog_v1(d.id)) then
+        raise exception 'partitions are deleted by log_partitions_drop_v1' using errcode = '40001';
+    end if;
+    return null;
+end
+$$;
+
+create or replace trigger log_partition_deleted after delete on queen.log_partitions referencing old table as deleted
+execute function queen.log_partition_deleted_v1();
