@@ -57,6 +57,7 @@ select is(pg_temp.pop('wide', 'w', p_auto => true), 'p1600:unseen', 'the sweep l
 select pg_temp.do('c', 'begin'), pg_temp.on('c', $$select pg_temp.pop('wide', 'w', p_group => 'slow', p_mode => 'new')$$);
 select pg_temp.on('b', $$select pg_temp.push('wide', 'p1001', '{meanwhile}')$$);
 select pg_temp.on('b', format($$select pg_temp.pop('wide', 'w', p_group => %L, p_auto => true)$$, g)) from unnest('{first,g}'::text[]) as g;
+update queen.log_partitions set last_write_at = now() - interval '1 minute' where id = pg_temp.pid('wide', 'p1001');
 select pg_temp.sweep(), pg_temp.do('c', 'commit'), pg_temp.sweep();
 select is(pg_temp.pop('wide', 'w', p_group => 'slow'), 'p1001:meanwhile', 'nor does a partition come to rest during a registration');
 
@@ -81,6 +82,7 @@ select pg_temp.do('b', 'commit'), pg_temp.sweep();
 select is(pg_temp.pop('slow', 'w'), 'p:late', 'a slow push stays above the floor');
 
 -- No index keeps a cursor unique.
+insert into queen.log_groups (queue_id, consumer_group) select id, 'twice' from queen.queues where name = 'fast';
 select pg_temp.do('b', 'begin'), pg_temp.on('b', $$select queen.group_seek_v1('twice', 'fast', null, true, null)::text$$);
 select pg_temp.on('b', $$update queen.log_consumers set generation = 9 where consumer_group = 'twice' returning ''$$);
 select pg_temp.send('c', $$select queen.group_seek_v1('twice', 'fast', null, true, null)::text$$);
