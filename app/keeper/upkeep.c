@@ -92,7 +92,7 @@ static void upkeep_add_work(struct upkeep *u)
     upkeep_add(u, (struct upkeep_task){
                       .what = "finished work unlisted",
                       .statement = {.name = "sweep", .sql = "select queen.log_sweep_v1($1, $2)"},
-                      .arguments = {500, 20},
+                      .arguments = {250, 20},
                       .interval_ms = 1000,
                       .routine = true});
     upkeep_add(u,

@@ -162,7 +162,7 @@ select p.id, p.queue_id, p.name, p.oldest_live_at, p.oldest_txn_at, greatest(p.l
 from partitions p
 left join (select x.partition_id, count(*) as letters from queen.log_dlq x group by x.partition_id) as d on d.partition_id = p.id;
 
-alter table queen.log_catalog add primary key (id), add unique (queue_id, name);
+alter table queen.log_catalog add primary key (id), add unique (queue_id, name) include (id);
 create index log_catalog_oldest_live on queen.log_catalog (queue_id, oldest_live_at) where oldest_live_at is not null;
 create index log_catalog_oldest_txn on queen.log_catalog (queue_id, oldest_txn_at) where oldest_txn_at is not null;
 create index log_catalog_dead on queen.log_catalog (queue_id) where dead > 0;

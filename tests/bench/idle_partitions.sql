@@ -23,9 +23,9 @@ select false, format('drop index %s', indexrelid::regclass), pg_get_indexdef(ind
 from pg_index join filled on id = indrelid where not indisunique;
 select removal from dropped order by is_foreign desc \gexec
 
--- The copies are a microsecond apart, so that no two have the same time.
+-- The copies were written at a thousand a second.
 create temporary table copies as
-select gen_random_uuid() as id, 'p' || n as name, now() - interval '2 hours' + n * interval '1 microsecond' as written_at
+select gen_random_uuid() as id, 'p' || n as name, now() - interval '2 hours' - n * interval '1 millisecond' as written_at
 from generate_series(1, :partitions - 1) as n;
 create temporary table cursors as select * from queen.log_consumers;
 analyze copies, cursors;

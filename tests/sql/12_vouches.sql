@@ -131,5 +131,10 @@ select alike(pg_temp.vouched('{a}', 2, 2, p_unknown => now(), p_partition => 'ga
 drop function queen.log_push_search_v1;
 select is(pg_temp.vouched('{x,y}', 0, 1, p_partition => 'gap'), 'queued 5, told cde', 'a clean gap is settled without the search');
 
+select pg_temp.push('idle', 'p', '{a}'), pg_temp.age('idle', 'p', '2 hours');
+select is((select (accepted, told, behind, unknown_at between now() - interval '61 minutes' and now() - interval '59 minutes')::text
+           from queen.log_push_multi_v1('{idle}', '{p}', '{1}', array[pg_temp.hash('a')], '{-1}', '{a}', null, false, p_tell => 9)),
+          '(f,"\\x",f,t)', 'a partition without a push in the window answers as a search would');
+
 select * from finish();
 rollback;

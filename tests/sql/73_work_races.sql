@@ -55,11 +55,13 @@ select pg_temp.do('b', 'commit'), pg_temp.on('b', $$select pg_temp.pop('wide', '
 select is(pg_temp.pop('wide', 'w', p_auto => true), 'p1600:unseen', 'the sweep lists it for that group');
 
 select pg_temp.do('c', 'begin'), pg_temp.on('c', $$select pg_temp.pop('wide', 'w', p_group => 'slow', p_mode => 'new')$$);
-select pg_temp.on('b', $$select pg_temp.push('wide', 'p1001', '{meanwhile}')$$);
-select pg_temp.on('b', format($$select pg_temp.pop('wide', 'w', p_group => %L, p_auto => true)$$, g)) from unnest('{first,g}'::text[]) as g;
+select pg_temp.send('b', $$select pg_temp.push('wide', 'born', '{born}') || pg_temp.push('wide', 'p1001', '{meanwhile}')$$);
+select is(pg_temp.blocked('b'), false, 'no push waits for a registration in a large queue');
+select pg_temp.fetch('b');
+select pg_temp.on('b', format($$select pg_temp.pop('wide', 'w', 9, 9, %L, p_auto => true)$$, g)) from unnest('{first,g}'::text[]) as g;
 update queen.log_partitions set last_write_at = now() - interval '1 minute' where id = pg_temp.pid('wide', 'p1001');
 select pg_temp.sweep(), pg_temp.do('c', 'commit'), pg_temp.sweep();
-select is(pg_temp.pop('wide', 'w', p_group => 'slow'), 'p1001:meanwhile', 'nor does a partition come to rest during a registration');
+select is(pg_temp.pop('wide', 'w', 9, 9, 'slow'), 'born:born p1001:meanwhile', 'nor does a partition come to rest during a registration');
 
 -- The cleanup passes over a partition in which a cursor is being made.
 select pg_temp.on('b', $$select queen.log_provision_v1('{old}', '{p}')::text$$);

@@ -31,7 +31,7 @@ PG_STATEMENT(partitions_statement, "partitions_list",
              PG_TEXT, PG_INT4, PG_INT4, PG_INT4);
 
 PG_STATEMENT(clear_statement, "queue_clear",
-             "select cleared, next from queen.queue_clear_v2($1, $2, $3, 100)", PG_TEXT, PG_TEXT,
+             "select cleared, next from queen.queue_clear_v2($1, $2, $3, 50)", PG_TEXT, PG_TEXT,
              PG_TEXT);
 
 static void resources_page(struct report *report)

@@ -11,16 +11,18 @@
 -- Tables:     queues, log_catalog (read), log_consumers, consumer_groups_metadata (delete), log_groups (update, delete),
 --             log_work (insert), log_walks (insert, update, delete)
 -- Locks, in order: the group's queues KEY SHARE and its log_groups FOR UPDATE, both ascending by id; its
---             log_consumers FOR UPDATE ascending by partition_id
+--             listed log_consumers FOR UPDATE ascending by partition_id, then the idle ones
 create or replace function queen.group_delete_v1(p_group text, p_queue text, p_metadata boolean,
                                                  out cursors bigint, out subscriptions bigint)
 language plpgsql
+set plan_cache_mode = force_custom_plan
+set work_mem = '64MB'
 set jit = off
 as $$
 declare
     v_queues uuid[];
-    v_partitions uuid[];
-    v_held uuid[];
+    v_listed uuid[];
+    v_ids uuid[];
     v_queue record;
 begin
     v_queues := array(select q.id from queen.queues q
@@ -30,29 +32,30 @@ begin
     v_queues := array(select g.queue_id from queen.log_groups g
                       where g.queue_id = any (v_queues) and g.consumer_group = p_group
                       order by g.id for update);
-    v_partitions := array(select k.id from unnest(v_queues) as q (id), queen.log_partition_ids_v1(q.id, null) as k);
-    v_held := array(select c.partition_id from queen.log_consumers c
-                    where c.partition_id = any (v_partitions) and c.consumer_group = p_group
-                    order by c.partition_id for update);
-    delete from queen.log_consumers c where c.partition_id = any (v_held) and c.consumer_group = p_group;
+    v_listed := array(select w.partition_id from queen.log_groups g, queen.log_listed_v1(g.queue_id, g.id) as w
+                      where g.queue_id = any (v_queues) and g.consumer_group = p_group);
+    perform from queen.log_cursors_lock_v1(v_listed, array_fill(p_group, array[cardinality(v_listed)]));
     cursors := 0;
     for v_queue in
-        select g.queue_id as id, g.id as group_id, g.cursors_from is not null as follows, coalesce(h.ids, '{}') as ids
-        from queen.log_groups g
-        left join (select k.queue_id, array_agg(k.id) as ids from unnest(v_held) as u (id), queen.log_catalog_v1(u.id) as k
-                   group by k.queue_id) as h using (queue_id)
-        where g.queue_id = any (v_queues) and g.consumer_group = p_group
+        select g.queue_id as id, g.id as group_id, g.cursors_from is not null as follows
+        from queen.log_groups g where g.queue_id = any (v_queues) and g.consumer_group = p_group
     loop
+        with gone as (
+            delete from queen.log_consumers c using queen.log_catalog k
+            where k.queue_id = v_queue.id and c.partition_id = k.id and c.consumer_group = p_group
+            returning c.partition_id
+        )
+        select coalesce(array_agg(g.partition_id), '{}') into v_ids from gone g;
         cursors := cursors + case when v_queue.follows then (select count(*) from queen.log_partition_ids_v1(v_queue.id, null))
-                                  else cardinality(v_queue.ids) end;
+                                  else cardinality(v_ids) end;
         delete from queen.log_walks w where w.queue_id = v_queue.id and w.group_id = v_queue.group_id;
-        if cardinality(v_queue.ids) > 500
+        if cardinality(v_ids) > queen.log_seed_step_v1()
            and exists (select from queen.log_groups g
                        where g.queue_id = v_queue.id and g.id <> v_queue.group_id and g.cursors_from is not null) then
             insert into queen.log_walks (queue_id, group_id) values (v_queue.id, 0)
             on conflict (queue_id, group_id) do update set next = '';
         else
-            perform queen.log_work_add_v1(v_queue.id, 0, v_queue.ids);
+            perform queen.log_work_add_v1(v_queue.id, 0, v_ids);
         end if;
     end loop;
 

@@ -23,7 +23,7 @@ as $$
               and (g.cursors_from is not null or (select true from queen.log_cursor_row_v1(x.id, p_group)))
             order by x.name
             limit least(p_limit::bigint + p_offset, case when g.cursors_from is null then -- no more than it has
-                (select r.partitions from queen.queue_rest_v1(g.queue_id, g.id) as r)
+                (select r.partitions from queen.queue_rest_v1(g.queue_id) as r where r.consumer_group = p_group)
                 + (select count(*) from queen.log_active_v1(g.queue_id) as a, queen.log_cursor_row_v1(a.id, p_group)) end)) as k
         where g.consumer_group = p_group and queen.scope_has_v1(q.name)
         order by queue, k.name

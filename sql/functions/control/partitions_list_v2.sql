@@ -6,7 +6,8 @@
 --             p_limit, p_offset
 --             p_count   adds the total, and each partition's message counts and oldest pending message
 -- Returns:    the answer of GET /api/v1/resources/partitions, as text
--- Tables:     queues, log_catalog, those of partitions_by_backlog_v1 (read)
+-- Algorithm:  one pass through the index of names finds the first matches, and counts them if there is a search.
+-- Tables:     queues, log_catalog, those of partitions_pending_v1 (read)
 -- Locks:      none
 create or replace function queen.partitions_list_v2(p_queue text, p_search text, p_sort text,
                                                     p_limit int, p_offset int, p_count boolean)
@@ -23,20 +24,26 @@ declare
         order by q.name);
     c_first constant bigint := p_limit::bigint + p_offset;
     v_page uuid[];
+    v_matches bigint;
 begin
+    select array_agg(k.id) filter (where k.place <= c_first), count(*) into v_page, v_matches
+    from unnest(v_queues) as q (id)
+    cross join lateral (select x.id, row_number() over (order by x.name rows unbounded preceding) as place
+                        from queen.log_catalog x
+                        where x.queue_id = q.id and queen.listing_finds_v1(x.name, p_search)
+                        order by x.name limit case when p_search = '' or not p_count then c_first end) as k;
     if p_sort = 'pending' then
         v_page := array(
-            select l.id from unnest(v_queues) as q (id), queen.partitions_by_backlog_v1(q.id, p_search, c_first) as l
-            order by l.pending desc, l.name, q.id
-            limit p_limit offset p_offset);
-    else
-        v_page := array(
-            select p.id from unnest(v_queues) as q (id)
-            cross join lateral (select k.id from queen.log_catalog k
-                                where k.queue_id = q.id and queen.listing_finds_v1(k.name, p_search)
-                                order by k.name limit c_first) as p
-            limit p_limit offset p_offset);
+            select t.id
+            from (select l.id, l.name, l.pending, q.id as queue_id
+                  from unnest(v_queues) as q (id), queen.partitions_pending_v1(q.id, p_search, c_first) as l
+                  union all
+                  select k.id, k.name, 0, k.queue_id from unnest(v_page) as u (id), queen.log_catalog_v1(u.id) as k) as t
+            group by t.id, t.name, t.queue_id
+            order by max(t.pending) desc, t.name, t.queue_id
+            limit c_first);
     end if;
+    v_page := array(select unnest(v_page) limit p_limit offset p_offset);
     return (
         select queen.json_extend_v1(json_build_object('partitions', coalesce(json_agg(queen.json_extend_v1(
             json_build_object(
@@ -50,8 +57,7 @@ begin
              where p_count)) order by g.place), '[]')),
             case when p_count then json_build_object('total', case
                 when p_search = '' then (select coalesce(sum(l.partitions), 0) from queen.queue_load_v1(v_queues) as l)
-                else (select count(*) from queen.log_catalog x
-                      where x.queue_id = any (v_queues) and queen.listing_finds_v1(x.name, p_search)) end) end)::text
+                else v_matches end) end)::text
         from unnest(v_page) with ordinality as g (id, place)
         cross join lateral queen.log_partition_v1(g.id) as p
         join queen.queues q on q.id = p.queue_id);

@@ -3,8 +3,8 @@
 -- Parameters: p_queue  name
 -- Returns:    whether there was something of it; timers may be all there is, and would create it
 -- Algorithm:  its partitions are out of reach with the queue's row. Deleting them all takes long, and pushes to
---             this queue would wait for it, and others behind them. So only the first step is taken here, and the
---             rest is left to log_deleted_purge_v1.
+--             this queue would wait for it, and others behind them. So all but a small queue
+--             is left to log_deleted_purge_v1.
 -- Tables:     queues, log_groups, consumer_groups_metadata, log_timers (delete), those of log_deleted_queue_v1 and
 --             log_deleted_attached_v1
 -- Locks, in order: its log_timers ascending by timer_key, the queues row FOR UPDATE (no partition is
@@ -25,7 +25,9 @@ begin
         perform queen.await_standby_v1();
         return v_timers;
     end if;
-    perform queen.log_deleted_attached_v1(queen.log_deleted_queue_v1(v_id), 1000);
+    if not exists (select from queen.log_catalog_page_v1(v_id, '', 1, 100)) then
+        perform queen.log_deleted_attached_v1(queen.log_deleted_queue_v1(v_id), 1000);
+    end if;
     return true;
 end
 $$;

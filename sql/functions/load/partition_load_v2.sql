@@ -1,13 +1,14 @@
 -- partition_load_v2: what lies in a partition and how far it is consumed, by watermarks alone.
 --
 -- Parameters: p_group  whose cursor counts; NULL = the lowest over all groups
+--             p_has_dead  false: the caller knows that it has no dead letters
 -- Returns:    one row. total = retained messages; pending = behind the cursor (without one: everything retained),
 --             leased ones included; processing = in live leases, at most pending; wanted = first offset not
 --             consumed; consumed = positions retired, over the groups that count; oldest = when the first pending
---             message was pushed. dead and oldest cost a look-up, and only when they are asked for.
+--             message was pushed. dead and oldest cost look-ups, and only when they are asked for.
 -- Tables:     log_partitions, log_catalog, log_work, log_segments, those of log_cursors_v1 (read)
 -- Locks:      none
-create or replace function queen.partition_load_v2(p_partition_id uuid, p_group text default null)
+create or replace function queen.partition_load_v2(p_partition_id uuid, p_group text default null, p_has_dead boolean default true)
 returns table (queue_id uuid, partition_id uuid, partition text, created_at timestamptz,
                last_write_at timestamptz, newest timestamptz, last_offset bigint, log_start bigint,
                wanted bigint, total bigint, pending bigint, processing bigint, consumed bigint, dead bigint,
@@ -17,8 +18,10 @@ as $$
     select p.queue_id, p.id, p.name, p.created_at, p.last_write_at,
            case when p.oldest_live_at is not null then p.last_created_at end, p.last_offset, p.log_start,
            t.wanted, greatest(p.last_offset - p.log_start + 1, 0), n.pending, least(t.leased, n.pending), t.consumed,
-           (select k.dead + (select coalesce(sum(w.dead), 0) from queen.log_work w where w.partition_id = p.id)::bigint
-            from queen.log_catalog_v1(p.id) as k),
+           case when p_has_dead
+                then (select k.dead + (select coalesce(sum(w.dead), 0) from queen.log_work w where w.partition_id = p.id)::bigint
+                      from queen.log_catalog_v1(p.id) as k)
+                else 0 end,
            case when n.pending > 0 then (select h.created_at from queen.log_head_v1(p.id, t.wanted) as h) end
     from queen.log_partition_v1(p_partition_id) as p
     cross join lateral (

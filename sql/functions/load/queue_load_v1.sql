@@ -18,6 +18,7 @@ begin
     return query
     select q.id, t.*
     from unnest(p_queue_ids) as q (id)
+    cross join lateral queen.queue_dead_v1(q.id) as d
     cross join lateral (
         select sum(s.partitions)::bigint as partitions, sum(s.total)::bigint, sum(s.pending)::bigint, sum(s.processing)::bigint,
                sum(s.completed)::bigint, sum(s.dead)::bigint, sum(s.consumed)::bigint, sum(s.pushed)::bigint
@@ -26,7 +27,7 @@ begin
               union all
               select 1, l.total, l.pending, l.processing, greatest(l.total - l.pending - l.dead, 0), l.dead, l.consumed,
                      l.last_offset + 1
-              from queen.log_active_v1(q.id) as a, queen.partition_load_v2(a.id) as l) as s) as t
+              from queen.log_active_v1(q.id) as a, queen.partition_load_v2(a.id, null, d.letters > 0) as l) as s) as t
     where t.partitions > 0;
 end
 $$;

@@ -3,7 +3,7 @@
 -- Parameters: as for dlq_matching_v1
 -- Algorithm:  whole queues have stored counts, from which the dead letters after p_to are subtracted.
 --             With any other filter the matches are counted.
--- Tables:     log_totals, those of dlq_matching_v1 and log_listed_v1
+-- Tables:     those of dlq_matching_v1 and queue_dead_v1
 -- Locks:      none
 create or replace function queen.dlq_count_v1(p_queue text, p_group text, p_partition text,
                                               p_from timestamptz, p_to timestamptz, p_reason text)
@@ -22,11 +22,7 @@ begin
         return (select count(*) from queen.dlq_matching_v1(p_queue, p_group, p_partition, p_from, p_to, p_reason));
     end if;
     v_queues := array(select q.id from queen.dlq_queues_v1(p_queue, '') as q);
-    return (select coalesce(sum(t.dead), 0)
-            from unnest(v_queues) as q (id)
-            cross join lateral (select x.dead from queen.log_totals_v1(q.id, 0) as x
-                                union all
-                                select x.dead from queen.log_listed_v1(q.id, 0) as x) as t)
+    return (select coalesce(sum(d.letters), 0) from unnest(v_queues) as q (id), queen.queue_dead_v1(q.id) as d)
          - (select count(*) from queen.dlq_matching_v1(p_queue, '', '', p_to, null, '') as d where d.failed_at > p_to);
 end
 $$;

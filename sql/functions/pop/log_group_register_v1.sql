@@ -10,10 +10,11 @@
 --             pops from queueing up behind each other; the queue rows are locked FOR UPDATE, which
 --             waits for pushes that are creating partitions and holds off new ones: a partition is either
 --             seeded, or its creator sees the group. Then records, then the first step of seeding.
+--             No push waits in a large queue: later steps, or else the sweep, find a partition that is being created.
 --             A record that positions_prepare_v1 wrote has no policy yet, and only gets that. One whose cursors
 --             were deleted is only seeded again, and waits for no lock.
 -- Tables:     consumer_groups_metadata (insert, update), queues (read), those of log_consumers_seed_v1
--- Locks, in order: advisory (try), queues FOR UPDATE ascending by id, those of log_consumers_seed_v1.
+-- Locks, in order: advisory (try), queues FOR UPDATE (large ones FOR NO KEY UPDATE) ascending by id, those of log_consumers_seed_v1.
 drop function if exists queen.log_group_register_v1(uuid[], text[], text[], text[]);
 create or replace function queen.log_group_register_v1(p_queue_ids uuid[], p_groups text[],
                                                        p_sub_modes text[], p_sub_froms text[],
@@ -25,7 +26,8 @@ as $$
 declare
     v_queue_ids uuid[];
     v_groups text[];
-    v_alive uuid[];
+    v_alive uuid[] := '{}';
+    v_id uuid;
 begin
     select array_agg(m.conflation is not null and g.cursors_from is not null order by u.ord), array_agg(m.conflation order by u.ord)
     into registered, conflation
@@ -46,11 +48,18 @@ begin
         return;
     end if;
 
-    select array_agg(t.id) into v_alive
-    from (select q.id from queen.queues q
-          where q.id = any (v_queue_ids)
-            and q.id = any (array(select u.id from unnest(p_queue_ids, log_group_register_v1.conflation) as u (id, policy) where u.policy is null))
-          order by q.id for update) as t;
+    for v_id in
+        select distinct u.id from unnest(p_queue_ids, log_group_register_v1.conflation) as u (id, policy)
+        where u.policy is null and u.id = any (v_queue_ids)
+        order by u.id
+    loop
+        if exists (select from queen.log_catalog_page_v1(v_id, '', 1, queen.log_seed_step_v1())) then
+            perform from queen.queues q where q.id = v_id for no key update;
+        else
+            perform from queen.queues q where q.id = v_id for update;
+        end if;
+        v_alive := v_alive || case when found then v_id end;
+    end loop;
 
     insert into queen.consumer_groups_metadata (queue_id, consumer_group, subscription_mode,
                                                 subscription_timestamp, conflation)

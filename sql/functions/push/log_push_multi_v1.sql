@@ -60,6 +60,7 @@ declare
     v_all uuid[];           -- by ordinal, as are:
     v_windows int[];        -- s
     v_complete boolean[];   -- nothing in the window is left to search; NULL = deduplication is off
+    v_quiet boolean[];      -- nothing is vouched for, and nothing was pushed within the window
     v_accepted boolean[];
     v_told bytea[];
     v_unknown timestamptz[];
@@ -94,14 +95,15 @@ begin
         perform queen.log_provision_v1(p_queues, p_partitions);
     end loop;
 
-    select count(*), array_agg(l.complete order by l.ord) into v_locked, v_complete
+    select count(*), array_agg(l.complete order by l.ord), array_agg(l.quiet order by l.ord) into v_locked, v_complete, v_quiet
     from (select u.ord,
                  case when u.secs > 0
                       then coalesce(u.upto = p.last_offset and coalesce(u.vouched_id = p.id, true)
                                     and coalesce(u.upto_at = p.last_created_at, true)
                                     and (coalesce(u.start, 0) <= p.txns_start
                                          or u.unverified_at < clock_timestamp() - make_interval(secs => u.secs)),
-                                    false) end as complete
+                                    false) end as complete,
+                 u.upto < 0 and p.last_offset >= 0 and p.last_created_at < now() - make_interval(secs => u.secs) as quiet
           from (select * from unnest(v_all, v_windows, p_verified, p_verified_from, p_verified_ids, p_verified_at, p_unverified_at)
                               with ordinality as x (id, secs, upto, start, vouched_id, upto_at, unverified_at, ord)
                 order by x.id) as u
@@ -191,6 +193,12 @@ begin
 
     for i in 1 .. v_count loop
         continue when v_ids[i] is null or coalesce(v_complete[i], true);
+        if v_quiet[i] then -- what the search would answer
+            v_told[i] := '';
+            v_unknown[i] := now() - make_interval(secs => v_windows[i]);
+            v_behind[i] := false;
+            continue;
+        end if;
         select * into v_row
         from queen.log_push_search_v1(v_all[i], p_hashes[i], p_verified_from[i],
                                       case when coalesce(p_verified_ids[i] = v_all[i], true) then p_verified[i] end,

@@ -1,6 +1,6 @@
 -- log_consumers_seed_v1: lets subscriptions place their cursors, and makes the first ones.
 --
--- Parameters: p_queue_ids, p_groups  the (queue, group) pairs, aligned; the caller holds the queues, FOR UPDATE if a group is new
+-- Parameters: p_queue_ids, p_groups  the (queue, group) pairs, aligned; the caller holds the queues
 -- Returns:    number of cursors made
 -- Tables:     log_groups (insert, update), log_walks (insert), consumer_groups_metadata (read), those of log_group_seed_v1
 -- Locks:      log_groups FOR NO KEY UPDATE SKIP LOCKED

@@ -14,7 +14,6 @@ set plan_cache_mode = force_generic_plan
 set jit = off
 as $$
 declare
-    c_step constant int := 500;
     c_latest constant int := 100;
     v_group queen.log_groups;
     v_ids uuid[];
@@ -24,7 +23,7 @@ begin
     if not found then
         return 0;
     end if;
-    select * into v_step from queen.log_walk_step_v1(v_group.queue_id, p_group_id, c_step);
+    select * into v_step from queen.log_walk_step_v1(v_group.queue_id, p_group_id, queen.log_seed_step_v1());
     v_ids := v_step.ids;
     if not (v_step.first and v_step.last) then
         v_ids := array(
