@@ -98,7 +98,7 @@ ${markdown(['load', 'cores', 'memory, MiB', 'WAL bytes per message'], rows)}
 - **Use at least as many partitions as consumers in a group.** A partition has one lease per group at a time.
 - **Send requests concurrently.** Concurrent requests share commits; a single client waits for one commit per request. Writes to the same key do not share a commit.
 - **Keep the default of one worker per two cores** until a worker fills a core. Each worker opens its own database connections; see [Scaling](operations.md#scaling).
-- **Avoid long transactions on the primary.** An open snapshot, such as that of \`pg_dump\`, keeps old row versions and slows busy partitions until it ends.
+- **Avoid long transactions on the primary.** An open snapshot, such as that of \`pg_dump\`, keeps old row versions until it ends. The database grows meanwhile, and ephemeral queues slow down.
 `;
 }
 

@@ -62,8 +62,11 @@ end $$;
 select pg_temp.configure('q', '{"dedupWindowSeconds": 0}'), pg_temp.push('q', 'p', '{x}'), pg_temp.pop('q', 'w', p_auto => true);
 call pg_temp.rounds(1, 40, 100);
 call pg_temp.rounds(41, 80, 3000);
-select cmp_ok(avg(blocks) filter (where n > 40), '<=', 1.5 * avg(blocks) filter (where n <= 40), what || ' costs the same after 3,000 more messages')
-from costs group by what;
+analyze; -- few live rows in many pages make a bitmap scan look cheap
+call pg_temp.rounds(81, 120, 0);
+select cmp_ok(avg(blocks) filter (where n between s.low and s.low + 39), '<=', 1.5 * avg(blocks) filter (where n <= 40),
+              what || ' costs the same after 3,000 more messages, ' || s.name)
+from costs, (values (41, 'without statistics'), (81, 'with statistics')) as s (low, name) group by what, s.low, s.name;
 
 -- One partition keeps its lease while 40,000 rows enter and leave the list.
 select pg_temp.push('q', 'p', '{held}'), pg_temp.pop('q', 'w', p_lease => 3600);

@@ -10,6 +10,9 @@ create or replace function queen.log_ack_at_v1(p_partition_id uuid, p_group text
                                                p_upto bigint, p_ok boolean, p_count int)
 returns jsonb
 language plpgsql
+set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
 as $$
 declare
     v_row queen.log_consumers;

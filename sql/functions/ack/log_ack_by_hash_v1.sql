@@ -26,6 +26,7 @@ create or replace function queen.log_ack_by_hash_v1(p_partition_id uuid, p_group
 returns jsonb
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set jit = off
 set plan_cache_mode = force_generic_plan
 as $$

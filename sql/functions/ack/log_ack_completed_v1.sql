@@ -36,21 +36,23 @@ declare
 begin
     return query
     with leased as (
-        select u.*, c.generation, c.committed, c.batch_end, c.attempt_offset, p.queue_id, p.txns_start, p.low,
+        select u.*, c.place as row_place, c.committed, c.batch_end, c.attempt_offset, p.queue_id, p.txns_start, p.low,
                coalesce((select t.base_offset from queen.log_hashes_v1() t
                          where t.partition_id = u.pid and t.base_offset <= p.low
                          order by t.base_offset desc limit 1), p.low) as head
         from unnest(p_pids, p_groups, p_workers, p_hashes, p_scopes) with ordinality
              as u (pid, consumer_group, worker, hashes, scope, ord)
         cross join lateral (
-            select x.generation, x.committed, x.batch_end, x.attempt_offset from queen.log_cursor_v1(u.pid, u.consumer_group) as x
-            where x.worker_id = u.worker
+            select x.ctid as place, x.worker_id, x.committed, x.batch_end, x.attempt_offset from queen.log_consumers x
+            where x.partition_id = u.pid and x.consumer_group = u.consumer_group
+            order by x.generation desc
             limit 1) as c
         cross join lateral (
             select x.queue_id, x.txns_start, greatest(c.committed + 1, c.attempt_offset) as low
             from queen.log_partition_v1(u.pid) as x
             limit 1) as p
-        where case when u.scope <> '' then queen.scope_owns_as_v1(u.scope, u.pid)
+        where case when c.worker_id is distinct from u.worker then false
+                   when u.scope <> '' then queen.scope_owns_as_v1(u.scope, u.pid)
                    else (select queen.name_tenant_v1(q.name) = queen.tenant_default_v1()
                          from queen.queues q where q.id = p.queue_id) end
     ), resolved as (
@@ -106,15 +108,15 @@ begin
                       c.released_upto, c.released_signal, c.released_offset
                where a.open),
             generation = greatest(c.generation, c.total_consumed / 32)
-        from (select r.pid, r.consumer_group, r.worker, r.generation, r.committed, r.batch_end, r.queue_id,
+        from (select r.pid, r.consumer_group, r.worker, r.row_place, r.committed, r.batch_end, r.queue_id,
                      max(r.highest) as upto, max(r.highest) < r.batch_end as open,
                      coalesce((array_agg(r.highest order by r.ord desc))[2], min(r.low) - 1) as before,
                      array_agg(r.ord) as ords, max(r.ord) as last
               from resolved r
               where r.lowest > r.before
-              group by r.pid, r.consumer_group, r.worker, r.generation, r.committed, r.batch_end, r.queue_id
+              group by r.pid, r.consumer_group, r.worker, r.row_place, r.committed, r.batch_end, r.queue_id
               order by r.pid, r.consumer_group) as a
-        where c.partition_id = a.pid and c.consumer_group = a.consumer_group and c.generation >= a.generation
+        where c.ctid = a.row_place
           and c.committed = a.committed and c.batch_end = a.batch_end
           and queen.lease_is_held_v1(c, a.worker, clock_timestamp()) and not c.lease_conflated
         returning a.ords, a.last, a.open, a.queue_id

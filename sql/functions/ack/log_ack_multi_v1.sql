@@ -22,6 +22,7 @@ create or replace function queen.log_ack_multi_v1(p_pids uuid[], p_groups text[]
 returns table (ordinal int, ok boolean, error text)
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
 set enable_memoize = off

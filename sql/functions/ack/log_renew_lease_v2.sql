@@ -10,6 +10,7 @@ create or replace function queen.log_renew_lease_v2(p_worker text, p_seconds int
 returns table (renewed int, expires_at timestamptz, consumer_group text, partition_ids bytea)
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
 set enable_memoize = off
@@ -28,8 +29,8 @@ begin
         update queen.log_consumers c
         set lease_expires_at = greatest(c.lease_expires_at,
                                         clock_timestamp() + make_interval(secs => greatest(p_seconds, 1)))
-        from unnest(v_held) as h
-        where c.partition_id = h.partition_id and c.consumer_group = h.consumer_group and c.generation = h.generation
+        from unnest(v_held) as h, queen.log_cursor_row_v1(h.partition_id, h.consumer_group) as r
+        where c.ctid = r.place
         returning c.partition_id, c.consumer_group, c.lease_expires_at
     )
     select count(*)::int, min(m.lease_expires_at), min(m.consumer_group), string_agg(uuid_send(m.partition_id), '')

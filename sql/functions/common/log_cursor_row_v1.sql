@@ -2,12 +2,11 @@
 --
 -- Tables:     log_consumers (read)
 -- Locks:      none
-drop function if exists queen.log_cursor_row_v1(uuid, text);
-create function queen.log_cursor_row_v1(p_partition_id uuid, p_group text)
-returns table (place tid, generation bigint)
+create or replace function queen.log_cursor_row_v1(p_partition_id uuid, p_group text)
+returns table (place tid)
 language sql stable
 as $$
-    select c.ctid, c.generation from queen.log_consumers c
+    select c.ctid from queen.log_consumers c
     where c.partition_id = p_partition_id and c.consumer_group = p_group
     order by c.generation desc
     limit 1;

@@ -7,6 +7,7 @@ create or replace function queen.log_cursors_lock_v1(p_partition_ids uuid[], p_g
 returns setof queen.log_consumers
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set plan_cache_mode = force_generic_plan
 as $$
 begin

@@ -12,6 +12,9 @@
 create or replace function queen.log_offset_at_v1(p_partition_id uuid, p_at timestamptz)
 returns bigint
 language plpgsql stable
+set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
 as $$
 declare
     v_last bigint;

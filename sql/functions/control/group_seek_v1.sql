@@ -18,6 +18,7 @@ create or replace function queen.group_seek_v1(p_group text, p_queue text, p_par
 returns bigint
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
 set jit = off
@@ -60,8 +61,9 @@ begin
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
              batch_retry_count, attempt_offset, attempt_count, expiries)
             = (select * from queen.cursor_reset_v1(v_now, queen.group_seek_target_v1(row(p.*), v_moment)))
-        from unnest(v_ids) as u (id), queen.log_partition_v1(u.id) as p, queen.log_cursor_v1(u.id, p_group) as earlier
-        where (c.partition_id, c.consumer_group, c.generation) = (earlier.partition_id, p_group, earlier.generation)
+        from unnest(v_ids) as u (id), queen.log_partition_v1(u.id) as p, queen.log_cursor_v1(u.id, p_group) as earlier,
+             queen.log_cursor_row_v1(u.id, p_group) as r
+        where c.ctid = r.place
         returning c.partition_id, c.committed < earlier.committed as back
     )
     select array_agg(m.partition_id) into v_back from moved m where m.back;

@@ -52,8 +52,9 @@ begin
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
          batch_retry_count, attempt_offset, attempt_count, expiries)
         = (select * from queen.cursor_reset_v1(v_now, p.last_offset))
-    from unnest(v_cursors) as l, queen.log_partition_v1(l.partition_id) as p
-    where (c.partition_id, c.consumer_group, c.generation) = (l.partition_id, l.consumer_group, l.generation);
+    from unnest(v_cursors) as l, queen.log_partition_v1(l.partition_id) as p,
+         queen.log_cursor_row_v1(l.partition_id, l.consumer_group) as r
+    where c.ctid = r.place;
 
     delete from queen.log_segments s
     where s.ctid = any (array(
@@ -70,7 +71,8 @@ begin
         from unnest(v_ids) as u (id)
         cross join lateral queen.log_partition_v1(u.id) as earlier
         left join lateral queen.log_head_v1(u.id, 0) as h on true
-        where p.id = earlier.id and p.generation = earlier.generation
+        cross join lateral queen.log_partition_row_v1(u.id) as r
+        where p.ctid = r.place
         returning p.name, p.log_start - earlier.log_start as messages, h.base_offset is not null as unfinished
     )
     select coalesce(sum(m.messages), 0), least(min(m.name) filter (where m.unfinished), next) into cleared, next from moved m;

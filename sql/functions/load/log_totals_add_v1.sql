@@ -8,6 +8,7 @@ create or replace function queen.log_totals_add_v1(p_before queen.log_catalog[],
 returns void
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
 set enable_memoize = off

@@ -10,6 +10,7 @@ create or replace function queen.dlq_copies_add_v1(p_copies queen.dlq_copies[])
 returns void
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
 set jit = off

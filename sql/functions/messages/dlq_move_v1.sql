@@ -24,6 +24,9 @@ create or replace function queen.dlq_move_v1(p_id uuid, p_queue text, p_partitio
                                              p_suspect_offsets bigint[] default null)
 returns table (result text, off bigint)
 language plpgsql
+set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
 as $$
 #variable_conflict use_column
 declare

@@ -9,6 +9,7 @@ create or replace function queen.dlq_pending_copy_v1(p_partition_id uuid, p_grou
 returns bigint
 language plpgsql stable
 set enable_seqscan = off
+set enable_bitmapscan = off
 set plan_cache_mode = force_generic_plan
 as $$
 declare

@@ -12,6 +12,7 @@ create or replace function queen.dlq_replay_step_v2(p_ids uuid[], p_message_ids 
 returns boolean
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set jit = off
 as $$
 declare

@@ -20,6 +20,9 @@ create or replace function queen.message_dead_letter_v2(p_id uuid, p_partition_i
                                                         p_error text, p_group text)
 returns text
 language plpgsql
+set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
 as $$
 declare
     c_named constant boolean := p_group <> '__QUEUE_MODE__';

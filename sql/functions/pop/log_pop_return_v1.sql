@@ -9,9 +9,10 @@ create or replace function queen.log_pop_return_v1(p_partition_ids uuid[], p_gro
 returns bigint
 language sql
 set enable_seqscan = off
+set enable_bitmapscan = off
 as $$
     with held as materialized (
-        select c.partition_id, c.generation
+        select c.partition_id
         from queen.log_cursors_lock_v1(
             array(select u.id from unnest(p_partition_ids) as u (id), queen.log_cursor_v1(u.id, p_group) as x
                   where x.worker_id = p_worker),
@@ -23,8 +24,8 @@ as $$
             = (select * from queen.cursor_unleased_v1(clock_timestamp())),
             attempt_offset = case when c.attempt_count > 1 then c.attempt_offset end,
             attempt_count = greatest(c.attempt_count - 1, 0)
-        from held h
-        where c.partition_id = h.partition_id and c.consumer_group = p_group and c.generation = h.generation
+        from held h, queen.log_cursor_row_v1(h.partition_id, p_group) as r
+        where c.ctid = r.place
         returning 1
     )
     select count(*) from freed;

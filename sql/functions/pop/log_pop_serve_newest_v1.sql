@@ -25,7 +25,7 @@ declare
 begin
     return query
     with newest as (
-        select u.claim, u.rank, q.name as queue, p.id, p.name, c.consumer_group, c.generation, c.committed,
+        select u.claim, u.rank, q.name as queue, p.id, p.name, c.consumer_group, c.committed,
                p_workers[u.claim] as worker, p_auto_ack[u.claim] as auto_ack,
                queen.lease_seconds_v1(q, p_lease_seconds[u.claim]) as lease_seconds,
                greatest(c.committed + 1, h.base_offset) as wanted,
@@ -58,8 +58,8 @@ begin
             = (select * from queen.cursor_leased_v1(c, v_now, s.worker, s.lease_seconds, s.wanted, s.end_offset, true,
                                                     case when s.auto_ack then s.end_offset - c.committed end)),
             generation = greatest(c.generation, c.total_consumed / 32)
-        from served s
-        where c.partition_id = s.id and c.consumer_group = s.consumer_group and c.generation = s.generation
+        from served s, queen.log_cursor_row_v1(s.id, s.consumer_group) as r
+        where c.ctid = r.place
     )
     select s.claim, s.rank, s.queue, s.id, s.name, s.end_offset, s.lease_seconds,
            case when s.auto_ack then 1 else s.attempt end,

@@ -28,6 +28,7 @@ returns table (claim int, rank bigint, queue text, partition_id uuid, partition 
                created_at timestamptz, blob bytea, more boolean)
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
 set enable_memoize = off

@@ -10,6 +10,7 @@ create or replace function queen.link_sources_v1(p_partition_ids uuid[], p_queue
 returns table (base_offset bigint, blob bytea)
 language plpgsql stable
 set enable_seqscan = off
+set enable_bitmapscan = off
 set plan_cache_mode = force_generic_plan
 as $$
 declare

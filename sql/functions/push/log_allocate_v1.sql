@@ -8,15 +8,15 @@
 --                              log_push_multi_v1, without suspects. NULL = it has looked for duplicates itself.
 -- Returns:    per stored element its ordinal (1-based), base offset and created_at. With p_known_*, an
 --             element whose partition or queue is gone, or where something inside the dedup window is not
---             vouched for, is not stored.
+--             vouched for, is not stored. Nor need it be if its partition changed while this call waited for it.
 -- Algorithm:  one statement: advance last_offset, insert the segment and its hash row. created_at is
 --             the clock, and never earlier than the partition's last one.
 --             A blob that its writer has split becomes several segments with the same created_at.
 --             last_write_at is indexed, so it moves at most once a second.
 --             The update lists a dormant partition (log_partition_changed_v1).
 -- Tables:     log_partitions (update), log_segments, log_txns (insert), queues (read, with p_known_*)
--- Locks, in order: log_partitions FOR NO KEY UPDATE in the order of p_partition_ids: whoever does not hold
---             them already passes them ascending. (The plan is a nested loop over the elements.)
+-- Locks, in order: log_partitions FOR NO KEY UPDATE in the order of p_partition_ids: a caller with p_known_* passes
+--             them ascending, and any other holds them already. (The plan is a nested loop over the elements.)
 drop function if exists queen.log_allocate_v1(uuid[], int[], bytea[], bytea[], uuid);
 drop function if exists queen.log_allocate_v1(uuid[], int[], bytea[], bytea[], uuid, bigint[], bigint[]);
 create or replace function queen.log_allocate_v1(p_partition_ids uuid[], p_counts int[], p_hashes bytea[],
@@ -28,6 +28,7 @@ create or replace function queen.log_allocate_v1(p_partition_ids uuid[], p_count
 returns table (ordinal int, base_offset bigint, created_at timestamptz)
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
 set enable_memoize = off
@@ -49,7 +50,8 @@ begin
             oldest_txn_at = coalesce(p.oldest_txn_at, v_now),
             dormant = false, generation = greatest(p.generation, p.last_offset / 32)
         from unnest(p_partition_ids, p_counts) with ordinality as u (id, count, ord)
-        where p.id = u.id and p.generation >= (select r.generation from queen.log_partition_row_v1(u.id) as r)
+        cross join lateral queen.log_partition_row_v1(u.id) as seen
+        where p.ctid = seen.place
           and (p_known_upto is null
                or (p.last_offset = p_known_upto[u.ord] and p.last_created_at = p_known_at[u.ord]
                    and (select p.txns_start >= p_known_from[u.ord]

@@ -20,6 +20,7 @@ returns table (ordinal int, base_offset bigint, created_at timestamptz, queue te
                blob bytea, more boolean)
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
 set enable_memoize = off

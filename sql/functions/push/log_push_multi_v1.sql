@@ -45,6 +45,7 @@ returns table (ordinal int, status int, partition_id uuid, base_offset bigint, c
                behind boolean)
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
 set enable_memoize = off

@@ -16,6 +16,7 @@ create or replace function queen.log_txn_read_v1(p_partition_id uuid, p_from big
                                                  out above boolean, out hashes bytea, out at timestamptz)
 language plpgsql stable
 set enable_seqscan = off
+set enable_bitmapscan = off
 set plan_cache_mode = force_generic_plan
 set jit = off
 as $$

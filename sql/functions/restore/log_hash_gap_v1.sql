@@ -10,6 +10,7 @@ create or replace function queen.log_hash_gap_v1(p_partition_id uuid, p_from big
 returns jsonb
 language plpgsql stable strict
 set enable_seqscan = off
+set enable_bitmapscan = off
 set plan_cache_mode = force_generic_plan
 set jit = off
 as $$

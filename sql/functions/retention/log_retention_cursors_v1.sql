@@ -10,6 +10,7 @@ create or replace function queen.log_retention_cursors_v1(p_partition_id uuid, p
 returns void
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
 as $$
@@ -28,9 +29,8 @@ begin
     update queen.log_consumers c
     set batch_retry_count = case when c.failed_offset > p_end then c.batch_retry_count else 0 end,
         released_at = case when c.failed_offset <= p_end and c.released_at > now() then now() else c.released_at end
-    from unnest(v_cursors) as l
-    where (c.partition_id, c.consumer_group, c.generation) = (p_partition_id, l.consumer_group, l.generation)
-      and c.committed < p_end;
+    from unnest(v_cursors) as l, queen.log_cursor_row_v1(p_partition_id, l.consumer_group) as r
+    where c.ctid = r.place and c.committed < p_end;
 
     insert into queen.log_old_txns (partition_id, base_offset, end_offset, blob)
     select s.partition_id, s.base_offset, s.end_offset, s.blob

@@ -16,6 +16,7 @@ create or replace function queen.log_retention_cut_v1(p_partition_id uuid, p_bef
                                                       out segments bigint, out messages bigint)
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set jit = off
 as $$
 declare

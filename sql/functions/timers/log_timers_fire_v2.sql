@@ -91,6 +91,7 @@ begin
             exit when array_position(v_ids, null) is null;
             perform queen.log_provision_v1(v_queues, v_partitions);
         end loop;
+        perform queen.log_partitions_lock_v1(v_ids, true);
         return query
         select v_queues[a.ordinal], v_partitions[a.ordinal], v_counts[a.ordinal]::bigint, null::bigint, null::timestamptz
         from queen.log_allocate_v1(v_ids, v_counts, v_hashes, v_blobs, null) as a;

@@ -37,6 +37,7 @@ create or replace function queen.log_transaction_acks_v1(p_leases text[], p_pids
 returns jsonb
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set enable_hashjoin = off
 set enable_mergejoin = off
 set enable_memoize = off

@@ -7,6 +7,7 @@ create or replace function queen.positions_apply_v1(p_positions jsonb)
 returns void
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set jit = off
 as $$
 declare
@@ -25,7 +26,8 @@ begin
             from queen.positions_rows_v1(p_positions) as r
             join queen.consumer_groups_metadata m using (queue_id, consumer_group)
             cross join lateral queen.log_cursor_v1(r.partition_id, r.consumer_group) as earlier
-            where (c.partition_id, c.consumer_group, c.generation) = (earlier.partition_id, earlier.consumer_group, earlier.generation)
+            cross join lateral queen.log_cursor_row_v1(r.partition_id, r.consumer_group) as seen
+            where c.ctid = seen.place
             returning r.queue_id, r.consumer_group, r.partition_id, c.committed < earlier.committed as back
         )
         select g.queue_id, g.id, array_agg(x.partition_id) as partition_ids

@@ -13,6 +13,7 @@ create or replace function queen.transaction_lease_lost_v1(p_leases text[], p_pi
 returns boolean
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set plan_cache_mode = force_generic_plan
 set jit = off
 as $$

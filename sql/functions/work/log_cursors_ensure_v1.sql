@@ -8,6 +8,7 @@ create or replace function queen.log_cursors_ensure_v1(p_partition_ids uuid[], p
 returns void
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set plan_cache_mode = force_generic_plan
 set jit = off
 as $$

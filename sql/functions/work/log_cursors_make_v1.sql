@@ -11,6 +11,7 @@ create or replace function queen.log_cursors_make_v1(p_group queen.log_groups, p
 returns bigint
 language plpgsql
 set enable_seqscan = off
+set enable_bitmapscan = off
 set plan_cache_mode = force_generic_plan
 set jit = off
 as $$
