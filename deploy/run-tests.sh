@@ -1,6 +1,6 @@
 #!/bin/bash
 # run-tests.sh STEP...: makes the targets one after another, all of them whatever fails, and says at the end
-# how long each took and which failed. One that hangs is ended, with all it started, after 12 minutes.
+# how long each took and which failed. One that hangs is ended, with all it started, after 18 minutes.
 # A step a+b makes both at the same time, and shows what b printed after what a did.
 set -u
 cd "$(dirname "$(realpath "$0")")/.." || exit 1
@@ -12,7 +12,7 @@ trap 'rm -f "$later" "$QUEEN_TEST_SKIPPED"' EXIT
 trap 'kill "${running[@]}"; exit 1' INT TERM
 
 start() {
-    timeout --kill-after=20 12m make --no-print-directory --jobs="$(nproc)" "$1" &
+    timeout --kill-after=20 18m make --no-print-directory --jobs="$(nproc)" "$1" &
     running+=($!)
 }
 

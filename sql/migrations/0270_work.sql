@@ -124,7 +124,7 @@ drop index queen.log_partitions_oldest_live, queen.log_partitions_oldest_txn, qu
 create index log_partitions_last_write on queen.log_partitions (last_write_at) where queue_id <> '00000000-0000-0000-0000-000000000000';
 alter table queen.consumer_groups_metadata drop column drained_before, drop column moved;
 
-create temporary table old_groups on commit drop as
+create unlogged table queen.old_groups as
 select p.queue_id, c.consumer_group, count(*) as cursors, bool_or(c.total_consumed > 0) as has_consumed,
        max(greatest(c.lease_acquired_at, case when c.released_at > now() then now() else c.released_at end)) as active_at
 from queen.log_consumers c join queen.log_partitions p on p.id = c.partition_id
@@ -136,7 +136,7 @@ select queue_id, consumer_group,
        case when m.created_at is not null and coalesce(o.cursors, 0) = coalesce(n.partitions, 0)
             then least(m.subscription_timestamp, now()) end
 from queen.consumer_groups_metadata m
-full join old_groups o using (queue_id, consumer_group)
+full join queen.old_groups o using (queue_id, consumer_group)
 left join (select p.queue_id, count(*) as partitions from queen.log_partitions p group by p.queue_id) as n using (queue_id);
 analyze queen.log_groups;
 
@@ -191,7 +191,8 @@ from (select s.queue_id, u.group_id, sum(s.partitions) as partitions, sum(s.fill
       cross join unnest(0::bigint || s.group_ids) as u (group_id)
       group by s.queue_id, u.group_id) as t
 left join queen.log_groups g on g.id = t.group_id
-left join old_groups o on o.queue_id = g.queue_id and o.consumer_group = g.consumer_group;
+left join queen.old_groups o on o.queue_id = g.queue_id and o.consumer_group = g.consumer_group;
+drop table queen.old_groups;
 
 -- A call that has waited for this migration still runs its old text, which may use one of these two functions.
 -- They fail in a way that makes the worker repeat the call.

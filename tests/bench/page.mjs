@@ -122,6 +122,7 @@ ${results.table('Requests among idle partitions')}
 ${results.table('Dashboard among idle partitions')}
 
 Producers push to busy, idle and new partitions of the queue during each of these operations, and for ${AFTERMATH_SECONDS} s after it.
+The benchmark waits 35 s for an answer. A clear that takes longer goes on in the broker.
 
 ${results.table('Operations among idle partitions')}`;
 }

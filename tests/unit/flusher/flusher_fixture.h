@@ -270,7 +270,7 @@ static inline void apply(const char *pattern)
     char command[512];
     (void)snprintf(command, sizeof command,
                    "PGOPTIONS='-c client_min_messages=warning -c check_function_bodies=off'"
-                   " psql -qX -v ON_ERROR_STOP=1 -d '%s' $(printf ' -f %%s' %s)",
+                   " psql -qX1 -v ON_ERROR_STOP=1 -d '%s' $(printf ' -f %%s' %s)",
                    pg.conninfo, pattern);
     if (system(command) != 0) {
         postgres_destroy(&pg);
