@@ -25,6 +25,7 @@ enum {
 #define CHANNEL_LEFT (EPOLLRDHUP | EPOLLHUP | EPOLLERR)
 
 static void channel_ready(struct loop_io *io, uint32_t events);
+static void channel_drained(struct channel *c);
 
 struct channel *channel_new(struct fcgi_server *server)
 {
@@ -86,6 +87,8 @@ void channel_submit(struct channel *c, enum io_job job)
 static void channel_forget_request(struct channel *c)
 {
     struct request *r = &c->request;
+    if (c->server->config.ended != NULL)
+        c->server->config.ended(r, c->server->config.owner);
     body_memory_release(&c->server->memory, c);
     buf_free(&r->body);
     buf_free(&r->answer);
@@ -133,28 +136,49 @@ void channel_finished(struct channel *c)
         channel_dismiss(c);
 }
 
+static bool channel_reads_at_once(const struct channel *c)
+{
+    return c->whole && c->request.head.content_length <= FCGI_SMALL_BYTES;
+}
+
 /* Answers without asking the application. What is left of the body goes first: nginx takes a
  * connection that closes under its body for a failure of ours, and would not show the answer. */
 static void channel_refuse(struct channel *c, int status, const char *text)
 {
     c->request.status = status;
     c->request.refusal = text;
-    channel_submit(c, IO_DRAIN);
+    if (!channel_reads_at_once(c)) {
+        channel_submit(c, IO_DRAIN);
+        return;
+    }
+    c->result = body_drain(c);
+    channel_drained(c);
+}
+
+void request_refuse_for_now(struct request *r, const char *code, const char *text)
+{
+    r->refusal_code = code;
+    channel_refuse(channel_of(r), 429, text);
 }
 
 void channel_overloaded(struct channel *c)
 {
-    channel_refuse(c, 429, "overloaded");
+    request_refuse_for_now(&c->request, "overloaded", "overloaded");
 }
 
 /* Contract 1, section 6: those who are refused together do not come back together. */
-void request_answer_overloaded(struct request *r)
+static void request_answer_later(struct request *r, const char *code, const char *text)
 {
     struct buf body = {0};
     char header[32];
     int n = snprintf(header, sizeof header, "Retry-After: %d\r\n", (int)(clock_mono_us() % 5) + 1);
-    BUF_PUT_LITERAL(&body, "{\"error\":\"overloaded\",\"code\":\"overloaded\"}");
+    buf_printf(&body, "{\"error\":\"%s\",\"code\":\"%s\"}", text, code);
     request_answer(r, 429, NULL, (struct slice){header, (size_t)n}, &body);
+}
+
+void request_answer_overloaded(struct request *r)
+{
+    request_answer_later(r, "overloaded", "overloaded");
 }
 
 bool request_reserve(struct request *r, size_t bytes)
@@ -173,8 +197,8 @@ static void channel_drained(struct channel *c)
     if (c->result == IO_LONG)
         c->fcgi.keepConnection = 0;
     c->stage = CHANNEL_OPEN;
-    if (r->status == 429)
-        request_answer_overloaded(r);
+    if (r->refusal_code != NULL)
+        request_answer_later(r, r->refusal_code, r->refusal);
     else
         request_answer_error(r, r->status, "%s", r->refusal);
 }
@@ -199,7 +223,7 @@ static void channel_body_done(struct channel *c)
 
 void channel_read_body(struct channel *c)
 {
-    if (!c->whole || c->request.head.content_length > FCGI_SMALL_BYTES) {
+    if (!channel_reads_at_once(c)) {
         channel_submit(c, IO_READ);
         return;
     }
@@ -348,7 +372,9 @@ static void channel_ready(struct loop_io *io, uint32_t events)
     } else if (c->stage == CHANNEL_WAITING) {
         channel_close(c);
     } else {
-        /* Nobody wants to know yet; parking or the end of the request will look again. */
+        /* Parking or the end of the request will look again. */
         (void)channel_watch(c, 0);
+        if (c->request.left != NULL)
+            c->request.left(&c->request);
     }
 }

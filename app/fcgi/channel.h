@@ -54,11 +54,14 @@ struct request {
     const void *identity;            /* the application's */
     void *state;                     /* the application's */
     void *scope;                     /* the application's */
+    void *ticket;                    /* the application's */
     void (*gone)(struct request *r); /* while parked */
+    void (*left)(struct request *r); /* while open; may be NULL */
     int status;                      /* of the answer */
-    const char *refusal; /* answer this (with status) instead of asking the application */
-    struct buf answer;   /* large answer: bytes still to be written ... */
-    size_t answer_sent;  /* ... after these */
+    const char *refusal;      /* answer this (with status) instead of asking the application */
+    const char *refusal_code; /* of a 429 */
+    struct buf answer;        /* large answer: bytes still to be written ... */
+    size_t answer_sent;       /* ... after these */
 };
 
 struct channel {

@@ -60,6 +60,16 @@ const void *request_identity(const struct request *r)
     return r->identity;
 }
 
+void request_set_ticket(struct request *r, void *ticket)
+{
+    r->ticket = ticket;
+}
+
+void *request_ticket(const struct request *r)
+{
+    return r->ticket;
+}
+
 void request_set_state(struct request *r, void *state)
 {
     r->state = state;
@@ -94,4 +104,17 @@ void request_park(struct request *r, void (*gone)(struct request *r))
 void request_unpark(struct request *r)
 {
     channel_of(r)->stage = CHANNEL_OPEN;
+}
+
+void request_on_leave(struct request *r, void (*left)(struct request *r))
+{
+    struct channel *c = channel_of(r);
+    r->left = left;
+    if (c->watched == 0)
+        (void)channel_watch(c, EPOLLRDHUP);
+}
+
+void request_drop(struct request *r)
+{
+    channel_close(channel_of(r));
 }

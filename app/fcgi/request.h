@@ -41,6 +41,13 @@ struct request_route request_route(const struct request *r);
  * Refusing discards the body and answers {"error":text}; the text must outlive the request. */
 void request_admit(struct request *r);
 void request_refuse(struct request *r, int status, const char *text);
+/* Refuses with 429, Retry-After and {"error":text,"code":code}; both are literals without quotes.
+ * The body may have been read already. */
+void request_refuse_for_now(struct request *r, const char *code, const char *text);
+
+/* What the application keeps about the request's admission; NULL at first. */
+void request_set_ticket(struct request *r, void *ticket);
+void *request_ticket(const struct request *r);
 
 /* Who sent the request, as the application found while screening it; NULL at first. */
 void request_set_identity(struct request *r, const void *identity);
@@ -74,6 +81,11 @@ void request_park(struct request *r, void (*gone)(struct request *r));
 /* After this a client that leaves is no longer reported (a claim is on its way: the outcome must
  * be awaited); the request stays open until it is answered. */
 void request_unpark(struct request *r);
+
+/* left() is called from the loop if the client leaves while the request is not parked. The request
+ * stays open until it is answered, or until left() calls request_drop(). */
+void request_on_leave(struct request *r, void (*left)(struct request *r));
+void request_drop(struct request *r);
 
 /* Ends the request. status is the HTTP code; body is sent as application/json unless content_type
  * says otherwise; 204 sends none. headers: further complete header lines, each ended by CRLF, or

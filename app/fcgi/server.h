@@ -22,6 +22,8 @@ struct fcgi_server_config {
     void (*handle)(struct request *r, void *owner);
     /* Every answer, for counters and logs, while the request can still be read. May be NULL. */
     void (*answered)(struct request *r, int status, struct slice body, void *owner);
+    /* The end of every request, answered or not, before its memory goes. May be NULL. */
+    void (*ended)(struct request *r, void *owner);
     /* Called once when, after fcgi_server_stop(), the last request was answered. */
     void (*drained)(void *owner);
     void *owner;

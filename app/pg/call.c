@@ -15,7 +15,13 @@ static void call_tried(struct pg_job *job, const struct pg_outcome *outcome)
     struct pg_call *call = TABLE_OWNER(job, struct pg_call, job);
     bool unknown = outcome->status == PG_UNKNOWN;
     call->unsettled |= unknown && !call->reads;
-    bool gives_up = (call->once && unknown) || (job->impatient && !call->unsettled);
+    call->begun = true;
+    if (call->patient_lane != NULL && pg_outcome_may_pass(outcome)) {
+        call->lane = call->patient_lane;
+        job->impatient = job->brief = false;
+    }
+    bool gives_up =
+        (call->once && unknown) || (job->impatient && !call->unsettled) || job->withdrawn;
     if (pg_outcome_may_pass(outcome) && !gives_up) {
         uint64_t again_ms = loop_now_ms(call->loop) + pg_retry_ms(&call->tries);
         if (again_ms < job->deadline_ms) {
@@ -42,7 +48,16 @@ void pg_call_run(struct pg_call *call, const struct pg_statement *statement,
                                 .done = call_tried,
                                 .scope = call->job.scope,
                                 .impatient = call->job.impatient,
+                                .brief = call->job.brief,
+                                .withdrawn = call->job.withdrawn,
                                 .deadline_ms = call->job.deadline_ms};
     call->done = done;
     pg_lane_submit(call->lane, &call->job);
+}
+
+void pg_call_withdraw(struct pg_call *call, bool cancel)
+{
+    for (; call != NULL; call = call->merged)
+        if (cancel || (!call->begun && call->job.state != PG_JOB_RUNNING))
+            pg_job_withdraw(&call->job);
 }

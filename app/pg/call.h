@@ -12,11 +12,15 @@ struct pg_call {
     bool once;      /* not repeatable: an unknown outcome is final */
     bool reads;     /* changes nothing: an unknown outcome does not set `unsettled` */
     bool unsettled; /* some try may have committed; stays set until the owner clears it */
+    /* If set, a try that may be repeated is repeated there, and neither impatient nor brief. */
+    struct pg_lane *patient_lane;
+    struct pg_call *merged; /* another call that carries this one's work for now, or NULL */
 
     /* Private. */
     struct loop *loop;
     struct loop_timer timer;
     unsigned tries;
+    bool begun; /* a statement has been sent */
     void (*done)(struct pg_job *job, const struct pg_outcome *outcome);
 };
 
@@ -29,5 +33,9 @@ void pg_call_init(struct pg_call *call, struct loop *loop, struct pg_lane *lane,
 void pg_call_run(struct pg_call *call, const struct pg_statement *statement,
                  void (*build)(struct pg_job *, struct pg_params *),
                  void (*done)(struct pg_job *, const struct pg_outcome *));
+
+/* Nobody needs the outcome. Ends a call that has not begun; with `cancel`, any call. done() runs
+ * later, with a failure. */
+void pg_call_withdraw(struct pg_call *call, bool cancel);
 
 #endif

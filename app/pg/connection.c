@@ -310,14 +310,15 @@ static void statement_prepare(struct connection *c)
     connection_sent(c, PQsendPrepare(c->pg, s->name, s->sql, s->param_count, types));
 }
 
-/* Opens a pipeline with the job's scope and lock timeout. A pipeline is one transaction and one
+/* Opens a pipeline with the job's scope and timeout. A pipeline is one transaction and one
  * round trip, so the setting cannot outlast the statement that follows, even behind a pooler. */
 static bool statement_send_scope(struct connection *c)
 {
     const int length = (int)c->job->scope.n, binary = 1;
-    const char *sql = c->job->impatient ? "select set_config('queen.scope', $1, true),"
-                                          " set_config('lock_timeout', '100ms', true)"
-                                        : "select set_config('queen.scope', $1, true)";
+#define SET_SCOPE "select set_config('queen.scope', $1, true)"
+    const char *sql = c->job->impatient ? SET_SCOPE ", set_config('lock_timeout', '100ms', true)"
+                      : c->job->brief ? SET_SCOPE ", set_config('statement_timeout', '500ms', true)"
+                                      : SET_SCOPE;
     c->scope_pending = true;
     return PQenterPipelineMode(c->pg) == 1 &&
            PQsendQueryParams(c->pg, sql, 1, NULL, &c->job->scope.p, &length, &binary, 1) == 1;
@@ -329,7 +330,8 @@ static bool statement_send(struct connection *c, const char *const *values, cons
 {
     const struct pg_statement *s = c->job->statement;
     const struct pg_params *p = &c->params;
-    bool pooled = c->session.pooled, scoped = c->job->scope.n > 0 || c->job->impatient;
+    bool pooled = c->session.pooled,
+         scoped = c->job->scope.n > 0 || c->job->impatient || c->job->brief;
     Oid types[PG_MAX_PARAMS];
     statement_types(s, types);
     c->setup_pending = pooled;
@@ -567,6 +569,15 @@ bool connection_abandon(struct connection *c)
     connection_restart(c);
     lane_connection_down(c->lane, true, "a statement passed its deadline");
     return may_happen;
+}
+
+void connection_cancel(struct connection *c)
+{
+    cancel_send(c->pg);
+    statement_forget(c);
+    connection_shut(c);
+    c->renewing = true;
+    loop_timer_set(c->loop, &c->timer, loop_now_ms(c->loop));
 }
 
 void connection_move(struct connection *c, unsigned host)

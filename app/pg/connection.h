@@ -69,6 +69,10 @@ void connection_run(struct connection *c, struct pg_job *job);
  * whether anything of the job's statement may take effect. */
 MUST_CHECK bool connection_abandon(struct connection *c);
 
+/* Cancels the running job's statement and renews the connection, which a late cancel could
+ * otherwise hit. The job gets no callback. */
+void connection_cancel(struct connection *c);
+
 /* The primary was replaced: gives up the running job and connects to this host at once. */
 void connection_move(struct connection *c, unsigned host);
 

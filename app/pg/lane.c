@@ -14,6 +14,15 @@ enum {
     OUTAGE_REPEAT_MS = 10000
 }; /* a new reason for a going outage is logged this often at most */
 
+enum {
+    BACKLOG_MS = 50, /* of queued work, between these numbers of jobs: */
+    BACKLOG_MIN_JOBS = 2,
+    BACKLOG_MAX_JOBS = 32,
+    MEAN_OF_JOBS = 8,
+    OUTAGE_AFTER_MS = 500,
+    CANCEL_GRACE_MS = 100, /* a cancel costs the connection, so a quick statement may finish */
+};
+
 struct pg_lane {
     struct loop *loop;
     char name[32];
@@ -22,11 +31,12 @@ struct pg_lane {
     void (*notified)(void *owner, const char *payload);
     void *owner;
     TAILQ_HEAD(lane_queue, pg_job) queue;
-    size_t queued;
+    size_t queued, expected;
     struct loop_task dispatch_task;
     size_t freed; /* connections that have become free since the owner was last told */
     size_t up;
-    uint64_t lost;
+    uint64_t lost, lost_ms;
+    double mean_ms; /* of the last jobs, each counted as at most twice BACKLOG_MS */
     bool closing;
     /* The log tells states, not attempts. */
     bool outage_logged;
@@ -44,6 +54,7 @@ struct pg_lane *pg_lane_new(struct loop *loop, const struct pg_lane_config *conf
     size_t n = (size_t)config->connections;
     struct pg_lane *lane = mem_zalloc(sizeof *lane + n * sizeof lane->connections[0]);
     lane->loop = loop;
+    lane->lost_ms = loop_now_ms(loop);
     (void)snprintf(lane->name, sizeof lane->name, "%s", config->name);
     lane->statement_timeout_ms = config->statement_timeout_ms;
     lane->idle = config->idle;
@@ -96,6 +107,13 @@ static void job_timer(struct loop_timer *timer)
 {
     struct pg_job *job = TABLE_OWNER(timer, struct pg_job, timer);
     struct pg_lane *lane = job->lane;
+    if (job->withdrawn) {
+        if (job->state == PG_JOB_RUNNING)
+            connection_cancel(lane_connection_of(lane, job));
+        job_finish(lane, job, job->state == PG_JOB_RUNNING ? PG_UNKNOWN : PG_NOT_SENT,
+                   "the client has left");
+        return;
+    }
     if (job->state == PG_JOB_QUEUED) {
         job_finish(lane, job, PG_NOT_SENT,
                    lane->up == 0 ? "the database cannot be reached"
@@ -125,6 +143,21 @@ void pg_lane_submit(struct pg_lane *lane, struct pg_job *job)
     TAILQ_INSERT_TAIL(&lane->queue, job, link);
     lane->queued++;
     loop_task_queue(lane->loop, &lane->dispatch_task);
+    if (job->withdrawn)
+        pg_job_withdraw(job);
+}
+
+void pg_job_withdraw(struct pg_job *job)
+{
+    struct pg_lane *lane = job->lane;
+    job->withdrawn = true;
+    if (job->state == PG_JOB_QUEUED) {
+        job_leave(lane, job);
+        job->state = PG_JOB_DROPPED;
+        loop_timer_set(lane->loop, &job->timer, loop_now_ms(lane->loop));
+    } else if (job->state == PG_JOB_RUNNING) {
+        loop_timer_set(lane->loop, &job->timer, loop_now_ms(lane->loop) + CANCEL_GRACE_MS);
+    }
 }
 
 static void lane_run_next(struct pg_lane *lane, struct connection *c)
@@ -134,6 +167,7 @@ static void lane_run_next(struct pg_lane *lane, struct connection *c)
     TAILQ_REMOVE(&lane->queue, job, link);
     lane->queued--;
     job->state = PG_JOB_RUNNING;
+    job->started_ms = loop_now_ms(lane->loop);
     loop_timer_set(lane->loop, &job->timer, job->until_ms < until ? job->until_ms : until);
     connection_run(c, job);
 }
@@ -182,6 +216,7 @@ void lane_connection_down(struct pg_lane *lane, bool was_up, const char *why)
     if (was_up) {
         lane->up--;
         lane->lost++;
+        lane->lost_ms = now;
         logger_warn(lane->name, "database connection lost: %s", why);
         return;
     }
@@ -196,6 +231,10 @@ void lane_connection_down(struct pg_lane *lane, bool was_up, const char *why)
 
 void lane_job_over(struct pg_lane *lane, struct pg_job *job, const struct pg_outcome *outcome)
 {
+    double took_ms = (double)(loop_now_ms(lane->loop) - job->started_ms);
+    if (took_ms > 2 * BACKLOG_MS)
+        took_ms = 2 * BACKLOG_MS;
+    lane->mean_ms += (took_ms - lane->mean_ms) / MEAN_OF_JOBS;
     job_leave(lane, job);
     lane_freed(lane);
     job->done(job, outcome);
@@ -208,6 +247,8 @@ void lane_job_again(struct pg_lane *lane, struct pg_job *job)
     TAILQ_INSERT_HEAD(&lane->queue, job, link);
     lane->queued++;
     loop_task_queue(lane->loop, &lane->dispatch_task);
+    if (job->withdrawn)
+        pg_job_withdraw(job);
 }
 
 void pg_lane_free(struct pg_lane *lane)
@@ -233,6 +274,27 @@ void pg_lane_free(struct pg_lane *lane)
 bool pg_lane_has_idle(const struct pg_lane *lane)
 {
     return !lane->closing && lane_idle_count(lane) > lane->queued;
+}
+
+bool pg_lane_keeps_up(const struct pg_lane *lane, size_t more)
+{
+    size_t jobs = lane->queued + lane->expected + more,
+           connections = (size_t)lane->connection_count;
+    if (jobs < BACKLOG_MIN_JOBS + lane_idle_count(lane))
+        return true;
+    return jobs < BACKLOG_MAX_JOBS * connections &&
+           (double)jobs * lane->mean_ms < (double)(BACKLOG_MS * connections);
+}
+
+void pg_lane_expect(struct pg_lane *lane, size_t jobs)
+{
+    lane->expected = jobs;
+}
+
+bool pg_lane_in_outage(const struct pg_lane *lane)
+{
+    return lane->up == 0 &&
+           (lane->outage_logged || loop_now_ms(lane->loop) >= lane->lost_ms + OUTAGE_AFTER_MS);
 }
 
 bool pg_lane_closing(const struct pg_lane *lane)

@@ -56,14 +56,18 @@ struct pg_job {
     struct slice scope;
     /* Refused with 55P03 after waiting 100 ms for a lock: it serves requests that need not wait. */
     bool impatient;
+    /* Refused with 57014 after running for 500 ms. */
+    bool brief;
+    bool withdrawn; /* see pg_job_withdraw() */
 
     /* Private; all zero at first. */
     TAILQ_ENTRY(pg_job) link;
-    enum { PG_JOB_IDLE, PG_JOB_QUEUED, PG_JOB_RUNNING } state;
+    enum { PG_JOB_IDLE, PG_JOB_QUEUED, PG_JOB_RUNNING, PG_JOB_DROPPED } state;
     bool replanned; /* it has been prepared anew once already */
     struct pg_lane *lane;
     struct loop_timer timer; /* while queued or running */
     uint64_t until_ms;       /* the deadline that applies */
+    uint64_t started_ms;
 };
 
 struct pg_lane_config {
@@ -96,11 +100,21 @@ void pg_lane_free(struct pg_lane *lane);
  * from in here, except when the lane is being freed (PG_NOT_SENT). */
 void pg_lane_submit(struct pg_lane *lane, struct pg_job *job);
 
+/* Nobody needs the outcome. A job that is queued, or submitted later, gets PG_NOT_SENT; one that
+ * runs is cancelled unless it ends soon. done() is never called from in here. */
+void pg_job_withdraw(struct pg_job *job);
+
 /* Sends what is queued now, not at the end of the round. */
 void pg_lane_dispatch(struct pg_lane *lane);
 
 /* More connections are up and free than jobs are queued: a job submitted now runs at once. */
 bool pg_lane_has_idle(const struct pg_lane *lane);
+/* The queued jobs and `more` others would all start within some tens of milliseconds. */
+bool pg_lane_keeps_up(const struct pg_lane *lane, size_t more);
+/* About so many jobs are about to be submitted, which pg_lane_keeps_up() counts as queued. */
+void pg_lane_expect(struct pg_lane *lane, size_t jobs);
+/* No connection is up, and opening one has failed or takes long. */
+bool pg_lane_in_outage(const struct pg_lane *lane);
 /* pg_lane_free() is ending its jobs. */
 bool pg_lane_closing(const struct pg_lane *lane);
 /* At least one connection is up. */

@@ -23,6 +23,8 @@ enum {
     TURN_CELLS = 16384,
     LEASE_CELLS = 32768,
     SPOOL_MARKS = 4096,
+    TENANT_BUCKETS = 128,
+    TENANT_CELLS = 256, /* of each kind in a bucket */
 };
 
 struct slot_cell {
@@ -67,6 +69,17 @@ struct lease_index {
     } cells[LEASE_CELLS];
 };
 
+struct tenant_bucket {
+    pthread_mutex_t lock;
+    struct tenant_rate {
+        uint64_t tenant, paid_ns;
+    } rates[TENANT_CELLS];
+    struct tenant_polls {
+        uint64_t tenant;
+        uint32_t slot, generation, count;
+    } polls[TENANT_CELLS];
+};
+
 struct registry_shard; /* registry.c */
 struct dedup_index;    /* dedup.c */
 struct dedup_tables;   /* dedup_tables.h */
@@ -91,6 +104,7 @@ struct shm_header {
     _Atomic uint64_t refusals[REQUEST_CLASSES][REFUSAL_REASONS];
     struct spool_order spool;
     struct lease_index leases;
+    struct tenant_bucket tenants[TENANT_BUCKETS];
     _Alignas(SHM_ALIGN) char end[];
 };
 
@@ -126,6 +140,7 @@ void slots_init(struct shm *shm);
 void registry_init(struct shm *shm);
 void dedup_init(struct shm *shm);
 void board_init(struct shm *shm);
+void tenant_limits_init(struct shm *shm);
 /* Divides that many bytes: sets the board_ fields of the view but for the address. */
 void board_plan(struct shm *shm, size_t bytes);
 /* How many entries fit into a shard of that many bytes. */

@@ -5,6 +5,7 @@
 #include "log/cipher.h"
 #include "pg/session.h"
 #include "worker/ack/ack.h"
+#include "worker/core/admission.h"
 #include "worker/core/gate.h"
 #include "worker/core/memory.h"
 #include "worker/core/observe.h"
@@ -43,7 +44,8 @@ static void worker_screen(struct request *r, void *owner)
 
 static void worker_request(struct request *r, void *owner)
 {
-    routes_dispatch(owner, r);
+    (void)owner;
+    routes_dispatch(r);
 }
 
 static void worker_drained(void *owner)
@@ -155,7 +157,7 @@ static bool worker_start(struct worker_process *p, struct err *err)
     w->packer = segment_packer_new((int)s->zstd_level);
     w->unpacker = segment_unpacker_new();
     w->cipher = cipher_new(s, err);
-    if (w->cipher == NULL || !gate_start(w, err))
+    if (w->cipher == NULL || !gate_start(w, routes_admit, err))
         return false;
     if (!shm_attach(s, &w->shm, err) || !slot_claim(w->shm, SLOT_WORKER, &w->slot, err))
         return false;
@@ -175,6 +177,7 @@ static bool worker_start(struct worker_process *p, struct err *err)
     w->report_lane = worker_lane(w, "report", s->report_connections, 0, NULL);
     w->timers_fifo = -1;
     queue_lists_start(w);
+    admission_start(w);
     struct fcgi_server_config config = {
         .listen_fd = 0, /* spawn-fcgi and systemd hand the listening socket over as stdin */
         .io_threads = (int)s->io_threads,
@@ -185,6 +188,7 @@ static bool worker_start(struct worker_process *p, struct err *err)
         .screen = worker_screen,
         .handle = worker_request,
         .answered = observe_answer,
+        .ended = admission_ended,
         .drained = worker_drained,
         .owner = w,
     };

@@ -12,6 +12,7 @@
 #include "worker/control/resources.h"
 #include "worker/control/switches.h"
 #include "worker/control/why.h"
+#include "worker/core/admission.h"
 #include "worker/core/cors.h"
 #include "worker/core/delete_guard.h"
 #include "worker/core/gate.h"
@@ -43,112 +44,142 @@ struct route {
     const char *method;
     const char *path; /* ":" is a variable part, a final "*" the rest with its slashes */
     enum access access;
+    enum work work;
     void (*call)(const struct route_call *c);
     unsigned flags; /* enum route_flag, enum reach */
 };
 
 static const struct route routes[] = {
-    {"POST", "api/v1/push", ACCESS_WRITE, push_handle, BY_QUEUE},
-    {"GET", "api/v1/pop/queue/:/partition/:", ACCESS_READ_WRITE, pop_handle_partition,
+    {"POST", "api/v1/push", ACCESS_WRITE, WORK_PUSH, push_handle, BY_QUEUE},
+    {"GET", "api/v1/pop/queue/:/partition/:", ACCESS_READ_WRITE, WORK_POP, pop_handle_partition,
      BY_QUEUE | ROUTE_NO_HEAD},
-    {"GET", "api/v1/pop/queue/:", ACCESS_READ_WRITE, pop_handle_queue, BY_QUEUE | ROUTE_NO_HEAD},
-    {"GET", "api/v1/pop", ACCESS_READ_WRITE, pop_handle_discovery, BY_QUEUE | ROUTE_NO_HEAD},
-    {"POST", "api/v1/ack", ACCESS_READ_WRITE, ack_handle_single, BY_QUEUE},
-    {"POST", "api/v1/ack/batch", ACCESS_READ_WRITE, ack_handle_batch, BY_QUEUE},
-    {"POST", "api/v1/lease/:/extend", ACCESS_READ_WRITE, lease_handle_extend, BY_QUEUE},
-    {"POST", "api/v1/transaction", ACCESS_READ_WRITE, transaction_handle, BY_QUEUE},
-    {"POST", "api/v1/configure", ACCESS_READ_WRITE, configure_handle, BY_QUEUE},
-    {"DELETE", "api/v1/resources/queues/:", ACCESS_ADMIN, queue_handle_delete, BY_QUEUE},
-    {"GET", "api/v1/dlq", ACCESS_READ, dlq_handle_list, BY_QUEUE},
-    {"DELETE", "api/v1/dlq", ACCESS_ADMIN, dlq_handle_purge, BY_QUEUE},
-    {"GET", "api/v1/dlq/reasons", ACCESS_READ, dlq_handle_reasons, BY_QUEUE},
-    {"POST", "api/v1/dlq/replay", ACCESS_READ_WRITE, dlq_handle_bulk_replay, BY_QUEUE},
-    {"POST", "api/v1/dlq/:/replay", ACCESS_READ_WRITE, dlq_handle_replay, BY_QUEUE},
-    {"GET", "api/v1/resources/queues", ACCESS_READ, resources_handle_queues, BY_QUEUE},
-    {"GET", "api/v1/resources/queues/:", ACCESS_READ, resources_handle_queue, BY_QUEUE},
-    {"GET", "api/v1/resources/queues/:/depth", ACCESS_READ, resources_handle_depth, BY_QUEUE},
-    {"GET", "api/v1/resources/queues/:/why", ACCESS_READ, why_handle, BY_QUEUE},
-    {"DELETE", "api/v1/queues/:/clear", ACCESS_ADMIN, queue_handle_clear, BY_QUEUE},
-    {"GET", "api/v1/resources/overview", ACCESS_READ, resources_handle_overview, BY_QUEUE},
-    {"GET", "api/v1/resources/activity", ACCESS_READ, resources_handle_activity, BY_QUEUE},
-    {"GET", "api/v1/resources/namespaces", ACCESS_READ, resources_handle_namespaces, BY_QUEUE},
-    {"GET", "api/v1/resources/tasks", ACCESS_READ, resources_handle_tasks, BY_QUEUE},
-    {"GET", "api/v1/resources/partitions", ACCESS_READ, resources_handle_partitions, BY_QUEUE},
-    {"GET", "api/v1/consumer-groups", ACCESS_READ, groups_handle_list, BY_QUEUE},
+    {"GET", "api/v1/pop/queue/:", ACCESS_READ_WRITE, WORK_POP, pop_handle_queue,
+     BY_QUEUE | ROUTE_NO_HEAD},
+    {"GET", "api/v1/pop", ACCESS_READ_WRITE, WORK_POP, pop_handle_discovery,
+     BY_QUEUE | ROUTE_NO_HEAD},
+    {"POST", "api/v1/ack", ACCESS_READ_WRITE, WORK_ACK, ack_handle_single, BY_QUEUE},
+    {"POST", "api/v1/ack/batch", ACCESS_READ_WRITE, WORK_ACK, ack_handle_batch, BY_QUEUE},
+    {"POST", "api/v1/lease/:/extend", ACCESS_READ_WRITE, WORK_ACK, lease_handle_extend, BY_QUEUE},
+    {"POST", "api/v1/transaction", ACCESS_READ_WRITE, WORK_TRANSACTION, transaction_handle,
+     BY_QUEUE},
+    {"POST", "api/v1/configure", ACCESS_READ_WRITE, WORK_CONTROL, configure_handle, BY_QUEUE},
+    {"DELETE", "api/v1/resources/queues/:", ACCESS_ADMIN, WORK_BULK, queue_handle_delete, BY_QUEUE},
+    {"GET", "api/v1/dlq", ACCESS_READ, WORK_REPORT, dlq_handle_list, BY_QUEUE},
+    {"DELETE", "api/v1/dlq", ACCESS_ADMIN, WORK_BULK, dlq_handle_purge, BY_QUEUE},
+    {"GET", "api/v1/dlq/reasons", ACCESS_READ, WORK_REPORT, dlq_handle_reasons, BY_QUEUE},
+    {"POST", "api/v1/dlq/replay", ACCESS_READ_WRITE, WORK_BULK, dlq_handle_bulk_replay, BY_QUEUE},
+    {"POST", "api/v1/dlq/:/replay", ACCESS_READ_WRITE, WORK_CONTROL, dlq_handle_replay, BY_QUEUE},
+    {"GET", "api/v1/resources/queues", ACCESS_READ, WORK_REPORT, resources_handle_queues, BY_QUEUE},
+    {"GET", "api/v1/resources/queues/:", ACCESS_READ, WORK_GLANCE, resources_handle_queue,
+     BY_QUEUE},
+    {"GET", "api/v1/resources/queues/:/depth", ACCESS_READ, WORK_GLANCE, resources_handle_depth,
+     BY_QUEUE},
+    {"GET", "api/v1/resources/queues/:/why", ACCESS_READ, WORK_GLANCE, why_handle, BY_QUEUE},
+    {"DELETE", "api/v1/queues/:/clear", ACCESS_ADMIN, WORK_BULK, queue_handle_clear, BY_QUEUE},
+    {"GET", "api/v1/resources/overview", ACCESS_READ, WORK_REPORT, resources_handle_overview,
+     BY_QUEUE},
+    {"GET", "api/v1/resources/activity", ACCESS_READ, WORK_REPORT, resources_handle_activity,
+     BY_QUEUE},
+    {"GET", "api/v1/resources/namespaces", ACCESS_READ, WORK_REPORT, resources_handle_namespaces,
+     BY_QUEUE},
+    {"GET", "api/v1/resources/tasks", ACCESS_READ, WORK_REPORT, resources_handle_tasks, BY_QUEUE},
+    {"GET", "api/v1/resources/partitions", ACCESS_READ, WORK_REPORT, resources_handle_partitions,
+     BY_QUEUE},
+    {"GET", "api/v1/consumer-groups", ACCESS_READ, WORK_REPORT, groups_handle_list, BY_QUEUE},
     /* before a group's name */
-    {"GET", "api/v1/consumer-groups/lagging", ACCESS_READ, groups_handle_lagging, BY_QUEUE},
-    {"GET", "api/v1/consumer-groups/:", ACCESS_READ, group_handle_detail, BY_QUEUE},
-    {"DELETE", "api/v1/consumer-groups/:", ACCESS_ADMIN, group_handle_delete, BY_QUEUE},
-    {"DELETE", "api/v1/consumer-groups/:/queues/:", ACCESS_ADMIN, group_handle_delete_queue,
+    {"GET", "api/v1/consumer-groups/lagging", ACCESS_READ, WORK_REPORT, groups_handle_lagging,
      BY_QUEUE},
-    {"POST", "api/v1/consumer-groups/:/subscription", ACCESS_READ_WRITE, group_handle_subscription,
-     BY_QUEUE},
-    {"POST", "api/v1/consumer-groups/:/queues/:/seek", ACCESS_READ_WRITE, group_handle_seek_queue,
-     BY_QUEUE},
-    {"POST", "api/v1/consumer-groups/:/queues/:/partitions/:/seek", ACCESS_READ_WRITE,
+    {"GET", "api/v1/consumer-groups/:", ACCESS_READ, WORK_REPORT, group_handle_detail, BY_QUEUE},
+    {"DELETE", "api/v1/consumer-groups/:", ACCESS_ADMIN, WORK_BULK, group_handle_delete, BY_QUEUE},
+    {"DELETE", "api/v1/consumer-groups/:/queues/:", ACCESS_ADMIN, WORK_BULK,
+     group_handle_delete_queue, BY_QUEUE},
+    {"POST", "api/v1/consumer-groups/:/subscription", ACCESS_READ_WRITE, WORK_BULK,
+     group_handle_subscription, BY_QUEUE},
+    {"POST", "api/v1/consumer-groups/:/queues/:/seek", ACCESS_READ_WRITE, WORK_BULK,
+     group_handle_seek_queue, BY_QUEUE},
+    {"POST", "api/v1/consumer-groups/:/queues/:/partitions/:/seek", ACCESS_READ_WRITE, WORK_BULK,
      group_handle_seek_partition, BY_QUEUE},
-    {"GET", "api/v1/messages", ACCESS_READ, messages_handle_list, BY_QUEUE},
-    {"GET", "api/v1/messages/:/:", ACCESS_READ, message_handle_get, BY_QUEUE},
-    {"DELETE", "api/v1/messages/:/:", ACCESS_READ_WRITE, message_handle_delete, BY_QUEUE},
-    {"POST", "api/v1/messages/:/:/retry", ACCESS_READ_WRITE, dlq_handle_retry, BY_QUEUE},
-    {"POST", "api/v1/messages/:/:/dlq", ACCESS_READ_WRITE, message_handle_dead_letter, BY_QUEUE},
-    {"POST", "api/v1/traces", ACCESS_READ_WRITE, traces_handle_add, BY_QUEUE},
-    {"GET", "api/v1/traces/names", ACCESS_READ, traces_handle_names, BY_TENANT},
+    {"GET", "api/v1/messages", ACCESS_READ, WORK_REPORT, messages_handle_list, BY_QUEUE},
+    {"GET", "api/v1/messages/:/:", ACCESS_READ, WORK_CONTROL, message_handle_get, BY_QUEUE},
+    {"DELETE", "api/v1/messages/:/:", ACCESS_READ_WRITE, WORK_CONTROL, message_handle_delete,
+     BY_QUEUE},
+    {"POST", "api/v1/messages/:/:/retry", ACCESS_READ_WRITE, WORK_CONTROL, dlq_handle_retry,
+     BY_QUEUE},
+    {"POST", "api/v1/messages/:/:/dlq", ACCESS_READ_WRITE, WORK_CONTROL, message_handle_dead_letter,
+     BY_QUEUE},
+    {"POST", "api/v1/traces", ACCESS_READ_WRITE, WORK_KEYS, traces_handle_add, BY_QUEUE},
+    {"GET", "api/v1/traces/names", ACCESS_READ, WORK_REPORT, traces_handle_names, BY_TENANT},
     /* before a message's address */
-    {"GET", "api/v1/traces/by-name/:", ACCESS_READ, traces_handle_by_name, BY_QUEUE},
-    {"GET", "api/v1/traces/:/:", ACCESS_READ, traces_handle_message, BY_QUEUE},
-    {"POST", "api/v1/kv", ACCESS_READ_WRITE, kv_handle_batch, BY_TENANT},
-    {"GET", "api/v1/kv/:/*", ACCESS_READ, kv_handle_get, BY_TENANT},
-    {"PUT", "api/v1/kv/:/*", ACCESS_READ_WRITE, kv_handle_put, BY_TENANT},
-    {"DELETE", "api/v1/kv/:/*", ACCESS_READ_WRITE, kv_handle_delete, BY_TENANT},
-    {"GET", "api/v1/resources/kv/namespaces", ACCESS_READ, kv_handle_namespaces, BY_TENANT},
-    {"POST", "api/v1/resources/kv/list", ACCESS_READ, kv_handle_list, BY_TENANT},
-    {"POST", "api/v1/locks", ACCESS_READ_WRITE, locks_handle, BY_TENANT},
-    {"POST", "api/v1/timers", ACCESS_WRITE, timers_handle_batch, BY_QUEUE},
-    {"GET", "api/v1/timers/:", ACCESS_READ, timers_handle_list, BY_QUEUE},
-    {"GET", "api/v1/timers/:/*", ACCESS_READ, timers_handle_get, BY_QUEUE},
-    {"DELETE", "api/v1/timers/:/*", ACCESS_READ_WRITE, timers_handle_cancel, BY_QUEUE},
-    {"POST", "api/v1/fetch", ACCESS_READ, fetch_handle, BY_QUEUE},
-    {"POST", "api/v1/fetch/offsets", ACCESS_READ, fetch_handle_offsets, BY_QUEUE},
-    {"POST", "api/v1/partitions/changed", ACCESS_READ, fetch_handle_changed, BY_QUEUE},
-    {"POST", "api/v1/ephemeral/push", ACCESS_WRITE, ephemeral_handle_push, BY_QUEUE},
-    {"GET", "api/v1/ephemeral/pop", ACCESS_READ_WRITE, ephemeral_handle_pop,
+    {"GET", "api/v1/traces/by-name/:", ACCESS_READ, WORK_REPORT, traces_handle_by_name, BY_QUEUE},
+    {"GET", "api/v1/traces/:/:", ACCESS_READ, WORK_CONTROL, traces_handle_message, BY_QUEUE},
+    {"POST", "api/v1/kv", ACCESS_READ_WRITE, WORK_KEYS, kv_handle_batch, BY_TENANT},
+    {"GET", "api/v1/kv/:/*", ACCESS_READ, WORK_KEYS, kv_handle_get, BY_TENANT},
+    {"PUT", "api/v1/kv/:/*", ACCESS_READ_WRITE, WORK_KEYS, kv_handle_put, BY_TENANT},
+    {"DELETE", "api/v1/kv/:/*", ACCESS_READ_WRITE, WORK_KEYS, kv_handle_delete, BY_TENANT},
+    {"GET", "api/v1/resources/kv/namespaces", ACCESS_READ, WORK_REPORT, kv_handle_namespaces,
+     BY_TENANT},
+    {"POST", "api/v1/resources/kv/list", ACCESS_READ, WORK_REPORT, kv_handle_list, BY_TENANT},
+    {"POST", "api/v1/locks", ACCESS_READ_WRITE, WORK_RENEWAL, locks_handle, BY_TENANT},
+    {"POST", "api/v1/timers", ACCESS_WRITE, WORK_KEYS, timers_handle_batch, BY_QUEUE},
+    {"GET", "api/v1/timers/:", ACCESS_READ, WORK_KEYS, timers_handle_list, BY_QUEUE},
+    {"GET", "api/v1/timers/:/*", ACCESS_READ, WORK_KEYS, timers_handle_get, BY_QUEUE},
+    {"DELETE", "api/v1/timers/:/*", ACCESS_READ_WRITE, WORK_KEYS, timers_handle_cancel, BY_QUEUE},
+    {"POST", "api/v1/fetch", ACCESS_READ, WORK_FETCH, fetch_handle, BY_QUEUE},
+    {"POST", "api/v1/fetch/offsets", ACCESS_READ, WORK_FETCH, fetch_handle_offsets, BY_QUEUE},
+    {"POST", "api/v1/partitions/changed", ACCESS_READ, WORK_FETCH, fetch_handle_changed, BY_QUEUE},
+    {"POST", "api/v1/ephemeral/push", ACCESS_WRITE, WORK_KEYS, ephemeral_handle_push, BY_QUEUE},
+    {"GET", "api/v1/ephemeral/pop", ACCESS_READ_WRITE, WORK_EPHEMERAL_POP, ephemeral_handle_pop,
      BY_QUEUE | ROUTE_NO_HEAD},
-    {"POST", "api/v1/ephemeral/ack", ACCESS_READ_WRITE, ephemeral_handle_ack, BY_QUEUE},
-    {"POST", "api/v1/ephemeral/configure", ACCESS_READ_WRITE, ephemeral_handle_configure, BY_QUEUE},
-    {"POST", "api/v1/ephemeral/reset", ACCESS_READ_WRITE, ephemeral_handle_reset, BY_QUEUE},
-    {"DELETE", "api/v1/ephemeral/queue/:", ACCESS_READ_WRITE, ephemeral_handle_delete, BY_QUEUE},
-    {"GET", "api/v1/ephemeral/queues", ACCESS_READ, ephemeral_handle_list, BY_QUEUE},
-    {"GET", "api/v1/ephemeral/queues/:/depth", ACCESS_READ, ephemeral_handle_depth, BY_QUEUE},
-    {"GET", "api/v1/system/maintenance", ACCESS_ADMIN, maintenance_handle_get, 0},
-    {"POST", "api/v1/system/maintenance", ACCESS_ADMIN, maintenance_handle_set, 0},
-    {"GET", "api/v1/system/maintenance/pop", ACCESS_ADMIN, maintenance_handle_pop_get, 0},
-    {"POST", "api/v1/system/maintenance/pop", ACCESS_ADMIN, maintenance_handle_pop_set, 0},
-    {"GET", "api/v1/system/kv-timers", ACCESS_ADMIN, switches_handle_get, 0},
-    {"POST", "api/v1/system/kv-timers", ACCESS_ADMIN, switches_handle_set, 0},
-    {"POST", "streams/v1/queries", ACCESS_READ_WRITE, streams_handle_register, BY_QUEUE},
-    {"POST", "streams/v1/state/get", ACCESS_READ, streams_handle_state_get, BY_QUEUE},
-    {"POST", "streams/v1/state/partitions", ACCESS_READ, streams_handle_state_partitions, BY_QUEUE},
-    {"POST", "streams/v1/claim", ACCESS_READ_WRITE, streams_handle_claim, BY_QUEUE},
-    {"POST", "streams/v1/cycle", ACCESS_READ_WRITE, streams_handle_cycle, BY_QUEUE},
-    {"GET", "health", ACCESS_PUBLIC, health_handle, NO_DATA},
-    {"GET", "api/v1/whoami", ACCESS_READ, tenancy_handle_whoami, BY_QUEUE},
-    {"GET", "status", ACCESS_READ, status_handle, NO_DATA},
-    {"GET", "api/v1/status", ACCESS_READ, status_handle_overall, 0},
-    {"GET", "api/v1/status/queues", ACCESS_READ, status_handle_queues, BY_QUEUE},
-    {"GET", "api/v1/status/queues/:", ACCESS_READ, status_handle_queue, BY_QUEUE},
-    {"GET", "api/v1/status/analytics", ACCESS_READ, status_handle_analytics, BY_QUEUE},
-    {"GET", "api/v1/status/buffers", ACCESS_READ, status_handle_buffers, 0},
-    {"POST", "api/v1/stats/refresh", ACCESS_ADMIN, status_handle_refresh, 0},
-    {"GET", "api/v1/analytics/system-metrics", ACCESS_READ, analytics_handle_system, 0},
-    {"GET", "api/v1/analytics/worker-metrics", ACCESS_READ, analytics_handle_workers, 0},
-    {"GET", "api/v1/analytics/postgres-stats", ACCESS_READ, analytics_handle_postgres, 0},
-    {"GET", "api/v1/analytics/queue-lag", ACCESS_READ, analytics_handle_queue_lag, BY_QUEUE},
-    {"GET", "api/v1/analytics/queue-ops", ACCESS_READ, analytics_handle_queue_ops, BY_QUEUE},
-    {"GET", "api/v1/analytics/retention", ACCESS_READ, analytics_handle_retention, BY_QUEUE},
-    {"GET", "api/v1/system/shared-state", ACCESS_ADMIN, shared_state_handle, 0},
-    {"GET", "metrics", ACCESS_PUBLIC, metrics_handle_json, 0},
-    {"GET", "metrics/prometheus", ACCESS_PUBLIC, metrics_handle_prometheus, 0},
+    {"POST", "api/v1/ephemeral/ack", ACCESS_READ_WRITE, WORK_RENEWAL, ephemeral_handle_ack,
+     BY_QUEUE},
+    {"POST", "api/v1/ephemeral/configure", ACCESS_READ_WRITE, WORK_CONTROL,
+     ephemeral_handle_configure, BY_QUEUE},
+    {"POST", "api/v1/ephemeral/reset", ACCESS_READ_WRITE, WORK_BULK, ephemeral_handle_reset,
+     BY_QUEUE},
+    {"DELETE", "api/v1/ephemeral/queue/:", ACCESS_READ_WRITE, WORK_BULK, ephemeral_handle_delete,
+     BY_QUEUE},
+    {"GET", "api/v1/ephemeral/queues", ACCESS_READ, WORK_REPORT, ephemeral_handle_list, BY_QUEUE},
+    {"GET", "api/v1/ephemeral/queues/:/depth", ACCESS_READ, WORK_GLANCE, ephemeral_handle_depth,
+     BY_QUEUE},
+    {"GET", "api/v1/system/maintenance", ACCESS_ADMIN, WORK_WATCH, maintenance_handle_get, 0},
+    {"POST", "api/v1/system/maintenance", ACCESS_ADMIN, WORK_WATCH, maintenance_handle_set, 0},
+    {"GET", "api/v1/system/maintenance/pop", ACCESS_ADMIN, WORK_WATCH, maintenance_handle_pop_get,
+     0},
+    {"POST", "api/v1/system/maintenance/pop", ACCESS_ADMIN, WORK_WATCH, maintenance_handle_pop_set,
+     0},
+    {"GET", "api/v1/system/kv-timers", ACCESS_ADMIN, WORK_WATCH, switches_handle_get, 0},
+    {"POST", "api/v1/system/kv-timers", ACCESS_ADMIN, WORK_WATCH, switches_handle_set, 0},
+    {"POST", "streams/v1/queries", ACCESS_READ_WRITE, WORK_STREAM, streams_handle_register,
+     BY_QUEUE},
+    {"POST", "streams/v1/state/get", ACCESS_READ, WORK_STREAM, streams_handle_state_get, BY_QUEUE},
+    {"POST", "streams/v1/state/partitions", ACCESS_READ, WORK_STREAM,
+     streams_handle_state_partitions, BY_QUEUE},
+    {"POST", "streams/v1/claim", ACCESS_READ_WRITE, WORK_STREAM, streams_handle_claim, BY_QUEUE},
+    {"POST", "streams/v1/cycle", ACCESS_READ_WRITE, WORK_STREAM, streams_handle_cycle, BY_QUEUE},
+    {"GET", "health", ACCESS_PUBLIC, WORK_WATCH, health_handle, NO_DATA},
+    {"GET", "api/v1/whoami", ACCESS_READ, WORK_WATCH, tenancy_handle_whoami, BY_QUEUE},
+    {"GET", "status", ACCESS_READ, WORK_WATCH, status_handle, NO_DATA},
+    {"GET", "api/v1/status", ACCESS_READ, WORK_REPORT, status_handle_overall, 0},
+    {"GET", "api/v1/status/queues", ACCESS_READ, WORK_REPORT, status_handle_queues, BY_QUEUE},
+    {"GET", "api/v1/status/queues/:", ACCESS_READ, WORK_REPORT, status_handle_queue, BY_QUEUE},
+    {"GET", "api/v1/status/analytics", ACCESS_READ, WORK_REPORT, status_handle_analytics, BY_QUEUE},
+    {"GET", "api/v1/status/buffers", ACCESS_READ, WORK_WATCH, status_handle_buffers, 0},
+    {"POST", "api/v1/stats/refresh", ACCESS_ADMIN, WORK_BULK, status_handle_refresh, 0},
+    {"GET", "api/v1/analytics/system-metrics", ACCESS_READ, WORK_REPORT, analytics_handle_system,
+     0},
+    {"GET", "api/v1/analytics/worker-metrics", ACCESS_READ, WORK_REPORT, analytics_handle_workers,
+     0},
+    {"GET", "api/v1/analytics/postgres-stats", ACCESS_READ, WORK_REPORT, analytics_handle_postgres,
+     0},
+    {"GET", "api/v1/analytics/queue-lag", ACCESS_READ, WORK_REPORT, analytics_handle_queue_lag,
+     BY_QUEUE},
+    {"GET", "api/v1/analytics/queue-ops", ACCESS_READ, WORK_REPORT, analytics_handle_queue_ops,
+     BY_QUEUE},
+    {"GET", "api/v1/analytics/retention", ACCESS_READ, WORK_REPORT, analytics_handle_retention,
+     BY_QUEUE},
+    {"GET", "api/v1/system/shared-state", ACCESS_ADMIN, WORK_WATCH, shared_state_handle, 0},
+    {"GET", "metrics", ACCESS_PUBLIC, WORK_WATCH, metrics_handle_json, 0},
+    {"GET", "metrics/prometheus", ACCESS_PUBLIC, WORK_WATCH, metrics_handle_prometheus, 0},
 };
 
 /* Compares the path's parts with a pattern; collects the variable parts, still encoded. count may
@@ -209,7 +240,6 @@ static bool route_check_delete(const struct route *route, const struct route_cal
 static void route_call(const struct route *route, struct worker *w, struct request *r,
                        const struct slice encoded[ROUTE_MAX_NAMES])
 {
-    request_set_route(r, (struct request_route){route->method, route->path});
     struct route_call c = {.w = w, .r = r, .caller = gate_caller(r)};
     for (int i = 0; i < ROUTE_MAX_NAMES; i++) {
         if (encoded[i].p != NULL && !uri_decode(encoded[i], false, request_arena(r), &c.names[i])) {
@@ -241,7 +271,9 @@ static void route_answer_unknown(struct request *r, const char *allow)
     buf_free(&headers);
 }
 
+/* The request's state from screening until its handler runs. */
 struct route_match {
+    struct worker *w;
     const struct route *route;           /* NULL if no route has this path and method */
     struct slice names[ROUTE_MAX_NAMES]; /* still encoded */
     char allow[64];                      /* the path's methods, if route is NULL */
@@ -280,21 +312,33 @@ void routes_screen(struct worker *w, struct request *r)
 {
     if (cors_screen(&w->settings, r))
         return;
-    if (w->gate == NULL) {
-        request_admit(r);
-        return;
-    }
-    const struct route *route = route_find(request_head(r)).route;
-    if (route != NULL) /* for the log line and the metrics of a refusal */
+    struct route_match *match = arena_alloc(request_arena(r), sizeof *match);
+    *match = route_find(request_head(r));
+    match->w = w;
+    request_set_state(r, match);
+    const struct route *route = match->route;
+    if (route != NULL)
         request_set_route(r, (struct request_route){route->method, route->path});
-    gate_screen(w->gate, r, route != NULL ? route->access : ACCESS_READ_WRITE);
+    if (w->gate != NULL)
+        gate_screen(w->gate, r, route != NULL ? route->access : ACCESS_READ_WRITE);
+    else
+        routes_admit(r);
 }
 
-void routes_dispatch(struct worker *w, struct request *r)
+void routes_admit(struct request *r)
 {
-    struct route_match match = route_find(request_head(r));
-    if (match.route != NULL)
-        route_call(match.route, w, r, match.names);
+    const struct route_match *match = request_state(r);
+    struct route_call c = {.w = match->w, .r = r, .caller = gate_caller(r)};
+    struct uuid tenant = tenancy_tenant(&c);
+    admission_enter(match->w, r, match->route != NULL ? match->route->work : WORK_WATCH, &tenant);
+}
+
+void routes_dispatch(struct request *r)
+{
+    const struct route_match *match = request_state(r);
+    admission_arrived(r);
+    if (match->route != NULL)
+        route_call(match->route, match->w, r, match->names);
     else
-        route_answer_unknown(r, match.allow);
+        route_answer_unknown(r, match->allow);
 }

@@ -47,6 +47,14 @@ groups:
           summary: "The 99th percentile of {{ $labels.route }} is above one second."
           runbook_url: docs/troubleshooting.md#queenrequestsslow
 
+      - alert: QueenRefusingRequests
+        expr: sum by (job, instance, class, reason) (rate(queen_refusals_total[5m])) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refuses {{ $labels.class }} requests: {{ $labels.reason }}."
+          runbook_url: docs/troubleshooting.md#queenrefusingrequests
+
       - alert: QueenConsumerLagging
         expr: max by (job, tenant, queue, group) (queen_group_oldest_pending_age_seconds) > 600
         for: 5m

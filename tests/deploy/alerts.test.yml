@@ -208,3 +208,17 @@ tests:
             exp_annotations:
               summary: a reports no current backlog figures.
               runbook_url: docs/troubleshooting.md#queenbacklogunmeasured
+
+  - interval: 1m
+    input_series:
+      - series: queen_refusals_total{instance="a", job="queen", class="producing", reason="backlog"}
+        values: 0+1x20 620+600x20
+    alert_rule_test:
+      - {alertname: QueenRefusingRequests, eval_time: 20m, exp_alerts: []}
+      - alertname: QueenRefusingRequests
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {instance: a, job: queen, class: producing, reason: backlog, severity: warning}
+            exp_annotations:
+              summary: "a refuses producing requests: backlog."
+              runbook_url: docs/troubleshooting.md#queenrefusingrequests

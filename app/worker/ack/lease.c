@@ -114,8 +114,7 @@ void lease_handle_extend(const struct route_call *c)
         request_answer(c->r, 200, NULL, (struct slice){0}, &body);
         return;
     }
-    struct admin_call *call =
-        admin_call_new(c->w, c->r, c->w->ack_lane, &renew_statement, lease_build);
+    struct admin_call *call = admin_call_new(c->w, c->r, &renew_statement, lease_build);
     call->text[TEXT_LEASE] = lease_id;
     struct buf partitions = {0};
     if (lease_index_find(c->w->shm, lease_key(call), &partitions))

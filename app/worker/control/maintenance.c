@@ -120,7 +120,7 @@ static void get_fail(struct admin_call *admin, const struct pg_outcome *outcome)
 static void maintenance_get(struct worker *w, struct request *r, unsigned which)
 {
     struct maintenance_call *call = arena_zarray(request_arena(r), 1, sizeof *call);
-    admin_call_init(&call->admin, w, r, w->admin_lane, &get_statement, get_build);
+    admin_call_init(&call->admin, w, r, &get_statement, get_build);
     call->admin.pg.job.deadline_ms = loop_now_ms(w->loop) + GET_DEADLINE_MS;
     call->which = which;
     call->admin.render = get_render;
@@ -173,7 +173,7 @@ static void maintenance_set(struct worker *w, struct request *r, unsigned which)
         return;
     }
     struct maintenance_call *call = arena_zarray(request_arena(r), 1, sizeof *call);
-    admin_call_init(&call->admin, w, r, w->admin_lane, &set_statement, set_build);
+    admin_call_init(&call->admin, w, r, &set_statement, set_build);
     call->admin.text[0] = which == MAINTENANCE_PUSH ? SLICE_LITERAL("maintenance_mode")
                                                     : SLICE_LITERAL("pop_maintenance_mode");
     call->which = which;

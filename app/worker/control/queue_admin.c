@@ -107,8 +107,7 @@ void configure_handle(const struct route_call *c)
         request_answer_error(r, status, "bad body: %s", err.text);
         return;
     }
-    struct admin_call *call =
-        admin_call_new(c->w, r, c->w->admin_lane, &configure_statement, configure_build);
+    struct admin_call *call = admin_call_new(c->w, r, &configure_statement, configure_build);
     call->text[0] = name;
     call->text[1] = body;
     call->render = configure_render;
@@ -151,8 +150,7 @@ void queue_handle_delete(const struct route_call *c)
         return;
     }
     /* It may take long: others, the health check for instance, must not wait for it. */
-    struct admin_call *call =
-        admin_call_new(c->w, c->r, c->w->report_lane, &delete_statement, delete_build);
+    struct admin_call *call = admin_call_new(c->w, c->r, &delete_statement, delete_build);
     call->text[0] = queue;
     call->render = delete_render;
     admin_call_start(call);

@@ -53,7 +53,7 @@ static int switches_render(struct admin_call *admin, const PGresult *r, struct b
 
 static void switches_start(struct switches_call *call, struct worker *w, struct request *r)
 {
-    admin_call_init(&call->admin, w, r, w->admin_lane, &set_statement, switches_build);
+    admin_call_init(&call->admin, w, r, &set_statement, switches_build);
     call->admin.render = switches_render;
     admin_call_start(&call->admin);
 }

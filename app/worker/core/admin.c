@@ -3,25 +3,25 @@
 
 #include "base/logger.h"
 #include "wire/json_write.h"
+#include "worker/core/admission.h"
 
 void admin_call_init(struct admin_call *call, struct worker *w, struct request *r,
-                     struct pg_lane *lane, const struct pg_statement *statement,
+                     const struct pg_statement *statement,
                      void (*build)(struct pg_job *, struct pg_params *))
 {
     call->w = w;
     call->r = r;
-    pg_call_init(&call->pg, w->loop, lane, worker_deadline_ms(w));
-    call->pg.job.scope = scope_text(scope_of(r));
+    admission_call_init(r, &call->pg);
     call->pg.job.statement = statement;
     call->pg.job.build = build;
 }
 
-struct admin_call *admin_call_new(struct worker *w, struct request *r, struct pg_lane *lane,
+struct admin_call *admin_call_new(struct worker *w, struct request *r,
                                   const struct pg_statement *statement,
                                   void (*build)(struct pg_job *, struct pg_params *))
 {
     struct admin_call *call = arena_zarray(request_arena(r), 1, sizeof *call);
-    admin_call_init(call, w, r, lane, statement, build);
+    admin_call_init(call, w, r, statement, build);
     return call;
 }
 

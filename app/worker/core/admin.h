@@ -20,14 +20,14 @@ struct admin_call {
     void (*fail)(struct admin_call *call, const struct pg_outcome *outcome);
 };
 
-/* A call in the request's arena, deadline set. */
-struct admin_call *admin_call_new(struct worker *w, struct request *r, struct pg_lane *lane,
+/* A call in the request's arena, with the lane of its route and its deadline. */
+struct admin_call *admin_call_new(struct worker *w, struct request *r,
                                   const struct pg_statement *statement,
                                   void (*build)(struct pg_job *, struct pg_params *));
 
 /* The same for a call that is embedded in a larger, zeroed object of the request's arena. */
 void admin_call_init(struct admin_call *call, struct worker *w, struct request *r,
-                     struct pg_lane *lane, const struct pg_statement *statement,
+                     const struct pg_statement *statement,
                      void (*build)(struct pg_job *, struct pg_params *));
 
 /* Runs it; the statement must be repeatable, since a broken connection makes it run again, or else

@@ -21,6 +21,7 @@ struct gate_waiter {
 
 struct gate {
     const struct settings *settings;
+    void (*passed)(struct request *r);
     struct key_set keys;
     struct jwks *jwks; /* NULL with static keys */
     struct token_cache cache;
@@ -77,7 +78,7 @@ static void gate_decide(const struct gate *gate, struct request *r, enum access 
                         enum token_verdict verdict)
 {
     if (caller_may(gate_caller(r), access) || gate_skips(gate, r)) {
-        request_admit(r);
+        gate->passed(r);
     } else if (verdict == TOKEN_VALID) {
         request_refuse(r, 403, "Insufficient permissions");
     } else if (verdict == TOKEN_UNKNOWN_KEY && gate->jwks != NULL && !jwks_loaded(gate->jwks)) {
@@ -114,12 +115,13 @@ static void gate_download_finished(void *owner, bool keys_replaced)
     gate->waiting_count = 0;
 }
 
-bool gate_start(struct worker *w, struct err *err)
+bool gate_start(struct worker *w, void (*passed)(struct request *r), struct err *err)
 {
     if (!w->settings.jwt_enabled)
         return true;
     struct gate *gate = w->gate = mem_zalloc(sizeof *gate);
     gate->settings = &w->settings;
+    gate->passed = passed;
     if (key_set_uses_jwks(gate->settings)) {
         struct jwks_config config = {gate->settings, &gate->keys, gate_download_finished, gate};
         gate->jwks = jwks_start(w->loop, &config, err);

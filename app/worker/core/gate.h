@@ -6,9 +6,9 @@
 #include "worker/core/worker.h"
 
 /* Sets w->gate if JWT_ENABLED is on. */
-MUST_CHECK bool gate_start(struct worker *w, struct err *err);
+MUST_CHECK bool gate_start(struct worker *w, void (*passed)(struct request *r), struct err *err);
 
-/* Ends in request_admit() or request_refuse(), at once or after a download of the JWKS. */
+/* Ends in passed() or request_refuse(), at once or after a download of the JWKS. */
 void gate_screen(struct gate *gate, struct request *r, enum access access);
 
 /* The caller of an admitted request. It lives as long as the request. */

@@ -52,10 +52,14 @@ static struct group *group_gather(struct group_commit *gc)
         if (load.mark_count + m->mark_count > GROUP_MAX_MARKS ||
             load.kv_count + m->kv_count > gc->max_kv_count)
             break;
+        if (m->call->job.withdrawn && group->count > 0)
+            continue;
         if (slice_equal(m->call->job.scope, scope) && load_add(&load, m)) {
             TAILQ_REMOVE(&gc->waiting, m, link);
             group->members[group->count++] = m;
         }
+        if (m->call->job.withdrawn) /* it runs alone, which ends it */
+            break;
     }
     return group;
 }
@@ -64,6 +68,11 @@ static struct group *group_gather(struct group_commit *gc)
 static void group_commit_start(struct loop_task *task)
 {
     struct group_commit *gc = TABLE_OWNER(task, struct group_commit, task);
+    if (TAILQ_EMPTY(&gc->waiting))
+        return;
+    memset(gc->mark_counts, 0, sizeof gc->mark_counts);
+    gc->most_marked = 0;
+    pg_lane_expect(TAILQ_FIRST(&gc->waiting)->call->lane, 0);
     while (!TAILQ_EMPTY(&gc->waiting)) {
         struct group *group = group_gather(gc);
         struct group_member *first = group->members[0];
@@ -94,6 +103,17 @@ static void group_commit_tired(struct loop_timer *timer)
     group_commit_ended(gc, gc->running);
 }
 
+/* Members with a mark in common need a statement each. Admission must see that work coming. */
+static void group_commit_foresee(struct group_commit *gc, const struct group_member *m)
+{
+    for (size_t i = 0; i < m->mark_count; i++) {
+        uint16_t count = ++gc->mark_counts[m->marks[i] % GROUP_MARK_COUNTS];
+        if (count > gc->most_marked)
+            gc->most_marked = count;
+    }
+    pg_lane_expect(m->call->lane, gc->most_marked > 0 ? gc->most_marked - 1u : 0);
+}
+
 void group_commit_add(struct group_commit *gc, struct loop *loop, struct group_member *member)
 {
     if (gc->loop == NULL) {
@@ -108,6 +128,7 @@ void group_commit_add(struct group_commit *gc, struct loop *loop, struct group_m
         return;
     }
     TAILQ_INSERT_TAIL(&gc->waiting, member, link);
+    group_commit_foresee(gc, member);
     if (gc->running == NULL)
         loop_task_queue(loop, &gc->task);
 }
@@ -122,6 +143,8 @@ void group_call_init(const struct group *group, struct pg_call *call)
     call->once = earliest->once;
     call->job.scope = earliest->job.scope;
     call->job.impatient = true;
+    for (size_t i = 0; i < group->count; i++)
+        group->members[i]->call->merged = call;
 }
 
 void group_free(struct group *group)
@@ -134,12 +157,14 @@ void group_free(struct group *group)
 void group_dissolve(struct group *group, const struct group_member *culprit)
 {
     struct group_commit *gc = group->owner;
+    bool withdrawn = group->members[0]->call->merged->job.withdrawn; /* and so never tried */
     for (size_t i = 0; i < group->count; i++) {
         struct group_member *m = group->members[i];
-        if (culprit == NULL || m == culprit || m->regrouped) {
+        m->call->merged = NULL;
+        if (!withdrawn && (culprit == NULL || m == culprit || m->regrouped)) {
             gc->run_alone(m);
         } else {
-            m->regrouped = true;
+            m->regrouped |= !withdrawn;
             group_commit_add(gc, gc->loop, m);
         }
     }

@@ -11,12 +11,13 @@
 enum {
     GROUP_MAX_MEMBERS = 128,
     GROUP_MEMBER_MAX_MARKS = 256,
+    GROUP_MARK_COUNTS = 2048,
     GROUP_MEMBER_MAX_BYTES = 128 * 1024, /* a larger request gains little from a shared commit */
 };
 
 /* Embedded in a request. */
 struct group_member {
-    const struct pg_call *call; /* its own, not running: gives the lane, scope and deadline */
+    struct pg_call *call; /* its own, not running: gives the lane, scope and deadline */
     /* Hashes of what it reads or writes. Members of a group have none in common. */
     const uint64_t *marks;
     size_t mark_count;
@@ -47,6 +48,7 @@ struct group_commit {
     /* Private; zero at first. */
     struct loop *loop;
     TAILQ_HEAD(, group_member) waiting;
+    uint16_t mark_counts[GROUP_MARK_COUNTS], most_marked; /* of those waiting, by hash */
     const void *running; /* the member or group that started last, while others wait for it */
     struct loop_task task;
     struct loop_timer patience;
@@ -62,7 +64,8 @@ void group_call_init(const struct group *group, struct pg_call *call);
 /* For a group whose members have all been answered. */
 void group_free(struct group *group);
 /* For a group that certainly wrote nothing. The culprit runs alone and the others get one more
- * chance in a group. If the culprit is NULL (unknown), all run alone. Frees the group. */
+ * chance in a group. If the culprit is NULL (unknown), all run alone. A group that was withdrawn
+ * forms again without the members whose clients left. Frees the group. */
 void group_dissolve(struct group *group, const struct group_member *culprit);
 
 /* The member that sent the group's key/value operation number `index`, or NULL. */

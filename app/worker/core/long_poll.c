@@ -2,6 +2,7 @@
  * leaves. Every poll runs once more at its deadline. */
 #include "worker/core/long_poll.h"
 
+#include "worker/core/admission.h"
 #include "worker/core/waiters.h"
 
 #include <stdlib.h>
@@ -94,6 +95,7 @@ static void poll_park(struct long_poll *poll, uint64_t until_ms)
 {
     poll->running = false;
     poll_schedule(poll, until_ms);
+    admission_rest(poll->call.r);
     request_park(poll->call.r, poll_gone);
 }
 
@@ -126,16 +128,25 @@ static void poll_submit(struct long_poll *poll)
     admin_call_start(&poll->call);
 }
 
+static void poll_resumed(struct request *r)
+{
+    request_unpark(r);
+    poll_submit(request_state(r));
+}
+
+/* One push can wake thousands of polls, so they take turns with other work. */
 static void poll_due(struct loop_timer *timer)
 {
     struct long_poll *poll = TABLE_OWNER(timer, struct long_poll, timer);
-    request_unpark(poll->call.r);
-    poll_submit(poll);
+    poll->running = true;
+    admission_resume(poll->call.r, poll_resumed);
 }
 
 void long_poll_run(struct long_poll *poll, int64_t wait_ms, const uint64_t *queues, size_t count)
 {
     struct worker *w = poll->call.w;
+    if (wait_ms > 0 && !admission_poll(poll->call.r))
+        return;
     poll->call.render = poll_render;
     poll->call.fail = poll_fail;
     poll->timer.fire = poll_due;

@@ -8,6 +8,7 @@
 #include "shm/route_stats.h"
 #include "wire/json.h"
 #include "wire/uri.h"
+#include "worker/core/admission.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -123,13 +124,15 @@ void observe_answer(struct request *r, int status, struct slice body, void *work
 {
     struct worker *w = worker;
     struct route_stats_key key = route_key(r);
+    status = admission_answered(r, status, body);
     route_stats_add(w->shm, &key, status, clock_mono_us() - request_head(r)->received_us);
     WORKER_COUNT(w, requests, 1);
     if (status < 400)
         return;
     WORKER_COUNT(w, responses_4xx, status < 500);
     WORKER_COUNT(w, responses_5xx, status >= 500);
-    failure_log(r, status, (struct slice){0}, body);
+    if (status != STATUS_CLIENT_LEFT)
+        failure_log(r, status, (struct slice){0}, body);
 }
 
 /* A line that waits for the names behind a partition id. It outlives its request. */

@@ -32,7 +32,7 @@ static int report_render(struct admin_call *call, const PGresult *r, struct buf 
 struct report *report_new(struct worker *w, struct request *r, const struct pg_statement *statement)
 {
     struct report *report = arena_zarray(request_arena(r), 1, sizeof *report);
-    admin_call_init(&report->call, w, r, w->report_lane, statement, report_build);
+    admin_call_init(&report->call, w, r, statement, report_build);
     report->call.render = report_render;
     for (size_t i = 0; i < sizeof report->call.text / sizeof *report->call.text; i++)
         report->call.text[i] = (struct slice){"", 0};

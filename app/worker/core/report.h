@@ -1,6 +1,5 @@
 /* Calls that PostgreSQL answers: one statement whose parameters are texts and integers and
- * whose only column is the answer, JSON as text; NULL is a 404. They run in a lane of their own,
- * because some of them read a row per partition. */
+ * whose only column is the answer, JSON as text; NULL is a 404. */
 #ifndef WORKER_REPORT_H
 #define WORKER_REPORT_H
 

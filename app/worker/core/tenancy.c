@@ -49,6 +49,17 @@ static bool tenancy_is_operator(const struct caller *caller, const struct uuid *
            uuid_equal(tenant, &scope_default_tenant);
 }
 
+struct uuid tenancy_tenant(const struct route_call *c)
+{
+    struct slice named = c->caller->tenant;
+    struct uuid tenant;
+    if (!tenancy_is_on(c))
+        return scope_default_tenant;
+    if (named.n == 0 && (!tenancy_by_claim(c) || caller_may(c->caller, ACCESS_ADMIN)))
+        named = request_header(c->r, "X-Queen-Tenant");
+    return uuid_read(named, &tenant) ? tenant : scope_default_tenant;
+}
+
 bool tenancy_admit(const struct route_call *c, unsigned route_flags)
 {
     const struct caller *caller = c->caller;
@@ -85,10 +96,8 @@ void tenancy_handle_whoami(const struct route_call *c)
     const struct caller *caller = c->caller;
     struct slice subject = caller->subject;
     bool on = tenancy_is_on(c), claimed = caller->tenant.n > 0;
-    struct uuid tenant;
+    struct uuid tenant = tenancy_tenant(c);
     char tenant_text[UUID_TEXT_SIZE + 1] = {0};
-    if (!uuid_read(claimed ? caller->tenant : request_header(c->r, "X-Queen-Tenant"), &tenant))
-        tenant = scope_default_tenant;
     uuid_format(&tenant, tenant_text);
 
     struct json_object *answer = json_tree_new();

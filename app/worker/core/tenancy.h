@@ -12,6 +12,10 @@ enum reach {
     NO_DATA = 0x400,   /* shows and changes nothing of any tenant */
 };
 
+/* The tenant that a request acts for, as far as its head tells. tenancy_admit() may still refuse
+ * the request. */
+struct uuid tenancy_tenant(const struct route_call *c);
+
 /* Attaches the scope to the request. False: refused and answered. */
 MUST_CHECK bool tenancy_admit(const struct route_call *c, unsigned route_flags);
 

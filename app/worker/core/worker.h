@@ -13,6 +13,7 @@
 #include "shm/slots.h"
 #include "worker/core/scope.h"
 
+struct admission;
 struct cipher;
 struct queue_list;
 struct gate;
@@ -31,7 +32,8 @@ struct worker {
     struct slot slot;
     struct fcgi_server *server;
     struct gate *gate; /* NULL with authentication off */
-    /* One lane per kind of work, so that one kind cannot starve another. */
+    struct admission *admission;
+    /* Separate lanes, so that one kind of work cannot starve another; see work.c. */
     struct pg_lane *push_lane, *pop_lane, *ack_lane, *admin_lane;
     struct pg_lane *kv_lane; /* key/value and timers */
     struct pg_lane *transaction_lane;

@@ -106,7 +106,7 @@ void ephemeral_handle_push(const struct route_call *c)
     if (!ephemeral_admit(c->r, push_read(push, c->r, &err), &push->queue, &err) ||
         storage_refuses(c->w, c->r))
         return;
-    admin_call_init(&push->call, c->w, c->r, c->w->kv_lane, &push_statement, push_build);
+    admin_call_init(&push->call, c->w, c->r, &push_statement, push_build);
     push->call.render = push_render;
     push->call.pg.once = true;
     admin_call_start(&push->call);
@@ -218,7 +218,7 @@ void ephemeral_handle_pop(const struct route_call *c)
     if (!ephemeral_admit(c->r, pop_read(pop, c, &err), &pop->queue, &err))
         return;
     uint64_t queue = queue_hash(pop->queue);
-    admin_call_init(&pop->poll.call, c->w, c->r, c->w->kv_lane, &pop_statement, pop_build);
+    admin_call_init(&pop->poll.call, c->w, c->r, &pop_statement, pop_build);
     pop->poll.call.pg.once = true;
     pop->poll.render = pop_render;
     pop->poll.key = 31 * queue + table_hash(pop->group, pop->partition);
@@ -299,7 +299,7 @@ void ephemeral_handle_ack(const struct route_call *c)
     struct err err;
     if (!ephemeral_admit(c->r, ack_read(ack, c->r, &err), &ack->queue, &err))
         return;
-    admin_call_init(&ack->call, c->w, c->r, c->w->kv_lane, &ack_statement, ack_build);
+    admin_call_init(&ack->call, c->w, c->r, &ack_statement, ack_build);
     ack->call.render = ack_render;
     ack->call.pg.once = true;
     admin_call_start(&ack->call);

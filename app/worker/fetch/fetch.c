@@ -237,8 +237,7 @@ void fetch_handle(const struct route_call *c)
         }
         queues[i] = table_hash(fetch->entries[i].source.queue, (struct slice){0});
     }
-    admin_call_init(&fetch->poll.call, c->w, c->r, c->w->report_lane, &fetch_statement,
-                    fetch_build);
+    admin_call_init(&fetch->poll.call, c->w, c->r, &fetch_statement, fetch_build);
     fetch->poll.call.pg.reads = true;
     fetch->poll.render = fetch_render;
     fetch->poll.gap_ms = FETCH_GAP_MS;

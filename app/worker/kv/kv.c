@@ -65,7 +65,7 @@ kv_call_new(struct worker *w, struct request *r, const struct pg_statement *stat
             int (*render)(struct admin_call *, const PGresult *, struct buf *))
 {
     struct kv_call *call = arena_zarray(request_arena(r), 1, sizeof *call);
-    admin_call_init(&call->admin, w, r, w->kv_lane, statement, build);
+    admin_call_init(&call->admin, w, r, statement, build);
     call->admin.render = render;
     call->admin.fail = kv_fail;
     return call;
@@ -392,7 +392,6 @@ void kv_handle_namespaces(const struct route_call *c)
         return;
     struct kv_call *call =
         kv_call_new(c->w, c->r, &namespaces_statement, namespaces_build, namespaces_render);
-    call->admin.pg.lane = c->w->admin_lane;
     admin_call_start(&call->admin);
 }
 
@@ -468,7 +467,6 @@ void kv_handle_list(const struct route_call *c)
     if (kv_refuse_query(r))
         return;
     struct kv_call *call = kv_call_new(c->w, r, &list_statement, list_build, list_render);
-    call->admin.pg.lane = c->w->admin_lane;
     if (!list_parse(call, &err)) {
         kv_refuse_body(r, err.text);
     } else if (!list_namespace_is_valid(call->admin.text[0])) {

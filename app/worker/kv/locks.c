@@ -3,6 +3,7 @@
 
 #include "wire/json_field.h"
 #include "wire/json_write.h"
+#include "worker/core/admission.h"
 #include "worker/core/refusal.h"
 #include "worker/core/report.h"
 
@@ -19,6 +20,7 @@ struct locks_reader {
     struct slice names[LOCKS_MAX_OPS];
     size_t index;
     int64_t permits;
+    bool competes;      /* some operation is neither a renewal nor a release */
     const char *reason; /* of the refusal, if the current step fails */
     struct err err;
 };
@@ -100,6 +102,7 @@ static bool lock_read(struct locks_reader *in, struct json_value element)
         return lock_refuse(in, "locks_tenant_not_an_input", "the tenant is not an input");
     if (!acquire && !holds && !slice_is(op.raw, "\"get\""))
         return lock_refuse(in, "locks_unknown_op", "op must be acquire, renew, release or get");
+    in->competes |= !holds;
     buf_printf(&in->ops, "%s{\"op\":%.*s", in->index > 0 ? "," : "", SLICE_ARGS(op.raw));
     if (!lock_copy_name(in, name))
         return false;
@@ -155,17 +158,35 @@ static void locks_fail(struct admin_call *call, const struct pg_outcome *outcome
     refusal_answer(call->r, &refusal);
 }
 
+/* The request's state between reading and running. */
+struct locks_call {
+    struct worker *w;
+    struct slice ops;
+    size_t count;
+};
+
+static void locks_start(struct request *r)
+{
+    const struct locks_call *call = request_state(r);
+    struct report *report = report_new(call->w, r, &locks_statement);
+    report->call.text[0] = call->ops;
+    report->call.pg.once = true;
+    report->call.fail = locks_fail;
+    WORKER_COUNT(call->w, kv_operations, call->count);
+    report_start(report);
+}
+
 void locks_handle(const struct route_call *c)
 {
     struct locks_reader in = {.arena = request_arena(c->r)};
     if (locks_read(&in, request_body(c->r))) {
-        struct report *report = report_new(c->w, c->r, &locks_statement);
-        report->call.text[0] = arena_copy(in.arena, buf_slice(&in.ops));
-        report->call.pg.lane = c->w->kv_lane;
-        report->call.pg.once = true;
-        report->call.fail = locks_fail;
-        WORKER_COUNT(c->w, kv_operations, in.index);
-        report_start(report);
+        struct locks_call *call = arena_alloc(in.arena, sizeof *call);
+        *call = (struct locks_call){c->w, arena_copy(in.arena, buf_slice(&in.ops)), in.index};
+        request_set_state(c->r, call);
+        if (in.competes)
+            admission_change(c->r, WORK_KEYS, locks_start);
+        else
+            locks_start(c->r);
     } else {
         struct refusal refusal;
         (void)refusal_set(&refusal, 400, "locks_bad_request", in.reason, "%s", in.err.text);

@@ -132,8 +132,7 @@ void dlq_handle_list(const struct route_call *c)
 {
     struct request *r = c->r;
     struct slice path, query;
-    struct admin_call *call =
-        admin_call_new(c->w, r, c->w->report_lane, &list_statement, dlq_build);
+    struct admin_call *call = admin_call_new(c->w, r, &list_statement, dlq_build);
     uri_split(request_head(r)->target, &path, &query);
     if (!dlq_read_filters(call, query))
         return;
@@ -194,8 +193,7 @@ void dlq_handle_purge(const struct route_call *c)
 {
     struct request *r = c->r;
     struct slice path, query;
-    struct admin_call *call =
-        admin_call_new(c->w, r, c->w->report_lane, &purge_statement, purge_build);
+    struct admin_call *call = admin_call_new(c->w, r, &purge_statement, purge_build);
     input_current()->exact_times = true;
     uri_split(request_head(r)->target, &path, &query);
     if (!dlq_read_filters(call, query))

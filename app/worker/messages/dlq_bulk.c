@@ -201,7 +201,7 @@ void dlq_handle_bulk_replay(const struct route_call *c)
 {
     struct bulk *bulk = arena_zarray(request_arena(c->r), 1, sizeof *bulk);
     struct err err;
-    admin_call_init(&bulk->admin, c->w, c->r, c->w->report_lane, &plan_statement, plan_build);
+    admin_call_init(&bulk->admin, c->w, c->r, &plan_statement, plan_build);
     bulk->admin.render = plan_render;
     int status = bulk_read(bulk, &err);
     if (status != 0)

@@ -271,7 +271,7 @@ static void replay_start(struct replay *replay, bool known)
 static struct replay *replay_new(struct worker *w, struct request *r)
 {
     struct replay *replay = arena_zarray(request_arena(r), 1, sizeof *replay);
-    admin_call_init(&replay->admin, w, r, w->admin_lane, &read_statement, read_build);
+    admin_call_init(&replay->admin, w, r, &read_statement, read_build);
     return replay;
 }
 

@@ -109,7 +109,7 @@ static struct message_call *message_call_new(struct worker *w, struct request *r
     call->transaction_id = transaction_id;
     call->hash = txn_hash_of(transaction_id);
     call->offset = call->last_head = -1;
-    admin_call_init(&call->admin, w, r, w->admin_lane, NULL, NULL);
+    admin_call_init(&call->admin, w, r, NULL, NULL);
     return call;
 }
 

@@ -72,7 +72,7 @@ traces_call_new(struct worker *w, struct request *r, const struct pg_statement *
                 int (*render)(struct admin_call *, const PGresult *, struct buf *))
 {
     struct traces_call *call = arena_zarray(request_arena(r), 1, sizeof *call);
-    admin_call_init(&call->admin, w, r, w->admin_lane, statement, build);
+    admin_call_init(&call->admin, w, r, statement, build);
     call->admin.render = render;
     return call;
 }
@@ -328,7 +328,6 @@ void traces_handle_by_name(const struct route_call *c)
         traces_call_new(c->w, c->r, &by_name_statement, by_name_build, by_name_render);
     int status = name_check("traceName", name, &err);
     call->name = name;
-    call->admin.pg.lane = c->w->report_lane;
     if (status != 0)
         request_answer_error(c->r, status, "%s", err.text);
     else if (traces_read_page(call, TRACES_DEFAULT_LIMIT))
@@ -364,7 +363,6 @@ void traces_handle_names(const struct route_call *c)
 {
     struct traces_call *call =
         traces_call_new(c->w, c->r, &names_statement, names_build, names_render);
-    call->admin.pg.lane = c->w->report_lane;
     if (traces_read_page(call, TRACE_NAMES_DEFAULT_LIMIT))
         admin_call_start(&call->admin);
 }

@@ -51,8 +51,7 @@ void pop_registered_require(struct pop_call *call, const char *error,
 {
     struct lookup *lookup = arena_zarray(request_arena(call->r), 1, sizeof *lookup);
     *lookup = (struct lookup){.pop = call, .error = error, .start = start};
-    admin_call_init(&lookup->admin, call->w, call->r, call->w->admin_lane, &registered_statement,
-                    lookup_build);
+    admin_call_init(&lookup->admin, call->w, call->r, &registered_statement, lookup_build);
     lookup->admin.render = lookup_done;
     lookup->admin.fail = lookup_fail;
     admin_call_start(&lookup->admin);

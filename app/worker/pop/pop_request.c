@@ -7,6 +7,7 @@
 #include "wire/json_write.h"
 #include "wire/timestamp.h"
 #include "wire/uri.h"
+#include "worker/core/admission.h"
 #include "worker/core/subscription.h"
 #include "worker/pop/pop_registered.h"
 
@@ -297,7 +298,7 @@ static bool pop_refused(struct worker *w, struct request *r, bool discovery, str
         request_answer(r, body.n > 0 ? 200 : 204, NULL, (struct slice){0}, &body);
         return true;
     }
-    return false;
+    return p->wait && !admission_poll(r);
 }
 
 void pop_handle_queue(const struct route_call *c)

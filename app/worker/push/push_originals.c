@@ -112,6 +112,6 @@ void push_originals_read(struct push_originals *o)
     /* Contract 1, section 1.2: all zero when the original's segment is gone or unreadable. */
     for (size_t i = 0; i < o->count; i++)
         o->entries[i].item->message.id = (struct uuid){{0}};
-    pg_call_init(&o->pg, o->w->loop, o->w->admin_lane, o->entries[0].item->request->deadline_ms);
+    pg_call_init(&o->pg, o->w->loop, o->w->streams_lane, o->entries[0].item->request->deadline_ms);
     pg_call_run(&o->pg, &originals_statement, originals_build, originals_done);
 }

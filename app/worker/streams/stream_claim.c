@@ -54,7 +54,6 @@ void streams_handle_claim(const struct route_call *c)
 {
     struct report *report = report_new(c->w, c->r, &claim_statement);
     struct err err;
-    report->call.pg.lane = c->w->streams_lane;
     if (claim_read(&report->call, &err))
         report_start(report);
     else

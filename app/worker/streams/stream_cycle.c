@@ -1,4 +1,5 @@
 /* POST /streams/v1/cycle: state, sink messages and the ack of a batch, all of it or nothing. */
+#include "worker/core/admission.h"
 #include "worker/streams/streams.h"
 
 #include "base/logger.h"
@@ -379,8 +380,7 @@ void streams_handle_cycle(const struct route_call *route)
         return;
     WORKER_COUNT(w, stream_cycles, 1);
     c->request_id = uuid_v7();
-    pg_call_init(&c->pg, w->loop, w->streams_lane, worker_deadline_ms(w));
-    c->pg.job.scope = scope_text(scope_of(c->r));
+    admission_call_init(r, &c->pg);
     if (c->sinks.links.count > 0)
         push_links_read(&c->sinks.links, w, r, &c->pg, cycle_links_read);
     else

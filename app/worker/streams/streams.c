@@ -155,8 +155,7 @@ void streams_handle_register(const struct route_call *c)
 {
     struct err err;
     struct register_call *call = arena_zarray(request_arena(c->r), 1, sizeof *call);
-    admin_call_init(&call->admin, c->w, c->r, c->w->streams_lane, &register_statement,
-                    register_build);
+    admin_call_init(&call->admin, c->w, c->r, &register_statement, register_build);
     call->admin.render = register_render;
     int status = register_parse(call, &err);
     if (status == 0)
@@ -291,7 +290,7 @@ void streams_handle_state_get(const struct route_call *c)
     struct err err;
     bool known = false;
     struct state_call *call = arena_zarray(request_arena(r), 1, sizeof *call);
-    admin_call_init(&call->admin, c->w, r, c->w->streams_lane, &state_statement, state_build);
+    admin_call_init(&call->admin, c->w, r, &state_statement, state_build);
     call->admin.render = state_render;
     call->admin.fail = state_fail;
     if (!state_parse(call, &known, &err)) {

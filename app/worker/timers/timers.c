@@ -7,6 +7,7 @@
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/core/admin.h"
+#include "worker/core/admission.h"
 #include "worker/core/payload.h"
 #include "worker/timers/timer_ops.h"
 
@@ -89,7 +90,7 @@ timers_call_new(struct worker *w, struct request *r, const struct pg_statement *
                 int (*render)(struct admin_call *, const PGresult *, struct buf *))
 {
     struct timers_call *call = arena_zarray(request_arena(r), 1, sizeof *call);
-    admin_call_init(&call->admin, w, r, w->kv_lane, statement, build);
+    admin_call_init(&call->admin, w, r, statement, build);
     call->admin.render = render;
     call->admin.fail = timers_fail;
     return call;
@@ -334,6 +335,22 @@ static int count_render(struct admin_call *call, const PGresult *r, struct buf *
     return 200;
 }
 
+/* The request's state while a count waits among the reports. */
+struct timers_count {
+    struct worker *w;
+    struct slice queue, prefix;
+};
+
+static void timers_count_start(struct request *r)
+{
+    const struct timers_count *count = request_state(r);
+    struct timers_call *call =
+        timers_call_new(count->w, r, &count_statement, get_build, count_render);
+    call->admin.text[0] = count->queue;
+    call->admin.text[1] = count->prefix;
+    admin_call_start(&call->admin);
+}
+
 /* ?mode=count&prefix= */
 static void timers_count(struct worker *w, struct request *r, struct slice queue,
                          struct slice prefix)
@@ -343,11 +360,10 @@ static void timers_count(struct worker *w, struct request *r, struct slice queue
     } else if (prefix.n > TIMERS_PREFIX_BYTES) {
         timers_refuse(r, "timers_count_prefix_too_long", "the prefix has more than 128 bytes");
     } else {
-        struct timers_call *call = timers_call_new(w, r, &count_statement, get_build, count_render);
-        call->admin.pg.lane = w->admin_lane;
-        call->admin.text[0] = queue;
-        call->admin.text[1] = prefix;
-        admin_call_start(&call->admin);
+        struct timers_count *count = arena_alloc(request_arena(r), sizeof *count);
+        *count = (struct timers_count){w, queue, prefix};
+        request_set_state(r, count);
+        admission_change(r, WORK_REPORT, timers_count_start);
     }
 }
 

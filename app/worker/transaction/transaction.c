@@ -8,6 +8,7 @@
 #include "pg/result.h"
 #include "wire/hex.h"
 #include "worker/ack/ack_restore.h"
+#include "worker/core/admission.h"
 #include "worker/push/push_limit.h"
 
 #include <stdio.h>
@@ -293,8 +294,7 @@ void transaction_handle(const struct route_call *c)
     t->w = w;
     t->r = c->r;
     t->id = uuid_v7();
-    pg_call_init(&t->pg, w->loop, w->transaction_lane, worker_deadline_ms(w));
-    t->pg.job.scope = scope_text(scope_of(t->r));
+    admission_call_init(t->r, &t->pg);
     WORKER_COUNT(w, transactions, 1);
     if (!transaction_parse(t, &refusal)) {
         if (refusal.status == 429)

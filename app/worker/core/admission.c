@@ -1,0 +1,313 @@
+/* The life of a request's ticket: tenant limits, the line, running, the end. */
+#include "worker/core/admission.h"
+
+#include "base/clock.h"
+#include "shm/tenant_limits.h"
+#include "worker/core/lines.h"
+#include "worker/core/running.h"
+
+/* Where the requests of one kind and size start. Large bodies have an entrance of their own, so
+ * that small ones pass them. */
+struct entrance {
+    struct running running;
+    size_t waiting;
+};
+
+struct admission {
+    struct lines lines;
+    struct entrance entrances[WORK_KINDS][2];
+};
+
+/* In the request's arena. */
+struct ticket {
+    struct worker *w;
+    struct request *r;
+    enum work work;
+    uint64_t tenant; /* a hash */
+    struct entrance *entrance;
+    void (*start)(struct request *r);
+    struct line_place place; /* while waiting */
+    struct runner runner;
+    struct pg_call *call;
+    enum refusal_reason reason; /* if refused */
+    bool waiting, refused;
+    bool charged, polls; /* against the limits of its tenant */
+    bool resumed;        /* it was admitted once, so it is never refused */
+};
+
+static struct ticket *ticket_of(const struct request *r)
+{
+    return request_ticket(r);
+}
+
+static bool ticket_settles(const struct ticket *t)
+{
+    return work_rules(t->work)->kind == CLASS_SETTLING;
+}
+
+static void ticket_start(struct ticket *t)
+{
+    running_add(&t->entrance->running, &t->runner, t->tenant, request_head(t->r)->content_length,
+                loop_now_ms(t->w->loop));
+    if (t->start != request_admit)
+        runner_arrived(&t->runner);
+    t->start(t->r);
+}
+
+static void ticket_refuse(struct ticket *t, enum refusal_reason reason)
+{
+    if (t->resumed) {
+        ticket_start(t);
+        return;
+    }
+    t->refused = true;
+    t->reason = reason;
+    if (reason == REFUSED_TENANT_RATE)
+        request_refuse_for_now(t->r, "rate_limited",
+                               "the tenant has exceeded QUEEN_TENANT_RATE_LIMIT");
+    else if (reason == REFUSED_TENANT_POLLS)
+        request_refuse_for_now(t->r, "too_many_polls",
+                               "the tenant has reached QUEEN_TENANT_MAX_POLLS");
+    else
+        request_refuse_for_now(t->r, "overloaded", "overloaded");
+}
+
+static bool ticket_may_start(const struct ticket *t)
+{
+    struct running *running = &t->entrance->running;
+    const struct pg_lane *lane = work_lane(t->w, t->work);
+    uint64_t now = loop_now_ms(t->w->loop);
+    enum work_pace pace = work_rules(t->work)->pace;
+    /* An outage is no overload: pushes go to the spool, and the rest waits in its lane. */
+    if (pg_lane_in_outage(lane))
+        return true;
+    /* Requests that are slow although their lane has room wait for a lock or another process.
+     * Acks that are stuck in their lane must not stop those that go through the flusher. */
+    if (pg_lane_has_idle(lane) || t->work == WORK_ACK)
+        running_forget_old(running, now);
+    if (running_is_stuck(running, t->tenant))
+        return false;
+    if (running->units == 0) /* others may keep the lane busy for ever */
+        return true;
+    if (pace == PACE_SLOW)
+        return pg_lane_queued(lane) + running->arriving == 0;
+    return running_has_room(running, now) &&
+           (pace == PACE_FUSED || pg_lane_keeps_up(lane, running->arriving));
+}
+
+static struct ticket *ticket_from_line(struct line_place *place)
+{
+    struct ticket *t = TABLE_OWNER(place, struct ticket, place);
+    t->waiting = false;
+    t->entrance->waiting--;
+    atomic_fetch_sub(&t->w->slot.counters->admission_waiting, 1);
+    return t;
+}
+
+static bool place_may_start(struct line_place *place)
+{
+    return ticket_may_start(TABLE_OWNER(place, struct ticket, place));
+}
+
+static void place_start(struct line_place *place)
+{
+    ticket_start(ticket_from_line(place));
+}
+
+static void place_refuse(struct line_place *place)
+{
+    ticket_refuse(ticket_from_line(place), REFUSED_BACKLOG);
+}
+
+/* Acks and releases relieve the broker, so they are carried out for a client that has left too. */
+static void ticket_client_left(struct request *r)
+{
+    struct ticket *t = ticket_of(r);
+    if (ticket_settles(t))
+        return;
+    if (t->waiting) {
+        refusals_add(t->w->shm, work_rules(t->work)->kind, REFUSED_CLIENT_LEFT);
+        request_drop(r);
+    } else if (t->call != NULL) {
+        pg_call_withdraw(t->call, work_rules(t->work)->reads);
+    }
+}
+
+static void ticket_wait(struct ticket *t)
+{
+    struct request_route route = request_route(t->r);
+    const uint64_t key[] = {t->tenant, (uintptr_t)t->entrance, (uintptr_t)route.method,
+                            (uintptr_t)route.path, t->resumed};
+    uint64_t line = table_hash((struct slice){(const char *)key, sizeof key}, (struct slice){0});
+    if (!lines_join(&t->w->admission->lines, &t->place, line,
+                    t->resumed || work_rules(t->work)->patient)) {
+        ticket_refuse(t, REFUSED_BACKLOG);
+        return;
+    }
+    t->waiting = true;
+    t->entrance->waiting++;
+    WORKER_COUNT(t->w, admission_waiting, 1);
+    request_on_leave(t->r, ticket_client_left);
+}
+
+static void ticket_queue(struct ticket *t)
+{
+    if (t->entrance->waiting == 0 && ticket_may_start(t))
+        ticket_start(t);
+    else
+        ticket_wait(t);
+}
+
+static bool ticket_charge(struct ticket *t)
+{
+    int64_t limit = t->w->settings.tenant_rate_limit;
+    if (limit == 0 || t->charged || ticket_settles(t) || t->work == WORK_WATCH)
+        return true;
+    t->charged = true;
+    return tenant_take_request(t->w->shm, t->tenant, (uint64_t)limit, clock_mono_us());
+}
+
+static void ticket_enter(struct ticket *t, enum work work, void (*start)(struct request *r))
+{
+    bool large = request_head(t->r)->content_length >= RUNNING_UNIT_BYTES;
+    t->work = work;
+    t->start = start;
+    t->entrance = &t->w->admission->entrances[work][large];
+    if (!ticket_charge(t))
+        ticket_refuse(t, REFUSED_TENANT_RATE);
+    else if (work_rules(work)->pace == PACE_FREE)
+        start(t->r);
+    else
+        ticket_queue(t);
+}
+
+void admission_enter(struct worker *w, struct request *r, enum work work, const struct uuid *tenant)
+{
+    struct ticket *t = arena_alloc(request_arena(r), sizeof *t);
+    struct slice id = {(const char *)tenant->bytes, sizeof tenant->bytes};
+    *t = (struct ticket){.w = w, .r = r, .tenant = table_hash(id, (struct slice){0})};
+    request_set_ticket(r, t);
+    ticket_enter(t, work, request_admit);
+}
+
+void admission_arrived(struct request *r)
+{
+    struct ticket *t = ticket_of(r);
+    runner_arrived(&t->runner);
+    lines_stir(&t->w->admission->lines);
+}
+
+void admission_change(struct request *r, enum work work, void (*start)(struct request *r))
+{
+    admission_rest(r);
+    ticket_enter(ticket_of(r), work, start);
+}
+
+uint64_t admission_deadline_ms(const struct request *r)
+{
+    const struct worker *w = ticket_of(r)->w;
+    uint64_t timeout_ms = (uint64_t)w->settings.request_timeout_ms;
+    uint64_t deadline_ms = request_head(r)->received_us / 1000 + timeout_ms;
+    uint64_t earliest_ms = loop_now_ms(w->loop) + timeout_ms / 2;
+    return deadline_ms > earliest_ms ? deadline_ms : earliest_ms;
+}
+
+void admission_call_init(struct request *r, struct pg_call *call)
+{
+    struct ticket *t = ticket_of(r);
+    work_call_init(t->w, t->work, call, admission_deadline_ms(r));
+    call->job.scope = scope_text(scope_of(r));
+    t->call = call;
+    request_on_leave(r, ticket_client_left);
+}
+
+bool admission_poll(struct request *r)
+{
+    struct ticket *t = ticket_of(r);
+    int64_t limit = t->w->settings.tenant_max_polls;
+    if (limit == 0)
+        return true;
+    t->polls = tenant_add_poll(&t->w->slot, t->tenant, (uint64_t)limit);
+    if (t->polls)
+        return true;
+    ticket_refuse(t, REFUSED_TENANT_POLLS);
+    return false;
+}
+
+void admission_rest(struct request *r)
+{
+    struct ticket *t = ticket_of(r);
+    runner_finished(&t->runner, loop_now_ms(t->w->loop));
+    lines_stir(&t->w->admission->lines);
+}
+
+void admission_resume(struct request *r, void (*start)(struct request *r))
+{
+    struct ticket *t = ticket_of(r);
+    t->resumed = true;
+    t->start = start;
+    ticket_queue(t);
+}
+
+/* Handlers refuse too, after a request was admitted. */
+static enum refusal_reason answer_reason(int status, struct slice body)
+{
+    static const char full[] = "\"code\":\"queue_full\"";
+    if (status == 507)
+        return REFUSED_STORAGE_FULL;
+    return memmem(body.p, body.n, full, sizeof full - 1) != NULL ? REFUSED_QUEUE_FULL
+                                                                 : REFUSED_MEMORY;
+}
+
+static void ticket_release(struct ticket *t)
+{
+    if (t->waiting)
+        lines_leave(&ticket_from_line(&t->place)->place);
+    admission_rest(t->r);
+    if (t->polls)
+        tenant_remove_poll(&t->w->slot, t->tenant);
+    t->polls = false;
+    t->call = NULL;
+}
+
+int admission_answered(struct request *r, int status, struct slice body)
+{
+    struct ticket *t = ticket_of(r);
+    if (t == NULL)
+        return status;
+    enum request_class kind = work_rules(t->work)->kind;
+    bool withdrawn = status >= 500 && t->call != NULL && t->call->job.withdrawn;
+    ticket_release(t);
+    if (withdrawn)
+        refusals_add(t->w->shm, kind, REFUSED_CLIENT_LEFT);
+    else if (status == 429 || status == 507)
+        refusals_add(t->w->shm, kind, t->refused ? t->reason : answer_reason(status, body));
+    return withdrawn ? STATUS_CLIENT_LEFT : status;
+}
+
+void admission_ended(struct request *r, void *worker)
+{
+    (void)worker;
+    if (ticket_of(r) != NULL)
+        ticket_release(ticket_of(r));
+}
+
+void admission_start(struct worker *w)
+{
+    const struct settings *s = &w->settings;
+    struct admission *a = w->admission = mem_zalloc(sizeof *a);
+    int64_t patience_ms =
+        s->admit_hold_ms < s->request_timeout_ms ? s->admit_hold_ms : s->request_timeout_ms;
+    int64_t period_ms = s->admit_wait_ms < patience_ms ? s->admit_wait_ms : patience_ms;
+    a->lines =
+        (struct lines){.loop = w->loop,
+                       .period_ms = (uint64_t)period_ms,
+                       .patience_ms = {(uint64_t)patience_ms, (uint64_t)s->request_timeout_ms},
+                       .may_start = place_may_start,
+                       .start = place_start,
+                       .refuse = place_refuse};
+    lines_open(&a->lines);
+    for (size_t work = 0; work < WORK_KINDS; work++)
+        for (size_t large = 0; large < 2; large++)
+            running_init(&a->entrances[work][large].running, a->lines.period_ms / 2);
+}

@@ -1,0 +1,46 @@
+/* Decides when a request starts, before its body is read: at once, after a wait in the line of its
+ * tenant and route, or never. docs/reliability.md describes the design. */
+#ifndef WORKER_ADMISSION_H
+#define WORKER_ADMISSION_H
+
+#include "worker/core/work.h"
+
+/* Recorded for a request that was dropped because its client left. */
+enum { STATUS_CLIENT_LEFT = 499 };
+
+/* After the lanes were made. */
+void admission_start(struct worker *w);
+
+/* Ends, at once or later, in request_admit() or a 429. All calls below need a request that has
+ * entered, unless they say otherwise. */
+void admission_enter(struct worker *w, struct request *r, enum work work,
+                     const struct uuid *tenant);
+/* The body has been read. */
+void admission_arrived(struct request *r);
+
+/* The body shows that the request is another kind of work. Ends in start() or a 429. */
+void admission_change(struct request *r, enum work work, void (*start)(struct request *r));
+
+/* Until when the request may try, counted from its arrival. */
+uint64_t admission_deadline_ms(const struct request *r);
+
+/* Sets up the request's database call: lane, deadline and scope. If the client leaves, a call that
+ * has not begun is dropped and one that only reads is cancelled; it then fails as in an outage.
+ * The call must live as long as the request. */
+void admission_call_init(struct request *r, struct pg_call *call);
+
+/* Counts a long poll against its tenant's limit until it ends. False: refused and answered. */
+MUST_CHECK bool admission_poll(struct request *r);
+
+/* The request now waits for something other than the database, and leaves its room to others. */
+void admission_rest(struct request *r);
+
+/* A resting, parked request needs the database again. Ends in start(), unless its client leaves. */
+void admission_resume(struct request *r, void (*start)(struct request *r));
+
+/* For any request. Counts a refusal, and returns the status to record. */
+int admission_answered(struct request *r, int status, struct slice body);
+/* For any request, with or without an answer. The server calls this. */
+void admission_ended(struct request *r, void *worker);
+
+#endif

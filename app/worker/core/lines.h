@@ -1,0 +1,52 @@
+/* Lines of requests that wait to start. The lines take turns, one request each.
+ *
+ * A line that has existed for a whole period keeps only as many requests as it started in the last
+ * period, and refuses its newest ones. A request therefore waits about one period, however fast or
+ * slow the work is, and a burst that is served within two periods is not refused. */
+#ifndef WORKER_LINES_H
+#define WORKER_LINES_H
+
+#include "base/loop.h"
+#include "base/table.h"
+
+enum {
+    LINES_SPARE_PLACES = 64, /* shared among the lines: kept even if nothing starts */
+    LINE_MIN_PLACES = 4,
+    LINE_MAX_PLACES = 8192,
+};
+
+/* Embedded in a request. Private. */
+struct line_place {
+    struct line *line;
+    uint64_t since_ms;
+    TAILQ_ENTRY(line_place) link;
+};
+
+struct lines {
+    struct loop *loop;
+    uint64_t period_ms;
+    uint64_t patience_ms[2]; /* the longest wait, in other lines and in patient ones */
+    bool (*may_start)(struct line_place *place);
+    /* The place has left its line. Neither may make another place leave. */
+    void (*start)(struct line_place *place);
+    void (*refuse)(struct line_place *place);
+
+    /* Private. */
+    struct table by_key;
+    TAILQ_HEAD(, line) turns;
+    struct loop_task serve;
+    struct loop_timer tick;
+};
+
+/* The public fields are set, the others are zero. */
+void lines_open(struct lines *lines);
+
+/* False: the line is full. A patient line always has room for LINE_MAX_PLACES. */
+MUST_CHECK bool lines_join(struct lines *lines, struct line_place *place, uint64_t key,
+                           bool patient);
+void lines_leave(struct line_place *place);
+
+/* may_start() may have become true. It is also asked every few milliseconds. */
+void lines_stir(struct lines *lines);
+
+#endif

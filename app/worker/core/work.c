@@ -1,0 +1,50 @@
+/* The table of the kinds of work. */
+#include "worker/core/work.h"
+
+#define LANE(name) offsetof(struct worker, name##_lane)
+
+static const struct {
+    size_t lane;
+    struct work_rules rules;
+} works[WORK_KINDS] = {
+    [WORK_ACK] = {LANE(ack), {CLASS_SETTLING, PACE_FUSED, .patient = true}},
+    [WORK_RENEWAL] = {LANE(ack), {CLASS_SETTLING, PACE_LANE, .patient = true}},
+    [WORK_PUSH] = {LANE(push), {CLASS_PRODUCING, .pace = PACE_FUSED}},
+    [WORK_TRANSACTION] = {LANE(transaction), {CLASS_PRODUCING, .pace = PACE_LANE}},
+    [WORK_KEYS] = {LANE(kv), {CLASS_PRODUCING, .pace = PACE_LANE}},
+    [WORK_STREAM] = {LANE(streams), {CLASS_PRODUCING, .pace = PACE_LANE}},
+    [WORK_POP] = {LANE(pop), {CLASS_WAITING, .pace = PACE_FREE}}, /* pops have their own lines */
+    [WORK_EPHEMERAL_POP] = {LANE(kv), {CLASS_WAITING, .pace = PACE_LANE}},
+    [WORK_FETCH] = {LANE(streams), {CLASS_WAITING, PACE_LANE, .reads = true}},
+    [WORK_CONTROL] = {LANE(admin), {CLASS_REPORTING, PACE_LANE, .patient = true}},
+    [WORK_GLANCE] = {LANE(admin), {CLASS_REPORTING, PACE_SLOW, .patient = true, .reads = true}},
+    [WORK_REPORT] = {LANE(report), {CLASS_REPORTING, PACE_SLOW, .reads = true}},
+    [WORK_BULK] = {LANE(report), {CLASS_REPORTING, PACE_SLOW, .patient = true}},
+    [WORK_WATCH] = {LANE(admin), {CLASS_REPORTING, .pace = PACE_FREE}},
+};
+
+const struct work_rules *work_rules(enum work work)
+{
+    return &works[work].rules;
+}
+
+struct pg_lane *work_lane(const struct worker *w, enum work work)
+{
+    return *(struct pg_lane *const *)(const void *)((const char *)w + works[work].lane);
+}
+
+/* Two kinds borrow a lane that is rarely busy, and go to their own if they would block it. */
+void work_call_init(const struct worker *w, enum work work, struct pg_call *call,
+                    uint64_t deadline_ms)
+{
+    pg_call_init(call, w->loop, work_lane(w, work), deadline_ms);
+    if (work == WORK_RENEWAL) {
+        call->job.impatient = true;
+        call->patient_lane = w->kv_lane;
+    } else if (work == WORK_GLANCE && pg_lane_has_idle(w->report_lane)) {
+        call->lane = w->report_lane;
+    } else if (work == WORK_GLANCE) {
+        call->job.brief = true;
+        call->patient_lane = w->report_lane;
+    }
+}
