@@ -18,6 +18,7 @@ const QUEUE = `${PREFIX}-0`;
 const GROUPS = ['bench', 'billing', 'audit']; // the load generator consumes as the first
 const MESSAGES_PER_SECOND = 4000; // sizes a run
 const TIMEOUT_MS = 35_000; // longer than the broker's own limits
+const OPERATION_MS = 320_000; // of one that takes steps; nginx waits for 330 s
 const SLOW_MS = 2000; // a request that takes longer is not repeated
 
 /** How long pushes are watched after an operation, which may leave work to the keeper. */
@@ -37,8 +38,8 @@ const idlePartition = () => `p${randomInt(BUSY, PARTITIONS)}`;
 
 /** Resolves to the JSON of a successful answer, or null if it is empty.
  * @param {Queen} queen @param {string} method @param {string} target below /api/v1/ @param {object} [body] */
-async function call(queen, method, target, body) {
-  const answer = await queen.request(method, `/api/v1/${target}`, { body: JSON.stringify(body), signal: AbortSignal.timeout(TIMEOUT_MS) });
+async function call(queen, method, target, body, timeoutMs = TIMEOUT_MS) {
+  const answer = await queen.request(method, `/api/v1/${target}`, { body: JSON.stringify(body), signal: AbortSignal.timeout(timeoutMs) });
   if (answer.status === 204) return null;
   if (answer.status >= 300 || answer.json.success === false) throw new Error(`${method} ${target}: ${answer.status} ${answer.text}`);
   return answer.json;
@@ -200,6 +201,8 @@ async function dashboard(queen, partitionId) {
 /** @param {Queen} queen @param {string} title @param {() => Promise<unknown>} operation */
 async function reportOperation(queen, title, operation) {
   const waits = [];
+  const lockWaits = () => queen.instance.log('postgres').split('still waiting for').length - 1;
+  const earlierLockWaits = lockWaits();
   let pushing = true;
   const producers = [() => `p${randomInt(BUSY)}`, idlePartition, randomUUID].map(async (partition) => {
     for (; pushing; await sleep(5)) waits.push(await timed(() => push(queen, [partition()])));
@@ -209,8 +212,8 @@ async function reportOperation(queen, title, operation) {
   await sleep(1000 * AFTERMATH_SECONDS);
   pushing = false;
   await Promise.all(producers);
-  line('Operations among idle partitions', ['operation', 'its time, ms', 'longest push, ms', 'pushes', 'of them failed'],
-    [title, summarize([time], longest), summarize(waits, longest), waits.length, waits.filter(failed).length]);
+  line('Operations among idle partitions', ['operation', 'its time, ms', 'longest push, ms', 'lock waits of 100 ms', 'pushes', 'of them failed'],
+    [title, summarize([time], longest), summarize(waits, longest), lockWaits() - earlierLockWaits, waits.length, waits.filter(failed).length]);
 }
 
 /** These destroy the data, so they come last. @param {Queen} queen */
@@ -222,7 +225,8 @@ async function operations(queen) {
     'clearing the queue': ['DELETE', `queues/${QUEUE}/clear`],
     'deleting the queue': ['DELETE', `resources/queues/${QUEUE}`],
   };
-  for (const [title, [method, target]] of Object.entries(calls)) await reportOperation(queen, title, () => call(queen, method, target));
+  for (const sql of ['alter system set log_lock_waits = on', "alter system set deadlock_timeout = '100ms'", 'select pg_reload_conf()']) await queen.instance.psql(sql);
+  for (const [title, [method, target]] of Object.entries(calls)) await reportOperation(queen, title, () => call(queen, method, target, undefined, OPERATION_MS));
 }
 
 /** @param {{seconds: number}} context */

@@ -28,9 +28,9 @@ class Results {
   }
 
   /** The first three columns. The others appear only in the output of the run. */
-  table(heading) {
+  table(heading, columns = 3) {
     const first = this.lines.find((line) => line.heading === heading);
-    return first ? markdown(first.header.slice(0, 3), this.rows(heading).map((row) => row.slice(0, 3))) : 'Not measured in this run.';
+    return first ? markdown(first.header.slice(0, columns), this.rows(heading).map((row) => row.slice(0, columns))) : 'Not measured in this run.';
   }
 
   /** The median of each remaining column, over the rows that start with `key`. */
@@ -122,9 +122,9 @@ ${results.table('Requests among idle partitions')}
 ${results.table('Dashboard among idle partitions')}
 
 Producers push to busy, idle and new partitions of the queue during each of these operations, and for ${AFTERMATH_SECONDS} s after it.
-The benchmark waits 35 s for an answer. A clear that takes longer goes on in the broker.
+The last column counts what \`log_lock_waits\` reported in any session. A push that takes long without such a wait has waited for the disk or a core.
 
-${results.table('Operations among idle partitions')}`;
+${results.table('Operations among idle partitions', 4)}`;
 }
 
 function details(results) {

@@ -92,6 +92,15 @@ select is(pg_temp.depth('unregistered'), 0, 'and count at once');
 select is(queen.group_delete_v1('new', 'big', true)::text, '(1600,1)', 'a deletion counts the cursors that were not made');
 
 -- Clear and delete take bounded steps.
+select queen.group_seek_v1('stepwise', 'big', null, true, null), pg_temp.pop('big', 'w', p_group => 'stepwise') \g /dev/null
+select next as step from queen.group_delete_v2('stepwise', null, true, '', 700) \gset
+select is(pg_temp.made('stepwise'), 900::bigint, 'a step of the deletion of a group');
+select is((with recursive steps (cursors, subscriptions, next) as (
+               select 700::bigint, 0::bigint, :'step'
+               union all
+               select d.* from steps s, queen.group_delete_v2('stepwise', null, true, s.next, 700) as d where s.next is not null)
+           select array[sum(cursors), sum(subscriptions), count(*)] from steps), '{1600,1,4}', 'its steps add up');
+select is(pg_temp.made('stepwise') + (select count(*) from queen.log_groups where consumer_group = 'stepwise'), 0::bigint, 'and leave nothing');
 select pg_temp.push('big', 'p1002', array['m' || n]) from generate_series(1, 150) as n \g /dev/null
 select is(queen.queue_clear_v2('big', '', '', 10)::text ~ '^\(100,p100\d\)$', true, 'a step of a clear stops within a partition that has many segments');
 select is((with recursive steps (cleared, next) as (

@@ -33,6 +33,7 @@ begin
     when c_dice < 61 then perform queen.group_seek_v1(c_group, 'q', case when random() < 0.5 then c_partition end, random() < 0.5, '1970-01-01Z');
     when c_dice < 63 and v_cursor.committed >= 0 then
         perform queen.positions_apply_v1(jsonb_build_array(jsonb_build_object('queue', 'q', 'partition', c_partition, 'group', c_group, 'offset', v_cursor.committed)));
+    when c_dice < 65 then perform queen.group_delete_v2(c_group, null, true, '', 2); -- is interrupted
     when c_dice < 67 then perform queen.group_delete_v1(c_group, null, random() < 0.7);
     when c_dice < 70 then perform queen.log_retention_cut_v1(c_id, 'infinity', null, 1);
     when c_dice < 72 then perform queen.queue_clear_v1('q', case when random() < 0.8 then c_partition else '' end);

@@ -32,11 +32,10 @@ PG_STATEMENT(
     "select queen.group_seek_preview_v1($1, $2, $3, queen.time_parameter_v1('timestamp', $4))",
     PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
 
-PG_STATEMENT(
-    delete_statement, "group_delete",
-    "select cursors, subscriptions from queen.group_delete_v1($1, nullif($2, ''), $3 <> 0)",
-    PG_TEXT, PG_TEXT, PG_INT4);
-enum { DELETE_CURSORS, DELETE_SUBSCRIPTIONS };
+PG_STATEMENT(delete_statement, "group_delete",
+             "select * from queen.group_delete_v2($1, nullif($2, ''), $3 <> 0, $4, 5000)", PG_TEXT,
+             PG_TEXT, PG_INT4, PG_TEXT);
+enum { DELETE_CURSORS, DELETE_SUBSCRIPTIONS, DELETE_NEXT };
 
 /* The call's names by place in call.text. */
 enum { GROUP, QUEUE, PARTITION, TIMESTAMP };
@@ -209,9 +208,16 @@ void group_handle_seek_partition(const struct route_call *c)
     seek_start(c->w, c->r, c->names[0], c->names[1], &c->names[2]);
 }
 
+/* text[PARTITION] is where the next step begins, and number[1] what was deleted so far. */
 static int delete_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     const struct slice none = {0};
+    call->number[1] += pg_get_int8(r, 0, DELETE_CURSORS);
+    if (!pg_is_null(r, 0, DELETE_NEXT)) {
+        call->text[PARTITION] = arena_copy(request_arena(call->r), pg_get_bytes(r, 0, DELETE_NEXT));
+        admin_call_step(call);
+        return 0;
+    }
     /* Its parked pops are first contacts now. */
     wake_send(call->w, call->text[QUEUE].n > 0 ? table_hash(call->text[QUEUE], none) : 0, 0,
               table_hash(call->text[GROUP], none));
@@ -222,7 +228,7 @@ static int delete_render(struct admin_call *call, const PGresult *r, struct buf 
         json_write_string(body, scope_plain_name(call->text[QUEUE]));
     }
     buf_printf(body, ",\"deletedPartitions\":%lld,\"metadataDeleted\":%s}",
-               (long long)pg_get_int8(r, 0, DELETE_CURSORS),
+               (long long)call->number[1],
                pg_get_int8(r, 0, DELETE_SUBSCRIPTIONS) > 0 ? "true" : "false");
     return 200;
 }

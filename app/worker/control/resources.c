@@ -109,13 +109,7 @@ void resources_handle_partitions(const struct route_call *c)
         report_start(report);
 }
 
-static void clear_fail_midway(struct admin_call *call, const struct pg_outcome *outcome)
-{
-    call->pg.unsettled = true; /* a part is cleared */
-    admin_call_fail(call, outcome);
-}
-
-/* A large queue takes many steps, each with its own deadline. text[2] is where the next one begins,
+/* A large queue takes many steps. text[2] is where the next one begins,
  * and number[0] what was cleared so far. */
 static int clear_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
@@ -127,9 +121,7 @@ static int clear_render(struct admin_call *call, const PGresult *r, struct buf *
     call->number[0] += pg_get_int8(r, 0, 0);
     if (!pg_is_null(r, 0, 1)) {
         call->text[2] = arena_copy(request_arena(call->r), pg_get_bytes(r, 0, 1));
-        call->fail = clear_fail_midway;
-        call->pg.job.deadline_ms = worker_deadline_ms(call->w);
-        admin_call_next(call, &clear_statement, call->pg.job.build, clear_render);
+        admin_call_step(call);
         return 0;
     }
     wake_send(call->w, table_hash(call->text[0], (struct slice){0}), 0, 0); /* leases have ended */

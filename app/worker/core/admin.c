@@ -122,3 +122,16 @@ void admin_call_next(struct admin_call *call, const struct pg_statement *stateme
     call->render = render;
     admin_call_start(call);
 }
+
+static void admin_fail_midway(struct admin_call *call, const struct pg_outcome *outcome)
+{
+    call->pg.unsettled = true; /* a part is done */
+    admin_call_fail(call, outcome);
+}
+
+void admin_call_step(struct admin_call *call)
+{
+    call->fail = admin_fail_midway;
+    call->pg.job.deadline_ms = worker_deadline_ms(call->w);
+    admin_call_next(call, call->pg.job.statement, call->pg.job.build, call->render);
+}

@@ -45,4 +45,7 @@ void admin_call_next(struct admin_call *call, const struct pg_statement *stateme
                      void (*build)(struct pg_job *, struct pg_params *),
                      int (*render)(struct admin_call *, const PGresult *, struct buf *));
 
+/* From render(): runs the statement again, with a new deadline, for the next part of a change. */
+void admin_call_step(struct admin_call *call);
+
 #endif

@@ -6,10 +6,8 @@
 -- Returns:    number of cursors deleted, including those not made yet; number of subscriptions deleted
 -- Algorithm:  while its row of log_groups is held, the group gets no new cursor, and no push waits. A new id
 --             detaches the group from its work list and totals. Dead letters stay.
---             The partitions have to be counted again. In a large queue that keeps a subscribed group, only the
---             number of consumed messages changes, and a walk does it without making them all active at once.
 -- Tables:     queues, log_catalog (read), log_consumers, consumer_groups_metadata (delete), log_groups (update, delete),
---             log_work (insert), log_walks (insert, update, delete)
+--             log_walks (delete), those of log_recount_v1
 -- Locks, in order: the group's queues KEY SHARE and its log_groups FOR UPDATE, both ascending by id; its
 --             listed log_consumers FOR UPDATE ascending by partition_id, then the idle ones
 create or replace function queen.group_delete_v1(p_group text, p_queue text, p_metadata boolean,
@@ -49,14 +47,7 @@ begin
         cursors := cursors + case when v_queue.follows then (select count(*) from queen.log_partition_ids_v1(v_queue.id, null))
                                   else cardinality(v_ids) end;
         delete from queen.log_walks w where w.queue_id = v_queue.id and w.group_id = v_queue.group_id;
-        if cardinality(v_ids) > queen.log_seed_step_v1()
-           and exists (select from queen.log_groups g
-                       where g.queue_id = v_queue.id and g.id <> v_queue.group_id and g.cursors_from is not null) then
-            insert into queen.log_walks (queue_id, group_id) values (v_queue.id, 0)
-            on conflict (queue_id, group_id) do update set next = '';
-        else
-            perform queen.log_work_add_v1(v_queue.id, 0, v_ids);
-        end if;
+        perform queen.log_recount_v1(v_queue.id, v_queue.group_id, v_ids);
     end loop;
 
     perform queen.await_standby_v1();

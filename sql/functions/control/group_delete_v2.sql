@@ -1,0 +1,66 @@
+-- group_delete_v2: one step of deleting a group. Unless it has a large queue, the first step is the last.
+--
+-- Parameters: p_group, p_queue, p_metadata  as for group_delete_v1, which is the last step
+--             p_from  '', or `next` of the step before
+--             p_step  partitions of a step; a queue with more is large
+-- Returns:    as group_delete_v1, for this step; next  NULL = done
+-- Algorithm:  a step unsubscribes the group from a large queue and deletes the cursors of some partitions. The others
+--             keep their cursors and their work, so an interrupted deletion skips no message.
+-- Tables:     queues, log_catalog (read), log_groups (update), log_consumers (delete), those of log_recount_v1
+-- Locks, in order: the queue KEY SHARE, the group FOR UPDATE, its log_consumers SKIP LOCKED; or those of group_delete_v1
+create or replace function queen.group_delete_v2(p_group text, p_queue text, p_metadata boolean, p_from text, p_step int,
+                                                 out cursors bigint, out subscriptions bigint, out next text)
+language plpgsql
+set enable_seqscan = off
+set enable_bitmapscan = off
+set enable_hashjoin = off
+set enable_mergejoin = off
+set enable_memoize = off
+set jit = off
+as $$
+declare
+    -- The id of the group's row, the next partition (null after the last), and whether the group was subscribed.
+    c_from constant jsonb := coalesce(nullif(p_from, ''), '[0]');
+    v_name text := c_from ->> 1;
+    v_follows boolean := c_from ->> 2;
+    v_group queen.log_groups;
+    v_ids uuid[];
+    v_gone uuid[];
+begin
+    select g.* into v_group
+    from (select x.* from queen.log_groups x join queen.queues q on q.id = x.queue_id
+          where x.consumer_group = p_group and (p_queue is null or q.name = p_queue) and queen.scope_has_v1(q.name)
+            and x.id >= (c_from ->> 0)::bigint + (v_name is null)::int
+          order by x.id) as g
+    where exists (select from queen.log_catalog_page_v1(g.queue_id, '', p_step + 1) offset p_step)
+    order by g.id limit 1;
+    if not found then
+        select d.cursors, d.subscriptions into cursors, subscriptions from queen.group_delete_v1(p_group, p_queue, p_metadata) as d;
+        return;
+    end if;
+    if v_group.id <> (c_from ->> 0)::bigint then
+        v_name := '';
+        v_follows := v_group.cursors_from is not null;
+    end if;
+
+    perform from queen.queues q where q.id = v_group.queue_id for key share;
+    perform from queen.log_groups g where g.id = v_group.id for update;
+    update queen.log_groups g set cursors_from = null, seeding = false where g.id = v_group.id and g.cursors_from is not null;
+    delete from queen.log_walks w where w.queue_id = v_group.queue_id and w.group_id = v_group.id;
+    select array_agg(k.id) filter (where k.place <= p_step), min(k.name) filter (where k.place > p_step) into v_ids, v_name
+    from queen.log_catalog_page_v1(v_group.queue_id, v_name, p_step + 1) with ordinality as k (id, name, place);
+    with gone as (
+        delete from queen.log_consumers c
+        where c.ctid = any (array(select l.place from unnest(v_ids) as u (id)
+                                  cross join lateral queen.log_cursor_row_v1(u.id, p_group) as r
+                                  cross join lateral (select x.ctid as place from queen.log_consumers x
+                                                      where x.ctid = r.place for update skip locked) as l))
+        returning c.partition_id
+    )
+    select coalesce(array_agg(g.partition_id), '{}') into v_gone from gone g;
+    perform queen.log_recount_v1(v_group.queue_id, v_group.id, v_gone);
+    cursors := coalesce(cardinality(case when v_follows then v_ids else v_gone end), 0);
+    subscriptions := 0;
+    next := jsonb_build_array(v_group.id, v_name, v_follows);
+end
+$$;
