@@ -13,6 +13,8 @@ enum bench_step {
     STEP_DELIVERY,
     STEP_KV,
     STEP_RENEW,
+    STEP_SERVED,
+    STEP_REFUSED,
     STEP_COUNT
 };
 
@@ -23,10 +25,12 @@ struct bench {
     /* Options. */
     const char *scenario, *target;
     const char *file;   /* of lease and ack */
+    const char *load;   /* of flood */
     const char *prefix; /* of queue names: unique per run */
     int connections, batch, messages, queues, partitions, seconds;
     int spread;      /* partitions that the messages of one push go to */
     int windows;     /* of `seconds` each, one after the other */
+    int timeout_ms;  /* after which a client of flood gives up */
     double rate;     /* messages a second over all producers; 0 = closed loop */
     uint64_t expect; /* messages to be pushed or consumed, then the run ends; 0 = no limit */
     size_t payload_size;
@@ -82,6 +86,6 @@ struct scenario {
 };
 extern const struct scenario scenario_get, scenario_push, scenario_cycle, scenario_drain,
     scenario_lease, scenario_ack, scenario_wake, scenario_each, scenario_last, scenario_remote,
-    scenario_step, scenario_step_kv, scenario_renew, scenario_kv;
+    scenario_step, scenario_step_kv, scenario_renew, scenario_kv, scenario_flood;
 
 #endif

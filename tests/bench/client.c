@@ -7,16 +7,19 @@
 #include <string.h>
 #include <strings.h>
 
-static struct buf authorization; /* a header line, or empty */
+static struct buf caller; /* header lines, or empty */
 
-void client_set_token(const char *token)
+void client_set_caller(const char *token, const char *tenant)
 {
     if (token != NULL)
-        buf_printf(&authorization, "Authorization: Bearer %s\r\n", token);
+        buf_printf(&caller, "Authorization: Bearer %s\r\n", token);
+    if (tenant != NULL)
+        buf_printf(&caller, "X-Queen-Tenant: %s\r\n", tenant);
 }
 
-void client_send(struct client *c, const char *method, struct slice target, struct slice body,
-                 uint64_t due_us)
+/* Starts a request: writes its head, and sends nothing yet. */
+static void client_begin(struct client *c, const char *method, struct slice target, size_t body_n,
+                         uint64_t due_us)
 {
     struct buf *out = &c->connection.out;
     c->connection.sent = 0;
@@ -25,17 +28,37 @@ void client_send(struct client *c, const char *method, struct slice target, stru
     buf_putc(out, ' ');
     buf_put_slice(out, target);
     BUF_PUT_LITERAL(out, " HTTP/1.1\r\nHost: bench\r\n");
-    buf_put_slice(out, buf_slice(&authorization));
-    if (body.n > 0 || strcmp(method, "POST") == 0) {
+    buf_put_slice(out, buf_slice(&caller));
+    if (body_n > 0 || strcmp(method, "POST") == 0) {
         BUF_PUT_LITERAL(out, "Content-Type: application/json\r\nContent-Length: ");
-        buf_put_int(out, (int64_t)body.n);
+        buf_put_int(out, (int64_t)body_n);
         BUF_PUT_LITERAL(out, "\r\n");
     }
     BUF_PUT_LITERAL(out, "\r\n");
-    buf_put_slice(out, body);
     c->busy = true;
     c->started_us = due_us != 0 ? due_us : clock_mono_us();
+}
+
+void client_send(struct client *c, const char *method, struct slice target, struct slice body,
+                 uint64_t due_us)
+{
+    client_begin(c, method, target, body.n, due_us);
+    buf_put_slice(&c->connection.out, body);
     connection_flush(&c->connection);
+}
+
+void client_send_file(struct client *c, const char *method, struct slice target,
+                      struct file_range body, uint64_t due_us)
+{
+    client_begin(c, method, target, body.n, due_us);
+    c->connection.tail = body;
+    connection_flush(&c->connection);
+}
+
+void client_abandon(struct client *c)
+{
+    c->busy = false;
+    connection_close(&c->connection);
 }
 
 /* Value of a header in [head, end), or NULL. */
@@ -84,6 +107,15 @@ static bool client_dechunk(struct buf *in, size_t at, size_t *size)
     return true;
 }
 
+/* A connection is of no further use if the answer overtook the request's body, or says so. */
+static bool client_must_close(const struct connection *connection, const char *head,
+                              const char *end)
+{
+    const char *value = client_header(head, end, "connection");
+    return connection->out.n > 0 || connection->tail.n > 0 ||
+           (value != NULL && strncasecmp(value, " close", 6) == 0);
+}
+
 static void client_received(struct connection *connection)
 {
     struct client *c = connection->owner;
@@ -106,8 +138,11 @@ static void client_received(struct connection *connection)
             return;
     }
     c->busy = false;
+    c->retry_after = status == 429 && client_header(in->p, end + 2, "retry-after") != NULL;
     struct buf whole = *in; /* the callback may send again, which must not touch this answer */
     *in = (struct buf){0};
+    if (client_must_close(connection, whole.p, end + 2))
+        connection_close(connection);
     c->answered(c, status, (struct slice){whole.p + at, size});
     if (in->p == NULL) {
         buf_clear(&whole);

@@ -7,14 +7,15 @@
 struct client {
     struct connection connection;
     bool busy;
+    bool retry_after;    /* the answer is a 429 with that header */
     uint64_t started_us; /* when the request was due (open loop) or sent */
     /* The whole answer is there; body is valid during the call. status 0: the connection broke. */
     void (*answered)(struct client *c, int status, struct slice body);
     void *owner;
 };
 
-/* The bearer token that all clients send; NULL = none. */
-void client_set_token(const char *token);
+/* The bearer token and the tenant that all clients send; NULL = none. */
+void client_set_caller(const char *token, const char *tenant);
 
 void client_init(struct client *c, struct loop *loop, const struct sockaddr_in *address,
                  void (*answered)(struct client *, int, struct slice), void *owner);
@@ -22,5 +23,10 @@ void client_init(struct client *c, struct loop *loop, const struct sockaddr_in *
  * counts from; 0 = now. */
 void client_send(struct client *c, const char *method, struct slice target, struct slice body,
                  uint64_t due_us);
+/* The same with a body that is in a file. */
+void client_send_file(struct client *c, const char *method, struct slice target,
+                      struct file_range body, uint64_t due_us);
+/* Gives up the request and closes the connection; answered() is not called. */
+void client_abandon(struct client *c);
 
 #endif

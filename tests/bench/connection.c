@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <netinet/tcp.h>
 #include <string.h>
+#include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -30,6 +31,7 @@ void connection_close(struct connection *c)
     }
     c->fd = -1;
     c->sent = 0;
+    c->tail.n = 0;
     buf_clear(&c->out);
     buf_clear(&c->in);
 }
@@ -61,8 +63,10 @@ void connection_flush(struct connection *c)
         connection_open(c); /* EPOLLOUT comes with the connection */
         return;
     }
-    while (c->sent < c->out.n) {
-        ssize_t n = send(c->fd, c->out.p + c->sent, c->out.n - c->sent, MSG_NOSIGNAL);
+    while (c->sent < c->out.n || c->tail.n > 0) {
+        bool in_tail = c->sent == c->out.n;
+        ssize_t n = in_tail ? sendfile(c->fd, c->tail.fd, &c->tail.at, c->tail.n)
+                            : send(c->fd, c->out.p + c->sent, c->out.n - c->sent, MSG_NOSIGNAL);
         if (n < 0 && errno == EAGAIN) {
             loop_rewatch(c->loop, &c->io, EPOLLIN | EPOLLOUT);
             return;
@@ -71,7 +75,10 @@ void connection_flush(struct connection *c)
             connection_broken(c);
             return;
         }
-        c->sent += (size_t)n;
+        if (in_tail)
+            c->tail.n -= (size_t)n;
+        else
+            c->sent += (size_t)n;
     }
     c->sent = 0;
     buf_clear(&c->out);

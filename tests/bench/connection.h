@@ -8,6 +8,14 @@
 
 #include <netinet/in.h>
 
+/* Bytes of a file, which the kernel sends without copying them. The descriptor stays the caller's,
+ * who must ignore SIGPIPE. */
+struct file_range {
+    int fd;
+    off_t at;
+    size_t n;
+};
+
 struct connection {
     struct loop *loop;
     struct sockaddr_in address;
@@ -15,6 +23,8 @@ struct connection {
     int fd;             /* -1 = not connected */
     struct buf out, in; /* what is to be sent; what has come and is not read yet */
     size_t sent;        /* of out */
+    /* What is still to be sent after `out`. */
+    struct file_range tail;
     /* More bytes are at the end of `in`; the callee removes what it has read. */
     void (*received)(struct connection *c);
     /* The other side closed, or an error; the connection is closed already. */

@@ -11,7 +11,7 @@
 static const struct scenario *const scenarios[] = {
     &scenario_get,  &scenario_push,    &scenario_cycle, &scenario_drain, &scenario_lease,
     &scenario_ack,  &scenario_wake,    &scenario_each,  &scenario_last,  &scenario_remote,
-    &scenario_step, &scenario_step_kv, &scenario_renew, &scenario_kv};
+    &scenario_step, &scenario_step_kv, &scenario_renew, &scenario_kv,    &scenario_flood};
 
 static _Noreturn void usage(void)
 {
@@ -19,6 +19,7 @@ static _Noreturn void usage(void)
                     "  --port N          nginx on 127.0.0.1 (6632)\n" OPTIONS_HELP
                     "  --second-port N   another host, for half of the producers and for remote\n"
                     "  --token T         bearer token of every request\n"
+                    "  --tenant UUID     X-Queen-Tenant of every request\n"
                     "  --partitions N    spread in a queue (1)\n"
                     "  --spread N        partitions that the messages of one push go to (1)\n"
                     "  --rate R          messages a second, open loop; 0 = closed loop (0)\n"
@@ -26,6 +27,8 @@ static _Noreturn void usage(void)
                     "  --windows N       measure N times --seconds, a report for each (1)\n"
                     "  --target PATH     of get (/status)\n"
                     "  --file PATH       of lease and ack (acks.txt)\n"
+                    "  --load NAME       of flood: transaction, push, key or ephemeral\n"
+                    "  --timeout MS      of flood: a client then closes its connection (2000)\n"
                     "scenarios:\n");
     for (size_t i = 0; i < sizeof scenarios / sizeof *scenarios; i++)
         fprintf(stderr, "  %-8s %s\n", scenarios[i]->name, scenarios[i]->help);
@@ -39,7 +42,7 @@ int main(int argc, char **argv)
     struct window window;
     const struct scenario *s = NULL;
     options_read(&o, b, argc, argv, usage);
-    client_set_token(o.token);
+    client_set_caller(o.token, o.tenant);
     for (size_t i = 0; b->scenario != NULL && i < sizeof scenarios / sizeof *scenarios; i++)
         if (strcmp(b->scenario, scenarios[i]->name) == 0)
             s = scenarios[i];

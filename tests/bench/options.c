@@ -66,6 +66,9 @@ static void options_parse(struct options *o, int argc, char **argv, void (*usage
         {"port", OPTION_INT, &o->port},
         {"second-port", OPTION_INT, &o->second_port},
         {"token", OPTION_TEXT, &o->token},
+        {"tenant", OPTION_TEXT, &o->tenant},
+        {"load", OPTION_TEXT, &b->load},
+        {"timeout", OPTION_INT, &b->timeout_ms},
         {"scenario", OPTION_TEXT, &b->scenario},
         {"connections", OPTION_INT, &b->connections},
         {"messages", OPTION_INT, &b->messages},
@@ -105,6 +108,8 @@ void options_read(struct options *o, struct bench *b, int argc, char **argv,
     b->prefix = unique;
     b->target = "/status";
     b->file = "acks.txt";
+    b->load = "transaction";
+    b->timeout_ms = 2000;
     b->connections = 64;
     b->messages = b->queues = b->partitions = b->spread = b->windows = 1;
     b->payload_size = 100;

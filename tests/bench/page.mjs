@@ -7,6 +7,8 @@ import { postgresBin } from '../lib/postgres.mjs';
 import { chart } from './chart.mjs';
 import { DELAYED, LOADS, QUEEN } from './loads.mjs';
 import { AFTERMATH_SECONDS } from './million.mjs';
+import { LEASE_SECONDS, RENEW_MS } from './neighbour.mjs';
+import { FLOODS, NORMAL, TIMEOUT_SECONDS, WARMUP_SECONDS } from './overload.mjs';
 import { RUNS, SECONDS } from './patterns.mjs';
 import { brokers as peers } from './peers/brokers.mjs';
 import { median, round } from './report.mjs';
@@ -27,7 +29,7 @@ class Results {
     return this.lines.filter((line) => line.heading === heading).map((line) => line.cells);
   }
 
-  /** The first three columns. The others appear only in the output of the run. */
+  /** The first columns. The others appear only in the output of the run. */
   table(heading, columns = 3) {
     const first = this.lines.find((line) => line.heading === heading);
     return first ? markdown(first.header.slice(0, columns), this.rows(heading).map((row) => row.slice(0, columns))) : 'Not measured in this run.';
@@ -127,7 +129,29 @@ The last column counts what \`log_lock_waits\` reported in any session. A push t
 ${results.table('Operations among idle partitions', 4)}`;
 }
 
-function details(results) {
+function overload(results, seconds) {
+  if (results.rows('Overload').length === 0) return '## Overload\n\nNot measured in this run.';
+  const { transaction, push } = FLOODS;
+  return `## Overload
+
+One tenant sends requests at a fixed multiple of the capacity, whatever the answers. Its clients ignore \`Retry-After\`, and close their connection after ${TIMEOUT_SECONDS} s without an answer.
+A transaction pushes one message and writes one key. A large push has ${push.options.messages} messages of ${show(push.options.payload)} bytes.
+
+- The **capacity** is the rate of ${transaction.clients} clients (${push.clients} for large pushes) that each wait for their answer.
+- **Sent** is the multiple that the generator reached. It skips a request when all its ${show(transaction.pool)} connections (${show(push.pool)} for large pushes) are busy.
+- **Served** counts successful answers that came in time, during ${seconds} s that follow the flood's first ${WARMUP_SECONDS} s. The **peak** is the best rate of the same run, including the capacity.
+- Percentages are of the requests sent. Each figure is the median of ${RUNS} runs. The generator shares the cores, so a larger flood leaves less for the broker.
+
+${results.table('Overload', Infinity)}
+
+Meanwhile, a second tenant pushes, pops, renews and acks. It also holds a lease and a lock of ${LEASE_SECONDS} s, and renews each every ${RENEW_MS} ms.
+Its losses and refusals are totals of all runs, and its slowest request is the slowest of all runs.
+**Recovery** is the median time from the flood's end until requests of both tenants take at most ${NORMAL.factor} times as long as on the idle broker, plus ${NORMAL.plusMs} ms.
+
+${results.table('Beside the overload', Infinity)}`;
+}
+
+function details(results, seconds) {
   const [added, roundTrip] = results.medians('Delay');
   const delayed = LOAD_NAMES.map((name) => [name, ratio(results.load(DELAYED, name).rate, results.load(QUEEN, name).rate)]);
   const latency = results.distinct('Latency').map(([rate]) => [rate, ...results.medians('Latency', rate)]);
@@ -139,6 +163,8 @@ as the median of ${RUNS} such pairs. The row about renewals compares CPU time in
 ${results.table('Patterns')}
 
 ${manyPartitions(results)}
+
+${overload(results, seconds)}
 
 ## Latency
 
@@ -175,5 +201,5 @@ export function writePage(directory, { lines, missing, seconds }) {
   const results = new Results(lines);
   const rates = LOAD_NAMES.map((name) => [name, ...BROKERS.map((broker) => results.load(broker, name).rate)]);
   fs.writeFileSync(path.join(directory, 'performance.svg'), chart(BROKERS, rates));
-  fs.writeFileSync(path.join(directory, 'performance.md'), [comparison(rates, missing), method(results, seconds), sizing(results), details(results)].join('\n'));
+  fs.writeFileSync(path.join(directory, 'performance.md'), [comparison(rates, missing), method(results, seconds), sizing(results), details(results, seconds)].join('\n'));
 }

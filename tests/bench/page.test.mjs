@@ -57,6 +57,18 @@ describe('the performance page', () => {
         assert.doesNotMatch(page, /goal|>=/);
     });
 
+    it('has a section on overload, with every column and no goal', (t) => {
+        assert.ok(PUBLISHED.includes('overload'));
+        assert.match(pageOf(t, []), /## Overload\n\nNot measured/);
+        const page = pageOf(t, [
+            { heading: 'Overload', header: [...'abcde'], cells: ['transactions', '10×', '6.1×', 4200, 0.8] },
+            { heading: 'Beside the overload', header: [...'abcde'], cells: ['transactions', '10×', 0, 1, 'over 30'] },
+            { heading: 'Against the targets', header: [...'abcd'], cells: ['transactions', 0.8, '>= 0.7', 'yes'] },
+        ]);
+        for (const row of ['| transactions | 10× | 6.1× | 4,200 | 0.8 |\n', '| transactions | 10× | 0 | 1 | over 30 |\n']) assert.ok(page.includes(row), row);
+        assert.doesNotMatch(page, /goal|>=/);
+    });
+
     it("has every figure of the README's headline, which includes the worst ratio", () => {
         const read = (file) => fs.readFileSync(path.join(checkout, file), 'utf8');
         const numbers = (text) => text.match(/\d+([.,]\d+)*/g);

@@ -2,6 +2,7 @@
 import { baselines } from './baselines.mjs';
 import { delayedLoads, latency, queenLoads } from './loads.mjs';
 import { million } from './million.mjs';
+import { overload } from './overload.mjs';
 import { patterns, RUNS, SNAPSHOT_SECONDS } from './patterns.mjs';
 import { peers } from './peers.mjs';
 import { plans } from './plans.mjs';
@@ -11,7 +12,7 @@ import { security } from './security.mjs';
 import { mixed } from './soak.mjs';
 
 const ALTERNATING = { queen: queenLoads, ...peers, delay: delayedLoads, latency };
-const PAIRED = { security, ...patterns, million }; // each alternates with its own reference
+const PAIRED = { security, ...patterns, million, overload }; // each alternates with its own reference
 
 /** The runs behind docs/performance.md, in order. `queen:2` is the second run of the part `queen`. */
 export const PUBLISHED = [
@@ -20,7 +21,7 @@ export const PUBLISHED = [
 ];
 
 /** The seconds that a published part gets beyond the usual limit. */
-export const EXTRA_SECONDS = { snapshot: SNAPSHOT_SECONDS.at(-1), million: 900 };
+export const EXTRA_SECONDS = { snapshot: SNAPSHOT_SECONDS.at(-1), million: 900, overload: 600 };
 
 export const PARTS = {
   ...ALTERNATING,

@@ -8,8 +8,8 @@
 #include <string.h>
 #include <sys/resource.h>
 
-static const char *const steps[STEP_COUNT] = {"get",      "push", "pop",  "ack",
-                                              "delivery", "kv",   "renew"};
+static const char *const steps[STEP_COUNT] = {"get", "push",  "pop",    "ack",    "delivery",
+                                              "kv",  "renew", "served", "refused"};
 
 static double cpu_seconds(void)
 {
