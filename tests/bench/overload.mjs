@@ -13,8 +13,8 @@ import { RUNS } from './patterns.mjs';
 import { line, median, round, target } from './report.mjs';
 
 export const TIMEOUT_SECONDS = 2;
-/** Until the first clients give up, a broker that only queues looks as good as any. */
-export const WARMUP_SECONDS = TIMEOUT_SECONDS;
+/** At three times the capacity, a broker that only queues still answers in time for 1.5 timeouts. */
+export const WARMUP_SECONDS = { overloaded: 1.5 * TIMEOUT_SECONDS, otherwise: 1 };
 /** Latency is normal up to `factor` times that of the idle broker, plus `plusMs`. */
 export const NORMAL = { factor: 2, plusMs: 20 };
 
@@ -63,7 +63,7 @@ class Run {
 
   /** @returns {Promise<number>} requests a second */
   async capacity() {
-    const { served, flood } = await this.generate({ connections: FLOODS[this.load].clients, warmup: 1 });
+    const { served, flood } = await this.generate({ connections: FLOODS[this.load].clients, warmup: WARMUP_SECONDS.otherwise });
     if (!served || flood.failed > 0) throw new Error(`the capacity for ${this.load} is unknown: ${JSON.stringify(flood)}`);
     return served.ops_per_s;
   }
@@ -103,22 +103,22 @@ class Run {
     return seconds;
   }
 
-  /** @param {number} rate requests a second @param {number[]} limits @returns {Promise<Figures>} */
-  async flood(rate, limits) {
+  /** @param {number} rate requests a second @param {number} warmup seconds @param {number[]} limits @returns {Promise<Figures>} */
+  async flood(rate, warmup, limits) {
     const neighbour = new Neighbour(this.instance.url);
     await neighbour.cycle('probe'); // creates the queue, which a recovery should not include
     const before = parts(this.instance);
     let after, markEnd;
     const ended = new Promise((resolve) => (markEnd = resolve)); // by the generator's first report
     const [{ flood, served, refused, loadgen }, recovery] = await neighbour.beside(() => Promise.all([
-      this.generate({ rate, connections: env.QUEEN_BENCH_CONNECTIONS || FLOODS[this.load].pool, warmup: WARMUP_SECONDS }, markEnd),
+      this.generate({ rate, connections: env.QUEEN_BENCH_CONNECTIONS || FLOODS[this.load].pool, warmup }, markEnd),
       ended.then(() => {
         const recovered = this.recovery(neighbour, limits);
         after = parts(this.instance);
         return recovered;
       }),
     ])).finally(() => neighbour.close());
-    const cores = Object.keys(after).map((part) => [`${part}Cores`, (after[part].cpu - before[part].cpu) / (WARMUP_SECONDS + this.seconds)]);
+    const cores = Object.keys(after).map((part) => [`${part}Cores`, (after[part].cpu - before[part].cpu) / (warmup + this.seconds)]);
     const { refused: neighbourRefused, ...beside } = neighbour.figures;
     return {
       ...flood, rate: served?.ops_per_s ?? 0, servedP99Ms: served?.p99_ms, refusedP50Ms: refused?.p50_ms, refusedP99Ms: refused?.p99_ms,
@@ -135,7 +135,7 @@ class Run {
     console.log(`${this.load}: capacity ${capacity}/s; normal up to ${limits.map(Math.round).join(' and ')} ms`);
     const floods = [];
     for (const multiple of MULTIPLES) {
-      floods.push(await this.flood(multiple * capacity, limits));
+      floods.push(await this.flood(multiple * capacity, multiple > 1 ? WARMUP_SECONDS.overloaded : WARMUP_SECONDS.otherwise, limits));
       const measured = Object.entries(floods.at(-1)).filter(([, value]) => value !== undefined);
       console.log(`${this.load} ${multiple}×: ${measured.map(([name, value]) => `${name}=${Number(value.toFixed(2))}`).join(' ')}`);
     }

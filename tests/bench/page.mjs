@@ -139,7 +139,8 @@ A transaction pushes one message and writes one key. A large push has ${push.opt
 
 - The **capacity** is the rate of ${transaction.clients} clients (${push.clients} for large pushes) that each wait for their answer.
 - **Sent** is the multiple that the generator reached. It skips a request when all its ${show(transaction.pool)} connections (${show(push.pool)} for large pushes) are busy.
-- **Served** counts successful answers that came in time, during ${seconds} s that follow the flood's first ${WARMUP_SECONDS} s. The **peak** is the best rate of the same run, including the capacity.
+- **Served** counts successful answers that came in time, for ${seconds} s after a warm-up of ${WARMUP_SECONDS.otherwise} s, or ${WARMUP_SECONDS.overloaded} s above the capacity.
+  The **peak** is the best rate of the same run, including the capacity.
 - Percentages are of the requests sent. Each figure is the median of ${RUNS} runs. The generator shares the cores, so a larger flood leaves less for the broker.
 
 ${results.table('Overload', Infinity)}
