@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "wire/json_field.h"
 #include "wire/json_tree.h"
+#include "worker/core/admission.h"
 #include "worker/push/push_binary.h"
 #include "worker/push/push_limit.h"
 #include "worker/push/push_spool.h"
@@ -140,7 +141,7 @@ static void push_follow_spool(void *owner)
         until_ms = push->deadline_ms;
     for (size_t i = 0; i < push->group_count; i++)
         push_gate_add(&push->gate, w, push->groups[i].queue, push->groups[i].partition);
-    push_gate_wait(&push->gate, w, until_ms, push_gate_done);
+    push_gate_wait(&push->gate, w, push->r, until_ms, push_gate_done);
 }
 
 void push_handle(const struct route_call *c)
@@ -150,7 +151,7 @@ void push_handle(const struct route_call *c)
     struct push_request *push = arena_zarray(request_arena(r), 1, sizeof *push);
     push->w = w;
     push->r = r;
-    push->deadline_ms = worker_deadline_ms(w);
+    push->deadline_ms = admission_deadline_ms(r);
     WORKER_COUNT(w, push_requests, 1);
     if (storage_refuses(w, r))
         return;

@@ -3,6 +3,7 @@
 
 #include "shm/maintenance.h"
 #include "shm/spool_order.h"
+#include "worker/core/admission.h"
 
 enum { GATE_POLL_MS = 20 };
 
@@ -29,9 +30,12 @@ static void push_gate_poll(struct loop_timer *timer)
         loop_timer_set(w->loop, timer, now + GATE_POLL_MS);
 }
 
-void push_gate_wait(struct push_gate *gate, struct worker *w, uint64_t deadline_ms,
+void push_gate_wait(struct push_gate *gate, struct worker *w, struct request *r,
+                    uint64_t deadline_ms,
                     void (*done)(struct push_gate *gate, enum push_gate_result result))
 {
+    if (!spool_order_reached(w->shm, gate->stamp))
+        admission_rest(r);
     gate->w = w;
     gate->deadline_ms = deadline_ms;
     gate->done = done;

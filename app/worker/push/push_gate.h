@@ -29,7 +29,8 @@ void push_gate_add(struct push_gate *gate, struct worker *w, struct slice queue,
                    struct slice partition);
 
 /* Calls done once, from within when there is nothing to wait for. done may free the gate. */
-void push_gate_wait(struct push_gate *gate, struct worker *w, uint64_t deadline_ms,
+void push_gate_wait(struct push_gate *gate, struct worker *w, struct request *r,
+                    uint64_t deadline_ms,
                     void (*done)(struct push_gate *gate, enum push_gate_result result));
 
 #endif

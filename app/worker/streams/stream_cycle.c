@@ -344,7 +344,7 @@ static void cycle_start(struct cycle *c)
     stream_sinks_group(&c->sinks, request_arena(c->r));
     for (size_t i = 0; i < c->sinks.segment_count; i++)
         push_gate_add(&c->gate, c->w, c->sinks.segments[i].queue, c->sinks.segments[i].partition);
-    push_gate_wait(&c->gate, c->w, c->pg.job.deadline_ms, cycle_gate_done);
+    push_gate_wait(&c->gate, c->w, c->r, c->pg.job.deadline_ms, cycle_gate_done);
 }
 
 static void cycle_links_read(struct push_links *links, enum push_links_result result,

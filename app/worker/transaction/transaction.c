@@ -243,7 +243,7 @@ static void admitted(void *owner)
         recognise(t, t->cursors[i]);
     for (size_t i = 0; i < t->group_count; i++)
         push_gate_add(&t->gate, w, t->groups[i].queue, t->groups[i].partition);
-    push_gate_wait(&t->gate, w, t->pg.job.deadline_ms, gate_done);
+    push_gate_wait(&t->gate, w, t->r, t->pg.job.deadline_ms, gate_done);
 }
 
 static void check_limits(struct transaction *t)
