@@ -47,12 +47,12 @@ describe('the performance page', () => {
     it('has a section on idle partitions, which shows a timeout as such', (t) => {
         assert.ok(PUBLISHED.includes('million'));
         assert.match(pageOf(t, []), /## Many idle partitions\n\nNot measured/);
-        const rows = { Loads: ['single pushes', 9000, 0.9], Requests: ['autopilot pop', 4, 12], Dashboard: ['overview', 'timed out', 'timed out'], Operations: ['clear', 1500, 40] };
+        const rows = { Loads: ['single pushes', 9000, 0.9], Requests: ['autopilot pop', 4, 12], Dashboard: ['overview', 'timed out', 'timed out'], Operations: ['clear', 1500, 40, 0] };
         const page = pageOf(t, [
             { heading: 'Migration', cells: [1000000, 'abc1234', 42] },
-            ...Object.entries(rows).map(([kind, cells]) => ({ heading: `${kind} among idle partitions`, header: ['a', 'b', 'c', 'goal'], cells: [...cells, '>= 0.8'] })),
+            ...Object.entries(rows).map(([kind, cells]) => ({ heading: `${kind} among idle partitions`, header: [...cells.map(() => 'a'), 'goal'], cells: [...cells, '>= 0.8'] })),
         ]);
-        const expected = ['1,000,000 idle partitions', 'took 42 s', '| single pushes | 9,000 | 0.9 |\n', '| autopilot pop | 4 | 12 |\n', '| overview | timed out |', '| clear | 1,500 | 40 |\n'];
+        const expected = ['1,000,000 idle partitions', 'took 42 s', '| single pushes | 9,000 | 0.9 |\n', '| autopilot pop | 4 | 12 |\n', '| overview | timed out |', '| clear | 1,500 | 40 | 0 |\n'];
         for (const text of expected) assert.ok(page.includes(text), text);
         assert.doesNotMatch(page, /goal|>=/);
     });
