@@ -71,9 +71,9 @@ describe('a flood of writes', () => {
         const push = () => client.post('push', { items: [{ queue, payload: 1 }] });
         await push();
         const fetches = times(300, () => client.post('fetch', { entries: [{ queue, partition: 'Default', offset: 1 }], maxWaitMs: 30000 }));
-        await until(async () => await metric(c, 'parked_long_polls') === 300, 'all have looked once');
-        const release = await hold(c.instance, 'lock table queen.log_segments');
-        await until(async () => await metric(c, 'admission_waiting') > 250, 'they wait in a line, not in the lane').finally(release);
+        await until(async () => await metric(c, 'parked_long_polls') === 300, 'all have begun');
+        const release = await hold(c.instance, 'lock table queen.log_partitions');
+        await until(async () => (await c.queen.counters()).admission_waiting > 250, 'they wait in a line, not in the lane').finally(release);
         await push();
         assert.deepEqual((await Promise.all(fetches)).map((answer) => answer.json.entries[0].records.length), times(300, () => 1));
     });
