@@ -23,8 +23,8 @@ enum {
     TURN_CELLS = 16384,
     LEASE_CELLS = 32768,
     SPOOL_MARKS = 4096,
-    TENANT_BUCKETS = 128,
-    TENANT_CELLS = 256, /* of each kind in a bucket */
+    TENANT_BUCKETS = 64,
+    TENANT_CELLS = 128, /* of each kind in a bucket */
 };
 
 struct slot_cell {
