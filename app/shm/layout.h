@@ -2,6 +2,7 @@
 #ifndef SHM_LAYOUT_H
 #define SHM_LAYOUT_H
 
+#include "shm/refusals.h"
 #include "shm/route_stats.h"
 #include "shm/shm.h"
 #include "shm/slots.h"
@@ -11,7 +12,7 @@
 /* "QUEENSHM": stored last when a segment is made, so a half-made one has 0 here. */
 #define SHM_MAGIC UINT64_C(0x515545454e53484d)
 /* Raise it with every change of a struct in the segment. */
-#define SHM_LAYOUT_VERSION 10u
+#define SHM_LAYOUT_VERSION 11u
 
 #define SHM_ALIGN 128u /* two cache lines: the processor fetches them in pairs */
 
@@ -87,6 +88,7 @@ struct shm_header {
     uint32_t registry_given_mb;   /* what /dev/shm had room for, of the geometry's */
     char run_dir[PATH_MAX];
     _Alignas(SHM_ALIGN) struct route_stats routes[ROUTE_STATS_CELLS];
+    _Atomic uint64_t refusals[REQUEST_CLASSES][REFUSAL_REASONS];
     struct spool_order spool;
     struct lease_index leases;
     _Alignas(SHM_ALIGN) char end[];

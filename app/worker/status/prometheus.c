@@ -5,6 +5,7 @@
 #include "base/logger.h"
 #include "pg/result.h"
 #include "shm/maintenance.h"
+#include "shm/refusals.h"
 #include "shm/registry.h"
 #include "worker/status/host.h"
 #include "worker/status/prometheus_routes.h"
@@ -56,6 +57,16 @@ static void processes_put(struct exposition *e, struct shm *shm)
     sample_put(e, "queen_processes{kind=\"keeper\"}", "gauge", help, live[SLOT_KEEPER]);
 }
 
+static void refusals_put(struct exposition *e, const struct shm *shm)
+{
+    family_begin(e, "queen_refusals_total", "counter", "Requests not served because of the load.");
+    for (enum request_class kind = 0; kind < REQUEST_CLASSES; kind++)
+        for (enum refusal_reason reason = 0; reason < REFUSAL_REASONS; reason++)
+            buf_printf(e->out, "queen_refusals_total{class=\"%s\",reason=\"%s\"} %" PRIu64 "\n",
+                       request_class_names[kind], refusal_reason_names[reason],
+                       refusals_count(shm, kind, reason));
+}
+
 static void host_put(struct worker *w, struct buf *out)
 {
     struct exposition e = {.out = out};
@@ -87,6 +98,7 @@ static void host_put(struct worker *w, struct buf *out)
     sample_put(&e, "queen_ack_registry_evictions_total", "counter", "Entries evicted for room.",
                registry.evictions);
     processes_put(&e, w->shm);
+    refusals_put(&e, w->shm);
     prometheus_put_routes(w->shm, out);
 }
 
