@@ -7,6 +7,7 @@
 enum {
     TELL_MAX = 4096, /* hashes that a result may report of one partition; 64 kB */
     STATUS_DUPLICATE = 2,
+    STATUS_LIMITED = 3,
 };
 
 _Static_assert(STORE_COLUMN_COUNT == STORE_PARTITION_ID + DEDUP_NEWS_COLUMNS,
@@ -107,6 +108,11 @@ size_t store_row_duplicates(const PGresult *r, int row)
     if (count == 0)
         die("log_push_multi_v1 refuses a segment and names no duplicate");
     return count;
+}
+
+bool store_row_is_limited(const PGresult *r, int row)
+{
+    return pg_get_int4(r, row, STORE_STATUS) == STATUS_LIMITED;
 }
 
 void store_note(struct store store, const struct store_segment *segment, struct dedup_news news)

@@ -107,6 +107,9 @@ size_t store_row_segment(const PGresult *r, int row, size_t count);
 /* Returns how many of the segment's messages exist already. Unless that is 0, none was stored. */
 size_t store_row_duplicates(const PGresult *r, int row);
 
+/* With p_unlimited: nothing was stored, because the segment's queue has maxSize in effect. */
+bool store_row_is_limited(const PGresult *r, int row);
+
 /* After the commit: tells the dedup index of the segment's row. Returns whether the row shows that
  * others have appended to the partition since the vouch. */
 bool store_note_row(struct store store, const struct store_segment *segment, const PGresult *r,

@@ -15,7 +15,9 @@
 #include "worker/push/push.h"
 #include "worker/push/push_fusion.h"
 #include "worker/push/push_spool.h"
+#include "worker/push/push_whole.h"
 #include "worker/routes.h"
+#include "worker/transaction/transaction.h"
 
 #include <errno.h>
 #include <malloc.h>
@@ -175,6 +177,8 @@ static bool worker_start(struct worker_process *p, struct err *err)
     w->report_lane = worker_lane(w, "report", s->report_connections, 0, NULL);
     w->timers_fifo = -1;
     queue_lists_start(w);
+    push_whole_start(w);
+    transaction_limiter_start(w);
     struct fcgi_server_config config = {
         .listen_fd = 0, /* spawn-fcgi and systemd hand the listening socket over as stdin */
         .io_threads = (int)s->io_threads,

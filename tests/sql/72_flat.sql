@@ -57,6 +57,8 @@ insert into routes values
     ('push to a resting partition', $$select pg_temp.push('n.q', 'idle7', '{z}')$$),
     ('push to a new partition', $$select pg_temp.push('n.q', 'new', '{z}')$$),
     ('maxSize', $$select count(*) from queen.queue_admit_v1('{n.q}', '{1}', '{}')$$),
+    ('room under maxSize', $$select queen.queue_room_take_v1('{n.q}', '{1}', '{0}', '{}', '{}')$$),
+    ('look at that room', $$select count(*) from queen.queue_room_look_v1('{n.q}', '{1}', '{0}', '{}', '{}')$$),
     ('ack', $$select pg_temp.ack('n.q', 'open', 'x:failed', 'g', 'busy1')$$),
     ('renewal of an unknown lease', $$select nullif(renewed, 0) from queen.log_renew_lease_v2('open', 60)$$),
     ('step under an unknown lease', $$select nullif(queen.transaction_lock_v1(null, '{}', '{}', '{open}', null), false)$$),

@@ -10,27 +10,32 @@
 
 enum { POLL_MS = QUEUE_LIST_TRUST_MS / 4 };
 
+struct listed_queue {
+    uint64_t hash;
+    int64_t max_size;
+};
+
 struct queue_list {
     struct pg_periodic poll;
     struct pg_step step;
     uint64_t asked_ms, trusted_until_ms;
-    int64_t digest;   /* of the list; 0 for the empty one */
-    uint64_t *hashes; /* sorted; a collision only lists one queue more */
+    int64_t digest;               /* of the list; 0 for the empty one */
+    struct listed_queue *entries; /* by hash; a collision only lists one queue more */
     size_t count;
 };
 
 PG_STATEMENT(encrypted_statement, "encrypted_queues",
-             "select digest, name from queen.queues_encrypted_v1($1)", PG_INT8);
+             "select digest, name, 0::bigint from queen.queues_encrypted_v1($1)", PG_INT8);
 
 PG_STATEMENT(limited_statement, "limited_queues",
-             "select digest, name from queen.queues_limited_v1($1)", PG_INT8);
+             "select digest, name, max_size from queen.queues_limited_v2($1)", PG_INT8);
 
-enum { POLL_DIGEST, POLL_NAME };
+enum { POLL_DIGEST, POLL_NAME, POLL_MAX_SIZE };
 
 static int hash_compare(const void *left, const void *right)
 {
-    uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
-    return (a > b) - (a < b);
+    const struct listed_queue *a = left, *b = right;
+    return (a->hash > b->hash) - (a->hash < b->hash);
 }
 
 static void poll_build(struct pg_job *job, struct pg_params *params)
@@ -44,12 +49,13 @@ static void poll_replace_list(struct queue_list *queues, const PGresult *result)
 {
     int rows = PQntuples(result);
     queues->digest = pg_get_int8(result, 0, POLL_DIGEST);
-    queues->hashes = mem_realloc(queues->hashes, (size_t)rows * sizeof *queues->hashes);
+    queues->entries = mem_realloc(queues->entries, (size_t)rows * sizeof *queues->entries);
     queues->count = 0;
     for (int row = 0; row < rows && !pg_is_null(result, row, POLL_NAME); row++)
-        queues->hashes[queues->count++] =
-            table_hash(pg_get_bytes(result, row, POLL_NAME), (struct slice){0});
-    qsort(queues->hashes, queues->count, sizeof *queues->hashes, hash_compare);
+        queues->entries[queues->count++] = (struct listed_queue){
+            table_hash(pg_get_bytes(result, row, POLL_NAME), (struct slice){0}),
+            pg_get_int8(result, row, POLL_MAX_SIZE)};
+    qsort(queues->entries, queues->count, sizeof *queues->entries, hash_compare);
 }
 
 static uint64_t poll_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -82,18 +88,24 @@ void queue_lists_start(struct worker *w)
         w->encrypted_queues = queue_list_new(w, &encrypted_statement);
 }
 
-bool queue_list_had(const struct queue_list *list, struct slice queue)
+static const struct listed_queue *queue_list_find(const struct queue_list *list, struct slice queue)
 {
     if (list->count == 0)
-        return list->trusted_until_ms == 0;
-    uint64_t hash = table_hash(queue, (struct slice){0});
-    return bsearch(&hash, list->hashes, list->count, sizeof hash, hash_compare) != NULL;
+        return NULL;
+    struct listed_queue key = {.hash = table_hash(queue, (struct slice){0})};
+    return bsearch(&key, list->entries, list->count, sizeof key, hash_compare);
+}
+
+int64_t queue_list_max_size(const struct queue_list *list, struct slice queue)
+{
+    const struct listed_queue *entry = queue_list_find(list, queue);
+    return entry != NULL ? entry->max_size : 0;
 }
 
 bool queue_list_may_have(const struct queue_list *list, struct slice queue)
 {
     return list != NULL &&
-           (clock_mono_ms() >= list->trusted_until_ms || queue_list_had(list, queue));
+           (clock_mono_ms() >= list->trusted_until_ms || queue_list_find(list, queue) != NULL);
 }
 
 struct confirmation {

@@ -13,10 +13,11 @@ enum { QUEUE_LIST_TRUST_MS = 1000 };
 /* Sets w->limited_queues, and w->encrypted_queues if QUEEN_ENCRYPTION_KEY is set. */
 void queue_lists_start(struct worker *w);
 
-/* Whether the queue (a stored name) was in the last answer; true before the first one. */
-bool queue_list_had(const struct queue_list *list, struct slice queue);
+/* The maxSize of a queue (a stored name) in the last answer of w->limited_queues; 0 = none. */
+int64_t queue_list_max_size(const struct queue_list *list, struct slice queue);
 
-/* The same, but true for every queue while the list is old, as in an outage. False for NULL. */
+/* Whether the queue was in the last answer. True for every queue while the list is old, as in an
+ * outage. False for NULL. */
 bool queue_list_may_have(const struct queue_list *list, struct slice queue);
 
 /* Answers a configure call with 200 and this body, after the delay. */

@@ -17,6 +17,7 @@ struct cipher;
 struct queue_list;
 struct gate;
 struct push_fusion;
+struct push_limiter;
 struct push_spool;
 struct pop_engine;
 struct ack_pipe;
@@ -39,6 +40,7 @@ struct worker {
     struct pg_lane *report_lane; /* listings that read a row per partition, seeks */
     int timers_fifo;             /* to the keeper; -1 = not open */
     struct push_fusion *push;
+    struct push_limiter *push_limiter, *transaction_limiter; /* for queues with maxSize */
     struct push_spool *spool;
     struct pop_engine *pop;
     struct table waiters;    /* waiters.h */

@@ -5,8 +5,8 @@
 #include "wire/json_field.h"
 #include "wire/json_tree.h"
 #include "worker/push/push_binary.h"
-#include "worker/push/push_limit.h"
 #include "worker/push/push_spool.h"
+#include "worker/push/push_whole.h"
 
 #include <stdio.h>
 
@@ -101,37 +101,32 @@ static void push_submit(struct push_request *push)
     const struct push_group *groups = push->groups;
     for (size_t i = 0; i < count; i++)
         push->unsettled += groups[i].count;
+    if (push->spools) {
+        push_spool_pending(push);
+        return;
+    }
     for (size_t i = 0; i < count; i++)
         push_fusion_add(w, &groups[i]);
-}
-
-static void push_buffer(struct push_request *push)
-{
-    for (size_t i = 0; i < push->count; i++) {
-        if (push->items[i].leader != NULL)
-            continue;
-        push->unsettled++;
-        push_spool_add(push->w, &push->items[i], PUSH_FAILED);
-    }
 }
 
 static void push_gate_done(struct push_gate *gate, enum push_gate_result result)
 {
     struct push_request *push = TABLE_OWNER(gate, struct push_request, gate);
+    struct push_demand demand = {.groups = push->groups, .group_count = push->group_count};
     push->maintenance = result == GATE_MAINTENANCE;
-    if (result == GATE_OPEN)
-        push_submit(push);
+    push->spools = result != GATE_OPEN;
+    if (push_room_limited(push->w, &demand) != NULL)
+        push_whole_add(push);
     else
-        push_buffer(push);
+        push_submit(push);
 }
 
 /* A push waits this long for the drain, and then joins the spool. It must be well above the
  * keeper's polling interval, or steady load would keep the spool from emptying. */
 enum { DRAIN_WAIT_MS = 2000 };
 
-static void push_follow_spool(void *owner)
+static void push_follow_spool(struct push_request *push)
 {
-    struct push_request *push = owner;
     struct worker *w = push->w;
     int64_t wait_ms =
         pg_lane_connected(w->push_lane) ? DRAIN_WAIT_MS : w->settings.push_spool_after_ms;
@@ -163,12 +158,5 @@ void push_handle(const struct route_call *c)
     }
     push_items_mark_repeats(request_arena(r), push->items, push->count);
     push->groups = push_items_group(request_arena(r), push->items, push->count, &push->group_count);
-    if (push_limit_applies(w, push->groups, push->group_count))
-        push_limit_check(w, r,
-                         (struct push_limit){.groups = push->groups,
-                                             .group_count = push->group_count,
-                                             .admitted = push_follow_spool,
-                                             .owner = push});
-    else
-        push_follow_spool(push);
+    push_follow_spool(push);
 }

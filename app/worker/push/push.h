@@ -6,6 +6,7 @@
 #include "wire/json.h"
 #include "worker/core/route_call.h"
 #include "worker/push/push_gate.h"
+#include "worker/push/push_limit.h"
 
 enum push_status {
     PUSH_PENDING,
@@ -38,9 +39,13 @@ struct push_request {
     struct push_group *groups;
     size_t group_count;
     struct push_gate gate;
-    bool counts_only;     /* the answer has no result for each item */
-    bool maintenance;     /* all of it went to the spool */
-    size_t unsettled;     /* items in a segment that is not settled yet */
+    struct push_limit limit;
+    struct push_refusal refusal; /* the answer, unless a part of the request is stored */
+    bool turned_back; /* SQL has told the fusion that a queue has a limit: items are left pending */
+    bool spools;      /* its items go to the spool */
+    bool counts_only; /* the answer has no result for each item */
+    bool maintenance; /* all of it went to the spool */
+    size_t unsettled; /* items in a segment that is not settled yet */
     uint64_t deadline_ms; /* clock_mono_ms() */
     char failure[256];    /* text of the first failure, "" = none */
 };
@@ -112,7 +117,8 @@ struct store_segment *push_groups_segments(struct arena *arena, const struct pus
  * when it is large, several that are stored one after the other. */
 void push_fusion_add(struct worker *w, const struct push_group *group);
 
-/* Settles an item; answers the request when it was the last one. */
+/* Settles an item; answers the request when it was the last one. PUSH_PENDING turns the item back:
+ * the request goes to push_whole_add() in place of the answer. */
 void push_item_settle(struct push_item *item, enum push_status status);
 
 void push_fusion_start(struct worker *w);

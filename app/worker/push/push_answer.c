@@ -3,6 +3,7 @@
 
 #include "wire/json_write.h"
 #include "worker/core/observe.h"
+#include "worker/push/push_whole.h"
 
 static void push_write_item(struct buf *out, size_t index, const struct push_item *item,
                             const char *failure)
@@ -63,6 +64,11 @@ void push_answer(struct push_request *push)
               : item->leader->status == PUSH_QUEUED ? PUSH_DUPLICATE
                                                     : item->leader->status]++;
     }
+    if (push->refusal.why != PUSH_NOT_REFUSED &&
+        tally[PUSH_QUEUED] + tally[PUSH_BUFFERED] + tally[PUSH_UNKNOWN] == 0) {
+        push_refusal_answer(&push->refusal, push->r);
+        return;
+    }
     WORKER_COUNT(push->w, push_messages, tally[PUSH_QUEUED]);
     WORKER_COUNT(push->w, push_duplicates, tally[PUSH_DUPLICATE]);
     WORKER_COUNT(push->w, push_buffered, tally[PUSH_BUFFERED]);
@@ -85,7 +91,15 @@ void push_answer(struct push_request *push)
 
 void push_item_settle(struct push_item *item, enum push_status status)
 {
+    struct push_request *push = item->request;
     item->status = status;
-    if (--item->request->unsettled == 0)
-        push_answer(item->request);
+    push->turned_back |= status == PUSH_PENDING;
+    if (--push->unsettled > 0)
+        return;
+    if (push->turned_back) {
+        push->turned_back = false;
+        push_whole_add(push);
+    } else {
+        push_answer(push);
+    }
 }

@@ -16,7 +16,8 @@
 enum { AWAY_LOOK_MS = 50 }; /* while there is no connection */
 
 PG_STATEMENT(push_statement, "push",
-             "select " STORE_COLUMNS " from queen.log_push_multi_v1(" STORE_TELL_ARGS ")",
+             "select " STORE_COLUMNS " from queen.log_push_multi_v1(" STORE_TELL_ARGS ","
+             " p_unlimited => true)",
              STORE_TYPES);
 
 /* For segments that need no search. */
@@ -244,6 +245,11 @@ static size_t push_search_verdicts(struct push_flush *flush, const PGresult *r,
     bool contested = false;
     for (int row = 0; row < PQntuples(r); row++) {
         struct push_segment *s = push_flush_take(flush, r, row);
+        if (store_row_is_limited(r, row)) {
+            push_segment_turn_back(flush->w, s);
+            push_segment_settled(flush->w, s);
+            continue;
+        }
         struct store_segment view = push_segment_view(s);
         size_t found = store_row_duplicates(r, row);
         if (found < s->vouch.suspects)

@@ -433,29 +433,48 @@ void push_fusion_start(struct worker *w)
     w->push = fusion;
 }
 
+typedef void item_diverter(struct worker *w, struct push_item *item, enum push_status status);
+
 /* Empties the segment. Returns the request of its last item. */
-static const struct push_request *spool_items(struct worker *w, struct push_segment *s,
-                                              enum push_status otherwise)
+static const struct push_request *divert_items(struct worker *w, struct push_segment *s,
+                                               item_diverter *divert, enum push_status status)
 {
     const struct push_request *last = NULL;
     for (size_t i = 0; i < s->count; i++) {
-        push_spool_add(w, s->items[i], otherwise);
         last = s->items[i]->request;
+        divert(w, s->items[i], status);
     }
     s->count = 0;
     return last;
 }
 
 /* A large request continues in the next segments. They go along, or they would overtake. */
-void push_spool_segment(struct worker *w, struct push_segment *s, enum push_status otherwise)
+static void divert_segment(struct worker *w, struct push_segment *s, item_diverter *divert,
+                           enum push_status status)
 {
     struct push_segments *waiting = &s->partition->waiting;
-    const struct push_request *last = spool_items(w, s, otherwise);
+    const struct push_request *last = divert_items(w, s, divert, status);
     struct push_segment *next;
     while ((next = TAILQ_FIRST(waiting)) != NULL && next->items[0]->request == last) {
         TAILQ_REMOVE(waiting, next, link);
         w->push->waiting_bytes -= next->bytes;
-        last = spool_items(w, next, otherwise);
+        last = divert_items(w, next, divert, status);
         push_segment_free(next);
     }
+}
+
+void push_spool_segment(struct worker *w, struct push_segment *s, enum push_status otherwise)
+{
+    divert_segment(w, s, push_spool_add, otherwise);
+}
+
+static void item_settle(struct worker *w, struct push_item *item, enum push_status status)
+{
+    (void)w;
+    push_item_settle(item, status);
+}
+
+void push_segment_turn_back(struct worker *w, struct push_segment *s)
+{
+    divert_segment(w, s, item_settle, PUSH_PENDING);
 }

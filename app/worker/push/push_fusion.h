@@ -76,6 +76,8 @@ void push_segment_again(struct worker *w, struct push_segment *s);
 void push_segment_fail(struct push_segment *s, enum push_status status, const char *why);
 /* Spools all items of the segment, which is empty then. */
 void push_spool_segment(struct worker *w, struct push_segment *s, enum push_status otherwise);
+/* Empties a segment whose queue has a limit: its requests go on in push_whole_add(). */
+void push_segment_turn_back(struct worker *w, struct push_segment *s);
 void push_segment_free(struct push_segment *s);
 /* Its items and vouch for the store; valid while it belongs to its partition. */
 struct store_segment push_segment_view(const struct push_segment *s);

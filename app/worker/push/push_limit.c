@@ -1,102 +1,395 @@
-/* Asks PostgreSQL whether a request fits into its queues. */
+/* The lines of limited queues: which requests run together, which are looked at, which wait. */
 #include "worker/push/push_limit.h"
 
-#include "pg/result.h"
-#include "wire/json_write.h"
-#include "worker/core/queue_list.h"
+#include "base/logger.h"
+#include "pg/retry.h"
+#include "worker/push/push.h"
 
-#include <inttypes.h>
+#include <stdlib.h>
 
-/* The check may use one part in this many of the request's time. */
-enum { CHECK_TIME_SHARE = 4 };
-enum { RECHECK_MS = 20 };
-
-PG_STATEMENT(check_statement, "queue_admit",
-             "select queue, max_size, pending, pushed from queen.queue_admit_v1($1, $2, $3)",
-             PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_UUID_ARRAY);
-enum { CHECK_QUEUE, CHECK_MAX_SIZE, CHECK_PENDING, CHECK_PUSHED };
-
-struct limit_check {
-    struct pg_job job;
-    struct loop_timer recheck;
-    uint64_t recheck_until_ms; /* leaves the last check time to finish */
-    struct worker *w;
-    struct request *r;
-    struct push_limit limit;
+enum {
+    TICK_MS = 10,                 /* while there is a line */
+    WAVE_BYTES = 4 * 1024 * 1024, /* of bodies; a wave this big takes no further request */
+    WAVE_PATIENCE_MS = 20,        /* a slower wave no longer holds back a second one */
+    LOOK_MAX = 1024,              /* requests */
+    LOOK_PAUSE_MS = 5,            /* before the next look at a flood that was refused whole */
+    TIGHT_MS = 1000,              /* a queue counts as short of room for so long */
+    JAM_MS = 1000,                /* blocked for so long, a line keeps only JAM_KEEP requests */
+    JAM_KEEP = 32,
+    LAST_TRY_MS = 250, /* before the deadline: the outcome of a later try might stay unknown */
 };
 
-bool push_limit_applies(const struct worker *w, const struct push_group *groups, size_t count)
+TAILQ_HEAD(limit_list, push_limit);
+
+/* The requests whose first limited queue has this hash. */
+struct limit_line {
+    struct table_node node;
+    TAILQ_ENTRY(limit_line) link;
+    struct limit_list waiting;
+    size_t count, cleared; /* of those */
+    size_t out;            /* requests in a wave or look; the others wait for them */
+    uint64_t tight_until_ms;
+    uint64_t blocked_ms; /* every try since then was blocked; 0 = the last one was not */
+    uint64_t resume_ms;
+    unsigned tries; /* pg_retry_ms() */
+};
+
+struct limit_wave {
+    size_t size, open; /* members, and those that have not ended */
+    uint64_t started_ms;
+    bool retries; /* its line is blocked */
+};
+
+struct push_limiter {
+    struct worker *w;
+    struct pg_lane *lane;
+    const struct push_limit_kind *kind;
+    struct table table;
+    TAILQ_HEAD(, limit_line) lines; /* the one that has waited longest for a wave is first */
+    struct loop_task task;
+    struct loop_timer tick;
+    struct limit_wave waves[2];
+    struct pg_job look;
+    struct push_limit *looked[LOOK_MAX];
+    size_t looked_count; /* 0 = no look is under way */
+};
+
+static uint64_t limiter_now(const struct push_limiter *limiter)
 {
-    for (size_t i = 0; i < count; i++)
-        if (queue_list_had(w->limited_queues, groups[i].queue))
-            return pg_lane_connected(w->push_lane);
-    return false;
+    return loop_now_ms(limiter->w->loop);
 }
 
-static void check_build(struct pg_job *job, struct pg_params *params)
+static void limiter_wake(struct push_limiter *limiter)
 {
-    const struct push_limit *limit = &TABLE_OWNER(job, struct limit_check, job)->limit;
-    PG_ARRAY(params, PG_TEXT, limit->group_count, limit->groups[i].queue);
-    PG_ARRAY(params, PG_INT4, limit->group_count, (int32_t)limit->groups[i].count);
-    PG_ARRAY(params, PG_UUID, limit->acked_count, &limit->acked[i]);
+    loop_task_queue(limiter->w->loop, &limiter->task);
+    if (!loop_timer_armed(&limiter->tick))
+        loop_timer_set(limiter->w->loop, &limiter->tick, limiter_now(limiter) + TICK_MS);
 }
 
-static void check_refuse(struct request *r, const PGresult *overflow)
+static struct limit_line *line_of(struct push_limiter *limiter, const struct push_limit *limit)
 {
-    int64_t max_size = pg_get_int8(overflow, 0, CHECK_MAX_SIZE);
-    int64_t pushed = pg_get_int8(overflow, 0, CHECK_PUSHED);
-    bool can_fit = pushed <= max_size;
-    struct buf body = {0};
-    buf_printf(&body,
-               "{\"error\":\"%s: %" PRId64 " pending and %" PRId64 " new messages exceed maxSize"
-               " %" PRId64 "\",\"code\":\"queue_full\",\"queue\":",
-               can_fit ? "the queue is full" : "split the request",
-               pg_get_int8(overflow, 0, CHECK_PENDING), pushed, max_size);
-    json_write_string(&body, pg_get_bytes(overflow, 0, CHECK_QUEUE));
-    buf_putc(&body, '}');
-    if (can_fit)
-        request_add_header(r, "Retry-After", slice_of("1"));
-    request_answer(r, can_fit ? 429 : 413, NULL, (struct slice){0}, &body);
+    const struct slice *limited = push_room_limited(limiter->w, &limit->demand);
+    uint64_t hash =
+        table_hash(limited != NULL ? *limited : limit->demand.groups[0].queue, (struct slice){0});
+    struct table_node *node = table_find(&limiter->table, hash, NULL);
+    if (node != NULL)
+        return TABLE_OWNER(node, struct limit_line, node);
+    struct limit_line *line = mem_zalloc(sizeof *line);
+    TAILQ_INIT(&line->waiting);
+    table_insert(&limiter->table, &line->node, hash);
+    TAILQ_INSERT_TAIL(&limiter->lines, line, link);
+    return line;
 }
 
-static void check_submit(struct loop_timer *timer)
+static void line_add(struct limit_line *line, struct push_limit *limit, bool first)
 {
-    struct limit_check *check = TABLE_OWNER(timer, struct limit_check, recheck);
-    pg_lane_submit(check->w->push_lane, &check->job);
-}
-
-/* Otherwise only pushes in flight are in the way, and they may turn out to be duplicates. */
-static bool check_is_full(const PGresult *overflow)
-{
-    return pg_get_int8(overflow, 0, CHECK_PENDING) + pg_get_int8(overflow, 0, CHECK_PUSHED) >
-           pg_get_int8(overflow, 0, CHECK_MAX_SIZE);
-}
-
-static void check_done(struct pg_job *job, const struct pg_outcome *outcome)
-{
-    struct limit_check *check = TABLE_OWNER(job, struct limit_check, job);
-    uint64_t now = loop_now_ms(check->w->loop);
-    bool overflows = outcome->status == PG_DONE && PQntuples(outcome->result) > 0;
-    if (overflows && check_is_full(outcome->result))
-        check_refuse(check->r, outcome->result);
-    else if (overflows && now < check->recheck_until_ms)
-        loop_timer_set(check->w->loop, &check->recheck, now + RECHECK_MS);
+    limit->line = line;
+    if (first)
+        TAILQ_INSERT_HEAD(&line->waiting, limit, link);
     else
-        check->limit.admitted(check->limit.owner);
+        TAILQ_INSERT_TAIL(&line->waiting, limit, link);
+    line->count++;
+    line->cleared += limit->cleared;
 }
 
-void push_limit_check(struct worker *w, struct request *r, struct push_limit limit)
+static void line_remove(struct limit_line *line, struct push_limit *limit)
 {
-    struct limit_check *check = arena_alloc(request_arena(r), sizeof *check);
-    *check = (struct limit_check){
-        .job = {.statement = &check_statement, .build = check_build, .done = check_done},
-        .recheck.fire = check_submit,
-        .w = w,
-        .r = r,
-        .limit = limit,
-    };
-    uint64_t budget_ms = (uint64_t)w->settings.request_timeout_ms / CHECK_TIME_SHARE;
-    check->job.deadline_ms = loop_now_ms(w->loop) + budget_ms;
-    check->recheck_until_ms = check->job.deadline_ms - budget_ms / 5;
-    check_submit(&check->recheck);
+    TAILQ_REMOVE(&line->waiting, limit, link);
+    line->count--;
+    line->cleared -= limit->cleared;
+    limit->cleared = false;
+}
+
+static bool line_is_ready(const struct limit_line *line, uint64_t now)
+{
+    return line->count > 0 && line->out == 0 && now >= line->resume_ms;
+}
+
+static bool line_is_jammed(const struct limit_line *line, uint64_t now)
+{
+    return line->blocked_ms != 0 && now >= line->blocked_ms + JAM_MS;
+}
+
+static bool limit_needs_look(const struct push_limit *limit, uint64_t now)
+{
+    return !limit->cleared && (limit->look_first || now < limit->line->tight_until_ms);
+}
+
+/* For a line that is ready. */
+static bool line_needs_look(const struct limit_line *line, uint64_t now)
+{
+    return line->cleared == 0 && limit_needs_look(TAILQ_FIRST(&line->waiting), now);
+}
+
+/* A line that is likely to be turned down must not spoil the wave of the others. */
+static bool line_runs_apart(const struct limit_line *line, uint64_t now)
+{
+    return line->blocked_ms != 0 || now < line->tight_until_ms ||
+           TAILQ_FIRST(&line->waiting)->alone;
+}
+
+static void line_block(struct limit_line *line, uint64_t now)
+{
+    if (line->blocked_ms == 0)
+        line->blocked_ms = now;
+}
+
+static void line_unblock(struct limit_line *line)
+{
+    line->blocked_ms = 0;
+    line->tries = 0;
+}
+
+static void look_demands(struct pg_job *job, struct pg_params *params)
+{
+    const struct push_limiter *limiter = TABLE_OWNER(job, struct push_limiter, look);
+    const struct push_demand *demands[LOOK_MAX];
+    for (size_t i = 0; i < limiter->looked_count; i++)
+        demands[i] = &limiter->looked[i]->demand;
+    push_room_look_bind(demands, limiter->looked_count, params);
+}
+
+/* Refuses what does not fit, and clears what fits. The rest is looked at again after those. */
+static void look_verdicts(struct push_limiter *limiter, const PGresult *r)
+{
+    uint64_t now = limiter_now(limiter);
+    bool none_cleared = (size_t)PQntuples(r) == limiter->looked_count;
+    for (size_t i = 0; i < limiter->looked_count; i++)
+        limiter->looked[i]->cleared = true;
+    for (int row = 0; row < PQntuples(r); row++) {
+        struct push_refusal refusal;
+        size_t i = push_room_look_read(r, row, &refusal);
+        if (i >= limiter->looked_count || limiter->looked[i] == NULL)
+            die("queue_room_look_v1 names request %zu of %zu", i, limiter->looked_count);
+        struct push_limit *limit = limiter->looked[i];
+        limit->cleared = false;
+        limit->line->tight_until_ms = now + TIGHT_MS;
+        if (refusal.why == PUSH_NOT_REFUSED)
+            continue;
+        if (none_cleared)
+            line_unblock(limit->line); /* nobody waits for its lock */
+        if (none_cleared && limiter->looked_count > 1)
+            limit->line->resume_ms = now + LOOK_PAUSE_MS;
+        limiter->looked[i] = NULL;
+        limiter->kind->refuse(limit, &refusal);
+    }
+}
+
+/* Without a look, each line is tried like a blocked one. The statement that stores decides. */
+static void look_failed(struct push_limiter *limiter, const struct pg_outcome *outcome)
+{
+    if (outcome->status == PG_REFUSED && !pg_outcome_may_pass(outcome))
+        logger_error("push", "cannot check maxSize: %s", outcome->text);
+    for (size_t i = 0; i < limiter->looked_count; i++) {
+        limiter->looked[i]->cleared = true;
+        line_block(limiter->looked[i]->line, limiter_now(limiter));
+    }
+}
+
+static void look_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct push_limiter *limiter = TABLE_OWNER(job, struct push_limiter, look);
+    for (size_t i = 0; i < limiter->looked_count; i++)
+        limiter->looked[i]->line->out--;
+    if (outcome->status == PG_DONE)
+        look_verdicts(limiter, outcome->result);
+    else
+        look_failed(limiter, outcome);
+    while (limiter->looked_count > 0) {
+        struct push_limit *limit = limiter->looked[--limiter->looked_count];
+        if (limit != NULL)
+            line_add(limit->line, limit, true);
+    }
+    limiter_wake(limiter);
+}
+
+static void look_start(struct push_limiter *limiter)
+{
+    uint64_t now = limiter_now(limiter), deadline_ms = UINT64_MAX;
+    struct limit_line *line;
+    TAILQ_FOREACH(line, &limiter->lines, link)
+    {
+        if (!line_is_ready(line, now) || !line_needs_look(line, now))
+            continue;
+        while (line->count > 0 && limiter->looked_count < LOOK_MAX) {
+            struct push_limit *limit = TAILQ_FIRST(&line->waiting);
+            line_remove(line, limit);
+            line->out++;
+            limiter->looked[limiter->looked_count++] = limit;
+            if (limit->deadline_ms < deadline_ms)
+                deadline_ms = limit->deadline_ms;
+        }
+    }
+    if (limiter->looked_count == 0)
+        return;
+    limiter->look = (struct pg_job){.statement = &push_room_look,
+                                    .build = look_demands,
+                                    .done = look_done,
+                                    .deadline_ms = deadline_ms,
+                                    .impatient = true};
+    pg_lane_submit(limiter->lane, &limiter->look);
+}
+
+/* The members of a wave, while they are chosen. */
+struct wave_members {
+    struct push_limit *list[LIMIT_WAVE_MAX];
+    size_t count, bytes;
+    bool closed;
+};
+
+static void wave_take(struct wave_members *members, struct limit_line *line, uint64_t now)
+{
+    struct push_limit *next = TAILQ_FIRST(&line->waiting);
+    while (next != NULL && !members->closed) {
+        struct push_limit *limit = next;
+        next = TAILQ_NEXT(limit, link);
+        if (limit_needs_look(limit, now) || (limit->alone && members->count > 0))
+            continue;
+        line_remove(line, limit);
+        line->out++;
+        members->list[members->count++] = limit;
+        members->bytes += request_reserved(limit->r);
+        members->closed = limit->alone || line->blocked_ms != 0 ||
+                          members->count == LIMIT_WAVE_MAX || members->bytes >= WAVE_BYTES;
+    }
+}
+
+/* Blocked lines get at most one wave between them, so that they leave a connection to the rest. */
+static void wave_start(struct push_limiter *limiter, struct limit_wave *wave,
+                       const struct limit_wave *other)
+{
+    uint64_t now = limiter_now(limiter);
+    struct wave_members members = {.count = 0};
+    struct limit_line *line;
+    TAILQ_FOREACH(line, &limiter->lines, link)
+    {
+        if (!line_is_ready(line, now) || line_needs_look(line, now) ||
+            (line->blocked_ms != 0 && other->open > 0 && other->retries))
+            continue;
+        bool apart = line_runs_apart(line, now);
+        if (!apart || members.count == 0)
+            wave_take(&members, line, now);
+        if (members.closed || (apart && line->out > 0))
+            break;
+    }
+    if (members.count == 0)
+        return;
+    *wave = (struct limit_wave){.size = members.count,
+                                .open = members.count,
+                                .started_ms = now,
+                                .retries = members.list[0]->line->blocked_ms != 0};
+    for (size_t i = 0; i < members.count; i++) {
+        members.list[i]->wave = wave;
+        TAILQ_REMOVE(&limiter->lines, members.list[i]->line, link);
+        TAILQ_INSERT_TAIL(&limiter->lines, members.list[i]->line, link);
+    }
+    limiter->kind->run(members.list, members.count);
+}
+
+static void limiter_run(struct loop_task *task)
+{
+    struct push_limiter *limiter = TABLE_OWNER(task, struct push_limiter, task);
+    if (!pg_lane_connected(limiter->lane))
+        return;
+    size_t spare = limiter->waves[0].open > 0;
+    struct limit_wave *wave = &limiter->waves[spare], *other = &limiter->waves[1 - spare];
+    if (wave->open == 0 &&
+        (other->open == 0 || limiter_now(limiter) >= other->started_ms + WAVE_PATIENCE_MS))
+        wave_start(limiter, wave, other);
+    if (limiter->looked_count == 0)
+        look_start(limiter);
+}
+
+static bool limit_is_late(const struct push_limiter *limiter, const struct push_limit *limit)
+{
+    const struct settings *s = &limiter->w->settings;
+    int64_t left_ms = (int64_t)limit->deadline_ms - (int64_t)limiter_now(limiter);
+    if (limiter->kind->spools && !pg_lane_connected(limiter->lane) &&
+        s->request_timeout_ms - left_ms >= s->push_spool_after_ms)
+        return true;
+    return left_ms <= LAST_TRY_MS && left_ms <= s->request_timeout_ms / 4;
+}
+
+static void line_expire(struct push_limiter *limiter, struct limit_line *line)
+{
+    bool jammed = line_is_jammed(line, limiter_now(limiter)) && pg_lane_connected(limiter->lane);
+    size_t kept = 0;
+    for (struct push_limit *next = TAILQ_FIRST(&line->waiting); next != NULL;) {
+        struct push_limit *limit = next;
+        next = TAILQ_NEXT(limit, link);
+        bool late = limit_is_late(limiter, limit);
+        if (!late && (!jammed || ++kept <= JAM_KEEP))
+            continue;
+        line_remove(line, limit);
+        limiter->kind->refuse(limit, &(struct push_refusal){.why = late ? PUSH_LATE : PUSH_JAMMED});
+    }
+}
+
+static void limiter_tick(struct loop_timer *timer)
+{
+    struct push_limiter *limiter = TABLE_OWNER(timer, struct push_limiter, tick);
+    uint64_t now = limiter_now(limiter);
+    for (struct limit_line *next = TAILQ_FIRST(&limiter->lines); next != NULL;) {
+        struct limit_line *line = next;
+        line_expire(limiter, line);
+        next = TAILQ_NEXT(line, link);
+        if (line->count + line->out > 0 || now < line->tight_until_ms || now < line->resume_ms)
+            continue;
+        TAILQ_REMOVE(&limiter->lines, line, link);
+        table_remove(&limiter->table, &line->node);
+        free(line);
+    }
+    if (!TAILQ_EMPTY(&limiter->lines))
+        limiter_wake(limiter);
+}
+
+struct push_limiter *push_limiter_new(struct worker *w, struct pg_lane *lane,
+                                      const struct push_limit_kind *kind)
+{
+    struct push_limiter *limiter = mem_zalloc(sizeof *limiter);
+    limiter->w = w;
+    limiter->lane = lane;
+    limiter->kind = kind;
+    TAILQ_INIT(&limiter->lines);
+    limiter->task.run = limiter_run;
+    limiter->tick.fire = limiter_tick;
+    return limiter;
+}
+
+void push_limit_enter(struct push_limiter *limiter, struct push_limit *limit)
+{
+    line_add(line_of(limiter, limit), limit, false);
+    limiter_wake(limiter);
+}
+
+bool push_limit_is_blocked(const struct pg_call *call, const struct pg_outcome *outcome)
+{
+    return !call->unsettled && (outcome->status == PG_NOT_SENT || pg_outcome_may_pass(outcome));
+}
+
+void push_limit_ended(struct push_limiter *limiter, struct push_limit *limit,
+                      enum push_limit_end end)
+{
+    struct limit_wave *wave = limit->wave;
+    if (wave == NULL && end == LIMIT_SETTLED)
+        return;
+    uint64_t now = limiter_now(limiter);
+    struct limit_line *line = wave != NULL ? limit->line : line_of(limiter, limit);
+    bool culprit = end == LIMIT_BLOCKED && wave != NULL && wave->size == 1;
+    limit->wave = NULL;
+    if (wave != NULL) {
+        wave->open--;
+        line->out--;
+    }
+    if (end == LIMIT_BLOCKED)
+        line_block(line, now);
+    else
+        line_unblock(line);
+    if (culprit) /* it may wait for something of its own, so the others are tried first */
+        line->resume_ms = now + pg_retry_ms(&line->tries);
+    limit->alone |= culprit || end == LIMIT_FAULTY;
+    limit->look_first |= end == LIMIT_NO_ROOM;
+    if (end != LIMIT_SETTLED)
+        line_add(line, limit, !culprit);
+    limiter_wake(limiter);
 }

@@ -36,7 +36,8 @@ struct push_spool {
     struct loop_io done_io;
     struct spool_batch open; /* gathers */
     struct spool_batch flying;
-    bool busy; /* the thread has `flying` */
+    bool busy;     /* the thread has `flying` */
+    int64_t stamp; /* all that was written was durable then */
 
     pthread_t thread;
     pthread_mutex_t lock; /* guards what follows */
@@ -115,6 +116,7 @@ static void push_spool_settle(struct push_spool *spool, bool ok, const char *why
             (void)snprintf(push->failure, sizeof push->failure, "%.200s", why);
         push_item_settle(batch->entries[i].item, ok ? PUSH_BUFFERED : batch->entries[i].otherwise);
     }
+    spool->stamp = spool_order_stamp(w->shm);
     batch->count = 0;
     buf_free(&batch->records); /* one large push must not keep its memory */
 }
@@ -153,6 +155,19 @@ void push_spool_add(struct worker *w, struct push_item *item, enum push_status o
     }
     batch->entries[batch->count++] = (struct spool_entry){item, otherwise};
     loop_task_queue(w->loop, &spool->hand_task);
+}
+
+void push_spool_pending(struct push_request *push)
+{
+    for (struct push_item *item = push->items; item < push->items + push->count; item++)
+        if (item->leader == NULL && item->status == PUSH_PENDING)
+            push_spool_add(push->w, item, PUSH_FAILED);
+}
+
+bool push_spool_is_drained(const struct worker *w)
+{
+    const struct push_spool *spool = w->spool;
+    return !spool->busy && spool->open.count == 0 && spool_order_reached(w->shm, spool->stamp);
 }
 
 static bool spool_has_files(const char *path)

@@ -12,5 +12,9 @@ void push_spool_stop(struct worker *w);
  * round; as `otherwise` (PUSH_FAILED, PUSH_UNKNOWN) when it cannot be written. Never from within.
  */
 void push_spool_add(struct worker *w, struct push_item *item, enum push_status otherwise);
+/* The same for all pending items of the request, which count as unsettled already. */
+void push_spool_pending(struct push_request *push);
+/* Whether everything that this worker has spooled is in the log. */
+bool push_spool_is_drained(const struct worker *w);
 
 #endif

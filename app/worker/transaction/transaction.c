@@ -8,7 +8,6 @@
 #include "pg/result.h"
 #include "wire/hex.h"
 #include "worker/ack/ack_restore.h"
-#include "worker/push/push_limit.h"
 
 #include <stdio.h>
 
@@ -30,6 +29,15 @@ static void run_alone(struct group_member *member)
 
 static struct group_commit commits = {
     .run_alone = run_alone, .run_group = transaction_group_run, .max_kv_count = TXN_MAX_KV_OPS};
+
+/* A full or blocked queue must not dissolve the groups of transactions that have no limit. */
+static struct group_commit limited_commits = {
+    .run_alone = run_alone, .run_group = transaction_group_run, .max_kv_count = TXN_MAX_KV_OPS};
+
+static struct group_commit *commits_of(const struct transaction *t)
+{
+    return t->limited ? &limited_commits : &commits;
+}
 
 /* An acked whole batch that this host delivered: SQL may take it by position. */
 static void recognise(struct transaction *t, struct txn_cursor *c)
@@ -182,13 +190,20 @@ static void group_pushes(struct transaction *t)
 {
     t->groups = push_items_group(request_arena(t->r), t->pushes, t->push_count, &t->group_count);
     t->segments = NULL;
+    t->limit.demand.groups = t->groups;
+    t->limit.demand.group_count = t->group_count;
 }
 
-/* The refusal may be recorded under the request id, so the rest runs under a new one. */
-static void run_without_duplicates(struct transaction *t)
+/* The refusal may be recorded under the request id, so the next try needs a new one. */
+static void renew_id(struct transaction *t)
 {
     t->id = uuid_v7();
     t->pg.unsettled = false;
+}
+
+static void run_without_duplicates(struct transaction *t)
+{
+    renew_id(t);
     group_pushes(t);
     run(t);
 }
@@ -197,7 +212,12 @@ static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
     const PGresult *r = outcome->result;
-    group_commit_ended(&commits, &t->member);
+    enum push_limit_end end = transaction_limit_end(t, outcome);
+    group_commit_ended(commits_of(t), &t->member);
+    t->pg.job.impatient = false;
+    transaction_limit_ended(t, end);
+    if (end != LIMIT_SETTLED)
+        return;
     if (outcome->status != PG_DONE) {
         failed(t, outcome);
         return;
@@ -220,39 +240,83 @@ static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
 static void run(struct transaction *t)
 {
     t->pg.reads = false;
+    t->pg.job.impatient = t->limited && t->group_count > 0;
     pg_call_run(&t->pg, &transaction_statement, transaction_build, run_done);
+}
+
+static void run_together(struct transaction *t)
+{
+    if (transaction_group_prepare(t))
+        group_commit_add(commits_of(t), t->w->loop, &t->member);
+    else
+        run(t);
+}
+
+static void limited_run(struct push_limit *const *members, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        struct transaction *t = TABLE_OWNER(members[i], struct transaction, limit);
+        if (count > 1)
+            run_together(t);
+        else
+            run(t);
+    }
+}
+
+static void limited_refuse(struct push_limit *limit, const struct push_refusal *refusal)
+{
+    push_refusal_answer(refusal, limit->r);
+}
+
+void transaction_limiter_start(struct worker *w)
+{
+    static const struct push_limit_kind kind = {limited_run, limited_refuse, .spools = false};
+    w->transaction_limiter = push_limiter_new(w, w->transaction_lane, &kind);
+}
+
+static void limit_prepare(struct transaction *t)
+{
+    struct uuid *acked = arena_zarray(request_arena(t->r), t->cursor_count, sizeof *acked);
+    for (size_t i = 0; i < t->cursor_count; i++)
+        acked[i] = t->cursors[i]->partition_id;
+    t->limited = true;
+    t->limit.demand.acked = acked;
+    t->limit.demand.acked_count = t->cursor_count;
+    t->limit.r = t->r;
+    t->limit.deadline_ms = t->pg.job.deadline_ms;
+}
+
+enum push_limit_end transaction_limit_end(const struct transaction *t,
+                                          const struct pg_outcome *outcome)
+{
+    const PGresult *r = outcome->result;
+    if (outcome->status != PG_DONE)
+        return t->pg.job.impatient && push_limit_is_blocked(&t->pg, outcome) ? LIMIT_BLOCKED
+                                                                             : LIMIT_SETTLED;
+    bool full = pg_is_null(r, 0, TXN_OUTCOME) && slice_is(pg_get_bytes(r, 0, TXN_STATE), "QT007");
+    return full ? LIMIT_NO_ROOM : LIMIT_SETTLED;
+}
+
+void transaction_limit_ended(struct transaction *t, enum push_limit_end end)
+{
+    if (end == LIMIT_NO_ROOM)
+        renew_id(t);
+    if (end == LIMIT_NO_ROOM && !t->limited) /* the worker's list lacks the queue */
+        limit_prepare(t);
+    push_limit_ended(t->w->transaction_limiter, &t->limit, end);
 }
 
 static void gate_done(struct push_gate *gate, enum push_gate_result result)
 {
     struct transaction *t = TABLE_OWNER(gate, struct transaction, gate);
-    if (result == GATE_TIMEOUT)
+    if (result == GATE_TIMEOUT) {
         failed(t, &(struct pg_outcome){.status = PG_NOT_SENT, .text = GATE_TIMEOUT_TEXT});
-    else if (transaction_group_prepare(t))
-        group_commit_add(&commits, t->w->loop, &t->member);
-    else
-        run(t);
-}
-
-static void admitted(void *owner)
-{
-    struct transaction *t = owner;
-    struct worker *w = t->w;
-    for (size_t i = 0; i < t->cursor_count && w->settings.ack_registry; i++)
-        recognise(t, t->cursors[i]);
-    for (size_t i = 0; i < t->group_count; i++)
-        push_gate_add(&t->gate, w, t->groups[i].queue, t->groups[i].partition);
-    push_gate_wait(&t->gate, w, t->pg.job.deadline_ms, gate_done);
-}
-
-static void check_limits(struct transaction *t)
-{
-    struct uuid *acked = arena_zarray(request_arena(t->r), t->cursor_count, sizeof *acked);
-    for (size_t i = 0; i < t->cursor_count; i++)
-        acked[i] = t->cursors[i]->partition_id;
-    push_limit_check(
-        t->w, t->r,
-        (struct push_limit){t->groups, t->group_count, acked, t->cursor_count, admitted, t});
+    } else if (push_room_limited(t->w, &t->limit.demand) != NULL) {
+        limit_prepare(t);
+        push_limit_enter(t->w->transaction_limiter, &t->limit);
+    } else {
+        run_together(t);
+    }
 }
 
 static void start(struct transaction *t)
@@ -262,10 +326,11 @@ static void start(struct transaction *t)
         if (item->link == NULL && item->leader != NULL && item->leader->link != NULL)
             item->leader->link->stands_for_push = true;
     group_pushes(t);
-    if (push_limit_applies(t->w, t->groups, t->group_count))
-        check_limits(t);
-    else
-        admitted(t);
+    for (size_t i = 0; i < t->cursor_count && t->w->settings.ack_registry; i++)
+        recognise(t, t->cursors[i]);
+    for (size_t i = 0; i < t->group_count; i++)
+        push_gate_add(&t->gate, t->w, t->groups[i].queue, t->groups[i].partition);
+    push_gate_wait(&t->gate, t->w, t->pg.job.deadline_ms, gate_done);
 }
 
 static void links_read(struct push_links *links, enum push_links_result result,

@@ -74,6 +74,8 @@ struct transaction {
         struct slice text;
     } hopeless;
 
+    bool limited; /* it is known to push to a queue with maxSize, and has `limit` filled */
+    struct push_limit limit;
     struct group_member member;
     /* Set in a merged transaction, which borrows the first member's request for its arena. */
     struct group *group;
@@ -111,6 +113,14 @@ MUST_CHECK bool transaction_parse_positions(struct transaction *t, struct json_v
 extern const struct pg_statement transaction_statement;
 enum { TXN_OUTCOME, TXN_STATE, TXN_ERROR, TXN_DETAIL }; /* columns */
 void transaction_build(struct pg_job *job, struct pg_params *params);
+
+/* After the transaction lane exists. */
+void transaction_limiter_start(struct worker *w);
+/* What a try of a transaction, merged or not, means for its line. Unless that is LIMIT_SETTLED, the
+ * try has stored nothing, and the transaction goes to transaction_limit_ended() for another. */
+enum push_limit_end transaction_limit_end(const struct transaction *t,
+                                          const struct pg_outcome *outcome);
+void transaction_limit_ended(struct transaction *t, enum push_limit_end end);
 
 /* Fills t->member. False if the transaction has to run alone. */
 MUST_CHECK bool transaction_group_prepare(struct transaction *t);

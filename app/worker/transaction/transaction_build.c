@@ -15,8 +15,10 @@ const struct pg_statement transaction_statement = {
            " p_ack_ends => $33, p_ack_counts => $34, p_ack_hashes => $35, p_ack_statuses => $36,"
            " p_dead_acks => $37, p_dead_offsets => $38, p_dead_ids => $39, p_dead_txns => $40,"
            " p_dead_payloads => $41, p_dead_errors => $42,"
-           " p_positions => $43::jsonb, p_lease_pids => $44, p_restores => true)",
-    .param_count = 44,
+           " p_positions => $43::jsonb, p_lease_pids => $44, p_restores => true,"
+           " p_limit_queues => $45, p_limit_counts => $46, p_limit_requests => $47,"
+           " p_limit_acked_by => $48)",
+    .param_count = 48,
     .types = {STORE_TYPES, PG_TEXT, PG_TEXT_ARRAY, TIMER_PARAM_TYPES,
               /* acks */
               PG_TEXT_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY,
@@ -25,7 +27,7 @@ const struct pg_statement transaction_statement = {
               PG_INT4_ARRAY, PG_INT8_ARRAY, PG_UUID_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY,
               PG_TEXT_ARRAY,
               /* positions, partitions of the leases */
-              PG_TEXT, PG_UUID_ARRAY}};
+              PG_TEXT, PG_UUID_ARRAY, PUSH_ROOM_TYPES}};
 
 /* Hashes and status letters of each cursor. */
 static void build_marks(const struct transaction *t, struct pg_params *params)
@@ -106,6 +108,16 @@ static void build_lease_partitions(const struct transaction *t, struct pg_params
     buf_free(&all);
 }
 
+/* Each member of a merged transaction is exempt only through its own acks. */
+static void build_limits(const struct transaction *t, struct pg_params *params)
+{
+    const struct push_demand *demands[GROUP_MAX_MEMBERS] = {&t->limit.demand};
+    size_t count = !t->limited ? 0 : t->group != NULL ? t->group->count : 1;
+    for (size_t i = 0; i < count && t->group != NULL; i++)
+        demands[i] = &transaction_of_member(t->group->members[i])->limit.demand;
+    push_room_bind(demands, count, params);
+}
+
 void transaction_build(struct pg_job *job, struct pg_params *params)
 {
     struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
@@ -126,4 +138,5 @@ void transaction_build(struct pg_job *job, struct pg_params *params)
     else
         pg_param_null(params);
     build_lease_partitions(t, params);
+    build_limits(t, params);
 }

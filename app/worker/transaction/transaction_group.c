@@ -77,7 +77,8 @@ static struct transaction *merged_new(struct group *group)
     }
     const struct transaction *first = transaction_of_member(group->members[0]);
     struct transaction *merged = arena_alloc(arena, sizeof *merged);
-    *merged = (struct transaction){.w = first->w, .r = first->r, .id = uuid_v7(), .group = group};
+    *merged = (struct transaction){
+        .w = first->w, .r = first->r, .id = uuid_v7(), .limited = first->limited, .group = group};
     merged->kv = kv_ops_merge(kv, group->count, arena);
     merged->timers.list = arena_zarray(arena, timers, sizeof(struct timer_op));
     merged->pushes = arena_zarray(arena, pushes, sizeof(struct push_item));
@@ -138,7 +139,13 @@ static void merged_done(struct pg_job *job, const struct pg_outcome *outcome)
     struct transaction *merged = TABLE_OWNER(job, struct transaction, pg.job);
     struct group *group = merged->group;
     const PGresult *r = outcome->result;
-    if (outcome->status == PG_DONE && !pg_is_null(r, 0, TXN_OUTCOME)) {
+    enum push_limit_end end =
+        merged->limited ? transaction_limit_end(merged, outcome) : LIMIT_SETTLED;
+    for (size_t i = group->count; i-- > 0;)
+        transaction_limit_ended(transaction_of_member(group->members[i]), end);
+    if (end != LIMIT_SETTLED) {
+        group_free(group);
+    } else if (outcome->status == PG_DONE && !pg_is_null(r, 0, TXN_OUTCOME)) {
         transaction_committed(merged, pg_get_bytes(r, 0, TXN_OUTCOME));
         group_free(group);
     } else if (outcome->status == PG_DONE && slice_is(pg_get_bytes(r, 0, TXN_STATE), "QT006")) {

@@ -8,7 +8,8 @@
 --                              log_push_multi_v1, without suspects. NULL = it has looked for duplicates itself.
 -- Returns:    per stored element its ordinal (1-based), base offset and created_at. With p_known_*, an
 --             element whose partition or queue is gone, or where something inside the dedup window is not
---             vouched for, is not stored. Nor need it be if its partition changed while this call waited for it.
+--             vouched for, is not stored. Nor is one whose queue has maxSize in effect, and nor need it be if its
+--             partition changed while this call waited for it.
 -- Algorithm:  one statement: advance last_offset, insert the segment and its hash row. created_at is
 --             the clock, and never earlier than the partition's last one.
 --             A blob that its writer has split becomes several segments with the same created_at.
@@ -56,7 +57,8 @@ begin
                or (p.last_offset = p_known_upto[u.ord] and p.last_created_at = p_known_at[u.ord]
                    and (select p.txns_start >= p_known_from[u.ord]
                                or p_unknown_at[u.ord] < clock_timestamp() - make_interval(secs => q.dedup_window_seconds)
-                        from queen.queues q where q.id = p.queue_id)))
+                        from queen.queues q
+                        where q.id = p.queue_id and not queen.queue_is_limited_v1(q.max_size, q.enforce))))
         returning u.ord, p.id, p.last_offset - u.count + 1 as base, p.last_offset as last,
                   p.last_created_at as created, queen.log_is_split_v1(p_blobs[u.ord]) as split
     ), segments as (

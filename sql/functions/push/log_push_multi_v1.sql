@@ -6,6 +6,7 @@
 --             p_request_id, p_retry  with p_retry, a segment that an earlier try under this id stored is
 --                          reported as queued and not stored again (contract 1, section 7)
 --             p_tell       most hashes of a partition that the caller wants to be told
+--             p_unlimited  the caller has not checked maxSize, because it knows of no limit on these queues
 -- Vouch:      "none of the hashes occurs in partition p_verified_ids at the offsets p_verified_from to
 --             p_verified, but perhaps at the suspects'; what lies below was created at p_unverified_at or
 --             before". p_verified -1 = nothing. It is for the log whose row that ends at p_verified was
@@ -15,7 +16,7 @@
 -- Returns:    one row per segment in input order: status 1 = queued, 2 = duplicate. A duplicate stores
 --             nothing of its segment; dup_index (0-based) names the messages that exist, dup_offset the
 --             lowest offset of each inside the window; base_offset is then the next offset, created_at that
---             of the last row.
+--             of the last row. Status 3 = not stored: with p_unlimited, its queue has maxSize in effect.
 --             For the caller's memory: accepted (the vouch held; NULL = there is nothing to remember), told
 --             (hashes of the offsets before base_offset that it did not cover, if they are few enough),
 --             unknown_at (not accepted: what lies below those was created then or before), behind (more
@@ -28,6 +29,9 @@
 --             log_partitions FOR NO KEY UPDATE ascending by id.
 drop function if exists queen.log_push_multi_v1(text[], text[], int[], bytea[], bigint[], bytea[], uuid, boolean,
                                                 bigint[], uuid[]);
+drop function if exists queen.log_push_multi_v1(text[], text[], int[], bytea[], bigint[], bytea[], uuid, boolean,
+                                                bigint[], uuid[], timestamptz[], timestamptz[], int[], int[], int[],
+                                                bigint[], int);
 create or replace function queen.log_push_multi_v1(p_queues text[], p_partitions text[], p_counts int[],
                                                    p_hashes bytea[], p_verified bigint[], p_blobs bytea[],
                                                    p_request_id uuid, p_retry boolean,
@@ -39,7 +43,7 @@ create or replace function queen.log_push_multi_v1(p_queues text[], p_partitions
                                                    p_suspect_items int[] default null,
                                                    p_suspect_counts int[] default null,
                                                    p_suspect_offsets bigint[] default null,
-                                                   p_tell int default 0)
+                                                   p_tell int default 0, p_unlimited boolean default false)
 returns table (ordinal int, status int, partition_id uuid, base_offset bigint, created_at timestamptz,
                dup_index int[], dup_offset bigint[], accepted boolean, told bytea, unknown_at timestamptz,
                behind boolean)
@@ -69,6 +73,7 @@ declare
     v_segments int[];       -- duplicates: segment, item, offset
     v_items int[];
     v_offsets bigint[];
+    v_limited int[];        -- ordinals
     v_locked int;
     v_row record;
 begin
@@ -87,8 +92,9 @@ begin
     end loop;
 
     for v_try in 1 .. 2 loop
-        select array_agg(p.id order by u.ord), array_agg(q.dedup_window_seconds order by u.ord)
-        into v_all, v_windows
+        select array_agg(p.id order by u.ord), array_agg(q.dedup_window_seconds order by u.ord),
+               array_agg(u.ord) filter (where p_unlimited and queen.queue_is_limited_v1(q.max_size, q.enforce))
+        into v_all, v_windows, v_limited
         from unnest(p_queues, p_partitions) with ordinality as u (queue, partition, ord)
         join queen.queues q on q.name = u.queue
         cross join lateral queen.log_catalog_named_v1(q.id, u.partition) as p;
@@ -139,6 +145,13 @@ begin
             end loop;
         end loop;
     end if;
+
+    for i in 1 .. coalesce(cardinality(v_limited), 0) loop
+        continue when v_ids[v_limited[i]] is null;
+        v_ids[v_limited[i]] := null;
+        return query select v_limited[i], 3, v_all[v_limited[i]], null::bigint, null::timestamptz, null::int[],
+                            null::bigint[], null::boolean, null::bytea, null::timestamptz, null::boolean;
+    end loop;
 
     if cardinality(p_suspect_offsets) > 0 then
         select array_agg(s.segment), array_agg((s.item + o.off - s.off)::int), array_agg(o.off)

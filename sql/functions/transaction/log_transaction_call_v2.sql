@@ -14,6 +14,11 @@ drop function if exists queen.log_transaction_call_v2(
     text[], text[], int[], bytea[], bigint[], bytea[], bigint[], uuid[],
     text[], uuid[], text[], text[], bigint[], int[], bytea[], text[], int[], bigint[], uuid[], bytea[], bytea[], text[],
     timestamptz[], timestamptz[], int[], int[], int[], bigint[], jsonb);
+drop function if exists queen.log_transaction_call_v2(
+    uuid, boolean, jsonb, text[], text[], text[], text[], text[], bigint[], bytea[], uuid[], bytea[], bytea[],
+    text[], text[], int[], bytea[], bigint[], bytea[], bigint[], uuid[],
+    text[], uuid[], text[], text[], bigint[], int[], bytea[], text[], int[], bigint[], uuid[], bytea[], bytea[], text[],
+    timestamptz[], timestamptz[], int[], int[], int[], bigint[], jsonb, uuid[], boolean);
 create or replace function queen.log_transaction_call_v2(
     p_request_id uuid, p_retry boolean,
     p_kv_ops jsonb, p_kv_values text[],
@@ -28,7 +33,9 @@ create or replace function queen.log_transaction_call_v2(
     p_verified_at timestamptz[] default null, p_unverified_at timestamptz[] default null,
     p_suspect_segments int[] default null, p_suspect_items int[] default null, p_suspect_counts int[] default null,
     p_suspect_offsets bigint[] default null, p_positions jsonb default null,
-    p_lease_pids uuid[] default null, p_restores boolean default false)
+    p_lease_pids uuid[] default null, p_restores boolean default false,
+    p_limit_queues text[] default null, p_limit_counts int[] default null, p_limit_requests int[] default null,
+    p_limit_acked_by int[] default null)
 returns table (outcome text, state text, error text, detail text)
 language plpgsql
 as $$
@@ -54,9 +61,10 @@ begin
             p_leases, p_ack_pids, p_ack_groups, p_ack_workers, p_ack_ends, p_ack_counts, p_ack_hashes,
             p_ack_statuses, p_dead_acks, p_dead_offsets, p_dead_ids, p_dead_txns, p_dead_payloads, p_dead_errors,
             p_verified_at, p_unverified_at, p_suspect_segments, p_suspect_items, p_suspect_counts,
-            p_suspect_offsets, p_positions, p_lease_pids, p_restores)::text;
+            p_suspect_offsets, p_positions, p_lease_pids, p_restores, p_limit_queues, p_limit_counts,
+            p_limit_requests, p_limit_acked_by)::text;
     exception when check_violation or sqlstate 'QT001' or sqlstate 'QT002' or sqlstate 'QT003' or sqlstate 'QT004'
-                   or sqlstate 'QT005' or sqlstate 'QT006' then
+                   or sqlstate 'QT005' or sqlstate 'QT006' or sqlstate 'QT007' then
         get stacked diagnostics state = returned_sqlstate, error = message_text, detail = pg_exception_detail;
         if p_retry and state not in ('QT003', 'QT006') then
             insert into queen.request_outcomes (request_id, outcome)

@@ -8,21 +8,30 @@
 --             p_leases .. p_dead_errors, p_restores  as of log_transaction_acks_v1
 --             p_positions   as of positions_rows_v1; NULL = none. They are applied after the acks.
 --             p_lease_pids  as of transaction_lock_v1
+--             p_limit_*     as of queue_demands_v1, with p_ack_pids. Empty = the caller knows of no limit on its
+--                           queues; NULL = maxSize is not checked
 -- Returns:    {"kv":[result as a JSON text],"timers":[{status,deliverUs,txn (hex)}],
 --             "pushes":[{id,base,atUs,accepted,unknownUs,behind}],"acks":[as of log_transaction_acks_v1]}, in the order of the parameters
 -- Raises:     as kv_apply_v1, log_timers_apply_v1, log_transaction_acks_v1; QT001 with
 --             {"push":place from 0,"index":item in it,"off","all"} as DETAIL when a pushed id is inside its window.
 --             "all" has [push, index, off] of every such id;
---             QT005 when a transaction with positions, or without acks, has lost a lease
+--             QT005 when a transaction with positions, or without acks, has lost a lease;
+--             QT007 when maxSize leaves no room, or applies to a queue although p_limit_queues is empty
 -- Algorithm:  the parts, in lock order; the record of the outcome is written with them.
 -- Tables:     those of the functions called; request_outcomes (insert)
 -- Locks, in order: kv ascending by (namespace, key), log_timers ascending by (queue, timer_key), those of
---             log_push_multi_v1 (queues, log_partitions ascending by id), log_consumers ascending by (partition_id, consumer_group).
+--             queue_room_take_v1, those of log_push_multi_v1 (queues, log_partitions ascending by id), log_consumers
+--             ascending by (partition_id, consumer_group).
 drop function if exists queen.log_transaction_wire_v2(
     uuid, jsonb, text[], text[], text[], text[], text[], bigint[], bytea[], uuid[], bytea[], bytea[],
     text[], text[], int[], bytea[], bigint[], bytea[], bigint[], uuid[],
     text[], uuid[], text[], text[], bigint[], int[], bytea[], text[], int[], bigint[], uuid[], bytea[], bytea[], text[],
     timestamptz[], timestamptz[], int[], int[], int[], bigint[], jsonb);
+drop function if exists queen.log_transaction_wire_v2(
+    uuid, jsonb, text[], text[], text[], text[], text[], bigint[], bytea[], uuid[], bytea[], bytea[],
+    text[], text[], int[], bytea[], bigint[], bytea[], bigint[], uuid[],
+    text[], uuid[], text[], text[], bigint[], int[], bytea[], text[], int[], bigint[], uuid[], bytea[], bytea[], text[],
+    timestamptz[], timestamptz[], int[], int[], int[], bigint[], jsonb, uuid[], boolean);
 create or replace function queen.log_transaction_wire_v2(
     p_request_id uuid,
     p_kv_ops jsonb, p_kv_values text[],
@@ -37,7 +46,9 @@ create or replace function queen.log_transaction_wire_v2(
     p_verified_at timestamptz[] default null, p_unverified_at timestamptz[] default null,
     p_suspect_segments int[] default null, p_suspect_items int[] default null, p_suspect_counts int[] default null,
     p_suspect_offsets bigint[] default null, p_positions jsonb default null,
-    p_lease_pids uuid[] default null, p_restores boolean default false)
+    p_lease_pids uuid[] default null, p_restores boolean default false,
+    p_limit_queues text[] default null, p_limit_counts int[] default null, p_limit_requests int[] default null,
+    p_limit_acked_by int[] default null)
 returns jsonb
 language plpgsql
 as $$
@@ -48,6 +59,7 @@ declare
     v_pushes jsonb;
     v_again jsonb;
     v_acks jsonb;
+    v_limited boolean;
     v_holds boolean := true;
 begin
     if p_kv_ops is not null then
@@ -64,6 +76,12 @@ begin
                                        p_timer_blobs, null) as t;
     end if;
 
+    if cardinality(p_limit_queues) > 0 then
+        if not queen.queue_room_take_v1(p_limit_queues, p_limit_counts, p_limit_requests, p_ack_pids, p_limit_acked_by) then
+            raise exception 'a queue is full' using errcode = 'QT007';
+        end if;
+    end if;
+
     if p_positions is not null then
         perform queen.positions_prepare_v1(p_positions, p_queues, p_partitions);
     end if;
@@ -78,12 +96,16 @@ begin
                    'atUs', (extract(epoch from m.created_at) * 1000000)::bigint,
                    'unknownUs', (extract(epoch from m.unknown_at) * 1000000)::bigint) order by m.ordinal),
                jsonb_agg(jsonb_build_object('push', m.ordinal - 1, 'index', m.dup_index, 'off', m.dup_offset)
-                         order by m.ordinal) filter (where m.status <> 1)
-        into v_pushes, v_again
+                         order by m.ordinal) filter (where m.status = 2),
+               bool_or(m.status = 3)
+        into v_pushes, v_again, v_limited
         from queen.log_push_multi_v1(p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs,
                                      p_request_id, false, p_verified_from, p_verified_ids, p_verified_at,
                                      p_unverified_at, p_suspect_segments, p_suspect_items, p_suspect_counts,
-                                     p_suspect_offsets) as m;
+                                     p_suspect_offsets, 0, cardinality(p_limit_queues) = 0) as m;
+        if v_limited then
+            raise exception 'a queue has a size limit' using errcode = 'QT007';
+        end if;
         if v_again is not null then
             select jsonb_agg(jsonb_build_array(s.push, d.index, d.off) order by s.push, d.index) into v_again
             from jsonb_to_recordset(v_again) as s (push int, index int[], off bigint[]), unnest(s.index, s.off) as d (index, off);

@@ -34,6 +34,12 @@ const CALLS = {
         send: (queue) => queen.pushItems([{ queue, transactionId: 'a', payload: 1 }]),
         check: (queue) => holds(queue, ['a']),
     },
+    'push-with-a-limit': {
+        statement: /log_push_limited/,
+        prepare: (queue) => queen.configure(queue, { dedupWindowSeconds: 0, enforce: ['maxSize'], maxSize: 1 }),
+        send: (queue) => queen.pushItems([{ queue, transactionId: 'a', payload: 1 }]),
+        check: (queue) => holds(queue, ['a']),
+    },
     transaction: {
         statement: /log_transaction_call/,
         prepare: (queue) => queen.configure(queue, { dedupWindowSeconds: 0 }),

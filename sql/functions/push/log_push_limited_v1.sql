@@ -1,0 +1,56 @@
+-- log_push_limited_v1: stores whole push requests if maxSize leaves room for them all, and otherwise nothing.
+--
+-- Parameters: p_limit_*  as of queue_demands_v1; the others as of log_push_multi_v1
+-- Returns:    the rows of log_push_multi_v1, or none if there is no room. If any row has duplicates, no segment
+--             was stored: the rest of a request must not be left to a later call, which may find the queue full.
+-- Algorithm:  a repeat waits for the try before it and reads its outcome, as in log_transaction_call_v2.
+-- Tables:     request_outcomes (read, insert), those of queue_room_take_v1 and log_push_multi_v1
+-- Locks, in order: advisory (request id), those of queue_room_take_v1, those of log_push_multi_v1
+create or replace function queen.log_push_limited_v1(
+    p_queues text[], p_partitions text[], p_counts int[], p_hashes bytea[], p_verified bigint[], p_blobs bytea[],
+    p_request_id uuid, p_retry boolean, p_verified_from bigint[], p_verified_ids uuid[], p_verified_at timestamptz[],
+    p_unverified_at timestamptz[], p_suspect_segments int[], p_suspect_items int[], p_suspect_counts int[],
+    p_suspect_offsets bigint[], p_tell int,
+    p_limit_queues text[], p_limit_counts int[], p_limit_requests int[], p_limit_acked_by int[])
+returns table (ordinal int, status int, partition_id uuid, base_offset bigint, created_at timestamptz,
+               dup_index int[], dup_offset bigint[], accepted boolean, told bytea, unknown_at timestamptz,
+               behind boolean)
+language plpgsql
+as $$
+#variable_conflict use_column
+declare
+    v_recorded boolean; -- whether an earlier try stored them; NULL = none has committed
+    v_stored boolean := false;
+begin
+    perform pg_advisory_xact_lock(hashtextextended('queen.request/' || p_request_id, 42));
+    if p_retry then
+        select o.outcome::boolean into v_recorded from queen.request_outcomes o where o.request_id = p_request_id;
+    end if;
+    begin
+        v_stored := coalesce(v_recorded, queen.queue_room_take_v1(p_limit_queues, p_limit_counts, p_limit_requests, '{}',
+                                                                  p_limit_acked_by));
+        if v_stored then
+            for ordinal, status, partition_id, base_offset, created_at, dup_index, dup_offset, accepted, told,
+                unknown_at, behind in
+                select * from queen.log_push_multi_v1(p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs,
+                                                      p_request_id, v_recorded is true, p_verified_from, p_verified_ids,
+                                                      p_verified_at, p_unverified_at, p_suspect_segments, p_suspect_items,
+                                                      p_suspect_counts, p_suspect_offsets, p_tell)
+            loop
+                v_stored := v_stored and status = 1;
+                return next;
+            end loop;
+        end if;
+        if not v_stored then
+            raise sqlstate 'QT001';
+        end if;
+    exception when sqlstate 'QT001' then -- rolls back; the rows that were returned stay
+        if status is not null or v_recorded is not null then
+            perform queen.await_standby_v1();
+        end if;
+    end;
+    if v_recorded is null and (v_stored or p_retry) then
+        insert into queen.request_outcomes (request_id, outcome) values (p_request_id, to_jsonb(v_stored));
+    end if;
+end
+$$;

@@ -1,0 +1,196 @@
+// maxSize holds under bursts, on several workers and hosts, and while PostgreSQL cannot decide.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { useFarHost } from '../../lib/far_host.mjs';
+import { blocked, hold } from '../../lib/hold.mjs';
+import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
+
+const times = (count, make) => Array.from({ length: count }, (_, n) => make(n));
+const push = (queen, queue, more = {}) => queen.pushItems([{ queue, payload: 1, ...more }]);
+const transact = (queen, queue, more = {}, ...others) =>
+    queen.post('/api/v1/transaction', { operations: [{ type: 'push', queue, payload: 1, ...more }, ...others] });
+const statuses = (answer) => answer.json.map((item) => item.status);
+
+/* How often each outcome occurs: stored, buffered, failed, or the code of a refusal. */
+function tally(answers) {
+    const counts = {};
+    for (const { status, json } of answers) {
+        const word = status >= 400 ? json.code : json.success || json[0]?.status === 'queued' ? 'stored' : json[0]?.status ?? json.reason;
+        counts[word] = (counts[word] ?? 0) + 1;
+    }
+    return counts;
+}
+
+describe('maxSize', () => {
+    const near = useQueen({ workers: 2 });
+    const far = useFarHost(near, { workers: 1, env: { QUEEN_PUSH_SPOOL_AFTER_MS: '100' } });
+    const hasty = useFarHost(near, { workers: 1, env: { QUEEN_REQUEST_TIMEOUT_MS: '4000' } });
+
+    async function limited(maxSize, options = {}) {
+        const queue = unique();
+        await near.queen.configure(queue, { enforce: ['maxSize'], maxSize, ...options });
+        return queue;
+    }
+    const stored = async (queue) => Number(await near.instance.psql(
+        `select coalesce(sum(p.last_offset + 1), 0) from queen.log_partitions p join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`));
+    const holdPartitions = (queue) => hold(near.instance,
+        `select from queen.log_partitions p where p.queue_id = (select id from queen.queues where name = '${queue}') for update`);
+
+    /* Takes the SQL functions with this prefix away until the end of the test. */
+    async function breakFunctions(t, prefix) {
+        const rename = (like, name) => near.instance.psql(`do $$ declare f record; begin
+            for f in select oid::regprocedure as signature, proname from pg_proc where proname like '${like}%' loop
+                execute format('alter function %s rename to %I', f.signature, ${name}); end loop; end $$`);
+        await rename(prefix, "'away_' || f.proname");
+        t.after(() => rename('away_', 'substr(f.proname, 6)'));
+    }
+
+    /* Pushes and transactions at once, through both hosts. */
+    const burst = (queue, count) => Promise.all(times(count, (n) =>
+        (n % 4 < 2 ? push : transact)(n % 2 ? near.queen : far.queen, queue, { partition: `p${n % 7}` })));
+
+    describe('with a working database', { concurrency: true }, () => {
+        it('a burst straight after configure fills the queue exactly', async () => {
+            const queue = await limited(10);
+            assert.deepEqual(tally(await burst(queue, 120)), { stored: 10, queue_full: 110 });
+            assert.equal(await stored(queue), 10);
+        });
+
+        it('concurrent requests for two limited queues and a free one are stored whole or not at all', async () => {
+            const [small, large] = await Promise.all([limited(6), limited(20)]);
+            const free = unique();
+            const answers = await Promise.all(times(40, (n) => {
+                const queues = n % 2 ? [large, free, small, small] : [small, small, free, large];
+                return (n % 4 < 2 ? near : far).queen.pushItems(queues.map((queue, i) => ({ queue, partition: `p${i}`, payload: n })));
+            }));
+            assert.deepEqual(tally(answers), { stored: 3, queue_full: 37 });
+            assert.deepEqual(await Promise.all([small, large, free].map(stored)), [6, 3, 3]);
+        });
+
+        it('duplicates name their original, and take no room from the rest of a burst', async () => {
+            const queue = await limited(12);
+            const [original] = await near.queen.push(queue, ['a']);
+            const answers = await Promise.all(times(10, (n) => near.queen.pushItems(
+                ['a', `new${n}`, `new${n}`].map((transactionId) => ({ queue, transactionId, payload: 1 })))));
+            for (const answer of answers) {
+                assert.deepEqual(statuses(answer), ['duplicate', 'queued', 'duplicate']);
+                assert.equal(answer.json[0].message_id, original.message_id);
+            }
+            assert.equal(await stored(queue), 11);
+        });
+
+        for (const [dedupWindowSeconds, expected] of [[3600, { stored: 1, duplicate: 11 }], [0, { stored: 12 }]])
+            it(`concurrent pushes of one id, with a dedup window of ${dedupWindowSeconds}`, async () => {
+                const queue = await limited(100, { dedupWindowSeconds });
+                assert.deepEqual(tally(await Promise.all(times(12, () => push(far.queen, queue, { transactionId: 'a' })))), expected);
+                assert.equal(await stored(queue), expected.stored);
+            });
+
+        it('an ack exempts only its own transaction', async () => {
+            const queue = await limited(8);
+            const acks = [];
+            for (let n = 0; n < 8; n++) {
+                await near.queen.push(queue, ['a'], `p${n}`);
+                const { partitionId, leaseId } = await near.queen.take(queue, ['a']);
+                acks.push({ type: 'ack', transactionId: 'a', partitionId, leaseId });
+            }
+            const answers = await Promise.all(acks.flatMap((ack) => [transact(far.queen, queue, {}, ack), transact(far.queen, queue)]));
+            assert.deepEqual(answers.map((answer) => answer.status), acks.flatMap(() => [200, 429]));
+            assert.equal(await stored(queue), 16);
+        });
+
+        it('during a flood of refusals, a push after an ack on another host is accepted', async () => {
+            const queue = await limited(2);
+            await near.queen.push(queue, ['m0', 'm1']);
+            let flooding = true;
+            const flood = Promise.all(times(8, async () => {
+                while (flooding) assertError(await far.queen.pushItems(times(2, () => ({ queue, payload: 1 }))), 429);
+            }));
+            try {
+                for (let n = 0; n < 10; n++) {
+                    await (await near.queen.take(queue, [`m${n}`], { batch: 1 })).complete();
+                    await far.queen.push(queue, [`m${n + 2}`]);
+                }
+            } finally {
+                flooding = false;
+                await flood;
+            }
+        });
+    });
+
+    it('concurrent pushes to limited queues share commits', async () => {
+        const queues = await Promise.all(times(20, () => limited(100)));
+        const { push_commits: commits, push_requests: requests } = await far.queen.counters();
+        const answers = await Promise.all(times(200, (n) => push(far.queen, queues[n % 20])));
+        assert.deepEqual(tally(answers), { stored: 200 });
+        const now = await far.queen.counters();
+        assert.equal(now.push_requests - requests, 200);
+        assert.ok(now.push_commits - commits <= 100, `${now.push_commits - commits} commits`);
+    });
+
+    it('a blocked queue admits nothing unchecked, sheds its crowd and holds up no other queue', async () => {
+        const [queue, other] = await Promise.all([limited(10), limited(10)]);
+        await near.queen.push(queue, ['a']);
+        const release = await holdPartitions(queue);
+        try {
+            const answered = [];
+            const waiting = times(100, async (n) => answered.push(await (n % 2 ? push : transact)(hasty.queen, queue)));
+            await blocked(near.instance, 1);
+            const others = [other, unique()].flatMap((name) => [push(hasty.queen, name), transact(hasty.queen, name)]);
+            assert.deepEqual(tally(await Promise.all(others)), { stored: 4 });
+            assert.equal(tally(answered).timeout, undefined, 'the other queues were served while these waited');
+            await Promise.all(waiting);
+            assert.deepEqual(Object.keys(tally(answered)).sort(), ['overloaded', 'timeout']);
+        } finally {
+            await release();
+        }
+        assert.deepEqual(tally(await burst(queue, 20)), { stored: 9, queue_full: 11 });
+        assert.equal(await stored(queue), 10);
+    });
+
+    it('a check that fails admits nothing', async (t) => {
+        const queue = await limited(1);
+        await near.queen.push(queue, ['a']);
+        await breakFunctions(t, 'queue_load');
+        assert.deepEqual(tally(await burst(queue, 12)), { failed: 6, db_error: 6 });
+        assert.equal(await stored(queue), 1);
+    });
+
+    it('holds on workers that have not learnt of the limit', async (t) => {
+        const queue = unique();
+        await far.queen.push(queue, ['a'], 'p1');
+        await breakFunctions(t, 'queues_limited');
+        await near.queen.configure(queue, { enforce: ['maxSize'], maxSize: 10 });
+        assert.deepEqual(tally(await burst(queue, 60)), { stored: 9, queue_full: 51 });
+        assert.deepEqual(statuses(await far.queen.pushItems([{ queue, payload: 1 }, { queue: unique(), payload: 1 }])), ['failed', 'queued']);
+        assert.equal(await stored(queue), 10);
+    });
+
+    it('a request that fills the queue is stored once when its connection breaks', async () => {
+        const cases = [['push_limited', push], ['transaction', transact]].flatMap((kind) => ['before', 'after'].map((when) => [...kind, when]));
+        const queues = await Promise.all(cases.map(() => limited(1, { dedupWindowSeconds: 0 })));
+        for (const [n, [statement, send, when]] of cases.entries()) {
+            far.relay.cut(statement, when);
+            assert.deepEqual([tally([await send(far.queen, queues[n])]), far.relay.hits], [{ stored: 1 }, 1], `${statement} ${when}`);
+            far.relay.cut(statement, when);
+            assert.deepEqual([tally([await send(far.queen, queues[n])]), far.relay.hits], [{ queue_full: 1 }, 1], `${statement} ${when}`);
+            assert.equal(await stored(queues[n]), 1);
+        }
+    });
+
+    it('a worker spools at most maxSize messages of a queue, in maintenance and in an outage', async () => {
+        const [queue, full] = await Promise.all([limited(5), limited(1)]);
+        const flood = async () => tally(await Promise.all(times(20, () => push(far.queen, queue))));
+        await near.queen.push(full, ['a']);
+        await far.queen.post('/api/v1/system/maintenance', { enabled: true });
+        assert.deepEqual(await flood(), { buffered: 5, queue_full: 15 });
+        assertError(await push(far.queen, full), 429);
+        await far.queen.post('/api/v1/system/maintenance', { enabled: false });
+        await until(async () => await stored(queue) === 5, 'the spool has drained');
+        assertError(await push(far.queen, queue), 429);
+
+        await far.relay.close();
+        await until(async () => (await far.queen.get('/health')).status === 503, 'the host has lost the database');
+        assert.deepEqual(await flood(), { buffered: 5, queue_full: 15 });
+    });
+});
