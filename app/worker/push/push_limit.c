@@ -291,6 +291,8 @@ static void limiter_run(struct loop_task *task)
     struct push_limiter *limiter = TABLE_OWNER(task, struct push_limiter, task);
     if (!pg_lane_connected(limiter->lane))
         return;
+    if (limiter->kind->give_way != NULL)
+        limiter->kind->give_way(limiter->w);
     size_t spare = limiter->waves[0].open > 0;
     struct limit_wave *wave = &limiter->waves[spare], *other = &limiter->waves[1 - spare];
     if (wave->open == 0 &&

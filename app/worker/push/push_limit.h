@@ -38,8 +38,10 @@ struct push_limit_kind {
     void (*run)(struct push_limit *const *members, size_t count);
     /* The request has left its line with nothing stored. */
     void (*refuse)(struct push_limit *limit, const struct push_refusal *refusal);
-    bool
-        spools; /* PUSH_LATE comes as early as QUEEN_PUSH_SPOOL_AFTER_MS while PostgreSQL is away */
+    /* Lets other work take a free connection of the lane first. May be NULL. */
+    void (*give_way)(struct worker *w);
+    /* While PostgreSQL is away, PUSH_LATE comes after QUEEN_PUSH_SPOOL_AFTER_MS. */
+    bool spools;
 };
 
 /* The lines of one kind of request, for the life of the worker. Its looks use the lane. */

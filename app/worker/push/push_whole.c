@@ -4,6 +4,7 @@
 #include "base/logger.h"
 #include "pg/result.h"
 #include "worker/core/wake.h"
+#include "worker/push/push_fusion.h"
 #include "worker/push/push_originals.h"
 #include "worker/push/push_spool.h"
 #include "worker/push/push_spool_limit.h"
@@ -287,7 +288,8 @@ static void whole_done(struct pg_job *job, const struct pg_outcome *outcome)
 
 void push_whole_start(struct worker *w)
 {
-    static const struct push_limit_kind kind = {whole_run, whole_refuse, .spools = true};
+    static const struct push_limit_kind kind = {
+        .run = whole_run, .refuse = whole_refuse, .give_way = push_fusion_fire, .spools = true};
     w->push_limiter = push_limiter_new(w, w->push_lane, &kind);
 }
 

@@ -270,7 +270,7 @@ static void limited_refuse(struct push_limit *limit, const struct push_refusal *
 
 void transaction_limiter_start(struct worker *w)
 {
-    static const struct push_limit_kind kind = {limited_run, limited_refuse, .spools = false};
+    static const struct push_limit_kind kind = {.run = limited_run, .refuse = limited_refuse};
     w->transaction_limiter = push_limiter_new(w, w->transaction_lane, &kind);
 }
 

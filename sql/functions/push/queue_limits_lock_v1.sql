@@ -2,11 +2,13 @@
 --
 -- Algorithm:  PostgreSQL has room for a limited number of advisory locks. So a call for very many queues takes one
 --             lock exclusively, which all other calls share.
+--             It waits longer than an impatient caller would: several holders may be ahead, and none of them waits long.
 -- Tables:     none
 -- Locks, in order: advisory (all limits), advisory (queue id) ascending
 create or replace function queen.queue_limits_lock_v1(p_queue_ids uuid[])
 returns void
 language plpgsql
+set lock_timeout = '1s'
 as $$
 declare
     c_all constant bigint := hashtextextended('queen.limits', 42);

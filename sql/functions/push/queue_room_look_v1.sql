@@ -18,12 +18,11 @@ begin
     return query
     with demands as materialized (
         select * from queen.queue_demands_v1(p_queues, p_counts, p_requests, p_acked, p_acked_by)
-    ), loads as materialized (
-        select q.queue_id, coalesce((select l.pending from queen.queue_load_v1(array[q.queue_id]) as l), 0) as pending
-        from (select distinct d.queue_id from demands d) as q
+    ), loaded as (
+        select d.*, coalesce(l.pending, 0) as pending
+        from demands d left join queen.queue_load_v1(array(select distinct queue_id from demands)) as l using (queue_id)
     ), alone as (
-        select d.*, l.pending, bool_or(l.pending + d.pushed > d.max_size) over (partition by d.request) as refused
-        from demands d join loads l using (queue_id)
+        select l.*, bool_or(l.pending + l.pushed > l.max_size) over (partition by l.request) as refused from loaded l
     ), together as (
         select a.*, sum(a.pushed) filter (where not a.refused) over (partition by a.queue_id order by a.request) as wanted
         from alone a

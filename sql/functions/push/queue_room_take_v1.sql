@@ -36,7 +36,7 @@ begin
                (select a.promised from queen.queue_admissions a
                 where a.queue_id = u.id and a.expires_at > clock_timestamp()) - coalesce(l.pushed, 0) as promised
         from unnest(v_ids, v_sizes, v_counts) as u (id, max_size, count)
-        left join lateral queen.queue_load_v1(array[u.id]) as l on true
+        left join queen.queue_load_v1(v_ids) as l on l.queue_id = u.id
     loop
         if v_queue.spare < 0 then
             return false;
