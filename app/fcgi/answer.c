@@ -106,12 +106,25 @@ void request_answer(struct request *r, int status, const char *content_type, str
     buf_free(&r->body);
     body_memory_release(&s->memory, c);
     if (r->answer.n > FCGI_SMALL_BYTES) {
+        s->answer_bytes += r->answer.n;
         channel_submit(c, IO_WRITE);
         return;
     }
     answer_put(c, buf_slice(&r->answer));
     FCGX_Finish_r(&c->fcgi);
     channel_finished(c);
+}
+
+void answer_free(struct channel *c)
+{
+    if (c->request.answer.n > FCGI_SMALL_BYTES)
+        c->server->answer_bytes -= c->request.answer.n;
+    buf_free(&c->request.answer);
+}
+
+size_t fcgi_server_answer_bytes(const struct fcgi_server *s)
+{
+    return s->answer_bytes;
 }
 
 void request_answer_json(struct request *r, int status, struct json_object *tree)

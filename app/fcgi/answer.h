@@ -8,4 +8,7 @@
  * the request after the last byte: IO_DONE or IO_BLOCKED. */
 MUST_CHECK enum io_result answer_write(struct channel *c);
 
+/* Engine: the answer was written, or its connection is closed. */
+void answer_free(struct channel *c);
+
 #endif

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/logger.h"
+#include "fcgi/answer.h"
 #include "fcgi/body.h"
 #include "fcgi/head.h"
 #include "fcgi/parts.h"
@@ -88,7 +89,7 @@ static void channel_forget_request(struct channel *c)
     struct request *r = &c->request;
     body_memory_release(&c->server->memory, c);
     buf_free(&r->body);
-    buf_free(&r->answer);
+    answer_free(c);
     buf_free(&r->answer_headers);
     arena_free(&r->arena);
     *r = (struct request){0};

@@ -18,6 +18,7 @@ struct fcgi_server {
     struct io_pool pool;
     struct acceptor acceptor;
     struct body_memory memory;
+    size_t answer_bytes;              /* of large answers that nginx has not taken yet */
     struct channel_queue connections; /* by channel.link: adopted and not closed */
     bool stopping;
     bool retiring; /* stopping, and nginx is the side that closes each connection */

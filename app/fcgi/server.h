@@ -41,4 +41,7 @@ void fcgi_server_free(struct fcgi_server *server);
 
 size_t fcgi_server_connections(const struct fcgi_server *server);
 
+/* Bytes of the answers that wait for nginx to take them. */
+size_t fcgi_server_answer_bytes(const struct fcgi_server *server);
+
 #endif

@@ -4,6 +4,7 @@
 #include "shm/maintenance.h"
 #include "worker/pop/pop_exhausted.h"
 #include "worker/pop/pop_settle.h"
+#include "worker/pop/pop_size.h"
 
 #include <stdlib.h>
 
@@ -28,7 +29,9 @@ struct slice pop_call_lease(const struct pop_call *call)
 
 void pop_call_move(struct pop_call *call, enum pop_state state, struct pop_calls *list, bool first)
 {
-    if (call->list != NULL)
+    if (call->state == POP_QUEUED)
+        pop_line_remove(call);
+    else if (call->list != NULL)
         TAILQ_REMOVE(call->list, call, link);
     call->state = state;
     call->list = list;
@@ -50,7 +53,10 @@ bool pop_call_too_late(struct pop_call *call)
 void pop_call_queue(struct pop_call *call, struct pop_line *line, bool first)
 {
     pop_settle_choose(call);
-    pop_call_move(call, POP_QUEUED, &line->calls, first);
+    if (call->discovery && line == &call->w->pop->searched)
+        line = &call->w->pop->discovery;
+    pop_call_move(call, POP_IDLE, NULL, false); /* leaving may free the list that it enters next */
+    pop_call_move(call, POP_QUEUED, pop_line_place(line, call), first);
     fuse_arrived(&line->fuse, 1);
     loop_task_queue(call->w->loop, &line->fire_task);
 }
@@ -59,6 +65,7 @@ void pop_call_claim(struct pop_call *call)
 {
     struct pop_engine *engine = call->w->pop;
     call->misses = 0;
+    call->bytes = 0;
     if (call->set != NULL)
         call->set->probing++;
     pop_call_queue(call, pop_ready_serves(call) ? &engine->named : &engine->searched, false);
@@ -153,10 +160,14 @@ void pop_deadline(struct loop_timer *timer)
             pop_tell_empty(call);
         return;
     }
-    if (call->wait)
+    if (call->wait) {
         pop_call_answer_empty(call);
-    else
+    } else if (call->bytes > 0 && pg_lane_connected(call->w->pop_lane)) {
+        request_answer_overloaded(call->r);
+        pop_call_free(call);
+    } else {
         pop_answer_unavailable(call);
+    }
 }
 
 /* Who does not wait is told "nothing" only if that was so: not while cursor rows are being made,
@@ -251,6 +262,7 @@ void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int l
         return;
     }
     WORKER_COUNT(call->w, pop_messages, (size_t)messages);
+    pop_size_spare_disk(call, body.n);
     if (call->commits_late)
         pop_settle_commit(call, r, first, last, &body);
     else

@@ -4,9 +4,9 @@
 #define WORKER_POP_H
 
 #include "pg/result.h"
-#include "worker/core/fuse.h"
 #include "worker/core/route_call.h"
 #include "worker/core/waiters.h"
+#include "worker/pop/pop_line.h"
 
 enum pop_state {
     POP_IDLE,     /* being handled right now */
@@ -25,8 +25,6 @@ enum pop_policy {
 
 /* What a parameter that may be left out says. */
 enum pop_wish { POP_UNSAID, POP_NO, POP_YES };
-
-TAILQ_HEAD(pop_calls, pop_call);
 
 /* Calls that wait for the same thing: same queue (or namespace and task), partition and group. */
 struct pop_set {
@@ -53,6 +51,7 @@ struct pop_call {
     struct pop_calls *list; /* of its line while queued, of its set while parked, else NULL */
     TAILQ_ENTRY(pop_call) link;
     unsigned misses;     /* partitions that the board named for it and had nothing */
+    size_t bytes;        /* of its answer, if a claim found that too large (pop_size.h); else 0 */
     struct pop_set *set; /* only with wait */
     struct loop_timer deadline_timer;
     uint64_t started_ms;
@@ -75,17 +74,13 @@ struct pop_call {
     char text[];
 };
 
-/* Calls that want a claim, and what sends the next statement for them. */
-struct pop_line {
-    struct pop_calls calls;
-    struct loop_task fire_task;
-    struct fuse fuse;
-};
-
 struct pop_engine {
     struct worker *w;
-    struct pop_line named;    /* the ready board names their partition: pop_ready.c */
-    struct pop_line searched; /* SQL searches for it: pop_claim.c */
+    struct pop_line named;     /* the ready board names their partition: pop_ready.c */
+    struct pop_line searched;  /* SQL searches for it: pop_claim.c */
+    struct pop_line discovery; /* the same over many queues, one call in a statement */
+    struct pop_line large;     /* searches for large answers, one call in a statement: pop_size.h */
+    struct loop_timer room_timer; /* while the large line waits for memory */
     struct pop_ready *ready;
     struct table sets; /* by key */
     uint64_t waiting;  /* calls with wait=true, for the gauge that other workers look at */

@@ -4,6 +4,7 @@
 
 #include "base/logger.h"
 #include "worker/pop/pop_settle.h"
+#include "worker/pop/pop_size.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,20 +14,23 @@ enum { CLAIM_MAX = 64 }; /* calls in one statement */
 
 PG_STATEMENT(claim_statement, "claim",
              "select " POP_COLUMNS
-             " from queen.log_pop_multi_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)",
+             " from queen.log_pop_multi_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13,"
+             " $14, $15)",
              PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
              PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
-             PG_BOOL_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY);
+             PG_BOOL_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_INT4, PG_INT4);
 
 PG_STATEMENT(discover_statement, "discover",
              "select " POP_COLUMNS
-             " from queen.log_pop_discover_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)",
+             " from queen.log_pop_discover_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12,"
+             " $13, $14)",
              PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_TEXT, PG_BOOL, PG_TEXT,
-             PG_TEXT, PG_BOOL, PG_INT4);
+             PG_TEXT, PG_BOOL, PG_INT4, PG_INT4, PG_INT4);
 
 struct pop_claim {
     struct pg_job job;
     struct worker *w;
+    struct pop_line *line;
     size_t count;
     struct pop_call *calls[CLAIM_MAX];
 };
@@ -44,6 +48,17 @@ static struct slice pop_call_from(const struct pop_call *call, char text[FROM_SI
         return call->from;
     int n = snprintf(text, FROM_SIZE, "now-%llu", (unsigned long long)(waited - FROM_ROUNDING_MS));
     return (struct slice){text, (size_t)n};
+}
+
+static void pop_claim_bind_sizes(const struct pop_claim *claim, struct pg_params *params)
+{
+    if (claim->line == &claim->w->pop->large) {
+        pg_param_null(params);
+        pg_param_int4(params, pop_size_cut(claim->w->pop));
+    } else {
+        pg_param_int4(params, pop_size_most(claim->w, claim->count));
+        pg_param_null(params);
+    }
 }
 
 static void pop_claim_build(struct pg_job *job, struct pg_params *params)
@@ -64,11 +79,13 @@ static void pop_claim_build(struct pg_job *job, struct pg_params *params)
                 claim->calls[i]->conflation == POP_YES);
     PG_ARRAY(params, PG_INT4, claim->count, pop_park_hold_ms(claim->calls[i]));
     PG_ARRAY(params, PG_INT4, claim->count, claim->calls[i]->width);
+    pop_claim_bind_sizes(claim, params);
 }
 
 static void pop_discover_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct pop_call *call = TABLE_OWNER(job, struct pop_claim, job)->calls[0];
+    const struct pop_claim *claim = TABLE_OWNER(job, struct pop_claim, job);
+    const struct pop_call *call = claim->calls[0];
     char from[FROM_SIZE];
     pg_param_text(params, call->namespace);
     pg_param_text(params, call->task);
@@ -85,11 +102,12 @@ static void pop_discover_build(struct pg_job *job, struct pg_params *params)
     else
         pg_param_bool(params, call->conflation == POP_YES);
     pg_param_int4(params, call->width);
+    pop_claim_bind_sizes(claim, params);
 }
 
 static void pop_claim_free(struct pop_claim *claim)
 {
-    fuse_ended(&claim->w->pop->searched.fuse);
+    fuse_ended(&claim->line->fuse);
     free(claim);
 }
 
@@ -116,7 +134,7 @@ static void pop_claim_done(struct pg_job *job, const struct pg_outcome *outcome)
     }
     if (pop_settle_needs_lease(outcome)) {
         pop_settle_remember(claim->calls[0]);
-        pop_call_again(claim->calls[0], &claim->w->pop->searched);
+        pop_call_again(claim->calls[0], claim->line);
         pop_claim_free(claim);
         return;
     }
@@ -139,7 +157,9 @@ static void pop_claim_done(struct pg_job *job, const struct pg_outcome *outcome)
             row++;
         if (row > first)
             pop_claim_policy(claim->calls[i], r, first);
-        if (row > first && !pg_is_null(r, first, POP_PARTITION_ID)) {
+        if (row > first && pop_size_declined(r, first)) {
+            pop_size_defer(claim->calls[i], r, first, claim->line);
+        } else if (row > first && !pg_is_null(r, first, POP_PARTITION_ID)) {
             pop_ready_note(claim->calls[i], r, first, row);
             pop_call_deliver(claim->calls[i], r, first, row);
         } else if (row > first && !pg_is_null(r, first, POP_RETRY_MS)) {
@@ -154,14 +174,15 @@ static void pop_claim_done(struct pg_job *job, const struct pg_outcome *outcome)
     pop_claim_free(claim);
 }
 
-static struct pop_claim *pop_claim_new(struct worker *w, bool discovery)
+static struct pop_claim *pop_claim_new(struct pop_line *line, bool discovery)
 {
     struct pop_claim *claim = mem_zalloc(sizeof *claim);
-    claim->w = w;
+    claim->w = line->fuse.w;
+    claim->line = line;
     claim->job.statement = discovery ? &discover_statement : &claim_statement;
     claim->job.build = discovery ? pop_discover_build : pop_claim_build;
     claim->job.done = pop_claim_done;
-    fuse_fired(&w->pop->searched.fuse);
+    fuse_fired(&line->fuse);
     return claim;
 }
 
@@ -180,39 +201,43 @@ static void pop_claim_add(struct pop_claim *claim, struct pop_call *call)
 static void pop_claim_retry_alone(struct pop_claim *claim)
 {
     for (size_t i = 0; i < claim->count; i++) {
-        struct pop_claim *alone = pop_claim_new(claim->w, false);
+        struct pop_claim *alone = pop_claim_new(claim->line, false);
         pop_claim_add(alone, claim->calls[i]);
         WORKER_COUNT(claim->w, pop_claims, 1);
         pg_lane_submit(claim->w->pop_lane, &alone->job);
     }
 }
 
+static void pop_claim_send(struct pop_line *line, size_t most_calls)
+{
+    struct worker *w = line->fuse.w;
+    struct pop_call *call;
+    struct pop_claim *claim = NULL;
+    size_t count = 0, largest = 0;
+    while (count < most_calls && (call = pop_line_next(line)) != NULL &&
+           pop_size_fits(call, count, &largest)) {
+        if (pop_call_too_late(call))
+            continue;
+        if (count++ == 0)
+            claim = pop_claim_new(line, call->discovery);
+        pop_claim_add(claim, call);
+    }
+    WORKER_COUNT(w, pop_claims, count);
+    if (claim != NULL)
+        pg_lane_submit(w->pop_lane, &claim->job);
+}
+
 static void pop_claim_fire(struct loop_task *task)
 {
     struct pop_line *line = TABLE_OWNER(task, struct pop_line, fire_task);
-    struct worker *w = line->fuse.w;
-    struct pop_call *call;
-    while (!TAILQ_EMPTY(&line->calls) && fuse_may_fire(&line->fuse)) {
-        bool discovery = TAILQ_FIRST(&line->calls)->discovery;
-        struct pop_claim *claim = pop_claim_new(w, discovery);
-        while ((call = TAILQ_FIRST(&line->calls)) != NULL && call->discovery == discovery &&
-               claim->count < (discovery ? 1 : CLAIM_MAX)) {
-            if (!pop_call_too_late(call))
-                pop_claim_add(claim, call);
-        }
-        WORKER_COUNT(w, pop_claims, claim->count);
-        if (claim->count > 0)
-            pg_lane_submit(w->pop_lane, &claim->job);
-        else
-            pop_claim_free(claim);
-    }
+    while (pop_line_may_fire(line))
+        pop_claim_send(line, line == &line->fuse.w->pop->searched ? CLAIM_MAX : 1);
 }
 
 void pop_lane_idle(void *owner)
 {
     struct worker *w = owner;
-    if (!TAILQ_EMPTY(&w->pop->searched.calls))
-        loop_task_queue(w->loop, &w->pop->searched.fire_task);
+    pop_lines_wake(w->pop);
     pop_ready_lane_idle(w->pop);
 }
 
@@ -220,9 +245,9 @@ void pop_engine_start(struct worker *w)
 {
     struct pop_engine *engine = mem_zalloc(sizeof *engine);
     engine->w = w;
-    TAILQ_INIT(&engine->searched.calls);
-    engine->searched.fire_task.run = pop_claim_fire;
-    fuse_init(&engine->searched.fuse, w, &w->pop_lane, &engine->searched.fire_task);
+    pop_line_init(&engine->searched, w, pop_claim_fire);
+    pop_line_init(&engine->discovery, w, pop_claim_fire);
+    pop_line_init(&engine->large, w, pop_claim_fire);
     pop_sets_init(engine);
     pop_ready_start(engine);
     w->pop = engine;

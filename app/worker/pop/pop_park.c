@@ -277,14 +277,10 @@ void pop_watch_keeper(struct worker *w)
     }
 }
 
-static void pop_answer_queued(struct pop_line *line)
+static void pop_answer_queued(struct pop_call *call)
 {
-    struct pop_call *call, *after;
-    for (call = TAILQ_FIRST(&line->calls); call != NULL; call = after) {
-        after = TAILQ_NEXT(call, link);
-        if (call->wait)
-            pop_call_answer_empty(call);
-    }
+    if (call->wait)
+        pop_call_answer_empty(call);
 }
 
 void pop_answer_parked(struct worker *w)
@@ -302,6 +298,5 @@ void pop_answer_parked(struct worker *w)
             }
         }
     }
-    pop_answer_queued(&engine->named);
-    pop_answer_queued(&engine->searched);
+    pop_lines_visit(engine, pop_answer_queued);
 }

@@ -7,6 +7,7 @@
 #include "base/logger.h"
 #include "shm/board.h"
 #include "worker/pop/pop_settle.h"
+#include "worker/pop/pop_size.h"
 
 #include <stdlib.h>
 
@@ -22,16 +23,16 @@ enum {
 
 PG_STATEMENT(ready_statement, "ready",
              "select claim, " POP_SERVED_COLUMNS ", rank"
-             " from queen.log_pop_serve_v1($1, $2, $3, $4, $5, $6, $7, $8) order by claim, rank,"
-             " base_offset",
+             " from queen.log_pop_serve_v1($1, $2, $3, $4, $5, $6, $7, $8, $9)"
+             " order by claim, rank, base_offset",
              PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
-             PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY);
+             PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_INT4);
 PG_STATEMENT(one_statement, "ready_one",
              "select claim, " POP_SERVED_COLUMNS ", rank"
-             " from queen.log_pop_one_v1($1, $2, $3, $4, $5, $6, $7, $8) order by claim, rank,"
-             " base_offset",
+             " from queen.log_pop_one_v1($1, $2, $3, $4, $5, $6, $7, $8, $9)"
+             " order by claim, rank, base_offset",
              PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
-             PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY);
+             PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_INT4);
 enum { READY_RANK = POP_MORE + 1 };
 
 PG_STATEMENT(look_statement, "ready_look",
@@ -169,7 +170,7 @@ static void held_fire(struct loop_task *task)
     struct pop_line *line = TABLE_OWNER(task, struct pop_line, fire_task);
     struct pop_ready *ready = TABLE_OWNER(line, struct pop_ready, held);
     struct pop_call *call;
-    while (!ready_is_asking(ready) && (call = TAILQ_FIRST(&line->calls)) != NULL)
+    while (!ready_is_asking(ready) && (call = pop_line_next(line)) != NULL)
         pop_call_queue(call, &call->w->pop->named, false);
 }
 
@@ -241,6 +242,7 @@ static void claim_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_TEXT, claim->count, pop_call_lease(claim->calls[i]));
     PG_ARRAY(params, PG_BOOL, claim->count, claim->calls[i]->auto_ack);
     PG_ARRAY(params, PG_TEXT, claim->count, claim->calls[i]->queue);
+    pg_param_int4(params, pop_size_most(claim->engine->w, claim->count));
 }
 
 void pop_ready_leased(const struct pop_call *call, const PGresult *r, int row, bool more)
@@ -291,6 +293,12 @@ static void claim_settle(struct ready_claim *claim, size_t i, const PGresult *r,
 {
     struct pop_call *call = claim->calls[i];
     struct pop_engine *engine = claim->engine;
+    if (first < last && pop_size_declined(r, first)) {
+        for (size_t name = i == 0 ? 0 : claim->ends[i - 1]; name < claim->ends[i]; name++)
+            board_returned(call->w->shm, call_key(call), &claim->partitions[name]);
+        pop_size_defer(call, r, first, &engine->named);
+        return;
+    }
     claim_note(claim, i, r, first, last);
     if (first < last) {
         pop_ready_deliver(call, r, first, last);
@@ -404,15 +412,25 @@ static void ready_turn(struct ready_claim *claim, struct pop_call *call)
     claim->calls[claim->count++] = call;
 }
 
+static void look_if_asked(struct pop_engine *engine)
+{
+    const struct pop_ready *ready = engine->ready;
+    if (!TAILQ_EMPTY(&ready->questions) && !ready->looking && pg_lane_has_idle(engine->w->pop_lane))
+        look_fire(engine);
+}
+
 static void ready_fire(struct loop_task *task)
 {
     struct pop_line *line = TABLE_OWNER(task, struct pop_line, fire_task);
     struct worker *w = line->fuse.w;
     struct pop_call *call;
-    while (!TAILQ_EMPTY(&line->calls) && fuse_may_fire(&line->fuse)) {
+    look_if_asked(w->pop); /* a steady flow of claims would leave it no connection */
+    while (pop_line_may_fire(line)) {
         struct ready_claim *claim = mem_zalloc(sizeof *claim);
+        size_t largest = 0;
         while (claim->count < READY_CLAIM_MAX && claim->names < READY_NAMES_MAX &&
-               (call = TAILQ_FIRST(&line->calls)) != NULL) {
+               (call = pop_line_next(line)) != NULL &&
+               pop_size_fits(call, claim->count, &largest)) {
             if (!pop_call_too_late(call))
                 ready_turn(claim, call);
         }
@@ -429,9 +447,7 @@ static void ready_fire(struct loop_task *task)
         pg_lane_submit(w->pop_lane, &claim->job);
         pg_lane_dispatch(w->pop_lane);
     }
-    struct pop_ready *ready = w->pop->ready;
-    if (!TAILQ_EMPTY(&ready->questions) && !ready->looking && pg_lane_has_idle(w->pop_lane))
-        look_fire(w->pop);
+    look_if_asked(w->pop);
 }
 
 void pop_ready_note(const struct pop_call *call, const PGresult *r, int first, int last)
@@ -448,7 +464,7 @@ void pop_ready_note(const struct pop_call *call, const PGresult *r, int first, i
 
 void pop_ready_lane_idle(struct pop_engine *engine)
 {
-    if (!TAILQ_EMPTY(&engine->named.calls) || !TAILQ_EMPTY(&engine->ready->questions))
+    if (!TAILQ_EMPTY(&engine->ready->questions))
         loop_task_queue(engine->w->loop, &engine->named.fire_task);
 }
 
@@ -456,9 +472,6 @@ void pop_ready_start(struct pop_engine *engine)
 {
     engine->ready = mem_zalloc(sizeof *engine->ready);
     TAILQ_INIT(&engine->ready->questions);
-    TAILQ_INIT(&engine->ready->held.calls);
-    engine->ready->held.fire_task.run = held_fire;
-    TAILQ_INIT(&engine->named.calls);
-    engine->named.fire_task.run = ready_fire;
-    fuse_init(&engine->named.fuse, engine->w, &engine->w->pop_lane, &engine->named.fire_task);
+    pop_line_init(&engine->ready->held, engine->w, held_fire);
+    pop_line_init(&engine->named, engine->w, ready_fire);
 }

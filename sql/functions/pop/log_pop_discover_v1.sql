@@ -8,12 +8,14 @@
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments, log_consumers
 -- Locks, in order: those of log_group_register_v1, then log_consumers FOR UPDATE SKIP LOCKED.
 drop function if exists queen.log_pop_discover_v1(text, text, text, int, int, int, text, boolean, text, text);
+drop function if exists queen.log_pop_discover_v1(text, text, text, int, int, int, text, boolean, text, text, boolean, int);
 create or replace function queen.log_pop_discover_v1(p_namespace text, p_task text, p_group text,
                                                      p_budget int, p_max_partitions int,
                                                      p_lease_seconds int, p_worker text,
                                                      p_auto_ack boolean, p_sub_mode text, p_sub_from text,
                                                      p_conflate boolean default null,
-                                                     p_width int default null)
+                                                     p_width int default null, p_most_bytes int default null,
+                                                     p_cut_bytes int default null)
 returns table (claim int, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
                created_at timestamptz, blob bytea, retry_after_ms int, conflation boolean, conflated int,
@@ -74,6 +76,9 @@ begin
             from unnest(v_partitions) with ordinality as u (id, ord)
             cross join lateral queen.log_partition_v1(u.id) as p;
         end if;
+        if v_partitions is not null and v_newest is not null then
+            p_most_bytes := null; -- two calls serve the claim, and one must not lease while the other declines
+        end if;
         return query
         select 1, s.queue, s.partition_id, s.partition, s.batch_end, s.lease_seconds, s.attempt,
                s.base_offset, s.start_idx, s.take, s.created_at, s.blob, null::int, v_conflation, s.conflated,
@@ -83,12 +88,13 @@ begin
                      null::int as conflated
               from queen.log_pop_serve_v1(array(select 1 from unnest(v_partitions)), v_partitions,
                                           array(select p_group from unnest(v_partitions)), array[p_budget],
-                                          array[p_lease_seconds], array[p_worker], array[p_auto_ack]) as x
+                                          array[p_lease_seconds], array[p_worker], array[p_auto_ack],
+                                          null, p_most_bytes, p_cut_bytes) as x
               union all
               select x.*
               from queen.log_pop_serve_newest_v1(array(select 1 from unnest(v_newest)), v_newest,
                                                  array(select p_group from unnest(v_newest)),
-                                                 array[p_lease_seconds], array[p_worker], array[p_auto_ack]) as x
+                                                 array[p_lease_seconds], array[p_worker], array[p_auto_ack], p_most_bytes, p_cut_bytes) as x
               where v_newest is not null) as s
         order by s.conflated is not null, s.rank, s.base_offset;
         v_served := found;

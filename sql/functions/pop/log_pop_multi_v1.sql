@@ -11,6 +11,7 @@
 --             p_conflate  the policy that the pop asks for; NULL = none. A stored one decides.
 --             p_hold_ms   how long the claim may be held for more to come (minPopWaitTime); 0 = not at all
 --             p_widths    partitions at most, when the group conflates
+--             p_most_bytes, p_cut_bytes  for all claims: see log_pop_serve_v1
 -- Returns:    per served segment one row, ordered by claim, partition in claim order, base_offset; a claim
 --             that got nothing one row with partition_id NULL and retry_after_ms: how long until something
 --             may become claimable, 0 = now: cursor rows are being made, NULL = nothing pending. On every row: conflation: the policy that
@@ -26,13 +27,16 @@
 --             log_consumers FOR UPDATE SKIP LOCKED.
 drop function if exists queen.log_pop_multi_v1(text[], text[], text[], int[], int[], int[], text[], boolean[],
                                               text[], text[]);
+drop function if exists queen.log_pop_multi_v1(text[], text[], text[], int[], int[], int[], text[], boolean[],
+                                              text[], text[], boolean[], int[], int[]);
 create or replace function queen.log_pop_multi_v1(p_queues text[], p_partitions text[], p_groups text[],
                                                   p_budgets int[], p_max_partitions int[],
                                                   p_lease_seconds int[], p_workers text[],
                                                   p_auto_ack boolean[], p_sub_modes text[],
                                                   p_sub_froms text[], p_conflate boolean[] default null,
                                                   p_hold_ms int[] default null,
-                                                  p_widths int[] default null)
+                                                  p_widths int[] default null, p_most_bytes int default null,
+                                                  p_cut_bytes int default null)
 returns table (claim int, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
                created_at timestamptz, blob bytea, retry_after_ms int, conflation boolean, conflated int,
@@ -135,12 +139,12 @@ begin
         select s.claim, s.rank, s.queue, s.partition_id, s.partition, s.batch_end, s.lease_seconds, s.attempt,
                s.base_offset, s.start_idx, s.take, s.created_at, s.blob, null::int as conflated
         from queen.log_pop_serve_v1(v_claims, v_partitions, array(select p_groups[c] from unnest(v_claims) as c),
-                                    v_budgets, p_lease_seconds, p_workers, p_auto_ack) as s
+                                    v_budgets, p_lease_seconds, p_workers, p_auto_ack, null, p_most_bytes, p_cut_bytes) as s
         union all
         select s.*
         from queen.log_pop_serve_newest_v1(v_newest_claims, v_newest_partitions,
                                            array(select p_groups[c] from unnest(v_newest_claims) as c),
-                                           p_lease_seconds, p_workers, p_auto_ack) as s
+                                           p_lease_seconds, p_workers, p_auto_ack, p_most_bytes, p_cut_bytes) as s
         where v_newest_claims is not null
     ), empty as materialized (
         select u.ord::int as claim, u.target

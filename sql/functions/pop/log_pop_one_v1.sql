@@ -5,9 +5,10 @@
 --             serves it. Every other claim is passed to log_pop_serve_v1.
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments (read), log_consumers (update)
 -- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED: never waits.
+drop function if exists queen.log_pop_one_v1(int[], uuid[], text[], int[], int[], text[], boolean[], text[]);
 create or replace function queen.log_pop_one_v1(p_claims int[], p_partition_ids uuid[], p_groups text[],
                                                 p_budgets int[], p_lease_seconds int[], p_workers text[],
-                                                p_auto_ack boolean[], p_queues text[])
+                                                p_auto_ack boolean[], p_queues text[], p_most_bytes int default null)
 returns table (claim int, rank bigint, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
                created_at timestamptz, blob bytea, more boolean)
@@ -53,6 +54,7 @@ begin
             order by x.base_offset desc
             limit 1) as s
         where p.log_start <= k.wanted and s.end_offset >= k.wanted and s.created_at <= v_now
+          and (p_most_bytes is null or queen.log_answer_size_v1(queen.log_segment_size_v1(s.blob), 1) <= p_most_bytes)
         offset 0) as t
     where c.ctid = t.place
     returning t.rank, t.rank::bigint, p_queues[t.rank], c.partition_id, t.partition, t.wanted, t.lease_seconds, 1, t.base_offset,
@@ -65,7 +67,7 @@ begin
                                                where c.lease_acquired_at = v_now) then u.id end
                   from unnest(p_partition_ids, p_groups) with ordinality as u (id, consumer_group, rank)
                   order by u.rank),
-            p_groups, p_budgets, p_lease_seconds, p_workers, p_auto_ack, p_queues);
+            p_groups, p_budgets, p_lease_seconds, p_workers, p_auto_ack, p_queues, p_most_bytes);
     end if;
 end
 $$;

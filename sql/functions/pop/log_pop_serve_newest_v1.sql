@@ -10,9 +10,11 @@
 -- Raises:     QE001, see log_auto_ack_check_v1
 -- Tables:     queues, log_partitions, log_segments (read), log_consumers (update)
 -- Locks:      the caller holds the log_consumers rows.
+drop function if exists queen.log_pop_serve_newest_v1(int[], uuid[], text[], int[], text[], boolean[]);
 create or replace function queen.log_pop_serve_newest_v1(p_claims int[], p_partition_ids uuid[],
                                                          p_groups text[], p_lease_seconds int[],
-                                                         p_workers text[], p_auto_ack boolean[])
+                                                         p_workers text[], p_auto_ack boolean[],
+                                                         p_most_bytes int default null, p_cut_bytes int default null)
 returns table (claim int, rank bigint, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
                created_at timestamptz, blob bytea, conflated int)
@@ -21,7 +23,8 @@ as $$
 #variable_conflict use_column
 declare
     v_now constant timestamptz := clock_timestamp();
-    c_bytes constant bigint := (256 << 20) / greatest(cardinality(p_workers), 4); -- as log_pop_serve_v1
+    c_bytes constant bigint := least(p_cut_bytes, (256 << 20) / greatest(cardinality(p_workers), 4)); -- as log_pop_serve_v1
+    c_most constant int := coalesce(p_most_bytes, 2147483647);
 begin
     return query
     with newest as (
@@ -30,9 +33,8 @@ begin
                queen.lease_seconds_v1(q, p_lease_seconds[u.claim]) as lease_seconds,
                greatest(c.committed + 1, h.base_offset) as wanted,
                queen.cursor_attempt_v1(row(c.*), greatest(c.committed + 1, h.base_offset)) as attempt,
-               s.base_offset, s.end_offset, s.created_at, s.blob,
-               coalesce(sum(queen.log_segment_size_v1(s.blob)) over (partition by u.claim order by u.rank
-                                                                     rows between unbounded preceding and 1 preceding),
+               s.base_offset, s.end_offset, s.created_at, s.blob, s.size,
+               coalesce(sum(s.size) over (partition by u.claim order by u.rank rows between unbounded preceding and 1 preceding),
                         0) as bytes
         from unnest(p_claims, p_partition_ids, p_groups) with ordinality
              as u (claim, partition_id, consumer_group, rank)
@@ -43,14 +45,17 @@ begin
         cross join lateral queen.claim_hold_v1(row(c.*), v_now, q, p.last_offset - greatest(c.committed, p.log_start - 1),
                                                h.created_at) as hold
         cross join lateral (
-            select x.base_offset, x.end_offset, x.created_at, x.blob
+            select x.base_offset, x.end_offset, x.created_at, x.blob, queen.log_segment_size_v1(x.blob) as size
             from queen.log_segments x
             where x.partition_id = p.id and x.base_offset >= h.base_offset and x.created_at <= hold.due_upto
             order by x.base_offset desc
             limit 1) as s
         where hold.reason is null
     ), served as materialized (
-        select * from newest where bytes < c_bytes
+        select n.*, sum(queen.log_answer_size_v1(n.size, 1)) over (partition by n.claim) as answer,
+               n.rank = min(n.rank) over (partition by n.claim) as first
+        from newest n
+        where n.bytes < c_bytes
     ), claimed as (
         update queen.log_consumers c
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
@@ -59,13 +64,15 @@ begin
                                                     case when s.auto_ack then s.end_offset - c.committed end)),
             generation = greatest(c.generation, c.total_consumed / 32)
         from served s, queen.log_cursor_row_v1(s.id, s.consumer_group) as r
-        where c.ctid = r.place
+        where c.ctid = r.place and s.answer <= c_most
     )
     select s.claim, s.rank, s.queue, s.id, s.name, s.end_offset, s.lease_seconds,
            case when s.auto_ack then 1 else s.attempt end,
-           s.base_offset, (s.end_offset - s.base_offset)::int, 1, s.created_at, s.blob,
+           s.base_offset, (s.end_offset - s.base_offset)::int, case when s.answer > c_most then -s.answer else 1 end::int,
+           s.created_at, case when s.answer <= c_most then s.blob end,
            least(s.end_offset - s.committed - 1, 2147483647)::int
     from served s
-    where case when s.auto_ack then queen.log_auto_ack_check_v1(s.blob) else true end;
+    where case when s.answer > c_most then s.first
+               when s.auto_ack then queen.log_auto_ack_check_v1(s.blob) else true end;
 end
 $$;

@@ -5,8 +5,12 @@
 --             p_budgets, p_lease_seconds (<= 0 = the queue's), p_workers, p_auto_ack  by claim number
 --             p_queues  by claim number: the partition must be this queue's, and the claim plain
 --                       (claim_is_plain_v1); NULL = the caller has chosen the rows, and holds them
+--             p_most_bytes  the largest answer that a claim may have; NULL = any
+--             p_cut_bytes   a claim ends once it has so many bytes of messages; NULL = only the limit below
 -- Returns:    per segment served one row; rank orders the partitions of a claim; more: messages are left
 --             behind the batch. A row that another call holds or has leased, or with nothing pending, gives none.
+--             A claim above p_most_bytes changes nothing, and gives one row without a blob. Its take is minus the
+--             size of its answer (log_answer_size_v1).
 -- Algorithm:  from committed + 1 on (over retention gaps), whole or part segments in offset order until
 --             the claim's budget is spent, or 64 MiB of messages are reached (4 MiB when 64 claims come
 --             together; the first segment always fits), partition after partition; claim_hold_v1
@@ -20,9 +24,11 @@
 -- Tables:     queues, log_partitions, log_segments (read), log_consumers (update)
 -- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED: never waits.
 drop function if exists queen.log_pop_serve_v1(int[], uuid[], text[], int[], int[], text[], boolean[]);
+drop function if exists queen.log_pop_serve_v1(int[], uuid[], text[], int[], int[], text[], boolean[], text[]);
 create or replace function queen.log_pop_serve_v1(p_claims int[], p_partition_ids uuid[], p_groups text[],
                                                   p_budgets int[], p_lease_seconds int[], p_workers text[],
-                                                  p_auto_ack boolean[], p_queues text[] default null)
+                                                  p_auto_ack boolean[], p_queues text[] default null,
+                                                  p_most_bytes int default null, p_cut_bytes int default null)
 returns table (claim int, rank bigint, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
                created_at timestamptz, blob bytea, more boolean)
@@ -39,7 +45,8 @@ as $$
 declare
     v_now constant timestamptz := clock_timestamp();
     -- Of one claim: clients cannot read an answer of any size. All claims come to the worker at once.
-    c_bytes constant bigint := (256 << 20) / greatest(cardinality(p_budgets), 4);
+    c_bytes constant bigint := least(p_cut_bytes, (256 << 20) / greatest(cardinality(p_budgets), 4));
+    c_most constant int := coalesce(p_most_bytes, 2147483647);
 begin
     return query
     with cursors as materialized (
@@ -74,24 +81,25 @@ begin
                or exists (select 1 from queen.consumer_groups_metadata m
                           where m.queue_id = q.id and m.consumer_group = u.consumer_group and queen.claim_is_plain_v1(row(q.*), m)))
     ), offered as (
-        select k.*, s.base_offset, s.created_at, s.blob, greatest(s.base_offset, k.wanted) as low,
+        select k.*, s.base_offset, s.created_at, s.blob, s.size, greatest(s.base_offset, k.wanted) as low,
                (k.expiries).single_upto is not null as single,
                s.end_offset - greatest(s.base_offset, k.wanted) + 1 as frames
         from cursors k
         cross join lateral ( -- limit: a range of the index, not a join that reads the whole partition
-            select x.base_offset, x.end_offset, x.created_at, x.blob from queen.log_segments x
+            select x.base_offset, x.end_offset, x.created_at, x.blob, queen.log_segment_size_v1(x.blob) as size
+            from queen.log_segments x
             where x.partition_id = k.id and x.base_offset >= k.head and x.base_offset < k.wanted + k.budget
             order by x.base_offset
             limit k.budget) as s
         where s.created_at <= k.due_upto
     ), counted as (
         select o.*, coalesce(sum(case when o.single then o.budget else o.frames end) over w, 0)::bigint as before,
-               -- one that fills the claim by itself is the last anyway
-               coalesce(sum(case when o.frames < o.budget then queen.log_segment_size_v1(o.blob) end) over w, 0) as bytes
+               coalesce(sum(o.size) over w, 0) as bytes
         from offered o
         window w as (partition by o.claim order by o.rank, o.base_offset rows between unbounded preceding and 1 preceding)
     ), served as materialized (
-        select c.*, t.take, max(c.low + t.take - 1) over (partition by c.rank) as batch_end
+        select c.*, t.take, max(c.low + t.take - 1) over (partition by c.claim, c.rank) as batch_end,
+               sum(queen.log_answer_size_v1(c.size, t.take)) over (partition by c.claim) as answer
         from counted c
         cross join lateral (select case when c.single then 1 else least(c.frames, c.budget - c.before) end as take) as t
         where c.before < c.budget and c.bytes < c_bytes and (c.before = 0 or not c.single)
@@ -105,15 +113,18 @@ begin
         from (select s.place, s.auto_ack, s.worker, s.lease_seconds, s.wanted, s.batch_end,
                      s.expiries, sum(s.take)::bigint as messages
               from served s
+              where s.answer <= c_most
               group by s.place, s.auto_ack, s.worker, s.lease_seconds, s.wanted, s.batch_end,
                        s.expiries) as b
         where c.ctid = b.place
     )
     select s.claim, s.rank, s.queue, s.id, s.name, s.batch_end, s.lease_seconds,
            case when s.auto_ack then 1 else s.attempt end,
-           s.base_offset, (s.low - s.base_offset)::int, case when (s.expiries).exhausted then 0 else s.take::int end,
-           s.created_at, s.blob, s.last_offset > s.batch_end
+           s.base_offset, (s.low - s.base_offset)::int,
+           case when s.answer > c_most then -s.answer when (s.expiries).exhausted then 0 else s.take end::int,
+           s.created_at, case when s.answer <= c_most then s.blob end, s.last_offset > s.batch_end
     from served s
-    where case when s.auto_ack then queen.log_auto_ack_check_v1(s.blob) else true end;
+    where case when s.answer > c_most then s.before = 0
+               when s.auto_ack then queen.log_auto_ack_check_v1(s.blob) else true end;
 end
 $$;
