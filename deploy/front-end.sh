@@ -16,6 +16,7 @@ RESERVED_OPEN_FILES=256 # of a worker, beside its clients (app/worker/main.c)
 MOST_OPEN_FILES=20000   # of an nginx process, which allocates all its connections at its start
 MOST_PROCESSES=64       # of nginx; each holds a descriptor for every other one
 MOST_REQUESTS=65535     # the largest limit_conn that nginx accepts
+MOST_SPARE=1024         # requests that a full class leaves to the others, and those leave to acks
 
 die() {
     echo "$*" >&2
@@ -64,6 +65,13 @@ size_limits() {
     requests=$(least $((held - kept * processes)) $((connections * processes * 3 / 8)) $MOST_REQUESTS)
 }
 
+# After size_limits: sets class and spare, and makes requests the sum of class and twice spare.
+share_requests() {
+    spare=$(least $((requests / 8)) $MOST_SPARE "${QUEEN_FRONT_MAX_REQUESTS:-$MOST_SPARE}")
+    class=$(least "${QUEEN_FRONT_MAX_REQUESTS:-$((requests - 2 * spare))}" $((MOST_REQUESTS - 2 * spare)))
+    requests=$((class + 2 * spare))
+}
+
 # Sets features: the names of the template's optional lines that apply.
 find_features() {
     local built module
@@ -83,13 +91,15 @@ render() {
     local body=${QUEEN_MAX_BODY_BYTES:-67108864} timeout=$((10#${QUEEN_POP_MAX_TIMEOUT_MS:-300000} / 1000 + 30))
     check_settings
     size_limits
+    share_requests
     find_features
     [[ $bind != *:* ]] || listen="[$bind]:$port"
     [ -z "$certificate" ] || checksum=$(cksum <"$certificate")
     mkdir -p "$1/nginx" "$run/log"
     sed -e "$(printf 's/^@%s?//;' "${features[@]}")" -e '/^@[A-Z0-9_]*?/d' \
         -e "s|@RUN@|$run|g; s|@PORT@|$port|g; s|@LISTEN@|$listen|g; s|@NOFILE@|$nofile|g; s|@CONNECTIONS@|$connections|g" \
-        -e "s|@PROCESSES@|$processes|; s|@REQUESTS@|${QUEEN_FRONT_MAX_REQUESTS:-$requests}|g; s|@MAX_BODY@|$body|g; s|@READ_TIMEOUT@|$timeout|g" \
+        -e "s|@PROCESSES@|$processes|; s|@MAX_BODY@|$body|g; s|@READ_TIMEOUT@|$timeout|g" \
+        -e "s|@CLASS@|$class|; s|@UNSETTLED@|$((class + spare))|; s|@REQUESTS@|$requests|" \
         -e "s|@SSL@|${certificate:+ ssl http2}|; s|@CERTIFICATE@|$certificate|; s|@KEY@|$key|; s|@CHECKSUM@|$checksum|" \
         -e "s|@RATE@|${QUEEN_RATE_LIMIT:-}|; s|@BURST@|${QUEEN_RATE_BURST:-100}|; s|@LOG_FORMAT@|${QUEEN_LOG_FORMAT:-text}|" \
         "$templates/nginx.conf.template" >"$1/nginx.conf"

@@ -5,6 +5,7 @@
 #include "base/program.h"
 #include "base/table.h"
 #include "keeper/dedup.h"
+#include "keeper/front.h"
 #include "keeper/hints.h"
 #include "keeper/keeper.h"
 #include "keeper/maintenance.h"
@@ -30,6 +31,7 @@ static void keeper_heartbeat(struct loop_timer *timer)
 {
     struct keeper *k = TABLE_OWNER(timer, struct keeper, heartbeat_timer);
     slot_heartbeat(&k->slot);
+    front_count_refusals(k);
     atomic_store_explicit(&k->slot.counters->database_reconnects, pg_lane_lost(k->lane),
                           memory_order_relaxed);
     loop_timer_set(k->loop, timer, loop_now_ms(k->loop) + SLOT_HEARTBEAT_MS);

@@ -1,0 +1,164 @@
+// The bundled nginx under a flood: each class of requests has its room, memory is bounded, and refusals are counted.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import http2 from 'node:http2';
+import { after, describe, it } from 'node:test';
+import { checkout, freePort, run, signal, startInstance } from '../lib/instance.mjs';
+import { unique, until, useQueen } from '../lib/queen.mjs';
+import { rawConnect } from '../lib/raw_socket.mjs';
+import { machineEnvironment } from './lib/machine.mjs';
+import { curl, makeCertificate, scratchDirectory } from './lib/setup.mjs';
+
+const LIMIT = 10;
+const range = (length) => Array.from({ length }, (_, i) => i);
+const dir = scratchDirectory();
+after(() => fs.rmSync(dir, { recursive: true }));
+
+const connections = [];
+const disconnect = () => connections.splice(0).forEach((connection) => connection.close());
+
+/* Starts requests whose bodies never come. Resolves to the number that nginx lets in; they last until disconnect(). */
+async function occupy(instance, route, count) {
+    let admitted = 0;
+    for (let i = 0; i < count; i++) {
+        const connection = await rawConnect(instance.url);
+        connections.push(connection);
+        connection.write(`${route} HTTP/1.1\r\nHost: queen\r\nContent-Length: 9\r\nExpect: 100-continue\r\n\r\n`);
+        const { status } = await connection.response();
+        assert.ok(status === 100 || status === 429, `${route}: ${status}`);
+        if (status === 100) admitted++;
+    }
+    return admitted;
+}
+
+async function refusals(instance) {
+    const { text } = await curl(`${instance.url}/metrics/prometheus`);
+    return Object.fromEntries([...text.matchAll(/^queen_refusals_total\{class="(\w+)",reason="front"\} (\d+)$/gm)].map(([, name, n]) => [name, Number(n)]));
+}
+
+async function assertRefusals(instance, expected) {
+    const total = (counts) => Object.values(counts).reduce((a, b) => a + b);
+    await until(async () => total(await refusals(instance)) >= total(expected), 'the refusals are counted', 10000);
+    assert.deepEqual(await refusals(instance), expected);
+}
+
+async function start(t, env) {
+    const instance = await startInstance({ workers: 1, env });
+    t.after(async () => {
+        disconnect();
+        signal(instance.pids().keeper, 'SIGCONT');
+        await instance.stop();
+    });
+    return instance;
+}
+
+describe('the room of each class', () => {
+    const c = useQueen({ workers: 1, env: { QUEEN_FRONT_MAX_REQUESTS: String(LIMIT) } });
+
+    it('parked polls leave room for an ack, a renewal, a report and the push that wakes them', async () => {
+        const queue = unique(), held = unique();
+        await c.queen.push(held, ['a']);
+        const batch = await c.queen.take(held, ['a']);
+        const polls = range(LIMIT + 1).map((i) => c.queen.pop(queue, { consumerGroup: `g${i}`, wait: true, timeout: 20000 }));
+        assert.equal((await Promise.any(polls)).status, 429);
+        assert.equal((await c.queen.extend(batch.leaseId)).status, 200);
+        await batch.complete();
+        assert.equal((await c.queen.get('/api/v1/resources/queues')).status, 200);
+        await c.queen.push(queue, ['b']);
+        assert.deepEqual((await Promise.all(polls)).map((answer) => answer.status).sort(), [...Array(LIMIT).fill(200), 429]);
+    });
+
+    it('slow producers leave room for pops and acks', async (t) => {
+        t.after(disconnect);
+        const queue = unique();
+        await c.queen.push(queue, ['a']);
+        assert.equal(await occupy(c.instance, 'POST /api/v1/push', LIMIT + 2), LIMIT);
+        await (await c.queen.take(queue, ['a'])).complete();
+    });
+});
+
+describe('refusals by nginx', () => {
+    it('never take the room of acks, and are counted by class, also while the keeper is stopped', async (t) => {
+        const instance = await start(t, { QUEEN_FRONT_MAX_REQUESTS: String(LIMIT) });
+        signal(instance.pids().keeper, 'SIGSTOP');
+        assert.equal(await occupy(instance, 'POST /api/v1/fetch', LIMIT + 1), LIMIT);
+        assert.equal(await occupy(instance, 'POST /api/v1/transaction', LIMIT + 1), LIMIT);
+        const refused = [
+            'GET /api/v1/pop?namespace=ack', 'GET /api/v1/pop/queue/ack', 'GET /api/v1/pop/queue/a%2Fb/partition/extend?x=/api/v1/ack',
+            'GET /api/v1/ephemeral/pop?queue=q', // with the fetch, five that wait
+            'PUT /api/v1/kv/locks/ack', 'POST /api/v1/ephemeral/push', 'POST /streams/v1/cycle', // four that produce
+            'GET /api/v1/dlq', 'POST /api/v1/%61ck', 'POST /api/v1/ack/../push', 'POST /health', 'GET /', // five others
+        ];
+        for (const route of refused) assert.equal(await occupy(instance, route, 1), 0, route);
+        for (const route of ['ack', 'ack/batch?x=1', 'lease/a%2Fb/extend', 'ephemeral/ack', 'locks']) {
+            assert.equal(await occupy(instance, `POST /api/v1/${route}`, 2), 2, route);
+        }
+        assert.equal(await occupy(instance, 'POST /api/v1/ack', 600), 0);
+        signal(instance.pids().keeper, 'SIGCONT');
+        await assertRefusals(instance, { settling: 600, producing: 4, waiting: 5, reporting: 5 });
+        assert.doesNotMatch(instance.log('nginx'), /limiting/);
+    });
+
+    it('for the rate limit are counted too', async (t) => {
+        const instance = await start(t, { QUEEN_RATE_LIMIT: '1', QUEEN_RATE_BURST: '1' });
+        const admitted = await occupy(instance, 'POST /api/v1/push', 20);
+        assert.ok(admitted < 20);
+        await assertRefusals(instance, { settling: 0, producing: 20 - admitted, waiting: 0, reporting: 0 });
+    });
+
+    it('count the streams of one HTTP/2 connection, and few worker connections still leave room for a push', async (t) => {
+        const { certificate, key } = await makeCertificate(dir);
+        const instance = await start(t, { QUEEN_MAX_CONNECTIONS: '16', QUEEN_TLS_CERTIFICATE: certificate, QUEEN_TLS_KEY: key });
+        const session = http2.connect(`https://127.0.0.1:${instance.port}`, { ca: fs.readFileSync(certificate) });
+        connections.push({ close: () => session.destroy() });
+        const ask = async (method, path, body) => {
+            const stream = session.request({ ':method': method, ':path': path }).resume();
+            if (body) stream.end(JSON.stringify(body));
+            return (await once(stream, 'response'))[0][':status'];
+        };
+        const polls = range(20).map((i) => ask('GET', `/api/v1/pop/queue/q?consumerGroup=g${i}&wait=true&timeout=20000`));
+        assert.equal(await Promise.any(polls), 429);
+        assert.equal(await ask('POST', '/api/v1/push', { items: [{ queue: 'q', payload: 'x'.repeat(300000) }] }), 201);
+        assert.deepEqual([...new Set(await Promise.all(polls))].sort(), [200, 429]);
+    });
+});
+
+describe('the limits', () => {
+    it('rise from class to class, up to the largest that nginx accepts', async () => {
+        fs.symlinkSync(`${checkout}/deploy/front-end.sh`, `${dir}/front-end.sh`);
+        fs.symlinkSync(`${checkout}/nginx`, `${dir}/nginx`);
+        for (const [settings, expected] of [
+            [{}, [11452, 12476, 13500]],
+            [{ QUEEN_MAX_CONNECTIONS: 16 }, [10, 11, 12]],
+            [{ QUEEN_FRONT_MAX_REQUESTS: 1 }, [1, 2, 3]],
+            [{ QUEEN_FRONT_MAX_REQUESTS: 65535 }, [63487, 64511, 65535]],
+        ]) {
+            const place = { QUEEN_RUN_DIR: `${dir}/run`, QUEEN_BIND: '127.0.0.1', QUEEN_PORT: await freePort() };
+            const machine = await machineEnvironment(dir, { cores: 2, files: 20000 });
+            await run(`${dir}/front-end.sh`, ['write'], { env: { PATH: process.env.PATH, ...place, ...machine, ...settings } });
+            const limits = fs.readFileSync(`${dir}/run/nginx.conf`, 'utf8').matchAll(/limit_conn \w+ (\d+);/g);
+            assert.deepEqual([...limits].map(([, limit]) => Number(limit)), expected);
+        }
+    });
+});
+
+describe("nginx's memory", () => {
+    const c = useQueen({ workers: 1 });
+    const peakKb = () => c.instance.pids().nginx
+        .reduce((sum, pid) => sum + Number(fs.readFileSync(`/proc/${pid}/status`, 'utf8').match(/VmHWM:\s+(\d+)/)[1]), 0);
+
+    it('stays below 256 kB for each slow upload, and other large pushes go on', async (t) => {
+        const body = JSON.stringify({ items: [{ queue: unique(), payload: 1 }] }).padEnd(800000), before = peakKb();
+        const uploads = await Promise.all(range(200).map(() => rawConnect(c.instance.url)));
+        t.after(() => uploads.forEach((upload) => upload.close()));
+        const head = `POST /api/v1/push HTTP/1.1\r\nHost: queen\r\nContent-Length: ${body.length}\r\n\r\n`;
+        await Promise.all(uploads.map(({ socket }) => new Promise((resolve) => { socket.write(head + body.slice(0, -1), resolve); })));
+        assert.equal((await c.queen.post('/api/v1/push', body)).status, 201);
+        for (const upload of uploads) {
+            upload.write(' ');
+            assert.equal((await upload.response()).status, 201);
+        }
+        assert.ok(peakKb() - before < uploads.length * 256, `${peakKb() - before} kB`);
+    });
+});
