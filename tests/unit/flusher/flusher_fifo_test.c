@@ -182,6 +182,9 @@ static void test_backpressure(void **state)
 {
     (void)state;
     make_leases(1, 1);
+    /* The first flush stays blocked for as long as this machine needs to fill the flusher. */
+    (void)setenv("QUEEN_ACK_VERDICT_TIMEOUT_MS", "600000", 1);
+    (void)setenv("QUEEN_STMT_TIMEOUT_MS", "600000", 1);
     flusher_up();
     PGconn *lock = lock_partition(1);
     worker_send(0, 1, 1);
