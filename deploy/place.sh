@@ -46,6 +46,11 @@ put_program() {
     as_user sh -c 'cat >"$1.new" && chmod 0755 "$1.new" && mv -f "$1.new" "$1"' sh "$RUN/bin/$2" <"$1"
 }
 
+# Gives a start room on a full disk. The keeper makes the file again (app/keeper/headroom.c).
+release_ballast() {
+    as_user rm -f "$RUN/postgres/ballast"
+}
+
 within() {
     local until=$((SECONDS + $1))
     shift

@@ -74,6 +74,8 @@ END
     if as_user "$bin/postgres" -D "$pg/data" -C wal_compression -c wal_compression=lz4 >/dev/null 2>&1; then
         echo 'wal_compression = lz4' | as_user tee -a "$pg/data/queen.conf" >/dev/null
     fi
+    # The keeper shrinks the WAL there as the disk fills (app/keeper/headroom.c).
+    echo "include_if_exists '../headroom.conf'" | as_user tee -a "$pg/data/queen.conf" >/dev/null
 }
 
 make_cluster() {
@@ -101,6 +103,7 @@ prepare() {
 
 run() {
     prepare "$1"
+    release_ballast
     make_cluster
     write_settings
     exec "${AS_USER[@]}" "$bin/postgres" -D "$pg/data"
@@ -111,6 +114,7 @@ start() {
     if [ -n "$(processes_of "$RUN/log/postgres.log")" ] && [ -e "$RUN/pid/postgres.supervisor" ]; then
         : # started earlier; it may still be coming up
     else
+        release_ballast
         make_cluster
         write_settings
         put_program "$here/supervise.sh" supervise.sh
@@ -120,6 +124,7 @@ start() {
         start_component postgres INT sh -c '
             pid=$(head -n 1 "$1/postmaster.pid" 2>/dev/null)
             [ -n "$pid" ] && [ "$(readlink "/proc/$pid/cwd")" != "$1" ] && rm -f "$1/postmaster.pid"
+            rm -f "$1/../ballast"
             exec "$2/postgres" -D "$1"' postgres "$pg/data" "$bin"
     fi
     await_database

@@ -283,6 +283,7 @@ start() {
     trap start_failed EXIT
     trap 'echo "interrupted: stopping what was started" >&2; exit 130' INT TERM HUP
     ulimit -n "$(ulimit -Hn)" || true
+    release_ballast
     copy_programs
     export QUEEN_RUN_DIR=$RUN
     local private='' database

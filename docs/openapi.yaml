@@ -2556,7 +2556,7 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [status, database, engine, version, schema, flusher, keeper]
+                required: [status, database, engine, version, schema, flusher, keeper, storage]
                 properties:
                   status: {type: string}
                   database: {type: string}
@@ -2565,6 +2565,7 @@ paths:
                   schema: {type: string}
                   flusher: {type: string}
                   keeper: {type: string}
+                  storage: {type: string, enum: [ok, full, unknown, unwatched]}
         '503':
           description: The broker is unhealthy.
           content: {application/json: {schema: {type: object}}}

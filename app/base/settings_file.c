@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #define DEFAULTS_FILE "defaults.env"
+#define PRIVATE_URL   "host=%s/postgres user=queen dbname=queen"
 
 /* A list with the line that was read last at its head, so the first match wins. */
 struct assignment {
@@ -105,8 +106,15 @@ static void default_to_private_cluster(void)
         settings_env("QUEEN_DATABASE_URL_FILE") != NULL)
         return;
     char url[PATH_MAX];
-    (void)snprintf(url, sizeof url, "host=%s/postgres user=queen dbname=queen", run_dir);
+    (void)snprintf(url, sizeof url, PRIVATE_URL, run_dir);
     (void)setenv("QUEEN_DATABASE_URL", url, 1);
+}
+
+bool settings_is_private_cluster(const char *database_url, const char *run_dir)
+{
+    char url[PATH_MAX];
+    (void)snprintf(url, sizeof url, PRIVATE_URL, run_dir);
+    return strcmp(database_url, url) == 0;
 }
 
 bool settings_file_apply(struct err *err)

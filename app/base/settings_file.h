@@ -16,6 +16,9 @@ MUST_CHECK bool settings_file_apply(struct err *err);
 /* Whether the running program was put in place by `make install`. */
 bool settings_file_installed(void);
 
+/* Whether the connection string names the cluster in the run directory. */
+bool settings_is_private_cluster(const char *database_url, const char *run_dir);
+
 /* The variable's value; NULL when it is unset or empty. */
 const char *settings_env(const char *name);
 

@@ -3,6 +3,7 @@
 
 #include "ctl/security.h"
 #include "shm/liveness.h"
+#include "shm/space.h"
 
 #include <errno.h>
 #include <grp.h>
@@ -163,6 +164,41 @@ static void disk_check(struct findings *f, const struct settings *s, const char 
             full ? ". Free or add space to stay below QUEEN_DISK_HIGH_PCT." : "");
 }
 
+static void reserve_check(struct findings *f, const struct space *space)
+{
+    const struct disk *d = &space->disk;
+    enum severity refusing = d->by_percent ? SEVERITY_WARNING : SEVERITY_ERROR;
+    bool near = !d->by_percent && space_is_short(space, d->reserve);
+    finding(f,
+            space->full ? refusing
+            : near      ? SEVERITY_WARNING
+                        : SEVERITY_OK,
+            "pushes are %s: %" PRIu64 " MiB are free, and the reserve is %" PRIu64 " MiB%s",
+            space->full ? "refused" : "taken", d->free / DISK_MIB, d->reserve / DISK_MIB,
+            space->full || near ? ". Delete or clear queues, turn on retention, or add space."
+                                : "");
+}
+
+static void storage_check(struct findings *f, const struct settings *s)
+{
+    struct err err;
+    struct shm *shm = segment_find(s, &err);
+    if (shm == NULL)
+        return;
+    struct space space = space_read(shm, s);
+    shm_detach(shm);
+    f->check = "storage";
+    if (space.database_full)
+        finding(f, SEVERITY_ERROR, "PostgreSQL reports a full disk. Free or add space there.");
+    if (space.disk.unreadable)
+        finding(f, space.full ? SEVERITY_ERROR : SEVERITY_WARNING,
+                "QUEEN_DATA_DIR or the private cluster cannot be read. Check its permissions.");
+    if (space.disk.measured)
+        reserve_check(f, &space);
+    else if (!space.disk.unreadable)
+        finding(f, SEVERITY_OK, "the database's disk is not watched from this host");
+}
+
 static void authentication_check(struct findings *f, const struct settings *s)
 {
     f->check = "authentication";
@@ -190,6 +226,7 @@ int doctor_host(struct findings *f, const struct settings *s)
     for (size_t i = 0; i < sizeof dirs / sizeof *dirs; i++)
         if (*dirs[i] != '\0')
             disk_check(f, s, dirs[i]);
+    storage_check(f, s);
     authentication_check(f, s);
     return workers;
 }

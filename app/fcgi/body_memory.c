@@ -101,6 +101,9 @@ void body_memory_release(struct body_memory *m, struct channel *c)
 {
     m->used -= c->request.body_reserved;
     c->request.body_reserved = 0;
+    if (c->request.charged > 0)
+        *c->request.gauge -= c->request.charged;
+    c->request.charged = 0;
     /* Not at once: we may be inside request_answer(), called by the application's handler. */
     if (!TAILQ_EMPTY(&m->waiting))
         loop_task_queue(m->loop, &m->admit);

@@ -48,6 +48,8 @@ struct request {
     struct request_route route;
     struct buf body;
     size_t body_reserved; /* bytes of the body memory budget held */
+    size_t charged;       /* bytes that it counts in the gauge of request_charge() */
+    _Atomic uint64_t *gauge;
     struct arena arena;
     struct buf answer_headers; /* complete lines, from request_add_header() */
     struct input input;

@@ -39,6 +39,15 @@ size_t request_reserved(const struct request *r)
     return r->body_reserved;
 }
 
+size_t request_charge(struct request *r, _Atomic uint64_t *gauge)
+{
+    size_t added = r->body_reserved - r->charged;
+    r->gauge = gauge;
+    r->charged += added;
+    *gauge += added;
+    return added;
+}
+
 struct slice request_body(const struct request *r)
 {
     channel_of(r)->request.input.body_unread = false;

@@ -54,6 +54,9 @@ struct slice request_body(const struct request *r);
 MUST_CHECK bool request_reserve(struct request *r, size_t bytes);
 /* Bytes of the body and of all that was reserved. */
 size_t request_reserved(const struct request *r);
+/* Counts those bytes in a gauge until the request ends. Returns how many were not counted before.
+ */
+size_t request_charge(struct request *r, _Atomic uint64_t *gauge);
 
 /* Memory that lives as long as the request. */
 struct arena *request_arena(struct request *r);

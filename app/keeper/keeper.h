@@ -7,6 +7,7 @@
 #include "pg/lane.h"
 #include "shm/shm.h"
 #include "shm/slots.h"
+#include "shm/space.h"
 #include "store/store.h"
 
 struct keeper {
@@ -18,6 +19,7 @@ struct keeper {
     struct store store;             /* for the spool and the outbox */
     struct buf hashes;              /* the store's scratch */
     struct dedup_suspects suspects; /* the store's scratch */
+    struct space space;             /* at the last look of headroom.c */
     struct outbox *outbox;
     struct loop_timer heartbeat_timer, sweep_timer;
     struct loop_io signals;

@@ -5,11 +5,13 @@
 #include "base/program.h"
 #include "base/table.h"
 #include "keeper/dedup.h"
+#include "keeper/headroom.h"
 #include "keeper/hints.h"
 #include "keeper/keeper.h"
 #include "keeper/maintenance.h"
 #include "keeper/metrics.h"
 #include "keeper/outbox.h"
+#include "keeper/reclaim.h"
 #include "keeper/spool.h"
 #include "keeper/timers.h"
 #include "keeper/upkeep.h"
@@ -116,6 +118,8 @@ int main(int argc, char **argv)
         logger_error("keeper", "cannot start: %s", err.text);
         return EXIT_FAILURE;
     }
+    struct headroom *headroom = headroom_new(&k);
+    struct reclaim *reclaim = reclaim_new(&k);
     k.outbox = outbox_new(&k, hints);
     struct upkeep *upkeep = upkeep_new(&k);
     struct metrics *metrics = metrics_new(&k);
@@ -141,6 +145,8 @@ int main(int argc, char **argv)
     maintenance_free(maintenance);
     metrics_free(metrics);
     upkeep_free(upkeep);
+    reclaim_free(reclaim);
+    headroom_free(headroom);
     hints_free(hints);
     segment_packer_free(k.store.packer);
     buf_free(&k.hashes);

@@ -107,6 +107,12 @@ static uint64_t read_done(struct pg_job *job, const struct pg_outcome *outcome)
 
 static const struct pg_step read_step = {&read_statement, read_build, read_done, FAILURE};
 
+static uint64_t drain_skip(struct pg_job *job)
+{
+    const struct outbox *o = TABLE_OWNER(job, struct outbox, drain.job);
+    return o->keeper->space.exhausted ? FAILED_PAUSE_MS : 0;
+}
+
 void outbox_notified(void *keeper, const char *payload)
 {
     (void)payload;
@@ -122,7 +128,7 @@ struct outbox *outbox_new(struct keeper *keeper, struct hints *hints)
     *o = (struct outbox){
         .keeper = keeper,
         .hints = hints,
-        .drain = {.first = &read_step, .component = "outbox"},
+        .drain = {.first = &read_step, .component = "outbox", .skip = drain_skip},
     };
     pg_periodic_start(&o->drain, keeper->loop, keeper->lane);
     return o;

@@ -296,7 +296,7 @@ static void spool_tick(struct loop_timer *timer)
         spool->horizon = spool->files.unopened_us;
     spool_show(spool);
     if (spool->store.state != PG_JOB_IDLE || !maintenance_known(spool->maintenance) ||
-        maintenance_is_on(spool->keeper->shm, MAINTENANCE_PUSH))
+        maintenance_is_on(spool->keeper->shm, MAINTENANCE_PUSH) || spool->keeper->space.exhausted)
         return;
     if (spool->batch.count > 0)
         batch_send(spool); /* the one that failed */

@@ -175,6 +175,12 @@ static uint64_t fire_done(struct pg_job *job, const struct pg_outcome *outcome)
 
 static const struct pg_step fire_step = {&fire_statement, fire_build, fire_done, "cannot fire"};
 
+static uint64_t fire_skip(struct pg_job *job)
+{
+    const struct timers *t = TABLE_OWNER(job, struct timers, fire.job);
+    return t->keeper->space.exhausted ? FAILED_PAUSE_MS : 0;
+}
+
 struct timers *timers_new(struct keeper *keeper, struct hints *hints, struct err *err)
 {
     char path[PATH_MAX];
@@ -186,7 +192,7 @@ struct timers *timers_new(struct keeper *keeper, struct hints *hints, struct err
     t->keeper = keeper;
     t->hints = hints;
     t->limit = FIRE_MAX;
-    t->fire = (struct pg_periodic){.first = &fire_step, .component = "timers"};
+    t->fire = (struct pg_periodic){.first = &fire_step, .component = "timers", .skip = fire_skip};
     struct pg_lane_config lane = {.name = "timers",
                                   .conninfo = keeper->settings.database_url,
                                   .connections = 1,

@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { UPKEEP_TASKS = 15 };
+enum { UPKEEP_TASKS = 15, FULL_DISK_INTERVAL_MS = 1000 };
 
 struct upkeep_task {
     const char *what;              /* for the log: "purged 7 hash rows" */
@@ -20,6 +20,7 @@ struct upkeep_task {
     uint64_t interval_ms;
     bool routine;              /* has work all the time, so only failures are logged */
     _Atomic uint64_t *counter; /* NULL = none */
+    const struct space *space;
     struct pg_periodic periodic;
     struct pg_step step;
     char failure[64];
@@ -52,13 +53,15 @@ static uint64_t step_done(struct pg_job *job, const struct pg_outcome *outcome)
     if (outcome->status == PG_DONE && t->done > 0 && !t->routine)
         logger_info("upkeep", "%s: %" PRId64, t->what, t->done);
     t->done = 0;
-    return pg_periodic_every(&t->periodic, t->interval_ms);
+    bool urgent = t->space->full && t->interval_ms > FULL_DISK_INTERVAL_MS;
+    return pg_periodic_every(&t->periodic, urgent ? FULL_DISK_INTERVAL_MS : t->interval_ms);
 }
 
 static void upkeep_add(struct upkeep *u, struct upkeep_task task)
 {
     struct upkeep_task *t = &u->tasks[u->count++];
     *t = task;
+    t->space = &u->keeper->space;
     t->statement.param_count = 2;
     t->statement.types[0] = t->statement.types[1] = PG_INT4;
     (void)snprintf(t->failure, sizeof t->failure, "%s: failed", t->what);
@@ -95,12 +98,11 @@ static void upkeep_add_work(struct upkeep *u)
                       .arguments = {250, 20},
                       .interval_ms = 1000,
                       .routine = true});
-    upkeep_add(u,
-               (struct upkeep_task){.what = "steps through the partitions of changed groups",
-                                    .statement = {.name = "walks",
-                                                  .sql = "select queen.log_walks_v1($1, $2)"},
-                                    .arguments = {10, 20},
-                                    .interval_ms = 1000});
+    upkeep_add(u, (struct upkeep_task){
+                      .what = "steps through the partitions of changed groups",
+                      .statement = {.name = "walks", .sql = "select queen.log_walks_v1($1, $2)"},
+                      .arguments = {10, 20},
+                      .interval_ms = 1000});
 }
 
 struct upkeep *upkeep_new(struct keeper *keeper)

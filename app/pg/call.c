@@ -16,6 +16,7 @@ static void call_tried(struct pg_job *job, const struct pg_outcome *outcome)
     bool unknown = outcome->status == PG_UNKNOWN;
     call->unsettled |= unknown && !call->reads;
     bool gives_up = (call->once && unknown) || (job->impatient && !call->unsettled);
+    gives_up |= pg_outcome_is_disk_full(outcome) && !call->unsettled && !call->frees;
     if (pg_outcome_may_pass(outcome) && !gives_up) {
         uint64_t again_ms = loop_now_ms(call->loop) + pg_retry_ms(&call->tries);
         if (again_ms < job->deadline_ms) {

@@ -11,6 +11,7 @@ struct pg_call {
     struct pg_lane *lane;
     bool once;      /* not repeatable: an unknown outcome is final */
     bool reads;     /* changes nothing: an unknown outcome does not set `unsettled` */
+    bool frees;     /* helps to free space, so it is retried on a full disk too */
     bool unsettled; /* some try may have committed; stays set until the owner clears it */
 
     /* Private. */

@@ -24,6 +24,11 @@ bool pg_outcome_blames_data(const struct pg_outcome *outcome)
     return outcome_is_of(outcome, classes, sizeof classes / sizeof *classes);
 }
 
+bool pg_outcome_is_disk_full(const struct pg_outcome *outcome)
+{
+    return outcome->status == PG_REFUSED && strcmp(outcome->sqlstate, "53100") == 0;
+}
+
 uint64_t pg_retry_ms(unsigned *tries)
 {
     enum { FIRST_MS = 50, MOST_MS = 1000, DOUBLINGS = 5 };

@@ -14,6 +14,9 @@ bool pg_outcome_may_pass(const struct pg_outcome *outcome);
  * integrity (23), a limit (54), an exception of a trigger (P0). */
 bool pg_outcome_blames_data(const struct pg_outcome *outcome);
 
+/* 53100. It may pass, but not soon enough for a client to wait. */
+bool pg_outcome_is_disk_full(const struct pg_outcome *outcome);
+
 /* Pause before the next try, after so many (counted here): 50 ms at first, up to a second, so that
  * a refusal that lasts, by a full disk for instance, does not become a load. */
 uint64_t pg_retry_ms(unsigned *tries);

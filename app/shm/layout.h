@@ -60,6 +60,12 @@ struct spool_order {
     _Atomic int64_t marks[SPOOL_MARKS];
 };
 
+struct space_cell {
+    _Atomic uint32_t verdict;          /* space.c */
+    _Atomic uint64_t reusable;         /* bytes; set by the keeper, used up by the workers */
+    _Atomic uint64_t database_full_ms; /* until this clock_mono_ms() */
+};
+
 struct lease_index {
     _Atomic uint32_t tags[LEASE_CELLS]; /* apart from the cells, for a fast scan; 0 = free */
     struct {
@@ -91,6 +97,7 @@ struct shm_header {
     _Atomic uint64_t refusals[REQUEST_CLASSES][REFUSAL_REASONS];
     struct spool_order spool;
     struct lease_index leases;
+    struct space_cell space;
     _Alignas(SHM_ALIGN) char end[];
 };
 

@@ -251,6 +251,15 @@ uint32_t slot_generation(struct shm *shm, uint32_t index)
     return atomic_load(&cell->kind) == SLOT_FREE ? 0 : atomic_load(&cell->generation);
 }
 
+uint64_t slot_storage_pending(struct shm *shm)
+{
+    uint64_t bytes = 0;
+    for (uint32_t i = 0; i < shm->worker_slots; i++)
+        if (atomic_load(&shm->slots->cells[i].kind) != SLOT_FREE)
+            bytes += atomic_load(&shm->slots->cells[i].counters.storage_pending);
+    return bytes;
+}
+
 uint64_t slot_parked(struct shm *shm, uint32_t index)
 {
     if (index >= slot_count_all(shm))

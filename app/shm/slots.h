@@ -61,6 +61,9 @@ uint32_t slot_generation(struct shm *shm, uint32_t index);
 /* The pop_parked gauge of one slot; 0 for a free one. */
 uint64_t slot_parked(struct shm *shm, uint32_t index);
 
+/* The storage_pending gauges of all workers, summed without the lock. */
+uint64_t slot_storage_pending(struct shm *shm);
+
 /* How long the flusher has not written its heartbeat; 0 when there is none. */
 uint64_t slot_flusher_silence_ms(struct shm *shm);
 /* Index of the keeper's slot, the last of all. */

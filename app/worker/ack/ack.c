@@ -80,6 +80,7 @@ static struct ack_group *ack_group_get(struct ack_request *ack, struct table *ta
     struct ack_group *g = &node->group;
     g->request = ack;
     pg_call_init(&g->pg, ack->w->loop, ack->w->ack_lane, worker_deadline_ms(ack->w));
+    g->pg.frees = true;
     g->pg.job.scope = scope_text(scope_of(ack->r));
     g->partition_id = key->partition;
     g->partition_is_uuid = key->partition_is_uuid;

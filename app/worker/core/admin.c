@@ -81,6 +81,8 @@ static void admin_refused(struct admin_call *call, const struct pg_outcome *outc
 
 void admin_call_fail(struct admin_call *call, const struct pg_outcome *outcome)
 {
+    if (storage_failed(call->w, call->r, &call->pg, outcome))
+        return;
     if (call->pg.unsettled)
         admin_no_answer(call->r);
     else if (outcome->status != PG_REFUSED)

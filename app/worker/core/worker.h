@@ -11,6 +11,7 @@
 #include "shm/dedup.h"
 #include "shm/shm.h"
 #include "shm/slots.h"
+#include "shm/space.h"
 #include "worker/core/scope.h"
 
 struct cipher;
@@ -22,7 +23,13 @@ struct pop_engine;
 struct ack_pipe;
 struct wake_out;
 
-enum storage { STORAGE_FREE, STORAGE_FULL, STORAGE_UNKNOWN };
+/* The worker's last look at the disk. */
+struct storage {
+    struct space space;
+    uint64_t looked_ms;
+    uint64_t pending; /* bytes of the host's accepted writes that had no answer yet */
+    uint64_t taken;   /* bytes that this worker has accepted since */
+};
 
 struct worker {
     struct settings settings;
@@ -53,7 +60,7 @@ struct worker {
     struct buf sealing;                  /* scratch: the payload being sealed */
     struct buf hashes;              /* scratch: transaction hashes of the segment being written */
     struct dedup_suspects suspects; /* scratch: of the statement being built */
-    enum storage storage;           /* of QUEEN_DATA_DIR */
+    struct storage storage;         /* storage.c */
     bool stopping;                  /* SIGTERM came: answer, park nothing, exit when drained */
 };
 
@@ -78,9 +85,21 @@ MUST_CHECK int name_check(const char *field, struct slice name, struct err *err)
 MUST_CHECK bool name_check_printable(const char *field, struct slice name, size_t max_bytes,
                                      struct err *err);
 
-/* Looks how full the file system of QUEEN_DATA_DIR is. */
+#define STORAGE_FULL "storage_full"
+
+/* Looks how full the database's disk is. */
 void storage_look(struct worker *w);
-/* Before messages are taken: true when there is no room for them, and r was answered 507. */
-MUST_CHECK bool storage_refuses(const struct worker *w, struct request *r);
+/* Before messages are taken: true when there is no room for them, and r was answered 507. Call it
+ * again after request_reserve(). */
+MUST_CHECK bool storage_refuses(struct worker *w, struct request *r);
+/* The same for key/value entries and stream state. They may use most of the reserve if the request
+ * also settles messages, or if QUEEN_DATA_DIR is set. */
+MUST_CHECK bool storage_refuses_values(struct worker *w, struct request *r, bool settles);
+/* Whether PostgreSQL's disk is full and no earlier try may have committed. */
+MUST_CHECK bool storage_stopped(struct worker *w, const struct pg_outcome *outcome, bool unsettled);
+/* The same, and then r was answered 507. */
+MUST_CHECK bool storage_failed(struct worker *w, struct request *r, const struct pg_call *call,
+                               const struct pg_outcome *outcome);
+void storage_answer_full(struct request *r);
 
 #endif

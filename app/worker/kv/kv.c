@@ -55,6 +55,8 @@ static void kv_fail(struct admin_call *call, const struct pg_outcome *outcome)
 {
     struct refusal refusal;
     group_commit_ended(&kv_commits, &kv_call_of(call)->member);
+    if (storage_failed(call->w, call->r, &call->pg, outcome))
+        return;
     refusal_from_outcome(&refusal, "kv", outcome, call->pg.unsettled);
     refusal_answer(call->r, &refusal);
 }
@@ -241,6 +243,8 @@ static void kv_call_start(struct worker *w, struct request *r, struct json_value
         refusal_answer(r, &refusal);
         return;
     }
+    if (call->ops.grows && storage_refuses_values(w, r, false))
+        return;
     call->single = single;
     call->admin.pg.once = call->ops.writes;
     WORKER_COUNT(w, kv_operations, call->ops.count);

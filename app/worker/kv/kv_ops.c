@@ -81,6 +81,14 @@ static bool kv_op_is_read(struct json_value op)
     return op.raw.n > 4 && memcmp(op.raw.p, "\"get", 4) == 0;
 }
 
+static bool kv_op_stores(struct json_value op, struct arena *arena)
+{
+    struct slice name;
+    struct err err;
+    return op.type == JSON_STRING && json_string(op, arena, &name, &err) &&
+           (slice_is(name, "put") || slice_is(name, "putIfAbsent") || slice_is(name, "incr"));
+}
+
 static bool kv_op_mark(const struct json_value *members, struct arena *arena, uint64_t *mark)
 {
     struct slice ns, key;
@@ -123,6 +131,7 @@ static bool kv_op_parse(struct kv_ops *out, size_t index, struct json_value elem
     }
     buf_putc(text, '}');
     out->unmarked |= !kv_op_mark(members, arena, &out->marks[index]);
+    out->grows |= kv_op_stores(members[KV_OP], arena);
     out->writes |= !kv_op_is_read(members[KV_OP]);
     return true;
 }

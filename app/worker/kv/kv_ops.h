@@ -12,6 +12,7 @@ struct kv_ops {
     struct slice ops;          /* JSON array without the values; in the arena */
     struct json_value *values; /* spans of the request; JSON_ABSENT = none */
     bool writes;               /* some operation is no read */
+    bool grows;                /* some operation stores a value */
     uint64_t *marks;           /* for group commit: a hash of each operation's namespace and key */
     bool unmarked;             /* some operation is not about a single key */
 };

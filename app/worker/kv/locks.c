@@ -151,6 +151,8 @@ static bool locks_read(struct locks_reader *in, struct slice body)
 static void locks_fail(struct admin_call *call, const struct pg_outcome *outcome)
 {
     struct refusal refusal;
+    if (storage_failed(call->w, call->r, &call->pg, outcome))
+        return;
     refusal_from_outcome(&refusal, "kv", outcome, call->pg.unsettled);
     refusal_answer(call->r, &refusal);
 }

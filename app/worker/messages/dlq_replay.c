@@ -87,6 +87,8 @@ static void replay_fail(struct admin_call *admin, const struct pg_outcome *outco
 {
     const struct replay *replay = TABLE_OWNER(admin, struct replay, admin);
     struct buf body = {0};
+    if (storage_failed(admin->w, admin->r, &admin->pg, outcome))
+        return;
     bool unknown = replay->moving && (admin->pg.unsettled || outcome->status == PG_UNKNOWN);
     bool passing = outcome->status == PG_NOT_SENT || pg_outcome_may_pass(outcome);
     if (!passing)

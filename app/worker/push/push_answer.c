@@ -73,6 +73,12 @@ void push_answer(struct push_request *push)
         request_answer(push->r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
         return;
     }
+    /* 507 says that nothing was stored. A push that is stored in part gets its items' results. */
+    if (tally[PUSH_QUEUED] + tally[PUSH_BUFFERED] == 0 &&
+        strcmp(push->failure, STORAGE_FULL) == 0) {
+        storage_answer_full(push->r);
+        return;
+    }
     if (push->counts_only)
         push_write_counts(&body, push->count, tally);
     else

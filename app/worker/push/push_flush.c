@@ -339,6 +339,10 @@ static void push_flush_done(struct pg_job *job, const struct pg_outcome *outcome
         push_flush_search(flush);
     if (outcome->status == PG_UNKNOWN)
         flush->retry = true;
+    if (storage_stopped(flush->w, outcome, flush->retry)) {
+        push_flush_give_up(flush, STORAGE_FULL);
+        return;
+    }
     if (strcmp(outcome->sqlstate, "55P03") == 0 && flush->count > 1) {
         push_flush_split(flush); /* somebody holds one of the partitions for long: not the others */
         return;

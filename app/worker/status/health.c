@@ -22,6 +22,7 @@ struct health_check {
     struct pg_job job;
     struct request *r;
     struct shm *shm;
+    const char *storage;
 };
 
 static void health_build(struct pg_job *job, struct pg_params *params)
@@ -40,7 +41,8 @@ static const char *schema_state(const struct pg_outcome *outcome)
     return strncmp(outcome->sqlstate, "42", 2) == 0 ? "missing" : NULL;
 }
 
-/* Push, pop and ack work without the flusher and the keeper, so they do not decide the status. */
+/* Push, pop and ack work without the flusher and the keeper, so they do not decide the status.
+ * Nor does a full disk: a balancer that removed the host would stop the consumers that free it. */
 static void health_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     const struct health_check *check = TABLE_OWNER(job, struct health_check, job);
@@ -54,6 +56,7 @@ static void health_done(struct pg_job *job, const struct pg_outcome *outcome)
     json_tree_add_text(answer, "schema", schema != NULL ? schema : "unknown");
     json_tree_add_text(answer, "flusher", liveness_name(liveness_of(check->shm, SLOT_FLUSHER)));
     json_tree_add_text(answer, "keeper", liveness_name(liveness_of(check->shm, SLOT_KEEPER)));
+    json_tree_add_text(answer, "storage", check->storage);
     request_answer_json(check->r, healthy ? 200 : 503, answer);
 }
 
@@ -62,6 +65,8 @@ void health_handle(const struct route_call *c)
     struct health_check *check = arena_zarray(request_arena(c->r), 1, sizeof *check);
     check->r = c->r;
     check->shm = c->w->shm;
+    storage_look(c->w);
+    check->storage = space_name(&c->w->storage.space);
     check->job.statement = &ping_statement;
     check->job.build = health_build;
     check->job.done = health_done;

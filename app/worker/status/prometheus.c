@@ -44,6 +44,25 @@ static void fusion_put(struct exposition *e, const char *name, uint64_t items, u
     buf_printf(e->out, "%s %.2f\n", name, (double)items / (double)batches);
 }
 
+static void storage_put(struct exposition *e, struct worker *w)
+{
+    const struct space *space = &w->storage.space;
+    storage_look(w);
+    sample_put(e, "queen_storage_full", "gauge", "Whether pushes are refused for lack of space.",
+               space->full || space->database_full);
+    sample_put(e, "queen_storage_unreadable", "gauge", "Whether the watched disk cannot be read.",
+               space->disk.unreadable);
+    if (!space->disk.measured)
+        return;
+    sample_put(e, "queen_storage_free_bytes", "gauge", "Free space on the database's disk.",
+               space->disk.free);
+    sample_put(e, "queen_storage_reserve_bytes", "gauge", "Free space that pushes must leave.",
+               space->disk.reserve);
+    sample_put(e, "queen_storage_reusable_bytes", "gauge",
+               "Free space inside the message table; measured only near the reserve.",
+               space->reusable);
+}
+
 /* A process that is stopped or hung writes no heartbeat and does not count. */
 static void processes_put(struct exposition *e, struct shm *shm)
 {
@@ -97,6 +116,7 @@ static void host_put(struct worker *w, struct buf *out)
                registry.entries);
     sample_put(&e, "queen_ack_registry_evictions_total", "counter", "Entries evicted for room.",
                registry.evictions);
+    storage_put(&e, w);
     processes_put(&e, w->shm);
     refusals_put(&e, w->shm);
     prometheus_put_routes(w->shm, out);

@@ -221,6 +221,8 @@ static void cycle_unavailable(struct request *r, const char *code, const char *t
 
 static void cycle_give_up(struct cycle *c, const struct pg_outcome *outcome)
 {
+    if (storage_failed(c->w, c->r, &c->pg, outcome))
+        return;
     if (c->pg.unsettled) {
         cycle_unavailable(c->r, "outcome_unknown", "the cycle may or may not have been committed");
     } else if (outcome->status == PG_NOT_SENT) {
@@ -350,6 +352,8 @@ static void cycle_links_read(struct push_links *links, enum push_links_result re
                              const struct pg_outcome *outcome)
 {
     struct cycle *c = TABLE_OWNER(links, struct cycle, sinks.links);
+    if (result == LINKS_READ && storage_refuses(c->w, c->r))
+        return;
     if (result == LINKS_READ)
         cycle_start(c);
     else if (result == LINKS_SOURCE_REFUSED)
@@ -375,7 +379,8 @@ void streams_handle_cycle(const struct route_call *route)
         request_answer_error(r, status, "%s", err.text);
         return;
     }
-    if (c->sinks.count > 0 && storage_refuses(w, r))
+    if (c->sinks.count > 0 ? storage_refuses(w, r)
+                           : c->op_count > 0 && storage_refuses_values(w, r, true))
         return;
     WORKER_COUNT(w, stream_cycles, 1);
     c->request_id = uuid_v7();

@@ -68,6 +68,8 @@ static bool timers_are_mixed(const struct timer_ops *ops)
 static void timers_fail(struct admin_call *call, const struct pg_outcome *outcome)
 {
     struct refusal refusal;
+    if (storage_failed(call->w, call->r, &call->pg, outcome))
+        return;
     refusal_from_outcome(&refusal, "timers", outcome, call->pg.unsettled);
     /* Cancels work while schedules are switched off, but not in one batch with them. */
     if (strcmp(outcome->sqlstate, "QS001") == 0 && timers_are_mixed(&timers_call_of(call)->ops))

@@ -57,6 +57,8 @@ static void recognise(struct transaction *t, struct txn_cursor *c)
 
 static void failed(struct transaction *t, const struct pg_outcome *outcome)
 {
+    if (storage_failed(t->w, t->r, &t->pg, outcome))
+        return;
     struct txn_refusal refusal = {.status = 200, .reason = "db_error"};
     (void)err_set(&refusal.text, "%s", outcome->text);
     bool refused = outcome->status == PG_REFUSED;
@@ -273,7 +275,8 @@ static void links_read(struct push_links *links, enum push_links_result result,
 {
     struct transaction *t = TABLE_OWNER(links, struct transaction, links);
     if (result == LINKS_READ) {
-        start(t);
+        if (!storage_refuses(t->w, t->r))
+            start(t);
     } else if (result == LINKS_FAILED) {
         failed(t, outcome);
     } else {
@@ -283,6 +286,14 @@ static void links_read(struct push_links *links, enum push_links_result result,
         (void)err_set(&refusal.text, "operation %zu: %.200s", links->culprit, links->error.text);
         transaction_refuse(t, &refusal, (struct slice){0});
     }
+}
+
+/* True: the request was answered. */
+static bool lacks_room(struct transaction *t)
+{
+    if (t->push_count > 0 || timer_ops_schedule(&t->timers))
+        return storage_refuses(t->w, t->r);
+    return t->kv.grows && storage_refuses_values(t->w, t->r, t->ack_count + t->positions.count > 0);
 }
 
 void transaction_handle(const struct route_call *c)
@@ -308,8 +319,7 @@ void transaction_handle(const struct route_call *c)
         transaction_refuse(t, &refusal, (struct slice){0});
     } else if (t->entry_count + t->kv.count + t->timers.count + t->positions.count == 0) {
         transaction_committed(t, SLICE_LITERAL("{}"));
-    } else if ((t->push_count == 0 && !timer_ops_schedule(&t->timers)) ||
-               !storage_refuses(w, c->r)) {
+    } else if (!lacks_room(t)) {
         if (t->links.count > 0)
             push_links_read(&t->links, w, c->r, &t->pg, links_read);
         else

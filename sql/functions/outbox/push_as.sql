@@ -29,6 +29,10 @@ begin
         raise exception 'queue "%" is encrypted, and the database has no key: push over HTTP', queue
             using errcode = '22023';
     end if;
+    -- The keeper sets this in the private cluster (app/keeper/headroom.c).
+    if current_setting('queen.storage_full', true) = 'on' then
+        raise exception 'storage_full: the disk is nearly full' using errcode = '53100';
+    end if;
     insert into queen.outbox (message_id, queue, partition, transaction_id, payload)
     values (c_id, v_queue, queen.outbox_field_v1('partition', coalesce(partition, 'Default'), 512),
             queen.outbox_field_v1('transaction_id', coalesce(nullif(transaction_id, ''), c_id::text), 1024), v_payload);

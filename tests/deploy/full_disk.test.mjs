@@ -1,0 +1,201 @@
+// The private cluster on a file system that really fills. The tests run in order on one instance.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import fs from 'node:fs';
+import { after, before, describe, it } from 'node:test';
+import { hold } from '../lib/hold.mjs';
+import { signalPostgres } from '../lib/postgres.mjs';
+import { Batch, Queen, until } from '../lib/queen.mjs';
+import { MIB, skipWithoutMount, SmallDisk } from '../lib/small_disk.mjs';
+
+const FULL = [507, '{"error":"storage_full","code":"storage_full"}'];
+const DISK_MIB = 256;
+const RESERVE = 64 * MIB;
+const noise = (bytes) => randomBytes((bytes * 3) / 4).toString('base64');
+const PUT = { op: 'put', ns: 'n', key: 'k', value: 1, forever: true };
+
+describe('a disk that fills, with default settings', { skip: skipWithoutMount('the test of a full disk'), timeout: 300000 }, () => {
+    let disk, instance, queen;
+    before(async () => {
+        disk = new SmallDisk(DISK_MIB);
+        instance = await disk.instance();
+        await instance.up();
+        queen = new Queen(instance);
+    });
+    after(async () => {
+        try {
+            queen?.close();
+            disk?.release();
+            await instance?.down();
+        } finally {
+            disk?.remove();
+        }
+    });
+
+    const push = (queue, bytes = 4, partition = 'p') => queen.pushItems([{ queue, partition, payload: noise(bytes) }]);
+    const storage = async () => (await queen.get('/health')).json.storage;
+    const becomes = (state) => until(async () => await storage() === state, () => `storage is ${state}; ${disk.free() / MIB} MiB are free\n${instance.log('keeper')}`);
+    const gauge = async (name) => Number(new RegExp(`^queen_storage_${name} (\\d+)`, 'm').exec((await queen.get('/metrics/prometheus')).text)[1]);
+    const assertFull = (answer) => assert.deepEqual([answer.status, answer.text], FULL);
+    const assertNoFailure = () => assert.doesNotMatch(instance.log('postgres'), /No space left|PANIC/);
+
+    /* Eight producers push to the queues in turn until the disk is full. Resolves to the number of stored messages. */
+    async function fill(...queues) {
+        let stored = 0, sent = 0;
+        await Promise.all(Array.from({ length: 8 }, async (_, producer) => {
+            for (;;) {
+                const answer = await push(queues[sent++ % queues.length], 512 * 1024, `p${producer}`);
+                if (answer.status === 201) {
+                    assert.equal(answer.json[0].status, 'queued', answer.text);
+                    stored++;
+                } else {
+                    assertFull(answer);
+                    if (await storage() === 'full') return;
+                }
+            }
+        }));
+        assert.ok(disk.free() > RESERVE / 4, `${disk.free()} bytes are left`);
+        return stored;
+    }
+
+    async function consume(queue, status = 'completed') {
+        let count = 0;
+        for (let answer; (answer = await queen.pop(queue, { batch: status === 'dlq' ? 1 : 8 })).status !== 204;) {
+            assert.equal(answer.status, 200, answer.text);
+            const batch = new Batch(queen, answer.json);
+            for (const result of await batch.ack(batch.messages.map((m) => [m.transactionId, status]))) assert.equal(result.success, true, result.error);
+            count += batch.messages.length;
+        }
+        return count;
+    }
+
+    async function resumes() {
+        await becomes('ok');
+        for (let i = 0; i < 20; i++) await queen.push('small', [noise(12)]);
+        assertNoFailure();
+    }
+
+    let stored;
+    it('refuses a push that would not fit, and takes a small one', async () => {
+        disk.leave(RESERVE + 20 * MIB);
+        assertFull(await push('large', 24 * MIB));
+        await queen.push('small', ['first']);
+        disk.release();
+    });
+
+    it('refuses whatever adds data, and reports it', async () => {
+        assert.equal((await queen.post('/api/v1/kv', { operations: [PUT] })).status, 200);
+        stored = await fill('large');
+        assert.ok(stored > 100, `only ${stored} messages fit`);
+        assertFull(await push('small'));
+        assertFull(await queen.post('/api/v1/kv', { operations: [PUT] }));
+        assertFull(await queen.post('/api/v1/transaction', { kv: [PUT] }));
+        await until(() => instance.psql("begin; select queen.push('small', 'p', '1'::text); rollback").then(() => false, (error) => /storage_full/.test(error.message)), 'queen.push is refused');
+        const health = await queen.get('/health');
+        assert.deepEqual([health.status, health.json.status, health.json.storage], [200, 'healthy', 'full']);
+        assert.deepEqual([await gauge('full'), await gauge('reserve_bytes')], [1, RESERVE]);
+        assert.ok(await gauge('free_bytes') < RESERVE * 1.2);
+        await assert.rejects(instance.queenctl('doctor'), /error: +storage: pushes are refused/);
+    });
+
+    it('serves consumers, locks and deletes, and restarts', async () => {
+        const { messages: [{ transactionId, partitionId }], leaseId } = await queen.take('small', ['first']);
+        assert.equal((await queen.extend(leaseId)).status, 200);
+        const settled = await queen.post('/api/v1/transaction', { operations: [{ type: 'ack', transactionId, partitionId, status: 'completed' }], kv: [PUT] });
+        assert.equal(settled.json.success, true, settled.text);
+        assert.equal((await queen.request('DELETE', '/api/v1/kv/n/k')).status, 200);
+        const lock = await queen.post('/api/v1/locks', { operations: [{ op: 'acquire', name: 'l', ttlSeconds: 5 }] });
+        assert.equal(lock.status, 200, lock.text);
+        assert.equal(await consume('large'), stored);
+        await instance.down();
+        await instance.up();
+        await fill('large');
+        assertNoFailure();
+    });
+
+    it('resumes after the queue is deleted, once no snapshot needs it, even if the keeper is killed', async () => {
+        const release = await hold(instance, 'set transaction isolation level repeatable read; select count(*) from queen.queues');
+        try {
+            assert.equal((await queen.delete('large')).status, 200);
+            await until(async () => await instance.psql('select count(*) from queen.log_segments where length(blob) > 10000') === '0', 'the purge');
+            const vacuums = async () => Number(await instance.psql("select pg_stat_get_vacuum_count('queen.stream_state'::regclass)"));
+            const before = await vacuums();
+            await until(async () => await vacuums() >= before + 2, 'a whole round of the keeper');
+            assert.equal(await storage(), 'full');
+            await instance.killAll('keeper');
+        } finally {
+            await release();
+        }
+        await resumes();
+        await until(() => disk.free() > RESERVE + 40 * MIB, 'the space is back');
+    });
+
+    it('reuses the space of a cleared queue inside a table that stays large, and stops again', async () => {
+        const first = await fill('kept', 'cleared');
+        assert.equal((await queen.request('DELETE', '/api/v1/queues/cleared/clear')).status, 200);
+        await resumes();
+        assert.ok(await gauge('reusable_bytes') > 8 * MIB);
+        const second = await fill('kept');
+        assert.ok(second > first / 5 && second < first, `${first} messages, then ${second}`);
+        assert.ok(disk.free() > RESERVE * 0.7, `${disk.free()} bytes are left`);
+    });
+
+    it('resumes after retention', async () => {
+        await queen.configure('kept', { retentionEnabled: true, retentionSeconds: 1 });
+        await resumes();
+        await until(() => disk.free() > RESERVE + 40 * MIB, 'the space is back');
+    });
+
+    it('resumes after a purge of dead letters', async () => {
+        for (let i = 0; i < 40; i++) await push('failing', 512 * 1024);
+        assert.equal(await consume('failing', 'dlq'), 40);
+        await push('last');
+        await consume('last', 'dlq');
+        await instance.psql('vacuum full queen.log_segments');
+        disk.leave(RESERVE - MIB);
+        await becomes('full');
+        assert.equal((await queen.request('DELETE', '/api/v1/dlq?queue=failing')).status, 200);
+        await resumes();
+        assert.equal((await queen.dlq({ queue: 'last' })).json.messages.length, 1);
+        disk.release();
+    });
+
+    it('survives another program that takes every byte', async () => {
+        const ballast = `${instance.runDir}/postgres/ballast`;
+        await until(() => fs.existsSync(ballast) && fs.statSync(ballast).size === (DISK_MIB / 16) * MIB, 'the ballast');
+        await queen.push('waiting', ['a', 'b']);
+        const timer = { op: 'schedule', queue: 'later', timerKey: 'k', txn: 't', delayMs: 3600000, payload: 'e30=' };
+        assert.equal((await queen.post('/api/v1/timers', { operations: [timer] })).status, 200);
+        disk.leave(0);
+        await until(() => disk.free() > MIB, 'the keeper makes room');
+        assertFull(await push('small'));
+        await (await queen.take('waiting', ['a'], { batch: 1 })).complete();
+        await instance.psql("update queen.log_timers set deliver_at = now(), visible_at = now()");
+
+        disk.leave(0);
+        await signalPostgres(`${instance.runDir}/postgres/data`, 'SIGKILL');
+        await (await queen.take('waiting', ['b'], {}, { waitMs: 25000 })).complete();
+        await queen.nothing('later');
+        disk.release();
+        await queen.take('later', ['t'], {}, { waitMs: 25000 });
+        await becomes('ok');
+    });
+
+    it('refuses pushes while it cannot read the disk', async () => {
+        fs.chmodSync(`${instance.runDir}/postgres`, 0);
+        try {
+            assert.equal(await storage(), 'unknown');
+            await until(async () => (await push('small')).status === 507, 'a refusal');
+        } finally {
+            fs.chmodSync(`${instance.runDir}/postgres`, 0o700);
+        }
+        await becomes('ok');
+    });
+
+    it('takes pushes on a larger disk that is 90% full', async () => {
+        disk.resize(1024);
+        disk.leave(100 * MIB);
+        assert.equal(await storage(), 'ok');
+        assert.equal((await push('small', MIB)).status, 201);
+    });
+});

@@ -1,0 +1,111 @@
+// A database of the operator's own: its report of a full disk, and what a role that owns nothing can reclaim.
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { after, before, describe, it } from 'node:test';
+import { startInstance } from '../../lib/instance.mjs';
+import { databaseUrl, psql, startPostgres } from '../../lib/postgres.mjs';
+import { Queen, until } from '../../lib/queen.mjs';
+import { queenctl } from '../../lib/queenctl.mjs';
+
+const FULL = [507, '{"error":"storage_full","code":"storage_full"}'];
+const TABLES = ['log_segments', 'kv', 'log_timers', 'ephemeral_messages'];
+
+describe('a database whose disk this host cannot see', () => {
+    let server, owner, app, instance, queen;
+    before(async () => {
+        server = await startPostgres({ autovacuum: 'off' });
+        await server.psql('create role queen_owner login; create role queen_app login');
+        await server.psql('create database queen owner queen_owner');
+        [owner, app] = ['queen_owner', 'queen_app'].map((user) => databaseUrl([server], { user, database: 'queen' }));
+        for (const args of [['migrate'], ['grant', 'queen_app']]) assert.equal((await queenctl(owner, args)).code, 0);
+        instance = await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL: app } });
+        queen = new Queen(instance);
+    });
+    after(async () => {
+        queen?.close();
+        await instance?.stop();
+        await server?.remove();
+    });
+
+    /* A session that stays in its transaction until the result is called. */
+    async function session(sql) {
+        const child = spawn('psql', ['-XqAt', '-v', 'ON_ERROR_STOP=1', '-d', app], { stdio: ['pipe', 'pipe', 'inherit'] });
+        child.stdin.write(`begin isolation level repeatable read; ${sql};\n`);
+        await once(child.stdout, 'data');
+        return () => {
+            child.stdin.end();
+            return once(child, 'close');
+        };
+    }
+
+    it('rewrites a table only when little has to be copied and nobody uses it', async () => {
+        const rewrite = (bytes = 1 << 26) => psql(app, `select name from queen.storage_rewrite_v1(${bytes})`);
+        await psql(owner, `create table queen.sparse (id int primary key, value text);
+            insert into queen.sparse select n, repeat('x', 1000) from generate_series(1, 8000) as n`);
+        await psql(owner, 'vacuum queen.sparse');
+        assert.equal(await rewrite(), '', 'it is full of live rows');
+
+        let end = await session('select 1');
+        await psql(owner, 'delete from queen.sparse where id % 100 <> 0');
+        await psql(owner, 'vacuum queen.sparse');
+        assert.equal(await rewrite().finally(end), '', 'a snapshot sees the deleted rows');
+
+        await until(async () => {
+            await psql(owner, 'vacuum queen.sparse');
+            return await psql(owner, "select pg_stat_get_dead_tuples('queen.sparse'::regclass)") === '0';
+        }, 'the rows are removed');
+        assert.equal(await rewrite(20000), '', 'there is no room for the copy');
+        end = await session('select count(*) from queen.sparse');
+        assert.equal(await rewrite().finally(end), '', 'the table is in use');
+        end = await session('select count(*) from queen.storage_rewrite_v1(0)');
+        assert.equal(await rewrite().finally(end), '', 'another host is at it');
+
+        assert.equal(await rewrite(), 'queen.sparse');
+        assert.equal(await psql(app, "select count(*), pg_total_relation_size('queen.sparse') < 500000 from queen.sparse"), '80|t');
+        assert.equal(await rewrite(), '');
+    });
+
+    it('measures reusable space once the role may', async () => {
+        await psql(owner, `insert into queen.log_segments select gen_random_uuid(), n, n, now(), repeat('x', 100000)::bytea from generate_series(1, 40) as n;
+            delete from queen.log_segments where base_offset % 2 = 1`);
+        assert.equal(await psql(app, 'select queen.storage_reusable_v1()'), '0');
+        await server.psql('create extension pg_freespacemap; grant pg_stat_scan_tables to queen_app', { database: 'queen' });
+        assert.ok(Number(await psql(app, 'select queen.storage_reusable_v1()')) < 100000, 'no vacuum has run');
+        const bytes = await until(async () => {
+            await psql(owner, 'vacuum queen.log_segments');
+            const measured = Number(await psql(app, 'select queen.storage_reusable_v1()'));
+            return measured > 1500000 && measured;
+        }, 'the deleted half counts');
+        assert.ok(bytes < 2200000, `${bytes} bytes`);
+    });
+
+    it('answers 507 after one try when PostgreSQL reports a full disk, and resumes', async () => {
+        assert.equal((await queen.get('/health')).json.storage, 'unwatched');
+        await queen.push('q', ['before']);
+        await psql(owner, `create sequence queen.tries;
+            create function queen.test_full() returns trigger language plpgsql as $$ begin perform nextval('queen.tries'); raise disk_full; end $$;
+            ${TABLES.map((table) => `create trigger test_full before insert on queen.${table} for each row execute function queen.test_full()`).join(';')}`);
+        const item = { queue: 'q', payload: 1 };
+        for (const [path, body] of [
+            ['/api/v1/push', { items: [item] }],
+            ['/api/v1/transaction', { operations: [{ type: 'push', ...item }] }],
+            ['/api/v1/kv', { operations: [{ op: 'put', ns: 'n', key: 'k', value: 1, forever: true }] }],
+            ['/api/v1/timers', { operations: [{ op: 'schedule', queue: 'q', timerKey: 'k', txn: 't', delayMs: 1, payload: 'e30=' }] }],
+            ['/api/v1/ephemeral/push', { queue: 'e', messages: [{ payload: 1 }] }],
+        ]) {
+            await psql(owner, "select setval('queen.tries', 1, false)");
+            const answer = await queen.post(path, body);
+            assert.deepEqual([answer.status, answer.text], FULL, path);
+            assert.equal(await psql(owner, 'select last_value from queen.tries'), '1', path);
+        }
+        const health = await queen.get('/health');
+        assert.deepEqual([health.status, health.json.storage], [200, 'full']);
+        await assert.rejects(instance.queenctl('doctor'), /error: +storage: PostgreSQL reports a full disk/);
+        await (await queen.take('q', ['before'])).complete();
+
+        await psql(owner, 'drop function queen.test_full cascade');
+        await queen.push('q', ['after']);
+        await queen.take('q', ['after']);
+    });
+});

@@ -1,0 +1,72 @@
+// A small file system of a test's own, and an instance with default settings on it.
+import { execFileSync } from 'node:child_process';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { freePort, Instance } from './instance.mjs';
+
+export const MIB = 1 << 20;
+
+export class SmallDisk {
+    constructor(mib) {
+        this.dir = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), 'queen-disk-')));
+        this.filler = path.join(this.dir, 'filler');
+        try {
+            execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${mib}m,mode=0755`, 'queen-test', this.dir], { stdio: 'pipe' });
+        } catch (error) {
+            fs.rmdirSync(this.dir);
+            throw error;
+        }
+    }
+
+    free() {
+        const { bavail, bsize } = fs.statfsSync(this.dir);
+        return bavail * bsize;
+    }
+
+    resize(mib) {
+        execFileSync('mount', ['-o', `remount,size=${mib}m`, this.dir]);
+    }
+
+    /* Acts as another program that takes all but so many bytes. */
+    leave(bytes) {
+        fs.appendFileSync(this.filler, '');
+        const size = fs.statSync(this.filler).size + this.free() - bytes;
+        fs.truncateSync(this.filler, Math.min(size, fs.statSync(this.filler).size));
+        try {
+            execFileSync('fallocate', ['-l', String(size), this.filler], { stdio: 'pipe' });
+        } catch {
+            this.leave(bytes); // the instance took some meanwhile
+        }
+    }
+
+    release() {
+        fs.rmSync(this.filler, { force: true });
+    }
+
+    /* Not started yet. */
+    async instance(env = {}) {
+        const runDir = path.join(this.dir, 'run');
+        const port = await freePort();
+        const inherited = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('QUEEN_') || name === 'QUEEN_BUILD_DIR'));
+        const own = { QUEEN_RUN_DIR: runDir, QUEEN_PORT: String(port), QUEEN_BIND: '127.0.0.1', QUEEN_WORKERS: '2' };
+        return new Instance({ url: `http://127.0.0.1:${port}`, runDir, env: { ...inherited, ...own, ...env }, owned: true });
+    }
+
+    remove() {
+        execFileSync('umount', ['--lazy', this.dir]);
+        fs.rmdirSync(this.dir);
+    }
+}
+
+/* For a test's `skip`: why no file system can be mounted, or false. The reason is also appended to the file QUEEN_TEST_SKIPPED. */
+export function skipWithoutMount(what) {
+    try {
+        new SmallDisk(1).remove();
+        return false;
+    } catch (error) {
+        const reason = `${what} needs to mount a tmpfs: ${String(error.stderr ?? error.message).split('\n')[0]}`;
+        if (process.env.QUEEN_TEST_SKIPPED) fs.appendFileSync(process.env.QUEEN_TEST_SKIPPED, `skipped: ${reason}\n`);
+        return reason;
+    }
+}
