@@ -19,6 +19,8 @@ enum {
     LOOK_MS = 1000,
     CLOSE_LOOK_MS = 100, /* once the WAL had to shrink */
     BALLAST_MOST_MIB = 64,
+    MIB_PER_PACE = 64, /* of the reserve */
+    PACE_MOST = 20,
     WAL_LEAST_MIB = 32,   /* two segments of the default size */
     WAL_USUAL_MIB = 2048, /* max_wal_size of deploy/private-postgres.sh */
 };
@@ -26,6 +28,7 @@ enum {
 /* The content of headroom.conf. */
 struct cluster_limits {
     unsigned wal_mib;
+    unsigned pace; /* of vacuums in units of about 40 MB a second; 0 = no limit */
     bool full;
 };
 
@@ -77,9 +80,18 @@ static unsigned wal_limit_mib(unsigned mib, const struct disk *d)
     return mib;
 }
 
+/* A vacuum writes as much WAL as it cleans. The reserve must hold what it writes during a
+ * checkpoint. */
+static unsigned vacuum_pace(const struct disk *d)
+{
+    uint64_t pace = d->reserve / (MIB_PER_PACE * DISK_MIB);
+    return pace < 1 ? 1 : pace > PACE_MOST ? PACE_MOST : (unsigned)pace;
+}
+
 static bool limits_are_loaded(const struct headroom *h)
 {
-    return h->wanted.wal_mib == h->loaded.wal_mib && h->wanted.full == h->loaded.full;
+    return h->wanted.wal_mib == h->loaded.wal_mib && h->wanted.pace == h->loaded.pace &&
+           h->wanted.full == h->loaded.full;
 }
 
 static void headroom_look(struct loop_timer *timer)
@@ -90,6 +102,7 @@ static void headroom_look(struct loop_timer *timer)
     if (h->private_cluster && k->space.disk.measured) {
         ballast_adjust(h, &k->space.disk);
         h->wanted.wal_mib = wal_limit_mib(h->wanted.wal_mib, &k->space.disk);
+        h->wanted.pace = h->wanted.wal_mib == WAL_LEAST_MIB ? vacuum_pace(&k->space.disk) : 0;
         h->wanted.full = *k->settings.data_dir != '\0' ? k->space.exhausted : k->space.full;
         if (!limits_are_loaded(h))
             pg_periodic_wake(&h->reload, loop_now_ms(k->loop));
@@ -102,7 +115,7 @@ static void headroom_look(struct loop_timer *timer)
 static bool limits_write(const struct headroom *h)
 {
     char path[PATH_MAX], draft[PATH_MAX];
-    unsigned mib = h->wanted.wal_mib;
+    unsigned mib = h->wanted.wal_mib, pace = h->wanted.pace;
     cluster_path(h, "headroom.conf", path);
     cluster_path(h, "headroom.new", draft);
     FILE *file = fopen(draft, "we");
@@ -110,6 +123,11 @@ static bool limits_write(const struct headroom *h)
         return false;
     (void)fprintf(file, "# Written by queen-keeper.\nqueen.storage_full = %s\n",
                   h->wanted.full ? "on" : "off");
+    if (pace > 0)
+        (void)fprintf(
+            file,
+            "queen.wal_tight = on\nvacuum_cost_delay = %uus\nautovacuum_vacuum_cost_delay = %ums\n",
+            2000 / pace, 40 / pace);
     if (mib < WAL_USUAL_MIB)
         (void)fprintf(file, "max_wal_size = %uMB\nmin_wal_size = %uMB\ncheckpoint_warning = 0\n",
                       mib, mib > WAL_LEAST_MIB ? mib / 2 : mib);

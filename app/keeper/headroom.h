@@ -1,6 +1,7 @@
 /* Watches the disk for the keeper, and keeps the private cluster able to work as the disk fills:
  *
- * - postgres/headroom.conf limits the WAL to a share of the free space, and stops queen.push.
+ * - postgres/headroom.conf limits the WAL to a share of the free space, and tells SQL when to
+ *   pace deletions (storage_pace_v1) and to refuse queen.push.
  * - postgres/ballast holds space for the day when another program fills the disk. The keeper then
  *   gives up half, so that consumers can go on. A start of PostgreSQL removes the rest. */
 #ifndef KEEPER_HEADROOM_H

@@ -13,7 +13,6 @@
 
 enum {
     ROUND_MS = 1000,
-    REST_FACTOR = 5,         /* after a vacuum and rewrite, so many times their duration pass */
     STATEMENT_MS = 21600000, /* a vacuum of a large table takes hours */
     COPY_FACTOR = 3,         /* a copy is written to the WAL too, and its size is an estimate */
 };
@@ -23,19 +22,30 @@ struct reclaim {
     struct pg_lane *lane; /* opened at the first need, so that a long vacuum holds up nothing */
     struct loop_timer wait;
     struct pg_periodic round;
+    struct pg_step vacuum;
+    bool unfinished; /* the last round vacuumed, and more may have been deleted meanwhile */
     uint64_t rest_until_ms;
 };
 
-/* A role that does not own the tables gets warnings, and autovacuum does the work later. */
-PG_STATEMENT(vacuum_statement, "reclaim_vacuum",
-             "vacuum (skip_locked, index_cleanup on) queen.log_segments, queen.log_txns,"
-             " queen.log_old_txns, queen.log_dlq, queen.log_timers, queen.kv, queen.outbox,"
-             " queen.ephemeral_messages, queen.message_traces, queen.stream_state");
+/* VACUUM takes no parameter and cannot run in a function. A role that does not own the table gets a
+ * warning, and autovacuum does the work later. */
+#define VACUUM_OF(table)                                                                           \
+    {                                                                                              \
+        .name = #table, .sql = "vacuum (skip_locked, index_cleanup on) queen." #table              \
+    }
+static const struct pg_statement vacuums[] = {
+    VACUUM_OF(log_segments), VACUUM_OF(log_txns),           VACUUM_OF(log_old_txns),
+    VACUUM_OF(log_dlq),      VACUUM_OF(log_timers),         VACUUM_OF(kv),
+    VACUUM_OF(outbox),       VACUUM_OF(ephemeral_messages), VACUUM_OF(message_traces),
+    VACUUM_OF(stream_state),
+};
+
+PG_STATEMENT(due_statement, "reclaim_due", "select queen.storage_vacuum_due_v1($1)", PG_TEXT_ARRAY);
 PG_STATEMENT(rewrite_statement, "reclaim_rewrite",
              "select name, freed from queen.storage_rewrite_v1($1)", PG_INT8);
 PG_STATEMENT(measure_statement, "reclaim_measure", "select queen.storage_reusable_v1()");
 
-/* Reusable space is measured a little early, so that it is known before it is needed. */
+/* The work begins a little before the first refusal, which it may prevent. */
 static bool space_is_near(const struct space *space)
 {
     const struct disk *d = &space->disk;
@@ -52,7 +62,7 @@ static uint64_t rewrite_done(struct pg_job *job, const struct pg_outcome *outcom
 {
     struct reclaim *r = TABLE_OWNER(job, struct reclaim, round.job);
     uint64_t now = clock_mono_ms();
-    r->rest_until_ms = now + ROUND_MS + REST_FACTOR * (now - r->round.began_ms);
+    r->rest_until_ms = now + ROUND_MS / 2 + (now - r->round.began_ms) / 4;
     if (outcome->status == PG_DONE && PQntuples(outcome->result) > 0)
         logger_info("storage", "%.*s was rewritten, which freed %" PRId64 " MiB",
                     SLICE_ARGS(pg_get_bytes(outcome->result, 0, 0)),
@@ -72,7 +82,30 @@ static uint64_t vacuum_done(struct pg_job *job, const struct pg_outcome *outcome
     return pg_periodic_continue(&r->round, &rewrite_step);
 }
 
-static const struct pg_step vacuum_step = {&vacuum_statement, NULL, vacuum_done, NULL};
+static void due_build(struct pg_job *job, struct pg_params *params)
+{
+    (void)job;
+    pg_array_begin(params, PG_TEXT);
+    for (size_t i = 0; i < sizeof vacuums / sizeof *vacuums; i++)
+        pg_array_bytes(params, slice_of(vacuums[i].name));
+    pg_array_end(params);
+}
+
+static uint64_t due_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct reclaim *r = TABLE_OWNER(job, struct reclaim, round.job);
+    if (outcome->status != PG_DONE)
+        return ROUND_MS;
+    r->unfinished = !pg_is_null(outcome->result, 0, 0);
+    if (!r->unfinished)
+        return pg_periodic_continue(&r->round, &rewrite_step);
+    r->vacuum = (struct pg_step){.statement = &vacuums[pg_get_int4(outcome->result, 0, 0) - 1],
+                                 .done = vacuum_done};
+    return pg_periodic_continue(&r->round, &r->vacuum);
+}
+
+static const struct pg_step due_step = {&due_statement, due_build, due_done,
+                                        "cannot choose a table to vacuum"};
 
 static uint64_t measure_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
@@ -82,12 +115,12 @@ static uint64_t measure_done(struct pg_job *job, const struct pg_outcome *outcom
     uint64_t pending = slot_storage_pending(k->shm);
     space_set_reusable(k->shm, bytes > pending ? bytes - pending : 0);
     struct space space = space_read(k->shm, &k->settings);
-    bool needed =
-        space.database_full || (space.disk.measured && space_is_short(&space, space.disk.relief));
+    bool needed = space.database_full ||
+                  (space.disk.measured && space_is_short(&space, 2 * space.disk.relief));
     if (outcome->status != PG_DONE && !pg_outcome_is_disk_full(outcome))
         return ROUND_MS;
-    if (needed && loop_now_ms(k->loop) >= r->rest_until_ms)
-        return pg_periodic_continue(&r->round, &vacuum_step);
+    if ((needed || r->unfinished) && loop_now_ms(k->loop) >= r->rest_until_ms)
+        return pg_periodic_continue(&r->round, &due_step);
     return ROUND_MS;
 }
 

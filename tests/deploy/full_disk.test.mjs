@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
-import { after, before, describe, it } from 'node:test';
+import { after, afterEach, before, describe, it } from 'node:test';
 import { hold } from '../lib/hold.mjs';
 import { signalPostgres } from '../lib/postgres.mjs';
 import { Batch, Queen, until } from '../lib/queen.mjs';
@@ -22,6 +22,7 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
         await instance.up();
         queen = new Queen(instance);
     });
+    afterEach(() => disk.release());
     after(async () => {
         try {
             queen?.close();
@@ -80,7 +81,6 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
         disk.leave(RESERVE + 20 * MIB);
         assertFull(await push('large', 24 * MIB));
         await queen.push('small', ['first']);
-        disk.release();
     });
 
     it('refuses whatever adds data, and reports it', async () => {
@@ -118,7 +118,7 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
         try {
             assert.equal((await queen.delete('large')).status, 200);
             await until(async () => await instance.psql('select count(*) from queen.log_segments where length(blob) > 10000') === '0', 'the purge');
-            const vacuums = async () => Number(await instance.psql("select pg_stat_get_vacuum_count('queen.stream_state'::regclass)"));
+            const vacuums = async () => Number(await instance.psql("select pg_stat_get_vacuum_count('queen.log_segments'::regclass)"));
             const before = await vacuums();
             await until(async () => await vacuums() >= before + 2, 'a whole round of the keeper');
             assert.equal(await storage(), 'full');
@@ -157,27 +157,34 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
         assert.equal((await queen.request('DELETE', '/api/v1/dlq?queue=failing')).status, 200);
         await resumes();
         assert.equal((await queen.dlq({ queue: 'last' })).json.messages.length, 1);
+    });
+
+    it('holds timers back in the last quarter of the reserve', async () => {
+        await becomes('ok');
+        const timer = { op: 'schedule', queue: 'later', timerKey: 'k', txn: 't', delayMs: 3600000, payload: 'e30=' };
+        assert.equal((await queen.post('/api/v1/timers', { operations: [timer] })).status, 200);
+        await instance.psql('checkpoint');
+        disk.leave(RESERVE / 7);
+        await until(async () => await instance.psql("select current_setting('queen.storage_full')") === 'on', 'the keeper has looked');
+        await instance.psql('update queen.log_timers set deliver_at = now(), visible_at = now()');
+        await queen.nothing('later', { wait: true, timeout: 1500 });
         disk.release();
+        await queen.take('later', ['t'], {}, { waitMs: 25000 });
     });
 
     it('survives another program that takes every byte', async () => {
         const ballast = `${instance.runDir}/postgres/ballast`;
         await until(() => fs.existsSync(ballast) && fs.statSync(ballast).size === (DISK_MIB / 16) * MIB, 'the ballast');
         await queen.push('waiting', ['a', 'b']);
-        const timer = { op: 'schedule', queue: 'later', timerKey: 'k', txn: 't', delayMs: 3600000, payload: 'e30=' };
-        assert.equal((await queen.post('/api/v1/timers', { operations: [timer] })).status, 200);
         disk.leave(0);
         await until(() => disk.free() > MIB, 'the keeper makes room');
         assertFull(await push('small'));
         await (await queen.take('waiting', ['a'], { batch: 1 })).complete();
-        await instance.psql("update queen.log_timers set deliver_at = now(), visible_at = now()");
 
         disk.leave(0);
         await signalPostgres(`${instance.runDir}/postgres/data`, 'SIGKILL');
         await (await queen.take('waiting', ['b'], {}, { waitMs: 25000 })).complete();
-        await queen.nothing('later');
         disk.release();
-        await queen.take('later', ['t'], {}, { waitMs: 25000 });
         await becomes('ok');
     });
 

@@ -57,7 +57,7 @@ begin
     where c.ctid = r.place;
 
     delete from queen.log_segments s
-    where s.ctid = any (array(
+    where queen.storage_pace_v1(length(s.blob)) and s.ctid = any (array(
         select t.place
         from (select x.place, sum(x.bytes) over (rows unbounded preceding) - x.bytes as before
               from unnest(v_ids) as u (id)

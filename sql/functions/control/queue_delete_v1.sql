@@ -18,7 +18,7 @@ declare
     v_id uuid;
 begin
     perform 1 from queen.log_timers t where t.queue = p_queue order by t.timer_key for update;
-    delete from queen.log_timers t where t.queue = p_queue;
+    delete from queen.log_timers t where t.queue = p_queue and queen.storage_pace_v1(length(t.blob));
     v_timers := found;
     delete from queen.queues q where q.name = p_queue returning q.id into v_id;
     if not found then

@@ -19,7 +19,7 @@ declare
     v_deleted bigint;
 begin
     delete from queen.log_dlq gone
-    where gone.id = any (array(
+    where queen.storage_pace_v1(pg_column_size(gone.payload)) and gone.id = any (array(
         select d.id
         from queen.dlq_matching_v1(p_queue, p_group, p_partition, p_from, p_to, p_reason) as m
         cross join lateral (select e.id from queen.log_dlq e where e.id = m.id for update skip locked) as d

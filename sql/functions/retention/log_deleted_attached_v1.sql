@@ -18,7 +18,8 @@ declare
     v_states bigint;
 begin
     delete from queen.log_dlq d
-    where d.ctid = any (array(select x.ctid from queen.log_dlq x where x.partition_id = any (p_partition_ids) limit p_max_rows));
+    where queen.storage_pace_v1(pg_column_size(d.payload))
+      and d.ctid = any (array(select x.ctid from queen.log_dlq x where x.partition_id = any (p_partition_ids) limit p_max_rows));
     get diagnostics v_letters = row_count;
     delete from queen.stream_state s
     where s.ctid = any (array(select x.ctid from queen.stream_cycles c join queen.stream_state x using (query_id, partition_id)

@@ -26,13 +26,13 @@ begin
     loop
         exit when v_total >= p_max_rows or clock_timestamp() > v_until;
         delete from queen.log_segments s
-        where s.partition_id = v_id
+        where s.partition_id = v_id and queen.storage_pace_v1(length(s.blob))
           and s.base_offset <= (select max(t.base_offset)
                                 from (select x.base_offset from queen.log_segments x
                                       where x.partition_id = v_id order by x.base_offset limit p_max_rows) as t);
         get diagnostics v_segments = row_count;
         delete from queen.log_txns s
-        where s.partition_id = v_id
+        where s.partition_id = v_id and queen.storage_pace_v1(length(s.hashes))
           and s.base_offset <= (select max(t.base_offset)
                                 from (select x.base_offset from queen.log_txns x
                                       where x.partition_id = v_id order by x.base_offset limit p_max_rows) as t);

@@ -42,7 +42,7 @@ begin
     perform queen.log_retention_cursors_v1(p_partition_id, v_end);
     with gone as (
         delete from queen.log_segments s
-        where s.partition_id = p_partition_id and s.base_offset <= v_end
+        where s.partition_id = p_partition_id and s.base_offset <= v_end and queen.storage_pace_v1(length(s.blob))
         returning s.end_offset - s.base_offset + 1 as frames
     )
     select count(*), sum(g.frames) into segments, messages from gone g;

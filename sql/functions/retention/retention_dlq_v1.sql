@@ -15,6 +15,7 @@ as $$
                                 order by x.failed_at
                                 limit p_max_rows
                                 for update skip locked))
+          and queen.storage_pace_v1(pg_column_size(t.payload))
         returning 1
     )
     select count(*) from gone;
