@@ -4,6 +4,7 @@
 #include "base/logger.h"
 #include "base/settings_file.h"
 #include "base/table.h"
+#include "keeper/upkeep.h"
 #include "pg/periodic.h"
 
 #include <errno.h>
@@ -98,7 +99,10 @@ static void headroom_look(struct loop_timer *timer)
 {
     struct headroom *h = TABLE_OWNER(timer, struct headroom, look);
     struct keeper *k = h->keeper;
+    bool was_full = k->space.full;
     k->space = space_look(k->shm, &k->settings, 0);
+    if (k->space.full && !was_full)
+        upkeep_wake(k->upkeep);
     if (h->private_cluster && k->space.disk.measured) {
         ballast_adjust(h, &k->space.disk);
         h->wanted.wal_mib = wal_limit_mib(h->wanted.wal_mib, &k->space.disk);

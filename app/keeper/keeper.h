@@ -21,6 +21,7 @@ struct keeper {
     struct dedup_suspects suspects; /* the store's scratch */
     struct space space;             /* at the last look of headroom.c */
     struct outbox *outbox;
+    struct upkeep *upkeep;
     struct loop_timer heartbeat_timer, sweep_timer;
     struct loop_io signals;
     bool stopping; /* outcomes of jobs that the exit cut short are no news */

@@ -118,10 +118,10 @@ int main(int argc, char **argv)
         logger_error("keeper", "cannot start: %s", err.text);
         return EXIT_FAILURE;
     }
+    k.outbox = outbox_new(&k, hints);
+    k.upkeep = upkeep_new(&k);
     struct headroom *headroom = headroom_new(&k);
     struct reclaim *reclaim = reclaim_new(&k);
-    k.outbox = outbox_new(&k, hints);
-    struct upkeep *upkeep = upkeep_new(&k);
     struct metrics *metrics = metrics_new(&k);
     struct timers *timers = timers_new(&k, hints, &err);
     struct maintenance *maintenance = maintenance_new(&k, hints);
@@ -144,7 +144,7 @@ int main(int argc, char **argv)
     outbox_free(k.outbox);
     maintenance_free(maintenance);
     metrics_free(metrics);
-    upkeep_free(upkeep);
+    upkeep_free(k.upkeep);
     reclaim_free(reclaim);
     headroom_free(headroom);
     hints_free(hints);

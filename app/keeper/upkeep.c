@@ -186,6 +186,12 @@ struct upkeep *upkeep_new(struct keeper *keeper)
     return u;
 }
 
+void upkeep_wake(struct upkeep *upkeep)
+{
+    for (size_t i = 0; i < upkeep->count; i++)
+        pg_periodic_wake(&upkeep->tasks[i].periodic, loop_now_ms(upkeep->keeper->loop));
+}
+
 void upkeep_free(struct upkeep *upkeep)
 {
     for (size_t i = 0; i < upkeep->count; i++)

@@ -9,6 +9,8 @@ struct upkeep;
 
 /* Works from now on, each task on its own clock. */
 struct upkeep *upkeep_new(struct keeper *keeper);
+/* Ends all pauses. While the disk is full, they last a second at most. */
+void upkeep_wake(struct upkeep *upkeep);
 /* After the lane is gone. */
 void upkeep_free(struct upkeep *upkeep);
 

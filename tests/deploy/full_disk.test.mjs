@@ -37,6 +37,7 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
     const storage = async () => (await queen.get('/health')).json.storage;
     const becomes = (state) => until(async () => await storage() === state, () => `storage is ${state}; ${disk.free() / MIB} MiB are free\n${instance.log('keeper')}`);
     const gauge = async (name) => Number(new RegExp(`^queen_storage_${name} (\\d+)`, 'm').exec((await queen.get('/metrics/prometheus')).text)[1]);
+    const ballast = (mib) => until(() => fs.statSync(`${instance.runDir}/postgres/ballast`, { throwIfNoEntry: false })?.size === mib * MIB, 'the ballast');
     const assertFull = (answer) => assert.deepEqual([answer.status, answer.text], FULL);
     const assertNoFailure = () => assert.doesNotMatch(instance.log('postgres'), /No space left|PANIC/);
 
@@ -164,7 +165,7 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
         const timer = { op: 'schedule', queue: 'later', timerKey: 'k', txn: 't', delayMs: 3600000, payload: 'e30=' };
         assert.equal((await queen.post('/api/v1/timers', { operations: [timer] })).status, 200);
         await instance.psql('checkpoint');
-        disk.leave(RESERVE / 7);
+        disk.leave(10 * MIB);
         await until(async () => await instance.psql("select current_setting('queen.storage_full')") === 'on', 'the keeper has looked');
         await instance.psql('update queen.log_timers set deliver_at = now(), visible_at = now()');
         await queen.nothing('later', { wait: true, timeout: 1500 });
@@ -173,8 +174,7 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
     });
 
     it('survives another program that takes every byte', async () => {
-        const ballast = `${instance.runDir}/postgres/ballast`;
-        await until(() => fs.existsSync(ballast) && fs.statSync(ballast).size === (DISK_MIB / 16) * MIB, 'the ballast');
+        await ballast(DISK_MIB / 16);
         await queen.push('waiting', ['a', 'b']);
         disk.leave(0);
         await until(() => disk.free() > MIB, 'the keeper makes room');
@@ -201,6 +201,7 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
 
     it('takes pushes on a larger disk that is 90% full', async () => {
         disk.resize(1024);
+        await ballast(64);
         disk.leave(100 * MIB);
         assert.equal(await storage(), 'ok');
         assert.equal((await push('small', MIB)).status, 201);

@@ -29,14 +29,15 @@ export class SmallDisk {
     }
 
     /* Acts as another program that takes all but so many bytes. */
-    leave(bytes) {
+    leave(bytes, tries = 20) {
         fs.appendFileSync(this.filler, '');
         const size = fs.statSync(this.filler).size + this.free() - bytes;
         fs.truncateSync(this.filler, Math.min(size, fs.statSync(this.filler).size));
         try {
             execFileSync('fallocate', ['-l', String(size), this.filler], { stdio: 'pipe' });
-        } catch {
-            this.leave(bytes); // the instance took some meanwhile
+        } catch (error) {
+            if (tries === 0) throw error;
+            this.leave(bytes, tries - 1); // the instance took some meanwhile
         }
     }
 
