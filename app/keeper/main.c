@@ -6,11 +6,13 @@
 #include "base/table.h"
 #include "keeper/dedup.h"
 #include "keeper/front.h"
+#include "keeper/headroom.h"
 #include "keeper/hints.h"
 #include "keeper/keeper.h"
 #include "keeper/maintenance.h"
 #include "keeper/metrics.h"
 #include "keeper/outbox.h"
+#include "keeper/reclaim.h"
 #include "keeper/spool.h"
 #include "keeper/timers.h"
 #include "keeper/upkeep.h"
@@ -119,7 +121,9 @@ int main(int argc, char **argv)
         return EXIT_FAILURE;
     }
     k.outbox = outbox_new(&k, hints);
-    struct upkeep *upkeep = upkeep_new(&k);
+    k.upkeep = upkeep_new(&k);
+    struct headroom *headroom = headroom_new(&k);
+    struct reclaim *reclaim = reclaim_new(&k);
     struct metrics *metrics = metrics_new(&k);
     struct timers *timers = timers_new(&k, hints, &err);
     struct maintenance *maintenance = maintenance_new(&k, hints);
@@ -142,7 +146,9 @@ int main(int argc, char **argv)
     outbox_free(k.outbox);
     maintenance_free(maintenance);
     metrics_free(metrics);
-    upkeep_free(upkeep);
+    upkeep_free(k.upkeep);
+    reclaim_free(reclaim);
+    headroom_free(headroom);
     hints_free(hints);
     segment_packer_free(k.store.packer);
     buf_free(&k.hashes);

@@ -83,7 +83,7 @@ void pop_size_spare_disk(const struct pop_call *call, size_t bytes)
 {
     /* The worker then holds the answer until the client has read it. Slow readers may stop the
      * large line that way, but cannot reach HELD_STOPS_ALL. */
-    if (call->w->storage == STORAGE_FULL && bytes > SIZE_SMALL &&
+    if (call->w->storage.space.full && bytes > SIZE_SMALL &&
         size_held(call->w) < HELD_STOPS_LARGE)
         request_add_header(call->r, "X-Accel-Buffering", SLICE_LITERAL("no"));
 }
