@@ -79,6 +79,15 @@ void connection_move(struct connection *c, unsigned host);
 /* Closes for good; no callbacks. */
 void connection_close(struct connection *c);
 
+/* For statement.c. */
+/* A message was given to libpq. */
+void connection_sent(struct connection *c, int accepted);
+/* The connection is of no use any more: its job gets an outcome or goes back to the queue. */
+void connection_lost(struct connection *c, const char *why);
+/* A large message makes a renewal due, once the connection has been idle for a while. */
+void connection_note_size(struct connection *c, size_t bytes);
+void connection_renew_if_due(struct connection *c);
+
 /* What a connection tells its lane (lane.c). */
 void lane_connection_up(struct pg_lane *lane);
 void lane_connection_renewed(struct pg_lane *lane);
