@@ -72,4 +72,4 @@ cd "$here"
 if [ $# -eq 0 ]; then
     set -- *.sql
 fi
-prove --exec "$here/run.sh --one" "$@"
+prove --failures --exec "$here/run.sh --one" "$@"

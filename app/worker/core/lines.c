@@ -12,7 +12,8 @@ struct line {
     TAILQ_ENTRY(line) link;
     TAILQ_HEAD(line_places, line_place) places;
     size_t length, room;
-    size_t started; /* in the current period */
+    size_t started;  /* in the current period */
+    bool overflowed; /* in the current period, it has turned a request away */
     bool patient;
     struct loop_timer period;
 };
@@ -44,6 +45,8 @@ static size_t line_room(const struct line *line)
 {
     size_t spare = LINES_SPARE_PLACES / line->lines->by_key.count;
     size_t room = line->started > spare ? line->started : spare;
+    if (line->overflowed && line->started > 0)
+        room = line->started / LINE_SHORT_DIVISOR;
     if (line->patient || room > LINE_MAX_PLACES)
         return LINE_MAX_PLACES;
     return room > LINE_MIN_PLACES ? room : LINE_MIN_PLACES;
@@ -65,6 +68,7 @@ static void line_end_period(struct loop_timer *timer)
     uint64_t now = loop_now_ms(lines->loop);
     line->room = line_room(line);
     line->started = 0;
+    line->overflowed = false;
     for (struct line_place *place; (place = line_surplus(line, now)) != NULL;) {
         line_remove(line, place);
         lines->refuse(place);
@@ -95,8 +99,10 @@ static struct line *line_get(struct lines *lines, uint64_t key, bool patient)
 bool lines_join(struct lines *lines, struct line_place *place, uint64_t key, bool patient)
 {
     struct line *line = line_get(lines, key, patient);
-    if (line->length >= line->room)
+    if (line->length >= line->room) {
+        line->overflowed = true;
         return false;
+    }
     *place = (struct line_place){.line = line, .since_ms = loop_now_ms(lines->loop)};
     TAILQ_INSERT_TAIL(&line->places, place, link);
     line->length++;

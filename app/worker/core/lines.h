@@ -2,7 +2,10 @@
  *
  * A line that has existed for a whole period keeps only as many requests as it started in the last
  * period, and refuses its newest ones. A request therefore waits about one period, however fast or
- * slow the work is, and a burst that is served within two periods is not refused. */
+ * slow the work is, and a burst that is served within two periods is not refused.
+ *
+ * If arrivals then find it full, the overload lasts and a long line would only add delay. It keeps
+ * a fraction of that number until a period passes without such a refusal. */
 #ifndef WORKER_LINES_H
 #define WORKER_LINES_H
 
@@ -12,6 +15,7 @@
 enum {
     LINES_SPARE_PLACES = 64, /* shared among the lines: kept even if nothing starts */
     LINE_MIN_PLACES = 4,
+    LINE_SHORT_DIVISOR = 4,
     LINE_MAX_PLACES = 8192,
 };
 

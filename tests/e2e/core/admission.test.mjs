@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { blocked, hold } from '../../lib/hold.mjs';
+import { signal } from '../../lib/instance.mjs';
 import { arrive, metric, refusals, tenant, times } from '../../lib/load_probe.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
@@ -137,6 +138,27 @@ describe('work whose client has left is not started', () => {
     });
 });
 
+describe('transactions that wait for the spool', () => {
+    it('leave their room to those of other partitions', async () => {
+        const [queue, { keeper }] = [unique(), c.instance.pids()];
+        const commit = (partition) => c.queen.post('/api/v1/transaction', { operations: [{ type: 'push', queue, partition, payload: 1 }] });
+        const maintenance = (enabled) => c.queen.post('/api/v1/system/maintenance', { enabled });
+        let behind;
+        signal(keeper, 'SIGSTOP');
+        try {
+            await maintenance(true);
+            assert.equal((await c.queen.pushItems([{ queue, partition: 'spooled', payload: 0 }])).json[0].status, 'buffered');
+            await maintenance(false);
+            behind = await arrive(c, 'transactions', 700, () => times(700, () => commit('spooled')));
+            await until(async () => (await c.queen.counters()).admission_waiting === 0, 'none stays in a line');
+            assert.equal((await commit('other')).json.success, true);
+        } finally {
+            signal(keeper, 'SIGCONT');
+        }
+        assert.deepEqual(statuses(await behind.answers), [200]);
+    });
+});
+
 describe('slow reports', () => {
     const LISTINGS = 'lock table queen.message_trace_names';
 
@@ -166,6 +188,15 @@ describe('slow reports', () => {
             await release();
         }
         assert.deepEqual(statuses(await Promise.all(listings)), [200]);
+    });
+
+    it('include a count of timers, which leaves the lane of key/value calls free', async () => {
+        const client = tenant(c);
+        const release = await hold(c.instance, 'lock table queen.log_timers');
+        const counts = times(10, () => client.get('timers/q?mode=count&prefix=a'));
+        await blocked(c.instance, 1);
+        const write = await incr(client, unique()).finally(release);
+        assert.deepEqual(statuses([write, ...await Promise.all(counts)]), [200]);
     });
 
     it('a slow look at one queue does not hold up the health check', async () => {

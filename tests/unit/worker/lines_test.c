@@ -141,6 +141,20 @@ static void a_line_keeps_what_it_started_in_a_period(void **state)
     assert_int_equal(join('b', 90), 90);
 }
 
+static void a_line_that_stays_full_is_shortened(void **state)
+{
+    (void)state;
+    open_lines(5, 600000);
+    join('a', 600);
+    serve_for_a_period(200);
+    assert_int_equal(join('a', 1), 0);
+    lines_leave(&waiters[399].place);
+    serve_for_a_period(100);
+    assert_int_equal(refused, 200 + 99 - 100 / LINE_SHORT_DIVISOR);
+    serve_for_a_period(10);
+    assert_int_equal(join('a', 100), LINES_SPARE_PLACES - (100 / LINE_SHORT_DIVISOR - 10));
+}
+
 static void stalled_lines_share_the_spare_places(void **state)
 {
     (void)state;
@@ -210,6 +224,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(lines_take_turns_and_pass_one_that_cannot_start, close_lines),
         cmocka_unit_test_teardown(a_line_keeps_what_it_started_in_a_period, close_lines),
+        cmocka_unit_test_teardown(a_line_that_stays_full_is_shortened, close_lines),
         cmocka_unit_test_teardown(stalled_lines_share_the_spare_places, close_lines),
         cmocka_unit_test_teardown(nobody_waits_beyond_the_patience, close_lines),
         cmocka_unit_test(as_many_run_as_finished_lately),
