@@ -95,7 +95,7 @@ render() {
     find_features
     [[ $bind != *:* ]] || listen="[$bind]:$port"
     [ -z "$certificate" ] || checksum=$(cksum <"$certificate")
-    mkdir -p "$1/nginx" "$run/log"
+    mkdir -p "$1/nginx" "$run/log" "$run/nginx/full"
     sed -e "$(printf 's/^@%s?//;' "${features[@]}")" -e '/^@[A-Z0-9_]*?/d' \
         -e "s|@RUN@|$run|g; s|@PORT@|$port|g; s|@LISTEN@|$listen|g; s|@NOFILE@|$nofile|g; s|@CONNECTIONS@|$connections|g" \
         -e "s|@PROCESSES@|$processes|; s|@MAX_BODY@|$body|g; s|@READ_TIMEOUT@|$timeout|g" \
@@ -107,7 +107,7 @@ render() {
     for file in queen-{http,server,dashboard}.conf; do
         sed -e "s|67108864|$body|; s|keepalive 64;|keepalive $kept;|; s|read_timeout 330s|read_timeout ${timeout}s|" \
             -e "s|/usr/share/queen/nginx|$templates|; s|/run/queen/worker.sock|${QUEEN_SOCKET:-$run/worker.sock}|" \
-            "$templates/$file" >"$1/nginx/$file"
+            -e "s|HTTP_QUEEN_LINE \"\"|HTTP_QUEEN_LINE \$queen_line|" "$templates/$file" >"$1/nginx/$file"
     done
     nginx -t -q -e stderr -p "$run" -c "$1/nginx.conf" || die "nginx refuses $1/nginx.conf"
 }
@@ -128,7 +128,10 @@ reload() {
 }
 
 case ${1:-} in
-write) render "$run" ;;
+write)
+    rm -rf "$run/nginx/full" # what killed workers left
+    render "$run"
+    ;;
 check) render "$staging" ;;
 reload) reload ;;
 *) die "usage: $0 write|check|reload" ;;

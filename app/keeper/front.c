@@ -14,6 +14,8 @@
 static void front_count_line(struct shm *shm, char *line)
 {
     line[strcspn(line, "\n")] = '\0';
+    if (strcmp(line, refusal_reason_names[REFUSED_BACKLOG]) == 0)
+        refusals_add(shm, CLASS_PRODUCING, REFUSED_BACKLOG);
     for (enum request_class kind = 0; kind < REQUEST_CLASSES; kind++)
         if (strcmp(line, request_class_names[kind]) == 0)
             refusals_add(shm, kind, REFUSED_FRONT);

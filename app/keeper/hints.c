@@ -16,8 +16,7 @@
 #include <unistd.h>
 
 enum {
-    WORKERS_MAX = 1024, /* as QUEEN_WORKER_SLOTS allows */
-    OVERLAP_MS = 2000,  /* last_write_at is a whole second, and a commit comes after its stamp */
+    OVERLAP_MS = 2000, /* last_write_at is a whole second, and a commit comes after its stamp */
     LOOK_TIMEOUT_MS = 5000,
     WAKES_MAX = PIPE_BUF / sizeof(struct wake_record), /* one write; more queues: "every queue" */
 };
@@ -29,8 +28,8 @@ struct hints {
     uint64_t looked_ms; /* everything written before this was told */
     bool everything;    /* something may have been missed: the next hint names every queue */
     uint64_t lost;      /* pg_lane_lost() so far */
-    uint32_t generations[WORKERS_MAX]; /* of the workers seen last, by slot */
-    int writers[WORKERS_MAX];          /* wake FIFOs by slot; -1 = not open */
+    uint32_t generations[SLOT_MOST_WORKERS]; /* of the workers seen last, by slot */
+    int writers[SLOT_MOST_WORKERS];          /* wake FIFOs by slot; -1 = not open */
 };
 
 PG_STATEMENT(look_statement, "recent_writes",
@@ -65,8 +64,8 @@ static bool wake_write(struct hints *h, uint32_t slot, const struct wake_record 
 
 static void hints_pass(struct hints *h, const struct wake_record *records, size_t count)
 {
-    uint32_t workers[WORKERS_MAX];
-    size_t n = slot_workers(h->keeper->shm, NULL, workers, WORKERS_MAX);
+    uint32_t workers[SLOT_MOST_WORKERS];
+    size_t n = slot_workers(h->keeper->shm, NULL, workers, SLOT_MOST_WORKERS);
     for (size_t i = 0; i < n; i++) {
         if (slot_parked(h->keeper->shm, workers[i]) == 0)
             continue;
@@ -161,8 +160,8 @@ static const struct pg_step look_step = {&look_statement, look_build, look_done,
 static uint64_t hints_count_parked(struct hints *h)
 {
     uint64_t parked = 0;
-    uint32_t workers[WORKERS_MAX];
-    size_t n = slot_workers(h->keeper->shm, NULL, workers, WORKERS_MAX);
+    uint32_t workers[SLOT_MOST_WORKERS];
+    size_t n = slot_workers(h->keeper->shm, NULL, workers, SLOT_MOST_WORKERS);
     for (size_t i = 0; i < n; i++) {
         uint32_t slot = workers[i], generation = slot_generation(h->keeper->shm, slot);
         parked += slot_parked(h->keeper->shm, slot);
@@ -202,7 +201,7 @@ struct hints *hints_new(struct keeper *keeper, struct err *err)
     h->everything = true;
     h->looked_ms = loop_now_ms(keeper->loop);
     h->look = (struct pg_periodic){.first = &look_step, .component = "hints", .skip = look_skip};
-    for (size_t i = 0; i < WORKERS_MAX; i++)
+    for (size_t i = 0; i < SLOT_MOST_WORKERS; i++)
         h->writers[i] = -1;
     pg_periodic_start(&h->look, keeper->loop, keeper->lane);
     return h;
@@ -212,7 +211,7 @@ void hints_free(struct hints *hints)
 {
     hosts_free(hints->hosts);
     pg_periodic_stop(&hints->look);
-    for (size_t i = 0; i < WORKERS_MAX; i++)
+    for (size_t i = 0; i < SLOT_MOST_WORKERS; i++)
         if (hints->writers[i] >= 0)
             (void)close(hints->writers[i]);
     free(hints);

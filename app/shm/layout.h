@@ -108,6 +108,7 @@ struct shm_header {
     char run_dir[PATH_MAX];
     _Alignas(SHM_ALIGN) struct route_stats routes[ROUTE_STATS_CELLS];
     _Atomic uint64_t refusals[REQUEST_CLASSES][REFUSAL_REASONS];
+    _Atomic uint64_t refusal_votes[REFUSAL_VOTE_CELLS];
     struct spool_order spool;
     struct lease_index leases;
     struct tenant_bucket tenants[TENANT_BUCKETS];

@@ -30,3 +30,14 @@ uint64_t refusals_count(const struct shm *shm, enum request_class kind, enum ref
 {
     return atomic_load(&shm->header->refusals[kind][reason]);
 }
+
+size_t refusals_vote(struct shm *shm, uint64_t subject)
+{
+    const uint64_t votes = UINT16_MAX; /* the low bits of a cell; the rest are the subject's */
+    _Atomic uint64_t *cell = &shm->header->refusal_votes[subject % REFUSAL_VOTE_CELLS];
+    uint64_t before = atomic_load(cell), after;
+    do
+        after = (((before ^ subject) & ~votes) == 0 ? before : subject & ~votes) + 1;
+    while (!atomic_compare_exchange_weak(cell, &before, after));
+    return (size_t)(after & votes);
+}

@@ -26,11 +26,17 @@ enum refusal_reason {
     REFUSAL_REASONS,
 };
 
+enum { REFUSAL_VOTE_CELLS = 256 };
+
 /* The values of the metric's labels. */
 extern const char *const request_class_names[REQUEST_CLASSES];
 extern const char *const refusal_reason_names[REFUSAL_REASONS];
 
 void refusals_add(struct shm *shm, enum request_class kind, enum refusal_reason reason);
 uint64_t refusals_count(const struct shm *shm, enum request_class kind, enum refusal_reason reason);
+
+/* Counts a vote for the subject, a hash, and returns its votes so far. Another subject may take its
+ * place at any time, which loses them. */
+size_t refusals_vote(struct shm *shm, uint64_t subject);
 
 #endif

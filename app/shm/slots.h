@@ -51,6 +51,8 @@ struct slot_info {
 /* Copies the state of slot `index`; false behind the last. */
 MUST_CHECK bool slot_read(struct shm *shm, uint32_t index, struct slot_info *out);
 
+enum { SLOT_MOST_WORKERS = 1024 }; /* the limit of QUEEN_WORKER_SLOTS */
+
 /* Claimed worker slots other than `except` (may be NULL); fills at most max indexes. One whose
  * owner has died counts until the next sweep. */
 size_t slot_workers(struct shm *shm, const struct slot *except, uint32_t *indexes, size_t max);

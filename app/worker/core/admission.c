@@ -5,6 +5,7 @@
 #include "shm/tenant_limits.h"
 #include "worker/core/lines.h"
 #include "worker/core/running.h"
+#include "worker/core/shedding.h"
 
 /* Where the requests of one kind and size start. Large bodies have an entrance of their own, so
  * that small ones pass them. */
@@ -15,6 +16,7 @@ struct entrance {
 
 struct admission {
     struct lines lines;
+    struct shedding *shedding;
     struct entrance entrances[WORK_KINDS][2];
 };
 
@@ -133,14 +135,19 @@ static void ticket_client_left(struct request *r)
     }
 }
 
-static void ticket_wait(struct ticket *t)
+static uint64_t ticket_line(const struct ticket *t)
 {
     struct request_route route = request_route(t->r);
     const uint64_t key[] = {t->tenant, (uintptr_t)t->entrance, (uintptr_t)route.method,
                             (uintptr_t)route.path, t->resumed};
-    uint64_t line = table_hash((struct slice){(const char *)key, sizeof key}, (struct slice){0});
-    if (!lines_join(&t->w->admission->lines, &t->place, line,
+    return table_hash((struct slice){(const char *)key, sizeof key}, (struct slice){0});
+}
+
+static void ticket_wait(struct ticket *t)
+{
+    if (!lines_join(&t->w->admission->lines, &t->place, ticket_line(t),
                     t->resumed || work_rules(t->work)->patient)) {
+        shedding_note(t->w->admission->shedding, t->r);
         ticket_refuse(t, REFUSED_BACKLOG);
         return;
     }
@@ -152,10 +159,12 @@ static void ticket_wait(struct ticket *t)
 
 static void ticket_queue(struct ticket *t)
 {
-    if (t->entrance->waiting == 0 && ticket_may_start(t))
+    if (t->entrance->waiting == 0 && ticket_may_start(t)) {
+        lines_pass(&t->w->admission->lines, ticket_line(t));
         ticket_start(t);
-    else
+    } else {
         ticket_wait(t);
+    }
 }
 
 static bool ticket_charge(struct ticket *t)
@@ -307,6 +316,7 @@ void admission_start(struct worker *w)
                        .start = place_start,
                        .refuse = place_refuse};
     lines_open(&a->lines);
+    a->shedding = shedding_new(w);
     for (size_t work = 0; work < WORK_KINDS; work++)
         for (size_t large = 0; large < 2; large++)
             running_init(&a->entrances[work][large].running, a->lines.period_ms / 2);

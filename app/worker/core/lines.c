@@ -3,17 +3,18 @@
 
 #include <stdlib.h>
 
-enum { LINES_TICK_MS = 10 };
+enum { LINES_TICK_MS = 10, PERIOD_PARTS = 8 };
 
-/* Exists while a request waits in it. */
+/* Exists while a request waits in it, or while it is flooded. */
 struct line {
     struct table_node node;
     struct lines *lines;
     TAILQ_ENTRY(line) link;
     TAILQ_HEAD(line_places, line_place) places;
     size_t length, room;
-    size_t started;  /* in the current period */
-    bool overflowed; /* in the current period, it has turned a request away */
+    size_t started;      /* in the current period */
+    unsigned full_parts; /* a bit for each part of that period in which it refused an arrival */
+    bool flooded;        /* it did so in most parts of the last period */
     bool patient;
     struct loop_timer period;
 };
@@ -37,7 +38,7 @@ void lines_leave(struct line_place *place)
 {
     struct line *line = place->line;
     line_remove(line, place);
-    if (line->length == 0)
+    if (line->length == 0 && !line->flooded)
         line_free(line);
 }
 
@@ -45,7 +46,7 @@ static size_t line_room(const struct line *line)
 {
     size_t spare = LINES_SPARE_PLACES / line->lines->by_key.count;
     size_t room = line->started > spare ? line->started : spare;
-    if (line->overflowed && line->started > 0)
+    if (line->flooded && line->started > 0)
         room = line->started / LINE_SHORT_DIVISOR;
     if (line->patient || room > LINE_MAX_PLACES)
         return LINE_MAX_PLACES;
@@ -66,14 +67,14 @@ static void line_end_period(struct loop_timer *timer)
     struct line *line = TABLE_OWNER(timer, struct line, period);
     struct lines *lines = line->lines;
     uint64_t now = loop_now_ms(lines->loop);
+    line->flooded = __builtin_popcount(line->full_parts) > PERIOD_PARTS / 2;
     line->room = line_room(line);
-    line->started = 0;
-    line->overflowed = false;
+    line->started = line->full_parts = 0;
     for (struct line_place *place; (place = line_surplus(line, now)) != NULL;) {
         line_remove(line, place);
         lines->refuse(place);
     }
-    if (line->length == 0)
+    if (line->length == 0 && !line->flooded)
         line_free(line);
     else
         loop_timer_set(lines->loop, timer, now + lines->period_ms);
@@ -100,7 +101,8 @@ bool lines_join(struct lines *lines, struct line_place *place, uint64_t key, boo
 {
     struct line *line = line_get(lines, key, patient);
     if (line->length >= line->room) {
-        line->overflowed = true;
+        uint64_t part = loop_now_ms(lines->loop) * PERIOD_PARTS / lines->period_ms % PERIOD_PARTS;
+        line->full_parts |= 1u << part;
         return false;
     }
     *place = (struct line_place){.line = line, .since_ms = loop_now_ms(lines->loop)};
@@ -111,6 +113,13 @@ bool lines_join(struct lines *lines, struct line_place *place, uint64_t key, boo
     return true;
 }
 
+void lines_pass(struct lines *lines, uint64_t key)
+{
+    struct table_node *node = table_find(&lines->by_key, key, NULL);
+    if (node != NULL)
+        TABLE_OWNER(node, struct line, node)->started++;
+}
+
 /* A line that has had its turn goes to the end, where this walk meets it again. */
 static void lines_serve(struct loop_task *task)
 {
@@ -118,7 +127,7 @@ static void lines_serve(struct loop_task *task)
     for (struct line *line = TAILQ_FIRST(&lines->turns), *next; line != NULL; line = next) {
         struct line_place *place = TAILQ_FIRST(&line->places);
         next = TAILQ_NEXT(line, link);
-        if (!lines->may_start(place))
+        if (place == NULL || !lines->may_start(place))
             continue;
         TAILQ_REMOVE(&lines->turns, line, link);
         TAILQ_INSERT_TAIL(&lines->turns, line, link);

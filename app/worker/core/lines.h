@@ -4,8 +4,9 @@
  * period, and refuses its newest ones. A request therefore waits about one period, however fast or
  * slow the work is, and a burst that is served within two periods is not refused.
  *
- * If arrivals then find it full, the overload lasts and a long line would only add delay. It keeps
- * a fraction of that number until a period passes without such a refusal. */
+ * If arrivals find it full for most of a period, the overload lasts and a long line would only add
+ * delay. It is then flooded: it keeps a fraction of that number, and does not end when it is empty.
+ */
 #ifndef WORKER_LINES_H
 #define WORKER_LINES_H
 
@@ -49,6 +50,8 @@ void lines_open(struct lines *lines);
 MUST_CHECK bool lines_join(struct lines *lines, struct line_place *place, uint64_t key,
                            bool patient);
 void lines_leave(struct line_place *place);
+/* A request of that line has started without waiting. */
+void lines_pass(struct lines *lines, uint64_t key);
 
 /* may_start() may have become true. It is also asked every few milliseconds. */
 void lines_stir(struct lines *lines);

@@ -123,8 +123,8 @@ void wake_turn(struct worker *w, uint64_t slots)
 static void wake_flush(struct wake_out *wake)
 {
     loop_timer_cancel(wake->w->loop, &wake->flush_timer);
-    uint32_t others[1024];
-    size_t count = slot_workers(wake->w->shm, &wake->w->slot, others, 1024);
+    uint32_t others[SLOT_MOST_WORKERS];
+    size_t count = slot_workers(wake->w->shm, &wake->w->slot, others, SLOT_MOST_WORKERS);
     for (size_t i = 0; i < count; i++)
         if (slot_parked(wake->w->shm, others[i]) > 0)
             wake_write(wake, others[i]);
