@@ -36,6 +36,7 @@ create table queen.log_groups (
     id bigserial unique,       -- changes when the group's cursors are deleted
     cursors_from timestamptz,  -- where a cursor stands that is not made yet; NULL = the group has only those that exist
     seeding boolean not null default false,  -- some partitions may still lack a cursor that has work
+    emptying uuid,             -- names a deletion in steps, which has left no cursor behind it; making one clears this
     primary key (queue_id, consumer_group)
 );
 

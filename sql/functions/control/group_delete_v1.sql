@@ -3,6 +3,7 @@
 -- Parameters: p_group
 --             p_queue     NULL = every queue
 --             p_metadata  its subscriptions too; else they place the cursors that its next pop makes
+--             p_emptying  the deletion in steps that this call ends; queues that it has emptied are not read again
 -- Returns:    number of cursors deleted, including those not made yet; number of subscriptions deleted
 -- Algorithm:  while its row of log_groups is held, the group gets no new cursor, and no push waits. A new id
 --             detaches the group from its work list and totals. Dead letters stay.
@@ -10,7 +11,8 @@
 --             log_walks (delete), those of log_recount_v1
 -- Locks, in order: the group's queues KEY SHARE and its log_groups FOR UPDATE, both ascending by id; its
 --             listed log_consumers FOR UPDATE ascending by partition_id, then the idle ones
-create or replace function queen.group_delete_v1(p_group text, p_queue text, p_metadata boolean,
+drop function if exists queen.group_delete_v1(text, text, boolean);
+create or replace function queen.group_delete_v1(p_group text, p_queue text, p_metadata boolean, p_emptying uuid default null,
                                                  out cursors bigint, out subscriptions bigint)
 language plpgsql
 set plan_cache_mode = force_custom_plan
@@ -36,7 +38,8 @@ begin
     cursors := 0;
     for v_queue in
         select g.queue_id as id, g.id as group_id, g.cursors_from is not null as follows
-        from queen.log_groups g where g.queue_id = any (v_queues) and g.consumer_group = p_group
+        from queen.log_groups g
+        where g.queue_id = any (v_queues) and g.consumer_group = p_group and (g.emptying = p_emptying) is not true
     loop
         with gone as (
             delete from queen.log_consumers c using queen.log_catalog k
@@ -56,7 +59,7 @@ begin
     delete from queen.log_groups g
     where g.queue_id = any (v_queues) and g.consumer_group = p_group
       and not exists (select from queen.consumer_groups_metadata m where m.queue_id = g.queue_id and m.consumer_group = p_group);
-    update queen.log_groups g set id = default, cursors_from = null, seeding = false
+    update queen.log_groups g set id = default, cursors_from = null, seeding = false, emptying = null
     where g.queue_id = any (v_queues) and g.consumer_group = p_group;
 end
 $$;

@@ -20,7 +20,7 @@ begin
 
     with placed as (
         update queen.log_groups g
-        set cursors_from = least(t.subscription_timestamp, clock_timestamp()), seeding = true
+        set cursors_from = least(t.subscription_timestamp, clock_timestamp()), seeding = true, emptying = null
         from (select x.id, m.subscription_timestamp
               from unnest(p_queue_ids, p_groups) as u (queue_id, consumer_group)
               join queen.consumer_groups_metadata m using (queue_id, consumer_group)

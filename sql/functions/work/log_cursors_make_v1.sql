@@ -5,7 +5,7 @@
 -- Returns:    how many were made
 -- Algorithm:  no index keeps cursors unique, so the caller must hold the group's row of log_groups. Only a new
 --             partition gets cursors without it, before anyone else can see it.
--- Tables:     log_consumers, log_work (insert), log_catalog, log_partitions, those of log_cursor_start_v1 (read)
+-- Tables:     log_consumers, log_work (insert), log_groups (update), log_catalog, log_partitions, those of log_cursor_start_v1 (read)
 -- Locks:      log_catalog KEY SHARE SKIP LOCKED, which passes over partitions that are being deleted
 create or replace function queen.log_cursors_make_v1(p_group queen.log_groups, p_partition_ids uuid[], p_listed boolean default true)
 returns bigint
@@ -19,6 +19,7 @@ declare
     v_working uuid[];
     v_idle uuid[];
 begin
+    update queen.log_groups g set emptying = null where g.id = p_group.id and g.emptying is not null;
     with lacking as materialized (
         select u.id
         from (select distinct x.id from unnest(p_partition_ids) as x (id)) as u
