@@ -41,7 +41,7 @@ describe('a wait that would be too long', () => {
             const served = early.filter((answer) => answer.status < 300).length;
             assert.ok(served > 0);
             assert.equal(await stored(noisy, name), served, 'a refused request changes nothing');
-            assert.equal(await refusals(c, 'producing', 'backlog'), before + count - served);
+            await until(async () => await refusals(c, 'producing', 'backlog') === before + count - served, 'the refusals are counted, also those of nginx');
             assert.equal(await metric(c, 'admission_waiting'), 0);
         });
     }

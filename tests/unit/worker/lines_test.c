@@ -1,6 +1,6 @@
 /* Turns among lines, their length, and the number of requests that may run.
- * objects: worker/core/lines worker/core/running */
-#include "worker/core/lines.h"
+ * objects: worker/core/running */
+#include "worker/core/lines.c" /* NOLINT(bugprone-suspicious-include): a period ends without a clock */
 #include "worker/core/running.h"
 
 #include <setjmp.h>
@@ -141,18 +141,36 @@ static void a_line_keeps_what_it_started_in_a_period(void **state)
     assert_int_equal(join('b', 90), 90);
 }
 
-static void a_line_that_stays_full_is_shortened(void **state)
+/* Ends the period of the only line. Arrivals find it full in so many eighths of that period. */
+static void end_period(unsigned eighths)
+{
+    struct line *line = TAILQ_FIRST(&lines.turns);
+    line->full_parts = (1u << eighths) - 1;
+    loop_timer_cancel(lines.loop, &line->period);
+    line->period.fire(&line->period);
+}
+
+static void a_flooded_line_is_short_and_outlasts_its_requests(void **state)
 {
     (void)state;
-    open_lines(5, 600000);
+    open_lines(600000, 600000);
     join('a', 600);
-    serve_for_a_period(200);
-    assert_int_equal(join('a', 1), 0);
-    lines_leave(&waiters[399].place);
-    serve_for_a_period(100);
-    assert_int_equal(refused, 200 + 99 - 100 / LINE_SHORT_DIVISOR);
-    serve_for_a_period(10);
-    assert_int_equal(join('a', 100), LINES_SPARE_PLACES - (100 / LINE_SHORT_DIVISOR - 10));
+    serve(200);
+    end_period(4);
+    assert_int_equal(refused, 200);
+    serve(100);
+    end_period(5);
+    assert_int_equal(refused, 200 + 100 - 100 / LINE_SHORT_DIVISOR);
+    serve(MOST);
+    assert_int_equal(join('a', 100), 100 / LINE_SHORT_DIVISOR);
+    serve(MOST);
+    for (int i = 0; i < 150; i++)
+        lines_pass(&lines, 'a');
+    end_period(8);
+    assert_int_equal(join('a', 100), 200 / LINE_SHORT_DIVISOR);
+    serve(MOST);
+    end_period(0);
+    assert_int_equal(join('a', 100), 100);
 }
 
 static void stalled_lines_share_the_spare_places(void **state)
@@ -224,7 +242,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(lines_take_turns_and_pass_one_that_cannot_start, close_lines),
         cmocka_unit_test_teardown(a_line_keeps_what_it_started_in_a_period, close_lines),
-        cmocka_unit_test_teardown(a_line_that_stays_full_is_shortened, close_lines),
+        cmocka_unit_test_teardown(a_flooded_line_is_short_and_outlasts_its_requests, close_lines),
         cmocka_unit_test_teardown(stalled_lines_share_the_spare_places, close_lines),
         cmocka_unit_test_teardown(nobody_waits_beyond_the_patience, close_lines),
         cmocka_unit_test(as_many_run_as_finished_lately),
