@@ -265,6 +265,23 @@ describe('consumer groups', { concurrency: 4 }, () => {
         assertError(await c.queen.request('DELETE', `${group(name)}?deleteMetadata=perhaps`), 400, /deleteMetadata/);
     });
 
+    it('a group is deleted from a large queue in steps, which add up', async (t) => {
+        const [large, small, name, other] = [unique(), unique(), unique('g'), unique('g')];
+        const count = 5001; // one more than a step takes
+        t.after(() => c.queen.delete(large));
+        for (let from = 0; from < count; from += 1667) {
+            const items = Array.from({ length: 1667 }, (_, n) => ({ queue: large, partition: `p${from + n}`, payload: 1 }));
+            assert.equal((await c.queen.pushItems(items)).status, 201);
+        }
+        await c.queen.push(small, ['a']);
+        for (const [who, queue] of [[name, large], [name, small], [other, small]]) assert.equal((await seek(who, queue, { toEnd: true })).status, 200);
+        const answer = await c.queen.request('DELETE', group(name));
+        assert.deepEqual(answer.json, { success: true, consumerGroup: name, deletedPartitions: count + 1, metadataDeleted: true });
+        assert.deepEqual(await detail(name), {});
+        assert.deepEqual(Object.keys(await detail(other)), [small]);
+        assert.equal((await c.queen.popPartition(large, 'p999', { consumerGroup: name })).status, 200, 'it starts over in the last partition too');
+    });
+
     it('partition ids are ids', async () => {
         const queue = unique();
         await c.queen.push(queue, ['a']);

@@ -181,7 +181,8 @@ describe(`a host of ${RELEASE} in a rolling upgrade`, { skip: skipWithout(RELEAS
     before(async () => {
         const release = await import(path.join(await buildRelease(RELEASE), 'tests/e2e/lib/instance.mjs'));
         old = new Queen(await release.startInstance({ env: { QUEEN_BUILD_DIR: '' } }));
-        await Promise.all(WALKS.map(writeBefore));
+        await Promise.all([...WALKS.map(writeBefore), old.configure('limited', { enforce: ['maxSize'], maxSize: 3 })]);
+        await old.push('limited', ['a']);
         await deadLetters(old, 'letters', ['before'], { partition: 'p' });
     }, { timeout: 600000 });
 
@@ -276,6 +277,16 @@ describe(`a host of ${RELEASE} in a rolling upgrade`, { skip: skipWithout(RELEAS
         assert.deepEqual([replayed, remaining, (await get('dlq?queue=letters')).total], [2, 0, 0]);
         const answer = await get('pop/queue/letters?consumerGroup=g&batch=10');
         assert.deepEqual(answer.messages.map((m) => m.data.t), ['single', 'before', 'after']);
+    });
+
+    it('fills a queue with maxSize, and then refuses', async () => {
+        const item = (transactionId) => ({ queue: 'limited', transactionId, payload: 1 });
+        const transact = (id) => old.post('/api/v1/transaction', { operations: [{ type: 'push', items: [item(id)] }] });
+        await old.push('limited', ['b']);
+        assert.equal((await transact('c')).json.success, true);
+        for (const answer of [await old.pushItems([item('d')]), await transact('d')]) assert.deepEqual([answer.status, answer.json.code], [429, 'queue_full']);
+        assert.deepEqual(await drain('limited', 'g'), { Default: ['a', 'b', 'c'] });
+        await old.push('limited', ['d']);
     });
 
     it('clears a queue', async () => {
