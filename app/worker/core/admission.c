@@ -30,7 +30,7 @@ struct ticket {
     struct runner runner;
     struct pg_call *call;
     enum refusal_reason reason; /* if refused */
-    bool waiting, refused;
+    bool waiting, refused, left;
     bool charged, polls; /* against the limits of its tenant */
     bool resumed;        /* it was admitted once, so it is never refused */
 };
@@ -60,8 +60,7 @@ static void ticket_refuse(struct ticket *t, enum refusal_reason reason)
         ticket_start(t);
         return;
     }
-    t->refused = true;
-    t->reason = reason;
+    admission_set_reason(t->r, reason);
     if (reason == REFUSED_TENANT_RATE)
         request_refuse_for_now(t->r, "rate_limited",
                                "the tenant has exceeded QUEEN_TENANT_RATE_LIMIT");
@@ -125,6 +124,7 @@ static void ticket_client_left(struct request *r)
     struct ticket *t = ticket_of(r);
     if (ticket_settles(t))
         return;
+    t->left = true;
     if (t->waiting) {
         refusals_add(t->w->shm, work_rules(t->work)->kind, REFUSED_CLIENT_LEFT);
         request_drop(r);
@@ -221,6 +221,19 @@ void admission_call_init(struct request *r, struct pg_call *call)
     request_on_leave(r, ticket_client_left);
 }
 
+bool admission_client_left(struct request *r)
+{
+    if (!ticket_of(r)->left)
+        request_on_leave(r, ticket_client_left);
+    return ticket_of(r)->left;
+}
+
+void admission_set_reason(struct request *r, enum refusal_reason reason)
+{
+    ticket_of(r)->refused = true;
+    ticket_of(r)->reason = reason;
+}
+
 bool admission_poll(struct request *r)
 {
     struct ticket *t = ticket_of(r);
@@ -276,7 +289,8 @@ int admission_answered(struct request *r, int status, struct slice body)
     if (t == NULL)
         return status;
     enum request_class kind = work_rules(t->work)->kind;
-    bool withdrawn = status >= 500 && t->call != NULL && t->call->job.withdrawn;
+    bool withdrawn = status >= 500 && (t->reason == REFUSED_CLIENT_LEFT ||
+                                       (t->call != NULL && t->call->job.withdrawn));
     ticket_release(t);
     if (withdrawn)
         refusals_add(t->w->shm, kind, REFUSED_CLIENT_LEFT);

@@ -29,6 +29,11 @@ uint64_t admission_deadline_ms(const struct request *r);
  * The call must live as long as the request. */
 void admission_call_init(struct request *r, struct pg_call *call);
 
+/* For a handler that has a line of its own. Notices a departure only after its first call. */
+bool admission_client_left(struct request *r);
+/* The handler is about to answer 429 for this reason, or 503 because the client has left. */
+void admission_set_reason(struct request *r, enum refusal_reason reason);
+
 /* Counts a long poll against its tenant's limit until it ends. False: refused and answered. */
 MUST_CHECK bool admission_poll(struct request *r);
 

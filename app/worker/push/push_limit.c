@@ -3,6 +3,8 @@
 
 #include "base/logger.h"
 #include "pg/retry.h"
+#include "worker/core/admission.h"
+#include "worker/core/running.h"
 #include "worker/push/push.h"
 
 #include <stdlib.h>
@@ -14,8 +16,9 @@ enum {
     LOOK_MAX = 1024,              /* requests */
     LOOK_PAUSE_MS = 5,            /* before the next look at a flood that was refused whole */
     TIGHT_MS = 1000,              /* a queue counts as short of room for so long */
-    JAM_MS = 1000,                /* blocked for so long, a line keeps only JAM_KEEP requests */
-    JAM_KEEP = 32,
+    JAM_MS = 1000,                /* blocked or short of room for so long, a line is cut short */
+    JAM_KEEP = 32,                /* requests that it keeps then */
+    JAM_KEEP_BYTES = 16 * 1024 * 1024,
     LAST_TRY_MS = 250, /* before the deadline: the outcome of a later try might stay unknown */
 };
 
@@ -28,7 +31,7 @@ struct limit_line {
     struct limit_list waiting;
     size_t count, cleared; /* of those */
     size_t out;            /* requests in a wave or look; the others wait for them */
-    uint64_t tight_until_ms;
+    uint64_t tight_since_ms, tight_until_ms;
     uint64_t blocked_ms; /* every try since then was blocked; 0 = the last one was not */
     uint64_t resume_ms;
     unsigned tries; /* pg_retry_ms() */
@@ -140,6 +143,31 @@ static void line_unblock(struct limit_line *line)
     line->tries = 0;
 }
 
+static void line_tighten(struct limit_line *line, uint64_t now)
+{
+    if (now >= line->tight_until_ms)
+        line->tight_since_ms = now;
+    line->tight_until_ms = now + TIGHT_MS;
+}
+
+/* What is kept of a line that is cut short. */
+struct kept {
+    const struct limit_line *line;
+    size_t count, bytes;
+};
+
+/* The requests of a line must come one after the other. */
+static bool kept_add(struct kept *kept, const struct push_limit *limit)
+{
+    if (kept->line != limit->line)
+        *kept = (struct kept){.line = limit->line};
+    if (kept->count == JAM_KEEP || kept->bytes >= JAM_KEEP_BYTES)
+        return false;
+    kept->count++;
+    kept->bytes += request_reserved(limit->r);
+    return true;
+}
+
 static void look_demands(struct pg_job *job, struct pg_params *params)
 {
     const struct push_limiter *limiter = TABLE_OWNER(job, struct push_limiter, look);
@@ -149,11 +177,14 @@ static void look_demands(struct pg_job *job, struct pg_params *params)
     push_room_look_bind(demands, limiter->looked_count, params);
 }
 
-/* Refuses what does not fit, and clears what fits. The rest is looked at again after those. */
+/* Refuses what does not fit, and clears what fits. The rest is looked at again after those, which
+ * may store nothing. But beside a busy consumer every look finds a little room, so that rest would
+ * grow without end. */
 static void look_verdicts(struct push_limiter *limiter, const PGresult *r)
 {
     uint64_t now = limiter_now(limiter);
     bool none_cleared = (size_t)PQntuples(r) == limiter->looked_count;
+    struct kept kept = {0};
     for (size_t i = 0; i < limiter->looked_count; i++)
         limiter->looked[i]->cleared = true;
     for (int row = 0; row < PQntuples(r); row++) {
@@ -163,8 +194,9 @@ static void look_verdicts(struct push_limiter *limiter, const PGresult *r)
             die("queue_room_look_v1 names request %zu of %zu", i, limiter->looked_count);
         struct push_limit *limit = limiter->looked[i];
         limit->cleared = false;
-        limit->line->tight_until_ms = now + TIGHT_MS;
-        if (refusal.why == PUSH_NOT_REFUSED)
+        line_tighten(limit->line, now);
+        if (refusal.behind &&
+            (now < limit->line->tight_since_ms + JAM_MS || kept_add(&kept, limit)))
             continue;
         if (none_cleared)
             line_unblock(limit->line); /* nobody waits for its lock */
@@ -312,18 +344,30 @@ static bool limit_is_late(const struct push_limiter *limiter, const struct push_
     return left_ms <= LAST_TRY_MS && left_ms <= s->request_timeout_ms / 4;
 }
 
+/* Large bodies keep their room in admission until the line is cut short, because that room also
+ * keeps them from filling the worker's memory. */
 static void line_expire(struct push_limiter *limiter, struct limit_line *line)
 {
-    bool jammed = line_is_jammed(line, limiter_now(limiter)) && pg_lane_connected(limiter->lane);
-    size_t kept = 0;
+    uint64_t now = limiter_now(limiter);
+    bool jammed = line_is_jammed(line, now) && pg_lane_connected(limiter->lane);
+    bool held_up = line->blocked_ms != 0 || now < line->tight_until_ms;
+    struct kept kept = {0};
     for (struct push_limit *next = TAILQ_FIRST(&line->waiting); next != NULL;) {
         struct push_limit *limit = next;
         next = TAILQ_NEXT(limit, link);
-        bool late = limit_is_late(limiter, limit);
-        if (!late && (!jammed || ++kept <= JAM_KEEP))
-            continue;
-        line_remove(line, limit);
-        limiter->kind->refuse(limit, &(struct push_refusal){.why = late ? PUSH_LATE : PUSH_JAMMED});
+        struct push_refusal refusal = {.why = PUSH_NOT_REFUSED};
+        if (admission_client_left(limit->r))
+            refusal.why = PUSH_LEFT;
+        else if (limit_is_late(limiter, limit))
+            refusal.why = PUSH_LATE;
+        else if (jammed && !kept_add(&kept, limit))
+            refusal.why = PUSH_JAMMED;
+        if (refusal.why != PUSH_NOT_REFUSED) {
+            line_remove(line, limit);
+            limiter->kind->refuse(limit, &refusal);
+        } else if (jammed || (held_up && request_reserved(limit->r) < RUNNING_UNIT_BYTES)) {
+            admission_rest(limit->r);
+        }
     }
 }
 
@@ -366,7 +410,9 @@ void push_limit_enter(struct push_limiter *limiter, struct push_limit *limit)
 
 bool push_limit_is_blocked(const struct pg_call *call, const struct pg_outcome *outcome)
 {
-    return !call->unsettled && (outcome->status == PG_NOT_SENT || pg_outcome_may_pass(outcome));
+    if (call->unsettled || call->job.withdrawn || pg_outcome_is_disk_full(outcome))
+        return false;
+    return outcome->status == PG_NOT_SENT || pg_outcome_may_pass(outcome);
 }
 
 void push_limit_ended(struct push_limiter *limiter, struct push_limit *limit,

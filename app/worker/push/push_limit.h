@@ -6,9 +6,10 @@
  *
  * - Requests wait in a line for each queue, and run in waves that share a commit.
  * - While a queue is short of room, one statement without locks or payloads first looks at all
- *   waiting requests. It begins after they have arrived, so it sees every ack that came before
- * them.
- * - A blocked queue is tried with one request at a time, after growing pauses. */
+ *   waiting requests. It begins after they have arrived, so it sees every earlier ack.
+ * - A blocked queue is tried with one request at a time, after growing pauses.
+ * - The requests of a full or blocked queue leave their room in admission to other queues. So the
+ *   line limits them itself: after a second it keeps only a few that cannot be served. */
 #ifndef WORKER_PUSH_LIMIT_H
 #define WORKER_PUSH_LIMIT_H
 
@@ -60,7 +61,7 @@ enum push_limit_end {
     LIMIT_FAULTY,    /* some member is at fault, so each runs alone */
 };
 
-/* Whether a call has stored nothing, for a reason that may pass. */
+/* Whether a call has stored nothing, for a reason that is worth waiting for. */
 bool push_limit_is_blocked(const struct pg_call *call, const struct pg_outcome *outcome);
 
 /* Unless it is settled, the request goes to the head of its line, so end a wave's members from the

@@ -3,6 +3,7 @@
 
 #include "pg/result.h"
 #include "wire/json_write.h"
+#include "worker/core/admission.h"
 #include "worker/core/queue_list.h"
 #include "worker/push/push.h"
 
@@ -53,11 +54,12 @@ void push_room_look_bind(const struct push_demand *const *demands, size_t count,
 size_t push_room_look_read(const PGresult *r, int row, struct push_refusal *refusal)
 {
     *refusal = (struct push_refusal){
-        .why = pg_get_bool(r, row, LOOK_REFUSED) ? PUSH_NO_ROOM : PUSH_NOT_REFUSED,
+        .why = PUSH_NO_ROOM,
         .queue = pg_get_bytes(r, row, LOOK_QUEUE),
         .max_size = pg_get_int8(r, row, LOOK_MAX_SIZE),
         .pending = pg_get_int8(r, row, LOOK_PENDING),
         .pushed = pg_get_int8(r, row, LOOK_PUSHED),
+        .behind = !pg_get_bool(r, row, LOOK_REFUSED),
     };
     return (size_t)pg_get_int4(r, row, LOOK_REQUEST);
 }
@@ -69,21 +71,27 @@ static bool refusal_can_fit(const struct push_refusal *refusal)
 
 void push_refusal_text(const struct push_refusal *refusal, struct err *text)
 {
-    if (refusal->why == PUSH_NO_ROOM)
+    if (refusal->why != PUSH_NO_ROOM)
+        (void)err_set(text, "timeout: maxSize could not be checked; nothing was done");
+    else if (refusal->behind)
+        (void)err_set(text, "the queue is full: earlier requests take the rest of maxSize %" PRId64,
+                      refusal->max_size);
+    else
         (void)err_set(
             text, "%s: %" PRId64 " pending and %" PRId64 " new messages exceed maxSize %" PRId64,
             refusal_can_fit(refusal) ? "the queue is full" : "split the request", refusal->pending,
             refusal->pushed, refusal->max_size);
-    else
-        (void)err_set(text, "timeout: maxSize could not be checked; nothing was done");
 }
 
 void push_refusal_answer(const struct push_refusal *refusal, struct request *r)
 {
     if (refusal->why == PUSH_JAMMED) {
+        admission_set_reason(r, REFUSED_BACKLOG);
         request_answer_overloaded(r);
         return;
     }
+    if (refusal->why == PUSH_LEFT)
+        admission_set_reason(r, REFUSED_CLIENT_LEFT);
     struct buf body = {0};
     struct err text;
     int status = 503;

@@ -29,10 +29,12 @@ struct push_refusal {
         PUSH_NO_ROOM, /* 429, or 413 if it can never fit */
         PUSH_JAMMED,  /* 429: too many wait for a queue that is blocked */
         PUSH_LATE,    /* 503: PostgreSQL has not decided in time */
+        PUSH_LEFT,    /* its client has left */
     } why;
     /* With PUSH_NO_ROOM: */
     struct slice queue; /* its plain name; borrowed */
     int64_t max_size, pending, pushed;
+    bool behind; /* it lacks room only if earlier requests are stored */
 };
 
 /* The statement that says which of many requests do not fit now. It takes no lock. */
@@ -40,8 +42,7 @@ extern const struct pg_statement push_room_look;
 void push_room_look_bind(const struct push_demand *const *demands, size_t count,
                          struct pg_params *params);
 
-/* Reads a row of its result, and returns the number of the request. The rows ascend by it.
- * PUSH_NOT_REFUSED: the request lacks room only if the earlier ones are stored. */
+/* Reads a row of its result, and returns the number of the request. The rows ascend by it. */
 size_t push_room_look_read(const PGresult *r, int row, struct push_refusal *refusal);
 
 void push_refusal_text(const struct push_refusal *refusal, struct err *text);

@@ -144,6 +144,8 @@ static void merged_done(struct pg_job *job, const struct pg_outcome *outcome)
     for (size_t i = group->count; i-- > 0;)
         transaction_limit_ended(transaction_of_member(group->members[i]), end);
     if (end != LIMIT_SETTLED) {
+        for (size_t i = 0; i < group->count; i++)
+            group->members[i]->call->merged = NULL; /* they outlive the group */
         group_free(group);
     } else if (outcome->status == PG_DONE && !pg_is_null(r, 0, TXN_OUTCOME)) {
         transaction_committed(merged, pg_get_bytes(r, 0, TXN_OUTCOME));

@@ -1,11 +1,15 @@
 // maxSize holds under bursts, on several workers and hosts, and while PostgreSQL cannot decide.
 import assert from 'node:assert/strict';
+import { setMaxListeners } from 'node:events';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
-import { blocked, hold } from '../../lib/hold.mjs';
+import { hold } from '../../lib/hold.mjs';
+import { arrive, refusals, times } from '../../lib/load_probe.mjs';
 import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
 
-const times = (count, make) => Array.from({ length: count }, (_, n) => make(n));
+// Admission refuses nothing and nothing times out, however slow the machine is.
+const PATIENT = { QUEEN_ADMIT_WAIT_MS: '50000', QUEEN_ADMIT_HOLD_MS: '50000', QUEEN_REQUEST_TIMEOUT_MS: '120000' };
+
 const push = (queen, queue, more = {}) => queen.pushItems([{ queue, payload: 1, ...more }]);
 const transact = (queen, queue, more = {}, ...others) =>
     queen.post('/api/v1/transaction', { operations: [{ type: 'push', queue, payload: 1, ...more }, ...others] });
@@ -22,9 +26,9 @@ function tally(answers) {
 }
 
 describe('maxSize', () => {
-    const near = useQueen({ workers: 2 });
-    const far = useFarHost(near, { workers: 1, env: { QUEEN_PUSH_SPOOL_AFTER_MS: '100' } });
-    const hasty = useFarHost(near, { workers: 1, env: { QUEEN_REQUEST_TIMEOUT_MS: '4000' } });
+    const near = useQueen({ workers: 1, env: PATIENT });
+    const far = useFarHost(near, { workers: 1, env: { ...PATIENT, QUEEN_PUSH_SPOOL_AFTER_MS: '100' } });
+    const hasty = useFarHost(near, { workers: 1, env: { QUEEN_REQUEST_TIMEOUT_MS: '1500' } });
 
     async function limited(maxSize, options = {}) {
         const queue = unique();
@@ -33,8 +37,15 @@ describe('maxSize', () => {
     }
     const stored = async (queue) => Number(await near.instance.psql(
         `select coalesce(sum(p.last_offset + 1), 0) from queen.log_partitions p join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`));
-    const holdPartitions = (queue) => hold(near.instance,
-        `select from queen.log_partitions p where p.queue_id = (select id from queen.queues where name = '${queue}') for update`);
+    const holdPartitions = (...queues) => hold(near.instance,
+        `select from queen.log_partitions p where p.queue_id in (select id from queen.queues where name = any ('{${queues}}')) for update`);
+
+    /* Waits until the host knows the limits, which may be later than configure's answer on a slow machine.
+     * Only then does it refuse a push whole that also has an item for another queue. */
+    const learnt = (host, ...queues) => Promise.all(queues.map((queue) => until(async () => {
+        const items = [{ queue: 'probe', payload: 1 }, ...times(101, () => ({ queue, payload: 1 }))];
+        return (await host.queen.pushItems(items)).status === 413;
+    }, 'the host knows the limit')));
 
     /* Takes the SQL functions with this prefix away until the end of the test. */
     async function breakFunctions(t, prefix) {
@@ -49,6 +60,32 @@ describe('maxSize', () => {
     const burst = (queue, count) => Promise.all(times(count, (n) =>
         (n % 4 < 2 ? push : transact)(n % 2 ? near.queen : far.queen, queue, { partition: `p${n % 7}` })));
 
+    // It comes first, because admission has more room after a busy time.
+    it('blocked queues hold up no other queue, and drop the requests of clients that leave', async () => {
+        const [other, ...queues] = await Promise.all(times(6, () => limited(100)));
+        await Promise.all(queues.map((queue) => near.queen.push(queue, ['a'])));
+        await learnt(far, ...queues);
+        const leaving = new AbortController();
+        setMaxListeners(0, leaving.signal);
+        const send = (route, body) => far.queen.post(`/api/v1/${route}`, body, { signal: leaving.signal }).catch(() => 'left');
+        const item = (n) => ({ queue: queues[n % 5], payload: 1 });
+        const release = await holdPartitions(...queues);
+        try {
+            await arrive(far, 'push_requests', 150, () => times(150, (n) => send('push', { items: [item(n)] })));
+            await arrive(far, 'transactions', 150, () => times(150, (n) => send('transaction', { operations: [{ type: 'push', ...item(n) }] })));
+            await until(async () => (await far.queen.counters()).admission_waiting === 0, 'none waits for its admission', 20000);
+            const others = [other, unique()].flatMap((name) => [push(far.queen, name), transact(far.queen, name)]);
+            assert.deepEqual(tally(await Promise.all(others)), { stored: 4 });
+            leaving.abort();
+            await until(async () => await refusals(far, 'producing', 'client_left') === 300, 'all are dropped');
+        } finally {
+            leaving.abort();
+            await release();
+        }
+        assert.deepEqual(tally(await Promise.all(queues.map((queue) => transact(far.queen, queue)))), { stored: 5 });
+        assert.deepEqual(await Promise.all(queues.map(stored)), times(5, () => 2));
+    });
+
     describe('with a working database', { concurrency: true }, () => {
         it('a burst straight after configure fills the queue exactly', async () => {
             const queue = await limited(10);
@@ -59,6 +96,7 @@ describe('maxSize', () => {
         it('concurrent requests for two limited queues and a free one are stored whole or not at all', async () => {
             const [small, large] = await Promise.all([limited(6), limited(20)]);
             const free = unique();
+            await Promise.all([near, far].map((host) => learnt(host, small, large)));
             const answers = await Promise.all(times(40, (n) => {
                 const queues = n % 2 ? [large, free, small, small] : [small, small, free, large];
                 return (n % 4 < 2 ? near : far).queen.pushItems(queues.map((queue, i) => ({ queue, partition: `p${i}`, payload: n })));
@@ -119,33 +157,60 @@ describe('maxSize', () => {
     });
 
     it('concurrent pushes to limited queues share commits', async () => {
-        const queues = await Promise.all(times(20, () => limited(100)));
-        const { push_commits: commits, push_requests: requests } = await far.queen.counters();
-        const answers = await Promise.all(times(200, (n) => push(far.queen, queues[n % 20])));
-        assert.deepEqual(tally(answers), { stored: 200 });
-        const now = await far.queen.counters();
-        assert.equal(now.push_requests - requests, 200);
-        assert.ok(now.push_commits - commits <= 100, `${now.push_commits - commits} commits`);
+        const queues = await Promise.all(times(5, () => limited(100)));
+        const before = (await far.queen.counters()).push_commits;
+        const release = await hold(near.instance, 'lock table queen.log_segments in exclusive mode');
+        const { answers } = await arrive(far, 'push_requests', 100, () => times(100, (n) => push(far.queen, queues[n % 5]))).finally(release);
+        assert.deepEqual(tally(await answers), { stored: 100 });
+        const commits = (await far.queen.counters()).push_commits - before;
+        assert.ok(commits <= 50, `${commits} commits`);
     });
 
-    it('a blocked queue admits nothing unchecked, sheds its crowd and holds up no other queue', async () => {
-        const [queue, other] = await Promise.all([limited(10), limited(10)]);
-        await near.queen.push(queue, ['a']);
-        const release = await holdPartitions(queue);
+    it('a blocked queue admits nothing unchecked, and keeps only a few requests waiting', async () => {
+        const [queue, large] = await Promise.all([limited(51), limited(10)]);
+        await Promise.all([queue, large].map((name) => near.queen.push(name, ['a'])));
+        await learnt(far, queue, large);
+        const before = await refusals(far, 'producing', 'backlog');
+        const release = await holdPartitions(queue, large);
+        const [small, big] = [[], []];
+        const sent = [
+            ...times(100, async (n) => small.push(await (n % 2 ? push : transact)(far.queen, queue))),
+            ...times(8, async () => big.push(await push(far.queen, large, { payload: 'x'.repeat(4 << 20) }))),
+        ];
         try {
-            const answered = [];
-            const waiting = times(100, async (n) => answered.push(await (n % 2 ? push : transact)(hasty.queen, queue)));
-            await blocked(near.instance, 1);
-            const others = [other, unique()].flatMap((name) => [push(hasty.queen, name), transact(hasty.queen, name)]);
-            assert.deepEqual(tally(await Promise.all(others)), { stored: 4 });
-            assert.equal(tally(answered).timeout, undefined, 'the other queues were served while these waited');
-            await Promise.all(waiting);
-            assert.deepEqual(Object.keys(tally(answered)).sort(), ['overloaded', 'timeout']);
+            await until(() => small.length === 100 - 2 * 32 && big.length === 8 - 4, () => `refusals: ${small.length}, ${big.length}`);
+            assert.deepEqual(tally([...small, ...big]), { overloaded: 40 });
+            assert.equal(await refusals(far, 'producing', 'backlog'), before + 40);
         } finally {
             await release();
         }
-        assert.deepEqual(tally(await burst(queue, 20)), { stored: 9, queue_full: 11 });
-        assert.equal(await stored(queue), 10);
+        await Promise.all(sent);
+        assert.deepEqual([tally(small), tally(big)], [{ overloaded: 36, stored: 50, queue_full: 14 }, { overloaded: 4, stored: 4 }]);
+        assert.equal(await stored(queue), 51);
+    });
+
+    it('a request that stays blocked gets 503', async () => {
+        const queue = await limited(10);
+        await near.queen.push(queue, ['a']);
+        await learnt(hasty, queue);
+        const release = await holdPartitions(queue);
+        const answers = await Promise.all([push, transact].map((send) => send(hasty.queen, queue))).finally(release);
+        assert.deepEqual(answers.map((answer) => answer.status), [503, 503]);
+    });
+
+    it('refuses a crowd although a consumer makes a little room all the time', async (t) => {
+        const queue = await limited(1);
+        await learnt(far, queue);
+        const stop = () => near.instance.psql(`create or replace function queen.test_consume() returns trigger language plpgsql as $$ begin return null; end $$`);
+        await near.instance.psql(`create function queen.test_consume() returns trigger language plpgsql as $$ begin
+                perform pg_sleep(0.05); update queen.queues set max_size = max_size + 1 where name = '${queue}'; return null; end $$;
+            create trigger test_consume after insert on queen.log_segments execute function queen.test_consume()`);
+        t.after(() => near.instance.psql('drop function queen.test_consume cascade'));
+        const answers = [];
+        const sent = times(120, async () => answers.push(await push(far.queen, queue)));
+        await until(() => answers.length === 120 || tally(answers).queue_full > 0, 'a refusal').finally(stop);
+        await Promise.all(sent);
+        assertError(answers.find((answer) => answer.status !== 201) ?? answers[0], 429, /earlier requests take the rest/);
     });
 
     it('a check that fails admits nothing', async (t) => {
@@ -182,6 +247,7 @@ describe('maxSize', () => {
         const [queue, full] = await Promise.all([limited(5), limited(1)]);
         const flood = async () => tally(await Promise.all(times(20, () => push(far.queen, queue))));
         await near.queen.push(full, ['a']);
+        await learnt(far, queue, full);
         await far.queen.post('/api/v1/system/maintenance', { enabled: true });
         assert.deepEqual(await flood(), { buffered: 5, queue_full: 15 });
         assertError(await push(far.queen, full), 429);

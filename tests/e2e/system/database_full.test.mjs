@@ -83,6 +83,7 @@ describe('a database whose disk this host cannot see', () => {
     it('answers 507 after one try when PostgreSQL reports a full disk, and resumes', async () => {
         assert.equal((await queen.get('/health')).json.storage, 'unwatched');
         await queen.push('q', ['before']);
+        await queen.configure('limited', { enforce: ['maxSize'], maxSize: 10 });
         await psql(owner, `create sequence queen.tries;
             create function queen.test_full() returns trigger language plpgsql as $$ begin perform nextval('queen.tries'); raise disk_full; end $$;
             ${TABLES.map((table) => `create trigger test_full before insert on queen.${table} for each row execute function queen.test_full()`).join(';')}`);
@@ -90,6 +91,8 @@ describe('a database whose disk this host cannot see', () => {
         for (const [path, body] of [
             ['/api/v1/push', { items: [item] }],
             ['/api/v1/transaction', { operations: [{ type: 'push', ...item }] }],
+            ['/api/v1/push', { items: [{ ...item, queue: 'limited' }] }],
+            ['/api/v1/transaction', { operations: [{ type: 'push', ...item, queue: 'limited' }] }],
             ['/api/v1/kv', { operations: [{ op: 'put', ns: 'n', key: 'k', value: 1, forever: true }] }],
             ['/api/v1/timers', { operations: [{ op: 'schedule', queue: 'q', timerKey: 'k', txn: 't', delayMs: 1, payload: 'e30=' }] }],
             ['/api/v1/ephemeral/push', { queue: 'e', messages: [{ payload: 1 }] }],
