@@ -274,7 +274,8 @@ describe('consumer groups', { concurrency: 4 }, () => {
             assert.equal((await c.queen.pushItems(items)).status, 201);
         }
         await c.queen.push(small, ['a']);
-        for (const [who, queue] of [[name, large], [name, small], [other, small]]) assert.equal((await seek(who, queue, { toEnd: true })).status, 200);
+        for (const who of [name, other]) await consume(small, ['a'], who);
+        assert.equal((await seek(name, large, { toEnd: true })).status, 200);
         const answer = await c.queen.request('DELETE', group(name));
         assert.deepEqual(answer.json, { success: true, consumerGroup: name, deletedPartitions: count + 1, metadataDeleted: true });
         assert.deepEqual(await detail(name), {});
