@@ -55,6 +55,16 @@ groups:
           summary: "{{ $labels.instance }} refuses {{ $labels.class }} requests: {{ $labels.reason }}."
           runbook_url: docs/troubleshooting.md#queenrefusingrequests
 
+      - alert: QueenStorageLow
+        expr: >-
+          queen_storage_full == 1 or queen_storage_unreadable == 1
+          or queen_storage_free_bytes + queen_storage_reusable_bytes < 1.25 * queen_storage_reserve_bytes
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The database's disk is nearly full, or {{ $labels.instance }} cannot read it."
+          runbook_url: docs/troubleshooting.md#queenstoragelow
+
       - alert: QueenConsumerLagging
         expr: max by (job, tenant, queue, group) (queen_group_oldest_pending_age_seconds) > 600
         for: 5m

@@ -222,3 +222,40 @@ tests:
             exp_annotations:
               summary: "a refuses producing requests: backlog."
               runbook_url: docs/troubleshooting.md#queenrefusingrequests
+
+  # a runs short, b is told by PostgreSQL, c cannot measure, and d has room inside its table.
+  - interval: 1m
+    input_series:
+      - series: queen_storage_free_bytes{instance="a", job="queen"}
+        values: 130x20 120x20
+      - series: queen_storage_reusable_bytes{instance="a", job="queen"}
+        values: 0x41
+      - series: queen_storage_reserve_bytes{instance="a", job="queen"}
+        values: 100x41
+      - series: queen_storage_full{instance="b", job="queen"}
+        values: 0x20 1x20
+      - series: queen_storage_unreadable{instance="c", job="queen"}
+        values: 0x20 1x20
+      - series: queen_storage_free_bytes{instance="d", job="queen"}
+        values: 90x41
+      - series: queen_storage_reusable_bytes{instance="d", job="queen"}
+        values: 40x41
+      - series: queen_storage_reserve_bytes{instance="d", job="queen"}
+        values: 100x41
+    alert_rule_test:
+      - {alertname: QueenStorageLow, eval_time: 20m, exp_alerts: []}
+      - alertname: QueenStorageLow
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {instance: a, job: queen, severity: critical}
+            exp_annotations:
+              summary: The database's disk is nearly full, or a cannot read it.
+              runbook_url: docs/troubleshooting.md#queenstoragelow
+          - exp_labels: {instance: b, job: queen, severity: critical}
+            exp_annotations:
+              summary: The database's disk is nearly full, or b cannot read it.
+              runbook_url: docs/troubleshooting.md#queenstoragelow
+          - exp_labels: {instance: c, job: queen, severity: critical}
+            exp_annotations:
+              summary: The database's disk is nearly full, or c cannot read it.
+              runbook_url: docs/troubleshooting.md#queenstoragelow
