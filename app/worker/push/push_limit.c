@@ -366,6 +366,8 @@ void push_limit_enter(struct push_limiter *limiter, struct push_limit *limit)
 
 bool push_limit_is_blocked(const struct pg_call *call, const struct pg_outcome *outcome)
 {
+    if (pg_outcome_is_disk_full(outcome))
+        return false;
     return !call->unsettled && (outcome->status == PG_NOT_SENT || pg_outcome_may_pass(outcome));
 }
 

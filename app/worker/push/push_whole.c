@@ -274,6 +274,8 @@ static void whole_done(struct pg_job *job, const struct pg_outcome *outcome)
     struct whole *whole = TABLE_OWNER(job, struct whole, pg.job);
     if (outcome->status == PG_DONE) {
         whole_verdicts(whole, outcome->result);
+    } else if (storage_stopped(whole->w, outcome, whole->pg.unsettled)) {
+        whole_settle(whole, PUSH_FAILED, STORAGE_FULL);
     } else if (push_limit_is_blocked(&whole->pg, outcome)) {
         whole_end(whole, LIMIT_BLOCKED);
     } else if (whole->count > 1 && !whole->pg.unsettled) {
