@@ -13,8 +13,10 @@
 
 enum {
     ROUND_MS = 1000,
-    STATEMENT_MS = 21600000, /* a vacuum of a large table takes hours */
-    COPY_FACTOR = 3,         /* a copy is written to the WAL too, and its size is an estimate */
+    STATEMENT_MS = 21600000,  /* a vacuum of a large table takes hours */
+    COPY_FACTOR = 3,          /* a copy is written to the WAL too, and its size is an estimate */
+    REWRITE_MS = 5000,        /* requests wait for a rewrite, and scattered rows are slow to read */
+    REWRITE_AGAIN_MS = 60000, /* after one that took longer */
 };
 
 struct reclaim {
@@ -24,7 +26,7 @@ struct reclaim {
     struct pg_periodic round;
     struct pg_step vacuum;
     bool unfinished; /* the last round vacuumed, and more may have been deleted meanwhile */
-    uint64_t rest_until_ms;
+    uint64_t rest_until_ms, rewrite_from_ms;
 };
 
 /* VACUUM takes no parameter and cannot run in a function. A role that does not own the table gets a
@@ -52,6 +54,13 @@ static bool space_is_near(const struct space *space)
     return space->database_full || (d->measured && d->free <= d->reserve + 2 * d->relief);
 }
 
+static uint64_t round_end(struct reclaim *r)
+{
+    uint64_t now = clock_mono_ms();
+    r->rest_until_ms = now + ROUND_MS / 2 + (now - r->round.began_ms) / 4;
+    return 0; /* what was reusable may be free now, and must not count twice */
+}
+
 static void rewrite_build(struct pg_job *job, struct pg_params *params)
 {
     struct disk d = disk_measure(&TABLE_OWNER(job, struct reclaim, round.job)->keeper->settings);
@@ -61,17 +70,26 @@ static void rewrite_build(struct pg_job *job, struct pg_params *params)
 static uint64_t rewrite_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct reclaim *r = TABLE_OWNER(job, struct reclaim, round.job);
-    uint64_t now = clock_mono_ms();
-    r->rest_until_ms = now + ROUND_MS / 2 + (now - r->round.began_ms) / 4;
+    if (outcome->status != PG_DONE && clock_mono_ms() >= job->deadline_ms)
+        r->rewrite_from_ms = clock_mono_ms() + REWRITE_AGAIN_MS;
+    job->deadline_ms = 0;
     if (outcome->status == PG_DONE && PQntuples(outcome->result) > 0)
         logger_info("storage", "%.*s was rewritten, which freed %" PRId64 " MiB",
                     SLICE_ARGS(pg_get_bytes(outcome->result, 0, 0)),
                     pg_get_int8(outcome->result, 0, 1) / (int64_t)DISK_MIB);
-    return 0; /* what was reusable may be free now, and must not count twice */
+    return round_end(r);
 }
 
 static const struct pg_step rewrite_step = {&rewrite_statement, rewrite_build, rewrite_done,
                                             "cannot rewrite a table"};
+
+static uint64_t rewrite_begin(struct reclaim *r)
+{
+    if (clock_mono_ms() < r->rewrite_from_ms)
+        return round_end(r);
+    r->round.job.deadline_ms = clock_mono_ms() + REWRITE_MS;
+    return pg_periodic_continue(&r->round, &rewrite_step);
+}
 
 /* The round goes on after a failure: behind a pooler in transaction mode, a vacuum is refused. */
 static uint64_t vacuum_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -79,7 +97,7 @@ static uint64_t vacuum_done(struct pg_job *job, const struct pg_outcome *outcome
     struct reclaim *r = TABLE_OWNER(job, struct reclaim, round.job);
     if (outcome->status != PG_DONE)
         logger_debug("storage", "cannot vacuum: %s", outcome->text);
-    return pg_periodic_continue(&r->round, &rewrite_step);
+    return rewrite_begin(r);
 }
 
 static void due_build(struct pg_job *job, struct pg_params *params)
@@ -98,7 +116,7 @@ static uint64_t due_done(struct pg_job *job, const struct pg_outcome *outcome)
         return ROUND_MS;
     r->unfinished = !pg_is_null(outcome->result, 0, 0);
     if (!r->unfinished)
-        return pg_periodic_continue(&r->round, &rewrite_step);
+        return rewrite_begin(r);
     r->vacuum = (struct pg_step){.statement = &vacuums[pg_get_int4(outcome->result, 0, 0) - 1],
                                  .done = vacuum_done};
     return pg_periodic_continue(&r->round, &r->vacuum);

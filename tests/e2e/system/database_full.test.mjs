@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import os from 'node:os';
 import { after, before, describe, it } from 'node:test';
 import { startInstance } from '../../lib/instance.mjs';
 import { databaseUrl, psql, startPostgres } from '../../lib/postgres.mjs';
@@ -34,27 +35,41 @@ describe('a database whose disk this host cannot see', () => {
         child.stdin.write(`begin isolation level repeatable read; ${sql};\n`);
         await once(child.stdout, 'data');
         return () => {
-            child.stdin.end();
+            child.stdin.end('rollback;\n');
             return once(child, 'close');
         };
     }
 
+    const makeTable = (table) => psql(owner, `create table queen.${table} (id int primary key, value text);
+        insert into queen.${table} select n, repeat('x', 1000) from generate_series(1, 8000) as n`);
+    const statistic = (name, table) => psql(owner, `select pg_stat_get_${name}('queen.${table}'::regclass)`);
+
+    /* Leaves 80 rows. A session reports its deletions only after it has ended. */
+    async function thin(table) {
+        await psql(owner, `delete from queen.${table} where id % 100 <> 0`);
+        await until(async () => await statistic('tuples_deleted', table) === '7920', 'the statistics');
+    }
+
+    const vacuumed = (table) => until(async () => {
+        await psql(owner, `vacuum queen.${table}`);
+        return await statistic('dead_tuples', table) === '0';
+    }, 'the rows are removed');
+
     it('rewrites a table only when little has to be copied and nobody uses it', async () => {
         const rewrite = (bytes = 1 << 26) => psql(app, `select name from queen.storage_rewrite_v1(${bytes})`);
-        await psql(owner, `create table queen.sparse (id int primary key, value text);
-            insert into queen.sparse select n, repeat('x', 1000) from generate_series(1, 8000) as n`);
+        await makeTable('sparse');
         await psql(owner, 'vacuum queen.sparse');
         assert.equal(await rewrite(), '', 'it is full of live rows');
+        const read = await psql(app, `select from queen.storage_rewrite_v1(1 << 26);
+            select seq_tup_read + idx_tup_fetch from pg_stat_xact_user_tables where relname = 'sparse'`);
+        assert.ok(read > 0 && read < 4000, `${read} rows were read to find that out`);
 
         let end = await session('select 1');
-        await psql(owner, 'delete from queen.sparse where id % 100 <> 0');
+        await thin('sparse');
         await psql(owner, 'vacuum queen.sparse');
         assert.equal(await rewrite().finally(end), '', 'a snapshot sees the deleted rows');
 
-        await until(async () => {
-            await psql(owner, 'vacuum queen.sparse');
-            return await psql(owner, "select pg_stat_get_dead_tuples('queen.sparse'::regclass)") === '0';
-        }, 'the rows are removed');
+        await vacuumed('sparse');
         assert.equal(await rewrite(20000), '', 'there is no room for the copy');
         end = await session('select count(*) from queen.sparse');
         assert.equal(await rewrite().finally(end), '', 'the table is in use');
@@ -82,14 +97,18 @@ describe('a database whose disk this host cannot see', () => {
 
     it('answers 507 after one try when PostgreSQL reports a full disk, and resumes', async () => {
         assert.equal((await queen.get('/health')).json.storage, 'unwatched');
+        await queen.configure('limited', { enforce: ['maxSize'], maxSize: 10 });
         await queen.push('q', ['before']);
+        await queen.push('limited', ['before']);
         await psql(owner, `create sequence queen.tries;
             create function queen.test_full() returns trigger language plpgsql as $$ begin perform nextval('queen.tries'); raise disk_full; end $$;
             ${TABLES.map((table) => `create trigger test_full before insert on queen.${table} for each row execute function queen.test_full()`).join(';')}`);
-        const item = { queue: 'q', payload: 1 };
+        const [item, limited] = ['q', 'limited'].map((queue) => ({ queue, payload: 1 }));
         for (const [path, body] of [
             ['/api/v1/push', { items: [item] }],
             ['/api/v1/transaction', { operations: [{ type: 'push', ...item }] }],
+            ['/api/v1/push', { items: [limited] }],
+            ['/api/v1/transaction', { operations: [{ type: 'push', ...limited }] }],
             ['/api/v1/kv', { operations: [{ op: 'put', ns: 'n', key: 'k', value: 1, forever: true }] }],
             ['/api/v1/timers', { operations: [{ op: 'schedule', queue: 'q', timerKey: 'k', txn: 't', delayMs: 1, payload: 'e30=' }] }],
             ['/api/v1/ephemeral/push', { queue: 'e', messages: [{ payload: 1 }] }],
@@ -99,13 +118,26 @@ describe('a database whose disk this host cannot see', () => {
             assert.deepEqual([answer.status, answer.text], FULL, path);
             assert.equal(await psql(owner, 'select last_value from queen.tries'), '1', path);
         }
-        const health = await queen.get('/health');
-        assert.deepEqual([health.status, health.json.storage], [200, 'full']);
-        await assert.rejects(instance.queenctl('doctor'), /error: +storage: PostgreSQL reports a full disk/);
+        // The host remembers a refusal for some seconds only.
+        const afterRefusal = (look, what) => until(() => queen.pushItems([item]).then(look), what);
+        await afterRefusal(() => queen.get('/health').then((health) => health.status === 200 && health.json.storage === 'full'), '/health reports it');
+        await afterRefusal(() => instance.queenctl('doctor').then(() => false, (error) => /error: +storage: PostgreSQL reports a full disk/.test(error.message)), 'the doctor reports it');
         await (await queen.take('q', ['before'])).complete();
 
         await psql(owner, 'drop function queen.test_full cascade');
         await queen.push('q', ['after']);
         await queen.take('q', ['after']);
+    });
+
+    it('cancels a rewrite that keeps its table locked, and loses no row', async () => {
+        await makeTable('slow');
+        await thin('slow');
+        await vacuumed('slow');
+        await server.psql(`create function stall() returns event_trigger language plpgsql as $$ begin perform pg_sleep(3600); end $$;
+            create event trigger stall on ddl_command_end when tag in ('ALTER TABLE') execute function stall()`, { database: 'queen' });
+        await instance.stop();
+        instance = await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL: app, QUEEN_DATA_DIR: os.tmpdir(), QUEEN_DISK_HIGH_PCT: '0' } });
+        await until(() => /cannot rewrite a table: the statement passed its deadline/.test(instance.log('keeper')), 'the keeper gives up', 60000);
+        assert.equal(await psql(app, "set lock_timeout = '60s'; select count(*) from queen.slow"), '80');
     });
 });
