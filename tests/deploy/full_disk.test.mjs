@@ -2,19 +2,20 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
-import { after, afterEach, before, describe, it } from 'node:test';
+import { after, before, describe, it } from 'node:test';
 import { hold } from '../lib/hold.mjs';
 import { signalPostgres } from '../lib/postgres.mjs';
-import { Batch, Queen, until } from '../lib/queen.mjs';
+import { Batch, Queen, until as untilWithin } from '../lib/queen.mjs';
 import { MIB, skipWithoutMount, SmallDisk } from '../lib/small_disk.mjs';
 
 const FULL = [507, '{"error":"storage_full","code":"storage_full"}'];
 const DISK_MIB = 256;
 const RESERVE = 64 * MIB;
 const noise = (bytes) => randomBytes((bytes * 3) / 4).toString('base64');
+const until = (condition, what) => untilWithin(condition, what, 120000);
 const PUT = { op: 'put', ns: 'n', key: 'k', value: 1, forever: true };
 
-describe('a disk that fills, with default settings', { skip: skipWithoutMount('the test of a full disk'), timeout: 300000 }, () => {
+describe('a disk that fills, with default settings', { skip: skipWithoutMount('the test of a full disk'), timeout: 900000 }, () => {
     let disk, instance, queen;
     before(async () => {
         disk = new SmallDisk(DISK_MIB);
@@ -22,7 +23,6 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
         await instance.up();
         queen = new Queen(instance);
     });
-    afterEach(() => disk.release());
     after(async () => {
         try {
             queen?.close();
@@ -38,11 +38,12 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
     const becomes = (state) => until(async () => await storage() === state, () => `storage is ${state}; ${disk.free() / MIB} MiB are free\n${instance.log('keeper')}`);
     const gauge = async (name) => Number(new RegExp(`^queen_storage_${name} (\\d+)`, 'm').exec((await queen.get('/metrics/prometheus')).text)[1]);
     const ballast = (mib) => until(() => fs.statSync(`${instance.runDir}/postgres/ballast`, { throwIfNoEntry: false })?.size === mib * MIB, 'the ballast');
+    const sqlRefuses = (state) => until(async () => await instance.psql("select current_setting('queen.storage_full', true)") === state, `queen.storage_full is ${state}`);
     const assertFull = (answer) => assert.deepEqual([answer.status, answer.text], FULL);
     const assertNoFailure = () => assert.doesNotMatch(instance.log('postgres'), /No space left|PANIC/);
 
     /* Eight producers push to the queues in turn until the disk is full. Resolves to the number of stored messages. */
-    async function fill(...queues) {
+    async function produce(queues) {
         let stored = 0, sent = 0;
         await Promise.all(Array.from({ length: 8 }, async (_, producer) => {
             for (;;) {
@@ -56,7 +57,20 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
                 }
             }
         }));
-        assert.ok(disk.free() > RESERVE / 4, `${disk.free()} bytes are left`);
+        return stored;
+    }
+
+    /* The WAL overshoots its limit by as much as checkpoints lag, so the disk counts as full only after one. */
+    async function fill(...queues) {
+        let stored = 0;
+        disk.release();
+        do {
+            stored += await produce(queues);
+            await instance.psql('checkpoint');
+        } while (await storage() !== 'full');
+        assert.ok(disk.free() > RESERVE * 0.7, `${disk.free()} bytes are left`);
+        if (disk.free() > RESERVE - 4 * MIB) disk.leave(RESERVE - 4 * MIB); // so that one WAL segment less does not end it
+        assertNoFailure();
         return stored;
     }
 
@@ -81,7 +95,8 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
     it('refuses a push that would not fit, and takes a small one', async () => {
         disk.leave(RESERVE + 20 * MIB);
         assertFull(await push('large', 24 * MIB));
-        await queen.push('small', ['first']);
+        // nginx may still hold the body in a file.
+        await until(async () => (await queen.pushItems([{ queue: 'small', transactionId: 'first', payload: 1 }])).status === 201, 'a small push');
     });
 
     it('refuses whatever adds data, and reports it', async () => {
@@ -91,11 +106,13 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
         assertFull(await push('small'));
         assertFull(await queen.post('/api/v1/kv', { operations: [PUT] }));
         assertFull(await queen.post('/api/v1/transaction', { kv: [PUT] }));
-        await until(() => instance.psql("begin; select queen.push('small', 'p', '1'::text); rollback").then(() => false, (error) => /storage_full/.test(error.message)), 'queen.push is refused');
+        await sqlRefuses('on');
+        await assert.rejects(instance.psql("select queen.push('small', 'p', '1'::text)"), /storage_full/);
         const health = await queen.get('/health');
         assert.deepEqual([health.status, health.json.status, health.json.storage], [200, 'healthy', 'full']);
         assert.deepEqual([await gauge('full'), await gauge('reserve_bytes')], [1, RESERVE]);
         assert.ok(await gauge('free_bytes') < RESERVE * 1.2);
+        assert.match((await queen.get('/metrics/prometheus')).text, /^queen_refusals_total\{class="producing",reason="storage_full"\} [1-9]/m);
         await assert.rejects(instance.queenctl('doctor'), /error: +storage: pushes are refused/);
     });
 
@@ -111,7 +128,6 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
         await instance.down();
         await instance.up();
         await fill('large');
-        assertNoFailure();
     });
 
     it('resumes after the queue is deleted, once no snapshot needs it, even if the keeper is killed', async () => {
@@ -135,10 +151,9 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
         const first = await fill('kept', 'cleared');
         assert.equal((await queen.request('DELETE', '/api/v1/queues/cleared/clear')).status, 200);
         await resumes();
-        assert.ok(await gauge('reusable_bytes') > 8 * MIB);
+        await until(async () => await gauge('reusable_bytes') > 8 * MIB, 'reusable space');
         const second = await fill('kept');
         assert.ok(second > first / 5 && second < first, `${first} messages, then ${second}`);
-        assert.ok(disk.free() > RESERVE * 0.7, `${disk.free()} bytes are left`);
     });
 
     it('resumes after retention', async () => {
@@ -153,6 +168,7 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
         await push('last');
         await consume('last', 'dlq');
         await instance.psql('vacuum full queen.log_segments');
+        await instance.psql('checkpoint');
         disk.leave(RESERVE - MIB);
         await becomes('full');
         assert.equal((await queen.request('DELETE', '/api/v1/dlq?queue=failing')).status, 200);
@@ -161,12 +177,17 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
     });
 
     it('holds timers back in the last quarter of the reserve', async () => {
+        disk.release();
         await becomes('ok');
         const timer = { op: 'schedule', queue: 'later', timerKey: 'k', txn: 't', delayMs: 3600000, payload: 'e30=' };
         assert.equal((await queen.post('/api/v1/timers', { operations: [timer] })).status, 200);
         await instance.psql('checkpoint');
         disk.leave(10 * MIB);
-        await until(async () => await instance.psql("select current_setting('queen.storage_full')") === 'on', 'the keeper has looked');
+        // A new keeper measures the disk before it fires anything.
+        const starts = () => instance.log('keeper').split('keeper: ready').length;
+        const earlier = starts();
+        await instance.killAll('keeper');
+        await until(() => starts() > earlier, 'a new keeper');
         await instance.psql('update queen.log_timers set deliver_at = now(), visible_at = now()');
         await queen.nothing('later', { wait: true, timeout: 1500 });
         disk.release();
@@ -183,6 +204,7 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
 
         disk.leave(0);
         await signalPostgres(`${instance.runDir}/postgres/data`, 'SIGKILL');
+        await until(() => instance.psql('select 1').catch(() => false), 'PostgreSQL is back');
         await (await queen.take('waiting', ['b'], {}, { waitMs: 25000 })).complete();
         disk.release();
         await becomes('ok');

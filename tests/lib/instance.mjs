@@ -148,6 +148,7 @@ export async function startInstance({ workers = 2, env = {}, port, shared = fals
     for (const name of PRIVATE_SETTINGS) delete inherited[name];
     const runDir = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), 'queen-test-')));
     const chosen = port ?? (await freePort());
+    inherited.QUEEN_DISK_RESERVE_MB ??= '64'; // the default would fail every push where less than 1 GiB is free
     const instance = new Instance({
         url: `http://127.0.0.1:${chosen}`,
         runDir,

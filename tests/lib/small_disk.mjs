@@ -32,6 +32,7 @@ export class SmallDisk {
     leave(bytes, tries = 20) {
         fs.appendFileSync(this.filler, '');
         const size = fs.statSync(this.filler).size + this.free() - bytes;
+        if (size <= 0) throw new Error(`the instance itself leaves less than ${bytes} bytes`);
         fs.truncateSync(this.filler, Math.min(size, fs.statSync(this.filler).size));
         try {
             execFileSync('fallocate', ['-l', String(size), this.filler], { stdio: 'pipe' });
@@ -60,14 +61,21 @@ export class SmallDisk {
     }
 }
 
-/* For a test's `skip`: why no file system can be mounted, or false. The reason is also appended to the file QUEEN_TEST_SKIPPED. */
+/* For a test's `skip`: why no file system can be mounted, resized and filled, or false. The reason is also appended to the file QUEEN_TEST_SKIPPED. */
 export function skipWithoutMount(what) {
+    let disk;
     try {
-        new SmallDisk(1).remove();
+        disk = new SmallDisk(1);
+        disk.resize(2);
+        if (disk.free() !== 2 * MIB) throw new Error('its size is ignored');
+        disk.leave(MIB, 0);
+        if (disk.free() !== MIB) throw new Error('fallocate takes no space');
         return false;
     } catch (error) {
         const reason = `${what} needs to mount a tmpfs: ${String(error.stderr ?? error.message).split('\n')[0]}`;
         if (process.env.QUEEN_TEST_SKIPPED) fs.appendFileSync(process.env.QUEEN_TEST_SKIPPED, `skipped: ${reason}\n`);
         return reason;
+    } finally {
+        disk?.remove();
     }
 }

@@ -308,6 +308,10 @@ for (const commit of RELEASES) {
 
         for (const name of Object.keys({ ...stored, ...undrained })) it(name, () => checks[name]());
 
+        it("its cluster under the keeper's disk limits", async () => {
+            await until(async () => await queen.instance.psql("select current_setting('queen.storage_full', true)") === 'off', 'headroom.conf applies');
+        });
+
         if (commit !== RELEASES.at(-1)) return;
         it('a host of that release working on the new schema', async (t) => {
             const functions = () => queen.instance.psql("select md5(string_agg(prosrc, '' order by oid)) from pg_proc where pronamespace = 'queen'::regnamespace");
