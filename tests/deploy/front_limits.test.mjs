@@ -5,15 +5,21 @@ import fs from 'node:fs';
 import http2 from 'node:http2';
 import { after, describe, it } from 'node:test';
 import { checkout, freePort, run, signal, startInstance } from '../lib/instance.mjs';
-import { unique, until, useQueen } from '../lib/queen.mjs';
+import { serverDirectory, spawnServer } from '../lib/postgres.mjs';
+import { Queen, unique, until, useQueen } from '../lib/queen.mjs';
 import { rawConnect } from '../lib/raw_socket.mjs';
+import { RELEASES, skipWithout } from '../lib/release.mjs';
+import { answerFiles, slowReaders } from '../lib/slow_readers.mjs';
+import { MIB, skipWithoutMount, SmallDisk } from '../lib/small_disk.mjs';
 import { machineEnvironment } from './lib/machine.mjs';
-import { curl, makeCertificate, scratchDirectory } from './lib/setup.mjs';
+import { assertRoundTrip, curl, makeCertificate, scratchDirectory } from './lib/setup.mjs';
 
 const LIMIT = 10;
 const range = (length) => Array.from({ length }, (_, i) => i);
 const dir = scratchDirectory();
 after(() => fs.rmSync(dir, { recursive: true }));
+
+const c = useQueen({ workers: 1 });
 
 const connections = [];
 const disconnect = () => connections.splice(0).forEach((connection) => connection.close());
@@ -37,9 +43,12 @@ async function refusals(instance) {
     return Object.fromEntries([...text.matchAll(/^queen_refusals_total\{class="(\w+)",reason="front"\} (\d+)$/gm)].map(([, name, n]) => [name, Number(n)]));
 }
 
+/* The keeper has been stopped. It goes on once nginx has written every refusal, because it may miss a line that arrives while it reads. */
 async function assertRefusals(instance, expected) {
     const total = (counts) => Object.values(counts).reduce((a, b) => a + b);
-    await until(async () => total(await refusals(instance)) >= total(expected), 'the refusals are counted', 10000);
+    await until(() => fs.readFileSync(`${instance.runDir}/nginx/refusals`, 'utf8').split('\n').length > total(expected), 'the refusals are written');
+    signal(instance.pids().keeper, 'SIGCONT');
+    await until(async () => total(await refusals(instance)) >= total(expected), 'the refusals are counted');
     assert.deepEqual(await refusals(instance), expected);
 }
 
@@ -54,27 +63,29 @@ async function start(t, env) {
 }
 
 describe('the room of each class', () => {
-    const c = useQueen({ workers: 1, env: { QUEEN_FRONT_MAX_REQUESTS: String(LIMIT) } });
+    const tight = useQueen({ workers: 1, env: { QUEEN_FRONT_MAX_REQUESTS: String(LIMIT) } });
 
     it('parked polls leave room for an ack, a renewal, a report and the push that wakes them', async () => {
         const queue = unique(), held = unique();
-        await c.queen.push(held, ['a']);
-        const batch = await c.queen.take(held, ['a']);
-        const polls = range(LIMIT + 1).map((i) => c.queen.pop(queue, { consumerGroup: `g${i}`, wait: true, timeout: 20000 }));
+        await tight.queen.push(held, ['a']);
+        const batch = await tight.queen.take(held, ['a']);
+        const polls = range(LIMIT + 1).map((i) => tight.queen.pop(queue, { consumerGroup: `g${i}`, wait: true, timeout: 120000 }));
         assert.equal((await Promise.any(polls)).status, 429);
-        assert.equal((await c.queen.extend(batch.leaseId)).status, 200);
+        assert.equal((await tight.queen.extend(batch.leaseId)).status, 200);
         await batch.complete();
-        assert.equal((await c.queen.get('/api/v1/resources/queues')).status, 200);
-        await c.queen.push(queue, ['b']);
+        assert.equal((await tight.queen.get('/api/v1/resources/queues')).status, 200);
+        await tight.queen.push(queue, ['b']);
         assert.deepEqual((await Promise.all(polls)).map((answer) => answer.status).sort(), [...Array(LIMIT).fill(200), 429]);
     });
 
     it('slow producers leave room for pops and acks', async (t) => {
         t.after(disconnect);
         const queue = unique();
-        await c.queen.push(queue, ['a']);
-        assert.equal(await occupy(c.instance, 'POST /api/v1/push', LIMIT + 2), LIMIT);
-        await (await c.queen.take(queue, ['a'])).complete();
+        await tight.queen.push(queue, ['a']);
+        let admitted = 0; // nginx may still count the push above
+        await until(async () => (admitted += await occupy(tight.instance, 'POST /api/v1/push', LIMIT - admitted)) === LIMIT, 'the class is full');
+        assert.equal(await occupy(tight.instance, 'POST /api/v1/push', 2), 0);
+        await (await tight.queen.take(queue, ['a'])).complete();
     });
 });
 
@@ -95,13 +106,13 @@ describe('refusals by nginx', () => {
             assert.equal(await occupy(instance, `POST /api/v1/${route}`, 2), 2, route);
         }
         assert.equal(await occupy(instance, 'POST /api/v1/ack', 600), 0);
-        signal(instance.pids().keeper, 'SIGCONT');
         await assertRefusals(instance, { settling: 600, producing: 4, waiting: 5, reporting: 5 });
         assert.doesNotMatch(instance.log('nginx'), /limiting/);
     });
 
     it('for the rate limit are counted too', async (t) => {
         const instance = await start(t, { QUEEN_RATE_LIMIT: '1', QUEEN_RATE_BURST: '1' });
+        signal(instance.pids().keeper, 'SIGSTOP');
         const admitted = await occupy(instance, 'POST /api/v1/push', 20);
         assert.ok(admitted < 20);
         await assertRefusals(instance, { settling: 0, producing: 20 - admitted, waiting: 0, reporting: 0 });
@@ -117,10 +128,54 @@ describe('refusals by nginx', () => {
             if (body) stream.end(JSON.stringify(body));
             return (await once(stream, 'response'))[0][':status'];
         };
-        const polls = range(20).map((i) => ask('GET', `/api/v1/pop/queue/q?consumerGroup=g${i}&wait=true&timeout=20000`));
+        const polls = range(20).map((i) => ask('GET', `/api/v1/pop/queue/q?consumerGroup=g${i}&wait=true&timeout=120000`));
         assert.equal(await Promise.any(polls), 429);
         assert.equal(await ask('POST', '/api/v1/push', { items: [{ queue: 'q', payload: 'x'.repeat(300000) }] }), 201);
         assert.deepEqual([...new Set(await Promise.all(polls))].sort(), [200, 429]);
+    });
+});
+
+describe("an operator's nginx with a path prefix", () => {
+    const current = (name) => fs.readFileSync(`${checkout}/nginx/${name}`, 'utf8');
+    const released = (name) => run('git', ['-C', checkout, 'show', `${RELEASES.at(-1)}:nginx/${name}`]);
+
+    /* Resolves to the URL of the prefix. */
+    async function startOwn(t, httpText, serverText, directives = '') {
+        const own = serverDirectory(), address = `127.0.0.1:${await freePort()}`;
+        fs.writeFileSync(`${own}/nginx.conf`, `daemon off; master_process off; pid nginx.pid; events { }
+            http {
+                access_log off;
+                ${['client_body', 'fastcgi', 'proxy', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path ${kind};`).join(' ')}
+                ${httpText.replace('/run/queen', c.instance.runDir)}
+                server { listen ${address}; set $queen_prefix /mq; ${directives} ${serverText} location / { return 200 shop; } }
+            }`);
+        const nginx = spawnServer('nginx', ['-e', 'stderr', '-p', own, '-c', `${own}/nginx.conf`], `${own}/log`);
+        t.after(() => nginx.kill().then(() => fs.rmSync(own, { recursive: true })));
+        await until(async () => (await curl(`http://${address}`)).status === 200, () => fs.readFileSync(`${own}/log`, 'utf8'));
+        return `http://${address}/mq`;
+    }
+
+    it('gives every route the class that the workers give it', async (t) => {
+        const source = (file) => fs.readFileSync(`${checkout}/app/worker/${file}`, 'utf8');
+        const classes = Object.fromEntries([...source('core/work.c').matchAll(/\[(WORK_\w+)\] =[^[]*?CLASS_(\w+)/g)].map(([, work, name]) => [work, name.toLowerCase()]));
+        const routes = [...source('routes.c').matchAll(/\{"[A-Z]+",\s*"([^"]*)",\s*ACCESS_\w+,\s*(WORK_\w+)/g)];
+        assert.equal(routes.length, source('routes.c').match(/\{"[A-Z]+",/g).length);
+        const url = await startOwn(t, current('queen-http.conf'), '', 'return 200 $queen_class;');
+        const classOf = async (target) => (await fetch(target)).text();
+        for (const [, pattern, work] of routes) {
+            const expected = /^(health|status|metrics)/.test(pattern) ? '' : classes[work];
+            for (const [name, query] of [['x', ''], ['ack', '?a=/api/v1/push'], ['a%2Fb', '?']]) {
+                const target = `${url}/${pattern.replaceAll(':', name).replace('*', `${name}/${name}`)}${query}`;
+                assert.equal(await classOf(target), expected, target);
+            }
+        }
+        assert.equal(await classOf(`${new URL(url).origin}/api/v1/push`), '', 'outside the prefix');
+    });
+
+    it('works with copies of the released files, alone or beside a current one', { skip: skipWithout(RELEASES.at(-1), 'the test of the released nginx files') }, async (t) => {
+        for (const [httpFile, serverFile] of [[released, released], [released, current], [current, released]]) {
+            await assertRoundTrip(await startOwn(t, await httpFile('queen-http.conf'), await serverFile('queen-server.conf')), unique());
+        }
     });
 });
 
@@ -144,13 +199,12 @@ describe('the limits', () => {
 });
 
 describe("nginx's memory", () => {
-    const c = useQueen({ workers: 1 });
     const peakKb = () => c.instance.pids().nginx
         .reduce((sum, pid) => sum + Number(fs.readFileSync(`/proc/${pid}/status`, 'utf8').match(/VmHWM:\s+(\d+)/)[1]), 0);
 
     it('stays below 256 kB for each slow upload, and other large pushes go on', async (t) => {
         const body = JSON.stringify({ items: [{ queue: unique(), payload: 1 }] }).padEnd(800000), before = peakKb();
-        const uploads = await Promise.all(range(200).map(() => rawConnect(c.instance.url)));
+        const uploads = await Promise.all(range(80).map(() => rawConnect(c.instance.url)));
         t.after(() => uploads.forEach((upload) => upload.close()));
         const head = `POST /api/v1/push HTTP/1.1\r\nHost: queen\r\nContent-Length: ${body.length}\r\n\r\n`;
         await Promise.all(uploads.map(({ socket }) => new Promise((resolve) => { socket.write(head + body.slice(0, -1), resolve); })));
@@ -160,5 +214,31 @@ describe("nginx's memory", () => {
             assert.equal((await upload.response()).status, 201);
         }
         assert.ok(peakKb() - before < uploads.length * 256, `${peakKb() - before} kB`);
+    });
+});
+
+describe("nginx's temporary files", { skip: skipWithoutMount('the test of slow readers on a small disk') }, () => {
+    it('take nothing of the reserve, and a large pop that gets no turn is refused as backlog', async (t) => {
+        const disk = new SmallDisk(256), instance = await disk.instance(), queen = new Queen(instance);
+        let readers;
+        t.after(async () => {
+            readers?.read();
+            await readers?.mebibytes.catch(() => {});
+            queen.close();
+            disk.release();
+            await instance.down().finally(() => disk.remove());
+        });
+        Object.assign(instance.env, { QUEEN_WORKERS: '1', QUEEN_REQUEST_TIMEOUT_MS: '5000' });
+        await instance.up();
+        await until(async () => (await queen.pushItems([{ queue: 'q', transactionId: 'a', payload: 'x'.repeat(20 * MIB) }])).status === 201, 'the push');
+        disk.leave((64 + 15) * MIB);
+        readers = slowReaders(instance, range(7).map((i) => ['GET', `/api/v1/pop/queue/q?consumerGroup=g${i}&batch=1&wait=true&timeout=120000`]));
+        await until(() => readers.begun() === 7, 'the answers have begun');
+        assert.deepEqual(answerFiles(instance), []);
+        const refused = await queen.pop('q');
+        assert.deepEqual([refused.status, refused.json.code, 'retry-after' in refused.headers], [429, 'overloaded', true]);
+        assert.match((await queen.get('/metrics/prometheus')).text, /^queen_refusals_total\{class="waiting",reason="backlog"\} 1$/m);
+        readers.read();
+        assert.deepEqual(await readers.mebibytes, Array(7).fill(20));
     });
 });

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "shm/tenant_limits.h"
+#include "worker/core/answer_room.h"
 #include "worker/core/lines.h"
 #include "worker/core/running.h"
 
@@ -16,6 +17,7 @@ struct entrance {
 struct admission {
     struct lines lines;
     struct entrance entrances[WORK_KINDS][2];
+    uint64_t large_fetch_ms; /* when the last one started */
 };
 
 /* In the request's arena. */
@@ -49,6 +51,8 @@ static void ticket_start(struct ticket *t)
 {
     running_add(&t->entrance->running, &t->runner, t->tenant, request_head(t->r)->content_length,
                 loop_now_ms(t->w->loop));
+    if (t->work == WORK_LARGE_FETCH)
+        t->w->admission->large_fetch_ms = loop_now_ms(t->w->loop);
     if (t->start != request_admit)
         runner_arrived(&t->runner);
     t->start(t->r);
@@ -72,12 +76,23 @@ static void ticket_refuse(struct ticket *t, enum refusal_reason reason)
         request_refuse_for_now(t->r, "overloaded", "overloaded");
 }
 
+/* While other fetches wait, one large fetch starts in a period. */
+static bool large_fetch_may_start(const struct worker *w)
+{
+    const struct admission *a = w->admission;
+    return answer_room_for_large(w) &&
+           (a->entrances[WORK_FETCH][0].waiting == 0 ||
+            loop_now_ms(w->loop) >= a->large_fetch_ms + a->lines.period_ms);
+}
+
 static bool ticket_may_start(const struct ticket *t)
 {
     struct running *running = &t->entrance->running;
     const struct pg_lane *lane = work_lane(t->w, t->work);
     uint64_t now = loop_now_ms(t->w->loop);
     enum work_pace pace = work_rules(t->work)->pace;
+    if (t->work == WORK_LARGE_FETCH && !large_fetch_may_start(t->w))
+        return false;
     /* An outage is no overload: pushes go to the spool, and the rest waits in its lane. */
     if (pg_lane_in_outage(lane))
         return true;
@@ -200,7 +215,13 @@ void admission_arrived(struct request *r)
 void admission_change(struct request *r, enum work work, void (*start)(struct request *r))
 {
     admission_rest(r);
+    ticket_of(r)->resumed = false;
     ticket_enter(ticket_of(r), work, start);
+}
+
+void admission_refuse(struct request *r)
+{
+    ticket_refuse(ticket_of(r), REFUSED_BACKLOG);
 }
 
 uint64_t admission_deadline_ms(const struct request *r)
@@ -225,7 +246,7 @@ bool admission_poll(struct request *r)
 {
     struct ticket *t = ticket_of(r);
     int64_t limit = t->w->settings.tenant_max_polls;
-    if (limit == 0)
+    if (limit == 0 || t->polls)
         return true;
     t->polls = tenant_add_poll(&t->w->slot, t->tenant, (uint64_t)limit);
     if (t->polls)

@@ -21,6 +21,9 @@ void admission_arrived(struct request *r);
 /* The body shows that the request is another kind of work. Ends in start() or a 429. */
 void admission_change(struct request *r, enum work work, void (*start)(struct request *r));
 
+/* Answers 429 to a request that has waited too long in a line outside admission. */
+void admission_refuse(struct request *r);
+
 /* Until when the request may try, counted from its arrival. */
 uint64_t admission_deadline_ms(const struct request *r);
 

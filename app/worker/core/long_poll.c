@@ -76,6 +76,7 @@ static void poll_leave(struct long_poll *poll)
     struct poll_line *line = poll->line;
     if (line == NULL)
         return;
+    poll->line = NULL;
     bool was_first = TAILQ_FIRST(&line->polls) == poll;
     loop_timer_cancel(w->loop, &poll->timer);
     atomic_fetch_sub(&w->slot.counters->pop_parked, 1);
@@ -109,7 +110,10 @@ static int poll_render(struct admin_call *call, const PGresult *result, struct b
         poll_leave(poll);
     else
         poll_park(poll, poll->ran_ms + (poll->woken ? poll->gap_ms : poll->again_ms));
-    return status;
+    if (status != LONG_POLL_RESTART)
+        return status;
+    poll->restart(poll);
+    return 0;
 }
 
 static void poll_fail(struct admin_call *call, const struct pg_outcome *outcome)

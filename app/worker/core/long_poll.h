@@ -8,11 +8,15 @@
 /* Wake-ups can be lost, and an expiring lease sends none. */
 enum { LONG_POLL_FALLBACK_MS = 1000 };
 
+/* From render(): the poll ends without an answer, and restart() takes over the request. */
+enum { LONG_POLL_RESTART = -1 };
+
 /* Embedded in a zeroed object of the request's arena, and set up with admin_call_init(). */
 struct long_poll {
     struct admin_call call;
     /* Returns the status of the answer in body, or 0 to wait on, which `last` forbids. */
     int (*render)(struct long_poll *poll, const PGresult *result, struct buf *body);
+    void (*restart)(struct long_poll *poll); /* may answer, or call long_poll_run() again */
     /* Polls with the same key compete for the same messages, so only the oldest of them runs.
      * 0 = competes with none. */
     uint64_t key;

@@ -16,6 +16,8 @@ static const struct {
     [WORK_POP] = {LANE(pop), {CLASS_WAITING, .pace = PACE_FREE}}, /* pops have their own lines */
     [WORK_EPHEMERAL_POP] = {LANE(kv), {CLASS_WAITING, .pace = PACE_LANE}},
     [WORK_FETCH] = {LANE(streams), {CLASS_WAITING, PACE_LANE, .reads = true}},
+    [WORK_LARGE_FETCH] = {LANE(streams),
+                          {CLASS_WAITING, PACE_SLOW, .patient = true, .reads = true}},
     [WORK_CONTROL] = {LANE(admin), {CLASS_REPORTING, PACE_LANE, .patient = true}},
     [WORK_GLANCE] = {LANE(admin), {CLASS_REPORTING, PACE_SLOW, .patient = true, .reads = true}},
     [WORK_REPORT] = {LANE(report), {CLASS_REPORTING, PACE_SLOW, .reads = true}},

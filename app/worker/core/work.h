@@ -16,6 +16,8 @@ enum work {
     WORK_POP,
     WORK_EPHEMERAL_POP,
     WORK_FETCH,
+    WORK_LARGE_FETCH, /* no route: a fetch whose answer turned out to be large */
+
     WORK_CONTROL, /* one row: a queue's options, a switch, a message */
     WORK_GLANCE,  /* the state of one queue, which is quick to read unless the queue is large */
     WORK_REPORT,  /* listings and figures */

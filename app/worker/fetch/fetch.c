@@ -2,6 +2,8 @@
 #include "worker/fetch/fetch.h"
 
 #include "wire/json_write.h"
+#include "worker/core/admission.h"
+#include "worker/core/answer_room.h"
 #include "worker/core/long_poll.h"
 #include "worker/core/payload.h"
 
@@ -16,10 +18,12 @@ enum {
     ENTRY_MAX_RECORDS = 10000,
 };
 
+/* Gives no rows if the segments have more than $7 bytes. PostgreSQL then reads only their heads. */
 PG_STATEMENT(fetch_statement, "fetch",
-             "select base_offset, created_at, blob, log_start, high, error"
-             " from queen.fetch_v1($1, $2, $3, $4, $5, $6)",
-             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_INT8, PG_INT4);
+             "select base_offset, created_at, blob, log_start, high, error from (select *,"
+             " sum(greatest(queen.log_segment_size_v1(blob), length(blob))) over () as bytes"
+             " from queen.fetch_v1($1, $2, $3, $4, $5, $6)) as f where coalesce(bytes, 0) <= $7",
+             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_INT8, PG_INT4, PG_INT8);
 enum { ROW_BASE, ROW_CREATED_AT, ROW_BLOB, ROW_LOG_START, ROW_HIGH, ROW_ERROR };
 
 struct fetch_entry {
@@ -30,8 +34,11 @@ struct fetch_entry {
 struct fetch {
     struct long_poll poll;
     struct fetch_entry *entries;
+    uint64_t *queues; /* the hash of each entry's queue */
     size_t count;
     int64_t wait_ms, min_bytes, max_bytes;
+    uint64_t until_ms; /* the end of the wait */
+    bool large;        /* the next run has its turn among the large fetches */
 };
 
 /* An answer while it is being written. */
@@ -55,8 +62,12 @@ static void fetch_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_INT8, fetch->count, fetch->entries[i].max_bytes);
     /* Segments also hold ids, headers and messages before the offset. */
     int64_t budget = 4 * fetch->max_bytes + ENTRY_DEFAULT_BYTES;
-    pg_param_int8(params, budget < FETCH_MAX_BYTES ? budget : FETCH_MAX_BYTES);
+    bool large = fetch->large && answer_room_for_large(fetch->poll.call.w);
+    int64_t most = large ? INT64_MAX : answer_room_most(fetch->poll.call.w);
+    int64_t enough = large ? FETCH_MAX_BYTES : most + 1;
+    pg_param_int8(params, budget < enough ? budget : enough);
     pg_param_int4(params, ENTRY_MAX_RECORDS);
+    pg_param_int8(params, most);
 }
 
 static bool answer_has_room(const struct fetch_answer *a)
@@ -143,8 +154,11 @@ static int answer_unreadable(struct fetch_answer *a, size_t index)
 
 static int fetch_render(struct long_poll *poll, const PGresult *result, struct buf *body)
 {
-    const struct fetch *fetch = TABLE_OWNER(poll, struct fetch, poll);
+    struct fetch *fetch = TABLE_OWNER(poll, struct fetch, poll);
     struct fetch_answer a = {.fetch = fetch, .result = result, .body = body};
+    fetch->large = false;
+    if (fetch->count > 0 && PQntuples(result) == 0)
+        return LONG_POLL_RESTART;
     BUF_PUT_LITERAL(body, "{\"entries\":[");
     for (size_t i = 0; i < fetch->count; i++) {
         if (i > 0)
@@ -153,7 +167,31 @@ static int fetch_render(struct long_poll *poll, const PGresult *result, struct b
             return answer_unreadable(&a, i);
     }
     BUF_PUT_LITERAL(body, "]}");
-    return poll->last || a.complete || a.bytes >= fetch->min_bytes ? 200 : 0;
+    if (!poll->last && !a.complete && a.bytes < fetch->min_bytes)
+        return 0;
+    answer_room_spare_disk(poll->call.w, poll->call.r, body->n);
+    return 200;
+}
+
+static void fetch_run(struct fetch *fetch)
+{
+    uint64_t now = loop_now_ms(fetch->poll.call.w->loop);
+    int64_t wait_ms = fetch->until_ms > now ? (int64_t)(fetch->until_ms - now) : 0;
+    long_poll_run(&fetch->poll, wait_ms, fetch->queues, fetch->count);
+}
+
+static void fetch_run_large(struct request *r)
+{
+    struct fetch *fetch = TABLE_OWNER(request_state(r), struct fetch, poll);
+    fetch->large = true;
+    fetch_run(fetch);
+}
+
+/* Large fetches wait in a line of their own, so that small ones pass them. */
+static void fetch_restart(struct long_poll *poll)
+{
+    request_set_state(poll->call.r, poll);
+    admission_change(poll->call.r, WORK_LARGE_FETCH, fetch_run_large);
 }
 
 int fetch_read_source(struct request *r, struct json_value queue, struct json_value partition,
@@ -220,7 +258,6 @@ static bool fetch_read_body(struct fetch *fetch, struct slice body, struct json_
 void fetch_handle(const struct route_call *c)
 {
     struct fetch *fetch = arena_zarray(request_arena(c->r), 1, sizeof *fetch);
-    uint64_t queues[FETCH_MAX_ENTRIES];
     struct json_value entries;
     struct err err;
     if (!fetch_read_body(fetch, request_body(c->r), &entries, &err)) {
@@ -228,6 +265,7 @@ void fetch_handle(const struct route_call *c)
         return;
     }
     fetch->entries = arena_zarray(request_arena(c->r), fetch->count, sizeof *fetch->entries);
+    fetch->queues = arena_zarray(request_arena(c->r), fetch->count, sizeof *fetch->queues);
     struct json_iter it = json_iterate(entries);
     for (size_t i = 0; i < fetch->count; i++) {
         int status = entry_read(c->r, &it, &fetch->entries[i], &err);
@@ -235,11 +273,13 @@ void fetch_handle(const struct route_call *c)
             request_answer_error(c->r, status, "entry %zu: %s", i, err.text);
             return;
         }
-        queues[i] = table_hash(fetch->entries[i].source.queue, (struct slice){0});
+        fetch->queues[i] = table_hash(fetch->entries[i].source.queue, (struct slice){0});
     }
     admin_call_init(&fetch->poll.call, c->w, c->r, &fetch_statement, fetch_build);
     fetch->poll.call.pg.reads = true;
     fetch->poll.render = fetch_render;
     fetch->poll.gap_ms = FETCH_GAP_MS;
-    long_poll_run(&fetch->poll, fetch->count > 0 ? fetch->wait_ms : 0, queues, fetch->count);
+    fetch->poll.restart = fetch_restart;
+    fetch->until_ms = loop_now_ms(c->w->loop) + (uint64_t)(fetch->count > 0 ? fetch->wait_ms : 0);
+    fetch_run(fetch);
 }

@@ -2,9 +2,10 @@
 #include "worker/pop/pop.h"
 
 #include "shm/maintenance.h"
+#include "worker/core/admission.h"
+#include "worker/core/answer_room.h"
 #include "worker/pop/pop_exhausted.h"
 #include "worker/pop/pop_settle.h"
-#include "worker/pop/pop_size.h"
 
 #include <stdlib.h>
 
@@ -163,7 +164,7 @@ void pop_deadline(struct loop_timer *timer)
     if (call->wait) {
         pop_call_answer_empty(call);
     } else if (call->bytes > 0 && pg_lane_connected(call->w->pop_lane)) {
-        request_answer_overloaded(call->r);
+        admission_refuse(call->r);
         pop_call_free(call);
     } else {
         pop_answer_unavailable(call);
@@ -262,7 +263,7 @@ void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int l
         return;
     }
     WORKER_COUNT(call->w, pop_messages, (size_t)messages);
-    pop_size_spare_disk(call, body.n);
+    answer_room_spare_disk(call->w, call->r, body.n);
     if (call->commits_late)
         pop_settle_commit(call, r, first, last, &body);
     else

@@ -1,33 +1,24 @@
 /* The limits on the bytes of pops. docs/operations.md states the memory that follows from them. */
 #include "worker/pop/pop_size.h"
 
+#include "worker/core/answer_room.h"
+
 enum {
     SIZE_STATEMENT = 16 << 20, /* of all answers of a statement, except in the large line */
-    SIZE_LARGE = 4 << 20,      /* a larger answer is claimed in the large line */
     SIZE_CROWD = 256 << 20,    /* shared by the calls of the large line */
-    SIZE_SMALL = 64 << 10,     /* written to nginx at once, so the worker does not hold it */
-    /* While the worker holds so many bytes of answers ... */
-    HELD_STOPS_LARGE = 128 << 20, /* ... the large line waits */
-    HELD_STOPS_ALL = 256 << 20,   /* ... all but small answers wait in that line */
     ROOM_LOOK_MS = 10,
 };
 
-static size_t size_held(const struct worker *w)
-{
-    return fcgi_server_answer_bytes(w->server);
-}
-
 int32_t pop_size_most(const struct worker *w, size_t calls)
 {
-    if (size_held(w) >= HELD_STOPS_ALL)
-        return SIZE_SMALL;
-    return calls > SIZE_STATEMENT / SIZE_LARGE ? (int32_t)(SIZE_STATEMENT / calls) : SIZE_LARGE;
+    int32_t share = (int32_t)(SIZE_STATEMENT / calls), most = answer_room_most(w);
+    return share < most ? share : most;
 }
 
 int32_t pop_size_cut(const struct pop_engine *engine)
 {
     size_t share = SIZE_CROWD / (engine->large.calls + 1);
-    return share > SIZE_LARGE ? (int32_t)share : SIZE_LARGE;
+    return share > ANSWER_LARGE_BYTES ? (int32_t)share : ANSWER_LARGE_BYTES;
 }
 
 bool pop_size_fits(const struct pop_call *call, size_t calls, size_t *largest)
@@ -52,7 +43,7 @@ void pop_size_defer(struct pop_call *call, const PGresult *r, int row, struct po
     if (!call->wait && call->deadline_ms < patient_ms)
         call->deadline_ms = patient_ms;
     loop_timer_set(w->loop, &call->deadline_timer, call->deadline_ms);
-    if (call->bytes > (size_t)pop_size_most(w, 1))
+    if (call->bytes > (size_t)answer_room_most(w))
         pop_call_queue(call, &w->pop->large, false);
     else
         pop_call_queue(call, line, true);
@@ -71,19 +62,10 @@ bool pop_size_has_room(struct pop_engine *engine)
     unsigned running = engine->large.fuse.in_flight;
     if (running > 0 && running >= w->settings.pop_connections / 2)
         return false; /* the end of a statement queues the task */
-    if (size_held(w) < HELD_STOPS_LARGE)
+    if (answer_room_for_large(w))
         return true;
     engine->room_timer.fire = size_look_again;
     if (!loop_timer_armed(&engine->room_timer))
         loop_timer_set(w->loop, &engine->room_timer, loop_now_ms(w->loop) + ROOM_LOOK_MS);
     return false;
-}
-
-void pop_size_spare_disk(const struct pop_call *call, size_t bytes)
-{
-    /* The worker then holds the answer until the client has read it. Slow readers may stop the
-     * large line that way, but cannot reach HELD_STOPS_ALL. */
-    if (call->w->storage.space.full && bytes > SIZE_SMALL &&
-        size_held(call->w) < HELD_STOPS_LARGE)
-        request_add_header(call->r, "X-Accel-Buffering", SLICE_LITERAL("no"));
 }

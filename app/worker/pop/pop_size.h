@@ -28,7 +28,4 @@ void pop_size_defer(struct pop_call *call, const PGresult *r, int row, struct po
 /* Whether the large line may send a statement. If not, its task is queued again later. */
 MUST_CHECK bool pop_size_has_room(struct pop_engine *engine);
 
-/* Before an answer: on a nearly full disk, asks nginx not to put it into a temporary file. */
-void pop_size_spare_disk(const struct pop_call *call, size_t bytes);
-
 #endif

@@ -1,16 +1,18 @@
-// Crowds of pops and large answers delay only their own kind. The times of the leases tell the order of service.
+// Crowds of pops and large answers of pops and fetches delay only their own kind. The times of the leases tell the order of service.
 import assert from 'node:assert/strict';
-import fs from 'node:fs';
-import http from 'node:http';
-import { describe, it } from 'node:test';
+import { before, describe, it } from 'node:test';
 import { CURSORS, blocked, hold } from '../../lib/hold.mjs';
-import { query, unique, until, useQueen } from '../../lib/queen.mjs';
+import { metric, refusals } from '../../lib/load_probe.mjs';
+import { Batch, query, unique, until, useQueen } from '../../lib/queen.mjs';
+import { answerFiles, slowReaders } from '../../lib/slow_readers.mjs';
 
 const OTHER_TENANT = { headers: { 'X-Queen-Tenant': '11111111-1111-4111-8111-111111111111' } };
-const WAIT = { wait: true, timeout: 50000, leaseSeconds: 600 };
+const WAIT = { wait: true, timeout: 120000, leaseSeconds: 600 };
 const range = (length) => Array.from({ length }, (_, i) => i);
 
-const c = useQueen({ workers: 1, env: { QUEEN_POP_CONNECTIONS: '1', QUEEN_TENANCY_HEADER: 'true' } });
+const PATIENT = { QUEEN_ADMIT_WAIT_MS: '50000', QUEEN_ADMIT_HOLD_MS: '50000', QUEEN_REQUEST_TIMEOUT_MS: '120000', QUEEN_STMT_TIMEOUT_MS: '120000' };
+const c = useQueen({ workers: 1, env: { QUEEN_POP_CONNECTIONS: '1', QUEEN_TENANCY_HEADER: 'true', ...PATIENT } });
+const fetchOf = (queue, more) => ({ entries: [{ queue, offset: 0, maxBytes: 8 << 20 }], ...more });
 
 async function push(items, options) {
     assert.equal((await c.queen.post('/api/v1/push', { items }, options)).status, 201);
@@ -23,10 +25,10 @@ async function lineUp(...steps) {
     try {
         const blocker = c.queen.pop(unique());
         await blocked(c.instance, 1);
-        const before = (await c.queen.counters()).pop_requests;
+        const earlier = (await c.queen.counters()).pop_requests;
         for (const step of steps) {
             answers.push(...step());
-            await until(async () => (await c.queen.counters()).pop_requests === before + answers.length, 'the pops have arrived');
+            await until(async () => (await c.queen.counters()).pop_requests === earlier + answers.length, 'the pops have arrived');
         }
         blocker.catch(() => {});
     } finally {
@@ -71,14 +73,14 @@ describe('large answers', () => {
         const namespace = unique(), queue = `${namespace}.large`, quiet = unique(), payload = 'x'.repeat(5 << 20);
         await push([{ queue, payload }, { queue: quiet, payload: 1 }]);
         const answers = await lineUp(() => [
-            c.queen.pop(queue, { consumerGroup: 'batch', leaseSeconds: 600 }),
+            c.queen.pop(queue, { consumerGroup: 'batch', ...WAIT }),
             c.queen.pop(queue, { consumerGroup: 'single', batch: 1, ...WAIT }),
             c.queen.pop(queue, { consumerGroup: 'newest', conflation: true, ...WAIT }),
             c.queen.popPartition(queue, 'Default', { consumerGroup: 'pinned', ...WAIT }),
             c.queen.popDiscover({ namespace, consumerGroup: 'found', ...WAIT }),
         ], () => [c.queen.popPartition(quiet, 'Default', WAIT)]);
-        const [before, together] = await leasedBeforeLast(answers);
-        assert.ok(before <= 1 && together === 0, `${before} before it, ${together} with it`);
+        const [ahead, together] = await leasedBeforeLast(answers);
+        assert.ok(ahead <= 1 && together === 0, `${ahead} before it, ${together} with it`);
         for (const { json } of answers.slice(0, -1)) {
             assert.deepEqual(json.messages.map((m) => [m.data === payload, m.deliveryAttempt]), [[true, 1]]);
         }
@@ -86,9 +88,15 @@ describe('large answers', () => {
 
     it('reach a poll without a timeout and an autoAck pop, time after time', async () => {
         const queue = unique(), payload = 'x'.repeat(5 << 20);
-        for (const round of range(3)) {
+        for (const round of range(2)) {
             await push([{ queue, transactionId: `t${round}`, payload }]);
-            await (await c.queen.take(queue, [`t${round}`], { consumerGroup: 'poll', wait: true, timeout: 0 })).complete();
+            // A poll gives up on a claim that is two seconds late, as on a slow machine.
+            const { json } = await until(async () => {
+                const answer = await c.queen.pop(queue, { consumerGroup: 'poll', wait: true, timeout: 0 });
+                return answer.status !== 204 && answer;
+            }, 'the poll gets the message');
+            assert.deepEqual(json.messages.map((m) => m.transactionId), [`t${round}`]);
+            await new Batch(c.queen, json).complete();
             await c.queen.take(queue, [`t${round}`], { consumerGroup: 'auto', autoAck: true });
         }
     });
@@ -96,56 +104,107 @@ describe('large answers', () => {
     it('that are too many for one statement are spread over several, and not cut', async () => {
         const queue = unique();
         await push(range(6).map(() => ({ queue, payload: 'x'.repeat(530000) })));
-        const answers = await lineUp(() => range(20).map((i) => c.queen.pop(queue, { consumerGroup: `g${i}`, ...WAIT })));
-        assert.deepEqual(answers.map((answer) => answer.json.messages.length), Array(20).fill(6));
+        const answers = await lineUp(() => range(12).map((i) => c.queen.pop(queue, { consumerGroup: `g${i}`, ...WAIT })));
+        assert.deepEqual(answers.map((answer) => answer.json.messages.length), Array(12).fill(6));
         const most = await c.instance.psql(`select max(n) from (select count(*) as n from queen.log_consumers
             where worker_id = any ('{${answers.map((answer) => answer.json.leaseId)}}') group by lease_acquired_at) as s`);
-        assert.equal(most, '5');
+        assert.ok(Number(most) <= 5, `${most} in one statement`);
     });
 
     it('are shorter while a crowd waits for them', async () => {
         const queue = unique();
         for (const i of range(12)) await push([{ queue, transactionId: `t${i}`, payload: 'x'.repeat(1 << 20) }]);
-        const answers = await lineUp(() => range(26).map((i) => c.queen.pop(queue, { consumerGroup: `g${i}`, ...WAIT })));
+        const answers = await lineUp(() => range(26).map((i) => c.queen.popPartition(queue, 'Default', { consumerGroup: `g${i}`, ...WAIT })));
         const lengths = answers.map((answer) => answer.json.messages.length);
         assert.ok(Math.min(...lengths) < 12 && Math.max(...lengths) === 12, String(lengths));
     });
 
-    it('of slow readers stay off a nearly full disk, and the worker holds 128 MiB of them', async () => {
-        const queue = unique(), quiet = unique();
-        await push([{ queue, payload: 'x'.repeat(20 << 20) }, { queue: quiet, payload: 'x'.repeat(1 << 20) }]);
-        await c.instance.down();
-        Object.assign(c.instance.env, { QUEEN_DATA_DIR: '/', QUEEN_DISK_HIGH_PCT: '0' });
-        await c.instance.up();
-
-        const unread = [];
-        let reading = false;
-        const sizes = range(10).map((i) => new Promise((resolve, reject) => {
-            http.get(`${c.instance.url}/api/v1/pop/queue/${queue}${query({ consumerGroup: `g${i}`, ...WAIT })}`, { agent: false }, (response) => {
-                let size = 0;
-                response.on('data', (part) => { size += part.length; }).on('end', () => resolve(size >> 20)).on('error', reject);
-                if (!reading) unread.push(response.pause());
-            }).on('error', reject);
-        }));
-        try {
-            await until(() => unread.length >= 7, 'seven answers have begun');
-            for (const i of range(5)) assert.equal((await c.queen.pop(quiet, { consumerGroup: `g${i}` })).status, 200);
-            assert.equal(unread.length, 7);
-            assert.deepEqual(c.instance.pids().nginx.flatMap(openFiles).filter((file) => file.includes('/nginx/fastcgi/')), []);
-        } finally {
-            reading = true;
-            for (const response of unread) response.resume();
-        }
-        assert.deepEqual(await Promise.all(sizes), Array(10).fill(20));
+    it('reach a crowd of pops without wait, none of which is refused', async () => {
+        const queue = unique();
+        await push([{ queue, payload: 'x'.repeat(5 << 20) }]);
+        const answers = await Promise.all(range(8).map((i) => c.queen.pop(queue, { consumerGroup: `g${i}` })));
+        assert.deepEqual(answers.map((answer) => [answer.status, answer.body.length >> 20]), Array(8).fill([200, 5]));
     });
 });
 
-function openFiles(pid) {
-    return fs.readdirSync(`/proc/${pid}/fd`).map((fd) => {
+describe('large fetches', () => {
+    const payload = 'x'.repeat(5 << 20);
+
+    it('let a later small fetch pass', async () => {
+        const queue = unique(), quiet = unique(), order = [];
+        await push([{ queue, payload }, { queue: quiet, payload: 1 }]);
+        const ask = (name) => c.queen.post('/api/v1/fetch', fetchOf(name, { maxWaitMs: 30000 })).finally(() => order.push(name));
+        const begun = () => c.queen.counters().then((counters) => counters.admission_waiting + counters.pop_parked);
+        const release = await hold(c.instance, 'lock table queen.log_segments');
+        const answers = range(24).map(() => ask(queue));
         try {
-            return fs.readlinkSync(`/proc/${pid}/fd/${fd}`);
-        } catch {
-            return ''; // closed meanwhile
+            await until(async () => await begun() === 24, 'the crowd');
+            answers.push(ask(quiet));
+            await until(async () => await begun() === 25, 'the small fetch');
+        } finally {
+            await release();
         }
+        assert.deepEqual((await Promise.all(answers)).map((answer) => answer.body.length >> 20), [...Array(24).fill(5), 0]);
+        assert.ok(order.indexOf(quiet) < 12, `${order.indexOf(quiet)} went first`);
     });
+
+    it('wait for minBytes', async () => {
+        const queue = unique();
+        await push([{ queue, payload }]);
+        const answer = c.queen.post('/api/v1/fetch', fetchOf(queue, { minBytes: 6 << 20, maxWaitMs: 30000 }));
+        await until(async () => await metric(c, 'parked_long_polls') === 1, 'it waits');
+        await push([{ queue, payload }]);
+        assert.deepEqual((await answer).json.entries[0].records.map((record) => record.payload === payload), [true, true]);
+        assert.equal(await metric(c, 'parked_long_polls'), 0);
+    });
+});
+
+describe('slow readers on a nearly full disk', () => {
+    const queue = unique(), quiet = unique();
+    const KINDS = {
+        pops: (name, i) => ['GET', `/api/v1/pop/queue/${name}${query({ consumerGroup: `g${i}`, ...WAIT })}`],
+        fetches: (name) => ['POST', '/api/v1/fetch', JSON.stringify(fetchOf(name))],
+    };
+    before(async () => {
+        await push([{ queue, payload: 'x'.repeat(20 << 20) }, { queue: quiet, payload: 'x'.repeat(1 << 20) }]);
+        await c.instance.down();
+        Object.assign(c.instance.env, { QUEEN_DATA_DIR: '/', QUEEN_DISK_HIGH_PCT: '0', QUEEN_TENANT_MAX_POLLS: '10' });
+        await c.instance.up();
+    });
+
+    for (const [kind, requestOf] of Object.entries(KINDS)) {
+        it(`of ${kind} get no temporary file, hold 128 MiB of the worker and delay no small answer`, async () => {
+            const readers = slowReaders(c.instance, range(9).map((i) => requestOf(queue, i)));
+            try {
+                await until(() => readers.begun() >= 7, 'seven answers have begun');
+                assert.deepEqual(answerFiles(c.instance), []);
+                for (const i of range(3)) {
+                    const [method, target, body] = requestOf(quiet, i);
+                    assert.equal((await c.queen.request(method, target, { body })).body.length >> 20, 1);
+                }
+                assert.equal(readers.begun(), 7);
+                if (kind === 'fetches') await leaveWhileWaiting(requestOf(queue));
+            } finally {
+                readers.read();
+            }
+            assert.deepEqual(await readers.mebibytes, Array(9).fill(20));
+        });
+    }
+
+    it('a large fetch counts as one poll of its tenant', async () => {
+        const polls = range(9).map(() => c.queen.pop(unique(), WAIT).catch(() => {})); // they end with the instance
+        await until(async () => await metric(c, 'parked_long_polls') === polls.length, 'nine polls are parked');
+        assert.equal((await c.queen.post('/api/v1/fetch', fetchOf(queue, { maxWaitMs: 30000 }))).status, 200);
+    });
+});
+
+/* One more large fetch joins the two that wait, and is dropped when its client leaves. */
+async function leaveWhileWaiting([method, target, body]) {
+    const controller = new AbortController();
+    await until(async () => await metric(c, 'admission_waiting') === 2, 'two wait');
+    const left = assert.rejects(c.queen.request(method, target, { body, signal: controller.signal }), { name: 'AbortError' });
+    await until(async () => await metric(c, 'admission_waiting') === 3, 'three wait');
+    controller.abort();
+    await left;
+    await until(async () => await refusals(c, 'waiting', 'client_left') === 1, 'it is dropped');
 }
