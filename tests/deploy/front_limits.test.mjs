@@ -220,7 +220,7 @@ describe("nginx's memory", () => {
 describe("nginx's temporary files", { skip: skipWithoutMount('the test of slow readers on a small disk') }, () => {
     it('take nothing of the reserve, and a large pop that gets no turn is refused as backlog', async (t) => {
         const disk = new SmallDisk(256), instance = await disk.instance(), queen = new Queen(instance);
-        let readers;
+        let readers = null;
         t.after(async () => {
             readers?.read();
             await readers?.mebibytes.catch(() => {});
@@ -234,8 +234,8 @@ describe("nginx's temporary files", { skip: skipWithoutMount('the test of slow r
         disk.leave((64 + 15) * MIB);
         readers = slowReaders(instance, range(7).map((i) => ['GET', `/api/v1/pop/queue/q?consumerGroup=g${i}&batch=1&wait=true&timeout=120000`]));
         await until(() => readers.begun() === 7, 'the answers have begun');
-        assert.deepEqual(answerFiles(instance), []);
         const refused = await queen.pop('q');
+        assert.deepEqual(answerFiles(instance), []);
         assert.deepEqual([refused.status, refused.json.code, 'retry-after' in refused.headers], [429, 'overloaded', true]);
         assert.match((await queen.get('/metrics/prometheus')).text, /^queen_refusals_total\{class="waiting",reason="backlog"\} 1$/m);
         readers.read();

@@ -131,21 +131,23 @@ describe('large fetches', () => {
     const payload = 'x'.repeat(5 << 20);
 
     it('let a later small fetch pass', async () => {
-        const queue = unique(), quiet = unique(), order = [];
+        const queue = unique(), quiet = unique();
         await push([{ queue, payload }, { queue: quiet, payload: 1 }]);
-        const ask = (name) => c.queen.post('/api/v1/fetch', fetchOf(name, { maxWaitMs: 30000 })).finally(() => order.push(name));
-        const begun = () => c.queen.counters().then((counters) => counters.admission_waiting + counters.pop_parked);
+        const body = (name) => JSON.stringify(fetchOf(name, { maxWaitMs: 30000 }));
+        const arrived = (count) => until(() => c.queen.counters().then((n) => n.admission_waiting + n.pop_parked === count), `${count} have arrived`);
         const release = await hold(c.instance, 'lock table queen.log_segments');
-        const answers = range(24).map(() => ask(queue));
+        const crowd = slowReaders(c.instance, Array(24).fill(['POST', '/api/v1/fetch', body(queue)]));
+        let small;
         try {
-            await until(async () => await begun() === 24, 'the crowd');
-            answers.push(ask(quiet));
-            await until(async () => await begun() === 25, 'the small fetch');
+            await arrived(24);
+            small = c.queen.post('/api/v1/fetch', body(quiet)).then((answer) => [answer.status, crowd.begun()]);
+            await arrived(25);
         } finally {
             await release();
         }
-        assert.deepEqual((await Promise.all(answers)).map((answer) => answer.body.length >> 20), [...Array(24).fill(5), 0]);
-        assert.ok(order.indexOf(quiet) < 12, `${order.indexOf(quiet)} went first`);
+        const [status, ahead] = await small.finally(crowd.read);
+        assert.deepEqual([status, await crowd.mebibytes], [200, Array(24).fill(5)]);
+        assert.ok(ahead < 8, `${ahead} went first`);
     });
 
     it('wait for minBytes', async () => {
@@ -177,12 +179,12 @@ describe('slow readers on a nearly full disk', () => {
             const readers = slowReaders(c.instance, range(9).map((i) => requestOf(queue, i)));
             try {
                 await until(() => readers.begun() >= 7, 'seven answers have begun');
-                assert.deepEqual(answerFiles(c.instance), []);
                 for (const i of range(3)) {
                     const [method, target, body] = requestOf(quiet, i);
                     assert.equal((await c.queen.request(method, target, { body })).body.length >> 20, 1);
                 }
                 assert.equal(readers.begun(), 7);
+                await until(() => answerFiles(c.instance).length === 0, 'the small answers have ended, and no file is left');
                 if (kind === 'fetches') await leaveWhileWaiting(requestOf(queue));
             } finally {
                 readers.read();
