@@ -3,8 +3,9 @@
 -- Parameters: p_worker lease id; p_seconds from now, at least 1
 --             p_partition_ids  all partitions that the lease may hold; NULL = unknown
 -- Returns:    how many rows; their earliest expiry, group and partition ids (16 bytes each), NULL when none
--- Algorithm:  GREATEST, so that renewing never shortens.
--- Tables:     log_consumers (update), those of log_leased_v1
+-- Algorithm:  GREATEST, so that renewing never shortens. One statement finds and locks the cursors, because calls
+--             of log_leased_v1 and log_cursors_lock_v1 would double the cost.
+-- Tables:     log_consumers (update), queues (read), those of log_leased_v1
 -- Locks, in order: the rows FOR UPDATE ascending by (partition_id, consumer_group).
 create or replace function queen.log_renew_lease_v2(p_worker text, p_seconds int, p_partition_ids uuid[] default null)
 returns table (renewed int, expires_at timestamptz, consumer_group text, partition_ids bytea)
@@ -19,11 +20,24 @@ set jit = off
 as $$
 #variable_conflict use_column
 declare
-    v_found constant record := queen.log_leased_v1(array[nullif(p_worker, '')], p_partition_ids);
     v_held queen.log_consumers[];
 begin
-    v_held := array(select c from queen.log_cursors_lock_v1(v_found.partition_ids, v_found.groups) as c
-                    where queen.lease_is_held_v1(c, p_worker, clock_timestamp()));
+    if p_partition_ids is null then
+        p_partition_ids := (queen.log_leased_v1(array[nullif(p_worker, '')], null)).partition_ids;
+    end if;
+    v_held := array(
+        select c
+        from (select u.id, g.consumer_group
+              from (select distinct x.id from unnest(p_partition_ids) as x (id)) as u
+              cross join lateral queen.log_queue_of_v1(u.id) as q
+              cross join lateral (select x.consumer_group from queen.log_groups x where x.queue_id = q.id offset 0) as g
+              cross join lateral queen.log_cursor_v1(u.id, g.consumer_group) as x
+              where x.worker_id = nullif(p_worker, '') and queen.scope_has_v1(q.name)
+              order by u.id, g.consumer_group) as l
+        cross join lateral (select x from queen.log_consumers x
+                            where x.partition_id = l.id and x.consumer_group = l.consumer_group
+                            order by x.generation desc limit 1 for update) as locked (c)
+        where queen.lease_is_held_v1(c, p_worker, clock_timestamp()));
     return query
     with moved as (
         update queen.log_consumers c
