@@ -12,7 +12,7 @@ void statement_text_copy(char out[256], const char *text)
     for (; *text != '\0' && n < 255; text++) {
         bool space = *text == '\n' || *text == '\t' || *text == '\r';
         if (!space || (n > 0 && out[n - 1] != ' '))
-            out[n++] = space ? ' ' : *text;
+            out[n++] = (char)(space ? ' ' : *text);
     }
     while (n > 0 && out[n - 1] == ' ')
         n--;
