@@ -3,7 +3,7 @@
  * nginx gives each write the name of its line, made of route, size and credentials. When most
  * workers have found that line full, one creates a file of that name and of the current tenth of a
  * second. nginx refuses while the file exists and the tenth lasts, so a killed worker leaves no
- * refusal in force. nginx/nginx.conf.template has the other half. */
+ * refusal in force. The files in nginx/ have the other half. */
 #ifndef WORKER_SHEDDING_H
 #define WORKER_SHEDDING_H
 
