@@ -158,10 +158,19 @@ static uint64_t ticket_line(const struct ticket *t)
     return table_hash((struct slice){(const char *)key, sizeof key}, (struct slice){0});
 }
 
+/* nginx stores the bodies that wait, so a flood of large ones is cut off before a period has
+ * passed. */
+static size_t ticket_most_places(const struct ticket *t)
+{
+    uint64_t bytes = ((uint64_t)t->w->settings.max_memory_mb << 20) / 4;
+    uint64_t places = bytes / (request_head(t->r)->content_length + 1);
+    return places > LINES_SPARE_PLACES ? (size_t)places : LINES_SPARE_PLACES;
+}
+
 static void ticket_wait(struct ticket *t)
 {
     if (!lines_join(&t->w->admission->lines, &t->place, ticket_line(t),
-                    t->resumed || work_rules(t->work)->patient)) {
+                    t->resumed || work_rules(t->work)->patient, ticket_most_places(t))) {
         shedding_note(t->w->admission->shedding, t->r);
         ticket_refuse(t, REFUSED_BACKLOG);
         return;

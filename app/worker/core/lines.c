@@ -97,10 +97,11 @@ static struct line *line_get(struct lines *lines, uint64_t key, bool patient)
     return line;
 }
 
-bool lines_join(struct lines *lines, struct line_place *place, uint64_t key, bool patient)
+bool lines_join(struct lines *lines, struct line_place *place, uint64_t key, bool patient,
+                size_t most)
 {
     struct line *line = line_get(lines, key, patient);
-    if (line->length >= line->room) {
+    if (line->length >= line->room || (!patient && line->length >= most)) {
         uint64_t part = loop_now_ms(lines->loop) * PERIOD_PARTS / lines->period_ms % PERIOD_PARTS;
         line->full_parts |= 1u << part;
         return false;

@@ -85,7 +85,7 @@ static size_t join(char name, size_t count)
     size_t before = joined;
     for (size_t i = 0; i < count; i++) {
         waiters[joined].name = name;
-        joined += lines_join(&lines, &waiters[joined].place, (uint64_t)name, name < 'a');
+        joined += lines_join(&lines, &waiters[joined].place, (uint64_t)name, name < 'a', MOST);
     }
     return joined - before;
 }
