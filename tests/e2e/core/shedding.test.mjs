@@ -11,22 +11,27 @@ import { rawConnect } from '../../lib/raw_socket.mjs';
 
 const env = { QUEEN_TENANCY_HEADER: 'true', QUEEN_ADMIT_WAIT_MS: '100', QUEEN_ADMIT_HOLD_MS: '50000', QUEEN_REQUEST_TIMEOUT_MS: '120000', QUEEN_STMT_TIMEOUT_MS: '120000' };
 const headers = { 'X-Queen-Tenant': randomUUID(), Authorization: `Bearer ${randomUUID()}` };
-const marks = (c) => fs.readdirSync(`${c.instance.runDir}/nginx/full`);
+const marks = (c) => fs.readdirSync(`${c.instance.runDir}/nginx/marks`);
 
-/* Sends only the head of a request, so no worker sees it. Resolves to nginx's answer, which is 100 if it asks for the body. */
-async function knock(c, route, changes = {}) {
+/* Sends only the head of a request, so no worker sees it. nginx answers 100 if it asks for the body. */
+async function sendHead(c, route, changes = {}) {
     const connection = await rawConnect(c.instance.url);
     const lines = Object.entries({ Host: 'queen', 'Content-Length': 90, Expect: '100-continue', ...headers, ...changes }).map(([name, value]) => `${name}: ${value}\r\n`);
     connection.write(`POST /api/v1/${route} HTTP/1.1\r\n${lines.join('')}\r\n`);
+    return connection;
+}
+
+async function knock(...request) {
+    const connection = await sendHead(...request);
     return connection.response().finally(() => connection.close());
 }
 
 /* Keeps the line of key/value calls full while work() runs. Resolves to the number of refused calls. */
-async function flooding(c, work) {
+async function flooding(c, work, padding = '') {
     const release = await hold(c.instance, 'lock table queen.kv in exclusive mode');
     const sent = [];
     let refused = 0, running = true;
-    const send = () => sent.push(c.queen.post('/api/v1/kv', [{ op: 'incr', ns: 'n', key: 'k', delta: 1, forever: true }], { headers })
+    const send = () => sent.push(c.queen.post('/api/v1/kv', `[{"op":"incr","ns":"n","key":"k","delta":1,"forever":true}${padding}]`, { headers })
         .then((answer) => { refused += answer.status === 429; }));
     times(150, send);
     const stream = (async () => {
@@ -63,6 +68,27 @@ describe('a full line', () => {
         assert.equal((await knock(c, 'kv')).status, 100);
         await until(async () => await refusals(c, 'producing', 'backlog') === refused + 1, 'all refusals are counted');
         assert.equal(await refusals(c, 'producing', 'front'), 0);
+    });
+});
+
+describe('a flooded line of large bodies', () => {
+    const c = useQueen({ workers: 1, env });
+
+    it('has nginx accept only a few uploads at a time', async (t) => {
+        const line = `kv.large.${headers['X-Queen-Tenant']}.${headers.Authorization.slice(-22)}`;
+        const uploads = [];
+        t.after(() => uploads.forEach((connection) => connection.close()));
+        const begin = async () => {
+            uploads.push(await sendHead(c, 'kv', { 'Content-Length': 200000 }));
+            return (await uploads.at(-1).response()).status;
+        };
+        await flooding(c, () => until(() => marks(c).some((name) => name.startsWith('flooded.') && name.endsWith(line)), 'the line is marked'), ' '.repeat(100000));
+        await until(() => marks(c).length === 0, 'the marks are removed');
+        for (let i = 0; i < 60; i++) assert.equal(await begin(), 100);
+
+        // As a worker would, but for the next ten minutes.
+        for (let i = 0; i < 60; i++) fs.writeFileSync(`${c.instance.runDir}/nginx/marks/flooded.${Math.floor(Date.now() / 10000) + i}.${line}`, '');
+        for (let i = 0; i < 50; i++) assert.equal(await begin(), i < 48 ? 100 : 429);
     });
 });
 
