@@ -85,6 +85,10 @@ const WRONG_REFUSALS = [
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
     {
+        releases: SECOND, file: 'openapi', test: 'GET health', error: '"additionalProperty":"storage"',
+        corrects: 'The health check said nothing about a full disk.',
+    },
+    {
         releases: SECOND, file: 'openapi', test: 'POST api/v1/partitions/changed', error: '"additionalProperty":"id"',
         corrects: 'A changed partition lacked the id that the clients read.',
     },
