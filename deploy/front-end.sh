@@ -47,7 +47,7 @@ least() {
     echo $((result < 1 ? 1 : result))
 }
 
-# Sets processes, nofile, connections, kept, uploads and requests. Requests at a time are limited to what both
+# Sets processes, nofile, connections, kept and requests. Requests at a time are limited to what both
 # nginx and the workers have connections for, so that the rest are refused instead of waiting.
 size_limits() {
     local cores files workers held each=$((10#${QUEEN_MAX_CONNECTIONS:-16000}))
@@ -59,7 +59,6 @@ size_limits() {
     held=$(($(least "$each" $((files - RESERVED_OPEN_FILES))) * 10#$workers))
     nofile=$(least "$files" $MOST_OPEN_FILES)
     connections=$((nofile * 9 / 10))
-    uploads=$((48 * 10#$workers)) # large bodies of a flooded line at a time
     # Each process keeps idle connections to the workers, which the other processes cannot use.
     processes=$(least "$cores" $MOST_PROCESSES $((held / 8)))
     kept=$(least $(($(least $held $MOST_REQUESTS) / processes / 8 + 1)) $((connections / 18)))
@@ -100,7 +99,7 @@ render() {
     sed -e "$(printf 's/^@%s?//;' "${features[@]}")" -e '/^@[A-Z0-9_]*?/d' \
         -e "s|@RUN@|$run|g; s|@PORT@|$port|g; s|@LISTEN@|$listen|g; s|@NOFILE@|$nofile|g; s|@CONNECTIONS@|$connections|g" \
         -e "s|@PROCESSES@|$processes|; s|@MAX_BODY@|$body|g; s|@READ_TIMEOUT@|$timeout|g" \
-        -e "s|@UPLOADS@|$uploads|; s|@CLASS@|$class|; s|@UNSETTLED@|$((class + spare))|; s|@REQUESTS@|$requests|" \
+        -e "s|@UPLOADS@|$((24 * processes))|; s|@CLASS@|$class|; s|@UNSETTLED@|$((class + spare))|; s|@REQUESTS@|$requests|" \
         -e "s|@SSL@|${certificate:+ ssl http2}|; s|@CERTIFICATE@|$certificate|; s|@KEY@|$key|; s|@CHECKSUM@|$checksum|" \
         -e "s|@RATE@|${QUEEN_RATE_LIMIT:-}|; s|@BURST@|${QUEEN_RATE_BURST:-100}|; s|@LOG_FORMAT@|${QUEEN_LOG_FORMAT:-text}|" \
         "$templates/nginx.conf.template" >"$1/nginx.conf"

@@ -192,7 +192,7 @@ describe('the limits', () => {
             const place = { QUEEN_RUN_DIR: `${dir}/run`, QUEEN_BIND: '127.0.0.1', QUEEN_PORT: await freePort() };
             const machine = await machineEnvironment(dir, { cores: 2, files: 20000 });
             await run(`${dir}/front-end.sh`, ['write'], { env: { PATH: process.env.PATH, ...place, ...machine, ...settings } });
-            const limits = fs.readFileSync(`${dir}/run/nginx.conf`, 'utf8').matchAll(/limit_conn \w+ (\d+);/g);
+            const limits = fs.readFileSync(`${dir}/run/nginx.conf`, 'utf8').matchAll(/limit_conn (?:class|unsettled|requests) (\d+);/g);
             assert.deepEqual([...limits].map(([, limit]) => Number(limit)), expected);
         }
     });

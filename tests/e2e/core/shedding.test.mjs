@@ -77,6 +77,7 @@ describe('a flooded line of large bodies', () => {
     it('has nginx accept only a few uploads at a time', async (t) => {
         const line = `kv.large.${headers['X-Queen-Tenant']}.${headers.Authorization.slice(-22)}`;
         const uploads = [];
+        const limit = 24 * fs.readFileSync(`${c.instance.runDir}/nginx.conf`, 'utf8').match(/^worker_processes (\d+);/m)[1];
         t.after(() => uploads.forEach((connection) => connection.close()));
         const begin = async () => {
             uploads.push(await sendHead(c, 'kv', { 'Content-Length': 200000 }));
@@ -84,11 +85,11 @@ describe('a flooded line of large bodies', () => {
         };
         await flooding(c, () => until(() => marks(c).some((name) => name.startsWith('flooded.') && name.endsWith(line)), 'the line is marked'), ' '.repeat(100000));
         await until(() => marks(c).length === 0, 'the marks are removed');
-        for (let i = 0; i < 60; i++) assert.equal(await begin(), 100);
+        for (let i = 0; i < limit + 2; i++) assert.equal(await begin(), 100);
 
         // As a worker would, but for the next ten minutes.
         for (let i = 0; i < 60; i++) fs.writeFileSync(`${c.instance.runDir}/nginx/marks/flooded.${Math.floor(Date.now() / 10000) + i}.${line}`, '');
-        for (let i = 0; i < 50; i++) assert.equal(await begin(), i < 48 ? 100 : 429);
+        for (let i = 0; i < limit + 2; i++) assert.equal(await begin(), i < limit ? 100 : 429);
     });
 });
 
