@@ -62,6 +62,27 @@ describe('a wait that would be too long', () => {
     });
 });
 
+describe('a line of large bodies', () => {
+    const PATIENT = '50000'; // no period ends, so only the size limits the line
+    const c = useQueen({ workers: 1, env: { QUEEN_WORKER_MEMORY_MB: '64', QUEEN_ADMIT_WAIT_MS: PATIENT, QUEEN_ADMIT_HOLD_MS: PATIENT, QUEEN_REQUEST_TIMEOUT_MS: '120000' } });
+
+    it('refuses at once what exceeds a quarter of the memory', async () => {
+        const items = [{ queue: unique(), payload: 'x'.repeat(200_000) }];
+        const release = await hold(c.instance, 'lock table queen.log_segments in exclusive mode');
+        const answers = [];
+        const flood = times(150, () => c.queen.pushItems(items).then((answer) => answers.push(answer)));
+        try {
+            await until(() => answers.length > 0, 'a refusal');
+            assertRefused(answers[0], 'overloaded');
+            assert.ok(await metric(c, 'admission_waiting') <= (16 << 20) / 200_000);
+        } finally {
+            await release();
+        }
+        await Promise.all(flood);
+        assert.ok(answers.filter((answer) => answer.status === 201).length > 64);
+    });
+});
+
 describe('the limits of a tenant', () => {
     const RATE = 20;
     const c = useQueen({ workers: 2, env: { QUEEN_TENANCY_HEADER: 'true', QUEEN_TENANT_RATE_LIMIT: `${RATE}`, QUEEN_TENANT_MAX_POLLS: '6' } });
