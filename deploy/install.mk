@@ -38,7 +38,7 @@ install-programs: all
 	$(Q)ln -sf ../lib/queen/queen.sh "$(DESTDIR)$(PREFIX)/bin/queen"
 
 install-nginx:
-	$(call show,installing,$(TO_SHARE))set -e; for file in nginx/*.conf nginx/*.template; do \
+	$(call show,installing,$(TO_SHARE))set -e; for file in nginx/*.conf nginx/*.template nginx/examples/*.conf; do \
 	    $(call install_text,$$file,$(TO_SHARE)/$$file); done
 
 install-systemd:

@@ -5,13 +5,13 @@ import fs from 'node:fs';
 import http2 from 'node:http2';
 import { after, describe, it } from 'node:test';
 import { checkout, freePort, run, signal, startInstance } from '../lib/instance.mjs';
-import { serverDirectory, spawnServer } from '../lib/postgres.mjs';
 import { Queen, unique, until, useQueen } from '../lib/queen.mjs';
 import { rawConnect } from '../lib/raw_socket.mjs';
 import { RELEASES, skipWithout } from '../lib/release.mjs';
 import { answerFiles, slowReaders } from '../lib/slow_readers.mjs';
 import { MIB, skipWithoutMount, SmallDisk } from '../lib/small_disk.mjs';
 import { machineEnvironment } from './lib/machine.mjs';
+import { startOwnNginx } from './lib/own_nginx.mjs';
 import { assertRoundTrip, curl, makeCertificate, scratchDirectory } from './lib/setup.mjs';
 
 const LIMIT = 10;
@@ -141,18 +141,11 @@ describe("an operator's nginx with a path prefix", () => {
 
     /* Resolves to the URL of the prefix. */
     async function startOwn(t, httpText, serverText, directives = '') {
-        const own = serverDirectory(), address = `127.0.0.1:${await freePort()}`;
-        fs.writeFileSync(`${own}/nginx.conf`, `daemon off; master_process off; pid nginx.pid; events { }
-            http {
-                access_log off;
-                ${['client_body', 'fastcgi', 'proxy', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path ${kind};`).join(' ')}
-                ${httpText.replace('/run/queen', c.instance.runDir)}
-                server { listen ${address}; set $queen_prefix /mq; ${directives} ${serverText} location / { return 200 shop; } }
-            }`);
-        const nginx = spawnServer('nginx', ['-e', 'stderr', '-p', own, '-c', `${own}/nginx.conf`], `${own}/log`);
-        t.after(() => nginx.kill().then(() => fs.rmSync(own, { recursive: true })));
-        await until(async () => (await curl(`http://${address}`)).status === 200, () => fs.readFileSync(`${own}/log`, 'utf8'));
-        return `http://${address}/mq`;
+        const nginx = await startOwnNginx((address) => `
+            ${httpText.replace('/run/queen', c.instance.runDir)}
+            server { listen ${address}; set $queen_prefix /mq; ${directives} ${serverText} location / { return 200 shop; } }`);
+        t.after(nginx.stop);
+        return `${nginx.url}/mq`;
     }
 
     it('gives every route the class that the workers give it', async (t) => {

@@ -2,9 +2,8 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { freePort, signal, startInstance } from '../lib/instance.mjs';
-import { serverDirectory, spawnServer } from '../lib/postgres.mjs';
-import { until } from '../lib/queen.mjs';
+import { signal, startInstance } from '../lib/instance.mjs';
+import { startOwnNginx } from './lib/own_nginx.mjs';
 import { curl } from './lib/setup.mjs';
 
 /* Resolves to the answer with its head. */
@@ -34,21 +33,14 @@ describe('Cache-Control: no-store', () => {
     after(() => instance?.stop());
 
     /* Starts an operator's nginx that includes Queen's files after these directives. Resolves to its URL. */
-    async function startOwnNginx(t, directives, edit = (text) => text) {
-        const dir = serverDirectory(), address = `127.0.0.1:${await freePort()}`;
-        for (const name of ['queen-http.conf', 'queen-server.conf']) fs.writeFileSync(`${dir}/${name}`, edit(fs.readFileSync(`${instance.runDir}/nginx/${name}`, 'utf8')));
-        fs.writeFileSync(`${dir}/nginx.conf`, `daemon off; master_process off; pid nginx.pid; events { }
-            http {
-                access_log off;
-                ${['client_body', 'fastcgi', 'proxy', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path ${kind};`).join(' ')}
-                limit_req_zone $arg_limited zone=slow:1m rate=1r/m;
-                include queen-http.conf;
-                server { listen ${address}; ${directives} include queen-server.conf; location / { return 200 shop; } }
-            }`);
-        const nginx = spawnServer('nginx', ['-e', 'stderr', '-p', dir, '-c', `${dir}/nginx.conf`], `${dir}/log`);
-        t.after(() => nginx.kill().then(() => fs.rmSync(dir, { recursive: true })));
-        await until(async () => (await curl(`http://${address}`)).status === 200, () => fs.readFileSync(`${dir}/log`, 'utf8'));
-        return `http://${address}`;
+    async function startSite(t, directives, edit = (text) => text) {
+        const rendered = (name) => edit(fs.readFileSync(`${instance.runDir}/nginx/${name}`, 'utf8'));
+        const nginx = await startOwnNginx((address) => `
+            limit_req_zone $arg_limited zone=slow:1m rate=1r/m;
+            ${rendered('queen-http.conf')}
+            server { listen ${address}; ${directives} ${rendered('queen-server.conf')} location / { return 200 shop; } }`);
+        t.after(nginx.stop);
+        return nginx.url;
     }
 
     it('is on the answers of the bundled nginx', async () => {
@@ -59,19 +51,19 @@ describe('Cache-Control: no-store', () => {
     });
 
     it("overrides the expires of an operator's server, and keeps its other headers", async (t) => {
-        const url = await startOwnNginx(t, 'expires 1h; add_header X-Site shop;');
+        const url = await startSite(t, 'expires 1h; add_header X-Site shop;');
         await assertApiNoStore(url);
         assert.match(await assertNoStore(200, `${url}/health`), /^X-Site: shop/m);
         assert.match((await curl(url, '-i')).text, /^Cache-Control: max-age=3600/m);
     });
 
     it('is on the errors for absent workers and too many requests', async (t) => {
-        const url = await startOwnNginx(t, 'limit_req zone=slow; limit_req_status 429;', (text) => text.replace('worker.sock', 'absent.sock'));
+        const url = await startSite(t, 'limit_req zone=slow; limit_req_status 429;', (text) => text.replace('worker.sock', 'absent.sock'));
         for (const status of [503, 429]) await assertNoStore(status, `${url}/health?limited=1`);
     });
 
     it('is on the error for a worker that does not answer', async (t) => {
-        const url = await startOwnNginx(t, '', (text) => text.replace('read_timeout 330s', 'read_timeout 50ms'));
+        const url = await startSite(t, '', (text) => text.replace('read_timeout 330s', 'read_timeout 50ms'));
         const { worker } = instance.pids();
         signal(worker, 'SIGSTOP');
         t.after(() => signal(worker, 'SIGCONT'));
