@@ -8,7 +8,7 @@ comma   := ,
 # SANITIZE=address,undefined or SANITIZE=thread builds into a directory of its own.
 ifdef SANITIZE
 BUILD   := build-$(subst $(comma),-,$(SANITIZE))
-CFLAGS  := -O1 -g -fno-omit-frame-pointer -fsanitize=$(SANITIZE) -fno-sanitize-recover=all
+CFLAGS  := -O0 -g -fno-omit-frame-pointer -fsanitize=$(SANITIZE) -fno-sanitize-recover=all
 endif
 CPPFLAGS := -D_GNU_SOURCE -Iapp -isystem $(PG_INC) -I$(BUILD)
 ALL_CFLAGS := -std=c17 $(WARN) $(CFLAGS) -pthread -MMD -MP
@@ -149,10 +149,10 @@ test-main-routes: all
 .PHONY: test-sql test-deploy test-e2e test-instances test-chaos
 test-sql:
 	tests/sql/run.sh
-test-deploy: all
-	node --test --test-reporter=spec $(sort $(wildcard tests/deploy/*.test.mjs))
-# Most topics share one instance; those that start others are test-instances.
 RUN_FILES := node tests/lib/run_files.mjs
+test-deploy: all
+	$(RUN_FILES) $(sort $(wildcard tests/deploy/*.test.mjs))
+# Most topics share one instance; those that start others are test-instances.
 E2E_TESTS := $(sort $(wildcard tests/e2e/*/*.test.mjs))
 INSTANCE_TESTS = $(shell grep -lE 'startInstance|useFarHost' $(E2E_TESTS))
 test-e2e: all

@@ -4,6 +4,7 @@
 # A step a+b makes both at the same time, and shows what b printed after what a did.
 set -u
 cd "$(dirname "$(realpath "$0")")/.." || exit 1
+PATH=$(pg_config --bindir):$PATH # Debian's psql is a Perl script that takes longer than most statements
 summary='' failed=0 running=()
 later=$(mktemp)
 QUEEN_TEST_SKIPPED=$(mktemp) # tests append why they did not run

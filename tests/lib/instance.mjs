@@ -156,12 +156,20 @@ export async function startInstance({ workers = 2, env = {}, port, shared = fals
         owned: true,
     });
     try {
+        await copyEmptyCluster(instance);
         await instance.up();
     } catch (error) {
         await instance.stop().catch(() => {});
         throw error;
     }
     return instance;
+}
+
+/* QUEEN_TEST_EMPTY_CLUSTER is set in the lanes. An instance that may have another database or other programs starts from nothing. */
+async function copyEmptyCluster({ env, runDir }) {
+    if (!env.QUEEN_TEST_EMPTY_CLUSTER || env.QUEEN_RUN_DIR !== runDir) return;
+    if (Object.keys(env).some((name) => /DATABASE_URL|^QUEEN_(CONFIG|BUILD_DIR)$/.test(name))) return;
+    await run('cp', ['-aT', env.QUEEN_TEST_EMPTY_CLUSTER, runDir]);
 }
 
 function readNumber(file) {

@@ -2,6 +2,8 @@
 // The files of a lane run in turn and share that lane's instance.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import fs from 'node:fs';
+import { makeEmptyCluster } from './empty_cluster.mjs';
 import { startInstance } from './instance.mjs';
 
 const running = new Set();
@@ -39,7 +41,11 @@ export async function runInLanes(files, reporter, finished) {
             await instance.stop();
         }
     }
+    const emptyCluster = await makeEmptyCluster();
+    process.env.QUEEN_TEST_EMPTY_CLUSTER = emptyCluster;
     const length = interrupted ? 0 : Math.min(waiting.length, Number(process.env.QUEEN_TEST_LANES ?? 3));
     const lanes = await Promise.allSettled(Array.from({ length }, runLane));
+    delete process.env.QUEEN_TEST_EMPTY_CLUSTER;
+    fs.rmSync(emptyCluster, { recursive: true });
     return [...waiting, ...lanes.filter((lane) => lane.status === 'rejected').map((lane) => `a lane's instance: ${lane.reason.message}`)];
 }

@@ -1,0 +1,19 @@
+// A migrated, stopped cluster without data. startInstance copies it, which takes half the CPU time of a first start.
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { checkout, run } from './instance.mjs';
+
+/* Resolves to a run directory that holds nothing else. The caller removes it. */
+export async function makeEmptyCluster() {
+    const runDir = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), 'queen-empty-')));
+    const cluster = (command) => run(`${checkout}/deploy/private-postgres.sh`, [command, runDir]);
+    try {
+        const QUEEN_DATABASE_URL = (await cluster('start')).trim();
+        await run(`${checkout}/build/bin/queenctl`, ['migrate'], { env: { ...process.env, QUEEN_DATABASE_URL } });
+    } finally {
+        await cluster('stop');
+    }
+    for (const name of ['bin', 'log', 'pid']) fs.rmSync(path.join(runDir, name), { recursive: true });
+    return runDir;
+}
