@@ -12,7 +12,7 @@ CFLAGS  := -O1 -g -fno-omit-frame-pointer -fsanitize=$(SANITIZE) -fno-sanitize-r
 endif
 CPPFLAGS := -D_GNU_SOURCE -Iapp -isystem $(PG_INC) -I$(BUILD)
 ALL_CFLAGS := -std=c17 $(WARN) $(CFLAGS) -pthread -MMD -MP
-LDLIBS  := -Wl,--as-needed -lpq -lzstd -lxxhash -lfcgi -lcrypto -lcurl -ljson-c -luuid -lsystemd -lrt
+LDLIBS  := -Wl,--as-needed -lpq -lzstd -lxxhash -lfcgi -lssl -lcrypto -lcurl -ljson-c -luuid -lsystemd -lrt
 
 # $(call show,VERB) before a command prints a short line in its place, $(Q) nothing. V=1 shows all.
 ifneq ($(V),1)

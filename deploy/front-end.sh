@@ -23,21 +23,10 @@ die() {
     exit 1
 }
 
-# The numbers have been checked by queenctl. What is text there is checked here.
+# The caller has run `queenctl check`. This limit is the one of limit_conn.
 check_settings() {
-    local name
-    [[ $port =~ ^[0-9]{1,5}$ ]] || die "QUEEN_PORT=$port: a port number is needed"
-    [[ $bind =~ ^[0-9a-zA-Z.:]*$ ]] || die "QUEEN_BIND=$bind: an address is needed"
     [[ ${QUEEN_FRONT_MAX_REQUESTS:-1} =~ ^[1-9][0-9]{0,6}$ && ${QUEEN_FRONT_MAX_REQUESTS:-1} -le $MOST_REQUESTS ]] ||
         die "QUEEN_FRONT_MAX_REQUESTS=$QUEEN_FRONT_MAX_REQUESTS: a number from 1 to $MOST_REQUESTS is needed"
-    [[ ${QUEEN_LOG_FORMAT:-text} =~ ^(text|json)$ ]] || die "QUEEN_LOG_FORMAT=$QUEEN_LOG_FORMAT: text or json is needed"
-    for name in QUEEN_SOCKET QUEEN_TLS_CERTIFICATE QUEEN_TLS_KEY; do
-        [[ ${!name:-/} =~ ^/[A-Za-z0-9/._+@=,-]*$ ]] || die "$name: an absolute path of letters, digits and ._+@=,- is needed"
-    done
-    [ -n "$certificate$key" ] || return 0
-    for name in QUEEN_TLS_CERTIFICATE QUEEN_TLS_KEY; do
-        [ -r "${!name:-}" ] || die "$name=${!name:-}: TLS needs a file here that user $(id -un) can read"
-    done
 }
 
 # least NUMBER...: prints the smallest, or 1 if that is more.

@@ -55,22 +55,12 @@ COMPONENTS='nginx worker flusher keeper postgres' # in the order in which they s
 PROGRAMS=(queen-worker queen-flusher queen-keeper queen-pool queenctl)
 MIN_OPEN_FILES=2048
 
-# A user that was given the capability (systemd: AmbientCapabilities=CAP_NET_BIND_SERVICE, number 10).
-may_bind_any_port() {
-    [ "$(id -u)" -ne 0 ] && [ $((0x$(awk '/^CapAmb/ { print $2 }' /proc/self/status) >> 10 & 1)) -eq 1 ]
-}
-
 check_settings() {
-    [[ $QUEEN_PORT =~ ^[0-9]{1,5}$ && $QUEEN_PORT -ge 1 && $QUEEN_PORT -le 65535 ]] || die "QUEEN_PORT=$QUEEN_PORT: a port number is needed"
-    [ "$QUEEN_PORT" -ge "$(cat /proc/sys/net/ipv4/ip_unprivileged_port_start 2>/dev/null || echo 1024)" ] || may_bind_any_port ||
-        die "QUEEN_PORT=$QUEEN_PORT: only root may listen there, and nothing of this runs as root"
-    [[ ${QUEEN_WORKER_SLOTS:-64} =~ ^[1-9][0-9]{0,3}$ ]] || die "QUEEN_WORKER_SLOTS=$QUEEN_WORKER_SLOTS: a number is needed"
-    [[ ${QUEEN_WORKERS:-1} =~ ^0*([1-9][0-9]{0,3})$ && ${BASH_REMATCH[1]} -le ${QUEEN_WORKER_SLOTS:-64} ]] ||
-        die "QUEEN_WORKERS=$QUEEN_WORKERS: a number from 1 to ${QUEEN_WORKER_SLOTS:-64} (QUEEN_WORKER_SLOTS) is needed"
     local program
     for program in "${PROGRAMS[@]}"; do
         [ -x "$programs/$program" ] || die "$programs/$program is missing: run make first"
     done
+    settings_refuse_wrong "$programs/queenctl" "$place"
     for program in nginx spawn-fcgi setpriv flock curl; do
         [ $program != nginx ] || bundled_nginx_wanted || continue
         command -v $program >/dev/null || die "$program is missing: run deploy/install-dependencies.sh"
@@ -162,8 +152,6 @@ END
 make_socket_directory() {
     local directory group=${QUEEN_SOCKET_GROUP:-}
     [ -n "${QUEEN_SOCKET:-}$group" ] || return 0
-    [[ ${QUEEN_SOCKET:-} == /?*/?* && ${#QUEEN_SOCKET} -le 107 && $QUEEN_SOCKET != "$RUN"/* ]] ||
-        die "QUEEN_SOCKET: an absolute path of at most 107 bytes outside the run directory is needed, such as /run/queen/worker.sock"
     directory=${QUEEN_SOCKET%/*}
     if [ ! -e "$directory" ]; then
         install -d -m 2750 -o "$PRODUCT_USER" -g "${group:-$(id -gn "$PRODUCT_USER")}" "$directory" ||
@@ -172,15 +160,6 @@ make_socket_directory() {
     as_user test -w "$directory" || die "QUEEN_SOCKET: user $PRODUCT_USER must be able to write in $directory"
     [[ -z $group || (-g $directory && $(stat -c %G "$directory") == "$group") ]] ||
         die "QUEEN_SOCKET_GROUP=$group: $directory must have that group and mode 2750"
-}
-
-# Pushes are promised on the strength of it.
-check_spool() {
-    [ -n "${FILE_BUFFER_DIR:-}" ] || return 0
-    [[ $FILE_BUFFER_DIR == /* ]] || die "FILE_BUFFER_DIR=$FILE_BUFFER_DIR: an absolute path is needed"
-    as_user mkdir -p "$FILE_BUFFER_DIR" 2>/dev/null || true
-    as_user test -w "$FILE_BUFFER_DIR" -a -x "$FILE_BUFFER_DIR" ||
-        die "FILE_BUFFER_DIR=$FILE_BUFFER_DIR: user $PRODUCT_USER must be able to write there"
 }
 
 # An instance that was started without the variables of last time would begin with an empty database.
@@ -278,7 +257,7 @@ start() {
     if bundled_nginx_wanted && port_is_used; then
         die "port $QUEEN_PORT is in use: set QUEEN_PORT to a free one"
     fi
-    check_spool
+    [ -z "${FILE_BUFFER_DIR:-}" ] || as_user mkdir -p "$FILE_BUFFER_DIR" 2>/dev/null || true # settings_check says why not
     check_database
     trap start_failed EXIT
     trap 'echo "interrupted: stopping what was started" >&2; exit 130' INT TERM HUP

@@ -12,9 +12,15 @@ export QUEEN_PRIVATE_CLUSTER=true
 settings_load "$here/queenctl"
 RUN=$QUEEN_RUN_DIR
 
+# A unit may lack the paths and capabilities that another was given, and the database must start even
+# when nginx cannot.
+check_values() {
+    settings_check "$here/queenctl" --values-only
+}
+
 migrate() {
     place_make "$RUN"
-    settings_check "$here/queenctl"
+    check_values
     # What an earlier start left can go, unless this is a later attempt and the workers are running.
     if flock -n "$RUN/pool.lock" true; then
         "$here/queenctl" shm-remove --force
@@ -30,11 +36,12 @@ case ${1:-} in
 migrate) migrate ;;
 wants-postgres) private_cluster_wanted ;;
 postgres)
-    settings_check "$here/queenctl"
+    check_values
     exec "$here/private-postgres.sh" run "$RUN"
     ;;
 wants-nginx) bundled_nginx_wanted ;;
 nginx-configure)
+    check_values >/dev/null
     rm -f "$RUN/nginx.pid"
     "$here/front-end.sh" write
     ;;

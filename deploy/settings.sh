@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 # The settings as the scripts need them. Sourced after place.sh.
 
+# Kubernetes sets this for a service named queen. The programs ignore it too.
+[[ ! ${QUEEN_PORT:-} =~ ^(tcp|udp|sctp):// ]] || unset QUEEN_PORT
+
 # Variables that did not come from the caller's environment.
 derived=()
 
@@ -55,11 +58,19 @@ private_cluster_wanted() {
         [[ -z ${QUEEN_DATABASE_URL:-} || $QUEEN_DATABASE_URL == "$(private_cluster_url)" ]]
 }
 
-# settings_check QUEENCTL: refuses wrong settings, warns about unknown ones, prints the database.
+# settings_refuse_wrong QUEENCTL DIR: before anything is made in DIR. Prints nothing after a success.
+settings_refuse_wrong() {
+    local said
+    said=$(QUEEN_RUN_DIR=$2 "$1" check 2>&1) && return
+    echo "$said" >&2
+    die "a setting is wrong"
+}
+
+# settings_check QUEENCTL [OPTION]: refuses wrong settings, warns about others, prints the database.
 settings_check() {
     if private_cluster_wanted && [ ! -e "$RUN/postgres/data/PG_VERSION" ]; then
-        as_user "$1" check --new-cluster
+        as_user "$1" check --new-cluster "${@:2}"
     else
-        as_user "$1" check
+        as_user "$1" check "${@:2}"
     fi
 }

@@ -2,7 +2,9 @@
 #include "base/settings.h"
 
 #include "base/settings_file.h"
+#include "base/settings_secret.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -43,7 +45,7 @@ static bool settings_number(const char *name, struct settings_range range, int64
     errno = 0;
     long long n = strtoll(v, &end, 10);
     if (errno != 0 || *end != '\0' || n < range.min || n > range.max)
-        return err_set(err, "%s=\"%s\" is not a whole number from %" PRId64 " to %" PRId64, name, v,
+        return err_set(err, "%s=%s is not a whole number from %" PRId64 " to %" PRId64, name, v,
                        range.min, range.max);
     *out = n;
     return true;
@@ -55,25 +57,6 @@ static const char *settings_text(const char *name, const char *dflt)
     return v == NULL ? dflt : v;
 }
 
-enum { SECRET_MAX_BYTES = 65536 };
-
-/* Reads the file into storage as a C string, without the line break at its end. */
-static bool settings_read_secret(const char *path, struct buf *storage, struct err *err)
-{
-    FILE *file = fopen(path, "re");
-    if (file == NULL)
-        return err_set(err, "%s", strerror(errno));
-    buf_reserve(storage, SECRET_MAX_BYTES + 2);
-    size_t n = fread(storage->p, 1, SECRET_MAX_BYTES + 1, file);
-    bool whole = feof(file);
-    (void)fclose(file);
-    while (n > 0 && (storage->p[n - 1] == '\n' || storage->p[n - 1] == '\r'))
-        n--;
-    storage->p[n] = '\0';
-    return (whole && n > 0 && strlen(storage->p) == n) ||
-           err_set(err, "expected a file with 1 to %d bytes of text", SECRET_MAX_BYTES);
-}
-
 /* Replaces *value with the content of the file that file_setting names, if that is set. */
 static bool settings_secret(const char *name, const char *file_setting, struct buf *storage,
                             const char **value, struct err *err)
@@ -83,7 +66,7 @@ static bool settings_secret(const char *name, const char *file_setting, struct b
         return true;
     if (settings_env(name) != NULL)
         return err_set(err, "%s and %s are both set; unset one", name, file_setting);
-    if (!settings_read_secret(path, storage, err))
+    if (!settings_secret_read(path, storage, err))
         return err_prefix(err, "%s=\"%s\"", file_setting, path);
     *value = storage->p;
     return true;
@@ -92,7 +75,14 @@ static bool settings_secret(const char *name, const char *file_setting, struct b
 bool settings_list_next(const char **list, struct slice *entry)
 {
     static const char separators[] = ", \t\r\n";
+    const char *start = *list;
     *list += strspn(*list, separators);
+    /* Docker's --env-file and systemd's EnvironmentFile= leave a comment in the value. */
+    while (**list == '#' &&
+           (*list > start ? isspace((unsigned char)(*list)[-1]) : (*list)[1] == ' ')) {
+        *list += strcspn(*list, "\n");
+        *list += strspn(*list, separators);
+    }
     *entry = (struct slice){*list, strcspn(*list, separators)};
     *list += entry->n;
     return entry->n > 0;
@@ -134,7 +124,41 @@ bool settings_load(struct settings *out, struct err *err)
 #undef NUMBER
 #undef TEXT
 #undef SECRET
+    if (*out->encryption_key == '\0' && settings_file_has_comment_for_key())
+        return err_set(err, "QUEEN_ENCRYPTION_KEY has only a comment in the settings file: add a "
+                            "key (openssl rand -hex 32), or remove the line to encrypt nothing");
     return settings_check_queue_defaults(out, err);
+}
+
+static void settings_warn_secret(const char *name, const char *path, const char *value,
+                                 void (*warn)(const char *text))
+{
+    struct err warning;
+    const char *stray = path != NULL ? settings_secret_stray(name, value) : NULL;
+    if (stray != NULL)
+        (void)err_set(&warning, "%s_FILE: %s has %s; that is kept as part of the value", name, path,
+                      stray);
+    else if (strncmp(value + strspn(value, " \t"), "# ", 2) == 0 && strchr(value, '\n') == NULL)
+        (void)err_set(&warning, "%s looks like a comment, and is used as the value", name);
+    else
+        return;
+    warn(warning.text);
+}
+
+void settings_warn(const struct settings *s, void (*warn)(const char *text))
+{
+    for (size_t i = 0; settings_file_warning(i) != NULL; i++)
+        warn(settings_file_warning(i));
+#define FLAG(...)
+#define NUMBER(...)
+#define TEXT(...)
+#define SECRET(field, name, ...)                                                                   \
+    settings_warn_secret(name, settings_env(name "_FILE"), s->field, warn);
+#include "base/settings.def"
+#undef FLAG
+#undef NUMBER
+#undef TEXT
+#undef SECRET
 }
 
 int64_t settings_worker_connections(const struct settings *s)

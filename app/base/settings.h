@@ -25,13 +25,18 @@ struct settings {
  * start with a setting that the operator did not mean. */
 MUST_CHECK bool settings_load(struct settings *out, struct err *err);
 
+/* After settings_load(): calls warn for each value that was probably not meant, without showing
+ * it. */
+void settings_warn(const struct settings *s, void (*warn)(const char *text));
+
 /* Files that a worker opens besides its client connections: database, FIFOs, logs. */
 enum { RESERVED_DESCRIPTORS = 256 };
 
 /* Database connections that one worker opens. */
 int64_t settings_worker_connections(const struct settings *s);
 
-/* Takes the next entry of a list that commas or white space separate. False at its end. */
+/* Takes the next entry of a list that commas or white space separate, passing over comments.
+ * False at its end. */
 bool settings_list_next(const char **list, struct slice *entry);
 
 /* Appends every setting with its effective value, as `queenctl config` shows it; with markdown

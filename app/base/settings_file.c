@@ -1,10 +1,12 @@
 /* Reads settings files into the environment. */
 #include "base/settings_file.h"
 
+#include "base/buf.h"
 #include "base/program.h"
+#include "base/settings_syntax.h"
 
-#include <ctype.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,12 +15,10 @@
 #define DEFAULTS_FILE "defaults.env"
 #define PRIVATE_URL   "host=%s/postgres user=queen dbname=queen"
 
-/* A list with the line that was read last at its head, so the first match wins. */
-struct assignment {
-    struct assignment *next;
-    const char *value; /* behind the name */
-    char name[];
-};
+/* What the last settings_file_apply() found. */
+static struct err *warnings;
+static size_t warning_count;
+static bool encryption_key_is_comment;
 
 const char *settings_env(const char *name)
 {
@@ -26,39 +26,9 @@ const char *settings_env(const char *name)
     return value == NULL || *value == '\0' ? NULL : value;
 }
 
-static char *trimmed(char *text)
+bool settings_is_service_link(const char *value)
 {
-    size_t n = strlen(text);
-    while (n > 0 && isspace((unsigned char)text[n - 1]))
-        text[--n] = '\0';
-    return text + strspn(text, " \t");
-}
-
-static bool assignment_add(struct assignment **list, char *line, struct err *err)
-{
-    char *name = trimmed(line);
-    if (*name == '\0' || *name == '#')
-        return true;
-    if (strncmp(name, "export ", strlen("export ")) == 0)
-        name = trimmed(name + strlen("export "));
-    size_t name_n = strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
-    char *value = trimmed(name + name_n);
-    if (!isupper((unsigned char)*name) || *value != '=')
-        return err_set(err, "expected NAME=value, with the name in capitals");
-    value = trimmed(value + 1);
-    size_t value_n = strlen(value);
-    if (*value == '"' || *value == '\'') {
-        if (value_n < 2 || value[value_n - 1] != *value)
-            return err_set(err, "the line must end with the closing quote");
-        value++;
-        value_n -= 2;
-    }
-    struct assignment *added = mem_zalloc(sizeof *added + name_n + value_n + 2);
-    memcpy(added->name, name, name_n);
-    added->value = memcpy(added->name + name_n + 1, value, value_n);
-    added->next = *list;
-    *list = added;
-    return true;
+    return value != NULL && fnmatch("@(tcp|udp|sctp)://*", value, FNM_EXTMATCH) == 0;
 }
 
 static bool assignments_read(struct assignment **list, const char *path, bool optional,
@@ -68,31 +38,66 @@ static bool assignments_read(struct assignment **list, const char *path, bool op
     if (file == NULL)
         return (optional && errno == ENOENT) ||
                err_set(err, "cannot read the settings file %s: %s", path, strerror(errno));
-    char *line = NULL;
-    size_t room = 0;
-    bool done = true;
-    for (unsigned number = 1; done && getline(&line, &room, file) >= 0; number++)
-        done = assignment_add(list, line, err) || err_prefix(err, "%s, line %u", path, number);
-    if (done && ferror(file))
-        done = err_set(err, "cannot read the settings file %s: %s", path, strerror(errno));
-    free(line);
+    struct buf text = {0};
+    while (!feof(file) && !ferror(file)) {
+        buf_reserve(&text, BUFSIZ);
+        text.n += fread(text.p + text.n, 1, BUFSIZ, file);
+    }
+    struct err fault;
+    bool done = ferror(file)
+                    ? err_set(err, "cannot read the settings file %s: %s", path, strerror(errno))
+                    : settings_syntax_parse(buf_slice(&text), list, &fault) ||
+                          err_set(err, "%s, %s", path, fault.text);
+    buf_free(&text);
     (void)fclose(file);
     return done;
 }
 
-static bool assignments_read_all(struct assignment **list, struct err *err)
+static const struct assignment *assignment_find(const struct assignment *list, const char *name)
 {
-    char defaults[PATH_MAX];
-    program_sibling(DEFAULTS_FILE, defaults);
-    if (settings_file_installed() && !assignments_read(list, defaults, false, err))
-        return false;
-    const char *named = settings_env("QUEEN_CONFIG");
-    if (named != NULL)
-        return assignments_read(list, named, false, err);
-    for (const struct assignment *a = *list; a != NULL; a = a->next)
-        if (strcmp(a->name, "QUEEN_DEFAULT_CONFIG") == 0)
-            return assignments_read(list, a->value, true, err);
-    return true;
+    while (list != NULL && strcmp(list->name, name) != 0)
+        list = list->next;
+    return list;
+}
+
+static void assignments_free(struct assignment *list)
+{
+    while (list != NULL) {
+        struct assignment *next = list->next;
+        free(list);
+        list = next;
+    }
+}
+
+static void warning_add(const char *path, const struct assignment *a, const char *text)
+{
+    warnings = mem_realloc(warnings, (warning_count + 1) * sizeof *warnings);
+    (void)err_set(&warnings[warning_count++], "%s, line %u: %s %s", path, a->line, a->name, text);
+}
+
+static void assignment_judge(const char *path, const struct assignment *a)
+{
+    const struct assignment *earlier = assignment_find(a->next, a->name);
+    if (a->doubt != NULL)
+        warning_add(path, a, a->doubt);
+    if (settings_syntax_expects_shell(a->value))
+        warning_add(path, a, "is taken literally: shell syntax such as $(...) is not expanded");
+    if (*a->value == '\0' && earlier != NULL && *earlier->value != '\0')
+        warning_add(path, a, "is empty, which clears the value of an earlier line");
+    encryption_key_is_comment |= a->comment_only && strcmp(a->name, "QUEEN_ENCRYPTION_KEY") == 0;
+}
+
+static void assignments_apply(const struct assignment *list, const char *path)
+{
+    for (const struct assignment *a = list; a != NULL; a = a->next) {
+        const char *given = settings_env(a->name);
+        /* The scripts export the file's values, so an equal one overrides nothing. */
+        if (assignment_find(list, a->name) != a || (given != NULL && strcmp(given, a->value) != 0))
+            continue;
+        assignment_judge(path, a);
+        if (given == NULL && *a->value != '\0' && setenv(a->name, a->value, 1) != 0)
+            die("out of memory for the settings");
+    }
 }
 
 /* Where deploy/ provides a private cluster, an unset URL means that cluster. Elsewhere it means
@@ -119,19 +124,37 @@ bool settings_is_private_cluster(const char *database_url, const char *run_dir)
 
 bool settings_file_apply(struct err *err)
 {
-    struct assignment *list = NULL;
-    bool done = assignments_read_all(&list, err);
-    while (list != NULL) {
-        struct assignment *a = list;
-        if (done && *a->value != '\0' && settings_env(a->name) == NULL &&
-            setenv(a->name, a->value, 1) != 0)
-            die("out of memory for the settings");
-        list = a->next;
-        free(a);
-    }
-    if (done)
+    struct assignment *defaults = NULL, *own = NULL;
+    char defaults_path[PATH_MAX];
+    warning_count = 0;
+    encryption_key_is_comment = false;
+    if (settings_is_service_link(settings_env("QUEEN_PORT")))
+        (void)unsetenv("QUEEN_PORT");
+    program_sibling(DEFAULTS_FILE, defaults_path);
+    bool done =
+        !settings_file_installed() || assignments_read(&defaults, defaults_path, false, err);
+    const struct assignment *usual = assignment_find(defaults, "QUEEN_DEFAULT_CONFIG");
+    const char *named = settings_env("QUEEN_CONFIG");
+    const char *path = named == NULL && usual != NULL ? usual->value : named;
+    done = done && (path == NULL || assignments_read(&own, path, named == NULL, err));
+    if (done) {
+        assignments_apply(own, path);
+        assignments_apply(defaults, defaults_path);
         default_to_private_cluster();
+    }
+    assignments_free(own);
+    assignments_free(defaults);
     return done;
+}
+
+const char *settings_file_warning(size_t index)
+{
+    return index < warning_count ? warnings[index].text : NULL;
+}
+
+bool settings_file_has_comment_for_key(void)
+{
+    return encryption_key_is_comment;
 }
 
 bool settings_file_installed(void)

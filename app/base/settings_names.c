@@ -31,6 +31,15 @@ static const char *const internal[] = {"QUEEN_DEFAULT_CONFIG", "QUEEN_PRIVATE_CL
                                        "QUEEN_POSTGRES_BIN",   "QUEEN_TEST_*",
                                        "QUEEN_BENCH_*",        NULL};
 
+/* Set by Kubernetes for each service, beside those that settings_is_service_link() knows. */
+static const char *const injected[] = {"*_SERVICE_HOST",
+                                       "*_SERVICE_PORT",
+                                       "*_SERVICE_PORT_*",
+                                       "*_PORT_[0-9]*_TCP_*",
+                                       "*_PORT_[0-9]*_UDP_*",
+                                       "*_PORT_[0-9]*_SCTP_*",
+                                       NULL};
+
 static const struct {
     const char *theirs, *ours;
 } equivalents[] = {
@@ -82,7 +91,10 @@ static bool matches_any(const char *name, const char *const *patterns)
 static bool entry_is_unread(const char *entry, char name[NAME_SIZE])
 {
     (void)snprintf(name, NAME_SIZE, "%.*s", (int)strcspn(entry, "="), entry);
-    return settings_env(name) != NULL && !matches_any(name, known) && !matches_any(name, internal);
+    const char *value = settings_env(name);
+    bool is_link = fnmatch("*_PORT*", name, 0) == 0 && settings_is_service_link(value);
+    return value != NULL && !matches_any(name, known) && !matches_any(name, internal) &&
+           !matches_any(name, injected) && !is_link;
 }
 
 /* False, with advice, for an unread variable that was probably meant for us. */
@@ -119,8 +131,9 @@ static void warn_in_log(const char *text)
     logger_warn("settings", "%s", text);
 }
 
-void settings_names_log(void)
+void settings_log_warnings(const struct settings *s)
 {
+    settings_warn(s, warn_in_log);
     settings_names_check(warn_in_log);
 }
 

@@ -2,13 +2,13 @@
 #ifndef BASE_SETTINGS_NAMES_H
 #define BASE_SETTINGS_NAMES_H
 
-#include "base/err.h"
+#include "base/settings.h"
 
 /* Calls warn for each such variable, with a text that names the setting to use instead. */
 void settings_names_check(void (*warn)(const char *text));
 
-/* The same, to the log. */
-void settings_names_log(void);
+/* Logs those warnings, and the ones of settings_warn(). */
+void settings_log_warnings(const struct settings *s);
 
 /* Fails when a variable looks like a misspelled QUEEN_DATABASE_URL. */
 MUST_CHECK bool settings_names_check_database(struct err *err);

@@ -5,11 +5,11 @@
 #include "base/logger.h"
 #include "base/settings_file.h"
 #include "base/settings_names.h"
+#include "ctl/preflight.h"
 #include "ctl/security.h"
 
 #include <errno.h>
 #include <grp.h>
-#include <pwd.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -90,14 +90,24 @@ static void print_database(const char *url)
 int check_command(const struct settings *settings, int argc, char **argv)
 {
     struct err err;
-    if (argc > 2 || (argc == 2 && strcmp(argv[1], "--new-cluster") != 0))
-        return CTL_USAGE;
-    if (argc == 2 && !settings_names_check_database(&err))
+    bool new_cluster = preflight_creates_cluster(settings), values_only = false;
+    for (int i = 1; i < argc; i++) {
+        if (strcmp(argv[i], "--new-cluster") == 0)
+            new_cluster = true;
+        else if (strcmp(argv[i], "--values-only") == 0)
+            values_only = true;
+        else
+            return CTL_USAGE;
+    }
+    if (new_cluster && !settings_names_check_database(&err))
         return failed(&err);
+    settings_warn(settings, print_warning);
     settings_names_check(print_warning);
-    if (!security_check_keys(settings, &err))
+    if (!preflight_values(settings, &err) || !security_check_keys(settings, &err))
         return failed(&err);
     security_warn(settings, print_warning);
+    if (!values_only && !preflight_host(settings, print_warning, &err))
+        return failed(&err);
     print_database(settings->database_url);
     return CTL_OK;
 }
@@ -124,6 +134,11 @@ bool instance_become_owner(const struct settings *settings, struct err *err)
     const struct passwd *owner = getpwuid(directory.st_uid);
     if (owner == NULL)
         return err_set(err, "the owner of %s has no account", settings->run_dir);
+    return instance_become(owner, err);
+}
+
+bool instance_become(const struct passwd *owner, struct err *err)
+{
     /* libpq looks for certificates and passwords in HOME. */
     if (setenv("HOME", owner->pw_dir, 1) != 0 || initgroups(owner->pw_name, owner->pw_gid) != 0 ||
         setgid(owner->pw_gid) != 0 || setuid(owner->pw_uid) != 0)

@@ -91,8 +91,9 @@ static const struct command commands[] = {
     {"registry", "", "Show the ack registry only.", registry_command},
     {"config", "[--markdown]", "Show the effective settings, or their reference table.",
      config_command},
-    {"check", "[--new-cluster]",
-     "Validate the settings, warn about unknown names and name the database.\n"
+    {"check", "[--new-cluster] [--values-only]",
+     "Refuse the settings that a start would refuse, warn about others and name the database.\n"
+     "--values-only leaves out the certificate, the directories and the address.\n"
      "With --new-cluster, a misspelled QUEEN_DATABASE_URL is an error.",
      check_command},
     {"scale", "N", "Run N workers until the next restart, without failing a request.",

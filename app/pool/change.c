@@ -6,6 +6,7 @@
 #include "base/control.h"
 #include "base/logger.h"
 #include "base/program.h"
+#include "base/settings_file.h"
 #include "ctl/ctl.h"
 #include "shm/slots.h"
 
@@ -109,11 +110,22 @@ static bool front_end(struct pool *pool, const struct generation *g, const char 
     return !g->settings.nginx || access(path, F_OK) != 0 || pool_run(pool, g, argv, client, err);
 }
 
+/* Only the pool reads the settings file, so the `queenctl check` that it runs cannot warn. */
+static bool load_and_warn(struct generation *next, int client, struct err *err)
+{
+    bool loaded = generation_load(next, err);
+    for (size_t i = 0; settings_file_warning(i) != NULL; i++) {
+        logger_warn("settings", "%s", settings_file_warning(i));
+        (void)dprintf(client, "warning: %s\n", settings_file_warning(i));
+    }
+    return loaded;
+}
+
 static bool reload(struct pool *pool, struct generation *next, int client, struct err *err)
 {
     static const char *const check[] = {"queenctl", "check", NULL};
     static const char *const migrate[] = {"queenctl", "migrate", "--allow-newer", NULL};
-    if (!generation_load(next, err) || !generation_may_follow(next, &pool->current, err) ||
+    if (!load_and_warn(next, client, err) || !generation_may_follow(next, &pool->current, err) ||
         !pool_run(pool, next, check, client, err) || !front_end(pool, next, "check", client, err) ||
         !pool_run(pool, next, migrate, client, err) || !replace_workers(pool, next, client, err))
         return err_prefix(err, "not reloaded");

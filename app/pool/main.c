@@ -2,6 +2,7 @@
  * there instead of failing while workers come and go. It serves no request itself. */
 #include "base/logger.h"
 #include "base/program.h"
+#include "base/settings_file.h"
 #include "pool/change.h"
 
 #include <stdlib.h>
@@ -43,6 +44,8 @@ int main(int argc, char **argv)
         return EXIT_FAILURE;
     }
     generation_record_size(&pool.current);
+    for (size_t i = 0; settings_file_warning(i) != NULL; i++)
+        logger_warn("settings", "%s", settings_file_warning(i));
     program_ready();
     while (!pool.stopping) {
         bool provisional = pool.current.provisional;

@@ -256,7 +256,7 @@ int main(int argc, char **argv)
         return EXIT_FAILURE;
     }
     logger_info("worker", "serving in slot %u", p.w.slot.index);
-    settings_names_log();
+    settings_log_warnings(&p.w.settings);
     program_ready();
     loop_limit_rounds(LOOP_ROUND_MAX_S);
     loop_run(p.w.loop);
