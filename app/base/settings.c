@@ -85,6 +85,8 @@ bool settings_list_next(const char **list, struct slice *entry)
     }
     *entry = (struct slice){*list, strcspn(*list, separators)};
     *list += entry->n;
+    if (memchr(entry->p, '#', entry->n) != NULL && isblank((unsigned char)**list))
+        *list += strcspn(*list, "\n"); /* a comment without a space before it */
     return entry->n > 0;
 }
 

@@ -135,8 +135,13 @@ bool settings_file_apply(struct err *err)
         !settings_file_installed() || assignments_read(&defaults, defaults_path, false, err);
     const struct assignment *usual = assignment_find(defaults, "QUEEN_DEFAULT_CONFIG");
     const char *named = settings_env("QUEEN_CONFIG");
-    const char *path = named == NULL && usual != NULL ? usual->value : named;
-    done = done && (path == NULL || assignments_read(&own, path, named == NULL, err));
+    const char *path = named;
+    if (done && named != NULL) {
+        done = assignments_read(&own, path, false, err);
+    } else if (done && usual != NULL) {
+        path = usual->value;
+        done = assignments_read(&own, path, true, err);
+    }
     if (done) {
         assignments_apply(own, path);
         assignments_apply(defaults, defaults_path);

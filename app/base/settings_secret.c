@@ -31,7 +31,7 @@ bool settings_secret_read(const char *path, struct buf *storage, struct err *err
 
 const char *settings_secret_stray(const char *name, const char *content)
 {
-    static const char no_break_space[] = "\xc2\xa0", zero_width_space[] = "\xe2\x80\x8b";
+    static const char zero_width_space[] = "\xe2\x80\x8b";
     size_t n = strlen(content), name_n = strlen(name);
     if (strstr(content, SETTINGS_BOM) != NULL)
         return "a byte order mark";
@@ -41,7 +41,8 @@ const char *settings_secret_stray(const char *name, const char *content)
         return "quotes around its text";
     if (strncmp(content, name, name_n) == 0 && content[name_n] == '=')
         return "the setting's name before its value";
-    if (strstr(content, no_break_space) != NULL || strstr(content, zero_width_space) != NULL)
+    if (strstr(content, SETTINGS_NO_BREAK_SPACE) != NULL ||
+        strstr(content, zero_width_space) != NULL)
         return "an invisible character";
     /* White space means nothing in PEM text, and separates the entries of a list. */
     if (strcmp(name, "JWT_PUBLIC_KEY") == 0 || strcmp(name, "QUEEN_ENCRYPTION_OLD_KEYS") == 0)

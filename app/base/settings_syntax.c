@@ -46,9 +46,12 @@ static struct slice unquoted_value(struct slice text)
 {
     if (slice_is(text, "#") || begins_with(text, "# ") || begins_with(text, "#\t"))
         text.n = 0;
-    for (size_t i = 1; i < text.n; i++)
-        if (text.p[i] == '#' && isblank((unsigned char)text.p[i - 1]))
+    for (size_t i = 0; i < text.n; i++) {
+        struct slice rest = after(text, i);
+        if (begins_with(rest, " #") || begins_with(rest, "\t#") ||
+            begins_with(rest, SETTINGS_NO_BREAK_SPACE "#"))
             text.n = i;
+    }
     return trimmed(text);
 }
 

@@ -28,6 +28,7 @@ bool settings_syntax_is_utf16(struct slice text);
 /* Whether the value holds something that a shell would replace, such as $(command). */
 bool settings_syntax_expects_shell(const char *value);
 
-#define SETTINGS_BOM "\xef\xbb\xbf"
+#define SETTINGS_BOM            "\xef\xbb\xbf"
+#define SETTINGS_NO_BREAK_SPACE "\xc2\xa0"
 
 #endif

@@ -32,7 +32,8 @@ describe('the settings file', () => {
     it('ends a value at an unquoted " #"', () => {
         for (const [written, value] of [
             ['a # b', 'a'], ['a\t#b', 'a'], ['a b  # c # d', 'a b'], ['a#b', 'a#b'], ['#a', '#a'], ['"a # b"', 'a # b'], ["'a # b' # c", 'a # b'],
-            ['"a" # say "b"', 'a'], ['"a"b"', 'a"b'], ["it's # so", "it's"], [' # a', undefined], ['# a', undefined], ['"" # a', undefined],
+            ['"a" # say "b"', 'a'], ['"a"b"', 'a"b'], ['a\u00a0# b', 'a'],
+            ["it's # so", "it's"], [' # a', undefined], ['# a', undefined], ['"" # a', undefined],
         ]) {
             assert.equal(valueOf('JWT_ISSUER', `JWT_ISSUER=${written}\n`), value, written);
         }
@@ -169,7 +170,7 @@ it('a comment opens no route and no origin, at the start or after a reload', { t
 
     fs.writeFileSync(file, `${lines}JWT_SECRET= # generate one\n`);
     await assert.rejects(instance.queenctl('reload'), /line 3: JWT_SECRET is empty[^]*not reloaded/);
-    fs.writeFileSync(file, `${lines}JWT_SECRET=${SECRET} # new\nJWT_SKIP_PATHS=/api/\nJWT_SKIP_PATHS=\n`);
+    fs.writeFileSync(file, `${lines}JWT_SECRET=${SECRET} # new\nJWT_SKIP_PATHS=/api/v1/status#not /api/\n`);
     assert.match(await instance.queenctl('reload'), /line 3: JWT_SECRET keeps " #"[^]*reloaded/);
     assert.deepEqual(await statuses(), [401, 401]);
     assert.doesNotMatch(instance.log('worker'), /hunter2|is not a setting/);
