@@ -111,9 +111,20 @@ healthy() {
     fi
 }
 
+# Whether the instance lacks its token keys, but not its database. It keeps asking for them.
+awaits_token_keys() {
+    bundled_nginx_wanted && [[ $(curl -gsk -m 5 "$(url)/health") == *'"schema":"ready"'*'"tokenKeys":"missing"'* ]]
+}
+
+explain_token_keys() {
+    awaits_token_keys || return 0
+    echo "warning: not healthy until the token keys arrive; Queen asks for them every 5 s" >&2
+    grep -E 'cannot load JWT_JWKS_URL|JWT_JWKS_URL lists' "$RUN/log/worker.log" | tail -n 1 >&2 || true
+}
+
 # The pool and the keeper make these files once they are running.
 started() {
-    [[ -e $RUN/scale && -p $RUN/timers.fifo ]] && healthy
+    [[ -e $RUN/scale && -p $RUN/timers.fifo ]] && { healthy || awaits_token_keys; }
 }
 
 # What the programs were started with, for queenctl and for `down`. Withheld settings are recorded
@@ -266,6 +277,7 @@ start() {
                 return 0
             fi
             echo "already running, but not healthy: $(url) (see $RUN/log; is its database reachable? make down stops it)" >&2
+            explain_token_keys
             return 3
         fi
         echo "ending what an earlier instance left in $RUN"
@@ -318,6 +330,7 @@ start() {
     fi
     trap 'stopping=yes' INT TERM HUP
     trap - EXIT
+    explain_token_keys
     echo "Queen is up: $(url)"
     echo "$database${private:+ (private cluster)}"
     if bundled_nginx_wanted; then
@@ -414,6 +427,7 @@ status() {
         echo "healthy: $(url) (run directory $RUN)"
     else
         echo "not healthy: $(url) (run directory $RUN)"
+        explain_token_keys
         return 3
     fi
 }

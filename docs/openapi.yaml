@@ -2563,6 +2563,7 @@ paths:
                   engine: {type: string}
                   version: {type: string}
                   schema: {type: string}
+                  tokenKeys: {type: string, enum: [ready, missing]}
                   flusher: {type: string}
                   keeper: {type: string}
                   storage: {type: string, enum: [ok, full, unknown, unwatched]}

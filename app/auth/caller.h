@@ -10,25 +10,27 @@ enum role {
     ROLE_WRITE_ONLY = 2,
     ROLE_READ_WRITE = 4,
     ROLE_ADMIN = 8,
+    ROLE_OPERATOR = 16, /* an admin who is bound to no tenant */
 };
 
 /* The access level of a route is the set of roles that may call it. */
 enum access {
+    ACCESS_OPERATOR = ROLE_OPERATOR,
     ACCESS_ADMIN = ROLE_ADMIN,
     ACCESS_READ_WRITE = ROLE_READ_WRITE | ACCESS_ADMIN,
     ACCESS_READ = ROLE_READ_ONLY | ACCESS_READ_WRITE,
     ACCESS_WRITE = ROLE_WRITE_ONLY | ACCESS_READ_WRITE,
-    ACCESS_PUBLIC = 16, /* needs no token */
+    ACCESS_PUBLIC = 32, /* needs no token */
 };
 
-/* With authentication off, every caller is an admin without claims. With it on, a request to a
+/* With authentication off, every caller is an operator without claims. With it on, a request to a
  * public route that has no valid token has no roles. All text is UTF-8 without NUL. */
 struct caller {
     bool authenticated;        /* a token was verified */
     unsigned roles;            /* enum role */
     struct slice subject;      /* the sub claim, or empty */
     struct slice subject_json; /* the same as a JSON string, or empty */
-    struct slice tenant;       /* the claim that JWT_TENANT_CLAIM names, or empty */
+    struct slice tenant;       /* the tenant claim or the UUID derived from it, or empty */
     bool confined;             /* the token has a queues claim, which may be an empty list */
     struct slice *queues;      /* names; one that ends in '*' is a prefix */
     size_t queue_count;

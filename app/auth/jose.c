@@ -1,7 +1,8 @@
-/* Base64url on top of base64, and strict JSON through json-c. */
+/* Base64url on top of base64, and JSON objects through json-c. */
 #include "auth/jose.h"
 
 #include "wire/base64.h"
+#include "wire/json.h"
 
 #include <json-c/json_tokener.h>
 #include <limits.h>
@@ -40,21 +41,20 @@ void jose_encode(struct slice bytes, struct buf *out)
     jose_swap_alphabet(out->p + start, out->n - start);
 }
 
+/* json_validate() stands in for json-c's strict mode, which in 0.18 rejects non-ASCII text. */
 json_object *jose_parse(struct slice text)
 {
-    if (text.n == 0 || text.n > INT_MAX)
+    struct json_value checked;
+    struct err err;
+    if (text.n == 0 || text.n > INT_MAX || !json_validate(text, &checked, &err) ||
+        checked.type != JSON_OBJECT)
         return NULL;
     json_tokener *tokener = json_tokener_new();
     if (tokener == NULL)
         die("out of memory");
-    json_tokener_set_flags(tokener, JSON_TOKENER_STRICT | JSON_TOKENER_VALIDATE_UTF8);
-    json_object *value = json_tokener_parse_ex(tokener, text.p, (int)text.n);
-    bool whole = json_tokener_get_parse_end(tokener) == text.n;
+    json_object *value = json_tokener_parse_ex(tokener, checked.raw.p, (int)checked.raw.n);
     json_tokener_free(tokener);
-    if (whole && json_object_is_type(value, json_type_object))
-        return value;
-    json_object_put(value);
-    return NULL;
+    return value;
 }
 
 struct slice jose_string(json_object *value)
@@ -67,14 +67,4 @@ struct slice jose_string(json_object *value)
 struct slice jose_member(json_object *object, const char *name)
 {
     return jose_string(json_object_object_get(object, name));
-}
-
-bool jose_contains(json_object *value, const char *wanted)
-{
-    if (!json_object_is_type(value, json_type_array))
-        return slice_is(jose_string(value), wanted);
-    for (size_t i = 0; i < json_object_array_length(value); i++)
-        if (slice_is(jose_string(json_object_array_get_idx(value, i)), wanted))
-            return true;
-    return false;
 }

@@ -19,7 +19,4 @@ struct slice jose_string(json_object *value);
 /* jose_string() of an object's member. */
 struct slice jose_member(json_object *object, const char *name);
 
-/* Whether the value is this string, or an array that contains it. */
-bool jose_contains(json_object *value, const char *wanted);
-
 #endif

@@ -7,13 +7,14 @@
 
 #include <curl/curl.h>
 #include <openssl/crypto.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 
 enum {
     JWKS_MAX_BYTES = 1 << 20,
-    JWKS_PAUSE_MS = 5000, /* after a failure, and between downloads on demand */
+    JWKS_PAUSE_MS = 5000, /* after a failure or an empty set, and between downloads on demand */
 };
 
 struct jwks {
@@ -39,7 +40,7 @@ static size_t jwks_receive(const char *data, size_t size, size_t count, void *ow
     return size * count;
 }
 
-static bool jwks_download(const struct settings *settings, struct buf *document, struct err *err)
+bool jwks_download(const struct settings *settings, struct buf *document, struct err *err)
 {
     CURL *curl = curl_easy_init();
     if (curl == NULL)
@@ -50,12 +51,19 @@ static bool jwks_download(const struct settings *settings, struct buf *document,
     (void)curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, jwks_receive);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEDATA, document);
+    if (*settings->jwt_jwks_ca_file != '\0') {
+        (void)curl_easy_setopt(curl, CURLOPT_CAINFO, settings->jwt_jwks_ca_file);
+        (void)curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
+    }
     CURLcode code = curl_easy_perform(curl);
     long status = 0;
     (void)curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
     curl_easy_cleanup(curl);
     if (code == CURLE_WRITE_ERROR)
         return err_set(err, "the answer is over %d bytes", JWKS_MAX_BYTES);
+    if (code == CURLE_PEER_FAILED_VERIFICATION)
+        return err_set(err, "the server's certificate is not trusted, has expired or is for "
+                            "another name; a private CA belongs in JWT_JWKS_CA_FILE");
     if (code != CURLE_OK)
         return err_set(err, "%s", curl_easy_strerror(code));
     return status == 200 || err_set(err, "HTTP status %ld", status);
@@ -101,7 +109,7 @@ static void jwks_done(struct loop_io *io, uint32_t events)
     else if (keys->count == keys->configured)
         logger_warn("auth", "JWT_JWKS_URL lists no supported signature key");
     uint64_t pause_ms = (uint64_t)jwks->config.settings->jwt_jwks_refresh_interval * 1000;
-    if (!replaced && pause_ms > JWKS_PAUSE_MS)
+    if ((!replaced || keys->count == keys->configured) && pause_ms > JWKS_PAUSE_MS)
         pause_ms = JWKS_PAUSE_MS;
     loop_timer_set(jwks->loop, &jwks->refresh, loop_now_ms(jwks->loop) + pause_ms);
     jwks->config.finished(jwks->config.owner, replaced);
@@ -124,6 +132,12 @@ struct jwks *jwks_start(struct loop *loop, const struct jwks_config *config, str
     }
     jwks_refresh(&jwks->refresh);
     return jwks;
+}
+
+void jwks_await(struct jwks *jwks, int timeout_ms)
+{
+    if (poll(&(struct pollfd){.fd = jwks->done.fd, .events = POLLIN}, 1, timeout_ms) == 1)
+        jwks_done(&jwks->done, EPOLLIN);
 }
 
 bool jwks_demand(struct jwks *jwks)

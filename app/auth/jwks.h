@@ -19,11 +19,18 @@ struct jwks_config {
 MUST_CHECK struct jwks *jwks_start(struct loop *loop, const struct jwks_config *config,
                                    struct err *err);
 
+/* Blocks until the running download has ended and been applied, or the time has passed. */
+void jwks_await(struct jwks *jwks, int timeout_ms);
+
 /* Asks for a download because a token names an unknown key. This starts at most one download in
  * five seconds. Returns whether one is running. */
 MUST_CHECK bool jwks_demand(struct jwks *jwks);
 
 /* Whether any download has succeeded. */
 bool jwks_loaded(const struct jwks *jwks);
+
+/* Appends the answer of JWT_JWKS_URL to the document. Blocks. */
+MUST_CHECK bool jwks_download(const struct settings *settings, struct buf *document,
+                              struct err *err);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "auth/jose.h"
 
+#include <errno.h>
 #include <openssl/core_names.h>
 #include <openssl/err.h>
 #include <openssl/param_build.h>
@@ -48,17 +49,45 @@ static bool key_set_add_secret(struct key_set *set, const char *secret, struct e
     return key_set_add(set, material) != NULL || err_set(err, "OpenSSL rejects JWT_SECRET");
 }
 
+/* Environment files and web consoles often hold a key on one line, with \n for its line breaks. */
+static void pem_unescape(const char *pem, struct buf *out)
+{
+    for (const char *p = pem; *p != '\0'; p++) {
+        if (p[0] == '\\' && (p[1] == 'n' || p[1] == 'r'))
+            buf_putc(out, *++p == 'n' ? '\n' : '\r');
+        else
+            buf_putc(out, *p);
+    }
+}
+
+/* A certificate only carries the key: its dates and its issuer are not checked. */
+static EVP_PKEY *pem_public_key(const char *pem)
+{
+    struct buf plain = {0};
+    pem_unescape(pem, &plain);
+    BIO *text = BIO_new_mem_buf(plain.p, (int)plain.n);
+    if (text == NULL)
+        die("out of memory");
+    EVP_PKEY *material = PEM_read_bio_PUBKEY(text, NULL, NULL, NULL);
+    if (material == NULL && BIO_reset(text) == 1) {
+        X509 *certificate = PEM_read_bio_X509(text, NULL, NULL, NULL);
+        material = certificate != NULL ? X509_get_pubkey(certificate) : NULL;
+        X509_free(certificate);
+    }
+    BIO_free(text);
+    buf_free(&plain);
+    return material;
+}
+
 static bool key_set_add_pem(struct key_set *set, const char *pem, const struct algorithm *algorithm,
                             struct err *err)
 {
     if (strstr(pem, "PRIVATE KEY") != NULL)
         return err_set(err, "JWT_PUBLIC_KEY holds a private key; use `openssl pkey -pubout`");
-    BIO *text = BIO_new_mem_buf(pem, -1);
-    const struct token_key *key = key_set_add(set, PEM_read_bio_PUBKEY(text, NULL, NULL, NULL));
-    BIO_free(text);
+    const struct token_key *key = key_set_add(set, pem_public_key(pem));
     if (key == NULL)
-        return err_set(err, "JWT_PUBLIC_KEY must be a PEM public key: RSA of at least 2048 bits, "
-                            "P-256 or Ed25519");
+        return err_set(err, "JWT_PUBLIC_KEY must be a PEM public key or certificate: RSA of at "
+                            "least 2048 bits, P-256, P-384, P-521 or Ed25519");
     if (algorithm != NULL && algorithm->key_type != key->type)
         return err_set(err, "JWT_PUBLIC_KEY is not a key for JWT_ALGORITHM=%s", algorithm->name);
     return true;
@@ -71,15 +100,38 @@ bool key_set_uses_jwks(const struct settings *settings)
            (algorithm == NULL || algorithm->key_type != KEY_SECRET);
 }
 
+static bool key_set_check_ca_file(const char *path, struct err *err)
+{
+    if (*path != '/')
+        return err_set(err, "JWT_JWKS_CA_FILE=\"%s\" must be an absolute path", path);
+    FILE *file = fopen(path, "re");
+    if (file == NULL)
+        return err_set(err, "JWT_JWKS_CA_FILE=\"%s\": %s", path, strerror(errno));
+    X509 *certificate = PEM_read_X509_AUX(file, NULL, NULL, NULL);
+    bool found = certificate != NULL;
+    X509_free(certificate);
+    ERR_clear_error();
+    (void)fclose(file);
+    return found || err_set(err, "JWT_JWKS_CA_FILE=\"%s\" holds no PEM certificate", path);
+}
+
+static bool key_set_check_jwks(const struct settings *settings, struct err *err)
+{
+    const char *url = settings->jwt_jwks_url, *ca_file = settings->jwt_jwks_ca_file;
+    if (strncmp(url, "https://", 8) != 0 && strncmp(url, "http://", 7) != 0)
+        return err_set(err, "JWT_JWKS_URL must begin with https:// or http://");
+    return *ca_file == '\0' || key_set_check_ca_file(ca_file, err);
+}
+
 bool key_set_load(struct key_set *set, const struct settings *settings, struct err *err)
 {
-    const char *name = settings->jwt_algorithm, *url = settings->jwt_jwks_url;
+    const char *name = settings->jwt_algorithm;
     const struct algorithm *algorithm = signature_algorithm(slice_of(name));
     *set = (struct key_set){0};
     if (algorithm == NULL && strcmp(name, "auto") != 0)
         return err_set(err,
                        "JWT_ALGORITHM=\"%s\" is not one of HS256, HS384, HS512, RS256, RS384, "
-                       "RS512, ES256, EdDSA and auto",
+                       "RS512, PS256, PS384, PS512, ES256, ES384, ES512, EdDSA and auto",
                        name);
     bool takes_secret = algorithm == NULL || algorithm->key_type == KEY_SECRET;
     bool takes_public = algorithm == NULL || algorithm->key_type != KEY_SECRET;
@@ -91,8 +143,7 @@ bool key_set_load(struct key_set *set, const struct settings *settings, struct e
         return false;
     set->configured = set->count;
     if (key_set_uses_jwks(settings))
-        return strncmp(url, "https://", 8) == 0 || strncmp(url, "http://", 7) == 0 ||
-               err_set(err, "JWT_JWKS_URL must begin with https:// or http://");
+        return key_set_check_jwks(settings, err);
     return set->count > 0 ||
            err_set(err, "JWT_ALGORITHM=%s needs %s%s%s", name, takes_secret ? "JWT_SECRET" : "",
                    algorithm == NULL ? ", " : "",
@@ -136,15 +187,18 @@ static EVP_PKEY *jwk_rsa(json_object *jwk)
     return material;
 }
 
-static EVP_PKEY *jwk_p256(json_object *jwk)
+static EVP_PKEY *jwk_ec(json_object *jwk, struct slice curve)
 {
+    char group[sizeof "P-256"] = {0}; /* OpenSSL knows the curves by the same names */
+    if (!slice_is(curve, "P-256") && !slice_is(curve, "P-384") && !slice_is(curve, "P-521"))
+        return NULL;
+    memcpy(group, curve.p, curve.n);
     struct buf point = {0};
     EVP_PKEY *material = NULL;
     buf_putc(&point, POINT_CONVERSION_UNCOMPRESSED);
     if (jose_decode(jose_member(jwk, "x"), &point) && jose_decode(jose_member(jwk, "y"), &point)) {
-        char curve[] = SN_X9_62_prime256v1;
         OSSL_PARAM parameters[] = {
-            OSSL_PARAM_construct_utf8_string(OSSL_PKEY_PARAM_GROUP_NAME, curve, 0),
+            OSSL_PARAM_construct_utf8_string(OSSL_PKEY_PARAM_GROUP_NAME, group, 0),
             OSSL_PARAM_construct_octet_string(OSSL_PKEY_PARAM_PUB_KEY, point.p, point.n),
             OSSL_PARAM_construct_end(),
         };
@@ -170,8 +224,8 @@ static EVP_PKEY *jwk_material(json_object *jwk)
     struct slice type = jose_member(jwk, "kty"), curve = jose_member(jwk, "crv");
     if (slice_is(type, "RSA"))
         return jwk_rsa(jwk);
-    if (slice_is(type, "EC") && slice_is(curve, "P-256"))
-        return jwk_p256(jwk);
+    if (slice_is(type, "EC"))
+        return jwk_ec(jwk, curve);
     if (slice_is(type, "OKP") && slice_is(curve, "Ed25519"))
         return jwk_ed25519(jwk);
     return NULL;

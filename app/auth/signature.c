@@ -4,14 +4,18 @@
 #include <openssl/ec.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
+#include <openssl/rsa.h>
 
-enum { RSA_MIN_BITS = 2048, P256_SIGNATURE_BYTES = 64 };
+enum { RSA_MIN_BITS = 2048 };
 
 static const struct algorithm algorithms[] = {
-    {"HS256", KEY_SECRET, "SHA256"}, {"HS384", KEY_SECRET, "SHA384"},
-    {"HS512", KEY_SECRET, "SHA512"}, {"RS256", KEY_RSA, "SHA256"},
-    {"RS384", KEY_RSA, "SHA384"},    {"RS512", KEY_RSA, "SHA512"},
-    {"ES256", KEY_P256, "SHA256"},   {"EdDSA", KEY_ED25519, NULL},
+    {"HS256", "SHA256", KEY_SECRET, false}, {"HS384", "SHA384", KEY_SECRET, false},
+    {"HS512", "SHA512", KEY_SECRET, false}, {"RS256", "SHA256", KEY_RSA, false},
+    {"RS384", "SHA384", KEY_RSA, false},    {"RS512", "SHA512", KEY_RSA, false},
+    {"PS256", "SHA256", KEY_RSA, true},     {"PS384", "SHA384", KEY_RSA, true},
+    {"PS512", "SHA512", KEY_RSA, true},     {"ES256", "SHA256", KEY_P256, false},
+    {"ES384", "SHA384", KEY_P384, false},   {"ES512", "SHA512", KEY_P521, false},
+    {"EdDSA", NULL, KEY_ED25519, false},
 };
 
 const struct algorithm *signature_algorithm(struct slice name)
@@ -33,10 +37,13 @@ enum key_type signature_key_type(const EVP_PKEY *key)
         return KEY_ED25519;
     if (EVP_PKEY_is_a(key, "RSA") && EVP_PKEY_get_bits(key) >= RSA_MIN_BITS)
         return KEY_RSA;
-    if (EVP_PKEY_is_a(key, "EC") && EVP_PKEY_get_group_name(key, curve, sizeof curve, NULL) &&
-        strcmp(curve, SN_X9_62_prime256v1) == 0)
+    if (!EVP_PKEY_is_a(key, "EC") || !EVP_PKEY_get_group_name(key, curve, sizeof curve, NULL))
+        return KEY_UNSUPPORTED;
+    if (strcmp(curve, SN_X9_62_prime256v1) == 0)
         return KEY_P256;
-    return KEY_UNSUPPORTED;
+    if (strcmp(curve, SN_secp384r1) == 0)
+        return KEY_P384;
+    return strcmp(curve, SN_secp521r1) == 0 ? KEY_P521 : KEY_UNSUPPORTED;
 }
 
 bool signature_mac(const struct algorithm *algorithm, EVP_PKEY *key, struct slice text,
@@ -56,12 +63,12 @@ bool signature_mac(const struct algorithm *algorithm, EVP_PKEY *key, struct slic
 }
 
 /* A token holds ECDSA's r and s side by side. OpenSSL expects them in DER. */
-static bool signature_to_der(struct slice signature, struct buf *out)
+static bool signature_to_der(const EVP_PKEY *key, struct slice signature, struct buf *out)
 {
-    if (signature.n != P256_SIGNATURE_BYTES)
+    const int half = (EVP_PKEY_get_bits(key) + 7) / 8;
+    if (signature.n != 2 * (size_t)half)
         return false;
     const uint8_t *bytes = (const uint8_t *)signature.p;
-    const int half = P256_SIGNATURE_BYTES / 2;
     ECDSA_SIG *pair = ECDSA_SIG_new();
     if (pair == NULL ||
         !ECDSA_SIG_set0(pair, BN_bin2bn(bytes, half, NULL), BN_bin2bn(bytes + half, half, NULL)))
@@ -75,13 +82,21 @@ static bool signature_to_der(struct slice signature, struct buf *out)
     return n > 0;
 }
 
+static bool signature_use_pss(EVP_PKEY_CTX *options)
+{
+    return EVP_PKEY_CTX_set_rsa_padding(options, RSA_PKCS1_PSS_PADDING) > 0 &&
+           EVP_PKEY_CTX_set_rsa_pss_saltlen(options, RSA_PSS_SALTLEN_DIGEST) > 0;
+}
+
 static bool signature_verify_public(const struct algorithm *algorithm, EVP_PKEY *key,
                                     struct slice text, struct slice signature)
 {
     EVP_MD_CTX *context = EVP_MD_CTX_new();
+    EVP_PKEY_CTX *options = NULL; /* owned by the context */
     bool valid =
         context != NULL &&
-        EVP_DigestVerifyInit_ex(context, NULL, algorithm->digest, NULL, NULL, key, NULL) == 1 &&
+        EVP_DigestVerifyInit_ex(context, &options, algorithm->digest, NULL, NULL, key, NULL) == 1 &&
+        (!algorithm->pss || signature_use_pss(options)) &&
         EVP_DigestVerify(context, (const uint8_t *)signature.p, signature.n,
                          (const uint8_t *)text.p, text.n) == 1;
     EVP_MD_CTX_free(context);
@@ -96,8 +111,8 @@ bool signature_verify(const struct algorithm *algorithm, EVP_PKEY *key, struct s
     if (algorithm->key_type == KEY_SECRET)
         valid = signature_mac(algorithm, key, text, &scratch) && scratch.n == signature.n &&
                 CRYPTO_memcmp(scratch.p, signature.p, signature.n) == 0;
-    else if (algorithm->key_type == KEY_P256)
-        valid = signature_to_der(signature, &scratch) &&
+    else if (EVP_PKEY_is_a(key, "EC"))
+        valid = signature_to_der(key, signature, &scratch) &&
                 signature_verify_public(algorithm, key, text, buf_slice(&scratch));
     else
         valid = signature_verify_public(algorithm, key, text, signature);

@@ -7,12 +7,13 @@
 #include <openssl/types.h>
 
 /* Each algorithm takes one type of key, so a token cannot have a public key used as a secret. */
-enum key_type { KEY_UNSUPPORTED, KEY_SECRET, KEY_RSA, KEY_P256, KEY_ED25519 };
+enum key_type { KEY_UNSUPPORTED, KEY_SECRET, KEY_RSA, KEY_P256, KEY_P384, KEY_P521, KEY_ED25519 };
 
 struct algorithm {
     const char *name;
-    enum key_type key_type;
     const char *digest; /* OpenSSL's name; NULL for EdDSA */
+    enum key_type key_type;
+    bool pss; /* RSA with PSS padding instead of PKCS #1 v1.5 */
 };
 
 /* NULL for an unknown name, which includes "none". */

@@ -1,7 +1,11 @@
 /* Checks a token's header, then its signature, and only then reads its claims. */
 #include "auth/token.h"
 
+#include "auth/accepted.h"
+#include "auth/claim.h"
 #include "auth/jose.h"
+#include "auth/roles.h"
+#include "auth/tenant_id.h"
 #include "wire/json_write.h"
 #include "wire/utf8.h"
 
@@ -23,8 +27,10 @@ const char *token_verdict_text(enum token_verdict verdict)
         [TOKEN_BAD_ISSUER] = "Invalid token issuer",
         [TOKEN_BAD_AUDIENCE] = "Invalid token audience",
         [TOKEN_BAD_SUBJECT] = "Invalid token claims: sub must be text of at most 255 bytes",
-        [TOKEN_BAD_TENANT] = "Invalid token claims: the tenant must be a UUID",
+        [TOKEN_BAD_TENANT] = "Invalid token claims: the tenant must be text of 1 to 1024 bytes",
+        [TOKEN_MISPLACED_TENANT] = "Invalid token claims: the tenant is not at JWT_TENANT_CLAIM",
         [TOKEN_BAD_QUEUES] = "Invalid token claims: queues must be an array of names and prefixes",
+        [TOKEN_MISPLACED_QUEUES] = "Invalid token claims: the queues are not at JWT_QUEUES_CLAIM",
     };
     return texts[verdict];
 }
@@ -44,7 +50,7 @@ static bool token_algorithm_allowed(const struct settings *settings, const struc
     if (used == NULL || (used->key_type == KEY_SECRET && *settings->jwt_secret == '\0'))
         return false;
     return strcmp(allowed, "auto") == 0 || strcmp(allowed, used->name) == 0 ||
-           (strcmp(allowed, "RS256") == 0 && used->key_type == KEY_RSA);
+           (strcmp(allowed, "RS256") == 0 && used->key_type == KEY_RSA && !used->pss);
 }
 
 static bool token_key_matches(const struct token_key *key, const struct algorithm *algorithm,
@@ -90,6 +96,15 @@ static bool token_read_time(json_object *claims, const char *name, double *out)
            (json_object_is_type(value, json_type_double) && isfinite(*out));
 }
 
+/* Cognito's access tokens have no aud. They name the client that they were issued to. */
+static bool token_is_for(const char *audience, json_object *claims)
+{
+    json_object *aud;
+    if (json_object_object_get_ex(claims, "aud", &aud))
+        return accepted_in_claim(audience, aud);
+    return accepted_has(audience, jose_member(claims, "client_id"));
+}
+
 static enum token_verdict token_check_claims(const struct settings *settings, json_object *claims,
                                              double now, double *valid_until)
 {
@@ -107,18 +122,9 @@ static enum token_verdict token_check_claims(const struct settings *settings, js
     if (*settings->jwt_issuer != '\0' &&
         !slice_is(jose_member(claims, "iss"), settings->jwt_issuer))
         return TOKEN_BAD_ISSUER;
-    if (*settings->jwt_audience != '\0' &&
-        !jose_contains(json_object_object_get(claims, "aud"), settings->jwt_audience))
+    if (*settings->jwt_audience != '\0' && !token_is_for(settings->jwt_audience, claims))
         return TOKEN_BAD_AUDIENCE;
     return TOKEN_VALID;
-}
-
-static unsigned token_roles(const struct settings *settings, json_object *claim)
-{
-    return (jose_contains(claim, settings->jwt_role_admin) ? ROLE_ADMIN : 0U) |
-           (jose_contains(claim, settings->jwt_role_read_write) ? ROLE_READ_WRITE : 0U) |
-           (jose_contains(claim, settings->jwt_role_read_only) ? ROLE_READ_ONLY : 0U) |
-           (jose_contains(claim, settings->jwt_role_write_only) ? ROLE_WRITE_ONLY : 0U);
 }
 
 /* Leaves out unchanged if the value is absent or null. */
@@ -147,14 +153,11 @@ static bool token_read_subject(json_object *claims, struct arena *arena, struct 
     return true;
 }
 
-static bool token_read_queues(json_object *claims, struct arena *arena, struct caller *caller)
+static bool token_read_queue_list(json_object *list, struct arena *arena, struct caller *caller)
 {
-    json_object *list;
-    caller->confined = json_object_object_get_ex(claims, "queues", &list);
-    if (!caller->confined)
-        return true;
     if (!json_object_is_type(list, json_type_array))
         return false;
+    caller->confined = true;
     caller->queue_count = json_object_array_length(list);
     caller->queues = arena_zarray(arena, caller->queue_count, sizeof *caller->queues);
     for (size_t i = 0; i < caller->queue_count; i++)
@@ -164,21 +167,76 @@ static bool token_read_queues(json_object *claims, struct arena *arena, struct c
     return true;
 }
 
+/* Not a quota such as {"limits":{"queues":10}}, nor the roles of a client named "queues". */
+static bool token_may_be_queues(json_object *value)
+{
+    return json_object_is_type(value, json_type_array) ||
+           json_object_is_type(value, json_type_string);
+}
+
+/* A token without the claim reaches every queue, so one that has it elsewhere is refused. That
+ * includes tokens from before the claim was renamed. */
+static enum token_verdict token_read_queues(const struct settings *settings, json_object *claims,
+                                            struct arena *arena, struct caller *caller)
+{
+    struct claim claim = claim_find(claims, settings->jwt_queues_claim);
+    if (claim.state == CLAIM_FOUND)
+        return token_read_queue_list(claim.value, arena, caller) ? TOKEN_VALID : TOKEN_BAD_QUEUES;
+    bool misplaced = claim.state == CLAIM_BROKEN ||
+                     claim_occurs(claims, settings->jwt_queues_claim, token_may_be_queues) ||
+                     claim_occurs(claims, "queues", token_may_be_queues);
+    return misplaced ? TOKEN_MISPLACED_QUEUES : TOKEN_VALID;
+}
+
+static bool token_read_tenant_id(const struct settings *settings, json_object *value,
+                                 struct arena *arena, struct caller *caller)
+{
+    if (!token_read_text(value, arena, &caller->tenant) || caller->tenant.n == 0)
+        return false;
+    if (settings->jwt_tenant_from_name) {
+        struct uuid id = tenant_id_of(caller->tenant);
+        char text[UUID_TEXT_SIZE];
+        uuid_format(&id, text);
+        caller->tenant = arena_copy(arena, (struct slice){text, sizeof text});
+    }
+    return true;
+}
+
+static bool token_may_be_tenant(json_object *value)
+{
+    (void)value;
+    return true;
+}
+
+/* Also decides who is an operator. Without JWT_ROLE_OPERATOR that is an admin whose token shows no
+ * trace of a tenant, so an unreadable claim must never pass for a missing one. */
+static enum token_verdict token_read_tenant(const struct settings *settings, json_object *claims,
+                                            struct arena *arena, struct caller *caller)
+{
+    const char *name = settings->jwt_tenant_claim;
+    struct claim claim = *name != '\0' ? claim_find(claims, name) : (struct claim){0};
+    if (claim.state == CLAIM_FOUND) {
+        caller->roles &= ~(unsigned)ROLE_OPERATOR;
+        return token_read_tenant_id(settings, claim.value, arena, caller) ? TOKEN_VALID
+                                                                          : TOKEN_BAD_TENANT;
+    }
+    if (claim.state == CLAIM_BROKEN ||
+        (*name != '\0' && claim_occurs(claims, name, token_may_be_tenant)))
+        return TOKEN_MISPLACED_TENANT;
+    if (claim.state == CLAIM_ABSENT && *settings->jwt_role_operator == '\0' &&
+        caller_may(caller, ACCESS_ADMIN))
+        caller->roles |= ROLE_OPERATOR;
+    return TOKEN_VALID;
+}
+
 static enum token_verdict token_read_caller(const struct settings *settings, json_object *claims,
                                             struct arena *arena, struct caller *caller)
 {
-    json_object *role = json_object_object_get(claims, settings->jwt_roles_claim);
-    json_object *roles = json_object_object_get(claims, settings->jwt_roles_array_claim);
-    json_object *tenant = json_object_object_get(claims, settings->jwt_tenant_claim);
-    *caller = (struct caller){.authenticated = true};
-    caller->roles = token_roles(settings, role) | token_roles(settings, roles);
+    *caller = (struct caller){.authenticated = true, .roles = roles_of_claims(settings, claims)};
     if (!token_read_subject(claims, arena, caller))
         return TOKEN_BAD_SUBJECT;
-    /* An empty claim must not pass for a missing one, which lets an admin act for any tenant. */
-    if (*settings->jwt_tenant_claim != '\0' && tenant != NULL &&
-        (!token_read_text(tenant, arena, &caller->tenant) || caller->tenant.n == 0))
-        return TOKEN_BAD_TENANT;
-    return token_read_queues(claims, arena, caller) ? TOKEN_VALID : TOKEN_BAD_QUEUES;
+    enum token_verdict verdict = token_read_tenant(settings, claims, arena, caller);
+    return verdict == TOKEN_VALID ? token_read_queues(settings, claims, arena, caller) : verdict;
 }
 
 static struct slice token_part(const char *start, const char *end)

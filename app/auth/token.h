@@ -26,7 +26,9 @@ enum token_verdict {
     TOKEN_BAD_AUDIENCE,
     TOKEN_BAD_SUBJECT,
     TOKEN_BAD_TENANT,
+    TOKEN_MISPLACED_TENANT,
     TOKEN_BAD_QUEUES,
+    TOKEN_MISPLACED_QUEUES,
 };
 
 struct token {

@@ -201,8 +201,11 @@ static void storage_check(struct findings *f, const struct settings *s)
 
 static void authentication_check(struct findings *f, const struct settings *s)
 {
+    struct err err;
     f->check = "authentication";
-    if (s->jwt_enabled)
+    if (s->jwt_enabled && !security_check_jwks(s, &err))
+        finding(f, SEVERITY_ERROR, "%s", err.text);
+    else if (s->jwt_enabled)
         finding(f, SEVERITY_OK, "requests need a token");
     else if (!s->nginx)
         finding(f, SEVERITY_WARNING,

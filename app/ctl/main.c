@@ -105,11 +105,13 @@ static const struct command commands[] = {
      "Bring the database schema to this release. Safe to repeat, on several hosts at once.\n"
      "A database of a newer release is refused, or left as it is with --allow-newer.",
      migrate_command},
-    {"tenant", "list [--json] | delete <uuid>",
-     "List the tenants that have data, or delete all data of one. Deletion cannot be undone.",
+    {"tenant", "list [--json] | delete <uuid> | id NAME",
+     "List the tenants that have data, or delete all data of one. Deletion cannot be undone.\n"
+     "id prints the UUID that JWT_TENANT_FROM_NAME gives a name.",
      tenant_command},
     {"token", "--role ROLE [--sub NAME] [--ttl 30d] [--queue NAME]... [--tenant TENANT]",
      "Print a token signed with JWT_SECRET. ROLE is admin, read-write, read-only or write-only.\n"
+     "With JWT_ROLE_OPERATOR set, it can also be operator.\n"
      "--queue confines the token to a queue, or to a prefix such as 'billing.*'.",
      mint_command},
     {"grant", "ROLE",

@@ -1,7 +1,9 @@
 /* Builds a token's claims from the command line and the settings, and signs them. */
 #include "ctl/mint.h"
 
+#include "auth/accepted.h"
 #include "auth/jose.h"
+#include "auth/roles.h"
 #include "auth/token.h"
 #include "base/logger.h"
 #include "base/uuid.h"
@@ -13,37 +15,48 @@
 
 enum { DAY_SECONDS = 86400, MINT_DEFAULT_DAYS = 30, MINT_MAX_DAYS = 36500 };
 
-static void mint_set_text(json_object *claims, const char *name, const char *value)
+/* A nested claim is written under its whole dotted name, which a worker looks for first. */
+static void mint_set_text(json_object *claims, const char *name, struct slice value)
 {
-    if (*value != '\0')
-        json_object_object_add(claims, name, json_object_new_string(value));
+    if (value.n > 0)
+        json_object_object_add(claims, name, json_object_new_string_len(value.p, (int)value.n));
 }
 
 static bool mint_set_role(const struct settings *settings, json_object *claims, const char *role,
                           struct err *err)
 {
-    const struct {
-        const char *name, *claimed;
-    } roles[] = {
-        {"admin", settings->jwt_role_admin},
-        {"read-write", settings->jwt_role_read_write},
-        {"read-only", settings->jwt_role_read_only},
-        {"write-only", settings->jwt_role_write_only},
-    };
-    for (size_t i = 0; i < sizeof roles / sizeof *roles; i++) {
-        if (strcmp(role, roles[i].name) == 0) {
-            mint_set_text(claims, settings->jwt_roles_claim, roles[i].claimed);
-            return true;
-        }
-    }
-    return err_set(err, "--role must be admin, read-write, read-only or write-only");
+    const char *setting = roles_setting(settings, role), *name = settings->jwt_roles_claim;
+    if (setting == NULL)
+        return err_set(err, "--role must be operator, admin, read-write, read-only or write-only");
+    if (strcmp(role, "operator") == 0 &&
+        (*setting == '\0' || json_object_object_get_ex(claims, settings->jwt_tenant_claim, NULL)))
+        return err_set(err, "--role operator needs the setting JWT_ROLE_OPERATOR, and no --tenant");
+    /* Where the subject is the role, as for Kubernetes accounts, --sub must survive. */
+    if (json_object_object_get_ex(claims, name, NULL))
+        name = settings->jwt_roles_array_claim;
+    if (json_object_object_get_ex(claims, name, NULL))
+        return err_set(err, "the claim %s cannot hold the role as well as another option", name);
+    mint_set_text(claims, name, accepted_first(setting));
+    return true;
 }
 
-static void mint_add_queue(json_object *claims, const char *queue)
+static void mint_add_queue(json_object *claims, const char *name, const char *queue)
 {
-    if (!json_object_object_get_ex(claims, "queues", NULL))
-        json_object_object_add(claims, "queues", json_object_new_array());
-    json_object_array_add(json_object_object_get(claims, "queues"), json_object_new_string(queue));
+    if (!json_object_is_type(json_object_object_get(claims, name), json_type_array))
+        json_object_object_add(claims, name, json_object_new_array());
+    json_object_array_add(json_object_object_get(claims, name), json_object_new_string(queue));
+}
+
+static bool mint_set_tenant(const struct settings *settings, json_object *claims,
+                            const char *tenant, struct err *err)
+{
+    bool readable = settings->jwt_tenant_from_name ? *tenant != '\0'
+                                                   : uuid_read(slice_of(tenant), &(struct uuid){0});
+    if (*settings->jwt_tenant_claim == '\0' || !readable)
+        return err_set(err, "--tenant needs a UUID, or a name with JWT_TENANT_FROM_NAME, and the "
+                            "setting JWT_TENANT_CLAIM");
+    mint_set_text(claims, settings->jwt_tenant_claim, slice_of(tenant));
+    return true;
 }
 
 static bool mint_parse_ttl(const char *text, int64_t *seconds, struct err *err)
@@ -73,7 +86,7 @@ static bool mint_claims(const struct settings *settings, int argc, char **argv, 
         {"ttl", required_argument, NULL, 'l'},    {"queue", required_argument, NULL, 'q'},
         {"tenant", required_argument, NULL, 't'}, {0},
     };
-    const char *role = "";
+    const char *role = "", *subject = "";
     int64_t now = time(NULL), ttl = (int64_t)MINT_DEFAULT_DAYS * DAY_SECONDS;
     for (int option; (option = getopt_long(argc, argv, ":", options, NULL)) != -1;) {
         switch (option) {
@@ -81,20 +94,18 @@ static bool mint_claims(const struct settings *settings, int argc, char **argv, 
             role = optarg;
             break;
         case 's':
-            mint_set_text(claims, "sub", optarg);
+            subject = optarg;
             break;
         case 'q':
-            mint_add_queue(claims, optarg);
+            mint_add_queue(claims, settings->jwt_queues_claim, optarg);
             break;
         case 'l':
             if (!mint_parse_ttl(optarg, &ttl, err))
                 return false;
             break;
         case 't':
-            if (*settings->jwt_tenant_claim == '\0' ||
-                !uuid_read(slice_of(optarg), &(struct uuid){0}))
-                return err_set(err, "--tenant needs a UUID and the setting JWT_TENANT_CLAIM");
-            mint_set_text(claims, settings->jwt_tenant_claim, optarg);
+            if (!mint_set_tenant(settings, claims, optarg, err))
+                return false;
             break;
         default:
             return err_set(err, "unknown option or missing value: %s", argv[optind - 1]);
@@ -102,8 +113,12 @@ static bool mint_claims(const struct settings *settings, int argc, char **argv, 
     }
     if (optind < argc)
         return err_set(err, "unexpected argument: %s", argv[optind]);
-    mint_set_text(claims, "iss", settings->jwt_issuer);
-    mint_set_text(claims, "aud", settings->jwt_audience);
+    struct slice tenant_as_subject = jose_member(claims, "sub");
+    if (*subject != '\0' && tenant_as_subject.n > 0 && !slice_is(tenant_as_subject, subject))
+        return err_set(err, "--sub and --tenant must be equal, because JWT_TENANT_CLAIM is sub");
+    mint_set_text(claims, "sub", slice_of(subject));
+    mint_set_text(claims, "iss", slice_of(settings->jwt_issuer));
+    mint_set_text(claims, "aud", accepted_first(settings->jwt_audience));
     json_object_object_add(claims, "iat", json_object_new_int64(now));
     json_object_object_add(claims, "exp", json_object_new_int64(now + ttl));
     return mint_set_role(settings, claims, role, err);

@@ -1,7 +1,7 @@
 /* Finds bad key material and unsafe settings before any worker is started. */
 #include "ctl/security.h"
 
-#include "auth/key_set.h"
+#include "auth/jwks.h"
 #include "log/cipher.h"
 
 #include <arpa/inet.h>
@@ -19,11 +19,28 @@ bool security_is_loopback(const char *address)
     return strcmp(address, "localhost") == 0;
 }
 
+static void security_warn_of_tokens(const struct settings *settings, void (*warn)(const char *text))
+{
+    bool jwks = key_set_uses_jwks(settings), by_claim = *settings->jwt_tenant_claim != '\0';
+    if (*settings->jwt_secret != 0 && strlen(settings->jwt_secret) < SECRET_ADVISED_BYTES)
+        warn("JWT_SECRET has fewer than 32 bytes and may be guessed from a token");
+    if (jwks && *settings->jwt_audience == '\0')
+        warn("JWT_JWKS_URL is set without JWT_AUDIENCE: tokens that the provider issued for other "
+             "services are accepted too");
+    if (*settings->jwt_jwks_ca_file != '\0' &&
+        (!jwks || strncmp(settings->jwt_jwks_url, "https://", 8) != 0))
+        warn("JWT_JWKS_CA_FILE has no effect: the keys do not come from an https JWT_JWKS_URL");
+    if ((by_claim || settings->tenancy_header) && *settings->jwt_role_operator == '\0')
+        warn("tenancy is on without JWT_ROLE_OPERATOR: every admin token that lacks a tenant "
+             "reaches all tenants. Set JWT_ROLE_OPERATOR to a role that only operators have");
+    if (settings->jwt_tenant_from_name && !by_claim)
+        warn("JWT_TENANT_FROM_NAME has no effect without JWT_TENANT_CLAIM");
+}
+
 void security_warn(const struct settings *settings, void (*warn)(const char *text))
 {
     if (settings->jwt_enabled) {
-        if (*settings->jwt_secret != 0 && strlen(settings->jwt_secret) < SECRET_ADVISED_BYTES)
-            warn("JWT_SECRET has fewer than 32 bytes and may be guessed from a token");
+        security_warn_of_tokens(settings, warn);
         return;
     }
     if (*settings->jwt_secret || *settings->jwt_public_key || *settings->jwt_jwks_url)
@@ -32,6 +49,20 @@ void security_warn(const struct settings *settings, void (*warn)(const char *tex
         warn("listening beyond loopback without authentication: anyone who reaches the port can "
              "read "
              "and delete everything. Set JWT_ENABLED=true or QUEEN_BIND=127.0.0.1");
+}
+
+bool security_check_jwks(const struct settings *settings, struct err *err)
+{
+    if (!key_set_uses_jwks(settings))
+        return true;
+    struct key_set keys = {0};
+    struct buf document = {0};
+    bool usable = key_set_load(&keys, settings, err) && jwks_download(settings, &document, err) &&
+                  key_set_update(&keys, buf_slice(&document), err) &&
+                  (keys.count > keys.configured || err_set(err, "no supported signature key"));
+    buf_free(&document);
+    key_set_free(&keys);
+    return usable || err_prefix(err, "cannot load JWT_JWKS_URL");
 }
 
 bool security_check_keys(const struct settings *settings, struct err *err)

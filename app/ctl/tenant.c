@@ -1,6 +1,7 @@
 /* queenctl tenant. sql/functions/tenants/ does the work. */
 #include "ctl/tenant.h"
 
+#include "auth/tenant_id.h"
 #include "base/logger.h"
 #include "base/uuid.h"
 #include "ctl/ctl.h"
@@ -60,8 +61,18 @@ static int tenant_delete(PGconn *pg, const char *tenant)
     return CTL_OK;
 }
 
+static int tenant_print_id(const char *name)
+{
+    struct uuid id = tenant_id_of(slice_of(name));
+    char text[UUID_TEXT_SIZE + 1] = {0};
+    uuid_format(&id, text);
+    return puts(text) >= 0 && fflush(stdout) == 0 ? CTL_OK : CTL_FAILED;
+}
+
 int tenant_command(const struct settings *settings, int argc, char **argv)
 {
+    if (argc == 3 && strcmp(argv[1], "id") == 0 && *argv[2] != '\0')
+        return tenant_print_id(argv[2]);
     bool json = argc == 3 && strcmp(argv[2], "--json") == 0;
     bool list = (argc == 2 || json) && strcmp(argv[1], "list") == 0;
     struct uuid tenant;

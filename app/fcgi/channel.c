@@ -9,6 +9,7 @@
 #include "fcgi/head.h"
 #include "fcgi/parts.h"
 #include "fcgi/preview.h"
+#include "wire/json_tree.h"
 
 #include <errno.h>
 #include <fastcgi.h>
@@ -188,6 +189,14 @@ bool request_reserve(struct request *r, size_t bytes)
     return body_memory_grow(&c->server->memory, c, bytes);
 }
 
+static void request_answer_in_detail(struct request *r)
+{
+    struct json_object *answer = json_tree_new();
+    json_tree_add_text(answer, "error", r->refusal);
+    json_tree_add_text(answer, "detail", r->detail);
+    request_answer_json(r, r->status, answer);
+}
+
 static void channel_drained(struct channel *c)
 {
     struct request *r = &c->request;
@@ -200,6 +209,8 @@ static void channel_drained(struct channel *c)
     c->stage = CHANNEL_OPEN;
     if (r->refusal_code != NULL)
         request_answer_later(r, r->refusal_code, r->refusal);
+    else if (r->detail != NULL)
+        request_answer_in_detail(r);
     else
         request_answer_error(r, r->status, "%s", r->refusal);
 }
@@ -247,6 +258,12 @@ void request_admit(struct request *r)
 void request_refuse(struct request *r, int status, const char *text)
 {
     channel_refuse(channel_of(r), status, text);
+}
+
+void request_refuse_in_detail(struct request *r, int status, const char *text, const char *detail)
+{
+    r->detail = detail;
+    request_refuse(r, status, text);
 }
 
 static void channel_head_read(struct channel *c)

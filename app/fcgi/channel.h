@@ -62,6 +62,7 @@ struct request {
     int status;                      /* of the answer */
     const char *refusal;      /* answer this (with status) instead of asking the application */
     const char *refusal_code; /* of a 429 */
+    const char *detail;       /* of a refusal, or NULL */
     struct buf answer;        /* large answer: bytes still to be written ... */
     size_t answer_sent;       /* ... after these */
 };

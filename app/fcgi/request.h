@@ -41,6 +41,8 @@ struct request_route request_route(const struct request *r);
  * Refusing discards the body and answers {"error":text}; the text must outlive the request. */
 void request_admit(struct request *r);
 void request_refuse(struct request *r, int status, const char *text);
+/* The same with {"error":text,"detail":detail}. */
+void request_refuse_in_detail(struct request *r, int status, const char *text, const char *detail);
 /* Refuses with 429, Retry-After and {"error":text,"code":code}; both are literals without quotes.
  * The body may have been read already. */
 void request_refuse_for_now(struct request *r, const char *code, const char *text);

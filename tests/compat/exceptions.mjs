@@ -85,6 +85,10 @@ const WRONG_REFUSALS = [
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
     {
+        releases: SECOND, file: 'auth', test: 'each role reaches exactly its routes, with every method and spelling', error: 'needs the role',
+        corrects: 'A 403 did not say which role was needed.',
+    },
+    {
         releases: SECOND, file: 'openapi', test: 'GET health', error: '"additionalProperty":"storage"',
         corrects: 'The health check said nothing about a full disk.',
     },

@@ -193,6 +193,10 @@ static bool client_read_answer(struct client *client)
     if (client_route_unknown(client))
         return err_set(&client->error, "the broker has no such route; check --url and its version");
     bool explained = json_present(answer_get(client->answer, "error"));
+    if (client->status == 403 && json_present(answer_get(client->answer, "detail")))
+        return err_set(&client->error, "%s (HTTP 403): %s",
+                       answer_text(&client->arena, client->answer, "error"),
+                       answer_text(&client->arena, client->answer, "detail"));
     return err_set(
         &client->error, "%s (HTTP %ld)%s",
         explained ? answer_text(&client->arena, client->answer, "error") : "the request failed",

@@ -2,6 +2,7 @@
 #include "worker/core/gate.h"
 
 #include "auth/jwks.h"
+#include "auth/roles.h"
 #include "auth/token_cache.h"
 #include "base/clock.h"
 #include "wire/uri.h"
@@ -10,6 +11,9 @@
 
 /* Requests that may wait for one download. They hold connections without being authenticated. */
 enum { GATE_MAX_WAITING = 1024 };
+
+/* A new worker waits this long for its keys, so that a reload does not fail a health check. */
+enum { GATE_FIRST_DOWNLOAD_MS = 1000 };
 
 /* Existing consumers retry a 5xx only if its text contains "timeout". */
 #define GATE_NO_KEYS "timeout: the token keys have not been loaded from JWT_JWKS_URL yet"
@@ -74,13 +78,19 @@ static bool gate_skips(const struct gate *gate, const struct request *r)
     return false;
 }
 
+bool gate_allows(const struct gate *gate, const struct request *r, enum access access)
+{
+    return gate == NULL || caller_may(gate_caller(r), access) || gate_skips(gate, r);
+}
+
 static void gate_decide(const struct gate *gate, struct request *r, enum access access,
                         enum token_verdict verdict)
 {
-    if (caller_may(gate_caller(r), access) || gate_skips(gate, r)) {
+    if (gate_allows(gate, r, access)) {
         gate->passed(r);
     } else if (verdict == TOKEN_VALID) {
-        request_refuse(r, 403, "Insufficient permissions");
+        request_refuse_in_detail(r, 403, GATE_FORBIDDEN,
+                                 roles_needed(gate->settings, access, request_arena(r)));
     } else if (verdict == TOKEN_UNKNOWN_KEY && gate->jwks != NULL && !jwks_loaded(gate->jwks)) {
         request_refuse(r, 503, GATE_NO_KEYS);
     } else {
@@ -128,12 +138,21 @@ bool gate_start(struct worker *w, void (*passed)(struct request *r), struct err 
         if (gate->jwks == NULL)
             return false;
     }
-    return key_set_load(&gate->keys, gate->settings, err);
+    if (!key_set_load(&gate->keys, gate->settings, err))
+        return false;
+    if (gate->jwks != NULL)
+        jwks_await(gate->jwks, GATE_FIRST_DOWNLOAD_MS);
+    return true;
+}
+
+bool gate_lacks_keys(const struct gate *gate)
+{
+    return gate != NULL && gate->keys.count == 0;
 }
 
 const struct caller *gate_caller(const struct request *r)
 {
-    static const struct caller without_authentication = {.roles = ROLE_ADMIN};
+    static const struct caller without_authentication = {.roles = ROLE_ADMIN | ROLE_OPERATOR};
     const struct caller *caller = request_identity(r);
     return caller != NULL ? caller : &without_authentication;
 }

@@ -5,11 +5,20 @@
 #include "auth/caller.h"
 #include "worker/core/worker.h"
 
+/* The error text of a 403 for a missing role. Its detail is roles_needed(). */
+#define GATE_FORBIDDEN "Insufficient permissions"
+
 /* Sets w->gate if JWT_ENABLED is on. */
 MUST_CHECK bool gate_start(struct worker *w, void (*passed)(struct request *r), struct err *err);
 
 /* Ends in passed() or request_refuse(), at once or after a download of the JWKS. */
 void gate_screen(struct gate *gate, struct request *r, enum access access);
+
+/* For an operation that needs more than its route does. The gate may be NULL. */
+bool gate_allows(const struct gate *gate, const struct request *r, enum access access);
+
+/* Whether tokens are required and this worker has no key to verify one. The gate may be NULL. */
+bool gate_lacks_keys(const struct gate *gate);
 
 /* The caller of an admitted request. It lives as long as the request. */
 const struct caller *gate_caller(const struct request *r);

@@ -1,6 +1,7 @@
 /* Which tenant a request acts for, and which routes it may then call. */
 #include "worker/core/tenancy.h"
 
+#include "auth/roles.h"
 #include "wire/json_tree.h"
 
 static bool tenancy_refuse(const struct route_call *c, int status, const char *text)
@@ -26,15 +27,33 @@ static bool tenancy_read_header(const struct route_call *c, struct slice header,
            tenancy_refuse(c, 400, "invalid x-queen-tenant header (must be a UUID)");
 }
 
-/* named: the header has set *tenant. Only an admin's token may lack the claim. */
+static const char *tenancy_operator_needed(const struct route_call *c)
+{
+    const struct settings *settings = &c->w->settings;
+    if (!settings->jwt_enabled || *settings->jwt_role_operator == '\0')
+        return "needs an admin";
+    return roles_needed(settings, ACCESS_OPERATOR, request_arena(c->r));
+}
+
+static void tenancy_refuse_claim(const struct route_call *c)
+{
+    const struct settings *settings = &c->w->settings;
+    bool operator_would_do = c->caller->tenant.n == 0 && *settings->jwt_role_operator != '\0';
+    request_answer_error(c->r, 403, "a token whose %s claim is %s is required%s%s",
+                         settings->jwt_tenant_claim,
+                         settings->jwt_tenant_from_name ? "set" : "a UUID",
+                         operator_would_do ? "; one without it " : "",
+                         operator_would_do ? tenancy_operator_needed(c) : "");
+}
+
+/* named: the header has set *tenant. Only an operator's token may lack the claim. */
 static bool tenancy_read_claim(const struct route_call *c, bool named, struct uuid *tenant)
 {
     struct uuid claimed;
-    if (c->caller->tenant.n == 0 && caller_may(c->caller, ACCESS_ADMIN))
+    if (caller_may(c->caller, ACCESS_OPERATOR))
         return true;
     if (!uuid_read(c->caller->tenant, &claimed)) {
-        request_answer_error(c->r, 403, "a token whose %s claim is a UUID is required",
-                             c->w->settings.jwt_tenant_claim);
+        tenancy_refuse_claim(c);
         return false;
     }
     if (named && !uuid_equal(&claimed, tenant))
@@ -45,8 +64,7 @@ static bool tenancy_read_claim(const struct route_call *c, bool named, struct uu
 
 static bool tenancy_is_operator(const struct caller *caller, const struct uuid *tenant)
 {
-    return caller_may(caller, ACCESS_ADMIN) && caller->tenant.n == 0 &&
-           uuid_equal(tenant, &scope_default_tenant);
+    return caller_may(caller, ACCESS_OPERATOR) && uuid_equal(tenant, &scope_default_tenant);
 }
 
 struct uuid tenancy_tenant(const struct route_call *c)
@@ -55,7 +73,7 @@ struct uuid tenancy_tenant(const struct route_call *c)
     struct uuid tenant;
     if (!tenancy_is_on(c))
         return scope_default_tenant;
-    if (named.n == 0 && (!tenancy_by_claim(c) || caller_may(c->caller, ACCESS_ADMIN)))
+    if (named.n == 0 && (!tenancy_by_claim(c) || caller_may(c->caller, ACCESS_OPERATOR)))
         named = request_header(c->r, "X-Queen-Tenant");
     return uuid_read(named, &tenant) ? tenant : scope_default_tenant;
 }
@@ -74,10 +92,13 @@ bool tenancy_admit(const struct route_call *c, unsigned route_flags)
         return true;
     if (caller->confined && !(route_flags & BY_QUEUE))
         return tenancy_refuse(c, 403, "this route is not available to a token with a queues claim");
-    if (!(route_flags & (BY_QUEUE | BY_TENANT)))
-        return tenancy_is_operator(caller, &tenant) ||
-               tenancy_refuse(c, 403,
-                              "this route spans tenants and needs an admin without a tenant");
+    if (!(route_flags & (BY_QUEUE | BY_TENANT))) {
+        if (tenancy_is_operator(caller, &tenant))
+            return true;
+        request_answer_error(c->r, 403, "this route spans tenants and %s without a tenant",
+                             tenancy_operator_needed(c));
+        return false;
+    }
     if (tenancy_by_claim(c) && !tenancy_read_claim(c, header.n > 0, &tenant))
         return false;
     scope_attach(c->r, &tenant, caller);

@@ -5,7 +5,7 @@
 #include "worker/core/route_call.h"
 
 /* What a route's handler keeps apart. These are flags of the route table. A route with none of them
- * spans tenants, and only an admin who acts for no tenant may call it when tenancy is on. */
+ * spans tenants, and only an operator who acts for no tenant may call it when tenancy is on. */
 enum reach {
     BY_QUEUE = 0x100,  /* honours the tenant and the queues claim */
     BY_TENANT = 0x200, /* honours the tenant; a token with a queues claim is refused */

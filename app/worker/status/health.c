@@ -2,6 +2,7 @@
 #include "worker/status/health.h"
 
 #include "worker/core/admin.h"
+#include "worker/core/gate.h"
 
 #include "base/version.h"
 #include "pg/result.h"
@@ -23,6 +24,7 @@ struct health_check {
     struct request *r;
     struct shm *shm;
     const char *storage;
+    const struct gate *gate;
 };
 
 static void health_build(struct pg_job *job, struct pg_params *params)
@@ -49,11 +51,14 @@ static void health_done(struct pg_job *job, const struct pg_outcome *outcome)
     const char *schema = schema_state(outcome);
     bool healthy = schema != NULL && strcmp(schema, "ready") == 0;
     struct json_object *answer = json_tree_new();
+    healthy = healthy && !gate_lacks_keys(check->gate);
     json_tree_add_text(answer, "status", healthy ? "healthy" : "unhealthy");
     json_tree_add_text(answer, "database", schema != NULL ? "connected" : "disconnected");
     json_tree_add_text(answer, "engine", QUEEN_ENGINE);
     json_tree_add_text(answer, "version", QUEEN_VERSION);
     json_tree_add_text(answer, "schema", schema != NULL ? schema : "unknown");
+    if (check->gate != NULL)
+        json_tree_add_text(answer, "tokenKeys", gate_lacks_keys(check->gate) ? "missing" : "ready");
     json_tree_add_text(answer, "flusher", liveness_name(liveness_of(check->shm, SLOT_FLUSHER)));
     json_tree_add_text(answer, "keeper", liveness_name(liveness_of(check->shm, SLOT_KEEPER)));
     json_tree_add_text(answer, "storage", check->storage);
@@ -65,6 +70,7 @@ void health_handle(const struct route_call *c)
     struct health_check *check = arena_zarray(request_arena(c->r), 1, sizeof *check);
     check->r = c->r;
     check->shm = c->w->shm;
+    check->gate = c->w->gate;
     storage_look(c->w);
     check->storage = space_name(&c->w->storage.space);
     check->job.statement = &ping_statement;

@@ -1,11 +1,13 @@
 /* Timer operations of a request: reading, parameters, results. */
 #include "worker/timers/timer_ops.h"
 
+#include "auth/roles.h"
 #include "base/clock.h"
 #include "shm/fifo.h"
 #include "wire/base64.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
+#include "worker/core/gate.h"
 #include "worker/core/payload.h"
 
 #include <limits.h>
@@ -254,6 +256,10 @@ static bool timer_op_parse(const struct timer_parse *p, struct json_value elemen
           slice_is(op->name, "cancel")))
         return timer_bad_op(p, "unknown operation");
     op->cancel = slice_is(op->name, "cancel");
+    if (op->cancel && !gate_allows(p->w->gate, p->r, ACCESS_READ_WRITE))
+        return refusal_set(p->refusal, 403, GATE_FORBIDDEN, "timers_cancel_forbidden",
+                           "operation %zu: cancel %s", p->index,
+                           roles_needed(&p->w->settings, ACCESS_READ_WRITE, p->arena));
     if (m.queue.type != JSON_STRING || m.queue.raw.n == 2)
         return refusal_set(p->refusal, 400, TIMERS_BAD, "timers_queue_required",
                            "operation %zu: queue is required", p->index);

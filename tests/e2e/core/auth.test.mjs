@@ -85,7 +85,8 @@ test('each role reaches exactly its routes, with every method and spelling', asy
             if (!ALLOWED[route?.level ?? 'READ_WRITE'].includes(role)) {
                 const [status, error] = role === 'no token' ? [401, 'Authentication required'] : [403, 'Insufficient permissions'];
                 assert.equal(answer.status, status, label);
-                if (method !== 'HEAD') assert.deepEqual(answer.json, { error });
+                const detail = `needs the role ${ALLOWED[route?.level ?? 'READ_WRITE'].slice().reverse().join(' or ')}`;
+                if (method !== 'HEAD') assert.deepEqual(answer.json, status === 401 ? { error } : { error, detail });
             } else if (route) assert.ok(![401, 403, 405].includes(answer.status), label);
             else assert.ok([404, 405].includes(answer.status), label);
         }));
@@ -164,6 +165,28 @@ test('a body without a token takes no admission memory', async (t) => {
     const records = [record(1, [0, 1, 0, 0, 0, 0, 0, 0]), record(4, parameters), record(4, ''), ...Array(64).fill(record(5, Buffer.alloc(32768)))];
     assert.ifError(await new Promise((resolve) => { socket.write(Buffer.concat(records), resolve); }));
     assert.equal((await context.queen.post('/api/v1/push', { items: [] }, bearer(await token({})))).status, 201);
+});
+
+test('a write-only token schedules timers and cancels none', async () => {
+    const [writer, owner] = [bearer(await token({ role: 'write-only' })), bearer(await token({ role: 'read-write' }))];
+    const queue = unique();
+    const schedule = (timerKey, op = 'schedule') => ({ op, queue, timerKey, txn: timerKey, delayMs: 600000, payload: 'e30=' });
+    const cancel = { op: 'cancel', queue, timerKey: 'kept' };
+    const send = (who, ...operations) => context.queen.post('/api/v1/timers', { operations }, who);
+    assert.equal((await send(writer, schedule('kept'))).json.results[0].status, 'scheduled');
+    assert.equal((await send(writer, schedule('kept', 'reschedule'))).json.results[0].status, 'rescheduled');
+    for (const answer of [
+        await send(writer, cancel),
+        await send(writer, schedule('other'), cancel),
+        await context.queen.post('/api/v1/timers', [cancel], writer),
+        await context.queen.post('/api/v1/transaction', { operations: [], timers: [cancel] }, writer),
+        await context.queen.request('DELETE', `/api/v1/timers/${queue}/kept`, writer),
+    ]) {
+        assert.deepEqual([answer.status, answer.json.error], [403, 'Insufficient permissions']);
+        assert.match(answer.json.detail, /needs the role read-write or admin$/);
+    }
+    const { results } = (await send(owner, cancel, { ...cancel, timerKey: 'other' })).json;
+    assert.deepEqual(results.map((result) => result.status), ['cancelled', 'absent']);
 });
 
 test('JWT_SKIP_PATHS opens exact paths and prefixes', async () => {

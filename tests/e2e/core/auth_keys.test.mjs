@@ -12,6 +12,8 @@ const pairs = {
     rsa: generateKeyPairSync('rsa', { modulusLength: 2048 }),
     ec: generateKeyPairSync('ec', { namedCurve: 'P-256' }),
     ed: generateKeyPairSync('ed25519'),
+    p384: generateKeyPairSync('ec', { namedCurve: 'P-384' }),
+    p521: generateKeyPairSync('ec', { namedCurve: 'P-521' }),
     next: generateKeyPairSync('ed25519'),
 };
 const pem = pairs.rsa.publicKey.export({ type: 'spki', format: 'pem' });
@@ -40,7 +42,7 @@ async function restart(env) {
 before(async () => {
     await once(provider.listen(0, '127.0.0.1'), 'listening');
     provider.unref(); // Node 18 runs a top-level after() only once nothing keeps the process alive
-    publish(jwk('rsa'), jwk('ec'), jwk('ed'), jwk('next', { use: 'enc' }), { kty: 'RSA' }, null);
+    publish(jwk('rsa'), jwk('ec'), jwk('ed'), jwk('p384', { alg: 'ES384' }), jwk('p521'), jwk('next', { use: 'enc' }), { kty: 'RSA' }, null);
     instance = await startInstance({
         workers: 1,
         env: {
@@ -60,6 +62,7 @@ after(async () => {
 test('every algorithm verifies its signature', async () => {
     for (const [alg, kid, key] of [
         ['RS256', 'rsa'], ['RS384', 'rsa'], ['RS512', 'rsa'], ['ES256', 'ec'], ['EdDSA', 'ed'], ['EdDSA', undefined, pairs.ed.privateKey],
+        ['PS256', 'rsa'], ['PS384', 'rsa'], ['PS512', 'rsa'], ['ES384', 'p384'], ['ES512', 'p521'],
         ...['HS256', 'HS384', 'HS512'].map((name) => [name, undefined, Buffer.from(SECRET)]),
     ]) {
         const text = await token(alg, kid, key);

@@ -146,6 +146,13 @@ describe('the tenant claim', () => {
         assert.equal((await letters({}, header)).json.messages[0].id, own.letterId);
     });
 
+    it('makes no operator of an admin when it is unreadable or nested', async () => {
+        for (const claims of [{ org: null }, { org: { id: org } }, { app_metadata: { org } }]) {
+            assertError(await letters(claims, header), 401, /the tenant/);
+            assertError(await (await holder(c, claims)).send('GET', '/api/v1/status'), 401, /the tenant/);
+        }
+    });
+
     it('keeps figures that span tenants for admins without a tenant', async () => {
         const [operator, reader] = [await holder(c, {}), await holder(c, { role: 'read-only' })];
         for (const route of spanning) {
