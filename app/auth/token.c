@@ -6,6 +6,7 @@
 #include "auth/jose.h"
 #include "auth/roles.h"
 #include "auth/tenant_id.h"
+#include "base/logger.h"
 #include "wire/json_write.h"
 #include "wire/utf8.h"
 
@@ -174,8 +175,8 @@ static bool token_may_be_queues(json_object *value)
            json_object_is_type(value, json_type_string);
 }
 
-/* A token without the claim reaches every queue, so one that has it elsewhere is refused. That
- * includes tokens from before the claim was renamed. */
+/* A token without the claim reaches every queue, so once the claim is renamed, a token that has it
+ * elsewhere is refused. Under the default name, a nested one may be another service's. */
 static enum token_verdict token_read_queues(const struct settings *settings, json_object *claims,
                                             struct arena *arena, struct caller *caller)
 {
@@ -185,7 +186,14 @@ static enum token_verdict token_read_queues(const struct settings *settings, jso
     bool misplaced = claim.state == CLAIM_BROKEN ||
                      claim_occurs(claims, settings->jwt_queues_claim, token_may_be_queues) ||
                      claim_occurs(claims, "queues", token_may_be_queues);
-    return misplaced ? TOKEN_MISPLACED_QUEUES : TOKEN_VALID;
+    if (!misplaced)
+        return TOKEN_VALID;
+    if (strcmp(settings->jwt_queues_claim, "queues") != 0)
+        return TOKEN_MISPLACED_QUEUES;
+    LOGGER_EVENT(LOGGER_WARN, "auth",
+                 "a nested queues claim confines nothing until JWT_QUEUES_CLAIM names it",
+                 {"subject", caller->subject});
+    return TOKEN_VALID;
 }
 
 static bool token_read_tenant_id(const struct settings *settings, json_object *value,

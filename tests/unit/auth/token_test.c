@@ -172,7 +172,7 @@ static void derives_tenant_ids(void **state)
 static void never_takes_unreadable_queues_for_all(void **state)
 {
     (void)state;
-    expect("'m':{'queues':['a']}", TOKEN_MISPLACED_QUEUES);
+    expect("'m':{'queues':['a']}", TOKEN_VALID); /* the setting has its default */
     expect("'limits':{'queues':10},'resource_access':{'queues':{'roles':[]}}", TOKEN_VALID);
     assert_false(token.caller.confined);
     settings.jwt_queues_claim = "m.q";
