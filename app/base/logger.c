@@ -135,6 +135,13 @@ void logger_event(enum logger_level level, const char *target, const char *messa
         logger_redeem(&ticket, fields, field_count);
 }
 
+void logger_audit(const char *action, const struct logger_field *fields, size_t field_count)
+{
+    const struct logger_ticket ticket = {
+        .level = LOGGER_INFO, .target = "audit", .message = action};
+    logger_redeem(&ticket, fields, field_count);
+}
+
 static void logger_write(enum logger_level level, const char *target, const char *fmt, va_list ap)
 {
     char text[2048];

@@ -53,6 +53,9 @@ void logger_event(enum logger_level level, const char *target, const char *messa
     logger_event((level), (target), (message), (const struct logger_field[]){__VA_ARGS__},         \
                  sizeof((const struct logger_field[]){__VA_ARGS__}) / sizeof(struct logger_field))
 
+/* Logs an event with the target "audit". Neither the level nor the rate limit applies. */
+void logger_audit(const char *action, const struct logger_field *fields, size_t field_count);
+
 /* logger_event() in two steps, for a line whose fields are costly to find. */
 struct logger_ticket {
     enum logger_level level;

@@ -56,6 +56,7 @@ struct request {
     const void *identity;            /* the application's */
     void *state;                     /* the application's */
     void *scope;                     /* the application's */
+    void *audit;                     /* the application's */
     void *ticket;                    /* the application's */
     void (*gone)(struct request *r); /* while parked */
     void (*left)(struct request *r); /* while open; may be NULL */

@@ -26,6 +26,7 @@ const char *head_parse(char *const *params, struct request_head *head)
     for (; *params != NULL; params++)
         if (HEAD_TAKE(*params, "REQUEST_METHOD", &head->method) ||
             HEAD_TAKE(*params, "REQUEST_URI", &head->target) ||
+            HEAD_TAKE(*params, "REMOTE_ADDR", &head->address) ||
             HEAD_TAKE(*params, "CONTENT_LENGTH", &length) ||
             HEAD_TAKE(*params, "HTTP_AUTHORIZATION", &head->authorization))
             continue;

@@ -99,6 +99,16 @@ void *request_scope(const struct request *r)
     return r->scope;
 }
 
+void request_set_audit(struct request *r, void *audit)
+{
+    r->audit = audit;
+}
+
+void *request_audit(const struct request *r)
+{
+    return r->audit;
+}
+
 void request_park(struct request *r, void (*gone)(struct request *r))
 {
     struct channel *c = channel_of(r);

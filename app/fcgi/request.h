@@ -15,6 +15,7 @@ struct request_head {
     struct slice target;        /* as the client sent it: path and query, percent-encoded */
     struct slice authorization; /* header value or empty */
     struct slice id;            /* X-Request-Id: the caller's if it is usable, else generated */
+    struct slice address;       /* of the client, as nginx reports it; may be empty */
     uint64_t content_length;
     uint64_t received_us; /* clock_mono_us() when the head was read */
 };
@@ -75,6 +76,10 @@ void *request_state(const struct request *r);
 /* What the request may see, as the application decided before its handler ran; NULL at first. */
 void request_set_scope(struct request *r, void *scope);
 void *request_scope(const struct request *r);
+
+/* What the application will log about the request's changes; NULL at first. */
+void request_set_audit(struct request *r, void *audit);
+void *request_audit(const struct request *r);
 
 /* Waits for something (a statement, a wake-up). While parked, a client that leaves is noticed:
  * gone() is called once, from the loop, and the request is freed when it returns; the application

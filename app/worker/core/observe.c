@@ -9,6 +9,7 @@
 #include "wire/json.h"
 #include "wire/uri.h"
 #include "worker/core/admission.h"
+#include "worker/core/audit.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -125,6 +126,7 @@ void observe_answer(struct request *r, int status, struct slice body, void *work
     struct worker *w = worker;
     struct route_stats_key key = route_key(r);
     status = admission_answered(r, status, body);
+    audit_answered(r, status);
     route_stats_add(w->shm, &key, status, clock_mono_us() - request_head(r)->received_us);
     WORKER_COUNT(w, requests, 1);
     if (status < 400)

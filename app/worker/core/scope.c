@@ -13,6 +13,7 @@ _Static_assert(STORED_PREFIX + STORED_PADDING == NAME_MAX_BYTES + 1,
 struct scope {
     struct arena *arena;
     struct slice text; /* begins with the tenant's UUID */
+    struct uuid tenant;
     bool default_tenant;
     const struct caller *caller;
     struct slice last_stored; /* reused, because the items of a batch mostly name one queue */
@@ -39,6 +40,7 @@ void scope_attach(struct request *r, const struct uuid *tenant, const struct cal
     struct scope *scope = arena_alloc(arena, sizeof *scope);
     *scope = (struct scope){.arena = arena,
                             .text = arena_copy(arena, buf_slice(&text)),
+                            .tenant = *tenant,
                             .default_tenant = uuid_equal(tenant, &scope_default_tenant),
                             .caller = caller};
     buf_free(&text);
@@ -48,6 +50,11 @@ void scope_attach(struct request *r, const struct uuid *tenant, const struct cal
 struct scope *scope_of(const struct request *r)
 {
     return request_scope(r);
+}
+
+const struct uuid *scope_tenant(const struct scope *scope)
+{
+    return scope != NULL ? &scope->tenant : &scope_default_tenant;
 }
 
 bool scope_is_confined(const struct scope *scope)

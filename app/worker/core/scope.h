@@ -17,6 +17,8 @@ void scope_attach(struct request *r, const struct uuid *tenant, const struct cal
 
 struct scope *scope_of(const struct request *r);
 
+const struct uuid *scope_tenant(const struct scope *scope);
+
 /* Whether a queues claim limits the request. */
 bool scope_is_confined(const struct scope *scope);
 
