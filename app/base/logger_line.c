@@ -15,8 +15,8 @@
 enum {
     LINE_MESSAGE_BYTES = 2000,
     LINE_VALUE_BYTES = 512,
-    /* A field is written only if its name, a full value and the end of the line still fit. */
-    LINE_FIELD_ROOM = LINE_VALUE_BYTES + 160,
+    LINE_FIELD_EXTRA = 56, /* a field's name and quotes, and what a cut value may overrun */
+    LINE_END_BYTES = 64,   /* the note about suppressed lines, and the newline */
     REPLACEMENT_CHARACTER = 0xfffd,
 };
 
@@ -76,14 +76,22 @@ static void line_put_escaped(struct logger_line *line, struct slice text, size_t
     (void)uselocale(previous);
 }
 
+/* A field takes at most an equal share of the room that is left, so none displaces a later one. */
 static void line_put_fields(struct logger_line *line, const struct logger_entry *entry, bool json)
 {
-    for (size_t i = 0; i < entry->field_count; i++) {
-        const struct logger_field *field = &entry->fields[i];
-        if (field->value.n == 0 || line->n + LINE_FIELD_ROOM > sizeof line->text)
+    size_t left = 0;
+    for (size_t i = 0; i < entry->field_count; i++)
+        left += entry->fields[i].value.n > 0;
+    for (const struct logger_field *field = entry->fields; left > 0; field++) {
+        if (field->value.n == 0)
             continue;
+        size_t share = (sizeof line->text - LINE_END_BYTES - line->n) / left--;
+        if (share <= LINE_FIELD_EXTRA)
+            continue;
+        size_t limit = share - LINE_FIELD_EXTRA;
         line_printf(line, json ? ",\"%.40s\":\"" : " %.40s=\"", field->name);
-        line_put_escaped(line, field->value, LINE_VALUE_BYTES, true);
+        line_put_escaped(line, field->value, limit < LINE_VALUE_BYTES ? limit : LINE_VALUE_BYTES,
+                         true);
         line_printf(line, "\"");
     }
 }

@@ -1,6 +1,7 @@
 /* The logger: escaping, the size of a line, the rate limit, and syslog with its fallback. */
 #include "base/logger_output.h"
 
+#include <fcntl.h>
 #include <json-c/json.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -49,6 +50,26 @@ static void random_bytes_give_one_json_line(void **state)
     }
 }
 
+static void long_values_displace_no_field(void **state)
+{
+    (void)state;
+    static const char names[][2] = {"a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k", "l"};
+    enum { COUNT = sizeof names / sizeof *names };
+    char quotes[600];
+    struct logger_field fields[COUNT];
+    struct logger_line line;
+    memset(quotes, '"', sizeof quotes);
+    for (size_t i = 0; i < COUNT; i++)
+        fields[i] = (struct logger_field){names[i], {quotes, sizeof quotes}};
+    logger_line_text(&line, &(struct logger_entry){LOGGER_INFO, "p", "t", "m", fields, COUNT, 0});
+    for (size_t i = 0; i < COUNT; i++) {
+        char start[16];
+        (void)snprintf(start, sizeof start, " %.1s=\"\\\"", names[i]);
+        assert_non_null(strstr(line.text, start));
+    }
+    assert_string_equal(line.text + line.n - 5, "...\"\n");
+}
+
 static void interleaved_kinds_are_limited_separately(void **state)
 {
     (void)state;
@@ -92,13 +113,55 @@ static void syslog_falls_back_to_stderr(void **state)
     assert_int_equal(rmdir(dir), 0);
 }
 
+/* Neither the syslog daemon nor the reader of stderr reads until all lines are written. */
+static void blocked_outputs_lose_no_audit_line(void **state)
+{
+    (void)state;
+    enum { LINES = 3000 };
+    char dir[] = "/tmp/queen-logger-XXXXXX", output[128], path[128], got[256];
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    assert_non_null(mkdtemp(dir));
+    (void)snprintf(address.sun_path, sizeof address.sun_path, "%s/socket", dir);
+    (void)snprintf(output, sizeof output, "syslog:%s", address.sun_path);
+    (void)snprintf(path, sizeof path, "%s/queen.log", dir);
+    int server = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0), saved = dup(STDERR_FILENO),
+        ends[2];
+    assert_int_equal(bind(server, (struct sockaddr *)&address, sizeof address), 0);
+    assert_int_equal(pipe2(ends, O_NONBLOCK), 0);
+    assert_true(fcntl(ends[1], F_SETPIPE_SZ, PIPE_BUF) > 0);
+
+    (void)dup2(ends[1], STDERR_FILENO);
+    bool opened = logger_output_open(output, dir, NULL);
+    logger_init("queen", LOGGER_ERROR);
+    for (int i = 0; i < LINES; i++)
+        logger_audit("queue.delete", NULL, 0);
+    (void)dup2(saved, STDERR_FILENO);
+    (void)close(ends[1]);
+
+    assert_true(opened);
+    int found = 0;
+    while (read(server, got, sizeof got) > 0)
+        found++;
+    FILE *files[] = {fdopen(ends[0], "r"), fopen(path, "r")};
+    for (size_t i = 0; i < 2; i++) {
+        assert_non_null(files[i]);
+        while (fgets(got, sizeof got, files[i]) != NULL)
+            found += strstr(got, " audit: queue.delete\n") != NULL;
+        (void)fclose(files[i]);
+    }
+    assert_int_equal(found, LINES);
+    assert_int_equal(unlink(path) | unlink(address.sun_path) | rmdir(dir), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(text_is_escaped),
         cmocka_unit_test(random_bytes_give_one_json_line),
+        cmocka_unit_test(long_values_displace_no_field),
         cmocka_unit_test(interleaved_kinds_are_limited_separately),
         cmocka_unit_test(syslog_falls_back_to_stderr),
+        cmocka_unit_test(blocked_outputs_lose_no_audit_line),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
