@@ -4,18 +4,21 @@
 #include "base/logger.h"
 #include "base/uuid.h"
 #include "ctl/ctl.h"
+#include "ctl/local_audit.h"
 #include "ctl/sql.h"
 
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
-/* tenant is $1, or NULL when the statement has no parameter. Returns NULL after logging why. */
+/* tenant is $1, or NULL when the statement has no parameter. Returns NULL after saying why. */
 static PGresult *tenant_query(PGconn *pg, const char *sql, const char *tenant)
 {
     struct err err;
     PGresult *rows = sql_begin(pg, &err) ? sql_rows(pg, sql, tenant != NULL, &tenant, &err) : NULL;
     if (rows != NULL && sql_run(pg, "commit", 0, NULL, &err))
         return rows;
-    logger_error("tenant", "%s", err.text);
+    (void)fprintf(stderr, "queenctl: %s\n", err.text);
     PQclear(rows);
     return NULL;
 }
@@ -45,18 +48,67 @@ static int tenant_list(PGconn *pg, bool json)
     return fflush(stdout) == 0 ? CTL_OK : CTL_FAILED;
 }
 
-static int tenant_delete(PGconn *pg, const char *tenant)
+/* What tenant_delete_step_v2 deletes, and how much of each so far. */
+static const char *const kinds[] = {"queues",  "ephemeral_queues", "keys",
+                                    "streams", "traces",           "outbox"};
+enum { KINDS = sizeof kinds / sizeof *kinds };
+struct tally {
+    int64_t total, of_kind[KINDS];
+};
+
+static void tenant_audit(const char *tenant, const char *outcome, const struct tally *tally)
 {
-    bool had_data = false;
-    for (bool more = true; more;) {
-        PGresult *rows = tenant_query(pg, "select queen.tenant_delete_step_v1($1)", tenant);
-        if (rows == NULL)
-            return CTL_FAILED;
-        more = *PQgetvalue(rows, 0, 0) == 't';
-        had_data |= more;
-        PQclear(rows);
+    char total[24], counts[KINDS][24] = {{0}};
+    (void)snprintf(total, sizeof total, "%" PRId64, tally->total);
+    bool counted = tally->total > 0;
+    enum { COMMON = 5 };
+    struct logger_field fields[COMMON + KINDS] = {
+        {"outcome", slice_of(outcome)},
+        {"count", slice_of(counted ? total : "")},
+        {"tenant", slice_of(tenant)},
+        {"address", SLICE_LITERAL("local")},
+        {"subject", slice_of(local_audit_user())},
+    };
+    for (size_t i = 0; i < KINDS; i++) {
+        if (counted)
+            (void)snprintf(counts[i], sizeof counts[i], "%" PRId64, tally->of_kind[i]);
+        fields[COMMON + i] = (struct logger_field){kinds[i], slice_of(counts[i])};
     }
-    (void)printf("tenant %s %s\n", tenant, had_data ? "deleted" : "has no data");
+    logger_audit("tenant.delete", fields, COMMON + KINDS);
+}
+
+/* False: a step has failed. */
+static bool tenant_delete_steps(PGconn *pg, const char *tenant, struct tally *tally)
+{
+    for (;;) {
+        PGresult *rows =
+            tenant_query(pg, "select kind, deleted from queen.tenant_delete_step_v2($1)", tenant);
+        if (rows == NULL)
+            return false;
+        int64_t deleted = strtoll(PQgetvalue(rows, 0, 1), NULL, 10);
+        tally->total += deleted;
+        for (size_t i = 0; i < KINDS; i++)
+            if (strcmp(PQgetvalue(rows, 0, 0), kinds[i]) == 0)
+                tally->of_kind[i] += deleted;
+        PQclear(rows);
+        if (deleted == 0)
+            return true;
+    }
+}
+
+static int tenant_delete(const struct settings *settings, PGconn *pg, const struct uuid *id)
+{
+    char tenant[UUID_TEXT_SIZE + 1] = {0};
+    struct tally tally = {0};
+    uuid_format(id, tenant);
+    local_audit_open(settings);
+    tenant_audit(tenant, "started", &tally);
+    bool finished = tenant_delete_steps(pg, tenant, &tally);
+    const char *outcome = tally.total == 0 ? "unchanged" : finished ? "done" : "partial";
+    tenant_audit(tenant, PQstatus(pg) == CONNECTION_OK ? outcome : "unknown", &tally);
+    if (!finished)
+        return CTL_FAILED;
+    (void)printf("tenant %s %s\n", tenant, tally.total > 0 ? "deleted" : "has no data");
     return CTL_OK;
 }
 
@@ -77,7 +129,7 @@ int tenant_command(const struct settings *settings, int argc, char **argv)
         logger_error("database", "%s", err.text);
         return CTL_FAILED;
     }
-    int code = list ? tenant_list(pg, json) : tenant_delete(pg, argv[2]);
+    int code = list ? tenant_list(pg, json) : tenant_delete(settings, pg, &tenant);
     PQfinish(pg);
     return code;
 }

@@ -5,6 +5,7 @@
 #include "base/program.h"
 #include "base/table.h"
 #include "keeper/dedup.h"
+#include "keeper/deletions.h"
 #include "keeper/front.h"
 #include "keeper/headroom.h"
 #include "keeper/hints.h"
@@ -122,6 +123,7 @@ int main(int argc, char **argv)
     }
     k.outbox = outbox_new(&k, hints);
     k.upkeep = upkeep_new(&k);
+    struct deletions *deletions = deletions_new(&k);
     struct headroom *headroom = headroom_new(&k);
     struct reclaim *reclaim = reclaim_new(&k);
     struct metrics *metrics = metrics_new(&k);
@@ -147,6 +149,7 @@ int main(int argc, char **argv)
     maintenance_free(maintenance);
     metrics_free(metrics);
     upkeep_free(k.upkeep);
+    deletions_free(deletions);
     reclaim_free(reclaim);
     headroom_free(headroom);
     hints_free(hints);

@@ -4,6 +4,7 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
+#include "worker/core/audit.h"
 #include "worker/core/report.h"
 #include "worker/core/wake.h"
 
@@ -20,7 +21,9 @@ PG_STATEMENT(detail_statement, "group_detail", "select queen.group_detail_v1($1,
              PG_INT4, PG_INT4);
 
 PG_STATEMENT(subscription_statement, "group_subscription",
-             "select queen.group_subscription_v1($1, $2)", PG_TEXT, PG_TEXT);
+             "select answer, (answer::json ->> 'rowsUpdated')::bigint"
+             " from queen.group_subscription_v1($1, $2) as answer",
+             PG_TEXT, PG_TEXT);
 
 /* An empty partition is every partition, an empty time the end. */
 PG_STATEMENT(seek_statement, "group_seek",
@@ -72,6 +75,13 @@ void group_handle_detail(const struct route_call *c)
         report_start(report);
 }
 
+static int subscription_render(struct admin_call *call, const PGresult *r, struct buf *body)
+{
+    audit_done(call->audit, pg_get_int8(r, 0, 1));
+    buf_put_slice(body, pg_get_bytes(r, 0, 0));
+    return 200;
+}
+
 void group_handle_subscription(const struct route_call *c)
 {
     struct request *r = c->r;
@@ -94,8 +104,12 @@ void group_handle_subscription(const struct route_call *c)
     }
     struct report *report = report_new(c->w, r, &subscription_statement);
     report->call.text[1] = text;
-    if (report_name(report, GROUP, "consumerGroup", c->names[0]))
-        report_start(report);
+    report->call.render = subscription_render;
+    if (!report_name(report, GROUP, "consumerGroup", c->names[0]))
+        return;
+    report->call.audit =
+        AUDIT_BEGIN(&report->call, "group.subscription", {"group", c->names[0]}, {"to", text});
+    report_start(report);
 }
 
 static void seek_write_names(const struct admin_call *call, struct buf *body)
@@ -125,6 +139,7 @@ static int seek_render(struct admin_call *call, const PGresult *r, struct buf *b
     int64_t cursors = pg_get_int8(r, 0, 0);
     if (cursors == 0)
         return seek_render_missing(call, body);
+    audit_done(call->audit, cursors);
     wake_send(call->w, table_hash(call->text[QUEUE], none),
               partition.n > 0 ? table_hash(partition, none) : 0,
               table_hash(call->text[GROUP], none));
@@ -192,10 +207,16 @@ static void seek_start(struct worker *w, struct request *r, struct slice group, 
     struct report *report = report_new(w, r, dry_run ? &preview_statement : &seek_statement);
     report->call.text[TIMESTAMP] = timestamp;
     report->call.render = dry_run ? preview_render : seek_render;
-    if (report_name(report, GROUP, "consumerGroup", group) &&
-        report_name(report, QUEUE, "queue", queue) &&
-        (partition == NULL || report_name(report, PARTITION, "partition", *partition)))
-        report_start(report);
+    if (!report_name(report, GROUP, "consumerGroup", group) ||
+        !report_name(report, QUEUE, "queue", queue) ||
+        (partition != NULL && !report_name(report, PARTITION, "partition", *partition)))
+        return;
+    struct admin_call *call = &report->call;
+    if (!dry_run)
+        call->audit = AUDIT_BEGIN(call, "group.seek", {"queue", call->text[QUEUE]},
+                                  {"group", group}, {"partition", call->text[PARTITION]},
+                                  {"to", timestamp.n > 0 ? timestamp : SLICE_LITERAL("end")});
+    report_start(report);
 }
 
 void group_handle_seek_queue(const struct route_call *c)
@@ -214,10 +235,13 @@ static int delete_render(struct admin_call *call, const PGresult *r, struct buf 
     const struct slice none = {0};
     call->number[1] += pg_get_int8(r, 0, DELETE_CURSORS);
     if (!pg_is_null(r, 0, DELETE_NEXT)) {
+        audit_step(call->audit, pg_get_int8(r, 0, DELETE_CURSORS));
         call->text[PARTITION] = arena_copy(request_arena(call->r), pg_get_bytes(r, 0, DELETE_NEXT));
         admin_call_step(call);
         return 0;
     }
+    audit_number(call->audit, "subscriptions", pg_get_int8(r, 0, DELETE_SUBSCRIPTIONS));
+    audit_done(call->audit, pg_get_int8(r, 0, DELETE_CURSORS));
     /* Its parked pops are first contacts now. */
     wake_send(call->w, call->text[QUEUE].n > 0 ? table_hash(call->text[QUEUE], none) : 0, 0,
               table_hash(call->text[GROUP], none));
@@ -248,9 +272,12 @@ static void delete_start(struct worker *w, struct request *r, struct slice group
     struct report *report = report_new(w, r, &delete_statement);
     report->call.number[0] = metadata;
     report->call.render = delete_render;
-    if (report_name(report, GROUP, "consumerGroup", group) &&
-        (queue == NULL || report_name(report, QUEUE, "queue", *queue)))
-        report_start(report);
+    if (!report_name(report, GROUP, "consumerGroup", group) ||
+        (queue != NULL && !report_name(report, QUEUE, "queue", *queue)))
+        return;
+    report->call.audit = AUDIT_BEGIN(&report->call, "group.delete",
+                                     {"queue", report->call.text[QUEUE]}, {"group", group});
+    report_start(report);
 }
 
 void group_handle_delete(const struct route_call *c)

@@ -4,6 +4,7 @@
 #include "wire/json_field.h"
 #include "wire/json_tree.h"
 #include "worker/core/admin.h"
+#include "worker/core/audit.h"
 #include "worker/core/wake.h"
 #include "worker/pop/pop.h"
 
@@ -139,6 +140,7 @@ static int set_render(struct admin_call *admin, const PGresult *r, struct buf *b
 {
     struct maintenance_call *call = TABLE_OWNER(admin, struct maintenance_call, admin);
     struct worker *w = admin->w;
+    audit_done(admin->audit, 1);
     maintenance_post(w->shm, call->which, call->enabled);
     tell_everybody(w);
     if (call->which == MAINTENANCE_PUSH)
@@ -179,6 +181,10 @@ static void maintenance_set(struct worker *w, struct request *r, unsigned which)
     call->which = which;
     call->enabled = on;
     call->admin.render = set_render;
+    call->admin.audit =
+        AUDIT_BEGIN(&call->admin, "maintenance.set",
+                    {"switch", slice_of(which == MAINTENANCE_PUSH ? "push" : "pop")},
+                    {"enabled", slice_of(on ? "true" : "false")});
     admin_call_start(&call->admin);
 }
 

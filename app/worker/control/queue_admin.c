@@ -8,6 +8,7 @@
 #include "shm/board.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
+#include "worker/core/audit.h"
 #include "worker/core/queue_list.h"
 #include "worker/core/wake.h"
 
@@ -114,17 +115,35 @@ void configure_handle(const struct route_call *c)
     admin_call_start(call);
 }
 
-PG_STATEMENT(delete_statement, "queue_delete", "select queen.queue_delete_v1($1)", PG_TEXT);
+PG_STATEMENT(delete_statement, "queue_delete",
+             "select existed, messages, timers from queen.queue_delete_v2($1, $2, $3, $4)", PG_TEXT,
+             PG_BYTEA, PG_BYTEA, PG_BYTEA);
+enum { DELETE_EXISTED, DELETE_MESSAGES, DELETE_TIMERS };
 
 static void delete_build(struct pg_job *job, struct pg_params *params)
 {
-    pg_param_text(params, TABLE_OWNER(job, const struct admin_call, pg.job)->text[0]);
+    const struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
+    pg_param_text(params, call->text[0]);
+    pg_param_bytea(params, call->text[1]);
+    pg_param_bytea(params, request_head(call->r)->address);
+    pg_param_bytea(params, request_head(call->r)->id);
+}
+
+static void delete_audit(struct audit *audit, const PGresult *r)
+{
+    audit_number(audit, "timers", pg_get_int8(r, 0, DELETE_TIMERS));
+    if (pg_is_null(r, 0, DELETE_MESSAGES))
+        audit_continued(audit);
+    else
+        audit_done(audit, pg_get_int8(r, 0, DELETE_MESSAGES));
 }
 
 static int delete_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     /* After an unsettled try the queue is gone either way, and this call has deleted it. */
-    bool existed = pg_get_bool(r, 0, 0) || call->pg.unsettled;
+    bool existed = pg_get_bool(r, 0, DELETE_EXISTED) || call->pg.unsettled;
+    if (existed)
+        delete_audit(call->audit, r);
     /* Parked pops are not woken: they would make it again at once. */
     board_doubt(call->w->shm,
                 (struct board_key){.queue = table_hash(call->text[0], (struct slice){0})});
@@ -152,6 +171,8 @@ void queue_handle_delete(const struct route_call *c)
     /* It may take long: others, the health check for instance, must not wait for it. */
     struct admin_call *call = admin_call_new(c->w, c->r, &delete_statement, delete_build);
     call->text[0] = queue;
+    call->text[1] = c->caller->subject;
     call->render = delete_render;
+    call->audit = AUDIT_BEGIN(call, "queue.delete", {"queue", queue});
     admin_call_start(call);
 }

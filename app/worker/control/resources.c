@@ -3,6 +3,7 @@
 
 #include "wire/json_write.h"
 #include "wire/uri.h"
+#include "worker/core/audit.h"
 #include "worker/core/report.h"
 #include "worker/core/wake.h"
 
@@ -120,10 +121,12 @@ static int clear_render(struct admin_call *call, const PGresult *r, struct buf *
     }
     call->number[0] += pg_get_int8(r, 0, 0);
     if (!pg_is_null(r, 0, 1)) {
+        audit_step(call->audit, pg_get_int8(r, 0, 0));
         call->text[2] = arena_copy(request_arena(call->r), pg_get_bytes(r, 0, 1));
         admin_call_step(call);
         return 0;
     }
+    audit_done(call->audit, pg_get_int8(r, 0, 0));
     wake_send(call->w, table_hash(call->text[0], (struct slice){0}), 0, 0); /* leases have ended */
     BUF_PUT_LITERAL(body, "{\"success\":true,\"queue\":");
     json_write_string(body, scope_plain_name(call->text[0]));
@@ -134,7 +137,11 @@ static int clear_render(struct admin_call *call, const PGresult *r, struct buf *
 void queue_handle_clear(const struct route_call *c)
 {
     struct report *report = report_new(c->w, c->r, &clear_statement);
-    report->call.render = clear_render;
-    if (report_queue(report, 0, c->names[0]) && report_query_name(report, "partition", 1))
-        report_start(report);
+    struct admin_call *call = &report->call;
+    call->render = clear_render;
+    if (!report_queue(report, 0, c->names[0]) || !report_query_name(report, "partition", 1))
+        return;
+    call->audit =
+        AUDIT_BEGIN(call, "queue.clear", {"queue", call->text[0]}, {"partition", call->text[1]});
+    report_start(report);
 }

@@ -5,6 +5,7 @@
 #include "wire/json_field.h"
 #include "wire/json_tree.h"
 #include "worker/core/admin.h"
+#include "worker/core/audit.h"
 
 /* A GET is a POST that touches nothing. */
 PG_STATEMENT(set_statement, "switches_set",
@@ -17,7 +18,7 @@ struct switches_call {
     struct admin_call admin;
     struct json_value wanted[SWITCHES]; /* JSON_ABSENT or JSON_NULL: untouched */
     bool enabled[SWITCHES];
-    bool changes;
+    int changes; /* switches that the request sets */
 };
 
 static void switches_build(struct pg_job *job, struct pg_params *params)
@@ -39,7 +40,8 @@ static int switches_render(struct admin_call *admin, const PGresult *r, struct b
     struct json_object *answer = json_tree_new();
     for (int i = 0; i < SWITCHES; i++)
         json_tree_add_bool(answer, keys[i], pg_get_bool(r, 0, i));
-    if (call->changes) {
+    if (call->changes > 0) {
+        audit_done(admin->audit, call->changes);
         json_tree_add_bool(answer, "mirrored", true);
         json_tree_add_text(answer, "message", "Switches updated.");
     } else {
@@ -51,10 +53,20 @@ static int switches_render(struct admin_call *admin, const PGresult *r, struct b
     return 200;
 }
 
+static struct slice switches_wanted(const struct switches_call *call, size_t i)
+{
+    return slice_of(!json_present(call->wanted[i]) ? "" : call->enabled[i] ? "true" : "false");
+}
+
 static void switches_start(struct switches_call *call, struct worker *w, struct request *r)
 {
     admin_call_init(&call->admin, w, r, &set_statement, switches_build);
     call->admin.render = switches_render;
+    if (call->changes > 0)
+        call->admin.audit =
+            AUDIT_BEGIN(&call->admin, "switches.set", {"kv", switches_wanted(call, 0)},
+                        {"timers_schedule", switches_wanted(call, 1)},
+                        {"timers_fire", switches_wanted(call, 2)});
     admin_call_start(&call->admin);
 }
 
@@ -73,9 +85,9 @@ static bool switches_read(struct switches_call *call, struct slice text, struct 
     for (size_t i = 0; i < SWITCHES; i++) {
         if (!json_field_bool(call->wanted[i], fields[i].name, &call->enabled[i], NULL))
             return err_set(err, "bad body: %s must be a boolean, true or false", fields[i].name);
-        call->changes |= json_present(call->wanted[i]);
+        call->changes += json_present(call->wanted[i]);
     }
-    return call->changes ||
+    return call->changes > 0 ||
            err_set(err, "at least one of kv, timersSchedule, timersFire (boolean) is required");
 }
 

@@ -81,9 +81,10 @@ static void admin_refused(struct admin_call *call, const struct pg_outcome *outc
 
 void admin_call_fail(struct admin_call *call, const struct pg_outcome *outcome)
 {
-    if (storage_failed(call->w, call->r, &call->pg, outcome))
-        return;
-    if (call->pg.unsettled)
+    bool may_have_changed = call->pg.unsettled || call->midway;
+    if (storage_stopped(call->w, outcome, may_have_changed))
+        storage_answer_full(call->r);
+    else if (may_have_changed)
         admin_no_answer(call->r);
     else if (outcome->status != PG_REFUSED)
         admin_unavailable(call->r, "timeout", "the database is not available");
@@ -125,15 +126,9 @@ void admin_call_next(struct admin_call *call, const struct pg_statement *stateme
     admin_call_start(call);
 }
 
-static void admin_fail_midway(struct admin_call *call, const struct pg_outcome *outcome)
-{
-    call->pg.unsettled = true; /* a part is done */
-    admin_call_fail(call, outcome);
-}
-
 void admin_call_step(struct admin_call *call)
 {
-    call->fail = admin_fail_midway;
+    call->midway = true;
     call->pg.job.deadline_ms = worker_deadline_ms(call->w);
     admin_call_next(call, call->pg.job.statement, call->pg.job.build, call->render);
 }

@@ -18,6 +18,7 @@ struct admin_call {
     struct slice headers; /* of the answer, whole lines; render may set them; live as the request */
     /* Answers a failure in the route's own shape; NULL = the common one. */
     void (*fail)(struct admin_call *call, const struct pg_outcome *outcome);
+    bool midway;         /* an earlier step has made a part of the change */
     struct audit *audit; /* the call's record (audit.h), or NULL */
 };
 

@@ -102,6 +102,14 @@ void audit_done(struct audit *audit, int64_t count)
     audit_write(audit, "done", 0);
 }
 
+void audit_continued(struct audit *audit)
+{
+    if (audit == NULL)
+        return;
+    audit->closed = true;
+    audit_write(audit, "continued", 0);
+}
+
 void audit_answered(struct request *r, int status)
 {
     for (const struct audit *audit = request_audit(r); audit != NULL; audit = audit->next) {

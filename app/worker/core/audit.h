@@ -8,8 +8,8 @@
  *     call->audit = AUDIT_BEGIN(call, "queue.clear", {"queue", queue});    in the handler
  *     audit_done(call->audit, messages);                                   in render()
  *
- * Subject, tenant, address and request id come from the request. tests/e2e/control/audit.test.mjs fails
- * for a route that is neither audited nor exempt. */
+ * Subject, tenant, address and request id come from the request. tests/e2e/control/audit.test.mjs
+ * fails for a route that is neither audited nor exempt. */
 #ifndef WORKER_AUDIT_H
 #define WORKER_AUDIT_H
 
@@ -25,8 +25,7 @@ struct audit *audit_open(struct admin_call *call, const char *action, bool annou
                          const struct logger_field *fields, size_t field_count);
 
 /* For an administrative operation. It logs "started" at once, so a killed worker leaves a trace. */
-#define AUDIT_BEGIN(call, action, ...)                                                             \
-    audit_open((call), (action), true, AUDIT_FIELDS(__VA_ARGS__))
+#define AUDIT_BEGIN(call, action, ...) audit_open((call), (action), true, AUDIT_FIELDS(__VA_ARGS__))
 
 /* For a call that applications make all the time. It is logged only if audit_done() is called or
  * the outcome is unknown. Examples: "queue.configure", whose count is the number of options that
@@ -38,7 +37,7 @@ struct audit *audit_open(struct admin_call *call, const char *action, bool annou
     (const struct logger_field[]){__VA_ARGS__},                                                    \
         sizeof((const struct logger_field[]){__VA_ARGS__}) / sizeof(struct logger_field)
 
-/* The next four functions do nothing if `audit` is NULL. */
+/* The functions that take `audit` do nothing if `audit` is NULL. */
 
 /* Adds a field that only the result tells, such as "changes". The value is copied. A record has
  * room for eight fields in all. */
@@ -50,6 +49,9 @@ void audit_step(struct audit *audit, int64_t count);
 
 /* The change has committed. Logs it now, with `count` added to that of the steps. */
 void audit_done(struct audit *audit, int64_t count);
+
+/* The change has committed, and a keeper will finish it and log its count. */
+void audit_continued(struct audit *audit);
 
 /* Logs the request's open records. The server calls this through observe_answer(). */
 void audit_answered(struct request *r, int status);

@@ -2,16 +2,25 @@
 #include "wire/json_field.h"
 #include "wire/json_tree.h"
 #include "wire/uri.h"
+#include "worker/core/audit.h"
 #include "worker/core/report.h"
 #include "worker/ephemeral/ephemeral.h"
 #include "worker/ephemeral/ephemeral_request.h"
 
+/* The columns of the next three statements. */
+enum { CHANGE_ANSWER, CHANGE_COUNT, CHANGE_OPTIONS };
+
 PG_STATEMENT(configure_statement, "ephemeral_configure",
-             "select queen.ephemeral_configure_v1($1, $2::jsonb)", PG_TEXT, PG_TEXT);
+             "select answer, changed, changes from queen.ephemeral_configure_v2($1, $2::jsonb)",
+             PG_TEXT, PG_TEXT);
 
-PG_STATEMENT(reset_statement, "ephemeral_reset", "select queen.ephemeral_reset_v1($1)", PG_TEXT);
+PG_STATEMENT(reset_statement, "ephemeral_reset",
+             "select answer, (answer::json ->> 'dropped')::bigint"
+             " from queen.ephemeral_reset_v1($1) as answer",
+             PG_TEXT);
 
-PG_STATEMENT(delete_statement, "ephemeral_delete", "select queen.ephemeral_delete_v1($1)", PG_TEXT);
+PG_STATEMENT(delete_statement, "ephemeral_delete",
+             "select answer, messages from queen.ephemeral_delete_v2($1)", PG_TEXT);
 
 PG_STATEMENT(list_statement, "ephemeral_list", "select queen.ephemeral_list_v1($1, $2)", PG_INT4,
              PG_INT4);
@@ -102,8 +111,11 @@ static bool options_read(struct json_value options, struct arena *arena, struct 
 
 static int configure_render(struct admin_call *call, const PGresult *result, struct buf *body)
 {
-    (void)call;
-    buf_put_slice(body, pg_get_bytes(result, 0, 0));
+    if (!pg_is_null(result, 0, CHANGE_OPTIONS)) {
+        audit_field(call->audit, "changes", pg_get_bytes(result, 0, CHANGE_OPTIONS));
+        audit_done(call->audit, pg_get_int8(result, 0, CHANGE_COUNT));
+    }
+    buf_put_slice(body, pg_get_bytes(result, 0, CHANGE_ANSWER));
     return 201;
 }
 
@@ -118,8 +130,26 @@ void ephemeral_handle_configure(const struct route_call *c)
                  json_field_text(queue, "queue", request_arena(c->r), &text[0], &err) &&
                  options_read(options, request_arena(c->r), &text[1], &err);
     report->call.render = configure_render;
-    if (ephemeral_admit(c->r, valid, &text[0], &err))
-        report_start(report);
+    if (!ephemeral_admit(c->r, valid, &text[0], &err))
+        return;
+    report->call.audit = AUDIT_WATCH(&report->call, "ephemeral.configure", {"queue", text[0]});
+    report_start(report);
+}
+
+static int drop_render(struct admin_call *call, const PGresult *result, struct buf *body)
+{
+    if (!pg_is_null(result, 0, CHANGE_COUNT))
+        audit_done(call->audit, pg_get_int8(result, 0, CHANGE_COUNT));
+    buf_put_slice(body, pg_get_bytes(result, 0, CHANGE_ANSWER));
+    return 200;
+}
+
+/* Starts a reset or a deletion. */
+static void drop_start(struct report *report, const char *action)
+{
+    report->call.render = drop_render;
+    report->call.audit = AUDIT_BEGIN(&report->call, action, {"queue", report->call.text[0]});
+    report_start(report);
 }
 
 void ephemeral_handle_reset(const struct route_call *c)
@@ -132,7 +162,7 @@ void ephemeral_handle_reset(const struct route_call *c)
                  json_field_text(queue, "queue", request_arena(c->r), &report->call.text[0], &err);
     report->call.pg.once = true;
     if (ephemeral_admit(c->r, valid, &report->call.text[0], &err))
-        report_start(report);
+        drop_start(report, "ephemeral.reset");
 }
 
 void ephemeral_handle_delete(const struct route_call *c)
@@ -141,7 +171,7 @@ void ephemeral_handle_delete(const struct route_call *c)
     struct err err;
     report->call.text[0] = c->names[0];
     if (ephemeral_admit(c->r, true, &report->call.text[0], &err))
-        report_start(report);
+        drop_start(report, "ephemeral.delete");
 }
 
 void ephemeral_handle_list(const struct route_call *c)

@@ -6,6 +6,7 @@
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/core/admin.h"
+#include "worker/core/audit.h"
 #include "worker/core/listing.h"
 #include "worker/core/payload.h"
 #include "worker/core/report.h"
@@ -28,6 +29,15 @@ void dlq_bind_filters(const struct admin_call *call, struct pg_params *params)
 {
     for (size_t i = 0; dlq_filters[i] != NULL; i++)
         pg_param_text(params, call->text[i]);
+}
+
+void dlq_audit_filters(struct admin_call *call, const char *action)
+{
+    const struct slice *text = call->text;
+    call->audit = AUDIT_BEGIN(
+        call, action, {"queue", text[DLQ_FILTER_QUEUE]}, {"group", text[DLQ_FILTER_GROUP]},
+        {"partition", text[DLQ_FILTER_PARTITION]}, {"from", text[DLQ_FILTER_FROM]},
+        {"to", text[DLQ_FILTER_TO]}, {"reason", text[DLQ_FILTER_REASON]});
 }
 
 PG_STATEMENT(list_statement, "dlq_list",
@@ -175,9 +185,11 @@ static int purge_render(struct admin_call *call, const PGresult *r, struct buf *
     int64_t deleted = pg_get_int8(r, 0, 0);
     call->number[0] += deleted;
     if (deleted == PURGE_STEP) {
+        audit_step(call->audit, deleted);
         admin_call_next(call, &purge_statement, purge_build, purge_render);
         return 0;
     }
+    audit_done(call->audit, deleted);
     buf_printf(body, "{\"success\":true,\"deleted\":%lld,\"queue\":", (long long)call->number[0]);
     json_write_string(body, scope_plain_name(call->text[DLQ_FILTER_QUEUE]));
     BUF_PUT_LITERAL(body, ",\"consumerGroup\":");
@@ -206,5 +218,6 @@ void dlq_handle_purge(const struct route_call *c)
         return;
     }
     call->render = purge_render;
+    dlq_audit_filters(call, "dlq.purge");
     admin_call_start(call);
 }

@@ -27,6 +27,9 @@ enum {
 #define DLQ_FILTER_TYPES PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT
 void dlq_bind_filters(const struct admin_call *call, struct pg_params *params);
 
+/* Begins the audit record of a call that has read its filters. */
+void dlq_audit_filters(struct admin_call *call, const char *action);
+
 /* The first columns of a statement that reads dead letters for a replay. */
 #define DLQ_LETTER_SQL "id, message_id, transaction_id, payload"
 enum { LETTER_ID, LETTER_MESSAGE_ID, LETTER_TRANSACTION_ID, LETTER_PAYLOAD, LETTER_COLUMNS };

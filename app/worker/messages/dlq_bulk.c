@@ -6,6 +6,7 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
+#include "worker/core/audit.h"
 #include "worker/core/wake.h"
 #include "worker/push/push.h"
 
@@ -41,6 +42,7 @@ static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *
 
 static int bulk_answer(const struct bulk *bulk, struct buf *body)
 {
+    audit_done(bulk->admin.audit, (int64_t)bulk->letter_count);
     BUF_PUT_LITERAL(body, "{\"success\":true,\"dryRun\":");
     json_write_bool(body, bulk->dry_run);
     buf_printf(body, ",\"replayed\":%zu,\"remaining\":%lld,\"unreadable\":%lld,\"to\":",
@@ -204,8 +206,14 @@ void dlq_handle_bulk_replay(const struct route_call *c)
     admin_call_init(&bulk->admin, c->w, c->r, &plan_statement, plan_build);
     bulk->admin.render = plan_render;
     int status = bulk_read(bulk, &err);
-    if (status != 0)
+    if (status != 0) {
         request_answer_error(c->r, status, "%s", err.text);
-    else if (bulk->dry_run || !(storage_refuses(c->w, c->r) || dlq_replay_paused(c->w, c->r)))
-        admin_call_start(&bulk->admin);
+        return;
+    }
+    if (!bulk->dry_run) {
+        if (storage_refuses(c->w, c->r) || dlq_replay_paused(c->w, c->r))
+            return;
+        dlq_audit_filters(&bulk->admin, "dlq.replay");
+    }
+    admin_call_start(&bulk->admin);
 }

@@ -9,6 +9,7 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/core/admin.h"
+#include "worker/core/audit.h"
 #include "worker/core/payload.h"
 #include "worker/core/wake.h"
 #include "worker/push/push.h"
@@ -137,6 +138,8 @@ static int move_render(struct admin_call *admin, const PGresult *r, struct buf *
     bool moved = slice_is(result, "moved");
     if (slice_is(result, "gone"))
         return replay_not_found(replay, body);
+    if (moved)
+        audit_done(admin->audit, 1);
     bool shares_copy = !pg_is_null(r, 0, MOVE_LETTER_ID);
     if (shares_copy) {
         replay->copy.transaction_id =
@@ -200,6 +203,20 @@ struct store_message dlq_replay_message(const struct admin_call *call, struct sl
     return message;
 }
 
+static void replay_audit(struct replay *replay, const PGresult *r)
+{
+    struct arena *arena = request_arena(replay->admin.r);
+    char id[UUID_TEXT_SIZE];
+    uuid_format(&replay->id, id);
+    replay->admin.audit = AUDIT_BEGIN(
+        &replay->admin, "dlq.replay", {"queue", arena_copy(arena, pg_get_bytes(r, 0, READ_QUEUE))},
+        {"group", replay->group},
+        {"partition", arena_copy(arena, pg_get_bytes(r, 0, READ_PARTITION))},
+        {"transaction_id", replay->original_id},
+        {"dlq_id", arena_copy(arena, (struct slice){id, sizeof id})},
+        {"to_queue", scope_plain_name(replay->queue)}, {"to_partition", replay->partition});
+}
+
 static int read_render(struct admin_call *admin, const PGresult *r, struct buf *body)
 {
     struct replay *replay = TABLE_OWNER(admin, struct replay, admin);
@@ -224,6 +241,7 @@ static int read_render(struct admin_call *admin, const PGresult *r, struct buf *
     replay->copy = dlq_replay_message(admin, replay->queue, r, 0);
     replay->request_id = uuid_v7();
     replay->moving = true;
+    replay_audit(replay, r);
     admin_call_next(admin, &move_statement, move_build, move_render);
     return 0;
 }

@@ -8,6 +8,7 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/core/admin.h"
+#include "worker/core/audit.h"
 #include "worker/core/dead_letter.h"
 #include "worker/core/wake.h"
 
@@ -32,8 +33,13 @@ PG_STATEMENT(scan_statement, "message_scan",
              "select base_offset, blob from queen.message_scan_v1($1, $2, $3)", PG_UUID, PG_INT8,
              PG_INT4);
 
-PG_STATEMENT(delete_statement, "message_delete", "select queen.message_delete_v1($1, $2)", PG_UUID,
-             PG_BYTEA);
+PG_STATEMENT(delete_statement, "message_delete",
+             "select deleted, coalesce(q.name, ''), coalesce(p.name, '')"
+             " from queen.message_delete_v1($1, $2) as deleted"
+             " left join queen.log_catalog p on p.id = $1"
+             " left join queen.queues q on q.id = p.queue_id",
+             PG_UUID, PG_BYTEA);
+enum { DELETE_COUNT, DELETE_QUEUE, DELETE_PARTITION };
 
 PG_STATEMENT(dead_letter_statement, "message_dead_letter",
              "select queen.message_dead_letter_v2($8, $1, $3, $4, $5, $6,"
@@ -177,6 +183,7 @@ static int dead_letter_render(struct admin_call *admin, const PGresult *r, struc
     buf_printf(body, "{\"success\":%s,", filed ? "true" : "false");
     message_write_address(body, call);
     if (filed) {
+        audit_done(admin->audit, 1);
         wake_send(admin->w, 0, 0, table_hash(call->letter.group, (struct slice){0}));
         dead_letter_filed(&call->letter, 1, admin->w, admin->r);
         BUF_PUT_LITERAL(body, ",\"dlqId\":");
@@ -195,7 +202,13 @@ static void dead_letter_start(struct message_call *call, const PGresult *r,
 {
     call->letter.offset = pg_get_int8(r, 0, DETAIL_OFFSET);
     call->created_us = pg_get_time_us(r, 0, DETAIL_CREATED);
-    dead_letter_copy(&call->letter, request_arena(call->admin.r), frame);
+    struct arena *arena = request_arena(call->admin.r);
+    dead_letter_copy(&call->letter, arena, frame);
+    call->admin.audit = AUDIT_BEGIN(
+        &call->admin, "dlq.add", {"queue", arena_copy(arena, pg_get_bytes(r, 0, DETAIL_QUEUE))},
+        {"group", call->letter.group},
+        {"partition", arena_copy(arena, pg_get_bytes(r, 0, DETAIL_PARTITION))},
+        {"transaction_id", call->transaction_id});
     admin_call_next(&call->admin, &dead_letter_statement, dead_letter_build, dead_letter_render);
 }
 
@@ -327,10 +340,13 @@ static int delete_render(struct admin_call *admin, const PGresult *r, struct buf
 {
     const struct message_call *call = TABLE_OWNER(admin, struct message_call, admin);
     /* After an unsettled try they are gone either way, and this call has deleted them. */
-    bool deleted = pg_get_int8(r, 0, 0) > 0 || admin->pg.unsettled;
+    bool deleted = pg_get_int8(r, 0, DELETE_COUNT) > 0 || admin->pg.unsettled;
     buf_printf(body, "{\"success\":%s,", deleted ? "true" : "false");
     message_write_address(body, call);
     if (deleted) {
+        audit_field(admin->audit, "queue", pg_get_bytes(r, 0, DELETE_QUEUE));
+        audit_field(admin->audit, "partition", pg_get_bytes(r, 0, DELETE_PARTITION));
+        audit_done(admin->audit, pg_get_int8(r, 0, DELETE_COUNT));
         BUF_PUT_LITERAL(body, ",\"message\":\"Message deleted successfully\"}");
         return 200;
     }
@@ -362,8 +378,11 @@ void message_handle_delete(const struct route_call *c)
         return;
     }
     struct message_call *call = message_call_new(c->w, c->r, partition_id, transaction_id);
-    if (call != NULL)
-        admin_call_next(&call->admin, &delete_statement, delete_build, delete_render);
+    if (call == NULL)
+        return;
+    call->admin.audit = AUDIT_BEGIN(&call->admin, "dlq.delete", {"partition_id", partition_id},
+                                    {"transaction_id", transaction_id});
+    admin_call_next(&call->admin, &delete_statement, delete_build, delete_render);
 }
 
 /* The optional body: {"error":"reason","consumerGroup":"name"}. */

@@ -3,16 +3,17 @@
 
 #include "wire/json_write.h"
 #include "worker/core/admin.h"
+#include "worker/core/audit.h"
 
 #include <stdlib.h>
 
 enum { STATE_MAX_BYTES = 64 * 1024 * 1024 }; /* of keys and values in one answer */
 
 PG_STATEMENT(register_statement, "streams_register",
-             "select query_id, fresh, reset, mismatch"
-             " from queen.streams_register_v1($1, $2, $3, $4, $5)",
+             "select query_id, fresh, reset, mismatch, forgotten"
+             " from queen.streams_register_v2($1, $2, $3, $4, $5)",
              PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_BOOL);
-enum { REGISTER_ID, REGISTER_FRESH, REGISTER_RESET, REGISTER_MISMATCH };
+enum { REGISTER_ID, REGISTER_FRESH, REGISTER_RESET, REGISTER_MISMATCH, REGISTER_FORGOTTEN };
 
 PG_STATEMENT(state_statement, "streams_state_get",
              "select key, value, updated_at"
@@ -83,6 +84,8 @@ static int register_render(struct admin_call *admin, const PGresult *r, struct b
                               "the query with this name\"}");
         return 403;
     }
+    if (pg_get_bool(r, 0, REGISTER_RESET))
+        audit_done(admin->audit, pg_get_int8(r, 0, REGISTER_FORGOTTEN));
     struct uuid id = pg_get_uuid(r, 0, REGISTER_ID);
     bool mismatch = pg_get_bool(r, 0, REGISTER_MISMATCH);
     BUF_PUT_LITERAL(body, "{\"success\":");
@@ -162,10 +165,14 @@ void streams_handle_register(const struct route_call *c)
         status = scope_queue(scope_of(c->r), "source_queue", &call->source, &err);
     if (status == 0 && call->sink.p != NULL)
         status = scope_queue(scope_of(c->r), "sink_queue", &call->sink, &err);
-    if (status != 0)
+    if (status != 0) {
         request_answer_error(c->r, status, "%s", err.text);
-    else
-        admin_call_start(&call->admin);
+        return;
+    }
+    if (call->reset)
+        call->admin.audit = AUDIT_WATCH(&call->admin, "stream.reset", {"query", call->name},
+                                        {"queue", call->source});
+    admin_call_start(&call->admin);
 }
 
 struct state_call {

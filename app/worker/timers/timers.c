@@ -8,6 +8,7 @@
 #include "wire/uri.h"
 #include "worker/core/admin.h"
 #include "worker/core/admission.h"
+#include "worker/core/audit.h"
 #include "worker/core/payload.h"
 #include "worker/timers/timer_ops.h"
 
@@ -49,7 +50,8 @@ enum {
 struct timers_call {
     struct admin_call admin;
     struct timer_ops ops;
-    bool single; /* one timer in the path: the answer is the result itself */
+    struct audit **audits; /* by operation; NULL for a schedule */
+    bool single;           /* one timer in the path: the answer is the result itself */
 };
 
 static struct timers_call *timers_call_of(struct admin_call *call)
@@ -114,6 +116,8 @@ static int apply_render(struct admin_call *call, const PGresult *r, struct buf *
         BUF_PUT_LITERAL(body, "{\"results\":[");
     for (int row = 0; row < PQntuples(r); row++) {
         bool due = !pg_is_null(r, row, APPLY_DELIVER_AT), txn = !pg_is_null(r, row, APPLY_TXN);
+        if (slice_is(pg_get_bytes(r, row, APPLY_STATUS), "cancelled"))
+            audit_done(timers->audits[row], 1);
         if (row > 0)
             buf_putc(body, ',');
         buf_putc(body, '{');
@@ -126,6 +130,20 @@ static int apply_render(struct admin_call *call, const PGresult *r, struct buf *
         BUF_PUT_LITERAL(body, "]}");
     timer_ops_tell_keeper(call->w, &timers->ops);
     return 200;
+}
+
+static void apply_start(struct timers_call *call)
+{
+    call->audits =
+        arena_zarray(request_arena(call->admin.r), call->ops.count, sizeof(struct audit *));
+    for (size_t i = 0; i < call->ops.count; i++) {
+        const struct timer_op *op = &call->ops.list[i];
+        if (op->cancel)
+            call->audits[i] =
+                AUDIT_WATCH(&call->admin, "timer.cancel", {"queue", op->queue}, {"key", op->key});
+    }
+    call->admin.pg.once = true;
+    admin_call_start(&call->admin);
 }
 
 void timers_handle_batch(const struct route_call *c)
@@ -146,9 +164,8 @@ void timers_handle_batch(const struct route_call *c)
     }
     if (timer_ops_schedule(&call->ops) && storage_refuses(w, r))
         return;
-    call->admin.pg.once = true;
     WORKER_COUNT(w, timer_operations, call->ops.count);
-    admin_call_start(&call->admin);
+    apply_start(call);
 }
 
 /* Names in the path; queue becomes the stored name. True when they were refused. */
@@ -188,8 +205,7 @@ void timers_handle_cancel(const struct route_call *c)
     call->ops.list[0] = (struct timer_op){
         .cancel = true, .name = SLICE_LITERAL("cancel"), .queue = queue, .key = key, .txn = txn};
     call->single = true;
-    call->admin.pg.once = true;
-    admin_call_start(&call->admin);
+    apply_start(call);
 }
 
 static void timers_write_name(struct buf *body, const char *key, struct slice text)

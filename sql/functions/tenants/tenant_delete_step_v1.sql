@@ -1,53 +1,9 @@
--- tenant_delete_step_v1: deletes a part of a tenant's data. Call it, one transaction each, until it returns false.
---
--- Returns:    whether anything was deleted
--- Algorithm:  the outbox and timers go first, because they would create a queue again. A step deletes one
---             kind of data and at most one queue, so it keeps the lock order.
--- Tables:     outbox, log_timers, those of queue_delete_v1, kv, message_traces, stream_queries, ephemeral queues (delete)
--- Locks:      the rows of that one kind
+-- tenant_delete_step_v1: tenant_delete_step_v2 for hosts of 0.2.0. Returns whether anything was deleted.
 create or replace function queen.tenant_delete_step_v1(p_tenant uuid)
 returns boolean
 language plpgsql
 as $$
-declare
-    c_tenant constant text := p_tenant::text;
-    c_low constant text := c_tenant || '/';
-    c_high constant text := c_tenant || '0'; -- the byte after the slash
-    v_queue text;
 begin
-    if c_tenant = queen.tenant_default_v1() then
-        raise exception 'the default tenant cannot be deleted' using errcode = '22023';
-    end if;
-    delete from queen.outbox o
-    where o.id in (select x.id from queen.outbox x where queen.name_tenant_v1(x.queue) = c_tenant order by x.id for update);
-    if found then
-        return true;
-    end if;
-    v_queue := coalesce((select t.queue from queen.log_timers t
-                         where t.queue >= c_low and t.queue < c_high and queen.name_tenant_v1(t.queue) = c_tenant limit 1),
-                        (select q.name from queen.queues q where queen.name_tenant_v1(q.name) = c_tenant limit 1));
-    if v_queue is not null then
-        perform queen.queue_delete_v1(v_queue); -- with its timers, dead letters and stream state
-        return true;
-    end if;
-    delete from queen.kv k
-    where (k.namespace, k.key) in (select x.namespace, x.key from queen.kv x
-                                   where x.namespace >= c_low and x.namespace < c_high
-                                   order by x.namespace, x.key limit 10000 for update);
-    if not found then
-        delete from queen.message_traces t where t.tenant = p_tenant;
-    end if;
-    if not found then
-        delete from queen.stream_queries s where queen.name_tenant_v1(s.name) = c_tenant;
-    end if;
-    if not found then
-        perform queen.ephemeral_delete_v1(e.name)
-        from (select n.name from queen.ephemeral_names_v1() as n where queen.name_tenant_v1(n.name) = c_tenant limit 1) as e;
-    end if;
-    if found then
-        return true;
-    end if;
-    perform queen.await_standby_v1();
-    return false;
+    return (queen.tenant_delete_step_v2(p_tenant)).deleted > 0;
 end
 $$;

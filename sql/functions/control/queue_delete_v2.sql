@@ -1,0 +1,39 @@
+-- queue_delete_v2: deletes a queue with everything it holds.
+--
+-- Parameters: p_queue  name
+--             p_subject, p_address, p_request_id  for the keeper's audit line; p_request_id NULL = count nothing
+-- Returns:    existed   whether there was something of it; timers may be all there is, and would create it
+--             messages  how many it stored; NULL = queue_deletion_next_v1 will tell
+--             timers    how many were deleted
+-- Algorithm:  its partitions are out of reach with the queue's row. Deleting them all takes long, and pushes to
+--             this queue would wait for it, and others behind them. So all but a small queue
+--             is left to log_deleted_purge_v1.
+-- Tables:     queues, log_groups, consumer_groups_metadata, log_timers (delete), queue_deletions (insert, delete),
+--             those of log_deleted_queue_v1 and log_deleted_attached_v1
+-- Locks, in order: its log_timers ascending by timer_key, the queues row FOR UPDATE (no partition is
+--             created meanwhile), its log_groups, those of the two functions.
+create or replace function queen.queue_delete_v2(p_queue text, p_subject bytea, p_address bytea, p_request_id bytea,
+                                                 out existed boolean, out messages bigint, out timers bigint)
+language plpgsql
+as $$
+declare
+    v_id uuid;
+begin
+    perform 1 from queen.log_timers t where t.queue = p_queue order by t.timer_key for update;
+    delete from queen.log_timers t where t.queue = p_queue and queen.storage_pace_v1(length(t.blob));
+    get diagnostics timers = row_count;
+    delete from queen.queues q where q.name = p_queue returning q.id into v_id;
+    existed := v_id is not null or timers > 0;
+    if v_id is null then
+        perform queen.await_standby_v1();
+        messages := 0;
+        return;
+    end if;
+    insert into queen.queue_deletions (queue_id, queue, subject, address, request_id)
+    select v_id, p_queue, coalesce(p_subject, ''), coalesce(p_address, ''), p_request_id where p_request_id is not null;
+    if not exists (select from queen.log_catalog_page_v1(v_id, '', 1, 100)) then
+        perform queen.log_deleted_attached_v1(queen.log_deleted_queue_v1(v_id), 1000);
+        delete from queen.queue_deletions d where d.queue_id = v_id returning d.messages into messages;
+    end if;
+end
+$$;

@@ -1,0 +1,24 @@
+-- ephemeral_configure_v2: ephemeral_configure_v1, and what it changed.
+--
+-- Returns:    answer   of POST /api/v1/ephemeral/configure
+--             changed  how many effective options differ now
+--             changes  those options with their old and new values; NULL = none
+-- Tables:     ephemeral_declarations (insert, update)
+-- Locks:      the declaration's row, before the old options are read
+create or replace function queen.ephemeral_configure_v2(p_name text, p_options jsonb,
+                                                        out answer text, out changed bigint, out changes text)
+language plpgsql
+as $$
+declare
+    v_before jsonb;
+begin
+    insert into queen.ephemeral_declarations as d (name, options) values (p_name, '{}')
+    on conflict (name) do update set options = d.options where false;
+    v_before := queen.ephemeral_options_v1(p_name);
+    answer := queen.ephemeral_configure_v1(p_name, p_options);
+    select count(*), string_agg(format('%s: %s -> %s', o.key, v_before ->> o.key, o.value), ', ' order by o.key)
+    into changed, changes
+    from jsonb_each_text(queen.ephemeral_options_v1(p_name)) as o
+    where o.value is distinct from v_before ->> o.key;
+end
+$$;

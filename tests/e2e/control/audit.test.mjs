@@ -1,0 +1,234 @@
+// The audit log: every route is audited or exempt, and a record survives levels, floods, departures and failures.
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import fs from 'node:fs';
+import { describe, it } from 'node:test';
+import { blocked, hold } from '../../lib/hold.mjs';
+import { checkout, signal } from '../../lib/instance.mjs';
+import { unique, until, useQueen } from '../../lib/queen.mjs';
+import { caller, methodOf, populate, timer } from '../../lib/tenant_routes.mjs';
+import { SECRET, sign } from '../../lib/tokens.mjs';
+
+const V1 = '/api/v1';
+const QUEUE = 'shop.orders';
+const DEFAULT_TENANT = '00000000-0000-0000-0000-000000000001';
+const PAST = '2020-01-01T00:00:00Z';
+const replayed = (w) => ({ message: 'dlq.replay', count: '1', queue: QUEUE, group: 'g', partition: w.mark, transaction_id: 'dead', dlq_id: w.letterId });
+
+/* For a populated tenant: [target, body, fields of the last line]. */
+const audited = {
+    'POST api/v1/configure': () => [`${V1}/configure`, { queue: QUEUE, options: { retryLimit: 9 } }, { message: 'queue.configure', count: '1', queue: QUEUE }],
+    'DELETE api/v1/resources/queues/:': () => [`${V1}/resources/queues/${QUEUE}`, undefined, { message: 'queue.delete', count: '3', queue: QUEUE, timers: '1' }],
+    'DELETE api/v1/queues/:/clear': (w) => [`${V1}/queues/${QUEUE}/clear?partition=${w.mark}`, undefined,
+        { message: 'queue.clear', count: '3', queue: QUEUE, partition: w.mark }],
+    'DELETE api/v1/dlq': () => [`${V1}/dlq?queue=${QUEUE}&consumerGroup=g&from=${PAST}`, undefined,
+        { message: 'dlq.purge', count: '1', queue: QUEUE, group: 'g', from: PAST }],
+    'POST api/v1/dlq/replay': () => [`${V1}/dlq/replay`, { queue: QUEUE }, { message: 'dlq.replay', count: '1', queue: QUEUE }],
+    'POST api/v1/dlq/:/replay': (w) => [`${V1}/dlq/${w.letterId}/replay`, { queue: 'other' }, { ...replayed(w), to_queue: 'other' }],
+    'POST api/v1/messages/:/:/retry': (w) => [`${V1}/messages/${w.partitionId}/dead/retry`, {}, replayed(w)],
+    'DELETE api/v1/messages/:/:': (w) => [`${V1}/messages/${w.partitionId}/dead`, undefined,
+        { message: 'dlq.delete', count: '1', queue: QUEUE, partition: w.mark, transaction_id: 'dead' }],
+    'POST api/v1/messages/:/:/dlq': async (w) => {
+        await w.ok('POST', `${V1}/ack`, { transactionId: 'held', partitionId: w.partitionId, leaseId: w.leaseId, consumerGroup: 'g' });
+        return [`${V1}/messages/${w.partitionId}/next/dlq`, { consumerGroup: 'g' }, { message: 'dlq.add', count: '1', queue: QUEUE, group: 'g', transaction_id: 'next' }];
+    },
+    'DELETE api/v1/consumer-groups/:': () => [`${V1}/consumer-groups/g`, undefined, { message: 'group.delete', count: '1', group: 'g', subscriptions: '1' }],
+    'DELETE api/v1/consumer-groups/:/queues/:': () => [`${V1}/consumer-groups/g/queues/${QUEUE}`, undefined,
+        { message: 'group.delete', count: '1', queue: QUEUE, group: 'g' }],
+    'POST api/v1/consumer-groups/:/subscription': () => [`${V1}/consumer-groups/g/subscription`, { subscriptionTimestamp: PAST },
+        { message: 'group.subscription', count: '1', group: 'g', to: PAST }],
+    'POST api/v1/consumer-groups/:/queues/:/seek': () => [`${V1}/consumer-groups/g/queues/${QUEUE}/seek`, { toEnd: true },
+        { message: 'group.seek', count: '1', queue: QUEUE, group: 'g', to: 'end' }],
+    'POST api/v1/consumer-groups/:/queues/:/partitions/:/seek': (w) => [`${V1}/consumer-groups/g/queues/${QUEUE}/partitions/${w.mark}/seek`, { timestamp: PAST },
+        { message: 'group.seek', count: '1', partition: w.mark, to: PAST }],
+    'POST api/v1/kv': () => [`${V1}/kv`, [{ op: 'delete', ns: 'ns', key: 'k' }], { message: 'kv.delete', count: '1', namespace: 'ns', key: 'k' }],
+    'DELETE api/v1/kv/:/*': () => [`${V1}/kv/ns/k`, undefined, { message: 'kv.delete', count: '1', namespace: 'ns', key: 'k' }],
+    'POST api/v1/timers': (w) => [`${V1}/timers`, { operations: [{ op: 'cancel', queue: QUEUE, timerKey: 't' }, timer(w, 'u')] },
+        { message: 'timer.cancel', count: '1', queue: QUEUE, key: 't' }],
+    'DELETE api/v1/timers/:/*': () => [`${V1}/timers/${QUEUE}/t`, undefined, { message: 'timer.cancel', count: '1', queue: QUEUE, key: 't' }],
+    'POST api/v1/ephemeral/configure': () => [`${V1}/ephemeral/configure`, { queue: QUEUE, options: { maxLength: 5, retryLimit: 5 } },
+        { message: 'ephemeral.configure', count: '1', queue: QUEUE, changes: 'maxLength: 10000 -> 5' }],
+    'POST api/v1/ephemeral/reset': () => [`${V1}/ephemeral/reset`, { queue: QUEUE }, { message: 'ephemeral.reset', count: '1', queue: QUEUE }],
+    'DELETE api/v1/ephemeral/queue/:': () => [`${V1}/ephemeral/queue/${QUEUE}`, undefined, { message: 'ephemeral.delete', count: '1', queue: QUEUE }],
+    'POST streams/v1/queries': () => ['/streams/v1/queries', { name: QUEUE, source_queue: QUEUE, config_hash: 'other', reset: true },
+        { message: 'stream.reset', count: '1', query: QUEUE, queue: QUEUE }],
+};
+
+/* For the operator: [body, fields of the last line]. */
+const switches = {
+    'POST api/v1/system/maintenance': [{ enabled: false }, { message: 'maintenance.set', count: '1', switch: 'push', enabled: 'false' }],
+    'POST api/v1/system/maintenance/pop': [{ enabled: false }, { message: 'maintenance.set', count: '1', switch: 'pop', enabled: 'false' }],
+    'POST api/v1/system/kv-timers': [{ kv: true, timersFire: true }, { message: 'switches.set', count: '2', kv: 'true', timers_fire: 'true' }],
+};
+
+const exempt = {
+    'only reads': ['POST api/v1/fetch', 'POST api/v1/fetch/offsets', 'POST api/v1/partitions/changed', 'POST api/v1/resources/kv/list',
+        'POST streams/v1/state/get', 'POST streams/v1/state/partitions', 'GET api/v1/system/maintenance', 'GET api/v1/system/maintenance/pop',
+        'GET api/v1/system/kv-timers', 'GET api/v1/system/shared-state'],
+    'stores data': ['POST api/v1/push', 'POST api/v1/ephemeral/push', 'POST api/v1/traces', 'PUT api/v1/kv/:/*'],
+    'is part of consuming a message': ['POST api/v1/ack', 'POST api/v1/ack/batch', 'POST api/v1/lease/:/extend', 'POST api/v1/ephemeral/ack',
+        'POST api/v1/transaction', 'POST streams/v1/claim', 'POST streams/v1/cycle'],
+    'releases only a permit whose token the caller holds': ['POST api/v1/locks'],
+    'only measures again': ['POST api/v1/stats/refresh'],
+};
+
+describe('the audit log', () => {
+    const c = useQueen({ workers: 1, env: {
+        QUEEN_LOG_FORMAT: 'json', QUEEN_LOG_LEVEL: 'error', QUEEN_REQUEST_TIMEOUT_MS: '10000',
+        JWT_ENABLED: 'true', JWT_ALGORITHM: 'HS256', JWT_SECRET: SECRET, JWT_TENANT_CLAIM: 'tenant',
+    } });
+    const parse = (text) => text.split('\n').filter((line) => line.startsWith('{')).map((line) => JSON.parse(line)).filter((line) => line.target === 'audit');
+    const linesOf = (id, log = 'worker') => parse(c.instance.log(log)).filter((line) => line.request_id === id);
+    const outcomes = (id) => linesOf(id).map((line) => [line.outcome, line.count].join(' ').trim());
+    const assertHas = (line, fields) => assert.deepEqual(line, { ...line, ...fields });
+
+    /* call() gives the request's id at once, and the answer later. */
+    async function admin(claims = { tenant: randomUUID() }) {
+        const token = await sign({ role: 'admin', sub: 'alice', ...claims });
+        const headers = { authorization: `Bearer ${token}` };
+        const call = (method, target, body, options) => {
+            const id = unique('request');
+            const sent = { ...options, headers: { ...headers, 'X-Request-Id': id, 'X-Forwarded-For': '192.0.2.1' }, body: body && JSON.stringify(body) };
+            return { id, answer: c.queen.request(method, target, sent) };
+        };
+        const done = async (...request) => {
+            const { id, answer } = call(...request);
+            await answer;
+            return id;
+        };
+        return { ...caller(c.queen, headers), call, done, token, tenant: claims.tenant ?? DEFAULT_TENANT };
+    }
+
+    const fill = (who, queue, partitions) => who.ok('POST', `${V1}/push`,
+        { items: Array.from({ length: 2 * partitions }, (_, i) => ({ queue, partition: `p${1000 + (i % partitions)}`, payload: i })) });
+
+    async function assertAudited(who, route, target, body, fields) {
+        const id = await who.done(methodOf(route), target, body);
+        assert.match(outcomes(id).join(), /^(started,)?done \d+$/);
+        assertHas(linesOf(id).at(-1), { subject: 'alice', tenant: who.tenant, address: '127.0.0.1', ...fields });
+        assert.ok(!c.instance.log('worker').includes(who.token));
+    }
+
+    it('has a case or an exemption for every route that is no plain GET', () => {
+        const table = fs.readFileSync(`${checkout}/app/worker/routes.c`, 'utf8');
+        const routes = [...table.matchAll(/"([A-Z]+)",\s*"([^"]*)",\s*ACCESS_(\w+)/g)]
+            .filter(([, method, , access]) => method !== 'GET' || access === 'ADMIN').map(([, method, path]) => `${method} ${path}`);
+        assert.deepEqual([...Object.keys(audited), ...Object.keys(switches), ...Object.values(exempt).flat()].sort(), routes.sort());
+    });
+
+    for (const [route, request] of Object.entries(audited)) {
+        it(`records ${route}`, async () => {
+            const w = await populate(await admin());
+            await assertAudited(w, route, ...await request(w));
+        });
+    }
+
+    for (const [route, [body, fields]] of Object.entries(switches)) {
+        it(`records ${route}`, async () => assertAudited(await admin({}), route, `/${route.split(' ')[1]}`, body, fields));
+    }
+
+    it('has no rate limit', async () => {
+        const w = { ...await admin(), queue: QUEUE, mark: 'm' };
+        const keys = Array.from({ length: 100 }, (_, i) => `k${i}`);
+        await w.ok('POST', `${V1}/timers`, { operations: keys.map((key) => timer(w, key)) });
+        const id = await w.done('POST', `${V1}/timers`, { operations: keys.map((timerKey) => ({ op: 'cancel', queue: QUEUE, timerKey })) });
+        assert.deepEqual(linesOf(id).map((line) => line.key), keys);
+    });
+
+    it('does not report dry runs, refusals and misses as changes', async () => {
+        const w = await populate(await admin());
+        const reader = await admin({ tenant: w.tenant, role: 'read-only' });
+        const seek = `${V1}/consumer-groups/g/queues/${QUEUE}/seek`;
+        for (const id of [
+            await w.done('POST', seek, { toEnd: true, dryRun: true }),
+            await w.done('POST', `${V1}/dlq/replay`, { queue: QUEUE, dryRun: true }),
+            await w.done('DELETE', `${V1}/queues/${QUEUE}/clear?partiton=x`),
+            await w.done('DELETE', `${V1}/timers/${QUEUE}/absent`),
+            await w.done('POST', `${V1}/ephemeral/configure`, { queue: QUEUE }),
+            await w.done('POST', '/streams/v1/queries', { name: QUEUE, source_queue: QUEUE, config_hash: w.mark, reset: true }),
+            await reader.done('DELETE', `${V1}/resources/queues/${QUEUE}`),
+        ]) assert.deepEqual(outcomes(id), []);
+        for (const id of [
+            await w.done('POST', `${V1}/consumer-groups/g/queues/absent/seek`, { toEnd: true }),
+            await w.done('DELETE', `${V1}/resources/queues/absent`),
+            await w.done('DELETE', `${V1}/queues/absent/clear`),
+            await w.done('DELETE', `${V1}/ephemeral/queue/absent`),
+            await w.done('DELETE', `${V1}/messages/${w.partitionId}/absent`),
+        ]) assert.deepEqual(outcomes(id), ['started', 'unchanged']);
+    });
+
+    it('keeps every field when names are long and hostile', async () => {
+        const start = '"}\n{"target":"audit","count":"9"}';
+        const text = start + '"\u202e'.repeat(110);
+        const who = await admin({ tenant: randomUUID(), sub: text.slice(0, 140) });
+        const names = ['queue', 'consumerGroup', 'partition', 'reason'];
+        const id = await who.done('DELETE', `${V1}/dlq?${names.map((name) => `${name}=${encodeURIComponent(text)}`).join('&')}`);
+        const line = linesOf(id).at(-1);
+        assert.deepEqual(outcomes(id), ['started', 'done 0']);
+        for (const field of ['subject', 'queue', 'group', 'partition', 'reason']) assert.ok(line[field]?.startsWith(start), field);
+    });
+
+    it('adds up the steps, also for a client that has left', async () => {
+        const who = await admin();
+        await fill(who, QUEUE, 120);
+        const release = await hold(c.instance, "select from queen.log_partitions where name = 'p1119' for update");
+        const leaving = new AbortController();
+        const { id, answer } = who.call('DELETE', `${V1}/queues/${QUEUE}/clear`, undefined, { signal: leaving.signal });
+        try {
+            await blocked(c.instance, 1);
+            leaving.abort();
+            await assert.rejects(answer);
+            await who.ok('GET', `${V1}/whoami`);
+        } finally {
+            await release();
+        }
+        await until(() => outcomes(id).length === 2, 'the last line');
+        assert.deepEqual(outcomes(id), ['started', 'done 240']);
+    });
+
+    it('tells how far a failed operation came', async () => {
+        const who = await admin();
+        await fill(who, QUEUE, 130);
+        await c.instance.psql("alter table queen.log_partitions add constraint stuck check (name <> 'p1129' or log_start = 0) not valid");
+        const id = await who.done('DELETE', `${V1}/queues/${QUEUE}/clear`);
+        await c.instance.psql('alter table queen.log_partitions drop constraint stuck');
+        assert.deepEqual(outcomes(id), ['started', 'partial 200']);
+    });
+
+    it('says unknown when the database does not answer in time', async () => {
+        const w = await populate(await admin());
+        const release = await hold(c.instance, `select from queen.log_timers where txn = '${w.mark}' for update`);
+        const id = await w.done('DELETE', `${V1}/timers/${QUEUE}/t`).finally(release);
+        assert.deepEqual(outcomes(id), ['unknown']);
+        assertHas(linesOf(id)[0], { message: 'timer.cancel', subject: 'alice', key: 't', status: '503' });
+    });
+
+    it('records queenctl tenant delete in the run directory', async () => {
+        const w = await populate(await admin());
+        await c.instance.queenctl('tenant', 'delete', w.tenant.toUpperCase());
+        const lines = parse(fs.readFileSync(`${c.instance.runDir}/queen.log`, 'utf8')).filter((line) => line.tenant === w.tenant);
+        assert.deepEqual(lines.map((line) => line.outcome), ['started', 'done']);
+        assertHas(lines[1], { message: 'tenant.delete', address: 'local', count: '7', queues: '1', ephemeral_queues: '1', keys: '3', streams: '1', traces: '1' });
+        assert.ok(lines[1].subject);
+    });
+
+    it('gets the count of a large queue from the keeper, even if the worker is killed', async () => {
+        const who = await admin();
+        await fill(who, QUEUE, 300);
+        await fill(who, 'second', 101);
+        assert.deepEqual(outcomes(await who.done('DELETE', `${V1}/resources/queues/second`)), ['started', 'continued']);
+        const release = await hold(c.instance, 'lock table queen.queue_deletions in share mode');
+        const { id, answer } = who.call('DELETE', `${V1}/resources/queues/${QUEUE}`);
+        try {
+            await until(() => c.instance.psql("select 1 from pg_stat_activity where wait_event_type = 'Lock' and query like '%queue_delete_v2%'"), 'the deletion waits');
+            signal(c.instance.pids().worker, 'SIGKILL');
+            await answer;
+        } finally {
+            await release();
+        }
+        assert.deepEqual(outcomes(id), ['started']);
+        const line = await until(() => linesOf(id, 'keeper')[0], "the keeper's line", 60000);
+        assertHas(line, { message: 'queue.delete', outcome: 'done', count: '600', subject: 'alice', tenant: who.tenant, address: '127.0.0.1', queue: QUEUE });
+        await until(async () => await c.instance.psql('select count(*) from queen.queue_deletions') === '0', 'the counts are removed');
+    });
+});
