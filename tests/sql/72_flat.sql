@@ -94,6 +94,7 @@ insert into routes values
     ('clear of a partition', $$select cleared from queen.queue_clear_v2('n.q', 'busy3', '', 100)$$),
     ('step of a clear', $$select cleared from queen.queue_clear_v2('n.q', '', '', 100)$$),
     ('deletion', $$select queen.queue_delete_v1('n.q')$$),
+    ('counted deletion', $$select timers from queen.queue_delete_v2('n.q', 'alice', '::1', 'id')$$),
     ('backlog metrics', $$select queen.metrics_backlog_v1(1000, 1000)$$),
     ('sweep', $$select queen.log_sweep_v1(500, 20)$$),
     ('retention', $$select queen.log_retention_expired_v1(100, 100) + queen.log_retention_completed_v1(100, 100) + queen.log_txns_purge_v1(100, 100)$$);
