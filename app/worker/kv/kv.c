@@ -5,8 +5,9 @@
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/core/admin.h"
+#include "worker/core/audit.h"
 #include "worker/core/group_commit.h"
-#include "worker/kv/kv_ops.h"
+#include "worker/kv/kv_condition.h"
 
 enum { KV_MAX_OPS = 256, KV_MAX_NAMESPACES = 1000, KV_LIST_BYTES = 4 * 1024 * 1024 };
 
@@ -28,6 +29,7 @@ enum { LIST_ROWS, LIST_TRUNCATED, LIST_LAST_KEY, LIST_BYTES };
 struct kv_call {
     struct admin_call admin;
     struct kv_ops ops;
+    struct audit **audits; /* one for each of ops.deletions */
     struct group_member member;
     bool single;   /* one key in the path: the answer is the result itself */
     int64_t limit; /* of a listing, as are these: */
@@ -98,8 +100,29 @@ static void kv_call_build(struct pg_job *job, struct pg_params *params)
     kv_ops_bind(&kv_call_of(TABLE_OWNER(job, struct admin_call, pg.job))->ops, params);
 }
 
-/* The precondition that was lost, as kv_apply_v1 tells it. */
-static void kv_render_lost(const PGresult *r, struct buf *body)
+static void kv_send_etag(struct admin_call *call, struct slice version)
+{
+    struct buf header = {0};
+    buf_printf(&header, "ETag: \"%.*s\"\r\n", SLICE_ARGS(version));
+    call->headers = arena_copy(request_arena(call->r), buf_slice(&header));
+    buf_free(&header);
+}
+
+/* If-Match or If-None-Match does not hold. Version 0 = there is no such key. */
+static int kv_render_failed_header(struct admin_call *call, struct slice version, struct buf *body)
+{
+    bool exists = !slice_is(version, "0");
+    if (exists)
+        kv_send_etag(call, version);
+    buf_printf(body,
+               "{\"error\":\"precondition_failed\",\"reason\":\"kv_precondition\","
+               "\"detail\":\"the key %s%.*s\"}",
+               exists ? "has version " : "does not exist", exists ? (int)version.n : 0, version.p);
+    return 412;
+}
+
+/* The precondition that was lost, as kv_apply_v1 tells it. Returns the HTTP status. */
+static int kv_render_lost(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     struct json_value lost, index, reason, version, value;
     const struct json_field fields[] = {
@@ -108,6 +131,8 @@ static void kv_render_lost(const PGresult *r, struct buf *body)
     if (!json_validate(pg_get_bytes(r, 0, CALL_RESULT), &lost, &err) ||
         !json_pick(lost, fields, 4, &err))
         die("kv_call_v1 tells a lost precondition that cannot be read: %s", err.text);
+    if (slice_is(reason.raw, "\"header\""))
+        return kv_render_failed_header(call, version.raw, body);
     BUF_PUT_LITERAL(body, "{\"ok\":false,\"reason\":\"kv_precondition\",\"failedIndex\":");
     buf_put_slice(body, index.raw);
     BUF_PUT_LITERAL(body, ",\"kvReason\":");
@@ -117,6 +142,7 @@ static void kv_render_lost(const PGresult *r, struct buf *body)
     BUF_PUT_LITERAL(body, ",\"value\":");
     buf_put_slice(body, value.raw);
     buf_putc(body, '}');
+    return 200;
 }
 
 static void kv_render_result(const PGresult *r, int first, int index, struct buf *body)
@@ -126,27 +152,60 @@ static void kv_render_result(const PGresult *r, int first, int index, struct buf
     buf_put(body, result.p + 1, result.n - 1);
 }
 
-/* ETag of the key as it is now: found, or written. */
-static void kv_set_etag(struct admin_call *call, const PGresult *r, int row)
+struct kv_result {
+    struct json_value op, found, applied, version;
+};
+
+static struct kv_result kv_result_read(const PGresult *r, int row)
 {
-    struct json_value result, op, found, applied, version;
-    const struct json_field fields[] = {
-        {"op", &op}, {"found", &found}, {"applied", &applied}, {"version", &version}};
+    struct kv_result out;
+    struct json_value result;
+    const struct json_field fields[] = {{"op", &out.op},
+                                        {"found", &out.found},
+                                        {"applied", &out.applied},
+                                        {"version", &out.version}};
     struct err err;
     if (!json_validate(pg_get_bytes(r, row, CALL_RESULT), &result, &err) ||
         !json_pick(result, fields, 4, &err))
         die("kv_call_v1 gave a result that cannot be read: %s", err.text);
-    if (found.type != JSON_TRUE && (applied.type != JSON_TRUE || slice_is(op.raw, "\"delete\"")))
-        return;
-    struct buf header = {0};
-    buf_printf(&header, "ETag: \"%.*s\"\r\n", SLICE_ARGS(version.raw));
-    call->headers = arena_copy(request_arena(call->r), buf_slice(&header));
-    buf_free(&header);
+    return out;
+}
+
+/* ETag of the key as it is now: found, or written. */
+static void kv_set_etag(struct admin_call *call, const PGresult *r, int row)
+{
+    struct kv_result result = kv_result_read(r, row);
+    if (result.found.type == JSON_TRUE ||
+        (result.applied.type == JSON_TRUE && !slice_is(result.op.raw, "\"delete\"")))
+        kv_send_etag(call, result.version.raw);
+}
+
+static void kv_audit_open(struct kv_call *call)
+{
+    size_t count = call->ops.deletion_count;
+    if (count > 0)
+        call->audits = arena_zarray(request_arena(call->admin.r), count, sizeof(struct audit *));
+    for (size_t i = 0; i < count; i++) {
+        const struct kv_deletion *d = &call->ops.deletions[i];
+        call->audits[i] =
+            AUDIT_WATCH(&call->admin, "kv.delete", {"namespace", d->ns}, {"key", d->key});
+    }
+}
+
+/* A delete with expect 0 applies to a missing key, and deletes nothing. */
+static void kv_audit_results(const struct kv_call *call, const PGresult *r, int first)
+{
+    for (size_t i = 0; i < call->ops.deletion_count; i++) {
+        struct kv_result result = kv_result_read(r, first + (int)call->ops.deletions[i].index);
+        if (result.applied.type == JSON_TRUE && !slice_is(result.version.raw, "0"))
+            audit_done(call->audits[i], 1);
+    }
 }
 
 /* The call's results are the rows from `first` on. */
 static void kv_render_results(struct kv_call *call, const PGresult *r, int first, struct buf *body)
 {
+    kv_audit_results(call, r, first);
     if (call->single) {
         kv_set_etag(&call->admin, r, first);
         kv_render_result(r, first, 0, body);
@@ -170,9 +229,8 @@ static int kv_call_render(struct admin_call *call, const PGresult *r, struct buf
 {
     group_commit_ended(&kv_commits, &kv_call_of(call)->member);
     if (kv_is_lost(r))
-        kv_render_lost(r, body);
-    else
-        kv_render_results(kv_call_of(call), r, 0, body);
+        return kv_render_lost(call, r, body);
+    kv_render_results(kv_call_of(call), r, 0, body);
     return 200;
 }
 
@@ -239,12 +297,14 @@ static void kv_call_start(struct worker *w, struct request *r, struct json_value
 {
     struct refusal refusal;
     struct kv_call *call = kv_call_new(w, r, &call_statement, kv_call_build, kv_call_render);
-    if (!kv_ops_parse(array, KV_MAX_OPS, request_arena(r), &call->ops, &refusal)) {
+    if (!kv_ops_parse(array, KV_MAX_OPS, request_arena(r), &call->ops, &refusal) ||
+        !kv_condition_apply(r, single, &call->ops, &refusal)) {
         refusal_answer(r, &refusal);
         return;
     }
     if (call->ops.grows && storage_refuses_values(w, r, false))
         return;
+    kv_audit_open(call);
     call->single = single;
     call->admin.pg.once = call->ops.writes;
     WORKER_COUNT(w, kv_operations, call->ops.count);

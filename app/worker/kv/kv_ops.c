@@ -89,17 +89,37 @@ static bool kv_op_stores(struct json_value op, struct arena *arena)
            (slice_is(name, "put") || slice_is(name, "putIfAbsent") || slice_is(name, "incr"));
 }
 
+static bool kv_op_address(const struct json_value *members, struct arena *arena, struct slice *ns,
+                          struct slice *key)
+{
+    struct err err;
+    return members[KV_NS].type == JSON_STRING && members[KV_KEY].type == JSON_STRING &&
+           json_string(members[KV_NS], arena, ns, &err) &&
+           json_string(members[KV_KEY], arena, key, &err);
+}
+
 static bool kv_op_mark(const struct json_value *members, struct arena *arena, uint64_t *mark)
 {
     struct slice ns, key;
-    struct err err;
-    if (members[KV_NS].type != JSON_STRING || members[KV_KEY].type != JSON_STRING ||
-        json_present(members[KV_KEYS]) || json_present(members[KV_PREFIX]) ||
-        !json_string(members[KV_NS], arena, &ns, &err) ||
-        !json_string(members[KV_KEY], arena, &key, &err))
+    if (json_present(members[KV_KEYS]) || json_present(members[KV_PREFIX]) ||
+        !kv_op_address(members, arena, &ns, &key))
         return false;
     *mark = table_hash(ns, key);
     return true;
+}
+
+static void kv_op_note_deletion(struct kv_ops *out, size_t index, const struct json_value *members,
+                                struct arena *arena)
+{
+    struct kv_deletion deletion = {.index = index};
+    struct slice name;
+    struct err err;
+    if (members[KV_OP].type != JSON_STRING || !json_string(members[KV_OP], arena, &name, &err) ||
+        !slice_is(name, "delete") || !kv_op_address(members, arena, &deletion.ns, &deletion.key))
+        return;
+    if (out->deletions == NULL)
+        out->deletions = arena_zarray(arena, out->count, sizeof *out->deletions);
+    out->deletions[out->deletion_count++] = deletion;
 }
 
 static bool kv_op_parse(struct kv_ops *out, size_t index, struct json_value element,
@@ -131,6 +151,7 @@ static bool kv_op_parse(struct kv_ops *out, size_t index, struct json_value elem
     }
     buf_putc(text, '}');
     out->unmarked |= !kv_op_mark(members, arena, &out->marks[index]);
+    kv_op_note_deletion(out, index, members, arena);
     out->grows |= kv_op_stores(members[KV_OP], arena);
     out->writes |= !kv_op_is_read(members[KV_OP]);
     return true;

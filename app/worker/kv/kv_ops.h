@@ -7,6 +7,12 @@
 #include "wire/json.h"
 #include "worker/core/refusal.h"
 
+/* An operation that deletes a key. In the arena. */
+struct kv_deletion {
+    size_t index;
+    struct slice ns, key;
+};
+
 struct kv_ops {
     size_t count;
     struct slice ops;          /* JSON array without the values; in the arena */
@@ -15,6 +21,8 @@ struct kv_ops {
     bool grows;                /* some operation stores a value */
     uint64_t *marks;           /* for group commit: a hash of each operation's namespace and key */
     bool unmarked;             /* some operation is not about a single key */
+    struct kv_deletion *deletions;
+    size_t deletion_count;
 };
 
 /* array: of operations, from a validated text. max: most operations. */

@@ -1,15 +1,15 @@
 -- kv_apply_v1: runs a list of key/value operations in the caller's transaction, all or nothing.
 --
 -- Parameters: p_ops     array of {op, ns, key | keys | prefix, ttlSeconds, forever, expect, required,
---                       delta, min, max, after, limit, keysOnly}; other members are ignored
+--                       delta, min, max, after, limit, keysOnly, ifMatch, ifNoneMatch}; other members are ignored
 --             p_values  per operation the JSON text of its value as it was sent, NULL = it has none; not
 --                       in p_ops, since jsonb would change numbers and refuse \u0000
 --             p_now     the instant of the call; NULL = the transaction's start
 --             p_in_transaction  rider of a transaction: 64 operations, 256 keys, no getPrefix
 -- Returns:    per operation the JSON text of its result, without "index"
 -- Raises:     as kv_check_v1; QS001 kv_disabled when the operator's switch is off (deletions still
---             work); 23514 kv_precondition_failed when an operation with required:true does not apply,
---             with {"index","op","ns","key","reason","version","value"} as DETAIL
+--             work); 23514 kv_precondition_failed when an operation with required:true does not apply
+--             or a header's condition fails, with {"index","op","ns","key","reason","version","value"} as DETAIL
 -- Algorithm:  operations of one key in ascending (ns, key), then in input order; the reads of many keys
 --             after them, so they see the writes of their call.
 -- Tables:     kv (read, insert, update, delete), system_state (read)
@@ -42,7 +42,8 @@ begin
     if p_ops @? '$[*] ? (@.op != "delete")' then
         perform queen.kv_require_on_v1();
     end if;
-    if jsonb_array_length(p_ops) > 1 and not p_ops @? '$[*] ? (@.op != "put" || exists(@.expect))' then
+    if jsonb_array_length(p_ops) > 1
+       and not p_ops @? '$[*] ? (@.op != "put" || exists(@.expect) || exists(@.ifMatch) || exists(@.ifNoneMatch))' then
         begin
             return queen.kv_put_many_v1(p_ops, p_values, v_now, c_prefix);
         exception when sqlstate 'QK001' then
@@ -88,7 +89,7 @@ begin
                 || '}';
         else
             select * into v_write from queen.kv_write_v1(v_op, p_values[v_index + 1], v_now);
-            if not v_write.applied and v_op -> 'required' = 'true' then
+            if not v_write.applied and (v_op -> 'required' = 'true' or v_write.reason = 'header') then
                 raise exception 'kv_precondition_failed: operation %: %', v_index, v_write.reason
                     using errcode = '23514',
                           detail = '{"index":' || v_index || ',"op":' || (v_op -> 'op')::text

@@ -4,7 +4,8 @@
 --             p_value  the JSON to store (put, putIfAbsent)
 --             p_now    the call's instant: expiry is judged by it
 -- Returns:    applied; value and version of the key: what was written or deleted, else what is there
---             (NULL and 0 for nothing); reason when not applied: exists, absent, version, limit, type
+--             (NULL and 0 for nothing); reason when not applied: exists, absent, version, limit, type, or
+--             header if ifMatch or ifNoneMatch does not hold
 -- Algorithm:  lock the row, decide, write. A missing row is inserted; whoever finds that another one
 --             was faster decides again. A version is taken while the key is held, so that versions of a
 --             key grow also across its deletion: after an insert, which takes the key and a version in
@@ -45,6 +46,10 @@ begin
         v_live := v_there and queen.kv_is_live_v1(v_row.deleted, v_row.expires_at, p_now);
 
         reason := case
+            when p_op ? 'ifMatch'
+                 and not queen.kv_tags_match_v1(p_op -> 'ifMatch', case when v_live then v_row.version end) then 'header'
+            when p_op ? 'ifNoneMatch'
+                 and queen.kv_tags_match_v1(p_op -> 'ifNoneMatch', case when v_live then v_row.version end) then 'header'
             when v_expect = 0 and v_live then 'exists'
             when v_expect > 0 and not v_live then 'absent'
             when v_expect > 0 and v_row.version <> v_expect then 'version'

@@ -193,6 +193,7 @@ test('CORS answers listed origins only', async () => {
     const allowed = await preflight(ORIGIN);
     assert.deepEqual(summary(allowed), [204, ORIGIN, 'Origin']);
     assert.match(allowed.headers['access-control-allow-headers'], /Authorization/);
+    assert.match(allowed.headers['access-control-allow-headers'], /\*/, 'covers If-Match');
     assert.deepEqual(summary(await preflight(`${ORIGIN}.example`)), [401, undefined, 'Origin']);
     assert.deepEqual(summary(await context.queen.get('/status', { headers: { Origin: ORIGIN } })), [401, ORIGIN, 'Origin']);
 });
