@@ -366,6 +366,7 @@ paths:
                 namespace: {$ref: '#/components/schemas/NameOrEmpty'}
                 task: {$ref: '#/components/schemas/NameOrEmpty'}
                 mode: {type: string, enum: [merge, replace], default: merge}
+                override: {type: boolean, description: Lets an admin change a protected queue. Other calls get a warning and change nothing.}
                 options: {$ref: '#/components/schemas/QueueOptions'}
       responses:
         '200':
@@ -1630,6 +1631,8 @@ paths:
       parameters:
         - $ref: '#/components/parameters/nsInPath'
         - $ref: '#/components/parameters/keyInPath'
+        - $ref: '#/components/parameters/ifMatch'
+        - $ref: '#/components/parameters/ifNoneMatch'
       requestBody:
         required: true
         content:
@@ -1648,6 +1651,7 @@ paths:
         '200':
           description: OK
           content: {application/json: {schema: {anyOf: [{$ref: '#/components/schemas/KvResult'}, {$ref: '#/components/schemas/KvLost'}]}}}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
         default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: deleteKey
@@ -1657,6 +1661,8 @@ paths:
       parameters:
         - $ref: '#/components/parameters/nsInPath'
         - $ref: '#/components/parameters/keyInPath'
+        - $ref: '#/components/parameters/ifMatch'
+        - $ref: '#/components/parameters/ifNoneMatch'
       requestBody:
         required: false
         content:
@@ -1670,6 +1676,7 @@ paths:
         '200':
           description: OK
           content: {application/json: {schema: {anyOf: [{$ref: '#/components/schemas/KvResult'}, {$ref: '#/components/schemas/KvLost'}]}}}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/resources/kv/namespaces:
     get:
@@ -3579,6 +3586,16 @@ components:
     idInPath: {name: id, in: path, required: true, schema: {type: string}}
     nameInPath: {name: name, in: path, required: true, schema: {$ref: '#/components/schemas/Name'}}
     nsInPath: {name: ns, in: path, required: true, schema: {$ref: '#/components/schemas/KvNamespace'}}
+    ifMatch:
+      name: If-Match
+      in: header
+      description: Write only if the key has one of these ETags; * = if it exists.
+      schema: {type: string, pattern: '^(\*|(W/)?"[0-9]+"(, ?(W/)?"[0-9]+")*)$'}
+    ifNoneMatch:
+      name: If-None-Match
+      in: header
+      description: Write only if the key has none of these ETags; * = if it does not exist.
+      schema: {type: string, pattern: '^(\*|(W/)?"[0-9]+"(, ?(W/)?"[0-9]+")*)$'}
     keyInPath: {name: key, in: path, required: true, schema: {$ref: '#/components/schemas/Name'}}
     after: {name: after, in: query, description: nextAfter of the previous page., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
     mode: {name: mode, in: query, description: Count instead of listing. Not with after or limit., schema: {type: string, enum: [count]}}
@@ -3598,6 +3615,11 @@ components:
       content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
     Conflict:
       description: The stored state does not allow it.
+      headers:
+        X-Request-Id: {$ref: '#/components/headers/RequestId'}
+      content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
+    PreconditionFailed:
+      description: If-Match or If-None-Match does not hold. Nothing was written.
       headers:
         X-Request-Id: {$ref: '#/components/headers/RequestId'}
       content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
@@ -3799,6 +3821,7 @@ components:
         windowBuffer: {type: integer, format: int32}
         minPopWaitTime: {type: integer, format: int32}
         encryptionEnabled: {type: boolean}
+        protected: {type: boolean}
         ttl: {type: integer, format: int32}
         retentionSinkHold: {type: string, pattern: '^[A-Za-z0-9._-]{0,64}$'}
         retentionSinkHoldMaxSeconds: {type: integer, minimum: 60, maximum: 31536000}

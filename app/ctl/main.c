@@ -115,6 +115,10 @@ static const struct command commands[] = {
     {"grant", "ROLE",
      "Let a database role that owns nothing run the broker. Run once, as the schema's owner.",
      grant_command},
+    {"forget-key", "",
+     "Let hosts without QUEEN_ENCRYPTION_KEY store plain text in encrypted queues.\n"
+     "Run it after the key was removed from every host.",
+     forget_key_command},
     {"shm-remove", "[--force]", "Remove the shared memory segment, unless a process uses it.",
      shm_remove_command},
 };

@@ -1,6 +1,9 @@
 /* Draining the push spool: batch by batch, each one transaction, with the original transaction and
  * message ids. Duplicates are stripped and the rest is sent again, so that nothing new is lost
- * beside what is known already. */
+ * beside what is known already.
+ *
+ * A worker without a key may have spooled plain text for an encrypted queue, because it could not
+ * ask the database. So each batch first asks which of its queues are encrypted. */
 #include "keeper/spool.h"
 
 #include "base/logger.h"
@@ -30,7 +33,8 @@ struct spool {
     struct loop_timer timer;
     struct spool_files files;
     struct spool_batch batch;
-    struct pg_job store;
+    struct pg_job check, store;
+    struct cipher *cipher;       /* NULL without QUEEN_ENCRYPTION_KEY */
     struct batch_segment **sent; /* segments of the statement that runs */
     size_t sent_count;
     int64_t horizon;     /* every record that was durable at this stamp is in an open file */
@@ -44,6 +48,9 @@ struct spool {
     char why[256];
     struct spool_writer failed;
 };
+
+PG_STATEMENT(check_statement, "spool_check", "select queen.queues_need_key_among_v1($1)",
+             PG_TEXT_ARRAY);
 
 PG_STATEMENT(store_statement, "spool_store",
              "select " STORE_COLUMNS " from queen.log_push_multi_v1(" STORE_TELL_ARGS ")",
@@ -251,6 +258,35 @@ static void store_done(struct pg_job *job, const struct pg_outcome *outcome)
     }
 }
 
+static void check_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct spool_batch *b = &TABLE_OWNER(job, struct spool, check)->batch;
+    PG_ARRAY(params, PG_TEXT, b->count, b->segments[i]->queue);
+}
+
+/* Without the key the batch stays in the spool, until the host has it or the queue is plain. */
+static void check_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct spool *spool = TABLE_OWNER(job, struct spool, check);
+    if (spool->keeper->stopping)
+        return;
+    if (outcome->status != PG_DONE) {
+        spool_failing(spool, outcome->text);
+        return;
+    }
+    for (int row = 0; row < PQntuples(outcome->result); row++) {
+        struct batch_segment *s = spool->batch.segments[pg_get_int4(outcome->result, row, 0)];
+        if (!s->settled && !spool_batch_seal(&spool->batch, s, spool->cipher)) {
+            LOGGER_EVENT(LOGGER_ERROR, "spool",
+                         "cannot drain into an encrypted queue without QUEEN_ENCRYPTION_KEY",
+                         {"queue", s->queue});
+            spool_failing(spool, "this host has no encryption key");
+            return;
+        }
+    }
+    batch_send(spool);
+}
+
 static void spool_show(struct spool *spool)
 {
     struct slot_counters *c = spool->keeper->slot.counters;
@@ -281,7 +317,7 @@ static void spool_next_batch(struct spool *spool)
      * leaves it to the dedup windows to tell what is stored. */
     if (!spool_files_plan(&spool->files, &err))
         logger_warn("spool", "draining without a journal: %s", err.text);
-    batch_send(spool);
+    pg_lane_submit(spool->lane, &spool->check);
 }
 
 static void spool_tick(struct loop_timer *timer)
@@ -295,11 +331,12 @@ static void spool_tick(struct loop_timer *timer)
     if (spool->files.unopened_us > 0 && spool->files.unopened_us < spool->horizon)
         spool->horizon = spool->files.unopened_us;
     spool_show(spool);
-    if (spool->store.state != PG_JOB_IDLE || !maintenance_known(spool->maintenance) ||
+    if (spool->check.state != PG_JOB_IDLE || spool->store.state != PG_JOB_IDLE ||
+        !maintenance_known(spool->maintenance) ||
         maintenance_is_on(spool->keeper->shm, MAINTENANCE_PUSH) || spool->keeper->space.exhausted)
         return;
     if (spool->batch.count > 0)
-        batch_send(spool); /* the one that failed */
+        pg_lane_submit(spool->lane, &spool->check); /* the one that failed */
     else
         spool_next_batch(spool);
 }
@@ -311,14 +348,19 @@ struct spool *spool_new(struct keeper *keeper, struct hints *hints,
     struct spool *spool = mem_zalloc(sizeof *spool);
     spool_path(&keeper->settings, dir, sizeof dir);
     (void)snprintf(failed, sizeof failed, "%s/failed", dir);
-    if (!spool_files_open(&spool->files, dir, err) ||
+    bool has_key = *keeper->settings.encryption_key != '\0';
+    spool->cipher = has_key ? cipher_new(&keeper->settings, err) : NULL;
+    if ((has_key && spool->cipher == NULL) || !spool_files_open(&spool->files, dir, err) ||
         !spool_writer_open(&spool->failed, failed, err)) {
+        cipher_free(spool->cipher);
         free(spool);
         return NULL;
     }
     spool->keeper = keeper;
     spool->hints = hints;
     spool->maintenance = maintenance;
+    spool->check =
+        (struct pg_job){.statement = &check_statement, .build = check_build, .done = check_done};
     spool->store =
         (struct pg_job){.statement = &store_statement, .build = store_build, .done = store_done};
     struct pg_lane_config lane = {.name = "spool",
@@ -338,6 +380,7 @@ void spool_free(struct spool *spool)
     loop_timer_cancel(spool->keeper->loop, &spool->timer);
     spool_batch_clear(&spool->batch);
     spool_files_close(&spool->files);
+    cipher_free(spool->cipher);
     free(spool->sent);
     free(spool);
 }

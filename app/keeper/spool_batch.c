@@ -1,6 +1,8 @@
 /* One batch of spooled records, grouped into one segment per partition. */
 #include "keeper/spool_batch.h"
 
+#include "log/attributes.h"
+
 #include <stdlib.h>
 
 struct batch_id {
@@ -94,6 +96,24 @@ void spool_batch_view(struct spool_batch *b, struct batch_segment *const *segmen
                                              .list = segments[i]->items,
                                              .count = segments[i]->count,
                                              .message = item_message};
+}
+
+bool spool_batch_seal(struct spool_batch *b, struct batch_segment *s, struct cipher *cipher)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        struct slice *payload = &s->items[i].message.payload;
+        struct attributes attributes;
+        struct buf sealed = {0};
+        if (cipher_is_envelope(*payload))
+            continue;
+        if (cipher == NULL)
+            return false;
+        cipher_seal(cipher, attributes_split(*payload, &attributes), &sealed);
+        attributes_append(&sealed, &attributes);
+        *payload = arena_copy(&b->arena, buf_slice(&sealed));
+        buf_free(&sealed);
+    }
+    return true;
 }
 
 void spool_segment_records(const struct batch_segment *s, struct buf *out)

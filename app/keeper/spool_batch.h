@@ -4,6 +4,7 @@
 
 #include "base/arena.h"
 #include "base/table.h"
+#include "log/cipher.h"
 #include "log/spool.h"
 #include "store/store.h"
 
@@ -41,6 +42,10 @@ MUST_CHECK bool spool_batch_add(struct spool_batch *b, const struct spool_record
 
 /* Sets b->views to these segments of the batch, for the statement that stores them. */
 void spool_batch_view(struct spool_batch *b, struct batch_segment *const *segments, size_t count);
+
+/* Encrypts the segment's plain payloads. False if it has any and cipher is NULL. */
+MUST_CHECK bool spool_batch_seal(struct spool_batch *b, struct batch_segment *s,
+                                 struct cipher *cipher);
 
 /* Appends its items as spool records. */
 void spool_segment_records(const struct batch_segment *s, struct buf *out);

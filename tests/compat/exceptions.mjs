@@ -23,6 +23,10 @@ const WRONG_RESULTS = [
         corrects: 'A queue that configure created with a dotted name had no namespace, so pops by namespace missed it.',
     },
     {
+        releases: SECOND, file: 'encryption', test: 'an autoAck pop never moves a cursor over messages that it cannot decrypt', error: 'the timers fire',
+        corrects: 'A host without the key stored plain timers in a queue that another host encrypted.',
+    },
+    {
         releases: BOTH, file: 'ack_honesty', test: 'purged hash rows: unresolvable, and the message redelivers', error: 'unresolvable',
         corrects: 'A delivered message older than the dedup window could not be settled, and returned for ever.',
     },

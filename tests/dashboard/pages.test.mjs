@@ -173,6 +173,11 @@ describe('dashboard', () => {
         await queen.configure('live', { leaseTime: 77 });
         await ui.confirm('7 messages', 'Save', 'Saved');
         assert.deepEqual([await ui.figure('retryLimit').innerText(), await ui.figure('leaseTime').innerText()], ['9', '77']);
+        await queen.configure('live', { protected: true });
+        await ui.press('Edit options');
+        await text.fill((await text.inputValue()).replace('"retryLimit": 9', '"retryLimit": 8'));
+        await ui.confirm('is protected', 'Override and save', 'Saved');
+        assert.equal((await api('resources/queues/live')).options.retryLimit, 8);
         await ui.press('Clear');
         await ui.confirm('deletes 7 messages', 'Clear', 'Deleted 7 messages');
         await queen.push('live', ['last']);

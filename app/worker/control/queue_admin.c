@@ -8,23 +8,38 @@
 #include "shm/board.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
+#include "worker/core/audit.h"
+#include "worker/core/gate.h"
 #include "worker/core/queue_list.h"
 #include "worker/core/wake.h"
 
-PG_STATEMENT(
-    configure_statement, "configure",
-    "select answer::text, queen.configure_warnings_v1($2::jsonb, answer -> 'options')::text"
-    ", answer -> 'options' -> 'encryptionEnabled' = 'true'"
-    ", answer -> 'options' -> 'maxSize' <> '0'"
-    " and queen.options_enforce_v1(answer -> 'options', 'maxSize')"
-    " from queen.configure_v1($1, $2::jsonb) as answer",
-    PG_TEXT, PG_TEXT);
+PG_STATEMENT(configure_statement, "configure",
+             "select answer::text, warnings::text, cardinality(changed)"
+             ", array_to_string(changed, ','), array_to_string(weakened, '; ')"
+             ", answer -> 'options' -> 'encryptionEnabled' = 'true'"
+             ", 'encryptionEnabled' = any (changed), queen.encryption_key_seen_v1()"
+             ", answer -> 'options' -> 'maxSize' <> '0'"
+             " and queen.options_enforce_v1(answer -> 'options', 'maxSize')"
+             " from queen.configure_v2($1, $2::jsonb, $3)",
+             PG_TEXT, PG_TEXT, PG_BOOL);
+enum {
+    CONFIGURE_ANSWER,
+    CONFIGURE_WARNINGS,
+    CONFIGURE_CHANGE_COUNT,
+    CONFIGURE_CHANGES,
+    CONFIGURE_WEAKENED,
+    CONFIGURE_ENCRYPTED,
+    CONFIGURE_ENCRYPTION_CHANGED,
+    CONFIGURE_KEY_SEEN,
+    CONFIGURE_LIMITED,
+};
 
 static void configure_build(struct pg_job *job, struct pg_params *params)
 {
     const struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
     pg_param_text(params, call->text[0]);
     pg_param_text(params, call->text[1]);
+    pg_param_bool(params, caller_may(gate_caller(call->r), ACCESS_ADMIN));
 }
 
 static void configure_warn(struct request *r, struct slice warnings)
@@ -38,20 +53,36 @@ static void configure_warn(struct request *r, struct slice warnings)
     }
 }
 
+/* A call that changes nothing leaves its record open. That is logged only if an earlier try may
+ * have made the changes. */
+static void configure_audit(struct admin_call *call, const PGresult *r)
+{
+    int32_t count = pg_get_int4(r, 0, CONFIGURE_CHANGE_COUNT);
+    if (count == 0)
+        return;
+    audit_field(call->audit, "changes", pg_get_bytes(r, 0, CONFIGURE_CHANGES));
+    audit_field(call->audit, "weakened", pg_get_bytes(r, 0, CONFIGURE_WEAKENED));
+    audit_done(call->audit, count);
+}
+
 static int configure_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     /* The next pop sees the new options (contract 2, section 1). */
     wake_send(call->w, table_hash(call->text[0], (struct slice){0}), 0, 0);
-    configure_warn(call->r, pg_get_bytes(r, 0, 1));
-    bool encrypted = pg_get_bool(r, 0, 2), limited = pg_get_bool(r, 0, 3);
-    bool has_key = call->w->encrypted_queues != NULL;
-    if (encrypted && !has_key)
-        request_warn(call->r, "encryptionEnabled needs QUEEN_ENCRYPTION_KEY: nothing is encrypted");
-    if (limited || (encrypted && has_key)) {
-        queue_list_confirm(call->w, call->r, pg_get_bytes(r, 0, 0));
+    configure_audit(call, r);
+    configure_warn(call->r, pg_get_bytes(r, 0, CONFIGURE_WARNINGS));
+    bool encrypted = pg_get_bool(r, 0, CONFIGURE_ENCRYPTED);
+    bool key_in_use = worker_has_key(call->w) || pg_get_bool(r, 0, CONFIGURE_KEY_SEEN);
+    if (encrypted && !worker_has_key(call->w))
+        request_warn(call->r,
+                     "encryptionEnabled needs QUEEN_ENCRYPTION_KEY: nothing is encrypted%s",
+                     key_in_use ? " on this host, so it refuses messages for the queue" : "");
+    if (pg_get_bool(r, 0, CONFIGURE_LIMITED) ||
+        (key_in_use && (encrypted || pg_get_bool(r, 0, CONFIGURE_ENCRYPTION_CHANGED)))) {
+        queue_list_confirm(call->w, call->r, pg_get_bytes(r, 0, CONFIGURE_ANSWER));
         return 0;
     }
-    buf_put_slice(body, pg_get_bytes(r, 0, 0));
+    buf_put_slice(body, pg_get_bytes(r, 0, CONFIGURE_ANSWER));
     return 200;
 }
 
@@ -59,12 +90,10 @@ static int configure_render(struct admin_call *call, const PGresult *r, struct b
 static bool configure_read(struct request *r, struct slice *name, struct slice *json,
                            struct err *err)
 {
-    struct json_value body, queue, options, mode, namespace, task;
-    const struct json_field fields[] = {{"queue", &queue},
-                                        {"options", &options},
-                                        {"mode", &mode},
-                                        {"namespace", &namespace},
-                                        {"task", &task}};
+    struct json_value body, queue, options, mode, override, namespace, task;
+    const struct json_field fields[] = {{"queue", &queue},         {"options", &options},
+                                        {"mode", &mode},           {"override", &override},
+                                        {"namespace", &namespace}, {"task", &task}};
     if (!json_field_document(request_body(r), &body, err) ||
         !json_field_peek(body, JSON_FIELDS(fields), err))
         return false;
@@ -111,6 +140,7 @@ void configure_handle(const struct route_call *c)
     call->text[0] = name;
     call->text[1] = body;
     call->render = configure_render;
+    call->audit = AUDIT_WATCH(call, "queue.configure", {"queue", name});
     admin_call_start(call);
 }
 

@@ -177,7 +177,7 @@ static struct slice payload_pack(struct worker *w, struct arena *arena, bool enc
 struct slice payload_seal(struct worker *w, struct arena *arena, struct slice queue,
                           struct slice json, const struct attributes *attributes)
 {
-    bool encrypt = queue_list_may_have(w->encrypted_queues, queue);
+    bool encrypt = worker_has_key(w) && queue_list_may_have(w->encrypted_queues, queue);
     return encrypt || attributes_any(attributes) ? payload_pack(w, arena, encrypt, json, attributes)
                                                  : json;
 }
@@ -186,9 +186,8 @@ struct slice payload_copy(struct worker *w, struct arena *arena, struct slice qu
                           const struct payload *payload)
 {
     struct slice content = payload->content.n > 0 ? payload->content : SLICE_LITERAL("null");
-    bool has_key = w->encrypted_queues != NULL;
-    bool secret =
-        (payload->encrypted && has_key) || queue_list_may_have(w->encrypted_queues, queue);
+    bool secret = worker_has_key(w) &&
+                  (payload->encrypted || queue_list_may_have(w->encrypted_queues, queue));
     return payload_pack(w, arena, secret && !cipher_is_envelope(content), content,
                         &payload->attributes);
 }

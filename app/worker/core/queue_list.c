@@ -16,21 +16,31 @@ struct listed_queue {
 };
 
 struct queue_list {
-    struct pg_periodic poll;
-    struct pg_step step;
-    uint64_t asked_ms, trusted_until_ms;
-    int64_t digest;               /* of the list; 0 for the empty one */
+    uint64_t trusted_until_ms;    /* 0 before the first answer */
+    int64_t digest;               /* 0 before the first answer */
     struct listed_queue *entries; /* by hash; a collision only lists one queue more */
     size_t count;
 };
 
-PG_STATEMENT(encrypted_statement, "encrypted_queues",
-             "select digest, name, 0::bigint from queen.queues_encrypted_v1($1)", PG_INT8);
+enum { LIST_LIMITED, LIST_ENCRYPTED, LISTS };
 
-PG_STATEMENT(limited_statement, "limited_queues",
-             "select digest, name, max_size from queen.queues_limited_v2($1)", PG_INT8);
+/* One statement brings both lists. */
+struct list_poll {
+    struct pg_periodic periodic;
+    struct pg_step step;
+    uint64_t asked_ms;
+    struct queue_list lists[LISTS];
+};
 
-enum { POLL_DIGEST, POLL_NAME, POLL_MAX_SIZE };
+#define POLL_SQL(encrypted)                                                                        \
+    "select 0, digest, name, max_size from queen.queues_limited_v2($1)"                            \
+    " union all select 1, digest, name, 0 from queen." encrypted "($2)"
+
+PG_STATEMENT(keyed_statement, "queue_lists", POLL_SQL("queues_encrypted_v1"), PG_INT8, PG_INT8);
+PG_STATEMENT(keyless_statement, "queue_lists_keyless", POLL_SQL("queues_need_key_v1"), PG_INT8,
+             PG_INT8);
+
+enum { POLL_LIST, POLL_DIGEST, POLL_NAME, POLL_MAX_SIZE };
 
 static int hash_compare(const void *left, const void *right)
 {
@@ -40,52 +50,60 @@ static int hash_compare(const void *left, const void *right)
 
 static void poll_build(struct pg_job *job, struct pg_params *params)
 {
-    struct queue_list *queues = TABLE_OWNER(job, struct queue_list, poll.job);
-    queues->asked_ms = clock_mono_ms();
-    pg_param_int8(params, queues->digest);
+    struct list_poll *poll = TABLE_OWNER(job, struct list_poll, periodic.job);
+    poll->asked_ms = clock_mono_ms();
+    for (int which = 0; which < LISTS; which++)
+        pg_param_int8(params, poll->lists[which].digest);
 }
 
-static void poll_replace_list(struct queue_list *queues, const PGresult *result)
+/* A list without rows has not changed. */
+static void poll_update_list(struct queue_list *list, int which, const PGresult *result)
 {
     int rows = PQntuples(result);
-    queues->digest = pg_get_int8(result, 0, POLL_DIGEST);
-    queues->entries = mem_realloc(queues->entries, (size_t)rows * sizeof *queues->entries);
-    queues->count = 0;
-    for (int row = 0; row < rows && !pg_is_null(result, row, POLL_NAME); row++)
-        queues->entries[queues->count++] = (struct listed_queue){
-            table_hash(pg_get_bytes(result, row, POLL_NAME), (struct slice){0}),
-            pg_get_int8(result, row, POLL_MAX_SIZE)};
-    qsort(queues->entries, queues->count, sizeof *queues->entries, hash_compare);
+    bool replaced = false;
+    for (int row = 0; row < rows; row++) {
+        if (pg_get_int4(result, row, POLL_LIST) != which)
+            continue;
+        if (!replaced) {
+            list->digest = pg_get_int8(result, row, POLL_DIGEST);
+            list->entries = mem_realloc(list->entries, (size_t)rows * sizeof *list->entries);
+            list->count = 0;
+            replaced = true;
+        }
+        if (!pg_is_null(result, row, POLL_NAME))
+            list->entries[list->count++] = (struct listed_queue){
+                table_hash(pg_get_bytes(result, row, POLL_NAME), (struct slice){0}),
+                pg_get_int8(result, row, POLL_MAX_SIZE)};
+    }
+    if (replaced)
+        qsort(list->entries, list->count, sizeof *list->entries, hash_compare);
 }
 
 static uint64_t poll_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct queue_list *queues = TABLE_OWNER(job, struct queue_list, poll.job);
+    struct list_poll *poll = TABLE_OWNER(job, struct list_poll, periodic.job);
     if (outcome->status == PG_REFUSED)
         logger_error("worker", "cannot poll %s: %s", job->statement->name, outcome->text);
     if (outcome->status != PG_DONE)
         return POLL_MS;
-    if (PQntuples(outcome->result) > 0)
-        poll_replace_list(queues, outcome->result);
-    queues->trusted_until_ms = queues->asked_ms + QUEUE_LIST_TRUST_MS;
+    for (int which = 0; which < LISTS; which++) {
+        poll_update_list(&poll->lists[which], which, outcome->result);
+        poll->lists[which].trusted_until_ms = poll->asked_ms + QUEUE_LIST_TRUST_MS;
+    }
     return POLL_MS;
-}
-
-static struct queue_list *queue_list_new(struct worker *w, const struct pg_statement *statement)
-{
-    struct queue_list *list = mem_alloc(sizeof *list);
-    *list = (struct queue_list){.poll.first = &list->step,
-                                .step = {statement, poll_build, poll_done, NULL}};
-    /* The ack lane has only short statements, so the poll rarely waits there. */
-    pg_periodic_start(&list->poll, w->loop, w->ack_lane);
-    return list;
 }
 
 void queue_lists_start(struct worker *w)
 {
-    w->limited_queues = queue_list_new(w, &limited_statement);
-    if (*w->settings.encryption_key != '\0')
-        w->encrypted_queues = queue_list_new(w, &encrypted_statement);
+    const struct pg_statement *statement =
+        worker_has_key(w) ? &keyed_statement : &keyless_statement;
+    struct list_poll *poll = mem_alloc(sizeof *poll);
+    *poll = (struct list_poll){.periodic.first = &poll->step,
+                               .step = {statement, poll_build, poll_done, NULL}};
+    w->limited_queues = &poll->lists[LIST_LIMITED];
+    w->encrypted_queues = &poll->lists[LIST_ENCRYPTED];
+    /* The ack lane has only short statements, so the poll rarely waits there. */
+    pg_periodic_start(&poll->periodic, w->loop, w->ack_lane);
 }
 
 static const struct listed_queue *queue_list_find(const struct queue_list *list, struct slice queue)
@@ -102,10 +120,26 @@ int64_t queue_list_max_size(const struct queue_list *list, struct slice queue)
     return entry != NULL ? entry->max_size : 0;
 }
 
+bool queue_list_has(const struct queue_list *list, struct slice queue)
+{
+    return queue_list_find(list, queue) != NULL;
+}
+
 bool queue_list_may_have(const struct queue_list *list, struct slice queue)
 {
-    return list != NULL &&
-           (clock_mono_ms() >= list->trusted_until_ms || queue_list_find(list, queue) != NULL);
+    return queue_list_age(list) != LIST_CURRENT || queue_list_has(list, queue);
+}
+
+enum queue_list_age queue_list_age(const struct queue_list *list)
+{
+    if (list->trusted_until_ms == 0)
+        return LIST_UNREAD;
+    return clock_mono_ms() < list->trusted_until_ms ? LIST_CURRENT : LIST_OLD;
+}
+
+bool queue_list_key_is_elsewhere(const struct worker *w)
+{
+    return !worker_has_key(w) && w->encrypted_queues->digest != 0; /* see queues_need_key_v1 */
 }
 
 struct confirmation {

@@ -10,15 +10,23 @@
 
 enum { QUEUE_LIST_TRUST_MS = 1000 };
 
-/* Sets w->limited_queues, and w->encrypted_queues if QUEEN_ENCRYPTION_KEY is set. */
+/* Sets w->limited_queues and w->encrypted_queues. */
 void queue_lists_start(struct worker *w);
 
 /* The maxSize of a queue (a stored name) in the last answer of w->limited_queues; 0 = none. */
 int64_t queue_list_max_size(const struct queue_list *list, struct slice queue);
 
-/* Whether the queue was in the last answer. True for every queue while the list is old, as in an
- * outage. False for NULL. */
+/* Whether the queue was in the last answer. */
+bool queue_list_has(const struct queue_list *list, struct slice queue);
+
+/* The same, but true for every queue while the list is old, as in an outage. */
 bool queue_list_may_have(const struct queue_list *list, struct slice queue);
+
+enum queue_list_age { LIST_UNREAD, LIST_OLD, LIST_CURRENT };
+enum queue_list_age queue_list_age(const struct queue_list *list);
+
+/* On a worker without an encryption key: whether the last answer said that some host has one. */
+bool queue_list_key_is_elsewhere(const struct worker *w);
 
 /* Answers a configure call with 200 and this body, after the delay. */
 void queue_list_confirm(struct worker *w, struct request *r, struct slice body);

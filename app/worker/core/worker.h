@@ -60,7 +60,7 @@ struct worker {
     struct segment_unpacker *unpacker;
     struct cipher *cipher;
     struct queue_list *limited_queues;   /* maxSize is in effect */
-    struct queue_list *encrypted_queues; /* NULL without an encryption key */
+    struct queue_list *encrypted_queues; /* without a key: those that other hosts encrypt */
     struct buf sealing;                  /* scratch: the payload being sealed */
     struct buf hashes;              /* scratch: transaction hashes of the segment being written */
     struct dedup_suspects suspects; /* scratch: of the statement being built */
@@ -72,6 +72,11 @@ struct worker {
 static inline uint64_t worker_deadline_ms(const struct worker *w)
 {
     return loop_now_ms(w->loop) + (uint64_t)w->settings.request_timeout_ms;
+}
+
+static inline bool worker_has_key(const struct worker *w)
+{
+    return *w->settings.encryption_key != '\0';
 }
 
 #define WORKER_COUNT(w, field, n) slot_count(&(w)->slot.counters->field, (n))

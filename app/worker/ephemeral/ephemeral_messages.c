@@ -3,6 +3,7 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
+#include "worker/core/key_guard.h"
 #include "worker/core/long_poll.h"
 #include "worker/core/payload.h"
 #include "worker/core/wake.h"
@@ -45,7 +46,7 @@ static void push_bind_payloads(const struct ephemeral_push *push, struct pg_para
     pg_array_begin(params, PG_BYTEA);
     for (size_t i = 0; i < push->count; i++) {
         buf_clear(&sealed);
-        if (*w->settings.encryption_key != '\0')
+        if (worker_has_key(w))
             cipher_seal(w->cipher, push->payloads[i], &sealed);
         pg_array_bytes(params, sealed.n > 0 ? buf_slice(&sealed) : push->payloads[i]);
     }
@@ -104,7 +105,7 @@ void ephemeral_handle_push(const struct route_call *c)
     struct ephemeral_push *push = arena_zarray(request_arena(c->r), 1, sizeof *push);
     struct err err;
     if (!ephemeral_admit(c->r, push_read(push, c->r, &err), &push->queue, &err) ||
-        storage_refuses(c->w, c->r))
+        storage_refuses(c->w, c->r) || key_guard_refuses_ephemeral(c->w, c->r, push->queue))
         return;
     admin_call_init(&push->call, c->w, c->r, &push_statement, push_build);
     push->call.render = push_render;

@@ -6,6 +6,7 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
+#include "worker/core/key_guard.h"
 #include "worker/core/wake.h"
 #include "worker/push/push.h"
 
@@ -125,6 +126,10 @@ static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *
     if (bulk->letter_count == 0)
         return bulk_answer(bulk, body);
     bulk_gather(bulk, r);
+    for (size_t i = 0; i < bulk->copy_count; i++)
+        if (key_guard_refuses(admin->w, admin->r, admin->text[DLQ_FILTER_QUEUE],
+                              bulk->copies[i].payload))
+            return 0;
     admin->pg.once = true; /* retrying a committed step would go on to the next, beyond the limit */
     admin_call_next(admin, &step_statement, step_build, step_render);
     return 0;

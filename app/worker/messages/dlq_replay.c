@@ -9,6 +9,7 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/core/admin.h"
+#include "worker/core/key_guard.h"
 #include "worker/core/payload.h"
 #include "worker/core/wake.h"
 #include "worker/push/push.h"
@@ -222,6 +223,8 @@ static int read_render(struct admin_call *admin, const PGresult *r, struct buf *
     if (replay->has_original_id)
         replay->original_id = arena_copy(arena, pg_get_bytes(r, 0, LETTER_TRANSACTION_ID));
     replay->copy = dlq_replay_message(admin, replay->queue, r, 0);
+    if (key_guard_refuses(admin->w, admin->r, replay->queue, replay->copy.payload))
+        return 0;
     replay->request_id = uuid_v7();
     replay->moving = true;
     admin_call_next(admin, &move_statement, move_build, move_render);

@@ -77,6 +77,10 @@ MUST_CHECK int push_item_address(struct request *r, struct push_item *item, stru
 /* Checks and hashes the transaction id. An empty one becomes the text of the message id. */
 MUST_CHECK bool push_item_identify(struct arena *arena, struct push_item *item, struct err *err);
 
+/* key_guard_refuses() for each item. True: r was answered. */
+MUST_CHECK bool push_items_lack_key(struct worker *w, struct request *r,
+                                    const struct push_item *items, size_t count);
+
 /* Answers a request whose items are all settled, or that has none. */
 void push_answer(struct push_request *push);
 

@@ -3,6 +3,7 @@
 #include "worker/push/push.h"
 
 #include "wire/json_field.h"
+#include "worker/core/key_guard.h"
 #include "worker/core/payload.h"
 #include "worker/push/push_link.h"
 
@@ -24,6 +25,15 @@ bool push_item_identify(struct arena *arena, struct push_item *item, struct err 
         return err_set(err, "transactionId has %zu bytes, the limit is %d",
                        item->message.transaction_id.n, TRANSACTION_ID_MAX_BYTES);
     return true;
+}
+
+bool push_items_lack_key(struct worker *w, struct request *r, const struct push_item *items,
+                         size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (key_guard_refuses(w, r, items[i].queue, items[i].message.payload))
+            return true;
+    return false;
 }
 
 /* A sink with a payload can be stored without its link, so a wrong link only gets a warning. */

@@ -343,6 +343,8 @@ static void cycle_gate_done(struct push_gate *gate, enum push_gate_result result
 
 static void cycle_start(struct cycle *c)
 {
+    if (push_items_lack_key(c->w, c->r, c->sinks.items, c->sinks.count))
+        return;
     stream_sinks_group(&c->sinks, request_arena(c->r));
     for (size_t i = 0; i < c->sinks.segment_count; i++)
         push_gate_add(&c->gate, c->w, c->sinks.segments[i].queue, c->sinks.segments[i].partition);

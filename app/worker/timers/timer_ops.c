@@ -6,6 +6,7 @@
 #include "wire/base64.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
+#include "worker/core/key_guard.h"
 #include "worker/core/payload.h"
 
 #include <limits.h>
@@ -321,6 +322,15 @@ bool timer_ops_schedule(const struct timer_ops *ops)
 {
     for (size_t i = 0; i < ops->count; i++)
         if (!ops->list[i].cancel)
+            return true;
+    return false;
+}
+
+bool timer_ops_lack_key(struct worker *w, struct request *r, const struct timer_ops *ops)
+{
+    for (size_t i = 0; i < ops->count; i++)
+        if (!ops->list[i].cancel &&
+            key_guard_refuses(w, r, ops->list[i].queue, ops->list[i].payload))
             return true;
     return false;
 }

@@ -41,6 +41,10 @@ MUST_CHECK bool timer_ops_parse(struct worker *w, struct json_value array, bool 
 /* Whether any of them is a schedule: cancels store nothing. */
 bool timer_ops_schedule(const struct timer_ops *ops);
 
+/* key_guard_refuses() for each schedule. True: r was answered. */
+MUST_CHECK bool timer_ops_lack_key(struct worker *w, struct request *r,
+                                   const struct timer_ops *ops);
+
 /* Appends the array parameters of log_timers_apply_v1, all but p_now. */
 void timer_ops_bind(struct worker *w, struct timer_ops *ops, struct pg_params *params);
 

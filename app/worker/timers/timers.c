@@ -146,6 +146,8 @@ void timers_handle_batch(const struct route_call *c)
     }
     if (timer_ops_schedule(&call->ops) && storage_refuses(w, r))
         return;
+    if (timer_ops_lack_key(w, r, &call->ops))
+        return;
     call->admin.pg.once = true;
     WORKER_COUNT(w, timer_operations, call->ops.count);
     admin_call_start(&call->admin);

@@ -324,6 +324,9 @@ static void gate_done(struct push_gate *gate, enum push_gate_result result)
 
 static void start(struct transaction *t)
 {
+    if (push_items_lack_key(t->w, t->r, t->pushes, t->push_count) ||
+        timer_ops_lack_key(t->w, t->r, &t->timers))
+        return;
     push_items_mark_repeats(request_arena(t->r), t->pushes, t->push_count);
     for (const struct push_item *item = t->pushes; item < t->pushes + t->push_count; item++)
         if (item->link == NULL && item->leader != NULL && item->leader->link != NULL)

@@ -3,6 +3,7 @@ import { address } from '../core/address.js';
 import { get, path, post, remove } from '../core/api.js';
 import { count } from '../core/format.js';
 import { checkJson } from '../core/json.js';
+import { isAdmin } from '../core/session.js';
 import { ask, toast } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { field, notice, textField } from '../ui/parts.js';
@@ -33,18 +34,22 @@ export function pushMessage(toQueue = '') {
 /** Sends only what the user changed, so that someone else's change to another option survives. @param {string} queue */
 export async function editOptions(queue) {
     const { options, totals } = await loadQueue(queue);
+    const override = options.protected === true;
+    if (override && !isAdmin()) throw new Error('This queue is protected. Only an admin can change its options.');
     ask({
         title: `Options of ${queue}`,
         body: [
             textField('Options (null restores a default)', 'text', JSON.stringify(options, null, 2), 16),
             notice('warn', `Options that delete messages, such as retention, also apply to the ${count(totals.total, 'message')} already stored.`),
+            override && notice('warn', 'This queue is protected. Saving overrides the protection for this change.'),
         ],
-        confirm: 'Save',
+        confirm: override ? 'Override and save' : 'Save',
         async run({ text }) {
             const edited = JSON.parse(checkJson('The text', text));
             if (!text.trimStart().startsWith('{')) throw new Error('The options must be a JSON object.');
             const changes = Object.entries(edited).filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(options[name]));
-            await post('configure', { queue, options: Object.fromEntries(changes) });
+            const saved = await post('configure', { queue, options: Object.fromEntries(changes), ...(override && { override }) });
+            if (saved.options.protected && !override && !edited.protected) throw new Error('The queue was protected meanwhile, and nothing was saved.');
             return 'Saved the options.';
         },
     });

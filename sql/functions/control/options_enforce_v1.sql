@@ -1,4 +1,4 @@
--- options_enforce_v1: queue_enforces_v1 for the options in an answer of configure_v1.
+-- options_enforce_v1: queue_enforces_v1 for the options in an answer of configure_v2.
 create or replace function queen.options_enforce_v1(p_options jsonb, p_option text)
 returns boolean
 language sql stable

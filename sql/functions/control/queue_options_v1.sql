@@ -2,8 +2,8 @@
 --
 -- Returns:    per option one row; refuse: a value outside the range or the pattern is an error, else a
 --             number is clamped into the range. The default's JSON type is the option's type.
---             An option whose default is null is a number or a choice (configure_choice_v1), and is
---             reported only when set.
+--             An option whose default is null is a number, a choice (configure_choice_v1) or protected,
+--             and is reported only when set.
 -- Tables:     none
 -- Locks:      none
 create or replace function queen.queue_options_v1()
@@ -31,6 +31,7 @@ as $$
         ('completedRetentionSeconds', 'completed_retention_seconds', '0', 0, 2147483647, false),
         ('maxWaitTimeSeconds', 'max_wait_time_seconds', '0', 0, 2147483647, false),
         ('encryptionEnabled', 'encryption_enabled', 'false', 0, 0, false),
+        ('protected', 'protected', 'null', 0, 0, true),
         ('dedupWindowSeconds', 'dedup_window_seconds', '3600', 0, 2147483647, false),
         ('priority', 'priority', '0', -2147483648, 2147483647, false),
         ('ttl', 'ttl', '3600', 0, 2147483647, false),

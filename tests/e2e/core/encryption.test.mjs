@@ -266,12 +266,14 @@ test('an autoAck pop never moves a cursor over messages that it cannot decrypt',
     const namespace = unique();
     const [pushed, conflating, timed, discovered] = Array.from({ length: 4 }, () => unique());
     const queues = [pushed, conflating, timed, discovered];
-    await Promise.all(queues.map((queue) => queen.configure(queue, { encryptionEnabled: true, ...(queue === discovered && { namespace }) })));
+    await Promise.all(queues.map((queue) => queen.configure(queue, { encryptionEnabled: queue !== timed, ...(queue === discovered && { namespace }) })));
     await queen.pop(conflating, { consumerGroup: 'g', conflation: true });
     await queen.pushItems([pushed, conflating, discovered].map((queue) => item(queue)));
     await restartSecond('');
     // One segment whose encrypted message lies between two plain ones.
-    for (const [key, host] of Object.entries({ a: second, b: queen, c: second })) await host.post('/api/v1/timers', [timer(timed, 3600000, key)]);
+    await queen.post('/api/v1/timers', [timer(timed, 3600000, 'a'), timer(timed, 7200000, 'c')]);
+    await queen.configure(timed, { encryptionEnabled: true });
+    await queen.post('/api/v1/timers', [timer(timed, 5400000, 'b')]);
     await queen.instance.psql(`update queen.log_timers set visible_at = now() where queue = '${timed}'`);
     await post('/api/v1/timers', [timer(unique(), 0)]); // wakes the keeper
     await until(async () => (await queen.get(`/api/v1/messages?queue=${timed}`)).json.messages.length === 3, 'the timers fire');

@@ -26,7 +26,7 @@ describe('the table of queue options', () => {
     const c = useQueen();
     const rows = readTable();
     const documented = Object.fromEntries(rows.map((row) => [row.option, row.value]));
-    const configure = (queue, options) => c.queen.post('/api/v1/configure', { queue, options });
+    const configure = (queue, options) => c.queen.post('/api/v1/configure', { queue, options, override: true });
     const stored = async (queue) => (await c.queen.get(`/api/v1/resources/queues/${queue}`)).json.options;
 
     describe('agrees with queue_options_v1 on', () => {

@@ -1,0 +1,28 @@
+/* Keeps a host without an encryption key from storing plain text in queues that other hosts
+ * encrypt. Nothing is refused on a host with a key, or if no host has had one.
+ *
+ * A route that stores messages has the flag ROUTE_STORES, so its handler runs only once the worker
+ * can decide. The handler then calls key_guard_refuses() for each message. A push cannot wait for
+ * a lost database: it goes to the spool undecided, and the keeper decides (keeper/spool.c). */
+#ifndef WORKER_KEY_GUARD_H
+#define WORKER_KEY_GUARD_H
+
+#include "worker/core/worker.h"
+
+/* Whether the worker knows which queues it must refuse. */
+bool key_guard_can_decide(const struct worker *w);
+
+/* Calls start() as soon as the worker can decide. If that takes too long, a request that `spools`
+ * starts all the same, and any other gets 503. */
+void key_guard_await(struct worker *w, struct request *r, bool spools,
+                     void (*start)(struct request *r));
+
+/* True: r was answered 503. queue is a stored name, and `stored` comes from payload.h. */
+MUST_CHECK bool key_guard_refuses(struct worker *w, struct request *r, struct slice queue,
+                                  struct slice stored);
+
+/* The same for an ephemeral queue. A host with a key encrypts all of those. */
+MUST_CHECK bool key_guard_refuses_ephemeral(struct worker *w, struct request *r,
+                                            struct slice queue);
+
+#endif

@@ -1,0 +1,49 @@
+-- configure_ignored_v1: what a configure request asked for and did not get.
+--
+-- Parameters: p_body    the request, as configure_v2 accepted it
+--             p_stored  the queue's options after the request
+-- Returns:    a JSON array of texts about options that are unknown, out of range or without effect
+-- Algorithm:  an option at its default, or at 0, never counts as without effect: clients send those unasked.
+-- Tables:     none
+-- Locks:      none
+create or replace function queen.configure_ignored_v1(p_body jsonb, p_stored jsonb)
+returns jsonb
+language sql stable
+as $$
+    select coalesce(jsonb_agg(w.warning order by sent.key), '[]')
+    from jsonb_each_text(case when jsonb_typeof(p_body -> 'options') = 'object' then p_body -> 'options'
+                              else p_body - 'mode' - 'options' end) as sent
+    left join queen.queue_options_v1() as spec on spec.option = sent.key
+    cross join lateral (
+        select case when jsonb_typeof(spec.default_value) = 'number' then sent.value::numeric end as number,
+               case when sent.key in ('priority', 'maxSize') then sent.key
+                    when sent.key in ('retryDelay', 'retryBackoff', 'retryDelayMax') then 'retryDelay' end as needs
+    ) as n
+    cross join lateral (
+        select case
+            when sent.value is null or lower(sent.key) = 'queue' or sent.key = 'override' then null
+            when spec.option is null then
+                format('option "%s" is unknown and was ignored', left(sent.key, 64))
+                || coalesce((select format('; did you mean %s?', o.option) from queen.queue_options_v1() as o
+                             where lower(o.option) = lower(translate(sent.key, '_- ', ''))), '')
+            when n.number < spec.low then
+                format('%s %s was raised to the minimum, %s', sent.key, n.number, spec.low)
+            when n.number > spec.high then
+                format('%s %s was lowered to the maximum, %s', sent.key, n.number, spec.high)
+            when p_stored -> sent.key in (spec.default_value, '0') then null
+            when n.needs is not null and not queen.options_enforce_v1(p_stored, n.needs) then
+                format('option %s has no effect until enforce lists %s', sent.key, n.needs)
+            when sent.key = 'ttl' then
+                'option ttl is stored but has no effect; maxWaitTimeSeconds deletes old messages'
+            when sent.key in ('retentionSinkHold', 'retentionSinkHoldMaxSeconds') then
+                format('option %s is stored but has no effect', sent.key)
+            when sent.key in ('retentionSeconds', 'completedRetentionSeconds')
+                 and p_stored -> 'retentionEnabled' = 'false' then
+                format('option %s has no effect until retentionEnabled is true', sent.key)
+            when sent.key in ('deadLetterQueue', 'dlqAfterMaxRetries')
+                 and p_stored -> 'deadLetterQueue' <> p_stored -> 'dlqAfterMaxRetries' then
+                format('option %s has no effect until both deadLetterQueue and dlqAfterMaxRetries are false', sent.key)
+        end as warning
+    ) as w
+    where w.warning is not null;
+$$;

@@ -1,0 +1,11 @@
+-- encryption_key_seen_v1: whether a host with an encryption key has used this database.
+--
+-- It stays true while those hosts are down. Only `queenctl forget-key` ends it.
+-- Tables:     system_state (read)
+-- Locks:      none
+create or replace function queen.encryption_key_seen_v1()
+returns boolean
+language sql stable
+as $$
+    select exists (select from queen.system_state s where s.key = 'encryption_key');
+$$;

@@ -1,0 +1,142 @@
+// A host without an encryption key, on a database that a host with a key uses. The tests run in order.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import path from 'node:path';
+import { after, it } from 'node:test';
+import { binaryPush, binaryTransaction } from '../../lib/binary_body.mjs';
+import { blocked, hold } from '../../lib/hold.mjs';
+import { checkout, run, signal, startInstance } from '../../lib/instance.mjs';
+import { assertError, Queen, unique, until, useQueen } from '../../lib/queen.mjs';
+
+const KEY = { QUEEN_ENCRYPTION_KEY: 'a1'.repeat(32) };
+const SECRET = 'secret', PLAIN = 'plain';
+
+let keyed;
+async function stopKeyed() {
+    keyed?.close();
+    await keyed?.instance.stop();
+    keyed = undefined;
+}
+after(stopKeyed);
+const c = useQueen({ workers: 1, env: { QUEEN_PUSH_SPOOL_AFTER_MS: '0' } });
+
+const post = (route, body) => c.queen.post(`/api/v1/${route}`, body);
+const push = (queue, more) => c.queen.pushItems([{ queue, payload: 'text', ...more }]);
+const timer = (queue) => ({ op: 'schedule', queue, timerKey: unique(), txn: unique(), delayMs: 3600000, payload: Buffer.from('1').toString('base64') });
+const messages = async (queue) => (await c.queen.get(`/api/v1/messages?queue=${queue}`)).json.messages;
+const refusing = () => until(async () => (await push(SECRET)).status === 503, 'the host refuses');
+const written = () => c.instance.psql(`select (select sum(last_offset + 1) from queen.log_partitions), (select count(*) from queen.log_timers),
+    (select count(*) from queen.log_dlq), (select count(*) from queen.ephemeral_messages)`);
+
+function assertRefused(answer, what) {
+    assert.deepEqual([answer.status, answer.json.code, answer.headers['retry-after']], [503, 'encryption_key_missing', '1'], `${what}: ${answer.text}`);
+    assertError(answer, 503, /"secret" is encrypted.*QUEEN_ENCRYPTION_KEY/);
+}
+
+async function restartWorker() {
+    const [old] = c.instance.pids().worker;
+    signal([old], 'SIGKILL');
+    await until(() => c.instance.pids().worker.some((pid) => pid !== old), 'a new worker runs');
+    await until(async () => (await c.queen.get('/api/v1/whoami')).status === 200, 'a new worker serves');
+}
+
+it('while no host has a key, an encrypted queue takes plain text and configure warns', async () => {
+    const answer = await post('configure', { queue: SECRET, options: { encryptionEnabled: true } });
+    assert.match(answer.headers['queen-warning'], /nothing is encrypted$/);
+    for (const queue of [SECRET, PLAIN]) {
+        for (const id of ['a', 'b', 'c']) {
+            await until(async () => (await push(queue, { transactionId: id })).json[0].status !== 'buffered', 'the push is stored');
+            await (await c.queen.take(queue, [id])).ack([[id, 'dlq']]);
+        }
+    }
+});
+
+it('once a host has a key, every way of storing plain text is refused whole', async () => {
+    keyed = new Queen(await startInstance({ workers: 1, env: { ...KEY, QUEEN_DATABASE_URL: `host=${c.instance.runDir}/postgres user=queen dbname=queen` } }));
+    await refusing();
+    const { partitionId } = (await messages(PLAIN))[0];
+    const { query_id } = (await c.queen.post('/streams/v1/queries', { name: 'q', source_queue: PLAIN, config_hash: 'h' })).json;
+    const cycle = (item) => c.queen.post('/streams/v1/cycle', { query_id, partition_id: partitionId, consumer_group: 'g', push_items: [item] });
+    const letter = async (queue) => (await c.queen.dlq({ queue })).json.messages[0];
+    const ways = {
+        push: (queue) => c.queen.pushItems([{ queue: PLAIN, payload: 1 }, { queue, payload: 2 }]),
+        binaryPush: (queue) => post('push', binaryPush(0, [queue, 'p', [{ payload: '1' }]])),
+        transaction: (queue) => post('transaction', { operations: [{ type: 'push', queue, payload: 1 }] }),
+        binaryTransaction: (queue) => post('transaction', binaryTransaction(0, null, [queue, 'p', [{ payload: '1' }]])),
+        timer: (queue) => post('timers', [timer(queue)]),
+        transactionTimer: (queue) => post('transaction', { operations: [], timers: [timer(queue)] }),
+        link: (queue) => post('transaction', { operations: [{ type: 'link', queue, partition: 'links', from: { partitionId, offset: 0 } }] }),
+        sink: (queue) => cycle({ queue, payload: 1 }),
+        sinkLink: (queue) => cycle({ queue, partition: 'links', link: { offset: 1 } }),
+        replay: async (queue) => post(`dlq/${(await letter(PLAIN)).id}/replay`, { queue }),
+        retry: (queue) => letter(queue).then((m) => post(`messages/${m.partitionId}/${m.transactionId}/retry`, {})),
+        bulkReplay: (queue) => post('dlq/replay', { queue }),
+    };
+    const before = await written();
+    for (const [name, way] of Object.entries(ways)) assertRefused(await way(SECRET), name);
+    assertRefused(await post('ephemeral/push', { queue: SECRET, messages: [{ payload: 1 }] }), 'ephemeral');
+    await assert.rejects(c.instance.psql(`select queen.push('${SECRET}', null, '1')`), /is encrypted/);
+    assert.equal(await written(), before);
+    for (const [name, way] of Object.entries(ways)) {
+        const answer = await way(PLAIN);
+        assert.ok(answer.status < 300 && answer.json.success !== false, `${name}: ${answer.text}`);
+    }
+});
+
+it('encrypted messages are copied and timers are cancelled without the key', async () => {
+    await keyed.push(SECRET, ['sealed'], 'source');
+    const copied = await post('transaction', { operations: [{ type: 'link', queue: SECRET, partition: 'copy', from: { queue: SECRET, partition: 'source', offset: 0 } }] });
+    assert.equal(copied.json.success, true, copied.text);
+    assert.equal((await post('timers', [{ op: 'cancel', queue: SECRET, timerKey: 'k' }])).status, 200);
+});
+
+it('the refusal begins and ends with the answer of configure, on either host', async () => {
+    await keyed.configure('late', { encryptionEnabled: true });
+    assert.equal((await push('late')).status, 503);
+    await c.queen.configure('late', { encryptionEnabled: false });
+    assert.equal((await push('late')).status, 201);
+    assert.match((await post('configure', { queue: 'late', options: { encryptionEnabled: true } })).headers['queen-warning'], /refuses messages/);
+    assert.equal((await push('late')).status, 503);
+});
+
+it('a new worker stores nothing before it knows, although the host with the key is down', async () => {
+    await stopKeyed();
+    const release = await hold(c.instance, 'lock table queen.queues');
+    let scheduling;
+    try {
+        await restartWorker();
+        scheduling = post('timers', [timer(SECRET)]);
+        await blocked(c.instance, 1);
+        await c.queen.get('/api/v1/whoami');
+    } finally {
+        await release();
+    }
+    assertRefused(await scheduling, 'timer');
+});
+
+it('queenctl forget-key ends the refusal, and the upgrade finds a key by its messages', async () => {
+    await c.instance.queenctl('forget-key');
+    await until(async () => (await push(SECRET)).status === 201, 'the host stores plain text');
+    await c.instance.psql(fs.readFileSync(path.join(checkout, 'sql/migrations/0311_encryption_key.sql'), 'utf8'));
+    await refusing();
+});
+
+it('what is spooled in an outage enters an encrypted queue only encrypted', async () => {
+    const { runDir, env } = c.instance;
+    const postgres = (command) => run(path.join(checkout, 'deploy/private-postgres.sh'), [command, runDir], { env });
+    await postgres('stop');
+    await until(async () => (await push(PLAIN)).json[0]?.status === 'buffered', 'a push is spooled');
+    assertRefused(await push(SECRET), 'a worker that knows the queue');
+    await restartWorker();
+    assert.equal((await push(SECRET, { partition: 'spooled', headers: { h: 'v' } })).json[0].status, 'buffered');
+    await postgres('start');
+    await until(() => c.instance.log('keeper').includes('cannot drain into an encrypted queue'), 'the keeper holds the spool');
+    assert.equal(await c.instance.psql("select count(*) from queen.log_catalog where name = 'spooled'"), '0');
+
+    await c.instance.down();
+    Object.assign(env, KEY);
+    await c.instance.up();
+    const spooled = async () => (await messages(SECRET)).filter((m) => m.partition === 'spooled');
+    await until(async () => (await spooled()).length > 0, 'the spool drains');
+    assert.deepEqual((await spooled()).map((m) => [m.data, m.headers, m.isEncrypted]), [['text', { h: 'v' }, true]]);
+});
