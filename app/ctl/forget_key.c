@@ -1,6 +1,7 @@
 /* queenctl forget-key: lets hosts without an encryption key write to encrypted queues again. */
 #include "base/logger.h"
 #include "ctl/ctl.h"
+#include "ctl/local_audit.h"
 #include "ctl/sql.h"
 
 #include <stdio.h>
@@ -15,11 +16,19 @@ int forget_key_command(const struct settings *settings, int argc, char **argv)
         return CTL_USAGE;
     struct err err;
     PGconn *pg = ctl_connect(settings, &err);
-    bool done = pg != NULL && sql_begin(pg, &err) && sql_run(pg, forget_sql, 0, NULL, &err) &&
+    if (pg == NULL) {
+        logger_error("database", "%s", err.text);
+        return CTL_FAILED;
+    }
+    local_audit_open(settings);
+    local_audit_write("encryption.forget_key", "started", NULL, 0);
+    bool done = sql_begin(pg, &err) && sql_run(pg, forget_sql, 0, NULL, &err) &&
                 sql_run(pg, "commit", 0, NULL, &err);
+    const char *failure = PQstatus(pg) == CONNECTION_OK ? "unchanged" : "unknown";
+    local_audit_write("encryption.forget_key", done ? "done" : failure, NULL, 0);
     PQfinish(pg);
     if (!done) {
-        logger_error("forget-key", "%s", err.text);
+        (void)fprintf(stderr, "queenctl: %s\n", err.text);
         return CTL_FAILED;
     }
     (void)puts("hosts without a key now store plain text, until a host with a key runs again");

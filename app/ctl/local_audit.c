@@ -1,8 +1,6 @@
 /* Chooses the output and the subject of queenctl's audit lines. */
 #include "ctl/local_audit.h"
 
-#include "base/logger.h"
-
 #include <limits.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -25,7 +23,8 @@ void local_audit_open(const struct settings *settings)
         (void)fprintf(stderr, "warning: %s\n", err.text);
 }
 
-const char *local_audit_user(void)
+/* The login name survives sudo and the change to the instance's user. */
+static const char *local_audit_user(void)
 {
     static char uid[24];
     const char *login = getlogin();
@@ -34,4 +33,17 @@ const char *local_audit_user(void)
     const struct passwd *account = getpwuid(getuid());
     (void)snprintf(uid, sizeof uid, "uid %u", getuid());
     return account != NULL ? account->pw_name : uid;
+}
+
+void local_audit_write(const char *action, const char *outcome, const struct logger_field *fields,
+                       size_t field_count)
+{
+    enum { COMMON = 3, MOST = COMMON + 8 };
+    struct logger_field all[MOST] = {{"outcome", slice_of(outcome)},
+                                     {"address", SLICE_LITERAL("local")},
+                                     {"subject", slice_of(local_audit_user())}};
+    size_t count = COMMON;
+    for (size_t i = 0; i < field_count && count < MOST; i++)
+        all[count++] = fields[i];
+    logger_audit(action, all, count);
 }

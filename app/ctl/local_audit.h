@@ -2,13 +2,15 @@
 #ifndef CTL_LOCAL_AUDIT_H
 #define CTL_LOCAL_AUDIT_H
 
+#include "base/logger.h"
 #include "base/settings.h"
 
 /* Sends the logger's lines to QUEEN_LOG_OUTPUT. The services' stderr is out of reach, so queen.log
  * in the run directory takes its place. Print later errors to stderr yourself. */
 void local_audit_open(const struct settings *settings);
 
-/* The name under which the user logged in, which sudo does not change, or else the process's. */
-const char *local_audit_user(void);
+/* Logs a line with the local user as its subject. At most eight fields describe the target. */
+void local_audit_write(const char *action, const char *outcome, const struct logger_field *fields,
+                       size_t field_count);
 
 #endif

@@ -61,20 +61,17 @@ static void tenant_audit(const char *tenant, const char *outcome, const struct t
     char total[24], counts[KINDS][24] = {{0}};
     (void)snprintf(total, sizeof total, "%" PRId64, tally->total);
     bool counted = tally->total > 0;
-    enum { COMMON = 5 };
+    enum { COMMON = 2 };
     struct logger_field fields[COMMON + KINDS] = {
-        {"outcome", slice_of(outcome)},
         {"count", slice_of(counted ? total : "")},
         {"tenant", slice_of(tenant)},
-        {"address", SLICE_LITERAL("local")},
-        {"subject", slice_of(local_audit_user())},
     };
     for (size_t i = 0; i < KINDS; i++) {
         if (counted)
             (void)snprintf(counts[i], sizeof counts[i], "%" PRId64, tally->of_kind[i]);
         fields[COMMON + i] = (struct logger_field){kinds[i], slice_of(counts[i])};
     }
-    logger_audit("tenant.delete", fields, COMMON + KINDS);
+    local_audit_write("tenant.delete", outcome, fields, COMMON + KINDS);
 }
 
 /* False: a step has failed. */

@@ -212,6 +212,12 @@ describe('the audit log', () => {
         assert.ok(lines[1].subject);
     });
 
+    it('records queenctl forget-key', async () => {
+        await c.instance.queenctl('forget-key');
+        const lines = parse(fs.readFileSync(`${c.instance.runDir}/queen.log`, 'utf8')).filter((line) => line.message === 'encryption.forget_key');
+        assert.deepEqual(lines.map((line) => line.outcome), ['started', 'done']);
+    });
+
     it('gets the count of a large queue from the keeper, even if the worker is killed', async () => {
         const who = await admin();
         await fill(who, QUEUE, 300);
