@@ -37,7 +37,7 @@ static uint64_t next_done(struct pg_job *job, const struct pg_outcome *outcome)
         {"count", pg_get_bytes(r, 0, NEXT_COUNT)},
         {"tenant", pg_get_bytes(r, 0, NEXT_TENANT)},
         {"address", pg_get_bytes(r, 0, NEXT_ADDRESS)},
-        {"request_id", pg_get_bytes(r, 0, NEXT_REQUEST)},
+        {"request", pg_get_bytes(r, 0, NEXT_REQUEST)},
         {"subject", pg_get_bytes(r, 0, NEXT_SUBJECT)},
         {"queue", pg_get_bytes(r, 0, NEXT_QUEUE)},
     };

@@ -78,7 +78,7 @@ describe('the audit log', () => {
         JWT_ENABLED: 'true', JWT_ALGORITHM: 'HS256', JWT_SECRET: SECRET, JWT_TENANT_CLAIM: 'tenant',
     } });
     const parse = (text) => text.split('\n').filter((line) => line.startsWith('{')).map((line) => JSON.parse(line)).filter((line) => line.target === 'audit');
-    const linesOf = (id, log = 'worker') => parse(c.instance.log(log)).filter((line) => line.request_id === id);
+    const linesOf = (id, log = 'worker') => parse(c.instance.log(log)).filter((line) => line.request === id);
     const outcomes = (id) => linesOf(id).map((line) => [line.outcome, line.count].join(' ').trim());
     const assertHas = (line, fields) => assert.deepEqual(line, { ...line, ...fields });
 
