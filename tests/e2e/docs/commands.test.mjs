@@ -19,7 +19,7 @@ const PAGES = {
     'README.md': { sh: 4, text: 2, python: 1 },
     'docs/concepts.md': { '': 1, sh: 2, text: 2 },
     'docs/transactions.md': { sh: 9, text: 8, sql: 2 },
-    'docs/queues.md': { sh: 2, text: 2 },
+    'docs/queues.md': { sh: 3, text: 3 },
 };
 
 /* The sh blocks, each with the output that the page shows for it. */

@@ -289,6 +289,13 @@ describe(`a host of ${RELEASE} in a rolling upgrade`, { skip: skipWithout(RELEAS
         await old.push('limited', ['d']);
     });
 
+    it('cannot change a protected queue', async () => {
+        await old.configure('guarded', { leaseTime: 7, protected: true });
+        const answer = await old.post('/api/v1/configure', { queue: 'guarded', mode: 'replace', options: { protected: false, override: true } });
+        assert.deepEqual([answer.status, answer.json.options.leaseTime, answer.json.options.protected], [200, 7, true]);
+        assert.match(answer.headers['queen-warning'], /is protected and was not changed/);
+    });
+
     it('clears a queue', async () => {
         const queue = await writeAfter('cleared');
         assert.equal((await call('DELETE', `queues/${queue}/clear`)).cleared, 8);
