@@ -127,6 +127,10 @@ void settings_names_log(void)
 bool settings_names_check_database(struct err *err)
 {
     char name[NAME_SIZE];
+    /* It is not adopted, because it may name the database of another application. */
+    if (settings_env("DATABASE_URL") != NULL)
+        return err_set(err, "DATABASE_URL is set, but Queen reads QUEEN_DATABASE_URL: rename it, "
+                            "or unset it to start with a new, empty database");
     for (char **entry = environ; entry != NULL && *entry != NULL; entry++)
         if (entry_is_unread(*entry, name) &&
             (edits_between(name, "QUEEN_DATABASE_URL") <= DATABASE_TYPO_EDITS ||

@@ -10,7 +10,7 @@ void settings_names_check(void (*warn)(const char *text));
 /* The same, to the log. */
 void settings_names_log(void);
 
-/* Fails when a variable looks like a misspelled QUEEN_DATABASE_URL. */
+/* Fails when DATABASE_URL is set, or a variable looks like a misspelled QUEEN_DATABASE_URL. */
 MUST_CHECK bool settings_names_check_database(struct err *err);
 
 #endif

@@ -93,7 +93,7 @@ static const struct command commands[] = {
      config_command},
     {"check", "[--new-cluster]",
      "Validate the settings, warn about unknown names and name the database.\n"
-     "With --new-cluster, a misspelled QUEEN_DATABASE_URL is an error.",
+     "With --new-cluster, DATABASE_URL or a misspelled QUEEN_DATABASE_URL is an error.",
      check_command},
     {"scale", "N", "Run N workers until the next restart, without failing a request.",
      scale_command},
