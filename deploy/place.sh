@@ -7,6 +7,7 @@
 #                    read as shell, nor written to by root: a program that was taken over must stay that user.
 # put_program FILE NAME  copies a program into $RUN/bin
 # within SECONDS COMMAND  repeats a command until it succeeds; false when it does not in that time
+# log_end NAME LINES  the last lines of a component's log, if that is a file
 # processes_of PREFIX  pids whose stderr is a file that begins with PREFIX: what this instance started
 
 die() {
@@ -26,9 +27,14 @@ run_as() { # for root
     AS_USER=(setpriv "--reuid=$PRODUCT_USER" "--regid=$(id -gn "$PRODUCT_USER")" --init-groups --)
 }
 
+# user_name UID: the number itself for a user without an account, as containers have them.
+user_name() {
+    id -un "$1" 2>/dev/null || echo "$1"
+}
+
 # PostgreSQL refuses root, and nothing of the product needs it.
 if [ "$(id -u)" -ne 0 ]; then
-    PRODUCT_USER=$(id -un)
+    PRODUCT_USER=$(user_name "$(id -u)")
 elif id queen >/dev/null 2>&1; then
     run_as queen
 elif id postgres >/dev/null 2>&1; then
@@ -63,6 +69,15 @@ within() {
 # A marker tells a run directory from a directory that somebody named by mistake.
 PLACE_MARKER=queen-instance
 
+# The user of the instance in RUN. A volume may belong to somebody else, so the marker's owner counts.
+place_owner() {
+    local uid
+    uid=$(stat -c %u "$RUN")
+    # Root does not trust a marker that the directory's owner may have put there.
+    [[ $(id -u) -eq 0 && $uid -ne 0 ]] || uid=$(stat -c %u "$RUN/$PLACE_MARKER")
+    user_name "$uid"
+}
+
 place_find() {
     local dir
     dir=$(realpath -m -- "$1")
@@ -73,10 +88,10 @@ place_find() {
         [[ -O $dir || ! -e $RUN || $(stat -Lc %u -- "$RUN") == "$(stat -c %u "$dir")" ]] ||
             die "$dir/where names a directory of another user"
     fi
-    [ ! -d "$RUN" ] || [ -x "$RUN" ] || die "user $(id -un) may not look into $RUN"
+    [ ! -d "$RUN" ] || [ -x "$RUN" ] || die "user $PRODUCT_USER may not look into $RUN"
     [ -e "$RUN/$PLACE_MARKER" ] || return 1
     local owner
-    owner=$(stat -c %U "$RUN")
+    owner=$(place_owner)
     if [ "$(id -u)" -eq 0 ] && [ "$owner" != root ] && id "$owner" >/dev/null 2>&1; then
         run_as "$owner" # root works on anybody's instance, as its user
     fi
@@ -90,7 +105,7 @@ place_fits() {
 
 place_claim() {
     local dir=$1
-    chmod 0700 "$dir"
+    [[ ! -O $dir && $(id -u) -ne 0 ]] || chmod 0700 "$dir"
     if [ "$(id -u)" -eq 0 ]; then
         chown "$PRODUCT_USER:" "$dir"
     fi
@@ -99,17 +114,20 @@ place_claim() {
 }
 
 place_make() {
+    place_find "$1" || place_create "$1"
+    [ "$(place_owner)" = "$PRODUCT_USER" ] ||
+        die "$RUN belongs to user $(place_owner), not to $PRODUCT_USER: use another QUEEN_RUN_DIR"
+    # The mode of somebody else's volume cannot be changed, so each file in it is private instead.
+    as_user test -O "$RUN" || umask 077
+}
+
+place_create() {
     local dir base
-    if place_find "$1"; then
-        if [ "$(stat -c %U "$RUN")" != "$PRODUCT_USER" ]; then
-            die "$RUN belongs to user $(stat -c %U "$RUN"), not to $PRODUCT_USER: use another QUEEN_RUN_DIR"
-        fi
-        return 0
-    fi
     dir=$(realpath -m -- "$1")
     mkdir -p -- "$dir" || die "cannot make the run directory $dir"
     [ ! -e "$dir/where" ] || die "this instance and its data were in $RUN, which is gone: remove $dir/where to begin with nothing"
-    [ -z "$(ls -A "$dir")" ] || die "$dir is not empty and not a run directory: name another one in QUEEN_RUN_DIR"
+    [ -w "$dir" ] || die "user $PRODUCT_USER must be able to write in the run directory $dir"
+    [ -z "$(ls -A -I lost+found "$dir")" ] || die "$dir is not empty and not a run directory: name another one in QUEEN_RUN_DIR"
     RUN=$dir
     if place_fits "$dir" && place_claim "$dir"; then
         return 0
@@ -134,9 +152,18 @@ place_make() {
     die "user $PRODUCT_USER can use neither $dir nor a directory under /var/tmp"
 }
 
+log_end() {
+    [ ! -f "$RUN/log/$1.log" ] || tail -n "$2" "$RUN/log/$1.log"
+}
+
+# Root in a container lacks CAP_SYS_PTRACE (number 19), without which it sees only its own descriptors.
+SEES_ALL_PROCESSES=$((0x$(awk '/^CapEff/ { print $2 }' /proc/self/status) >> 19 & 1))
+
 processes_of() {
+    local finder=(find)
+    [ "$SEES_ALL_PROCESSES" -eq 1 ] || finder=(as_user find)
     # No path with a newline: anybody could make that look like another process's.
-    find /proc/[0-9]*/fd/2 -maxdepth 0 ! -lname $'*\n*' -printf '%h %l\n' 2>/dev/null |
+    "${finder[@]}" /proc/[0-9]*/fd/2 -maxdepth 0 ! -lname $'*\n*' -printf '%h %l\n' 2>/dev/null |
         PREFIX=$1 awk '{ split($1, part, "/"); if (index(substr($0, length($1) + 2), ENVIRON["PREFIX"]) == 1) print part[3] }' || true
 }
 

@@ -123,7 +123,7 @@ start() {
         # shellcheck disable=SC2016
         start_component postgres INT sh -c '
             pid=$(head -n 1 "$1/postmaster.pid" 2>/dev/null)
-            [ -n "$pid" ] && [ "$(readlink "/proc/$pid/cwd")" != "$1" ] && rm -f "$1/postmaster.pid"
+            [ -n "$pid" ] && [ "$(readlink "/proc/$pid/cwd")" != "$1" ] && rm -f "$1/postmaster.pid" "$1"/../.s.PGSQL.*.lock
             rm -f "$1/../ballast"
             exec "$2/postgres" -D "$1"' postgres "$pg/data" "$bin"
     fi
@@ -131,7 +131,7 @@ start() {
 }
 
 await_database() {
-    within 60 answers || die "PostgreSQL does not answer; the end of $RUN/log/postgres.log: $(tail -n 5 "$RUN/log/postgres.log")"
+    within 60 answers || die "PostgreSQL does not answer; the end of $RUN/log/postgres.log: $(log_end postgres 5)"
     if [ "$(as_user "$bin/psql" -X -h "$pg" -U queen -d postgres -Atc "select count(*) from pg_database where datname = 'queen'")" = 0 ]; then
         as_user "$bin/psql" -X -q -h "$pg" -U queen -d postgres -c 'create database queen'
     fi

@@ -1,11 +1,13 @@
 #!/bin/bash
-# queen.sh up|run|reload|down|status|purge: runs one instance without systemd.
+# queen.sh up|run|serve|reload|down|status|alive|purge: runs one instance without systemd.
 #
 #   up      starts it in the background; says so when it is up already
 #   run     starts it, stays until Ctrl-C or TERM, stops it
+#   serve   as run, for containers: logs on stdout, and waits for the database
 #   reload  gives it the current programs and settings file, without an outage
 #   down    stops everything of it, also what is left after a crash
 #   status  what runs; exit 0 when it is healthy
+#   alive   exit 0 when it is starting or its workers answer, even without a database
 #   purge   removes the run directory of a stopped one, with its data
 #
 # Settings come from the environment and the file that QUEEN_CONFIG names (docs/configuration.md).
@@ -27,12 +29,18 @@ find_programs() {
 }
 
 usage() {
-    sed -n '2,11s/^# \{0,1\}//p' "$here/queen.sh"
+    sed -n '2,13s/^# \{0,1\}//p' "$here/queen.sh"
 }
 
 find_programs
+serving=
 case ${1:-} in
-up | run | reload | down | status | purge) ;;
+up | run | reload | down | status | alive | purge) ;;
+serve)
+    serving=yes
+    exec 2>&1
+    trap 'exit 130' INT TERM HUP # process 1 gets only the signals that it handles
+    ;;
 --help) usage && exit ;;
 --version) "$programs/queenctl" --version | sed 's/queenctl/queen/'; exit ;;
 *) usage >&2 && exit 2 ;;
@@ -102,18 +110,39 @@ url() {
     esac
 }
 
-healthy() {
-    local shown
+# http_status PATH: 000 without an answer. The certificate is for a name, not this address.
+http_status() {
+    curl -gsk --noproxy '*' -m 5 -o /dev/null -w '%{http_code}' "$(url)$1" || true
+}
+
+# Whether a worker answers, if only to ask for a token. This needs no database.
+answering() {
     if bundled_nginx_wanted; then
-        curl -gfsk -m 5 -o /dev/null "$(url)/health" # the certificate is for a name, not this address
+        [[ $(http_status /status) == [24]* ]]
     else
-        shown=$(as_user "$RUN/bin/queenctl" status 2>/dev/null) && [[ $shown =~ worker\ +pid ]]
+        [[ $(instance_queenctl status 2>/dev/null) =~ worker\ +pid\ +[0-9]+\ +alive ]]
     fi
 }
 
-# The pool and the keeper make these files once they are running.
+healthy() {
+    local shown
+    if bundled_nginx_wanted; then
+        [ "$(http_status /health)" = 200 ]
+    else
+        shown=$(instance_queenctl status 2>/dev/null) && [[ $shown =~ worker\ +pid ]]
+    fi
+}
+
+# The pool and the keeper make these files once they are running. The health of a container is for its
+# probes to judge: a restart would not bring back a database or a key set.
 started() {
-    [[ -e $RUN/scale && -p $RUN/timers.fifo ]] && healthy
+    [[ -e $RUN/scale && -p $RUN/timers.fifo ]] || return 1
+    if [ -n "$serving" ]; then answering; else healthy; fi
+}
+
+# Through bash, because the run directory may be mounted noexec, as Docker's tmpfs is.
+instance_queenctl() {
+    as_user bash "$RUN/bin/queenctl" "$@"
 }
 
 # What the programs were started with, for queenctl and for `down`. Withheld settings are recorded
@@ -150,7 +179,7 @@ copy_programs() {
 #!/bin/bash
 if [ "\$(id -u)" -eq 0 ]; then
     export HOME='${HOME:-}'
-    exec setpriv --reuid=$PRODUCT_USER --regid=$(id -gn "$PRODUCT_USER") --init-groups -- '$RUN/bin/queenctl' "\$@"
+    exec setpriv --reuid=$PRODUCT_USER --regid=$(as_user id -g) --init-groups -- '$RUN/bin/queenctl' "\$@"
 fi
 . '$RUN/environment'
 exec '$RUN/bin/queenctl.program' "\$@"
@@ -166,7 +195,7 @@ make_socket_directory() {
         die "QUEEN_SOCKET: an absolute path of at most 107 bytes outside the run directory is needed, such as /run/queen/worker.sock"
     directory=${QUEEN_SOCKET%/*}
     if [ ! -e "$directory" ]; then
-        install -d -m 2750 -o "$PRODUCT_USER" -g "${group:-$(id -gn "$PRODUCT_USER")}" "$directory" ||
+        install -d -m 2750 -o "$PRODUCT_USER" -g "${group:-$(as_user id -g)}" "$directory" ||
             die "QUEEN_SOCKET: cannot make $directory${group:+ for QUEEN_SOCKET_GROUP=$group}"
     fi
     as_user test -w "$directory" || die "QUEEN_SOCKET: user $PRODUCT_USER must be able to write in $directory"
@@ -193,6 +222,54 @@ check_database() {
         die "this instance used another PostgreSQL last time: set QUEEN_DATABASE_URL again, or remove $RUN/environment for a private one"
 }
 
+# Exit code 3 means that the database cannot be reached. Each new reason is shown once.
+await_database() {
+    local shown reason last=''
+    # A killed instance may have left a segment of another geometry, which status would refuse.
+    as_user "$RUN/bin/queenctl.program" shm-remove --force
+    until shown=$(as_user "$RUN/bin/queenctl.program" status 2>/dev/null) || [ $? -ne 3 ]; do
+        reason=$(sed -n 's/^database: NOT reachable: //p' <<<"$shown")
+        [ "$reason" = "$last" ] || echo "waiting for the database: $reason"
+        last=$reason
+        sleep 1
+    done
+}
+
+# Makes every log a name of one FIFO, which a relay copies to stdout. The names still tell the components'
+# processes apart, lines stay whole, and no program has to open /dev/stdout, which may be another user's.
+# The relay ends when descriptor 8 and all writers have closed.
+relay_logs() {
+    local name fifo=$RUN/log/relay
+    as_user mkfifo -m 0600 "$fifo"
+    for name in $COMPONENTS access; do
+        as_user ln --backup=simple --suffix=.old "$fifo" "$RUN/log/$name.log"
+    done
+    # shellcheck disable=SC2016
+    exec 8> >(exec "${AS_USER[@]}" bash -c '
+        trap "" INT TERM HUP
+        exec 3<>"$0" 4<"$0"
+        cat <&0 >/dev/null 2>&1 &
+        exec 3>&-
+        until cat <&4; do sleep 0.1; done' "$fifo" 9>&-)
+    relay=$!
+}
+
+relay_has_ended() {
+    ! kill -0 "$relay" 2>/dev/null
+}
+
+# When process 1 ends, the kernel kills the relay with the last lines in it.
+finish_relay() {
+    [ -n "${relay:-}" ] || return 0
+    exec 8>&-
+    within 2 relay_has_ended || true
+}
+
+# Opening a FIFO that no relay reads would wait forever.
+remove_log_fifos() {
+    [ ! -d "$RUN/log" ] || as_user find "$RUN/log/" -type p -delete
+}
+
 start_programs() {
     start_component flusher TERM "$RUN/bin/queen-flusher"
     start_component keeper TERM "$RUN/bin/queen-keeper"
@@ -206,7 +283,7 @@ show_logs() {
     for name in $COMPONENTS; do
         [ -s "$RUN/log/$name.log" ] || continue
         echo "--- the end of $RUN/log/$name.log" >&2
-        tail -n 8 "$RUN/log/$name.log" >&2
+        log_end "$name" 8 >&2
     done
 }
 
@@ -233,6 +310,7 @@ start_failed() {
     trap '' INT TERM HUP
     trap - EXIT
     stop
+    finish_relay
 }
 
 # Whether each program has a supervisor, which starts it again when it ends.
@@ -285,6 +363,8 @@ start() {
     ulimit -n "$(ulimit -Hn)" || true
     release_ballast
     copy_programs
+    remove_log_fifos
+    [ -z "$serving" ] || relay_logs
     export QUEEN_RUN_DIR=$RUN
     local private='' database
     database=$(settings_check "$RUN/bin/queenctl.program") || die "a setting is wrong"
@@ -293,11 +373,13 @@ start() {
         as_user "$RUN/bin/front-end.sh" write
     fi & # while PostgreSQL starts
     if private_cluster_wanted; then
-        private=yes
+        private='private cluster'
+        [ -e "$RUN/postgres/data/PG_VERSION" ] || private='a new, empty private cluster: QUEEN_DATABASE_URL is not set'
         "$here/private-postgres.sh" start "$place" >/dev/null || die "the private PostgreSQL does not start"
         settings_default QUEEN_DATABASE_URL "$(private_cluster_url)"
     fi
     wait $!
+    [ -z "$serving" ] || await_database
     # The programs of a release work with the schema of the next one: hosts are upgraded one by one.
     as_user rm -f "$RUN/log/migrate.log" "$RUN/scale" "$RUN/timers.fifo"
     if ! as_user "$RUN/bin/queenctl.program" migrate --allow-newer 2>&1 | as_user tee "$RUN/log/migrate.log" >/dev/null; then
@@ -305,12 +387,16 @@ start() {
         [ -n "$private" ] || die "queenctl migrate failed on the database that QUEEN_DATABASE_URL names"
         die "queenctl migrate failed"
     fi
-    grep -E '^warning|newer release' "$RUN/log/migrate.log" >&2 || true
+    if [ -n "$serving" ]; then
+        cat "$RUN/log/migrate.log"
+    else
+        grep -E '^warning|newer release' "$RUN/log/migrate.log" >&2 || true
+    fi
     [ -z "$has_settings_file" ] || settings_withhold
     export QUEEN_RUN_DIR
     write_environment
     # Nothing runs: what a killed instance left may have another geometry.
-    as_user "$RUN/bin/queenctl" shm-remove --force
+    instance_queenctl shm-remove --force
     start_programs
     if ! within 60 started; then
         show_logs
@@ -319,7 +405,8 @@ start() {
     trap 'stopping=yes' INT TERM HUP
     trap - EXIT
     echo "Queen is up: $(url)"
-    echo "$database${private:+ (private cluster)}"
+    echo "$database${private:+ ($private)}"
+    [ -z "$serving" ] || return 0
     if bundled_nginx_wanted; then
         echo "dashboard: $(url)/"
         echo "try: curl $(url)/api/v1/push -d '{\"items\":[{\"queue\":\"orders\",\"payload\":{\"total\":30}}]}'"
@@ -344,9 +431,10 @@ stop() {
     stop_begin keeper TERM
     stop_end flusher 10
     stop_end keeper 10
+    remove_log_fifos
     "$here/private-postgres.sh" stop "$place"
-    if [ -x "$RUN/bin/queenctl" ] && [ -r "$RUN/environment" ]; then
-        as_user "$RUN/bin/queenctl" shm-remove --force || true
+    if [ -e "$RUN/bin/queenctl" ] && [ -r "$RUN/environment" ]; then
+        instance_queenctl shm-remove --force || true
     fi
     as_user rm -f "$RUN"/*.sock "$RUN"/*.fifo "$RUN/nginx.pid"
 }
@@ -367,7 +455,7 @@ reload() {
             die "$name: a change of the environment needs a restart; a reload reads only the settings file"
     done
     copy_programs
-    as_user "$RUN/bin/queenctl" reload
+    instance_queenctl reload
 }
 
 down() {
@@ -387,16 +475,29 @@ down() {
 run() {
     start
     [ "$started_here" = yes ] || die "stop that instance first (make down), or set QUEEN_RUN_DIR and QUEEN_PORT"
-    echo "Ctrl-C stops it"
+    [ -n "$serving" ] || echo "Ctrl-C stops it"
     exec 9>&-
     while [ -z "$stopping" ]; do
-        sleep 3600 &
+        setpriv --pdeathsig KILL sleep 3600 8>&- &
         wait $! || true
     done
     kill %% 2>/dev/null || true
     trap '' INT TERM HUP
     echo "stopping"
     down
+    finish_relay
+}
+
+serve() {
+    run
+}
+
+alive() {
+    place_find "$place" || die "no instance in $place"
+    # A script holds the lock while it starts, reloads or stops the instance.
+    flock --shared --nonblock "$RUN" true || return 0
+    adopt_address
+    answering || die "no worker answers: $(url)"
 }
 
 status() {
@@ -425,7 +526,12 @@ purge() {
     fi
     [ -z "$(processes_of "$RUN/log/")" ] || die "still running: make down first"
     refuse_foreign_pool
-    rm -rf -- "$RUN" "$(realpath -m -- "$place")"
+    if [ -e "$RUN/lost+found" ] || mountpoint -q "$RUN" || [ ! -w "${RUN%/*}/" ]; then
+        find "$RUN" -mindepth 1 -maxdepth 1 ! -name lost+found -exec rm -rf -- {} + # a volume itself stays
+    else
+        rm -rf -- "$RUN"
+    fi
+    [ "$place" = "$RUN" ] || rm -rf -- "$place"
     echo "removed $RUN"
 }
 
