@@ -49,6 +49,7 @@ help:
 	@echo 'make soak         the model test of push, pop and ack at length, from a new seed'
 	@echo 'make fuzz         libFuzzer on the input readers, two minutes each'
 	@echo 'make test-failover  a Patroni cluster whose primary is switched over, killed and frozen under load'
+	@echo 'make test-container  build the container image and run it; needs root, but no engine or registry'
 	@echo 'make bench-smoke  a ten-second run, one line of figures; make bench: all scenarios, to docs/performance.md'
 	@echo 'make all          build only; V=1 shows every command'
 	@echo 'make deps         install what is missing (root), or say what is missing'

@@ -289,6 +289,8 @@ start_failed() {
     trap '' INT TERM HUP
     trap - EXIT
     stop
+    # await_database makes a segment before there is an environment by which stop could remove it.
+    [ -z "$serving" ] || as_user "$RUN/bin/queenctl.program" shm-remove --force 2>/dev/null || true
     finish_relay
 }
 

@@ -56,6 +56,7 @@ describe('the image', { timeout: 900000 }, () => {
             await probe('livenessProbe');
             assert.equal(await ready(), false);
             assert.equal(await container.stop('SIGTERM'), 130);
+            assert.deepEqual(fs.readdirSync(volumes.shm), []);
         });
 
         it('serves once the database is there, on a read-only root', async () => {
@@ -141,11 +142,13 @@ describe('the image', { timeout: 900000 }, () => {
     });
 
     it('ignores the variables that Kubernetes injects for a Service named queen', async (t) => {
-        const [{ containerPort }] = podContainer.ports, address = 'tcp://127.0.0.1:1';
+        const address = 'tcp://127.0.0.1:1';
         const injected = { QUEEN_PORT: address, QUEEN_PORT_6632_TCP: address, QUEEN_SERVICE_HOST: '127.0.0.1', QUEEN_SERVICE_PORT: 1 };
-        const container = await start(t, 10001, 10001, { ...settings, ...injected }); // needs the default port to be free
+        // The default port may be in use on this host, so a settings file names another.
+        const container = await start(t, 10001, 10001, { ...settings, ...injected, QUEEN_CONFIG: '/tmp/queen.env' },
+            ({ tmp }) => fs.writeFileSync(`${tmp}/queen.env`, `QUEEN_PORT=${port}\n`));
         await container.logged(/Queen is up/);
-        await assertRoundTrip(`http://127.0.0.1:${containerPort}`, 'injected');
+        await assertRoundTrip(url, 'injected');
         await container.exec(...podContainer.livenessProbe.exec.command);
         await container.exec('queenctl', 'status');
         assert.doesNotMatch(container.stdout, /not a setting/);

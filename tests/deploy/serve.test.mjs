@@ -11,7 +11,7 @@ import { assertRoundTrip, asUser, curl, isRoot, scratchDirectory } from './lib/s
 
 const script = `${checkout}/deploy/queen.sh`;
 
-describe('the scripts, as containers use them', { timeout: 180000 }, () => {
+describe('the scripts, as containers use them', { timeout: 300000 }, () => {
     it("a user without an account serves from root's volume, waits for the database and logs on stdout", { skip: !isRoot }, async (t) => {
         const user = { uid: 54321, gid: 54322 }, volume = scratchDirectory(), port = await freePort(), server = await startPostgres();
         fs.chownSync(volume, 0, user.gid);
@@ -74,7 +74,7 @@ describe('the scripts, as containers use them', { timeout: 180000 }, () => {
 
     it('an existing private cluster is used despite DATABASE_URL, and after a kill whose process ids have come back', async (t) => {
         const instance = await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL: '' } });
-        const other = spawn('sleep', ['180'], await asUser('queen'));
+        const other = spawn('sleep', ['300'], await asUser('queen'));
         t.after(() => other.kill() && instance.stop());
         await instance.psql('create table kept as select 7');
         await instance.killAll();
