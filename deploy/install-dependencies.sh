@@ -74,7 +74,7 @@ test) packages=("${build_packages[@]}" "${run_packages[@]}" "${test_packages[@]}
 failover) packages=("${build_packages[@]}" "${run_packages[@]}" "${failover_packages[@]}") ;;
 clients) packages=("${build_packages[@]}" "${run_packages[@]}" nodejs npm python3-venv) ;;
 package) packages=("${build_packages[@]}" "${packaging_packages[@]}") ;;
-container) packages=(buildah mmdebstrap make nodejs npm postgresql procps python3-venv) ;;
+container) packages=(buildah curl mmdebstrap nodejs npm openssl postgresql procps python3-venv) ;;
 image-build) packages=("${build_packages[@]}") ;; # the two stages of deploy/container/Containerfile
 image-run) mapfile -t packages < <(printf '%s\n' "${run_packages[@]}" | grep -v ^postgresql) ;;
 fuzz) packages=("${build_packages[@]}" clang libclang-rt-dev) ;;
