@@ -100,15 +100,15 @@ url() {
     esac
 }
 
-# http_status PATH: 000 without an answer. The certificate is for a name, not this address.
-http_status() {
-    curl -gsk --noproxy '*' -m 5 -o /dev/null -w '%{http_code}' "$(url)$1" || true
+# http_get PATH [OPTION...]. The certificate is for a name, not this address.
+http_get() {
+    curl -gsk --noproxy '*' -m 5 "${@:2}" "$(url)$1"
 }
 
 # Whether a worker answers, if only to ask for a token. This needs no database.
 answering() {
     if bundled_nginx_wanted; then
-        [[ $(http_status /status) == [24]* ]]
+        [[ $(http_get /status -o /dev/null -w '%{http_code}') == [24]* ]]
     else
         [[ $(instance_queenctl status 2>/dev/null) =~ worker\ +pid\ +[0-9]+\ +alive ]]
     fi
@@ -117,17 +117,32 @@ answering() {
 healthy() {
     local shown
     if bundled_nginx_wanted; then
-        [ "$(http_status /health)" = 200 ]
+        http_get /health -f -o /dev/null
     else
         shown=$(instance_queenctl status 2>/dev/null) && [[ $shown =~ worker\ +pid ]]
     fi
+}
+
+# Whether the instance lacks its token keys, but not its database. It keeps asking for them.
+awaits_token_keys() {
+    bundled_nginx_wanted && [[ $(http_get /health) == *'"schema":"ready"'*'"tokenKeys":"missing"'* ]]
+}
+
+explain_token_keys() {
+    awaits_token_keys || return 0
+    echo "warning: not healthy until the token keys arrive; Queen asks for them every 5 s" >&2
+    log_end worker 1000 | grep -E 'cannot load JWT_JWKS_URL|JWT_JWKS_URL lists' | tail -n 1 >&2 || true
 }
 
 # The pool and the keeper make these files once they are running. The health of a container is for its
 # probes to judge: a restart would not bring back a database or a key set.
 started() {
     [[ -e $RUN/scale && -p $RUN/timers.fifo ]] || return 1
-    if [ -n "$serving" ]; then answering; else healthy; fi
+    if [ -n "$serving" ]; then
+        answering
+    else
+        healthy || awaits_token_keys
+    fi
 }
 
 # Through bash, because the run directory may be mounted noexec, as Docker's tmpfs is.
@@ -325,6 +340,7 @@ start() {
                 return 0
             fi
             echo "already running, but not healthy: $(url) (see $RUN/log; is its database reachable? make down stops it)" >&2
+            explain_token_keys
             return 3
         fi
         echo "ending what an earlier instance left in $RUN"
@@ -385,6 +401,7 @@ start() {
     fi
     trap 'stopping=yes' INT TERM HUP
     trap - EXIT
+    explain_token_keys
     echo "Queen is up: $(url)"
     echo "$database${private:+ ($private)}"
     [ -z "$serving" ] || return 0
@@ -496,6 +513,7 @@ status() {
         echo "healthy: $(url) (run directory $RUN)"
     else
         echo "not healthy: $(url) (run directory $RUN)"
+        explain_token_keys
         return 3
     fi
 }
