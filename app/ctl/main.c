@@ -94,7 +94,7 @@ static const struct command commands[] = {
     {"check", "[--new-cluster] [--values-only]",
      "Refuse the settings that a start would refuse, warn about others and name the database.\n"
      "--values-only leaves out the certificate, the directories and the address.\n"
-     "With --new-cluster, a misspelled QUEEN_DATABASE_URL is an error.",
+     "With --new-cluster, DATABASE_URL or a misspelled QUEEN_DATABASE_URL is an error.",
      check_command},
     {"scale", "N", "Run N workers until the next restart, without failing a request.",
      scale_command},
