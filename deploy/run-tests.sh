@@ -5,6 +5,7 @@
 set -u
 cd "$(dirname "$(realpath "$0")")/.." || exit 1
 PATH=$(pg_config --bindir):$PATH # Debian's psql is a Perl script that takes longer than most statements
+unset DATABASE_URL                    # another application's; it would stop every first start
 summary='' failed=0 running=()
 later=$(mktemp)
 QUEEN_TEST_SKIPPED=$(mktemp) # tests append why they did not run

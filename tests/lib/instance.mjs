@@ -16,7 +16,7 @@ export const checkout = path.resolve(path.dirname(fileURLToPath(import.meta.url)
 const queenScript = path.join(checkout, 'deploy', 'queen.sh');
 
 /* Settings that a caller's shell may carry and that must not leak into a test's instance. */
-const PRIVATE_SETTINGS = ['QUEEN_PORT', 'QUEEN_RUN_DIR', 'QUEEN_WORKERS', 'QUEEN_BIND', 'QUEEN_TEST_URL', 'QUEEN_TEST_RUN_DIR'];
+const PRIVATE_SETTINGS = ['DATABASE_URL', 'QUEEN_PORT', 'QUEEN_RUN_DIR', 'QUEEN_WORKERS', 'QUEEN_BIND', 'QUEEN_TEST_URL', 'QUEEN_TEST_RUN_DIR'];
 
 /* Runs a program to its end; resolves to its stdout, rejects with everything it printed. */
 export function run(program, args, options = {}) {
