@@ -47,11 +47,18 @@ least() {
     echo $((result < 1 ? 1 : result))
 }
 
+# Counted by queenctl, which has another name in a run directory. Without it, a CPU quota is not seen.
+count_cores() {
+    local program=${0%/*}/queenctl.program
+    [ -x "$program" ] || program=${0%/*}/queenctl
+    "$program" resources 2>/dev/null | sed -n 's/^cores //p' || nproc
+}
+
 # Sets processes, nofile, connections, kept and requests. Requests at a time are limited to what both
 # nginx and the workers have connections for, so that the rest are refused instead of waiting.
 size_limits() {
     local cores files workers held each=$((10#${QUEEN_MAX_CONNECTIONS:-16000}))
-    cores=$(nproc)
+    cores=$(count_cores)
     files=$(ulimit -Hn)
     [ "$files" != unlimited ] || files=$((1 << 30))
     # The default is that of app/base/sizing.c.

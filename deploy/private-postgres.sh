@@ -37,12 +37,21 @@ find_programs() {
     die "no PostgreSQL 14 or later found: run deploy/install-dependencies.sh, or set QUEEN_DATABASE_URL"
 }
 
+# resource NAME: its value by `queenctl resources`. Empty if it has no limit, or without the program.
+resource() {
+    local program=$here/queenctl
+    [ -x "$program" ] || program=$RUN/bin/queenctl.program
+    as_user "$program" resources 2>/dev/null | sed -n "s/^$1 //p" || true
+}
+
 # Written at every start, so that a new version's settings reach an existing cluster.
 write_settings() {
-    local workers=${QUEEN_WORKERS:-2} per_worker
+    local workers=${QUEEN_WORKERS:-2} per_worker memory_mb buffers_mb=256
+    memory_mb=$(resource memory_mb)
+    [ -z "$memory_mb" ] || buffers_mb=$((memory_mb < 128 ? 16 : memory_mb < 2048 ? memory_mb / 8 : 256))
     per_worker=$((${QUEEN_PUSH_CONNECTIONS:-2} + ${QUEEN_POP_CONNECTIONS:-2} + ${QUEEN_ACK_CONNECTIONS:-2} + ${QUEEN_ADMIN_CONNECTIONS:-1} + ${QUEEN_KV_CONNECTIONS:-1} + ${QUEEN_TRANSACTION_CONNECTIONS:-2} + ${QUEEN_STREAMS_CONNECTIONS:-1} + ${QUEEN_REPORT_CONNECTIONS:-1}))
     # Room for `queenctl scale` up to one worker a core, and at least eight, as far as there are slots.
-    workers=$(printf '%s\n' "$workers" "$(nproc)" 8 | sort -n | tail -n 1)
+    workers=$(printf '%s\n' "$workers" "$(resource cores)" 8 | sort -n | tail -n 1)
     workers=$(printf '%s\n' "$workers" "${QUEEN_WORKER_SLOTS:-64}" | sort -n | sed -n 1p)
     # Twice the workers' share: a restarted worker may connect before the old one's sessions ended.
     as_user tee "$pg/data/queen.conf" >/dev/null <<END
@@ -54,7 +63,7 @@ max_connections = $((60 + 2 * 10#$workers * per_worker))
 fsync = on
 synchronous_commit = on
 full_page_writes = on
-shared_buffers = 256MB
+shared_buffers = ${buffers_mb}MB
 max_wal_size = 2GB
 min_wal_size = 1GB
 checkpoint_timeout = 10min

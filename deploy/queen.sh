@@ -111,9 +111,14 @@ healthy() {
     fi
 }
 
+# Too many workers for the database are no reason to stop them: migrate has warned, and /health tells.
+short_of_connections() {
+    bundled_nginx_wanted && [[ $(curl -gsk -m 5 "$(url)/health") == *'"connections":"exhausted"'* ]]
+}
+
 # The pool and the keeper make these files once they are running.
 started() {
-    [[ -e $RUN/scale && -p $RUN/timers.fifo ]] && healthy
+    [[ -e $RUN/scale && -p $RUN/timers.fifo ]] && { healthy || short_of_connections; }
 }
 
 # What the programs were started with, for queenctl and for `down`. Withheld settings are recorded

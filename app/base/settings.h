@@ -28,7 +28,7 @@ MUST_CHECK bool settings_load(struct settings *out, struct err *err);
 /* Files that a worker opens besides its client connections: database, FIFOs, logs. */
 enum { RESERVED_DESCRIPTORS = 256 };
 
-/* Database connections that one worker opens. */
+/* Database connections that one worker opens at most. */
 int64_t settings_worker_connections(const struct settings *s);
 
 /* Takes the next entry of a list that commas or white space separate. False at its end. */

@@ -1,11 +1,16 @@
-/* The number of workers, from the cores and the database's connections. */
+/* Workers and memory, from the machine's limits and the database's connections. */
 #include "base/sizing.h"
+
+#include "base/cgroup.h"
+#include "base/settings_file.h"
 
 #include <sched.h>
 #include <stdlib.h>
 
 enum {
-    KEEPER_CONNECTIONS = 7,
+    STANDING_CONNECTIONS = 4, /* one of the flusher and three of the keeper */
+    KEEPER_CONNECTIONS = 7,   /* at most */
+    LEAST_BODY_MEMORY_MB = 64,
     MOST_CORES = 8192, /* Linux refuses a set that is smaller than its own */
 };
 
@@ -17,33 +22,62 @@ static int64_t positive_variable(const char *name, int64_t otherwise)
     return n > 0 && (*end == '\0' || *end == ',') ? n : otherwise;
 }
 
-/* Counted as nproc does, because the scripts size nginx and PostgreSQL with that. */
-static int64_t core_count(void)
+/* The OMP variables count as they do for nproc. */
+int64_t sizing_cores(void)
 {
     cpu_set_t set[MOST_CORES / CPU_SETSIZE];
     int allowed = sched_getaffinity(0, sizeof set, set) == 0 ? CPU_COUNT_S(sizeof set, set) : 1;
-    int64_t cores = positive_variable("OMP_NUM_THREADS", allowed);
+    int64_t quota = cgroup_cores();
+    int64_t cores = positive_variable("OMP_NUM_THREADS", allowed < quota ? allowed : quota);
     int64_t limit = positive_variable("OMP_THREAD_LIMIT", cores);
     return cores < limit ? cores : limit;
 }
 
 int64_t sizing_default_workers(const struct settings *s)
 {
-    int64_t cores = core_count();
+    int64_t cores = sizing_cores();
     int64_t workers = cores < s->worker_slots ? (cores + 1) / 2 : s->worker_slots / 2;
     return workers > 1 ? workers : 1;
 }
 
-int64_t sizing_workers_within(const struct settings *s, int64_t room)
+int64_t sizing_workers(const struct settings *s)
 {
-    int64_t workers = sizing_default_workers(s);
-    if (sizing_host_connections(s, workers) <= room)
-        return workers;
-    workers = (room - sizing_host_connections(s, 0)) / settings_worker_connections(s) / 2;
-    return workers > 1 ? workers : 1;
+    int64_t workers = strtol(s->workers, NULL, 10);
+    return workers > 0 ? workers : sizing_default_workers(s);
 }
 
-int64_t sizing_host_connections(const struct settings *s, int64_t workers)
+int64_t sizing_workers_within(const struct settings *s, int64_t room)
+{
+    int64_t wanted = sizing_default_workers(s);
+    int64_t fit = (room - sizing_most_connections(s, 0) - SIZING_SPARE_CONNECTIONS) /
+                  (settings_worker_connections(s) + SIZING_WORKER_LANES);
+    return fit >= wanted ? wanted : fit > 1 ? fit : 1;
+}
+
+int64_t sizing_least_connections(int64_t workers)
+{
+    return workers * SIZING_WORKER_LANES + STANDING_CONNECTIONS;
+}
+
+int64_t sizing_most_connections(const struct settings *s, int64_t workers)
 {
     return workers * settings_worker_connections(s) + s->flusher_connections + KEEPER_CONNECTIONS;
+}
+
+int64_t sizing_body_memory_mb(const struct settings *s)
+{
+    int64_t share = (cgroup_memory_bytes() >> 20) / 4 / sizing_workers(s);
+    if (settings_env("QUEEN_WORKER_MEMORY_MB") != NULL || share >= s->max_memory_mb)
+        return s->max_memory_mb;
+    return share > LEAST_BODY_MEMORY_MB ? share : LEAST_BODY_MEMORY_MB;
+}
+
+size_t sizing_shared_bytes(void)
+{
+    static int64_t limit; /* read once: the dedup index asks whenever it grows */
+    if (limit == 0)
+        limit = cgroup_memory_bytes();
+    bool chosen = settings_env("QUEEN_DEDUP_CACHE_MB") != NULL ||
+                  settings_env("QUEEN_ACK_REGISTRY_MB") != NULL;
+    return chosen || limit == INT64_MAX ? SIZE_MAX : (size_t)limit / 3;
 }

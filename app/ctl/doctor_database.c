@@ -5,11 +5,11 @@
 #include "ctl/ctl.h"
 #include "ctl/room.h"
 #include "ctl/sql.h"
+#include "pg/limit.h"
 #include "pg/session.h"
 #include "schema_version.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 /* A check that is one query. Each row is the text of a problem. */
 struct query_check {
@@ -164,29 +164,31 @@ static void pooler_check(struct findings *f, PGconn *pg, const struct settings *
     PQfinish(other);
 }
 
-/* The instance works with fewer connections too, but requests then wait for one. */
+/* The instance works with fewer than its most, but requests then wait for a connection. */
 static void connections_check(struct findings *f, PGconn *pg, const struct settings *s,
                               int64_t workers)
 {
     struct err err;
-    int64_t room;
+    int64_t room, own = sizing_most_connections(s, workers > 0 ? workers : sizing_workers(s));
     f->check = "connections";
-    if (!room_count(pg, &room, &err)) {
+    if (!room_count(pg, own, &room, &err)) {
         check_failed(f, &err);
         return;
     }
     if (workers == 0)
-        workers =
-            *s->workers != '\0' ? strtol(s->workers, NULL, 10) : sizing_workers_within(s, room);
-    int64_t needed = sizing_host_connections(s, workers);
+        workers = *s->workers != '\0' ? sizing_workers(s) : sizing_workers_within(s, room);
+    int64_t least = sizing_least_connections(workers), most = sizing_most_connections(s, workers);
     if (room == ROOM_POOLED)
         finding(f, SEVERITY_OK,
-                "this instance needs %" PRId64 "; the pooler's limits are not checked", needed);
+                "this instance needs %" PRId64 " to %" PRId64
+                "; the pooler's limits are not checked",
+                least, most);
     else
-        finding(f, needed > room ? SEVERITY_WARNING : SEVERITY_OK,
-                "this instance needs %" PRId64
-                " connections to PostgreSQL, which has room for %" PRId64 "%s",
-                needed, room, needed > room ? ": raise its max_connections" : "");
+        finding(f, most > room ? SEVERITY_WARNING : SEVERITY_OK,
+                "at full load this instance needs %" PRId64
+                " connections to PostgreSQL, which has room for %" PRId64 ". It %s %" PRId64 "%s",
+                most, room, least > room ? "cannot work with fewer than" : "works with", least,
+                most > room ? ". " MORE_CONNECTIONS : "");
 }
 
 static void durability_check(struct findings *f, PGconn *pg)
@@ -207,6 +209,12 @@ void doctor_database(struct findings *f, const struct settings *s, int workers,
     struct err err;
     f->check = "database";
     PGconn *pg = ctl_connect(s, &err);
+    if (pg == NULL && pg_limit_refuses(s->database_url)) {
+        f->check = "connections";
+        finding(f, SEVERITY_ERROR, "PostgreSQL has no connection left. " MORE_CONNECTIONS " %s",
+                err.text);
+        return;
+    }
     if (pg == NULL) {
         finding(f, SEVERITY_ERROR,
                 "no primary answers. Start it, or correct QUEEN_DATABASE_URL. %s", err.text);

@@ -4,6 +4,11 @@
 
 #include "base/err.h"
 
+/* The remedy for a lack of database connections. */
+#define MORE_CONNECTIONS                                                                           \
+    "Raise max_connections or the connection limit of the role or database, end other clients, "   \
+    "or lower QUEEN_WORKERS."
+
 enum severity { SEVERITY_OK, SEVERITY_WARNING, SEVERITY_ERROR, SEVERITY_COUNT };
 
 struct findings {

@@ -41,6 +41,23 @@ static void service_check(struct findings *f, enum liveness state, const char *p
                 liveness_name(state), consequence);
 }
 
+static void lanes_check(struct findings *f, struct shm *shm)
+{
+    struct slot_shortage shortage = slot_shortage(shm);
+    f->check = "lanes";
+    if (shortage.at_limit > 0)
+        finding(f, SEVERITY_ERROR,
+                "%" PRIu64
+                " without a connection, because PostgreSQL has none left. " MORE_CONNECTIONS,
+                shortage.at_limit);
+    if (shortage.failing > 0)
+        finding(f, SEVERITY_ERROR,
+                "%" PRIu64 " without a connection. Search the logs for \"cannot connect\".",
+                shortage.failing);
+    if (shortage.at_limit + shortage.failing == 0)
+        finding(f, SEVERITY_OK, "none lacks a database connection");
+}
+
 /* Returns the number of running workers, and one of them in `worker`. */
 static int processes_check(struct findings *f, const struct settings *s, pid_t *worker)
 {
@@ -74,6 +91,7 @@ static int processes_check(struct findings *f, const struct settings *s, pid_t *
         service_check(f, liveness_of(shm, SLOT_FLUSHER), "queen-flusher", "acks are slower");
     service_check(f, liveness_of(shm, SLOT_KEEPER), "queen-keeper",
                   "timers, retention and the spool wait");
+    lanes_check(f, shm);
     shm_detach(shm);
     return workers;
 }

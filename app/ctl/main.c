@@ -1,5 +1,7 @@
 /* queenctl: the operator's tool. The table of commands, and the help text made from it. */
+#include "base/cgroup.h"
 #include "base/logger.h"
+#include "base/sizing.h"
 #include "base/version.h"
 #include "ctl/ctl.h"
 #include "ctl/instance.h"
@@ -56,6 +58,19 @@ static int config_command(const struct settings *settings, int argc, char **argv
     return done ? CTL_OK : CTL_FAILED;
 }
 
+static int resources_command(const struct settings *settings, int argc, char **argv)
+{
+    (void)settings;
+    (void)argv;
+    if (argc != 1)
+        return CTL_USAGE;
+    int64_t memory = cgroup_memory_bytes();
+    (void)printf("cores %lld\n", (long long)sizing_cores());
+    if (memory != INT64_MAX)
+        (void)printf("memory_mb %lld\n", (long long)(memory >> 20));
+    return CTL_OK;
+}
+
 static const struct command commands[] = {
     {"queues", "[--search TEXT] [--sort name|pending] [--limit N] [--offset N]",
      "List the queues with their backlog.", remote_command},
@@ -88,6 +103,8 @@ static const struct command commands[] = {
      "Check this host and the database, and say what to change. Errors give exit code 1.\n"
      "Open transactions are reported from an age of SECONDS (60).",
      doctor_command},
+    {"resources", "", "Show the cores and the memory limit from which the default sizes follow.",
+     resources_command},
     {"registry", "", "Show the ack registry only.", registry_command},
     {"config", "[--markdown]", "Show the effective settings, or their reference table.",
      config_command},
@@ -165,7 +182,7 @@ static int command_run(const struct command *command, int argc, char **argv)
             (void)printf("\nCommon options:\n%s", remote_options);
         return CTL_OK;
     }
-    if (command->run != exec_command && !remote &&
+    if (command->run != exec_command && command->run != resources_command && !remote &&
         (!settings_load(&settings, &err) || !instance_become_owner(&settings, &err) ||
          !logger_set_level(settings.log_level, &err))) {
         logger_error("settings", "%s", err.text);

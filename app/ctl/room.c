@@ -1,21 +1,30 @@
 /* Asks PostgreSQL how many connections it has for this host. */
 #include "ctl/room.h"
 
-bool room_count(PGconn *pg, int64_t *room, struct err *err)
+#include "pg/limit.h"
+
+bool room_count(PGconn *pg, int64_t own, int64_t *room, struct err *err)
 {
-    int64_t pid;
+    int64_t pid, vacant, held;
     if (!sql_number(pg, "select pg_backend_pid()", &pid, err))
         return false;
     if (pid != PQbackendPID(pg)) {
         *room = ROOM_POOLED;
         return true;
     }
-    return sql_number(pg,
-                      "select current_setting('max_connections')::int"
-                      " - current_setting('superuser_reserved_connections')::int - count(*)"
-                      " from pg_stat_activity where pid <> pg_backend_pid()"
-                      " and coalesce(backend_type = 'client backend', datname is not null)"
-                      " and not (application_name like 'queen-%'"
-                      " and client_addr is not distinct from inet_client_addr())",
-                      room, err);
+    /* One transaction sees one state of pg_stat_activity. */
+    if (!sql_run(pg, "begin; set local statement_timeout = '5s'", 0, NULL, err) ||
+        !sql_number(pg, "select " PG_FREE_CONNECTIONS_SQL " + 1", &vacant, err) ||
+        !sql_number(pg,
+                    "select count(*) from pg_stat_activity where application_name like 'queen-%'"
+                    " and datname = current_database() and usename = session_user"
+                    " and client_addr is not distinct from inet_client_addr()",
+                    &held, err)) {
+        (void)sql_run(pg, "rollback", 0, NULL, NULL);
+        return false;
+    }
+    *room = vacant + (held < own ? held : own);
+    if (*room < 0)
+        *room = 0;
+    return sql_run(pg, "commit", 0, NULL, err);
 }

@@ -7,7 +7,8 @@
 /* The room behind a pooler, whose limits cannot be read. */
 #define ROOM_POOLED INT64_MAX
 
-/* Counts the connections that are free or already held by Queen's programs at this address. */
-MUST_CHECK bool room_count(PGconn *pg, int64_t *room, struct err *err);
+/* Counts the connections that are free, this one included, and up to `own` that Queen's programs at
+ * this address hold. The bound is needed because several hosts may have one address. */
+MUST_CHECK bool room_count(PGconn *pg, int64_t own, int64_t *room, struct err *err);
 
 #endif

@@ -5,6 +5,7 @@
 #include "flusher/intake.h"
 #include "flusher/shard.h"
 #include "flusher/verdict.h"
+#include "pg/supply.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -121,6 +122,7 @@ static void flusher_heartbeat(struct loop_timer *timer)
     struct flusher *f = TABLE_OWNER(timer, struct flusher, heartbeat);
     uint64_t now = loop_now_ms(f->loop);
     slot_heartbeat(&f->slot);
+    supply_tend(&f->slot);
     atomic_store_explicit(&f->slot.counters->database_reconnects, pg_lane_lost(f->shared.lane),
                           memory_order_relaxed);
     if (now >= f->swept_at_ms + SWEEP_MS) {

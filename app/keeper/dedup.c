@@ -150,6 +150,7 @@ struct dedup_reader *dedup_reader_new(struct keeper *keeper)
     struct pg_lane_config lane = {.name = "dedup",
                                   .conninfo = keeper->settings.database_url,
                                   .connections = 1,
+                                  .kind = PG_LANE_OPTIONAL,
                                   .statement_timeout_ms =
                                       (uint64_t)keeper->settings.statement_timeout_ms};
     d->lane = pg_lane_new(keeper->loop, &lane);

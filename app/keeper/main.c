@@ -16,6 +16,7 @@
 #include "keeper/spool.h"
 #include "keeper/timers.h"
 #include "keeper/upkeep.h"
+#include "pg/supply.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -33,6 +34,7 @@ static void keeper_heartbeat(struct loop_timer *timer)
 {
     struct keeper *k = TABLE_OWNER(timer, struct keeper, heartbeat_timer);
     slot_heartbeat(&k->slot);
+    supply_tend(&k->slot);
     front_count_refusals(k);
     atomic_store_explicit(&k->slot.counters->database_reconnects, pg_lane_lost(k->lane),
                           memory_order_relaxed);

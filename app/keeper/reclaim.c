@@ -166,6 +166,7 @@ static void reclaim_wait(struct loop_timer *timer)
     struct pg_lane_config lane = {.name = "reclaim",
                                   .conninfo = k->settings.database_url,
                                   .connections = 1,
+                                  .kind = PG_LANE_OPTIONAL,
                                   .statement_timeout_ms = STATEMENT_MS};
     r->lane = pg_lane_new(k->loop, &lane);
     pg_periodic_start(&r->round, k->loop, r->lane);

@@ -324,6 +324,7 @@ struct spool *spool_new(struct keeper *keeper, struct hints *hints,
     struct pg_lane_config lane = {.name = "spool",
                                   .conninfo = keeper->settings.database_url,
                                   .connections = 1,
+                                  .kind = PG_LANE_ON_DEMAND,
                                   .statement_timeout_ms =
                                       (uint64_t)keeper->settings.statement_timeout_ms};
     spool->lane = pg_lane_new(keeper->loop, &lane);

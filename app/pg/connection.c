@@ -60,10 +60,21 @@ static void connection_shut(struct connection *c)
     c->bloated = false;
 }
 
+void connection_release(struct connection *c)
+{
+    loop_timer_cancel(c->loop, &c->timer);
+    connection_shut(c);
+    c->state = CONN_UNUSED;
+}
+
 /* Closes and plans the next attempt. */
 static void connection_restart(struct connection *c)
 {
     uint64_t now = loop_now_ms(c->loop);
+    if (c->extra) {
+        connection_release(c);
+        return;
+    }
     if (connection_is_up(c) && now - c->up_since_ms >= SETTLED_MS)
         c->failures = 0;
     if (!connection_is_up(c))
@@ -93,8 +104,10 @@ void connection_lost(struct connection *c, const char *why)
     }
     statement_forget(c);
     connection_restart(c);
-    if (c->lane != NULL)
-        lane_connection_down(c->lane, was_up, text);
+    if (c->lane != NULL && was_up)
+        lane_connection_lost(c->lane, text);
+    else if (c->lane != NULL)
+        lane_connection_failed(c->lane, c->extra, text);
     if (job == NULL)
         return;
     if (nothing_happened)
@@ -145,9 +158,11 @@ static void session_begin(struct connection *c)
         connection_lost(c, PQerrorMessage(c->pg));
         return;
     }
+    (void)PQsetErrorVerbosity(c->pg, PQERRORS_DEFAULT);
     c->state = CONN_SESSION;
     connection_watch(c, EPOLLIN);
-    connection_sent(c, session_send(c->pg, c->lock_timeout_ms, c->channel));
+    connection_sent(c,
+                    session_send(c->pg, c->lock_timeout_ms, c->channel, c->extra && !c->renewing));
 }
 
 static void session_end(struct connection *c)
@@ -161,6 +176,10 @@ static void session_end(struct connection *c)
     struct session session = session_read(c->rows);
     if (session.read_only) {
         connection_lost(c, "the server is read-only (a standby, or default_transaction_read_only)");
+        return;
+    }
+    if (session.crowded) {
+        connection_lost(c, "PostgreSQL has too few free connections");
         return;
     }
     statement_forget(c);
@@ -310,7 +329,7 @@ bool connection_abandon(struct connection *c)
     statement_forget(c);
     c->failures = 0;
     connection_restart(c);
-    lane_connection_down(c->lane, true, "a statement passed its deadline");
+    lane_connection_lost(c->lane, "a statement passed its deadline");
     return may_happen;
 }
 
@@ -325,9 +344,11 @@ void connection_cancel(struct connection *c)
 
 void connection_move(struct connection *c, unsigned host)
 {
-    if (connection_is_up(c)) {
+    if (connection_is_up(c))
         connection_lost(c, "another server has become the primary");
-    } else {
+    if (c->state == CONN_UNUSED)
+        return;
+    if (c->state != CONN_DOWN) {
         statement_forget(c);
         connection_shut(c);
     }
@@ -336,7 +357,7 @@ void connection_move(struct connection *c, unsigned host)
     loop_timer_set(c->loop, &c->timer, loop_now_ms(c->loop));
 }
 
-void connection_open(struct connection *c, struct pg_lane *lane, struct loop *loop,
+void connection_init(struct connection *c, struct pg_lane *lane, struct loop *loop,
                      const struct pg_lane_config *config)
 {
     c->lane = lane;
@@ -350,6 +371,12 @@ void connection_open(struct connection *c, struct pg_lane *lane, struct loop *lo
     c->host_count = pg_host_count(c->conninfo);
     if (lane != NULL)
         primary_follow(c);
+}
+
+void connection_open(struct connection *c, unsigned host)
+{
+    c->host = host;
+    c->failures = 0;
     opening_begin(c);
 }
 

@@ -7,6 +7,7 @@
 #include "pg/session.h"
 
 enum conn_state {
+    CONN_UNUSED,    /* closed until its lane needs it */
     CONN_DOWN,      /* timer: when to try again */
     CONN_OPENING,   /* libpq connects; timer: when to give up */
     CONN_SESSION,   /* the session is set up and checked; timer as before */
@@ -24,6 +25,7 @@ struct connection {
     const char *conninfo;
     const char *channel; /* LISTEN; NULL = none */
     unsigned lock_timeout_ms;
+    bool extra; /* not the first of its lane: it becomes unused when it is lost or refused */
     char application_name[64];
     PGconn *pg; /* NULL when down */
     enum conn_state state;
@@ -58,8 +60,15 @@ struct connection {
     size_t prepared_count;
 };
 
-void connection_open(struct connection *c, struct pg_lane *lane, struct loop *loop,
+/* Makes it an unused connection. */
+void connection_init(struct connection *c, struct pg_lane *lane, struct loop *loop,
                      const struct pg_lane_config *config);
+
+/* An unused connection starts connecting, to this host first. */
+void connection_open(struct connection *c, unsigned host);
+
+/* Closes a connection that has no job, and makes it unused; no callbacks. */
+void connection_release(struct connection *c);
 
 /* Takes a job; the connection is idle. Either the job runs now, or the connection is down and the
  * job came back by lane_job_again() or lane_job_over(). */
@@ -91,7 +100,9 @@ void connection_renew_if_due(struct connection *c);
 /* What a connection tells its lane (lane.c). */
 void lane_connection_up(struct pg_lane *lane);
 void lane_connection_renewed(struct pg_lane *lane);
-void lane_connection_down(struct pg_lane *lane, bool was_up, const char *why);
+void lane_connection_lost(struct pg_lane *lane, const char *why);
+/* An attempt to connect has failed. */
+void lane_connection_failed(struct pg_lane *lane, bool extra, const char *why);
 /* Another session's NOTIFY. */
 void lane_notified(struct pg_lane *lane, const char *payload);
 /* The connection is free again, or down, when it reports a job's outcome. */

@@ -107,6 +107,7 @@ PGconn *pg_connect_start(const char *conninfo, const char *application_name, uns
     PGconn *pg = PQconnectStartParams(k.names, k.values, 0);
     if (pg == NULL)
         die("out of memory for a database connection");
+    (void)PQsetErrorVerbosity(pg, PQERRORS_VERBOSE); /* for pg_limit_reached() */
     PQconninfoFree(options);
     for (size_t i = 0; i < 3; i++)
         buf_free(&chosen[i]);

@@ -5,6 +5,8 @@
 #include "base/logger.h"
 #include "base/table.h"
 #include "pg/connection.h"
+#include "pg/limit.h"
+#include "pg/primary.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,7 +25,15 @@ enum {
     CANCEL_GRACE_MS = 100, /* a cancel costs the connection, so a quick statement may finish */
 };
 
+enum {
+    GROW_AFTER_MS = 5,    /* about what connecting takes: a shorter wait is not worth it */
+    GROW_PAUSE_MS = 5000, /* after an extra connection was refused */
+    UNNEEDED_MS = 10000,
+};
+
 struct pg_lane {
+    LIST_ENTRY(pg_lane) link;
+    enum pg_lane_kind kind;
     struct loop *loop;
     char name[32];
     uint64_t statement_timeout_ms;
@@ -35,18 +45,26 @@ struct pg_lane {
     struct loop_task dispatch_task;
     size_t freed; /* connections that have become free since the owner was last told */
     size_t up;
+    struct loop_timer grow_timer;
+    bool paused; /* it opens no extra connection */
+    uint64_t paused_until_ms;
     uint64_t lost, lost_ms;
     double mean_ms; /* of the last jobs, each counted as at most twice BACKLOG_MS */
     bool closing;
     /* The log tells states, not attempts. */
-    bool outage_logged;
+    bool outage_logged, refusal_logged;
+    bool at_limit; /* why the first connection last failed */
     uint64_t outage_logged_ms;
     char outage_text[256];
     int connection_count;
     struct connection connections[];
 };
 
+static LIST_HEAD(, pg_lane) lanes;
+static bool yielding; /* see pg_lanes_trim() */
+
 static void job_timer(struct loop_timer *timer);
+static void lane_grow(struct loop_timer *timer);
 static void lane_dispatch(struct loop_task *task);
 
 struct pg_lane *pg_lane_new(struct loop *loop, const struct pg_lane_config *config)
@@ -63,8 +81,15 @@ struct pg_lane *pg_lane_new(struct loop *loop, const struct pg_lane_config *conf
     lane->connection_count = config->connections;
     lane->dispatch_task.run = lane_dispatch;
     TAILQ_INIT(&lane->queue);
-    for (int i = 0; i < lane->connection_count; i++)
-        connection_open(&lane->connections[i], lane, loop, config);
+    lane->kind = config->kind;
+    lane->grow_timer.fire = lane_grow;
+    LIST_INSERT_HEAD(&lanes, lane, link);
+    for (int i = 0; i < lane->connection_count; i++) {
+        lane->connections[i].extra = i > 0;
+        connection_init(&lane->connections[i], lane, loop, config);
+    }
+    if (lane->kind == PG_LANE_STANDING)
+        connection_open(&lane->connections[0], primary_host());
     return lane;
 }
 
@@ -100,6 +125,58 @@ static size_t lane_idle_count(const struct pg_lane *lane)
     for (int i = 0; i < lane->connection_count; i++)
         n += lane->connections[i].state == CONN_IDLE;
     return n;
+}
+
+static bool lane_may_grow(const struct pg_lane *lane)
+{
+    return lane->up > 0 && !lane->paused;
+}
+
+/* Connections that are idle, and extra ones that can be had. */
+static size_t lane_free_count(const struct pg_lane *lane)
+{
+    size_t n = lane_idle_count(lane);
+    return lane_may_grow(lane) ? n + (size_t)lane->connection_count - lane->up : n;
+}
+
+/* Opens an extra connection for each job that still waits. */
+static void lane_grow(struct loop_timer *timer)
+{
+    struct pg_lane *lane = TABLE_OWNER(timer, struct pg_lane, grow_timer);
+    size_t coming = 0;
+    for (int i = 1; i < lane->connection_count; i++)
+        coming +=
+            lane->connections[i].state != CONN_UNUSED && lane->connections[i].state <= CONN_IDLE;
+    for (int i = 1; i < lane->connection_count && coming < lane->queued; i++) {
+        if (lane->connections[i].state == CONN_UNUSED && lane_may_grow(lane)) {
+            connection_open(&lane->connections[i], primary_host());
+            coming++;
+        }
+    }
+}
+
+/* Closes the extra connections that have been idle for so long, unless one is the lane's last. */
+static void lane_shrink(struct pg_lane *lane, uint64_t idle_ms)
+{
+    for (int i = lane->connection_count - 1; i > 0 && lane->up > 1; i--) {
+        struct connection *c = &lane->connections[i];
+        if (c->state == CONN_IDLE && loop_now_ms(lane->loop) >= c->asked_ms + idle_ms) {
+            connection_release(c);
+            lane->up--;
+        }
+    }
+}
+
+/* Closes the first connection of a lane without work, or ends its attempts to open one. */
+static void lane_rest(struct pg_lane *lane)
+{
+    struct connection *c = &lane->connections[0];
+    if (c->state == CONN_IDLE && loop_now_ms(lane->loop) >= c->asked_ms + UNNEEDED_MS) {
+        connection_release(c);
+        lane->up--;
+    } else if (c->state == CONN_DOWN && !c->renewing) {
+        connection_release(c);
+    }
 }
 
 /* The job's deadline. */
@@ -174,9 +251,19 @@ static void lane_run_next(struct pg_lane *lane, struct connection *c)
 
 void pg_lane_dispatch(struct pg_lane *lane)
 {
+    if (yielding)
+        lane_shrink(lane, 0);
     for (int i = 0; i < lane->connection_count && lane->queued > 0; i++)
         if (lane->connections[i].state == CONN_IDLE)
             lane_run_next(lane, &lane->connections[i]);
+    if (lane->queued == 0)
+        return;
+    if (lane->connections[0].state == CONN_UNUSED) {
+        lane->lost_ms = loop_now_ms(lane->loop);
+        connection_open(&lane->connections[0], primary_host());
+    } else if (lane_free_count(lane) > 0 && !loop_timer_armed(&lane->grow_timer)) {
+        loop_timer_set(lane->loop, &lane->grow_timer, loop_now_ms(lane->loop) + GROW_AFTER_MS);
+    }
 }
 
 /* End of a round: jobs to free connections, then word to the owner about those that stay free. */
@@ -199,9 +286,10 @@ static void lane_freed(struct pg_lane *lane)
 void lane_connection_up(struct pg_lane *lane)
 {
     lane->up++;
-    if (lane->outage_logged || lane->up == 1)
+    if (lane->outage_logged || (lane->up == 1 && lane->kind == PG_LANE_STANDING))
         logger_info(lane->name, "connected to the database");
     lane->outage_logged = false;
+    lane->refusal_logged &= lane->up == 1;
     lane_freed(lane);
 }
 
@@ -210,16 +298,26 @@ void lane_connection_renewed(struct pg_lane *lane)
     lane_freed(lane);
 }
 
-void lane_connection_down(struct pg_lane *lane, bool was_up, const char *why)
+void lane_connection_lost(struct pg_lane *lane, const char *why)
+{
+    lane->up--;
+    lane->lost++;
+    lane->lost_ms = loop_now_ms(lane->loop);
+    logger_warn(lane->name, "database connection lost: %s", why);
+    lane_freed(lane); /* an extra connection may be opened again */
+}
+
+void lane_connection_failed(struct pg_lane *lane, bool extra, const char *why)
 {
     uint64_t now = loop_now_ms(lane->loop);
-    if (was_up) {
-        lane->up--;
-        lane->lost++;
-        lane->lost_ms = now;
-        logger_warn(lane->name, "database connection lost: %s", why);
+    if (extra) {
+        if (!lane->refusal_logged)
+            logger_warn(lane->name, "cannot open a further database connection: %s", why);
+        lane->paused = lane->refusal_logged = true;
+        lane->paused_until_ms = now + GROW_PAUSE_MS;
         return;
     }
+    lane->at_limit = pg_limit_reached(why);
     if (lane->outage_logged &&
         (strcmp(why, lane->outage_text) == 0 || now - lane->outage_logged_ms < OUTAGE_REPEAT_MS))
         return;
@@ -268,19 +366,21 @@ void pg_lane_free(struct pg_lane *lane)
     while ((job = TAILQ_FIRST(&lane->queue)) != NULL)
         job_finish(lane, job, PG_NOT_SENT, "shutting down");
     loop_task_cancel(lane->loop, &lane->dispatch_task);
+    loop_timer_cancel(lane->loop, &lane->grow_timer);
+    LIST_REMOVE(lane, link);
     free(lane);
 }
 
 bool pg_lane_has_idle(const struct pg_lane *lane)
 {
-    return !lane->closing && lane_idle_count(lane) > lane->queued;
+    return !lane->closing && lane_free_count(lane) > lane->queued;
 }
 
 bool pg_lane_keeps_up(const struct pg_lane *lane, size_t more)
 {
     size_t jobs = lane->queued + lane->expected + more,
-           connections = (size_t)lane->connection_count;
-    if (jobs < BACKLOG_MIN_JOBS + lane_idle_count(lane))
+           connections = lane->paused && lane->up > 0 ? lane->up : (size_t)lane->connection_count;
+    if (jobs < BACKLOG_MIN_JOBS + lane_free_count(lane))
         return true;
     return jobs < BACKLOG_MAX_JOBS * connections &&
            (double)jobs * lane->mean_ms < (double)(BACKLOG_MS * connections);
@@ -331,4 +431,35 @@ size_t pg_lane_idle(const struct pg_lane *lane)
 uint64_t pg_lane_lost(const struct pg_lane *lane)
 {
     return lane->lost;
+}
+
+struct pg_shortage pg_lanes_shortage(void)
+{
+    struct pg_shortage shortage = {0};
+    const struct pg_lane *lane;
+    LIST_FOREACH(lane, &lanes, link)
+    {
+        bool needs =
+            lane->kind == PG_LANE_STANDING || (lane->kind == PG_LANE_ON_DEMAND && lane->queued > 0);
+        if (needs && lane->up == 0 && lane->outage_logged &&
+            loop_now_ms(lane->loop) >= lane->lost_ms + OUTAGE_AFTER_MS)
+            *(lane->at_limit ? &shortage.at_limit : &shortage.other) += 1;
+    }
+    return shortage;
+}
+
+void pg_lanes_trim(bool yield)
+{
+    struct pg_lane *lane;
+    yielding = yield;
+    LIST_FOREACH(lane, &lanes, link)
+    {
+        bool was_paused = lane->paused;
+        lane->paused = yield || loop_now_ms(lane->loop) < lane->paused_until_ms;
+        if (was_paused && !lane->paused)
+            lane_freed(lane);
+        lane_shrink(lane, yield ? 0 : UNNEEDED_MS);
+        if (lane->kind != PG_LANE_STANDING && lane->queued == 0)
+            lane_rest(lane);
+    }
 }

@@ -70,10 +70,18 @@ struct pg_job {
     uint64_t started_ms;
 };
 
+/* When a lane has its first connection. Further ones are open only while jobs need them. */
+enum pg_lane_kind {
+    PG_LANE_STANDING,  /* always */
+    PG_LANE_ON_DEMAND, /* while it has jobs */
+    PG_LANE_OPTIONAL,  /* the same, and being without one is no shortage: its work can wait */
+};
+
 struct pg_lane_config {
     const char *name;     /* for the log and application_name, e.g. "push" */
     const char *conninfo; /* stays valid as long as the lane; "" means libpq's own defaults */
-    int connections;
+    int connections;      /* at most */
+    enum pg_lane_kind kind;
     uint64_t statement_timeout_ms;
     /* A statement that waits for a lock for longer is refused with 55P03; 0 = no limit. */
     unsigned lock_timeout_ms;
@@ -88,9 +96,9 @@ struct pg_lane_config {
     void *owner;
 };
 
-/* Starts connecting; never blocks, never fails: connections are retried for ever, 50 ms to 1 s
- * apart with jitter. Each session runs with timezone=UTC and client_encoding=UTF8, and is checked
- * to be writable (target_session_attrs of the conninfo is the operator's). */
+/* Starts connecting; never blocks, never fails: the first connection is retried for ever, 50 ms to
+ * 1 s apart with jitter. Each session runs with timezone=UTC and client_encoding=UTF8, and is
+ * checked to be writable (target_session_attrs of the conninfo is the operator's). */
 struct pg_lane *pg_lane_new(struct loop *loop, const struct pg_lane_config *config);
 
 /* Queued and running jobs get PG_NOT_SENT or PG_UNKNOWN. */
@@ -107,7 +115,8 @@ void pg_job_withdraw(struct pg_job *job);
 /* Sends what is queued now, not at the end of the round. */
 void pg_lane_dispatch(struct pg_lane *lane);
 
-/* More connections are up and free than jobs are queued: a job submitted now runs at once. */
+/* More connections are free, or may be opened, than jobs are queued: a job submitted now does not
+ * wait for another. */
 bool pg_lane_has_idle(const struct pg_lane *lane);
 /* The queued jobs and `more` others would all start within some tens of milliseconds. */
 bool pg_lane_keeps_up(const struct pg_lane *lane, size_t more);
@@ -125,5 +134,16 @@ size_t pg_lane_up(const struct pg_lane *lane);
 size_t pg_lane_idle(const struct pg_lane *lane);
 /* Connections that were up and were lost, since the lane began. */
 uint64_t pg_lane_lost(const struct pg_lane *lane);
+
+/* Lanes of this process that need a connection and have failed to get any. */
+struct pg_shortage {
+    uint64_t at_limit; /* the server has none left */
+    uint64_t other;
+};
+struct pg_shortage pg_lanes_shortage(void);
+
+/* Closes this process's connections that have not been needed for 10 s. Call it about once a
+ * second. With `yield`, and until a call without it, each lane makes do with one connection. */
+void pg_lanes_trim(bool yield);
 
 #endif

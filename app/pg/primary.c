@@ -34,9 +34,10 @@ static void probe_stop(void)
 static void probe_start(const struct connection *silent)
 {
     struct pg_lane_config config = {.name = "probe", .conninfo = silent->conninfo};
-    primary.probe = (struct connection){.host = silent->host};
+    primary.probe = (struct connection){0};
     primary.probing = true;
-    connection_open(&primary.probe, NULL, primary.loop, &config);
+    connection_init(&primary.probe, NULL, primary.loop, &config);
+    connection_open(&primary.probe, silent->host);
 }
 
 /* Attempts to connect move too: they may be waiting for the frozen server. */
@@ -80,6 +81,11 @@ static void primary_tick(struct loop_timer *timer)
         primary_watch();
 }
 
+unsigned primary_host(void)
+{
+    return primary.host;
+}
+
 void primary_watch(void)
 {
     if (!loop_timer_armed(&primary.timer))
@@ -109,5 +115,6 @@ void primary_unfollow(struct connection *c)
     probe_stop();
     loop_timer_cancel(primary.loop, &primary.timer);
     primary.server = 0;
+    primary.host = 0;
     primary.replaced = false;
 }

@@ -15,6 +15,9 @@ struct connection;
 void primary_follow(struct connection *c);
 void primary_unfollow(struct connection *c);
 
+/* The host at which a connection last reached the primary. */
+unsigned primary_host(void);
+
 /* A statement was started: watch for silence. */
 void primary_watch(void);
 

@@ -2,11 +2,13 @@
 #include "pg/session.h"
 
 #include "base/buf.h"
+#include "base/sizing.h"
+#include "pg/limit.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { COLUMN_SERVER, COLUMN_POOLED, COLUMN_READ_ONLY };
+enum { COLUMN_SERVER, COLUMN_POOLED, COLUMN_READ_ONLY, COLUMN_CROWDED };
 
 static const struct settings *queue_defaults;
 
@@ -39,15 +41,17 @@ bool session_commit_level_is_explicit(const PGconn *pg)
  * client_min_messages: the warning about a cancelled wait for standbys must get through.
  * jit: compiling costs more than any of our statements takes.
  * synchronous_commit: `on` is set again so that a reload of the server cannot turn it off. */
-static void session_sql(struct buf *sql, const PGconn *pg, unsigned lock_timeout_ms)
+static void session_sql(struct buf *sql, const PGconn *pg, unsigned lock_timeout_ms, bool extra)
 {
     buf_printf(sql,
                "select (extract(epoch from pg_postmaster_start_time()) * 1000000)::int8, pooled,"
                " pg_is_in_recovery() or current_setting('transaction_read_only') = 'on',"
+               " not pooled and %s < %d,"
                " set_config('TimeZone', 'UTC', pooled), set_config('jit', 'off', pooled),"
                " set_config('client_min_messages', 'warning', pooled),"
                " set_config('default_transaction_isolation', 'read committed', pooled),"
                " set_config('lock_timeout', '%u', pooled)",
+               extra ? PG_FREE_CONNECTIONS_SQL : "null::int", SIZING_SPARE_CONNECTIONS,
                lock_timeout_ms);
     if (!session_commit_level_is_explicit(pg))
         BUF_PUT_LITERAL(sql, ", case when current_setting('synchronous_commit') in ('off', 'on')"
@@ -58,12 +62,12 @@ static void session_sql(struct buf *sql, const PGconn *pg, unsigned lock_timeout
     buf_putc(sql, '\0');
 }
 
-int session_send(PGconn *pg, unsigned lock_timeout_ms, const char *channel)
+int session_send(PGconn *pg, unsigned lock_timeout_ms, const char *channel, bool extra)
 {
     struct buf sql = {0};
     if (channel != NULL)
         buf_printf(&sql, "listen %s; ", channel);
-    session_sql(&sql, pg, lock_timeout_ms);
+    session_sql(&sql, pg, lock_timeout_ms, extra);
     int accepted = PQsendQuery(pg, sql.p);
     buf_free(&sql);
     return accepted;
@@ -79,7 +83,7 @@ static bool pipeline_add(PGconn *pg, const char *sql)
 bool session_send_pooled(PGconn *pg, unsigned lock_timeout_ms)
 {
     struct buf sql = {0};
-    session_sql(&sql, pg, lock_timeout_ms);
+    session_sql(&sql, pg, lock_timeout_ms, false);
     bool accepted = PQenterPipelineMode(pg) == 1 &&
                     pipeline_add(pg, "set transaction_isolation = 'read committed'") &&
                     pipeline_add(pg, sql.p);
@@ -91,5 +95,6 @@ struct session session_read(const PGresult *rows)
 {
     return (struct session){.server = strtoll(PQgetvalue(rows, 0, COLUMN_SERVER), NULL, 10),
                             .pooled = *PQgetvalue(rows, 0, COLUMN_POOLED) == 't',
-                            .read_only = *PQgetvalue(rows, 0, COLUMN_READ_ONLY) == 't'};
+                            .read_only = *PQgetvalue(rows, 0, COLUMN_READ_ONLY) == 't',
+                            .crowded = *PQgetvalue(rows, 0, COLUMN_CROWDED) == 't'};
 }

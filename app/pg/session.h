@@ -16,6 +16,7 @@ struct session {
     int64_t server;
     bool pooled;
     bool read_only;
+    bool crowded; /* an extra connection has taken one of the spare ones; see sizing.h */
 };
 
 /* Makes this process's sessions carry the host's defaults of queue options, for host_default_v1.
@@ -23,8 +24,9 @@ struct session {
 void session_use_queue_defaults(const struct settings *settings);
 
 /* Sends the set-up of a new connection; channel is for LISTEN and may be NULL. Returns as
- * PQsendQuery() does. The last result is for session_read(). */
-int session_send(PGconn *pg, unsigned lock_timeout_ms, const char *channel);
+ * PQsendQuery() does. Only an extra one is checked for `crowded`.
+ * The last result is for session_read(). */
+int session_send(PGconn *pg, unsigned lock_timeout_ms, const char *channel, bool extra);
 
 /* Starts a pipeline with the set-up of one transaction. The caller adds its statement and a sync.
  * The first result with rows is for session_read(). */

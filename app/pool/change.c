@@ -6,63 +6,112 @@
 #include "base/control.h"
 #include "base/logger.h"
 #include "base/program.h"
+#include "base/sizing.h"
 #include "ctl/ctl.h"
+#include "ctl/room.h"
+#include "pg/limit.h"
 #include "shm/slots.h"
 
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
 
+#define FIT_LOCK_KEY "x'717565656e666974'::bigint" /* "queenfit" */
+
 enum {
     CLIENT_PATIENCE_S = 2,
     RESTART_MS = 30000, /* for the flusher or keeper to be started again by its supervisor */
     RESTART_TICK_MS = 20,
     SESSIONS_END_MS = 200, /* for PostgreSQL to notice that workers have gone */
+    CONNECT_MS = 2000,     /* for new workers to take their connections */
+    CONNECT_TICK_MS = 50,
 };
 
-/* Connections that PostgreSQL would still accept; -1 when it cannot be asked. */
-static long free_connections(const struct settings *settings)
+/* The free connections, and those that `running` workers would give back. A database that cannot be
+ * asked sets no limit: the new workers wait for it as the old ones do. */
+static int64_t connections_for_workers(const struct settings *s, size_t running)
 {
     struct err ignored;
-    PGconn *pg = ctl_connect(settings, &ignored);
-    if (pg == NULL)
-        return -1;
-    PGresult *r = PQexec(pg, "set local statement_timeout = '5s';"
-                             "select greatest(0, current_setting('max_connections')::int"
-                             " - current_setting('superuser_reserved_connections')::int"
-                             " - sum(numbackends) + 1) from pg_stat_database");
-    long n = PQresultStatus(r) == PGRES_TUPLES_OK ? strtol(PQgetvalue(r, 0, 0), NULL, 10) : -1;
-    PQclear(r);
+    int64_t room = 0, others = running > 0 ? sizing_least_connections(0) : 0;
+    int64_t own = running > 0 ? sizing_most_connections(s, (int64_t)running) : 0;
+    PGconn *pg = ctl_connect(s, &ignored);
+    bool known = pg != NULL && room_count(pg, own, &room, &ignored);
+    if (pg == NULL && pg_limit_refuses(s->database_url))
+        return (int64_t)running * SIZING_WORKER_LANES;
     PQfinish(pg);
-    return n;
+    return !known ? INT64_MAX : room > others ? room - others : 0;
 }
 
-static bool has_room(const struct pool *pool, const struct generation *next, struct err *err)
+static bool has_slots(const struct pool *pool, const struct generation *next, struct err *err)
 {
     size_t together = next->size + pool->current.size + pool_count(pool, CHILD_RETIRING);
-    if (together > (size_t)next->settings.worker_slots)
-        return err_set(err, "old and new workers need %zu slots together; QUEEN_WORKER_SLOTS is %d",
-                       together, (int)next->settings.worker_slots);
-    long needed = (long)next->size * (long)settings_worker_connections(&next->settings);
-    long available = free_connections(&next->settings);
-    if (available >= 0 && available < needed)
-        return err_set(err,
-                       "the new workers need %ld database connections and %ld are free: raise "
-                       "max_connections, or set QUEEN_WORKERS and restart",
-                       needed, available);
-    return true;
+    return together <= (size_t)next->settings.worker_slots ||
+           err_set(err, "old and new workers need %zu slots together; QUEEN_WORKER_SLOTS is %d",
+                   together, (int)next->settings.worker_slots);
 }
 
-/* Workers that are left from an earlier change give way if the new ones would not fit. */
+/* Whether the new workers get their connections once `leaving` old ones have gone. */
+static bool has_connections(const struct generation *next, size_t leaving, struct err *err)
+{
+    long needed = (long)next->size * SIZING_WORKER_LANES;
+    long available = connections_for_workers(&next->settings, leaving);
+    return available >= needed ||
+           err_set(err,
+                   "the new workers need %ld database connections and %ld are free: raise "
+                   "max_connections or the role's or database's limit, or run fewer workers",
+                   needed, available);
+}
+
+/* Starts workers whose number is a default. Hosts that start at once take turns under an advisory
+ * lock, so that each counts the connections of those before it. */
+static bool start_fitted(struct pool *pool, struct generation *next, struct err *err)
+{
+    int64_t before = ROOM_POOLED, now;
+    PGconn *pg = ctl_connect(&next->settings, err);
+    if (pg != NULL && room_count(pg, 0, &before, err) && before != ROOM_POOLED)
+        (void)sql_run(pg, "set lock_timeout = '10s'; select pg_advisory_lock(" FIT_LOCK_KEY ")", 0,
+                      NULL, NULL);
+    size_t running = pool->current.size;
+    generation_fit(next, pg, running, err);
+    bool counted = !next->provisional && room_count(pg, 0, &before, err) && before != ROOM_POOLED;
+    bool started = (next->provisional && running > 0) || pool_replace(pool, next, err);
+    int64_t taken = ((int64_t)pool->current.size - (int64_t)running) * SIZING_WORKER_LANES;
+    uint64_t deadline = clock_mono_ms() + CONNECT_MS;
+    while (started && counted && !pool->stopping && clock_mono_ms() < deadline &&
+           room_count(pg, 0, &now, err) && now > before - taken && now > 1)
+        (void)pool_step(pool, -1, CONNECT_TICK_MS);
+    PQfinish(pg);
+    return started;
+}
+
+bool change_start(struct pool *pool, struct generation *next, struct err *err)
+{
+    return next->provisional ? start_fitted(pool, next, err) : pool_replace(pool, next, err);
+}
+
+/* Old workers give way if the new ones do not fit beside them: first those that are left from an
+ * earlier change, then the current ones. They answer their parked polls early. */
 static bool replace_workers(struct pool *pool, struct generation *next, int client, struct err *err)
 {
-    generation_fit(next);
-    if (pool_count(pool, CHILD_RETIRING) > 0 && !has_room(pool, next, err)) {
+    if (next->provisional) {
+        PGconn *pg = ctl_connect(&next->settings, err);
+        generation_fit(next, pg, pool->current.size, err);
+        PQfinish(pg);
+    }
+    if (pool_count(pool, CHILD_RETIRING) > 0 &&
+        !(has_slots(pool, next, err) && has_connections(next, 0, err))) {
         pool_end_retiring(pool);
         (void)pool_step(pool, -1, SESSIONS_END_MS);
     }
-    if (!has_room(pool, next, err) || !pool_replace(pool, next, err))
+    bool side_by_side = has_connections(next, 0, err);
+    if (!has_slots(pool, next, err) ||
+        !(side_by_side || has_connections(next, pool->current.size, err)) ||
+        !pool_replace(pool, next, err))
         return false;
+    if (!side_by_side) {
+        (void)dprintf(client, "database connections are short: the old workers end their polls\n");
+        pool_end_retiring(pool);
+    }
     generation_record_size(&pool->current);
     (void)dprintf(client, "workers: %zu (the old ones exit when their requests are answered)\n",
                   pool->current.size);
@@ -143,8 +192,7 @@ void change_fit(struct pool *pool)
     struct generation next;
     struct err err;
     generation_copy(&next, &pool->current);
-    generation_fit(&next);
-    if (!next.provisional && !pool_replace(pool, &next, &err))
+    if (!start_fitted(pool, &next, &err))
         logger_error("pool", "%s", err.text);
     generation_record_size(&pool->current);
     generation_free(&next);

@@ -3,7 +3,6 @@
 
 #include "base/logger.h"
 #include "base/sizing.h"
-#include "ctl/ctl.h"
 #include "ctl/room.h"
 
 #include <errno.h>
@@ -96,17 +95,12 @@ static bool generation_find_size(struct generation *g, struct err *err)
     return true;
 }
 
-void generation_fit(struct generation *g)
+void generation_fit(struct generation *g, PGconn *pg, size_t running, struct err *err)
 {
-    struct err err;
-    int64_t room = 0;
-    if (!g->provisional)
-        return;
-    PGconn *pg = ctl_connect(&g->settings, &err);
-    g->provisional = pg == NULL || !room_count(pg, &room, &err);
-    PQfinish(pg);
+    int64_t room = 0, own = sizing_least_connections((int64_t)running);
+    g->provisional = pg == NULL || !room_count(pg, own, &room, err);
     if (g->provisional && g->size > 1)
-        logger_warn("pool", "one worker runs until the database answers: %s", err.text);
+        logger_warn("pool", "one worker runs until the database answers: %s", err->text);
     g->size = (size_t)sizing_workers_within(&g->settings, room);
     size_t wanted = (size_t)sizing_default_workers(&g->settings);
     if (!g->provisional && g->size < wanted)

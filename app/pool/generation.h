@@ -7,6 +7,8 @@
 
 #include "base/settings.h"
 
+#include <libpq-fe.h>
+
 struct generation {
     struct settings settings;
     char *database_url; /* owned; settings points here */
@@ -28,8 +30,9 @@ void generation_enter(const struct generation *g);
 MUST_CHECK bool generation_resize(struct generation *g, const char *count, struct err *err);
 
 /* Fits a provisional size to the connections that PostgreSQL has: a worker without connections
- * fails its share of the requests. If PostgreSQL does not answer, it is 1 and stays provisional. */
-void generation_fit(struct generation *g);
+ * fails its share of the requests. If PostgreSQL does not answer, it is 1 and stays provisional.
+ * pg is NULL then, and err says why. `running` workers are about to be replaced. */
+void generation_fit(struct generation *g, PGconn *pg, size_t running, struct err *err);
 
 /* Records a final size in the run directory. generation_load() takes it from there for as long
  * as QUEEN_WORKERS stays the same. A start of the instance removes the record. */

@@ -21,12 +21,6 @@ static bool take_socket(struct err *err)
            err_set(err, "no listening socket: start it with spawn-fcgi or a systemd socket unit");
 }
 
-static bool start_workers(struct pool *pool, struct generation *first, struct err *err)
-{
-    generation_fit(first);
-    return pool_replace(pool, first, err);
-}
-
 int main(int argc, char **argv)
 {
     static struct pool pool;
@@ -38,7 +32,7 @@ int main(int argc, char **argv)
     logger_init("queen-pool", LOGGER_INFO);
     bool loaded = take_socket(&err) && generation_load(&first, &err);
     if (!logger_configure(&first.settings, &err) || !loaded ||
-        !pool_open(&pool, first.settings.run_dir, &err) || !start_workers(&pool, &first, &err)) {
+        !pool_open(&pool, first.settings.run_dir, &err) || !change_start(&pool, &first, &err)) {
         logger_error("pool", "cannot start: %s", err.text);
         return EXIT_FAILURE;
     }

@@ -2,6 +2,7 @@
 #include "shm/shm.h"
 
 #include "base/logger.h"
+#include "base/sizing.h"
 #include "base/table.h"
 #include "shm/layout.h"
 
@@ -104,7 +105,7 @@ static void shm_plan(struct shm *shm, const struct shm_geometry *g, uint32_t reg
 }
 
 /* What is free in the segment's file system; SIZE_MAX when it has no limit. total: its size. */
-static size_t shm_free_bytes(int fd, size_t *total)
+static size_t shm_filesystem_free(int fd, size_t *total)
 {
     struct statvfs fs;
     *total = 0;
@@ -112,6 +113,20 @@ static size_t shm_free_bytes(int fd, size_t *total)
         return SIZE_MAX;
     *total = fs.f_blocks * fs.f_frsize;
     return fs.f_bavail * fs.f_frsize;
+}
+
+/* The same, or the segment's share of a memory limit if less is left of that. */
+static size_t shm_free_bytes(int fd, size_t *total)
+{
+    struct stat st;
+    size_t room = shm_filesystem_free(fd, total), share = sizing_shared_bytes();
+    if (share == SIZE_MAX || fstat(fd, &st) != 0)
+        return room;
+    size_t used = (size_t)st.st_blocks * 512, left = share > used ? share - used : 0;
+    if (left >= room)
+        return room;
+    *total = share;
+    return left;
 }
 
 static int shm_allocate(int fd, size_t at, size_t bytes)
@@ -166,7 +181,7 @@ static uint32_t shm_registry_share(int fd, uint32_t asked_mb)
     size_t total, share = shm_free_bytes(fd, &total) >> 22;
     if (share >= asked_mb)
         return asked_mb;
-    logger_warn("shm", "/dev/shm is small: the ack registry gets %zu of %" PRIu32 " MiB",
+    logger_warn("shm", "memory or /dev/shm is small: the ack registry gets %zu of %" PRIu32 " MiB",
                 share < 1 ? 1 : share, asked_mb);
     return share < 1 ? 1 : (uint32_t)share;
 }

@@ -260,6 +260,21 @@ uint64_t slot_storage_pending(struct shm *shm)
     return bytes;
 }
 
+struct slot_shortage slot_shortage(struct shm *shm)
+{
+    struct slot_shortage sum = {0};
+    uint64_t now = clock_mono_ms();
+    for (uint32_t i = 0; i < slot_count_all(shm); i++) {
+        struct slot_cell *cell = &shm->slots->cells[i];
+        if (atomic_load(&cell->kind) == SLOT_FREE ||
+            atomic_load(&cell->heartbeat_ms) + 3 * SLOT_HEARTBEAT_MS < now)
+            continue;
+        sum.at_limit += counter_read(&cell->counters.lanes_at_limit);
+        sum.failing += counter_read(&cell->counters.lanes_failing);
+    }
+    return sum;
+}
+
 uint64_t slot_parked(struct shm *shm, uint32_t index)
 {
     if (index >= slot_count_all(shm))

@@ -66,6 +66,13 @@ uint64_t slot_parked(struct shm *shm, uint32_t index);
 /* The storage_pending gauges of all workers, summed without the lock. */
 uint64_t slot_storage_pending(struct shm *shm);
 
+/* The lanes_at_limit and lanes_failing gauges, summed without the lock. A process that has missed
+ * its heartbeats cannot lower them, so it is left out. */
+struct slot_shortage {
+    uint64_t at_limit, failing;
+};
+struct slot_shortage slot_shortage(struct shm *shm);
+
 /* How long the flusher has not written its heartbeat; 0 when there is none. */
 uint64_t slot_flusher_silence_ms(struct shm *shm);
 /* Index of the keeper's slot, the last of all. */

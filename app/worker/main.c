@@ -2,8 +2,10 @@
 #include "base/logger.h"
 #include "base/program.h"
 #include "base/settings_names.h"
+#include "base/sizing.h"
 #include "log/cipher.h"
 #include "pg/session.h"
+#include "pg/supply.h"
 #include "worker/ack/ack.h"
 #include "worker/core/admission.h"
 #include "worker/core/gate.h"
@@ -115,6 +117,7 @@ static void worker_heartbeat(struct loop_timer *timer)
     struct worker *w = &p->w;
     slot_heartbeat(&w->slot);
     atomic_store(&w->slot.counters->connections, fcgi_server_connections(w->server));
+    supply_tend(&w->slot);
     worker_gauge_lanes(w);
     ack_pipe_check(w);
     pop_watch_keeper(w);
@@ -155,6 +158,7 @@ static bool worker_start(struct worker_process *p, struct err *err)
 {
     struct worker *w = &p->w;
     const struct settings *s = &w->settings;
+    w->settings.max_memory_mb = sizing_body_memory_mb(s);
     w->loop = loop_new();
     w->packer = segment_packer_new((int)s->zstd_level);
     w->unpacker = segment_unpacker_new();

@@ -5,6 +5,7 @@ import { after, before, describe, it } from 'node:test';
 import { checkout, freePort, run, signal, startInstance } from '../lib/instance.mjs';
 import { databaseUrl, startPgBouncer, startPostgres } from '../lib/postgres.mjs';
 import { until } from '../lib/queen.mjs';
+import { queenctl } from '../lib/queenctl.mjs';
 import { machineEnvironment } from './lib/machine.mjs';
 import { assertRoundTrip, scratchDirectory } from './lib/setup.mjs';
 
@@ -27,6 +28,42 @@ async function assertServes(instance, workers) {
     await until(() => instance.pids().worker.length === workers, () => `${workers} workers, not ${instance.pids().worker.length}`);
     await Promise.all(Array.from({ length: 16 }, (_, i) => assertRoundTrip(instance.url, `queue-${i}`)));
 }
+
+describe('control groups', () => {
+    const v1 = (quota, group = '') => ({ [`cpu/${group}cpu.cfs_quota_us`]: quota, [`cpu/${group}cpu.cfs_period_us`]: 100000 });
+    const v1Mounts = (root) => [[root, 'cpuset', 'cgroup', 'rw,cpuset'], [root, 'cpu', 'cgroup', 'rw,cpu,cpuacct'], [root, 'memory', 'cgroup', 'rw,memory']];
+    for (const [name, expected, cgroup] of [
+        ['no limit', 'cores 32', { files: { 'fs/cpu.max': 'max 100000', 'fs/memory.max': 'max' } }],
+        ['none mounted', 'cores 32', { mounts: [] }],
+        ['unreadable values', 'cores 32', { files: { 'fs/cpu.max': '100000 0', 'fs/memory.max': '' } }],
+        ['a quota above the affinity', 'cores 32', { files: { 'fs/cpu.max': '6400000 100000' } }],
+        ['a fraction of a core', 'cores 1', { files: { 'fs/cpu.max': '10000 100000' } }],
+        ['two and a half cores in another period', 'cores 3', { files: { 'fs/cpu.max': '125000 50000' } }],
+        ["an ancestor's limits", 'cores 4\nmemory_mb 512', {
+            groups: '0::/pods/pod:1/app',
+            files: { 'fs/pods/pod:1/app/cpu.max': '800000 100000', 'fs/pods/pod:1/cpu.max': 'max 100000', 'fs/pods/cpu.max': '400000 100000', 'fs/pods/pod:1/memory.max': 512 << 20 },
+        }],
+        ['a mount point with a space', 'cores 2', { mounts: [['/', 'a\\040b', 'cgroup2', 'rw']], files: { 'a b/cpu.max': '200000 100000' } }],
+        ['a mount of another group', 'cores 32', { groups: '0::/ab', mounts: [['/a', 'fs', 'cgroup2', 'rw']], files: { 'fs/cpu.max': '200000 100000' } }],
+        ['version 1 without a limit', 'cores 32', { groups: '2:cpu,cpuacct:/\n1:memory:/', mounts: v1Mounts('/'), files: { ...v1(-1), 'memory/memory.limit_in_bytes': '9223372036854771712' } }],
+        ['version 1 on a host', 'cores 6', { groups: '3:cpuset:/c\n2:cpu,cpuacct:/a/b\n0::/', mounts: v1Mounts('/'), files: { ...v1(-1, 'a/b/'), ...v1(600000, 'a/'), ...v1(100000, 'c/') } }],
+        ['version 1 in a container', 'cores 2\nmemory_mb 256', {
+            groups: '2:cpu,cpuacct:/docker/1\n1:memory:/docker/1', mounts: v1Mounts('/docker/1'), files: { ...v1(150000), 'memory/memory.limit_in_bytes': 256 << 20 },
+        }],
+    ]) {
+        it(name, async () => {
+            assert.equal((await queenctl('', ['resources'], await machineEnvironment(dir, { cores: 32, cgroup }))).output, `${expected}\n`);
+        });
+    }
+
+    it('size the workers, nginx, the private cluster and the shared memory', async (t) => {
+        const instance = await startOn(t, { cores: 64, cgroup: { files: { 'fs/cpu.max': '250000 100000', 'fs/memory.max': 384 << 20 } } });
+        await assertServes(instance, 2);
+        assert.equal(instance.pids().nginx.length - 1, 3);
+        assert.equal(await instance.psql("select current_setting('max_connections'), current_setting('shared_buffers')"), '252|48MB');
+        assert.match(['worker', 'flusher', 'keeper'].map((name) => instance.log(name)).join(''), /the ack registry gets 32 of 64 MiB/);
+    });
+});
 
 describe("the bundled nginx's limits", () => {
     before(() => {
@@ -89,9 +126,9 @@ describe("default settings with PostgreSQL's stock 100 connections", () => {
         const settings = `${dir}/queen.env`;
         fs.writeFileSync(settings, '');
         const instance = await startOn(t, { cores: 64 }, { QUEEN_CONFIG: settings, QUEEN_DATABASE_URL: databaseUrl([server]) });
-        assert.match(await instance.queenctl('reload'), /workers: 3 /);
-        await assertServes(instance, 3);
-        assert.match(instance.log('worker'), /3 workers instead of 32.*max_connections/);
+        assert.match(await instance.queenctl('reload'), /workers: 4 /);
+        await assertServes(instance, 4);
+        assert.match(instance.log('worker'), /4 workers instead of 32.*max_connections/);
 
         // As at a boot under systemd, which does not wait for the database.
         await server.ctl('stop');
@@ -99,14 +136,30 @@ describe("default settings with PostgreSQL's stock 100 connections", () => {
         signal([Number(fs.readFileSync(`${instance.runDir}/pid/worker.pid`, 'utf8'))], 'SIGTERM');
         await until(() => instance.log('worker').includes('workers serving: 1'), 'one worker');
         await server.ctl('start');
-        await assertServes(instance, 3);
+        await assertServes(instance, 4);
 
         fs.writeFileSync(settings, 'QUEEN_WORKERS=32\n');
-        await assert.rejects(instance.queenctl('reload'), /need 384 database connections/, 'an explicit number is not lowered');
+        await assert.rejects(instance.queenctl('reload'), /need 256 database connections/, 'an explicit number is not lowered');
     });
 
     it('a default that fits is kept, and OMP_NUM_THREADS counts as it does for nproc', async (t) => {
-        await assertServes(await startOn(t, { cores: 1 }, { OMP_NUM_THREADS: '14', QUEEN_DATABASE_URL: databaseUrl([server]) }), 7);
+        await assertServes(await startOn(t, { cores: 1 }, { OMP_NUM_THREADS: '6', QUEEN_DATABASE_URL: databaseUrl([server]) }), 3);
+    });
+
+    it('8 cores reload with old and new workers side by side', async (t) => {
+        const instance = await startOn(t, { cores: 8 }, { QUEEN_DATABASE_URL: databaseUrl([server]) });
+        assert.match(await instance.queenctl('reload'), /^(?![^]*are short)[^]*workers: 4 /);
+        await assertServes(instance, 4);
+    });
+
+    it('two hosts of 32 cores that start at once share them, and both can reload', async (t) => {
+        const hosts = await Promise.all([1, 2].map(() => startOn(t, { cores: 32 }, { QUEEN_DATABASE_URL: databaseUrl([server]) })));
+        const sizes = hosts.map((host) => host.pids().worker.length);
+        assert.deepEqual([...sizes].sort(), [2, 4]);
+        for (const [i, host] of hosts.entries()) {
+            await host.queenctl('reload');
+            await assertServes(host, sizes[i]);
+        }
     });
 
     it("behind a pooler, the server's limit does not count", async (t) => {

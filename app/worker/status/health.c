@@ -41,6 +41,16 @@ static const char *schema_state(const struct pg_outcome *outcome)
     return strncmp(outcome->sqlstate, "42", 2) == 0 ? "missing" : NULL;
 }
 
+/* Adds the cause if a lane of any process of this host can get no connection. */
+static bool lanes_are_connected(struct shm *shm, struct json_object *answer)
+{
+    struct slot_shortage shortage = slot_shortage(shm);
+    if (shortage.at_limit + shortage.failing == 0)
+        return true;
+    json_tree_add_text(answer, "connections", shortage.at_limit > 0 ? "exhausted" : "failing");
+    return false;
+}
+
 /* Push, pop and ack work without the flusher and the keeper, so they do not decide the status.
  * Nor does a full disk: a balancer that removed the host would stop the consumers that free it. */
 static void health_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -49,6 +59,7 @@ static void health_done(struct pg_job *job, const struct pg_outcome *outcome)
     const char *schema = schema_state(outcome);
     bool healthy = schema != NULL && strcmp(schema, "ready") == 0;
     struct json_object *answer = json_tree_new();
+    healthy &= lanes_are_connected(check->shm, answer);
     json_tree_add_text(answer, "status", healthy ? "healthy" : "unhealthy");
     json_tree_add_text(answer, "database", schema != NULL ? "connected" : "disconnected");
     json_tree_add_text(answer, "engine", QUEEN_ENGINE);

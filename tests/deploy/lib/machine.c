@@ -1,7 +1,12 @@
 /* Preloaded, it reports the cores and limits of another machine: MACHINE_CORES, MACHINE_OPEN_FILES
- * and MACHINE_SHM_MB, where 0 is unlimited. The limits that the kernel enforces stay the same. */
+ * and MACHINE_SHM_MB, where 0 is unlimited. The limits that the kernel enforces stay the same.
+ * Its control groups are those of the files cgroup and mountinfo in MACHINE_PROC. */
+#include <dlfcn.h>
+#include <limits.h>
 #include <sched.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <sys/statvfs.h>
 
@@ -18,6 +23,18 @@ int sched_getaffinity(pid_t pid, size_t cpusetsize, cpu_set_t *cpuset)
     for (size_t core = 0; core < machine_number("MACHINE_CORES"); core++)
         CPU_SET_S(core, cpusetsize, cpuset);
     return 0;
+}
+
+FILE *fopen(const char *filename, const char *modes)
+{
+    FILE *(*next)(const char *, const char *) = dlsym(RTLD_NEXT, "fopen");
+    const char *proc = getenv("MACHINE_PROC");
+    char path[PATH_MAX];
+    if (proc == NULL || (strcmp(filename, "/proc/self/cgroup") != 0 &&
+                         strcmp(filename, "/proc/self/mountinfo") != 0))
+        return next(filename, modes);
+    (void)snprintf(path, sizeof path, "%s%s", proc, strrchr(filename, '/'));
+    return next(path, modes);
 }
 
 int getrlimit(__rlimit_resource_t resource, struct rlimit *rlimits)

@@ -7,10 +7,10 @@
 
 #include <cmocka.h>
 
-#include "base/settings.h"
-#include "base/table.h"
 #include "../postgres_fixture.h"
 #include "../process_fixture.h"
+#include "base/settings.h"
+#include "base/table.h"
 #include "shm/fifo.h"
 #include "shm/slots.h"
 
@@ -103,9 +103,7 @@ static bool keeper_asked_lately(void)
 
 static bool keeper_is_quiet(void)
 {
-    return postgres_is(&pg, "select count(*) = 2 from pg_stat_activity where application_name ="
-                            " 'queen-keeper'"
-                            " and state_change < clock_timestamp() - interval '500 ms'");
+    return !keeper_asked_lately();
 }
 
 static void nobody_waits(void **state)
@@ -194,7 +192,7 @@ static void purge(void **state)
 
 static bool keeper_reconnected(void)
 {
-    return postgres_is(&pg, "select count(*) = 3 from pg_stat_activity"
+    return postgres_is(&pg, "select count(*) > 0 from pg_stat_activity"
                             " where application_name = 'queen-keeper'");
 }
 

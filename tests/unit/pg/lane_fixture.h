@@ -10,12 +10,12 @@
 
 #include <cmocka.h>
 
+#include "../postgres_fixture.h"
 #include "base/clock.h"
 #include "base/logger.h"
 #include "base/table.h"
 #include "pg/lane.h"
 #include "pg/result.h"
-#include "../postgres_fixture.h"
 
 enum { GUARD_MS = 60000, LONG_MS = 30000 };
 
@@ -173,6 +173,38 @@ static inline void check_works(void)
     assert_string_equal(p.text, "");
     assert_int_equal(p.status, PG_DONE);
     assert_int_equal(p.value, 1);
+}
+
+static inline bool jobs_are_running(void)
+{
+    return pg_lane_queued(lane) == 0;
+}
+
+/* Waits for as long as the test holds advisory lock 1. */
+static const struct pg_statement held = {.name = "held",
+                                         .sql = "select pg_advisory_xact_lock_shared(1)"};
+
+static inline PGconn *hold(void)
+{
+    PGconn *holder = PQconnectdb(pg.conninfo);
+    PQclear(PQexec(holder, "select pg_advisory_lock(1)"));
+    return holder;
+}
+
+/* Makes the lane open so many connections, at most four, and leaves them idle. */
+static inline void lane_fill(size_t connections)
+{
+    struct probe p[4];
+    PGconn *holder = hold();
+    for (size_t i = 0; i < connections; i++) {
+        p[i] = probe_of(&held);
+        p[i].job.deadline_ms = clock_mono_ms() + LONG_MS;
+        submit(&p[i]);
+    }
+    run_until(jobs_are_running);
+    PQfinish(holder);
+    run_jobs(connections);
+    assert_int_equal(pg_lane_up(lane), connections);
 }
 
 static inline int setup(void **state)

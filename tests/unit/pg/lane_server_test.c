@@ -69,11 +69,6 @@ static void backend_killed(void **state)
     pg_lane_free(lane);
 }
 
-static bool both_are_up(void)
-{
-    return pg_lane_up(lane) == 2;
-}
-
 static bool none_is_left(void)
 {
     return postgres_is(&pg, "select count(*) = 0 from before join pg_stat_activity using (pid)");
@@ -84,7 +79,7 @@ static void time_out(uint64_t timeout_ms)
 {
     struct probe p = probe_of(&nap);
     lane = lane_make(2, timeout_ms);
-    run_until(both_are_up);
+    lane_fill(2);
     postgres_ask(&pg, "drop table if exists before");
     postgres_ask(&pg, "create table before as select pid from pg_stat_activity"
                       " where application_name = 'queen-test'");
