@@ -203,6 +203,7 @@ describe('a failover while commits wait for the standby', () => {
             env: {
                 QUEEN_DATABASE_URL: databaseUrl([primary, standby], { user: 'broker' }), QUEEN_REQUEST_TIMEOUT_MS: '50000',
                 QUEEN_ADMIN_CONNECTIONS: '8', QUEEN_REPORT_CONNECTIONS: '8', QUEEN_KV_CONNECTIONS: '3',
+                QUEEN_ACK_CONNECTIONS: '3', // the worker takes over the flusher's ack if the restart is slow
             },
         }));
         for (const call of [repeat, ...calls]) call.prepared = await call.prepare(call.name);
