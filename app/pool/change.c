@@ -27,19 +27,27 @@ enum {
     CONNECT_TICK_MS = 50,
 };
 
-/* The free connections, and those that `running` workers would give back. A database that cannot be
- * asked sets no limit: the new workers wait for it as the old ones do. */
-static int64_t connections_for_workers(const struct settings *s, size_t running)
+/* The database connections that new workers can have. */
+struct vacancy {
+    int64_t beside;  /* while the current workers run */
+    int64_t instead; /* once they have gone */
+};
+
+/* A database that is away sets no limit on `instead`: the new workers wait as the old ones do. */
+static struct vacancy vacancy_count(const struct pool *pool)
 {
+    const struct settings *s = &pool->current.settings;
+    int64_t running = (int64_t)pool->current.size, vacant, room;
+    struct vacancy vacancy = {0, INT64_MAX};
     struct err ignored;
-    int64_t room = 0, others = running > 0 ? sizing_least_connections(0) : 0;
-    int64_t own = running > 0 ? sizing_most_connections(s, (int64_t)running) : 0;
     PGconn *pg = ctl_connect(s, &ignored);
-    bool known = pg != NULL && room_count(pg, own, &room, &ignored);
     if (pg == NULL && pg_limit_refuses(s->database_url))
-        return (int64_t)running * SIZING_WORKER_LANES;
+        vacancy.instead = running * SIZING_WORKER_LANES;
+    else if (pg != NULL && room_count(pg, 0, &vacant, &ignored) &&
+             room_count(pg, sizing_most_connections(s, running), &room, &ignored))
+        vacancy = (struct vacancy){vacant, room - sizing_least_connections(0)};
     PQfinish(pg);
-    return !known ? INT64_MAX : room > others ? room - others : 0;
+    return vacancy;
 }
 
 static bool has_slots(const struct pool *pool, const struct generation *next, struct err *err)
@@ -48,18 +56,6 @@ static bool has_slots(const struct pool *pool, const struct generation *next, st
     return together <= (size_t)next->settings.worker_slots ||
            err_set(err, "old and new workers need %zu slots together; QUEEN_WORKER_SLOTS is %d",
                    together, (int)next->settings.worker_slots);
-}
-
-/* Whether the new workers get their connections once `leaving` old ones have gone. */
-static bool has_connections(const struct generation *next, size_t leaving, struct err *err)
-{
-    long needed = (long)next->size * SIZING_WORKER_LANES;
-    long available = connections_for_workers(&next->settings, leaving);
-    return available >= needed ||
-           err_set(err,
-                   "the new workers need %ld database connections and %ld are free: raise "
-                   "max_connections or the role's or database's limit, or run fewer workers",
-                   needed, available);
 }
 
 /* Starts workers whose number is a default. Hosts that start at once take turns under an advisory
@@ -98,17 +94,24 @@ static bool replace_workers(struct pool *pool, struct generation *next, int clie
         generation_fit(next, pg, pool->current.size, err);
         PQfinish(pg);
     }
+    int64_t needed = (int64_t)next->size * SIZING_WORKER_LANES;
+    struct vacancy vacancy = vacancy_count(pool);
     if (pool_count(pool, CHILD_RETIRING) > 0 &&
-        !(has_slots(pool, next, err) && has_connections(next, 0, err))) {
+        (vacancy.beside < needed || !has_slots(pool, next, err))) {
         pool_end_retiring(pool);
         (void)pool_step(pool, -1, SESSIONS_END_MS);
+        vacancy = vacancy_count(pool);
     }
-    bool side_by_side = has_connections(next, 0, err);
-    if (!has_slots(pool, next, err) ||
-        !(side_by_side || has_connections(next, pool->current.size, err)) ||
-        !pool_replace(pool, next, err))
+    if (!has_slots(pool, next, err))
         return false;
-    if (!side_by_side) {
+    if (vacancy.beside < needed && vacancy.instead < needed)
+        return err_set(err,
+                       "the new workers need %ld database connections and %ld are free: raise "
+                       "max_connections or the role's or database's limit, or run fewer workers",
+                       (long)needed, vacancy.instead > 0 ? (long)vacancy.instead : 0);
+    if (!pool_replace(pool, next, err))
+        return false;
+    if (vacancy.beside < needed) {
         (void)dprintf(client, "database connections are short: the old workers end their polls\n");
         pool_end_retiring(pool);
     }
