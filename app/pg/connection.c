@@ -318,13 +318,18 @@ static void connection_ready(struct loop_io *io, uint32_t events)
         session_end(c);
 }
 
-bool connection_abandon(struct connection *c)
+bool connection_abandon(struct connection *c, bool renew)
 {
     bool may_happen = c->state == CONN_EXECUTING && !c->unsent;
     /* A statement that waited for a connection until its deadline was near tells nothing. */
-    if (c->heard_ms <= c->asked_ms && c->asked_ms > silent_since_ms &&
-        loop_now_ms(c->loop) >= c->asked_ms + SILENT_MS)
+    bool silent = c->heard_ms <= c->asked_ms && loop_now_ms(c->loop) >= c->asked_ms + SILENT_MS;
+    if (silent && c->asked_ms > silent_since_ms)
         silent_since_ms = c->asked_ms;
+    if (renew && !silent) {
+        logger_warn(c->application_name, "a statement passed its deadline and is cancelled");
+        connection_cancel(c);
+        return may_happen;
+    }
     cancel_send(c->pg);
     statement_forget(c);
     c->failures = 0;

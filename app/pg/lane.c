@@ -197,7 +197,8 @@ static void job_timer(struct loop_timer *timer)
                                  : "no database connection was free within the deadline");
         return;
     }
-    bool may_happen = connection_abandon(lane_connection_of(lane, job));
+    /* A lane whose extra connections happen to be closed must not take this for an outage. */
+    bool may_happen = connection_abandon(lane_connection_of(lane, job), lane->connection_count > 1);
     job_finish(lane, job, may_happen ? PG_UNKNOWN : PG_NOT_SENT,
                "the statement passed its deadline");
 }

@@ -119,6 +119,6 @@ describe('max_connections = 25', () => {
         t.after(() => instance.stop());
         assert.match(instance.log('migrate'), /warning: connections: .*cannot work with fewer than 36/);
         await health(instance, 503, 'exhausted');
-        assert.match(await doctor(instance), /PostgreSQL has no connection left. Raise max_connections/);
+        assert.match(await doctor(instance), /error: +lanes: .*PostgreSQL has none left. Raise max_connections/);
     });
 });

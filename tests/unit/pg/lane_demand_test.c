@@ -91,6 +91,22 @@ static void yielding(void **state)
     pg_lane_free(lane);
 }
 
+/* Pushes that have waited long go to the spool as soon as their lane is not connected. */
+static void deadline_is_no_outage(void **state)
+{
+    (void)state;
+    struct probe p = probe_of(&nap);
+    lane = lane_make(2, LONG_MS);
+    check_works();
+    p.job.deadline_ms = clock_mono_ms() + 100;
+    submit(&p);
+    run_jobs(1);
+    assert_int_not_equal(p.status, PG_DONE);
+    assert_true(pg_lane_connected(lane));
+    check_works();
+    pg_lane_free(lane);
+}
+
 static bool limit_is_reported(void)
 {
     return pg_lanes_shortage().at_limit > 0;
@@ -118,6 +134,7 @@ int main(void)
         cmocka_unit_test(opened_and_given_back),
         cmocka_unit_test(spare_connections_stay_free),
         cmocka_unit_test(yielding),
+        cmocka_unit_test(deadline_is_no_outage),
         cmocka_unit_test(shortage),
     };
     return cmocka_run_group_tests_name("lanes on demand", tests, setup, teardown);
