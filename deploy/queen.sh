@@ -134,6 +134,11 @@ explain_token_keys() {
     log_end worker 1000 | grep -E 'cannot load JWT_JWKS_URL|JWT_JWKS_URL lists' | tail -n 1 >&2 || true
 }
 
+# Too many workers for the database are no reason to stop them: migrate has warned, and /health tells.
+short_of_connections() {
+    bundled_nginx_wanted && [[ $(http_get /health) == *'"connections":"exhausted"'* ]]
+}
+
 # The pool and the keeper make these files once they are running. The health of a container is for its
 # probes to judge: a restart would not bring back a database or a key set.
 started() {
@@ -141,7 +146,7 @@ started() {
     if [ -n "$serving" ]; then
         answering
     else
-        healthy || awaits_token_keys
+        healthy || awaits_token_keys || short_of_connections
     fi
 }
 

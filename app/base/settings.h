@@ -32,7 +32,7 @@ void settings_warn(const struct settings *s, void (*warn)(const char *text));
 /* Files that a worker opens besides its client connections: database, FIFOs, logs. */
 enum { RESERVED_DESCRIPTORS = 256 };
 
-/* Database connections that one worker opens. */
+/* Database connections that one worker opens at most. */
 int64_t settings_worker_connections(const struct settings *s);
 
 /* Takes the next entry of a list that commas or white space separate, passing over comments.
