@@ -2,7 +2,11 @@
 CC      ?= cc
 BUILD   ?= build
 CFLAGS  ?= -O2 -g
-WARN    := -Wall -Wextra -Wshadow -Wconversion -Werror
+# Warnings stop only a developer's checks: a newer compiler must not keep a user from building.
+ifneq ($(filter test check lint unit unit-sanitize,$(MAKECMDGOALS)),)
+export WERROR ?= -Werror
+endif
+WARN    := -Wall -Wextra -Wshadow -Wconversion $(WERROR)
 PG_INC  := $(shell pg_config --includedir 2>/dev/null)
 comma   := ,
 # SANITIZE=address,undefined or SANITIZE=thread builds into a directory of its own.
@@ -10,7 +14,7 @@ ifdef SANITIZE
 BUILD   := build-$(subst $(comma),-,$(SANITIZE))
 CFLAGS  := -O1 -g -fno-omit-frame-pointer -fsanitize=$(SANITIZE) -fno-sanitize-recover=all
 endif
-CPPFLAGS := -D_GNU_SOURCE -Iapp -isystem $(PG_INC) -I$(BUILD)
+CPPFLAGS := -D_GNU_SOURCE -Iapp $(if $(PG_INC),-isystem $(PG_INC)) -I$(BUILD)
 ALL_CFLAGS := -std=c17 $(WARN) $(CFLAGS) -pthread -MMD -MP
 LDLIBS  := -Wl,--as-needed -lpq -lzstd -lxxhash -lfcgi -lcrypto -lcurl -ljson-c -luuid -lsystemd -lrt
 
@@ -46,6 +50,7 @@ help:
 	@echo '  unit, unit-sanitize, test-sql, test-deploy, test-e2e, test-instances, test-dashboard, test-chaos: each alone'
 	@echo 'make test-clients the published Python and Rust libraries, and schemathesis; needs PyPI, crates.io and cargo'
 	@echo 'make test-compat  the HTTP tests of every release, unedited, against this build'
+	@echo 'make test-debian  make run, test and deb in bare roots of Debian 12 and 13; make test-arm64: unit tests under qemu'
 	@echo 'make soak         the model test of push, pop and ack at length, from a new seed'
 	@echo 'make fuzz         libFuzzer on the input readers, two minutes each'
 	@echo 'make test-failover  a Patroni cluster whose primary is switched over, killed and frozen under load'
@@ -88,7 +93,13 @@ $(BUILD)/libqueen.a: $(LIB_OBJ)
 
 $(BUILD)/%.o: %.c
 	@mkdir -p $(@D)
-	$(show_folder)$(CC) $(CPPFLAGS) $(ALL_CFLAGS) -c -o $@ $<
+	$(show_folder)$(CC) $(CPPFLAGS) $(ALL_CFLAGS) -c -o $@ $< 2>$@.warnings; status=$$?; cat $@.warnings >&2; exit $$status
+
+# With -Werror, an object that an earlier build made in spite of warnings is not up to date.
+ifneq ($(WERROR),)
+.PHONY: warned
+$(basename $(shell find $(BUILD) -name '*.o.warnings' -size +0 2>/dev/null)): warned
+endif
 
 # Unit tests: tests/unit/<folder>/<name>_test.c, one program each, linked with the libraries, cmocka and
 # the objects of a program where the first line says "objects: flusher/fold".

@@ -19,7 +19,7 @@ queen ($version) unstable; urgency=medium
 END
 
 build() {
-    env -C "$work/queen" -u MAKEFLAGS -u BUILD dpkg-buildpackage --build=binary --no-sign
+    env -C "$work/queen" -u MAKEFLAGS -u BUILD -u WERROR dpkg-buildpackage --build=binary --no-sign
 }
 
 echo "  packaging queen $version (V=1 shows the steps)"

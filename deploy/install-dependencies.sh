@@ -1,10 +1,11 @@
 #!/bin/bash
-# install-dependencies.sh [run|test|clients|failover|package|fuzz]: the packages needed on Debian 12 (or a derivative) to
-# build and run the product, to test it as well (the default), to package it, or to fuzz it.
+# install-dependencies.sh [run|test|clients|failover|package|fuzz|roots]: the packages needed on Debian 12 or 13 (or a
+# derivative) to build and run the product, to test it as well (the default), to package it, to fuzz it, or to make test roots.
 #
 # Nothing missing: says nothing, changes nothing. Root: installs what is missing by apt, without
 # starting the services of the packages, and makes the system user queen. Not root: says what is
-# missing and how to install it, exit 1.
+# missing and how to install it, exit 1. Without apt: looks for the programs and libraries themselves,
+# and names those that are missing, exit 1.
 set -euo pipefail
 
 build_packages=(
@@ -47,12 +48,13 @@ test_packages=(
     npm
     openssl
     php-cli
-    php-codesniffer
     shellcheck
     prometheus
     systemd
     zstd
 )
+# Debian 13 has no such package; see tests/lint/lint.sh.
+grep -qs '^13\b' /etc/debian_version || test_packages+=(php-codesniffer)
 failover_packages=(
     etcd-server
     nodejs
@@ -75,20 +77,84 @@ failover) packages=("${build_packages[@]}" "${run_packages[@]}" "${failover_pack
 clients) packages=("${build_packages[@]}" "${run_packages[@]}" nodejs npm python3-venv) ;;
 package) packages=("${build_packages[@]}" "${packaging_packages[@]}") ;;
 fuzz) packages=("${build_packages[@]}" clang libclang-rt-dev) ;;
+roots) packages=(debootstrap git) ;;
 *)
-    echo "usage: $0 [run|test|clients|failover|package|fuzz]" >&2
+    echo "usage: $0 [run|test|clients|failover|package|fuzz|roots]" >&2
     exit 2
     ;;
 esac
+
+has_apt() {
+    command -v apt-get && command -v dpkg-query
+} >/dev/null
+
+# What shows a package's presence on any system: "library HEADER NAME", "program NAME" or "file PATH".
+evidence_of() {
+    case $1 in
+    libc6-dev) echo library sys/queue.h c ;;
+    libcmocka-dev) echo library cmocka.h cmocka ;;
+    libcurl4-openssl-dev) echo library curl/curl.h curl ;;
+    libfcgi-dev) echo library fastcgi.h fcgi ;;
+    libjson-c-dev) echo library json-c/json.h json-c ;;
+    libpq-dev) echo library libpq-fe.h pq ;;
+    libssl-dev) echo library openssl/core_names.h crypto ;;
+    libsystemd-dev) echo library systemd/sd-daemon.h systemd ;;
+    libxxhash-dev) echo library xxhash.h xxhash ;;
+    libzstd-dev) echo library zstd.h zstd ;;
+    uuid-dev) echo library uuid/uuid.h uuid ;;
+    build-essential) echo program dpkg-buildpackage ;;
+    debhelper) echo program dh ;;
+    etcd-server) echo program etcd ;;
+    gcc) echo program "${CC:-cc}" ;;
+    libtap-*) echo program prove ;;
+    nginx-light) echo program nginx ;;
+    nodejs) echo program node ;;
+    php-cli) echo program php ;;
+    php-codesniffer) echo program phpcs ;;
+    postgresql) echo program postgres ;;
+    procps) echo program pgrep ;;
+    python3-*) echo program python3 ;;
+    systemd) echo program systemd-analyze ;;
+    util-linux) echo program setpriv ;;
+    postgresql-*pgtap) echo file "$(pg_config --sharedir 2>/dev/null)/extension/pgtap.control" ;;
+    tzdata) echo file /usr/share/zoneinfo/UTC ;;
+    # These have no fixed place, and the broker runs without them.
+    ca-certificates | libclang-rt-dev | libjs-chart.js) ;;
+    *) echo program "$1" ;;
+    esac
+}
+
+# links HEADER LIBRARY, with the flags that the Makefile takes.
+links() {
+    local includes
+    includes=$(pg_config --includedir) || true
+    # shellcheck disable=SC2086
+    printf '#include <%s>\n' stdarg.h stddef.h stdint.h setjmp.h "$1" |
+        ${CC:-cc} ${CFLAGS:-} ${includes:+-isystem "$includes"} -shared -x c - ${LDFLAGS:-} "-l$2" -o /dev/null
+}
+
+installed() {
+    local kind name library
+    if has_apt; then
+        dpkg-query -W -f '${db:Status-Status}\n' "$1" | grep -qx installed
+        return
+    fi
+    read -r kind name library <<<"$(evidence_of "$1")"
+    case $kind in
+    library) ! installed gcc || links "$name" "$library" ;;
+    program) PATH=$PATH:/usr/sbin command -v "$name" ;;
+    file) [ -e "$name" ] ;;
+    esac
+}
 
 # Something that does the package's job, wherever it came from.
 present() {
     case $1 in
     nginx-light) PATH=$PATH:/usr/sbin command -v nginx ;;
     nodejs) command -v node && [ "$(node -p 'parseInt(process.versions.node)')" -ge 18 ] ;;
-    postgresql) [[ $purpose == run && -n ${QUEEN_DATABASE_URL:-} ]] || newest_postgres ;;
+    postgresql) [[ $purpose == run && -n ${QUEEN_DATABASE_URL:-} ]] || newest_postgres || postgres_on_path ;;
     chromium | clang-format | clang-tidy | curl | jq | make | npm | multiwatch | spawn-fcgi) command -v "$1" ;;
-    *) dpkg-query -W -f '${db:Status-Status}\n' "$1" 2>/dev/null | grep -qx installed ;;
+    *) installed "$1" ;;
     esac >/dev/null 2>&1
 }
 
@@ -104,24 +170,44 @@ newest_postgres() {
     return 1
 }
 
+# Where other systems than Debian have the server.
+postgres_on_path() {
+    ! has_apt && command -v initdb && [[ $(postgres --version) =~ [0-9]+ && ${BASH_REMATCH[0]} -ge 14 ]]
+}
+
 missing=()
 find_missing() {
-    local package
+    local package version
     missing=()
     for package in "${packages[@]}"; do
         present "$package" || missing+=("$package")
     done
     [ "$purpose" = test ] || return 0
-    # pgTAP comes for each server version; the default of the distribution is taken when there is none.
-    if [ "$(newest_postgres || true)" != '' ]; then
-        package=postgresql-$(newest_postgres)-pgtap
-    else
-        package=postgresql-15-pgtap
-    fi
+    # pgTAP comes for each server version. Without a server, the virtual package stands for it.
+    version=$(newest_postgres) || true
+    package=postgresql-${version:+$version-}pgtap
     present "$package" || missing+=("$package")
 }
 
+name_missing() {
+    local package kind name library
+    echo 'There is no apt here. Install these with the package manager of this system:'
+    for package in "${missing[@]}"; do
+        read -r kind name library <<<"$(evidence_of "$package")"
+        case $package in
+        gcc) name+='; the libraries cannot be checked without it' ;;
+        nodejs) name+=', version 18 or later' ;;
+        postgresql) name+=' with initdb, version 14 or later, on the PATH' ;;
+        esac
+        echo "  $kind ${library:+lib$library with its header }$name (Debian's $package)"
+    done
+}
+
 find_missing
+if [ ${#missing[@]} -gt 0 ] && ! has_apt; then
+    name_missing >&2
+    exit 1
+fi
 if [ "$(id -u)" -ne 0 ]; then
     if [ ${#missing[@]} -gt 0 ]; then
         echo "Missing packages: ${missing[*]}" >&2
@@ -134,6 +220,11 @@ fi
 if [ ${#missing[@]} -gt 0 ]; then
     # shellcheck source=deploy/apt-install.sh
     . "$(dirname "$0")/apt-install.sh"
+    # The server comes first, because its version decides which pgTAP is needed.
+    if [ "${missing[-1]}" = postgresql-pgtap ]; then
+        apt_install_stopped "${missing[@]:0:${#missing[@]}-1}"
+        find_missing
+    fi
     apt_install_stopped "${missing[@]}"
     find_missing
     if [ ${#missing[@]} -gt 0 ]; then
@@ -142,6 +233,6 @@ if [ ${#missing[@]} -gt 0 ]; then
     fi
 fi
 
-if ! id queen >/dev/null 2>&1; then
+if [ "$purpose" != roots ] && ! id queen >/dev/null 2>&1; then
     useradd --system --user-group --no-create-home --home-dir /nonexistent --shell /usr/sbin/nologin queen
 fi

@@ -1,12 +1,13 @@
 #!/bin/bash
 # lint.sh [FILE...]: runs the linters on the given files, or on every file that is not in
-# exempt.txt. A missing linter is a failure. `make lint` supplies CPPFLAGS.
+# exempt.txt. A missing linter is a failure, except phpcs on Debian 13, which has no package of it.
+# `make lint` supplies CPPFLAGS.
 set -euo pipefail
 cd "${0%/*}/../.."
 PATH=$PWD/tests/node_modules/.bin:$PATH
 EXEMPT=tests/lint/exempt.txt
 
-for tool in clang-format clang-tidy shellcheck eslint tsc flake8 php phpcs; do
+for tool in clang-format clang-tidy shellcheck eslint tsc flake8 php; do
     command -v "$tool" >/dev/null || {
         echo "lint: $tool is not installed; make test installs it" >&2
         exit 1
@@ -58,7 +59,11 @@ check modules eslint --config tests/lint/eslint.config.mjs --max-warnings 0
 check projects -n 1 tsc --noEmit -p
 check python flake8 --isolated --max-line-length 140
 check php -n 1 php -n -l
-check php phpcs -q -s --report=emacs --standard=tests/lint/phpcs.xml
+if command -v phpcs >/dev/null || ! grep -qs '^13\b' /etc/debian_version; then
+    check php phpcs -q -s --report=emacs --standard=tests/lint/phpcs.xml
+elif [ ${#php[@]} -gt 0 ]; then
+    echo 'skipped: the style check of the PHP files needs phpcs, which Debian 13 lacks' | tee -a "${QUEEN_TEST_SKIPPED:-/dev/null}"
+fi
 echo "lint: checked $((${#sources[@]} + ${#headers[@]})) C, ${#scripts[@]} shell, ${#modules[@]} JavaScript," \
     "${#python[@]} Python and ${#php[@]} PHP files"
 exit $status

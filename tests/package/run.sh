@@ -6,6 +6,8 @@
 # QUEEN_TEST_DEB names a package to try instead of building one.
 set -euo pipefail
 here=$(dirname "$(realpath "$0")")
+# shellcheck source=tests/package/root.sh
+. "$here/root.sh"
 if [ "$(id -u)" -ne 0 ]; then
     echo 'make test-package needs root, for debootstrap and chroot' >&2
     exit 1
@@ -27,25 +29,9 @@ step() {
     }
 }
 
-# in_root ROOT COMMAND...: its mounts and processes end with it.
-in_root() {
-    # shellcheck disable=SC2016
-    unshare --mount --ipc --pid --fork --kill-child sh -ec '
-        mount -t proc proc "$0/proc"
-        mount -t tmpfs tmpfs "$0/dev/shm"
-        exec chroot "$0" env -i PATH=/usr/sbin:/usr/bin DEBIAN_FRONTEND=noninteractive http_proxy="${http_proxy:-}" "$@"' "$@"
-}
-
 make_base() {
-    local mirror
-    # shellcheck disable=SC2016
-    mirror=$(apt-get indextargets --format '$(REPO_URI)' "Codename: $suite" 'Origin: Debian' | sed -n 1p)
-    step "debootstrap $suite, once" unshare --mount debootstrap --variant=minbase "$suite" "$root" \
-        "${mirror:?apt knows no Debian mirror: run apt-get update}"
-    cp /etc/hosts "$root/etc/hosts"
-    apt-config dump | grep -E '^Acquire::(Check-|https?::Proxy)' >"$root/etc/apt/apt.conf.d/90host" || true
+    step "debootstrap $suite, once" bootstrap_root "$suite" "$root"
     printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$root/usr/sbin/policy-rc.d"
-    echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/test"
     step 'add PostgreSQL, once' in_root "$root" sh -c \
         'apt-get update && apt-get install -y --no-install-recommends postgresql iproute2 && apt-get clean'
     mv "$root" "$base"
