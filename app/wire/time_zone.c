@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#define ZONE_FOLDER "/usr/share/zoneinfo"
+
 enum { DAY_SECONDS = 86400 };
 
 /* Abbreviations mean what they mean to PostgreSQL. */
@@ -145,9 +147,7 @@ static bool append_entry(char path[PATH_MAX], struct slice name)
 /* Gives one spelling for each file, because setenv() keeps every value for ever. */
 static bool find_zone_file(struct slice zone, char path[PATH_MAX])
 {
-    for (size_t i = 0; i < sizeof changing_zones / sizeof *changing_zones; i++)
-        if (is_among(zone, changing_zones[i].names))
-            zone = slice_of(changing_zones[i].zone);
+    memcpy(path, ZONE_FOLDER, sizeof ZONE_FOLDER);
     for (size_t start = 0, end = 0; end <= zone.n; end++) {
         if (end < zone.n && zone.p[end] != '/')
             continue;
@@ -156,6 +156,22 @@ static bool find_zone_file(struct slice zone, char path[PATH_MAX])
         start = end + 1;
     }
     return is_zone_file(path);
+}
+
+/* Debian 13 installs no files for old names such as US/Eastern, but its tzdata.zi has a line
+ * "L ZONE NAME" for each. */
+static bool find_linked_zone_file(struct slice name, char path[PATH_MAX])
+{
+    char line[256], zone[64], link[64];
+    bool found = false;
+    FILE *file = fopen(ZONE_FOLDER "/tzdata.zi", "re");
+    if (file == NULL)
+        return false;
+    while (!found && fgets(line, sizeof line, file) != NULL)
+        found = line[0] == 'L' && sscanf(line, "L %63s %63s", zone, link) == 2 &&
+                slice_is_any_case(name, link);
+    (void)fclose(file);
+    return found && find_zone_file(slice_of(zone), path);
 }
 
 static long offset_at(time_t instant)
@@ -176,8 +192,11 @@ static time_t local_to_utc(struct tm local)
 
 bool time_zone_convert(struct slice zone, struct tm local, time_t *out)
 {
-    char path[PATH_MAX] = "/usr/share/zoneinfo";
-    if (!find_zone_file(zone, path))
+    char path[PATH_MAX];
+    for (size_t i = 0; i < sizeof changing_zones / sizeof *changing_zones; i++)
+        if (is_among(zone, changing_zones[i].names))
+            zone = slice_of(changing_zones[i].zone);
+    if (!find_zone_file(zone, path) && !find_linked_zone_file(zone, path))
         return false;
     struct arena scratch = {0};
     const char *previous = getenv("TZ");

@@ -2,9 +2,11 @@
 #include "wire/timestamp.h"
 
 #include "base/clock.h"
+#include "wire/time_zone.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include <cmocka.h>
@@ -56,6 +58,8 @@ static void spellings_of_one_time_agree(void **state)
         "2026-03-01 11:00 EUROPE/ROME",
         "2026-03-01 19:00 japan",
         "2026-03-01 05:00 EST5EDT",
+        "2026-03-01 05:00 US/Eastern",
+        "2026-03-01 15:30 asia/calcutta",
         "2026-03-01 15:45 npt",
         "2026-03-01 15:00 YEKT",
         "2026-03-01 11:00 (CET)",
@@ -118,6 +122,27 @@ static void a_clock_change_gives_the_later_reading(void **state)
     assert_reads_as("2026-10-25 02:30 Europe/Rome", "2026-10-25T01:30:00.000000Z");
     assert_reads_as("2026-03-29 02:30 Europe/Rome", "2026-03-29T01:30:00.000000Z");
     assert_reads_as("2026-03-29 03:30 Europe/Rome", "2026-03-29T01:30:00.000000Z");
+}
+
+static void every_other_name_of_a_zone_is_known(void **state)
+{
+    (void)state;
+    char line[256], zone[64], link[64];
+    int links = 0;
+    FILE *file = fopen("/usr/share/zoneinfo/tzdata.zi", "re");
+    assert_non_null(file);
+    while (fgets(line, sizeof line, file) != NULL) {
+        if (sscanf(line, "L %63s %63s", zone, link) != 2)
+            continue;
+        const struct tm summer = {.tm_year = 126, .tm_mon = 6, .tm_mday = 1};
+        time_t by_zone = 0, by_link = 0;
+        assert_true(time_zone_convert(slice_of(zone), summer, &by_zone));
+        if (!time_zone_convert(slice_of(link), summer, &by_link) || by_link != by_zone)
+            fail_msg("%s is not read as %s", link, zone);
+        links++;
+    }
+    (void)fclose(file);
+    assert_true(links > 100);
 }
 
 static void a_relative_day_takes_a_time_of_day(void **state)
@@ -183,6 +208,7 @@ int main(void)
         cmocka_unit_test(spellings_of_one_time_agree),
         cmocka_unit_test(reads_dates_fractions_and_summer_time),
         cmocka_unit_test(a_clock_change_gives_the_later_reading),
+        cmocka_unit_test(every_other_name_of_a_zone_is_known),
         cmocka_unit_test(a_relative_day_takes_a_time_of_day),
         cmocka_unit_test(refuses_what_it_would_have_to_guess),
         cmocka_unit_test(reads_what_the_product_writes),
