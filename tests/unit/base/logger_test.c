@@ -1,5 +1,6 @@
 /* The logger: escaping, the size of a line, the rate limit, and syslog with its fallback. */
 #include "base/logger_output.h"
+#include "wire/json.h"
 
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -40,8 +41,11 @@ static void random_bytes_give_one_json_line(void **state)
         logger_line_json(&line,
                          &(struct logger_entry){LOGGER_WARN, "p", "t", bytes, fields, 12, 7});
         assert_ptr_equal(strchr(line.text, '\n'), line.text + line.n - 1);
+        /* Not json-c's strict mode, which in version 0.18 refuses all text beyond ASCII. */
+        assert_true(json_validate((struct slice){line.text, line.n}, &(struct json_value){0},
+                                  &(struct err){0}));
         json_tokener *parser = json_tokener_new();
-        json_tokener_set_flags(parser, JSON_TOKENER_STRICT | JSON_TOKENER_VALIDATE_UTF8);
+        json_tokener_set_flags(parser, JSON_TOKENER_VALIDATE_UTF8);
         json_object *parsed = json_tokener_parse_ex(parser, line.text, (int)line.n);
         assert_int_equal(json_object_get_int(json_object_object_get(parsed, "suppressed")), 7);
         json_object_put(parsed);
