@@ -72,7 +72,7 @@ share_requests() {
     requests=$((class + 2 * spare))
 }
 
-# Sets features: the names of the template's optional lines that apply.
+# Sets features: the names of the template's optional lines that apply, and ssl: the parameters of listen for TLS.
 find_features() {
     local built module
     features=(NONE)
@@ -81,6 +81,11 @@ find_features() {
         [[ $built == *--without-http_${module}_module* ]] || features+=("${module^^}")
     done
     if [ -n "$certificate" ]; then features+=(TLS); fi
+    # nginx 1.25.1 replaced the parameter http2 of listen by a directive.
+    ssl=' ssl http2'
+    if [[ $certificate && $built =~ /([0-9.]+) ]] && printf '%s\n' 1.25.1 "${BASH_REMATCH[1]}" | sort -CV; then
+        features+=(HTTP2) ssl=' ssl'
+    fi
     if [ "${QUEEN_RATE_LIMIT:-0}" -gt 0 ]; then features+=(RATE); fi
     if grep -qixE 'true|1|yes|on' <<<"${QUEEN_ACCESS_LOG:-}"; then features+=(ACCESSLOG); fi
 }
@@ -100,7 +105,7 @@ render() {
         -e "s|@RUN@|$run|g; s|@PORT@|$port|g; s|@LISTEN@|$listen|g; s|@NOFILE@|$nofile|g; s|@CONNECTIONS@|$connections|g" \
         -e "s|@PROCESSES@|$processes|; s|@MAX_BODY@|$body|g; s|@READ_TIMEOUT@|$timeout|g" \
         -e "s|@UPLOADS@|$((24 * processes))|; s|@CLASS@|$class|; s|@UNSETTLED@|$((class + spare))|; s|@REQUESTS@|$requests|" \
-        -e "s|@SSL@|${certificate:+ ssl http2}|; s|@CERTIFICATE@|$certificate|; s|@KEY@|$key|; s|@CHECKSUM@|$checksum|" \
+        -e "s|@SSL@|${certificate:+$ssl}|; s|@CERTIFICATE@|$certificate|; s|@KEY@|$key|; s|@CHECKSUM@|$checksum|" \
         -e "s|@RATE@|${QUEEN_RATE_LIMIT:-}|; s|@BURST@|${QUEEN_RATE_BURST:-100}|; s|@LOG_FORMAT@|${QUEEN_LOG_FORMAT:-text}|" \
         "$templates/nginx.conf.template" >"$1/nginx.conf"
     # The include files work as they are in any nginx, so their defaults stand in for placeholders.

@@ -1,5 +1,6 @@
 // The bundled nginx under a flood: each class of requests has its room, memory is bounded, and refusals are counted.
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import http2 from 'node:http2';
@@ -12,7 +13,7 @@ import { RELEASES, skipWithout } from '../lib/release.mjs';
 import { answerFiles, slowReaders } from '../lib/slow_readers.mjs';
 import { MIB, skipWithoutMount, SmallDisk } from '../lib/small_disk.mjs';
 import { machineEnvironment } from './lib/machine.mjs';
-import { assertRoundTrip, curl, makeCertificate, scratchDirectory } from './lib/setup.mjs';
+import { assertRoundTrip, asUser, curl, makeCertificate, scratchDirectory } from './lib/setup.mjs';
 
 const LIMIT = 10;
 const range = (length) => Array.from({ length }, (_, i) => i);
@@ -121,6 +122,9 @@ describe('refusals by nginx', () => {
     it('count the streams of one HTTP/2 connection, and few worker connections still leave room for a push', async (t) => {
         const { certificate, key } = await makeCertificate(dir);
         const instance = await start(t, { QUEEN_MAX_CONNECTIONS: '16', QUEEN_TLS_CERTIFICATE: certificate, QUEEN_TLS_KEY: key });
+        const tested = spawnSync('/usr/sbin/nginx', ['-t', '-e', 'stderr', '-p', instance.runDir, '-c', 'nginx.conf'], { encoding: 'utf8', ...await asUser('queen') });
+        assert.match(tested.stderr, /syntax is ok/);
+        assert.doesNotMatch(tested.stderr, /deprecated/);
         const session = http2.connect(`https://127.0.0.1:${instance.port}`, { ca: fs.readFileSync(certificate) });
         connections.push({ close: () => session.destroy() });
         const ask = async (method, path, body) => {

@@ -156,8 +156,9 @@ describe('an installed Queen', { timeout: 300000 }, () => {
         fs.writeFileSync(`${site}/nginx.conf`, fs.readFileSync('/etc/nginx/nginx.conf', 'utf8')
             .replace(/\/etc\/nginx(?=\/conf\.d|\/sites-enabled)|\/var\/log\/nginx|\/run(?=\/nginx\.pid)/g, site));
         fs.symlinkSync(`${prefix}/share/queen/nginx/queen-http.conf`, `${site}/conf.d/queen-http.conf`);
+        const oldHttp2 = /\/1\.(1\d|2[0-4])\./.test(spawnSync('nginx', ['-v'], { env, encoding: 'utf8' }).stderr);
         fs.writeFileSync(`${site}/sites-enabled/shop`, `server {
-            listen 127.0.0.1:${port} ssl http2;
+            listen 127.0.0.1:${port} ${oldHttp2 ? 'ssl http2' : 'ssl; http2 on'};
             ssl_certificate ${certificate};
             ssl_certificate_key ${key};
             client_body_temp_path ${site}/body;
