@@ -36,9 +36,8 @@
 
 enum { ROUTE_MAX_PARTS = 10 };
 
-enum route_flag {
-    ROUTE_NO_HEAD = 1, /* the GET changes state, so HEAD is refused */
-};
+/* The GET changes state, so HEAD is refused. No enum: clang warns when two enums are combined. */
+#define ROUTE_NO_HEAD 1u
 
 struct route {
     const char *method;
@@ -46,7 +45,7 @@ struct route {
     enum access access;
     enum work work;
     void (*call)(const struct route_call *c);
-    unsigned flags; /* enum route_flag, enum reach */
+    unsigned flags; /* ROUTE_NO_HEAD, enum reach */
 };
 
 static const struct route routes[] = {
