@@ -31,10 +31,11 @@ struct reclaim {
 
 /* VACUUM takes no parameter and cannot run in a function. A role that does not own the table gets a
  * warning, and autovacuum does the work later. */
-#define VACUUM_OF(table)                                                                           \
-    {                                                                                              \
-        .name = #table, .sql = "vacuum (skip_locked, index_cleanup on) queen." #table              \
-    }
+/* Versions 14 and 19 of clang-format lay out braces in a macro differently. */
+// clang-format off
+#define VACUUM_OF(table) \
+    {.name = #table, .sql = "vacuum (skip_locked, index_cleanup on) queen." #table}
+// clang-format on
 static const struct pg_statement vacuums[] = {
     VACUUM_OF(log_segments), VACUUM_OF(log_txns),           VACUUM_OF(log_old_txns),
     VACUUM_OF(log_dlq),      VACUUM_OF(log_timers),         VACUUM_OF(kv),
