@@ -3,7 +3,7 @@
 # PostgreSQL and nginx are native. No binfmt handler is needed: scripts stand in for the programs that tests start.
 set -euo pipefail
 [ "$PWD" = /srv/queen ] || exit 2
-build=build-arm64
+build='build-arm64'
 emulated=$build/emulated
 
 if ! command -v qemu-aarch64 >/dev/null; then
