@@ -1,5 +1,6 @@
 /* The ready board in several processes: a holder that dies, many at once. */
 #include "board_fixture.h"
+#include "robust_list.h"
 
 #include <signal.h>
 #include <sys/wait.h>
@@ -39,6 +40,7 @@ static enum board_answer take(struct board_key key)
 static void test_a_holder_that_dies(void **state)
 {
     (void)state;
+    skip_without_robust_list();
     int held[2];
     char c;
     for (int i = 0; i < 2; i++) { /* the first contact is for SQL */
@@ -159,6 +161,7 @@ static void test_several_processes(void **state)
 static void test_killed_while_working(void **state)
 {
     (void)state;
+    skip_without_robust_list();
     for (uint64_t round = 0; round < 60; round++) {
         pid_t pid = fork();
         if (pid == 0)

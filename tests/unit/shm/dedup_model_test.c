@@ -1,6 +1,7 @@
 /* The dedup index against a model of the log: what it vouches for is true, whatever was written,
  * noted, forgotten or lost in which order, and whoever died. */
 #include "dedup_fixture.h"
+#include "robust_list.h"
 
 #include <fcntl.h>
 #include <sched.h>
@@ -87,6 +88,7 @@ static void random_pushes_by_several_threads(void **state)
  * one. */
 static void random_pushes_by_processes_that_are_killed(void **state)
 {
+    skip_without_robust_list();
     struct fixture *f = *state;
     unsigned seed = 99;
     pid_t children[3] = {0};

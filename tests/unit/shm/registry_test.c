@@ -10,6 +10,8 @@
 
 #include <cmocka.h>
 
+#include "robust_list.h"
+
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -248,6 +250,7 @@ static void test_eviction_spares_what_was_asked_for(void **state)
 static void test_ends_with_its_shard(void **state)
 {
     (void)state;
+    skip_without_robust_list();
     enum { COUNT = 1000 };
     for (uint64_t i = 0; i < COUNT; i++)
         put(i, i);
@@ -356,6 +359,7 @@ static void test_several_threads(void **state)
 static void test_killed_while_working(void **state)
 {
     (void)state;
+    skip_without_robust_list();
     for (uint64_t round = 0; round < 60; round++) {
         pid_t pid = fork();
         if (pid == 0)

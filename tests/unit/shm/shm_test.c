@@ -10,6 +10,8 @@
 
 #include <cmocka.h>
 
+#include "robust_list.h"
+
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -266,6 +268,7 @@ static void test_guard_is_waited_for(void **state)
 static void test_lock_of_a_killed_holder(void **state)
 {
     (void)state;
+    skip_without_robust_list();
     struct shm *shm = attach();
     pthread_mutex_t *lock = &shm->slots->lock;
     for (int round = 0; round < 3; round++) {

@@ -10,6 +10,8 @@
 
 #include <cmocka.h>
 
+#include "robust_list.h"
+
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -229,6 +231,7 @@ static void work_hold_lock(void *arg)
 static void test_killed_while_holding_the_lock(void **state)
 {
     (void)state;
+    skip_without_robust_list();
     kill_child(child(work_hold_lock, NULL));
     assert_int_equal(sum().requests, 50);
     assert_int_equal(slot_sweep(shm), 1);
@@ -266,6 +269,7 @@ static void work_die_after_the_store(void *arg)
 static void test_killed_in_the_fold(void **state)
 {
     (void)state;
+    skip_without_robust_list();
     enum slot_kind kind = SLOT_WORKER;
     for (unsigned round = 1; round <= 3; round++) {
         kill_child(child(work_count, &kind));
@@ -287,6 +291,7 @@ static void test_killed_in_the_fold(void **state)
 static void test_counters_under_kills(void **state)
 {
     (void)state;
+    skip_without_robust_list();
     _Atomic uint64_t *truth =
         mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     assert_ptr_not_equal(truth, MAP_FAILED);
