@@ -31,7 +31,7 @@ done
 failed=()
 for test in "${tests[@]}"; do
     echo "== $test"
-    timeout --kill-after=5 5m qemu-aarch64 "$emulated/unit/$test" || failed+=("$test")
+    timeout --kill-after=5 15m qemu-aarch64 "$emulated/unit/$test" || failed+=("$test")
 done
 echo "arm64: $((${#tests[@]} - ${#failed[@]})) of ${#tests[@]} programs passed${failed[*]:+; failed: ${failed[*]}}"
 [ ${#failed[@]} -eq 0 ]
