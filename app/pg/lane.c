@@ -234,7 +234,7 @@ void lane_job_over(struct pg_lane *lane, struct pg_job *job, const struct pg_out
     double took_ms = (double)(loop_now_ms(lane->loop) - job->started_ms);
     if (took_ms > 2 * BACKLOG_MS)
         took_ms = 2 * BACKLOG_MS;
-    lane->mean_ms += (took_ms - lane->mean_ms) / MEAN_OF_JOBS;
+    lane->mean_ms += (took_ms - lane->mean_ms) / (double)MEAN_OF_JOBS;
     job_leave(lane, job);
     lane_freed(lane);
     job->done(job, outcome);

@@ -9,6 +9,8 @@ select queen.log_push_multi_v1((select array_agg('big'::text) from generate_seri
     (select array_agg(2) from generate_series(1, 2000)), array_fill(pg_temp.hash('a' || k) || pg_temp.hash('b' || k), array[2000]),
     (select array_agg(-1::bigint) from generate_series(1, 2000)), (select array_agg('a,b'::bytea) from generate_series(1, 2000)), gen_random_uuid(), false)
 from generate_series(1, 3) k \g /dev/null
+-- Gives the next partition an empty page: the room left in the others depends on PostgreSQL's version.
+alter table queen.log_partitions set (fillfactor = 10);
 select pg_temp.push('small', 'p', array['x' || k, 'y' || k]) from generate_series(1, 3) k \g /dev/null
 select pg_temp.pop('big', 'w', 1, 1), pg_temp.pop('small', 'w', 1, 1, 'other') \g /dev/null
 select pg_temp.upkeep() \g /dev/null

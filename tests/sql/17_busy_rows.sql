@@ -83,6 +83,7 @@ select put_many('{flag,x}') \g /dev/null
 select is((select (value, deleted, expires_at, created_at = updated_at)::text from queen.kv where key = 'flag'), '(7,f,,t)', 'a put revives the key');
 select kv('delete', 'flag') \g /dev/null
 update queen.kv set expires_at = expires_at - interval '1 minute' where key = 'flag';
+update queen.kv set expires_at = now() + interval '1 hour' where deleted and key <> 'flag'; -- they expire in a slow run
 select matches(queen.metrics_prometheus_v1(), '(?n)^queen_kv_expired_not_pruned 0$', 'a tombstone is no expired key');
 select is(queen.kv_sweep_v1(10), 1, 'a tombstone is swept after a minute');
 select pg_temp.on('a', $$select count(kv('put', 'flag', '{"ttlSeconds":600}')) from generate_series(1, 40)$$) \g /dev/null
