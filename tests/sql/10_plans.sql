@@ -9,8 +9,6 @@ select queen.log_push_multi_v1((select array_agg('big'::text) from generate_seri
     (select array_agg(2) from generate_series(1, 2000)), array_fill(pg_temp.hash('a' || k) || pg_temp.hash('b' || k), array[2000]),
     (select array_agg(-1::bigint) from generate_series(1, 2000)), (select array_agg('a,b'::bytea) from generate_series(1, 2000)), gen_random_uuid(), false)
 from generate_series(1, 3) k \g /dev/null
--- Gives the next partition an empty page: the room left in the others depends on PostgreSQL's version.
-alter table queen.log_partitions set (fillfactor = 10);
 select pg_temp.push('small', 'p', array['x' || k, 'y' || k]) from generate_series(1, 3) k \g /dev/null
 select pg_temp.pop('big', 'w', 1, 1), pg_temp.pop('small', 'w', 1, 1, 'other') \g /dev/null
 select pg_temp.upkeep() \g /dev/null
@@ -38,8 +36,11 @@ begin
     return next is(c.cold, 0::bigint, p_name || ': updates are HOT');
 end $$;
 
+-- A push renews the indexed last_write_at once it is old, as it would be in a slow run.
+update queen.log_partitions set last_write_at = last_write_at + interval '1 hour' where name = 'p';
 select pg_temp.cheap($$select pg_temp.push('small', 'p', '{z}')$$, 20, 'push');
 select pg_temp.cheap($$select pg_temp.push('small', 'p', '{z}')$$, 20, 'a duplicate push');
+update queen.log_partitions set last_write_at = last_write_at - interval '1 hour' where name = 'p';
 -- (HOT or not is chance here: this transaction has filled the pages with versions that it cannot remove.)
 select ok(c.scans = 0 and c.fetched <= 20, 'a push in a queue of 2000 partitions') from pg_temp.cost($$select pg_temp.push('big', 'p1000', '{z}')$$) as c;
 select cmp_ok((pg_temp.cost($$select pg_temp.push('big', 'new', '{z}')$$)).fetched, '<=', 30::bigint, 'a push that makes the 2001st partition of a queue');
