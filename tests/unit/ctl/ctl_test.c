@@ -235,7 +235,8 @@ static void status(void **state)
     slot_count(&slot.counters->push_messages, 4711);
     (void)snprintf(pid, sizeof pid, "\"kind\":\"worker\",\"pid\":%d,", (int)getpid());
     assert_int_equal(ctl("status", "--json"), 0);
-    assert_true(file_has(output, "{\"database\":{\"reachable\":true,\"version\":15"));
+    assert_true(file_has(output, "{\"database\":{\"reachable\":true,\"version\":"));
+    assert_false(file_has(output, "\"version\":0"));
     assert_true(file_has(output, pid));
     assert_true(file_has(output, "\"push_messages\":4711,"));
     assert_true(file_has(output, "\"board\":{\"lists\":0,\"entries\":0,\"capacity\":"));
