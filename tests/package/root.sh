@@ -12,7 +12,9 @@ in_root() {
         mount -t devpts -o newinstance,ptmxmode=666 devpts "$0/dev/pts"
         mount -t tmpfs tmpfs "$0/dev/shm"
         # The shell stays as process 1 and collects the orphans, which would otherwise look alive.
-        chroot "$0" env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin HOME=/root DEBIAN_FRONTEND=noninteractive \
+        # A caller in the background ignores SIGINT, which the command must not inherit.
+        chroot "$0" env -i --default-signal PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin \
+            HOME=/root DEBIAN_FRONTEND=noninteractive \
             http_proxy="${http_proxy:-}" https_proxy="${https_proxy:-}" no_proxy="${no_proxy:-}" "$@"
         exit' "$@"
 }
