@@ -24,7 +24,7 @@ try_run() {
     curl -fsS -o /dev/null $url/dashboard/libraries/chart.js
     kill -INT -- -$pid
     wait $pid || true
-    [ "$(pgrep -c '^(queen-|nginx|postgres)')" -eq 0 ]
+    [ -z "$(pgrep '^(queen-|nginx|postgres)' || true)" ]
     make purge
 }
 
