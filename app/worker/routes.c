@@ -37,10 +37,9 @@
 
 enum { ROUTE_MAX_PARTS = 10 };
 
-enum route_flag {
-    ROUTE_NO_HEAD = 1, /* the GET changes state, so HEAD is refused */
-    ROUTE_STORES = 2,  /* it may store messages: key_guard.h */
-};
+/* No enum: clang warns when two enums are combined. */
+#define ROUTE_NO_HEAD 1u /* the GET changes state, so HEAD is refused */
+#define ROUTE_STORES  2u /* it may store messages: key_guard.h */
 
 struct route {
     const char *method;
@@ -48,7 +47,7 @@ struct route {
     enum access access;
     enum work work;
     void (*call)(const struct route_call *c);
-    unsigned flags; /* enum route_flag, enum reach */
+    unsigned flags; /* ROUTE_NO_HEAD, enum reach */
 };
 
 static const struct route routes[] = {
