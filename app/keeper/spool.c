@@ -204,8 +204,8 @@ static void store_committed(struct spool *spool, const PGresult *r)
     batch_send(spool);
 }
 
-/* PostgreSQL will never take this segment: it must not hold up the others. */
-static void segment_put_aside(struct spool *spool, struct batch_segment *s, const char *why)
+/* Moves the segment to the failed files. False: the batch will be tried again. */
+static bool segment_save(struct spool *spool, struct batch_segment *s, const char *why)
 {
     struct buf records = {0};
     struct err err;
@@ -215,13 +215,20 @@ static void segment_put_aside(struct spool *spool, struct batch_segment *s, cons
     buf_free(&records);
     if (!ok) {
         spool_failing(spool, err.text);
-        return;
+        return false;
     }
     logger_error("spool", "%zu messages of queue \"%.*s\" were refused and put aside in %s: %s",
                  s->count, SLICE_ARGS(s->queue), spool->failed.dir, why);
     s->settled = true;
     s->refused = false;
-    batch_send(spool);
+    return true;
+}
+
+/* PostgreSQL will never take this segment: it must not hold up the others. */
+static void segment_put_aside(struct spool *spool, struct batch_segment *s, const char *why)
+{
+    if (segment_save(spool, s, why))
+        batch_send(spool);
 }
 
 static void segment_refused(struct spool *spool, struct batch_segment *s,
@@ -264,7 +271,7 @@ static void check_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_TEXT, b->count, b->segments[i]->queue);
 }
 
-/* Without the key the batch stays in the spool, until the host has it or the queue is plain. */
+/* What cannot be encrypted is put aside. Waiting for the key would hold up all other queues. */
 static void check_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct spool *spool = TABLE_OWNER(job, struct spool, check);
@@ -276,13 +283,9 @@ static void check_done(struct pg_job *job, const struct pg_outcome *outcome)
     }
     for (int row = 0; row < PQntuples(outcome->result); row++) {
         struct batch_segment *s = spool->batch.segments[pg_get_int4(outcome->result, row, 0)];
-        if (!s->settled && !spool_batch_seal(&spool->batch, s, spool->cipher)) {
-            LOGGER_EVENT(LOGGER_ERROR, "spool",
-                         "cannot drain into an encrypted queue without QUEEN_ENCRYPTION_KEY",
-                         {"queue", s->queue});
-            spool_failing(spool, "this host has no encryption key");
+        if (!s->settled && !spool_batch_seal(&spool->batch, s, spool->cipher) &&
+            !segment_save(spool, s, "it is encrypted, and this host has no QUEEN_ENCRYPTION_KEY"))
             return;
-        }
     }
     batch_send(spool);
 }
