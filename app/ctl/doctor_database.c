@@ -52,6 +52,17 @@ static const struct query_check durability = {
     .fine = "commits are durable before they are acknowledged",
 };
 
+/* $1: whether this host has a key. */
+static const struct query_check encryption = {
+    .name = "encryption",
+    .severity = SEVERITY_WARNING,
+    .sql = "select 'this database has been used with a key, and this host has none. It refuses"
+           " messages for encrypted queues and for all ephemeral queues. Set QUEEN_ENCRYPTION_KEY,"
+           " or run queenctl forget-key if no host has it any more.'"
+           " where not $1 and queen.encryption_key_seen_v1()",
+    .fine = "this host lacks no key",
+};
+
 /* sync_state is NULL for a role without pg_read_all_stats. */
 static const struct query_check standbys = {
     .name = "standby waits",
@@ -194,9 +205,15 @@ static void durability_check(struct findings *f, PGconn *pg)
     query_check(f, pg, &durability, session_commit_level_is_explicit(pg) ? "true" : "false");
 }
 
+static void encryption_check(struct findings *f, PGconn *pg, const struct settings *s)
+{
+    query_check(f, pg, &encryption, *s->encryption_key != '\0' ? "true" : "false");
+}
+
 void doctor_warn_at_start(PGconn *pg, const struct settings *s)
 {
     struct findings f = {.quiet = true};
+    encryption_check(&f, pg, s);
     durability_check(&f, pg);
     connections_check(&f, pg, s, 0);
 }
@@ -215,6 +232,7 @@ void doctor_database(struct findings *f, const struct settings *s, int workers,
     finding(f, SEVERITY_OK, "%s on %s:%s as role %s", PQdb(pg), PQhost(pg), PQport(pg), PQuser(pg));
     schema_check(f, pg);
     query_check(f, pg, &privileges, NULL);
+    encryption_check(f, pg, s);
     durability_check(f, pg);
     connections_check(f, pg, s, workers);
     pooler_check(f, pg, s);
