@@ -68,7 +68,7 @@ bool kv_condition_apply(struct request *r, bool single, struct kv_ops *ops, stru
             continue;
         if (!single)
             return refusal_set(refusal, 400, "kv_bad_request", "kv_bad_condition",
-                               "%s needs a key in the path; in a batch, use expect",
+                               "%s needs a key in the path; in a batch or transaction, use expect",
                                conditions[i].header);
         struct buf text = {0};
         buf_printf(&text, "[{\"%s\":", conditions[i].member);

@@ -3,6 +3,7 @@
 
 #include "wire/json_field.h"
 #include "worker/core/payload.h"
+#include "worker/kv/kv_condition.h"
 #include "worker/push/push_binary.h"
 
 #include <stdarg.h>
@@ -372,6 +373,7 @@ static bool parse_riders(struct txn_parse *p, struct json_value kv, struct json_
     if (!check_kv(p, kv))
         return false;
     if (!kv_ops_parse(kv, TXN_MAX_KV_OPS, p->arena, &t->kv, &refusal) ||
+        !kv_condition_apply(t->r, false, &t->kv, &refusal) ||
         !timer_ops_parse(t->w, timers, true, t->r, &t->timers, &refusal))
         return refuse_rider(p->refusal, &refusal);
     if (t->kv.count > 0 && scope_is_confined(scope_of(t->r)))

@@ -68,12 +68,15 @@ describe('If-Match', () => {
         }));
     });
 
-    it('is refused if it is malformed or sent with a batch that writes; reads ignore it', async () => {
+    it('is refused if it is malformed or sent with a batch or transaction that writes; reads ignore it', async () => {
         const { key } = await existing();
         for (const tags of ['"1', 'W/', 'abc', ',', '"1"2']) assert.equal((await put(key, 1, ifMatch(tags))).json.reason, 'kv_bad_condition', tags);
         const batch = (op) => c.queen.post('/api/v1/kv', [{ op, ns: 'tags', key }], { headers: ifMatch('"0"') });
         assert.equal((await batch('delete')).json.reason, 'kv_bad_condition');
         assert.equal((await batch('get')).status, 200);
+        const transaction = (op) => c.queen.post('/api/v1/transaction', { operations: [], kv: [{ op, ns: 'tags', key }] }, { headers: ifMatch('"0"') });
+        assertError(await transaction('delete'), 400, /kv_bad_condition/);
+        assert.equal((await transaction('get')).json.success, true);
         assert.equal((await c.queen.get(`/api/v1/kv/tags/${key}`, { headers: ifMatch('"0"') })).json.value, 'first');
     });
 });
