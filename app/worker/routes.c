@@ -16,7 +16,6 @@
 #include "worker/core/cors.h"
 #include "worker/core/delete_guard.h"
 #include "worker/core/gate.h"
-#include "worker/core/key_guard.h"
 #include "worker/core/tenancy.h"
 #include "worker/ephemeral/ephemeral.h"
 #include "worker/fetch/fetch.h"
@@ -39,7 +38,6 @@ enum { ROUTE_MAX_PARTS = 10 };
 
 enum route_flag {
     ROUTE_NO_HEAD = 1, /* the GET changes state, so HEAD is refused */
-    ROUTE_STORES = 2,  /* it may store messages: key_guard.h */
 };
 
 struct route {
@@ -52,7 +50,7 @@ struct route {
 };
 
 static const struct route routes[] = {
-    {"POST", "api/v1/push", ACCESS_WRITE, WORK_PUSH, push_handle, BY_QUEUE | ROUTE_STORES},
+    {"POST", "api/v1/push", ACCESS_WRITE, WORK_PUSH, push_handle, BY_QUEUE},
     {"GET", "api/v1/pop/queue/:/partition/:", ACCESS_READ_WRITE, WORK_POP, pop_handle_partition,
      BY_QUEUE | ROUTE_NO_HEAD},
     {"GET", "api/v1/pop/queue/:", ACCESS_READ_WRITE, WORK_POP, pop_handle_queue,
@@ -63,16 +61,14 @@ static const struct route routes[] = {
     {"POST", "api/v1/ack/batch", ACCESS_READ_WRITE, WORK_ACK, ack_handle_batch, BY_QUEUE},
     {"POST", "api/v1/lease/:/extend", ACCESS_READ_WRITE, WORK_ACK, lease_handle_extend, BY_QUEUE},
     {"POST", "api/v1/transaction", ACCESS_READ_WRITE, WORK_TRANSACTION, transaction_handle,
-     BY_QUEUE | ROUTE_STORES},
+     BY_QUEUE},
     {"POST", "api/v1/configure", ACCESS_READ_WRITE, WORK_CONTROL, configure_handle, BY_QUEUE},
     {"DELETE", "api/v1/resources/queues/:", ACCESS_ADMIN, WORK_BULK, queue_handle_delete, BY_QUEUE},
     {"GET", "api/v1/dlq", ACCESS_READ, WORK_REPORT, dlq_handle_list, BY_QUEUE},
     {"DELETE", "api/v1/dlq", ACCESS_ADMIN, WORK_BULK, dlq_handle_purge, BY_QUEUE},
     {"GET", "api/v1/dlq/reasons", ACCESS_READ, WORK_REPORT, dlq_handle_reasons, BY_QUEUE},
-    {"POST", "api/v1/dlq/replay", ACCESS_READ_WRITE, WORK_BULK, dlq_handle_bulk_replay,
-     BY_QUEUE | ROUTE_STORES},
-    {"POST", "api/v1/dlq/:/replay", ACCESS_READ_WRITE, WORK_CONTROL, dlq_handle_replay,
-     BY_QUEUE | ROUTE_STORES},
+    {"POST", "api/v1/dlq/replay", ACCESS_READ_WRITE, WORK_BULK, dlq_handle_bulk_replay, BY_QUEUE},
+    {"POST", "api/v1/dlq/:/replay", ACCESS_READ_WRITE, WORK_CONTROL, dlq_handle_replay, BY_QUEUE},
     {"GET", "api/v1/resources/queues", ACCESS_READ, WORK_REPORT, resources_handle_queues, BY_QUEUE},
     {"GET", "api/v1/resources/queues/:", ACCESS_READ, WORK_GLANCE, resources_handle_queue,
      BY_QUEUE},
@@ -108,7 +104,7 @@ static const struct route routes[] = {
     {"DELETE", "api/v1/messages/:/:", ACCESS_READ_WRITE, WORK_CONTROL, message_handle_delete,
      BY_QUEUE},
     {"POST", "api/v1/messages/:/:/retry", ACCESS_READ_WRITE, WORK_CONTROL, dlq_handle_retry,
-     BY_QUEUE | ROUTE_STORES},
+     BY_QUEUE},
     {"POST", "api/v1/messages/:/:/dlq", ACCESS_READ_WRITE, WORK_CONTROL, message_handle_dead_letter,
      BY_QUEUE},
     {"POST", "api/v1/traces", ACCESS_READ_WRITE, WORK_KEYS, traces_handle_add, BY_QUEUE},
@@ -124,16 +120,14 @@ static const struct route routes[] = {
      BY_TENANT},
     {"POST", "api/v1/resources/kv/list", ACCESS_READ, WORK_REPORT, kv_handle_list, BY_TENANT},
     {"POST", "api/v1/locks", ACCESS_READ_WRITE, WORK_RENEWAL, locks_handle, BY_TENANT},
-    {"POST", "api/v1/timers", ACCESS_WRITE, WORK_KEYS, timers_handle_batch,
-     BY_QUEUE | ROUTE_STORES},
+    {"POST", "api/v1/timers", ACCESS_WRITE, WORK_KEYS, timers_handle_batch, BY_QUEUE},
     {"GET", "api/v1/timers/:", ACCESS_READ, WORK_KEYS, timers_handle_list, BY_QUEUE},
     {"GET", "api/v1/timers/:/*", ACCESS_READ, WORK_KEYS, timers_handle_get, BY_QUEUE},
     {"DELETE", "api/v1/timers/:/*", ACCESS_READ_WRITE, WORK_KEYS, timers_handle_cancel, BY_QUEUE},
     {"POST", "api/v1/fetch", ACCESS_READ, WORK_FETCH, fetch_handle, BY_QUEUE},
     {"POST", "api/v1/fetch/offsets", ACCESS_READ, WORK_FETCH, fetch_handle_offsets, BY_QUEUE},
     {"POST", "api/v1/partitions/changed", ACCESS_READ, WORK_FETCH, fetch_handle_changed, BY_QUEUE},
-    {"POST", "api/v1/ephemeral/push", ACCESS_WRITE, WORK_KEYS, ephemeral_handle_push,
-     BY_QUEUE | ROUTE_STORES},
+    {"POST", "api/v1/ephemeral/push", ACCESS_WRITE, WORK_KEYS, ephemeral_handle_push, BY_QUEUE},
     {"GET", "api/v1/ephemeral/pop", ACCESS_READ_WRITE, WORK_EPHEMERAL_POP, ephemeral_handle_pop,
      BY_QUEUE | ROUTE_NO_HEAD},
     {"POST", "api/v1/ephemeral/ack", ACCESS_READ_WRITE, WORK_RENEWAL, ephemeral_handle_ack,
@@ -161,8 +155,7 @@ static const struct route routes[] = {
     {"POST", "streams/v1/state/partitions", ACCESS_READ, WORK_STREAM,
      streams_handle_state_partitions, BY_QUEUE},
     {"POST", "streams/v1/claim", ACCESS_READ_WRITE, WORK_STREAM, streams_handle_claim, BY_QUEUE},
-    {"POST", "streams/v1/cycle", ACCESS_READ_WRITE, WORK_STREAM, streams_handle_cycle,
-     BY_QUEUE | ROUTE_STORES},
+    {"POST", "streams/v1/cycle", ACCESS_READ_WRITE, WORK_STREAM, streams_handle_cycle, BY_QUEUE},
     {"GET", "health", ACCESS_PUBLIC, WORK_WATCH, health_handle, NO_DATA},
     {"GET", "api/v1/whoami", ACCESS_READ, WORK_WATCH, tenancy_handle_whoami, BY_QUEUE},
     {"GET", "status", ACCESS_READ, WORK_WATCH, status_handle, NO_DATA},
@@ -340,20 +333,12 @@ void routes_admit(struct request *r)
     admission_enter(match->w, r, match->route != NULL ? match->route->work : WORK_WATCH, &tenant);
 }
 
-static void route_start(struct request *r)
-{
-    const struct route_match *match = request_state(r);
-    route_call(match->route, match->w, r, match->names);
-}
-
 void routes_dispatch(struct request *r)
 {
     const struct route_match *match = request_state(r);
     admission_arrived(r);
-    if (match->route != NULL && (match->route->flags & ROUTE_STORES))
-        key_guard_await(match->w, r, match->route->work == WORK_PUSH, route_start);
-    else if (match->route != NULL)
-        route_start(r);
+    if (match->route != NULL)
+        route_call(match->route, match->w, r, match->names);
     else
         route_answer_unknown(r, match->allow);
 }

@@ -4,21 +4,14 @@
 #include "base/logger.h"
 #include "log/cipher.h"
 #include "wire/json_write.h"
-#include "worker/core/admission.h"
 #include "worker/core/queue_list.h"
 
-enum {
-    LOOK_MS = 10,
-    CONNECTED_WAIT_MS = 2000, /* of a push while the database is up: the list is on its way */
-};
+enum { LOOK_MS = 20 };
 
-struct held_request {
+struct held_call {
     struct loop_timer timer;
-    struct worker *w;
-    struct request *r;
-    uint64_t since_ms;
-    bool spools;
-    void (*start)(struct request *r);
+    struct admin_call *call;
+    void (*start)(struct admin_call *call);
 };
 
 /* Where no host had a key, an old list is enough: otherwise a slow poll would hold up the writes
@@ -30,53 +23,31 @@ bool key_guard_can_decide(const struct worker *w)
     return worker_has_key(w) || queue_list_age(w->encrypted_queues) != LIST_UNREAD;
 }
 
-static void answer_unavailable(struct request *r, const char *code, struct slice text)
+static void held_call_look(struct loop_timer *timer)
 {
-    struct buf body = {0};
-    BUF_PUT_LITERAL(&body, "{\"error\":");
-    json_write_string(&body, text);
-    buf_printf(&body, ",\"code\":\"%s\"}", code);
-    request_answer(r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
-}
-
-static void held_request_look(struct loop_timer *timer)
-{
-    const struct held_request *held = TABLE_OWNER(timer, struct held_request, timer);
-    struct worker *w = held->w;
-    uint64_t now = loop_now_ms(w->loop);
-    int64_t wait_ms =
-        pg_lane_connected(w->ack_lane) ? CONNECTED_WAIT_MS : w->settings.push_spool_after_ms;
-    bool late = now >= admission_deadline_ms(held->r);
-    if (key_guard_can_decide(w) ||
-        (held->spools && (late || now >= held->since_ms + (uint64_t)wait_ms)))
-        held->start(held->r);
-    else if (late)
-        answer_unavailable(held->r, "timeout",
-                           SLICE_LITERAL("timeout: the database is not available"));
-    else
-        loop_timer_set(w->loop, timer, now + LOOK_MS);
-}
-
-void key_guard_await(struct worker *w, struct request *r, bool spools,
-                     void (*start)(struct request *r))
-{
-    if (key_guard_can_decide(w)) {
-        start(r);
-        return;
+    const struct held_call *held = TABLE_OWNER(timer, struct held_call, timer);
+    struct admin_call *call = held->call;
+    uint64_t now = loop_now_ms(call->w->loop);
+    if (key_guard_can_decide(call->w)) {
+        held->start(call);
+    } else if (call->pg.job.withdrawn || now >= call->pg.job.deadline_ms) {
+        struct pg_outcome outcome = {.status = PG_NOT_SENT, .text = KEY_GUARD_TIMEOUT_TEXT};
+        (call->fail != NULL ? call->fail : admin_call_fail)(call, &outcome);
+    } else {
+        loop_timer_set(call->w->loop, timer, now + LOOK_MS);
     }
-    struct held_request *held = arena_alloc(request_arena(r), sizeof *held);
-    *held = (struct held_request){.timer.fire = held_request_look,
-                                  .w = w,
-                                  .r = r,
-                                  .since_ms = loop_now_ms(w->loop),
-                                  .spools = spools,
-                                  .start = start};
-    held_request_look(&held->timer);
+}
+
+void key_guard_await(struct admin_call *call, void (*start)(struct admin_call *call))
+{
+    struct held_call *held = arena_alloc(request_arena(call->r), sizeof *held);
+    *held = (struct held_call){.timer.fire = held_call_look, .call = call, .start = start};
+    held_call_look(&held->timer);
 }
 
 static void refuse(struct request *r, struct slice queue)
 {
-    struct buf text = {0};
+    struct buf text = {0}, body = {0};
     LOGGER_EVENT(LOGGER_ERROR, "encryption",
                  "messages refused: set QUEEN_ENCRYPTION_KEY, or run queenctl forget-key",
                  {"queue", queue}, {"request_id", request_head(r)->id});
@@ -84,8 +55,11 @@ static void refuse(struct request *r, struct slice queue)
                "queue \"%.*s\" is encrypted, and this host has no QUEEN_ENCRYPTION_KEY; nothing "
                "was stored",
                SLICE_ARGS(scope_plain_name(queue)));
-    answer_unavailable(r, "encryption_key_missing", buf_slice(&text));
+    BUF_PUT_LITERAL(&body, "{\"error\":");
+    json_write_string(&body, buf_slice(&text));
+    BUF_PUT_LITERAL(&body, ",\"code\":\"encryption_key_missing\"}");
     buf_free(&text);
+    request_answer(r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
 }
 
 bool key_guard_refuses(struct worker *w, struct request *r, struct slice queue, struct slice stored)

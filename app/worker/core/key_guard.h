@@ -1,21 +1,22 @@
 /* Keeps a host without an encryption key from storing plain text in queues that other hosts
  * encrypt. Nothing is refused on a host with a key, or if no host has had one.
  *
- * A route that stores messages has the flag ROUTE_STORES, so its handler runs only once the worker
- * can decide. The handler then calls key_guard_refuses() for each message. A push cannot wait for
- * a lost database: it goes to the spool undecided, and the keeper decides (keeper/spool.c). */
+ * A handler that stores messages waits until the worker can decide, in key_guard_await() or in a
+ * push_gate. It then calls key_guard_refuses() for each message. A push cannot wait for a lost
+ * database: it goes to the spool undecided, and the keeper decides (keeper/spool.c). */
 #ifndef WORKER_KEY_GUARD_H
 #define WORKER_KEY_GUARD_H
 
-#include "worker/core/worker.h"
+#include "worker/core/admin.h"
+
+#define KEY_GUARD_TIMEOUT_TEXT "the database is not available"
 
 /* Whether the worker knows which queues it must refuse. */
 bool key_guard_can_decide(const struct worker *w);
 
-/* Calls start() as soon as the worker can decide. If that takes too long, a request that `spools`
- * starts all the same, and any other gets 503. */
-void key_guard_await(struct worker *w, struct request *r, bool spools,
-                     void (*start)(struct request *r));
+/* Calls start() as soon as the worker can decide. If the call's deadline passes or its client
+ * leaves first, it fails like a call that got no connection. */
+void key_guard_await(struct admin_call *call, void (*start)(struct admin_call *call));
 
 /* True: r was answered 503. queue is a stored name, and `stored` comes from payload.h. */
 MUST_CHECK bool key_guard_refuses(struct worker *w, struct request *r, struct slice queue,

@@ -100,17 +100,24 @@ static bool push_read(struct ephemeral_push *push, struct request *r, struct err
     return true;
 }
 
+static void push_start(struct admin_call *call)
+{
+    const struct ephemeral_push *push = TABLE_OWNER(call, struct ephemeral_push, call);
+    if (!key_guard_refuses_ephemeral(call->w, call->r, push->queue))
+        admin_call_start(call);
+}
+
 void ephemeral_handle_push(const struct route_call *c)
 {
     struct ephemeral_push *push = arena_zarray(request_arena(c->r), 1, sizeof *push);
     struct err err;
     if (!ephemeral_admit(c->r, push_read(push, c->r, &err), &push->queue, &err) ||
-        storage_refuses(c->w, c->r) || key_guard_refuses_ephemeral(c->w, c->r, push->queue))
+        storage_refuses(c->w, c->r))
         return;
     admin_call_init(&push->call, c->w, c->r, &push_statement, push_build);
     push->call.render = push_render;
     push->call.pg.once = true;
-    admin_call_start(&push->call);
+    key_guard_await(&push->call, push_start);
 }
 
 struct ephemeral_pop {

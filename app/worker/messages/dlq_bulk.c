@@ -220,5 +220,5 @@ void dlq_handle_bulk_replay(const struct route_call *c)
             return;
         dlq_audit_filters(&bulk->admin, "dlq.replay");
     }
-    admin_call_start(&bulk->admin);
+    key_guard_await(&bulk->admin, admin_call_start);
 }

@@ -288,7 +288,7 @@ static void replay_start(struct replay *replay, bool known)
     }
     replay->admin.render = read_render;
     replay->admin.fail = replay_fail;
-    admin_call_start(&replay->admin);
+    key_guard_await(&replay->admin, admin_call_start);
 }
 
 static struct replay *replay_new(struct worker *w, struct request *r)

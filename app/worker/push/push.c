@@ -5,7 +5,6 @@
 #include "wire/json_field.h"
 #include "wire/json_tree.h"
 #include "worker/core/admission.h"
-#include "worker/core/key_guard.h"
 #include "worker/push/push_binary.h"
 #include "worker/push/push_spool.h"
 #include "worker/push/push_whole.h"
@@ -115,8 +114,10 @@ static void push_gate_done(struct push_gate *gate, enum push_gate_result result)
 {
     struct push_request *push = TABLE_OWNER(gate, struct push_request, gate);
     struct push_demand demand = {.groups = push->groups, .group_count = push->group_count};
+    if (push_items_lack_key(push->w, push->r, push->items, push->count))
+        return;
     push->maintenance = result == GATE_MAINTENANCE;
-    push->spools |= result != GATE_OPEN;
+    push->spools = result != GATE_OPEN;
     if (push_room_limited(push->w, &demand) != NULL)
         push_whole_add(push);
     else
@@ -158,9 +159,6 @@ void push_handle(const struct route_call *c)
         push_answer(push);
         return;
     }
-    if (push_items_lack_key(w, r, push->items, push->count))
-        return;
-    push->spools = !key_guard_can_decide(w);
     push_items_mark_repeats(request_arena(r), push->items, push->count);
     push->groups = push_items_group(request_arena(r), push->items, push->count, &push->group_count);
     push_follow_spool(push);

@@ -4,6 +4,7 @@
 #include "shm/maintenance.h"
 #include "shm/spool_order.h"
 #include "worker/core/admission.h"
+#include "worker/core/key_guard.h"
 
 enum { GATE_POLL_MS = 20 };
 
@@ -11,6 +12,7 @@ void push_gate_add(struct push_gate *gate, struct worker *w, struct slice queue,
                    struct slice partition)
 {
     int64_t stamp = spool_order_pending(w->shm, queue, partition);
+    gate->stores = true;
     if (stamp > gate->stamp)
         gate->stamp = stamp;
 }
@@ -20,9 +22,10 @@ static void push_gate_poll(struct loop_timer *timer)
     struct push_gate *gate = TABLE_OWNER(timer, struct push_gate, timer);
     struct worker *w = gate->w;
     uint64_t now = loop_now_ms(w->loop);
-    if (maintenance_is_on(w->shm, MAINTENANCE_PUSH))
+    bool decided = !gate->stores || key_guard_can_decide(w);
+    if (decided && maintenance_is_on(w->shm, MAINTENANCE_PUSH))
         gate->done(gate, GATE_MAINTENANCE);
-    else if (spool_order_reached(w->shm, gate->stamp))
+    else if (decided && spool_order_reached(w->shm, gate->stamp))
         gate->done(gate, GATE_OPEN);
     else if (now >= gate->deadline_ms)
         gate->done(gate, GATE_TIMEOUT);

@@ -1,5 +1,6 @@
 /* POST /streams/v1/cycle: state, sink messages and the ack of a batch, all of it or nothing. */
 #include "worker/core/admission.h"
+#include "worker/core/key_guard.h"
 #include "worker/streams/streams.h"
 
 #include "base/logger.h"
@@ -335,16 +336,17 @@ static void cycle_done(struct pg_job *job, const struct pg_outcome *outcome)
 static void cycle_gate_done(struct push_gate *gate, enum push_gate_result result)
 {
     struct cycle *c = TABLE_OWNER(gate, struct cycle, gate);
+    if (push_items_lack_key(c->w, c->r, c->sinks.items, c->sinks.count))
+        return;
     if (result == GATE_TIMEOUT)
-        cycle_unavailable(c->r, "timeout", GATE_TIMEOUT_TEXT);
+        cycle_unavailable(c->r, "timeout",
+                          key_guard_can_decide(c->w) ? GATE_TIMEOUT_TEXT : KEY_GUARD_TIMEOUT_TEXT);
     else
         pg_call_run(&c->pg, &cycle_statement, cycle_build, cycle_done);
 }
 
 static void cycle_start(struct cycle *c)
 {
-    if (push_items_lack_key(c->w, c->r, c->sinks.items, c->sinks.count))
-        return;
     stream_sinks_group(&c->sinks, request_arena(c->r));
     for (size_t i = 0; i < c->sinks.segment_count; i++)
         push_gate_add(&c->gate, c->w, c->sinks.segments[i].queue, c->sinks.segments[i].partition);

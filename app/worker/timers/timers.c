@@ -9,6 +9,7 @@
 #include "worker/core/admin.h"
 #include "worker/core/admission.h"
 #include "worker/core/audit.h"
+#include "worker/core/key_guard.h"
 #include "worker/core/payload.h"
 #include "worker/timers/timer_ops.h"
 
@@ -146,6 +147,15 @@ static void apply_start(struct timers_call *call)
     admin_call_start(&call->admin);
 }
 
+static void batch_start(struct admin_call *admin)
+{
+    struct timers_call *call = timers_call_of(admin);
+    if (timer_ops_lack_key(admin->w, admin->r, &call->ops))
+        return;
+    WORKER_COUNT(admin->w, timer_operations, call->ops.count);
+    apply_start(call);
+}
+
 void timers_handle_batch(const struct route_call *c)
 {
     struct worker *w = c->w;
@@ -162,12 +172,10 @@ void timers_handle_batch(const struct route_call *c)
         refusal_answer(r, &refusal);
         return;
     }
-    if (timer_ops_schedule(&call->ops) && storage_refuses(w, r))
-        return;
-    if (timer_ops_lack_key(w, r, &call->ops))
-        return;
-    WORKER_COUNT(w, timer_operations, call->ops.count);
-    apply_start(call);
+    if (!timer_ops_schedule(&call->ops))
+        batch_start(&call->admin);
+    else if (!storage_refuses(w, r))
+        key_guard_await(&call->admin, batch_start);
 }
 
 /* Names in the path; queue becomes the stored name. True when they were refused. */

@@ -312,6 +312,9 @@ void transaction_limit_ended(struct transaction *t, enum push_limit_end end)
 static void gate_done(struct push_gate *gate, enum push_gate_result result)
 {
     struct transaction *t = TABLE_OWNER(gate, struct transaction, gate);
+    if (push_items_lack_key(t->w, t->r, t->pushes, t->push_count) ||
+        timer_ops_lack_key(t->w, t->r, &t->timers))
+        return;
     if (result == GATE_TIMEOUT) {
         failed(t, &(struct pg_outcome){.status = PG_NOT_SENT, .text = GATE_TIMEOUT_TEXT});
     } else if (push_room_limited(t->w, &t->limit.demand) != NULL) {
@@ -324,9 +327,6 @@ static void gate_done(struct push_gate *gate, enum push_gate_result result)
 
 static void start(struct transaction *t)
 {
-    if (push_items_lack_key(t->w, t->r, t->pushes, t->push_count) ||
-        timer_ops_lack_key(t->w, t->r, &t->timers))
-        return;
     push_items_mark_repeats(request_arena(t->r), t->pushes, t->push_count);
     for (const struct push_item *item = t->pushes; item < t->pushes + t->push_count; item++)
         if (item->link == NULL && item->leader != NULL && item->leader->link != NULL)
@@ -336,6 +336,7 @@ static void start(struct transaction *t)
         recognise(t, t->cursors[i]);
     for (size_t i = 0; i < t->group_count; i++)
         push_gate_add(&t->gate, t->w, t->groups[i].queue, t->groups[i].partition);
+    t->gate.stores |= timer_ops_schedule(&t->timers);
     push_gate_wait(&t->gate, t->w, t->r, t->pg.job.deadline_ms, gate_done);
 }
 

@@ -114,14 +114,17 @@ it('a new worker stores nothing before it knows, although the host with the key 
     assertRefused(await scheduling, 'timer');
 });
 
-it('queenctl forget-key ends the refusal, and the upgrade finds a key by its messages', async () => {
+it('the start and doctor warn until queenctl forget-key ends the refusal, and the upgrade finds a key by its messages', async () => {
+    const warns = async (command) => /warning: encryption: .*ephemeral.*forget-key/.test(await c.instance.queenctl(command).catch((error) => error.message));
+    assert.deepEqual([await warns('migrate'), await warns('doctor')], [true, true]);
     await c.instance.queenctl('forget-key');
+    assert.deepEqual([await warns('migrate'), await warns('doctor')], [false, false]);
     await until(async () => (await push(SECRET)).status === 201, 'the host stores plain text');
     await c.instance.psql(fs.readFileSync(path.join(checkout, 'sql/migrations/0311_encryption_key.sql'), 'utf8'));
     await refusing();
 });
 
-it('what is spooled in an outage enters an encrypted queue only encrypted', async () => {
+it('what is spooled in an outage enters an encrypted queue only encrypted, and holds up no other queue', async () => {
     const { runDir, env } = c.instance;
     const postgres = (command) => run(path.join(checkout, 'deploy/private-postgres.sh'), [command, runDir], { env });
     await postgres('stop');
@@ -129,14 +132,44 @@ it('what is spooled in an outage enters an encrypted queue only encrypted', asyn
     assertRefused(await push(SECRET), 'a worker that knows the queue');
     await restartWorker();
     assert.equal((await push(SECRET, { partition: 'spooled', headers: { h: 'v' } })).json[0].status, 'buffered');
+    assert.equal((await push(PLAIN, { partition: 'behind' })).json[0].status, 'buffered');
     await postgres('start');
-    await until(() => c.instance.log('keeper').includes('cannot drain into an encrypted queue'), 'the keeper holds the spool');
+    await until(async () => await c.instance.psql("select count(*) from queen.log_catalog where name = 'behind'") === '1', 'the other queue drains');
+    assert.match(c.instance.log('keeper'), /put aside .*no QUEEN_ENCRYPTION_KEY/);
     assert.equal(await c.instance.psql("select count(*) from queen.log_catalog where name = 'spooled'"), '0');
 
     await c.instance.down();
+    const spool = path.join(runDir, 'spool'), failed = path.join(spool, 'failed');
+    for (const file of fs.readdirSync(failed)) fs.renameSync(path.join(failed, file), path.join(spool, file));
     Object.assign(env, KEY);
     await c.instance.up();
     const spooled = async () => (await messages(SECRET)).filter((m) => m.partition === 'spooled');
     await until(async () => (await spooled()).length > 0, 'the spool drains');
     assert.deepEqual((await spooled()).map((m) => [m.data, m.headers, m.isEncrypted]), [['text', { h: 'v' }, true]]);
+});
+
+it('a worker that has never reached the database answers as one that lost it', async () => {
+    const { runDir, env } = c.instance;
+    await c.instance.down();
+    Object.assign(env, { QUEEN_ENCRYPTION_KEY: '', QUEEN_REQUEST_TIMEOUT_MS: '1000' });
+    await c.instance.up();
+    await c.instance.queenctl('forget-key');
+    await until(async () => (await push(SECRET)).json[0]?.status === 'queued', 'the host stores plain text');
+    await run(path.join(checkout, 'deploy/private-postgres.sh'), ['stop', runDir], { env });
+    await until(async () => (await c.queen.get('/health')).status === 503, 'the host has lost the database');
+    const id = '01900000-0000-7000-8000-000000000000';
+    const answers = async () => (await Promise.all([
+        post('transaction', { operations: [{ type: 'push', queue: PLAIN, partition: 'never', payload: 1 }] }),
+        post('transaction', { operations: [], timers: [timer(PLAIN)] }),
+        post('timers', [timer(PLAIN)]),
+        post('timers', 'malformed'),
+        post('ephemeral/push', { queue: PLAIN, messages: [{ payload: 1 }] }),
+        post(`dlq/${id}/replay`, {}),
+        post('dlq/replay', { queue: PLAIN }),
+        c.queen.post('/streams/v1/cycle', { query_id: id, partition_id: id, consumer_group: 'g', push_items: [{ queue: PLAIN, partition: 'never', payload: 1 }] }),
+    ])).map(({ status, json }) => [status, json]);
+    const lost = await answers();
+    assert.deepEqual(lost.map(([status]) => status), [503, 503, 503, 400, 503, 503, 503, 503]);
+    await restartWorker();
+    assert.deepEqual(await answers(), lost);
 });
