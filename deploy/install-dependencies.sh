@@ -1,6 +1,6 @@
 #!/bin/bash
-# install-dependencies.sh [run|test|clients|failover|package|fuzz|roots]: the packages needed on Debian 12 or 13 (or a
-# derivative) to build and run the product, to test it as well (the default), to package it, to fuzz it, or to make test roots.
+# install-dependencies.sh [PURPOSE]: the packages needed on Debian 12 or 13 (or a derivative) to build and run the product (run),
+# to test it as well (test, the default), or for one of the other purposes below.
 #
 # Nothing missing: says nothing, changes nothing. Root: installs what is missing by apt, without
 # starting the services of the packages, and makes the system user queen. Not root: says what is
@@ -82,7 +82,7 @@ image-run) mapfile -t packages < <(printf '%s\n' "${run_packages[@]}" | grep -v 
 fuzz) packages=("${build_packages[@]}" clang libclang-rt-dev) ;;
 roots) packages=(debootstrap git) ;;
 *)
-    echo "usage: $0 [run|test|clients|failover|package|fuzz|roots]" >&2
+    echo "usage: $0 [run|test|clients|failover|package|fuzz|roots|container|image-build|image-run]" >&2
     exit 2
     ;;
 esac
