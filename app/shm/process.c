@@ -16,7 +16,8 @@ enum process_state { PROCESS_GONE, PROCESS_RUNS, PROCESS_UNKNOWN };
 static enum process_state process_read(pid_t pid, uint64_t *start_time)
 {
     char path[48], text[1024];
-    (void)snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
+    /* Not /proc/PID/stat: qemu-user imitates a process's own, with another start time. */
+    (void)snprintf(path, sizeof path, "/proc/%d/task/%d/stat", (int)pid, (int)pid);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return errno == ENOENT ? PROCESS_GONE : PROCESS_UNKNOWN;
