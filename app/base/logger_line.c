@@ -56,6 +56,12 @@ static void line_put_escaped(struct logger_line *line, struct slice text, size_t
     locale_t previous = uselocale(utf8_locale);
     size_t end = line->n + limit;
     while (text.n > 0 && line->n < end) {
+        /* Audit lines have no rate limit, so plain ASCII skips the locale and vsnprintf(). */
+        if (*text.p >= ' ' && *text.p <= '~' && *text.p != '"' && *text.p != '\\') {
+            line->text[line->n++] = *text.p;
+            text = (struct slice){text.p + 1, text.n - 1};
+            continue;
+        }
         wchar_t c = 0;
         size_t n = mbrtowc(&c, text.p, text.n, &(mbstate_t){0});
         if (n > text.n)
