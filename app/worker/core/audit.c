@@ -10,7 +10,8 @@ enum { AUDIT_MAX_FIELDS = 8, NUMBER_SIZE = sizeof "-9223372036854775808" };
 
 struct audit {
     struct audit *next; /* of the same request */
-    const struct admin_call *call;
+    struct request *r;
+    const struct pg_call *pg;
     const char *action;
     struct logger_field fields[AUDIT_MAX_FIELDS];
     size_t field_count;
@@ -27,7 +28,7 @@ static struct slice number_text(char text[NUMBER_SIZE], int64_t number)
 /* status is 0 before the answer. */
 static void audit_write(const struct audit *audit, const char *outcome, int status)
 {
-    const struct request *r = audit->call->r;
+    const struct request *r = audit->r;
     const struct slice none = {0};
     char count[NUMBER_SIZE], code[NUMBER_SIZE], tenant[UUID_TEXT_SIZE];
     uuid_format(scope_tenant(scope_of(r)), tenant);
@@ -58,13 +59,13 @@ static void audit_add(struct audit *audit, struct logger_field field)
     audit->fields[audit->field_count++] = field;
 }
 
-struct audit *audit_open(struct admin_call *call, const char *action, bool announced,
-                         const struct logger_field *fields, size_t field_count)
+struct audit *audit_open(struct request *r, const struct pg_call *pg, const char *action,
+                         bool announced, const struct logger_field *fields, size_t field_count)
 {
-    struct audit *audit = arena_alloc(request_arena(call->r), sizeof *audit);
+    struct audit *audit = arena_alloc(request_arena(r), sizeof *audit);
     *audit = (struct audit){
-        .next = request_audit(call->r), .call = call, .action = action, .announced = announced};
-    request_set_audit(call->r, audit);
+        .next = request_audit(r), .r = r, .pg = pg, .action = action, .announced = announced};
+    request_set_audit(r, audit);
     for (size_t i = 0; i < field_count; i++)
         audit_add(audit, fields[i]);
     if (announced)
@@ -75,8 +76,7 @@ struct audit *audit_open(struct admin_call *call, const char *action, bool annou
 void audit_field(struct audit *audit, const char *name, struct slice value)
 {
     if (audit != NULL)
-        audit_add(audit,
-                  (struct logger_field){name, arena_copy(request_arena(audit->call->r), value)});
+        audit_add(audit, (struct logger_field){name, arena_copy(request_arena(audit->r), value)});
 }
 
 void audit_number(struct audit *audit, const char *name, int64_t value)
@@ -91,7 +91,7 @@ void audit_step(struct audit *audit, int64_t count)
         return;
     audit->count += count;
     audit->stepped = true;
-    audit->retried |= audit->call->pg.unsettled;
+    audit->retried |= audit->pg->unsettled;
 }
 
 void audit_done(struct audit *audit, int64_t count)
@@ -116,7 +116,7 @@ void audit_answered(struct request *r, int status)
     for (const struct audit *audit = request_audit(r); audit != NULL; audit = audit->next) {
         if (audit->closed)
             continue;
-        if (audit->call->pg.unsettled)
+        if (audit->pg->unsettled)
             audit_write(audit, "unknown", status);
         else if (audit->stepped)
             audit_write(audit, "partial", status);

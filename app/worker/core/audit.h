@@ -19,19 +19,20 @@
 /* One operation. It lives as long as its request, which may have several. */
 struct audit;
 
-/* `action` is a literal. The fields name the target, and their values must live as long as the
- * request. A field called "queue" takes a stored name. Never pass a payload or a stored value. */
-struct audit *audit_open(struct admin_call *call, const char *action, bool announced,
-                         const struct logger_field *fields, size_t field_count);
+/* `action` is a literal. The fields name the target. Their values, and `pg`, must live as long as
+ * the request. A field called "queue" takes a stored name. Never pass a payload or a stored value.
+ */
+struct audit *audit_open(struct request *r, const struct pg_call *pg, const char *action,
+                         bool announced, const struct logger_field *fields, size_t field_count);
 
 /* For an administrative operation. It logs "started" at once, so a killed worker leaves a trace. */
-#define AUDIT_BEGIN(call, action, ...) audit_open((call), (action), true, AUDIT_FIELDS(__VA_ARGS__))
+#define AUDIT_BEGIN(call, action, ...)                                                             \
+    audit_open((call)->r, &(call)->pg, (action), true, AUDIT_FIELDS(__VA_ARGS__))
 
 /* For a call that applications make all the time. It is logged only if audit_done() is called or
- * the outcome is unknown. Examples: "queue.configure", whose count is the number of options that
- * changed, and "kv.delete", with one record for each "namespace" and "key" of a batch. */
+ * the outcome is unknown. */
 #define AUDIT_WATCH(call, action, ...)                                                             \
-    audit_open((call), (action), false, AUDIT_FIELDS(__VA_ARGS__))
+    audit_open((call)->r, &(call)->pg, (action), false, AUDIT_FIELDS(__VA_ARGS__))
 
 #define AUDIT_FIELDS(...)                                                                          \
     (const struct logger_field[]){__VA_ARGS__},                                                    \

@@ -5,8 +5,8 @@
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/core/admin.h"
-#include "worker/core/audit.h"
 #include "worker/core/group_commit.h"
+#include "worker/kv/kv_audit.h"
 #include "worker/kv/kv_condition.h"
 
 enum { KV_MAX_OPS = 256, KV_MAX_NAMESPACES = 1000, KV_LIST_BYTES = 4 * 1024 * 1024 };
@@ -29,7 +29,6 @@ enum { LIST_ROWS, LIST_TRUNCATED, LIST_LAST_KEY, LIST_BYTES };
 struct kv_call {
     struct admin_call admin;
     struct kv_ops ops;
-    struct audit **audits; /* one for each of ops.deletions */
     struct group_member member;
     bool single;   /* one key in the path: the answer is the result itself */
     int64_t limit; /* of a listing, as are these: */
@@ -180,32 +179,13 @@ static void kv_set_etag(struct admin_call *call, const PGresult *r, int row)
         kv_send_etag(call, result.version.raw);
 }
 
-static void kv_audit_open(struct kv_call *call)
-{
-    size_t count = call->ops.deletion_count;
-    if (count > 0)
-        call->audits = arena_zarray(request_arena(call->admin.r), count, sizeof(struct audit *));
-    for (size_t i = 0; i < count; i++) {
-        const struct kv_deletion *d = &call->ops.deletions[i];
-        call->audits[i] =
-            AUDIT_WATCH(&call->admin, "kv.delete", {"namespace", d->ns}, {"key", d->key});
-    }
-}
-
-/* A delete with expect 0 applies to a missing key, and deletes nothing. */
-static void kv_audit_results(const struct kv_call *call, const PGresult *r, int first)
-{
-    for (size_t i = 0; i < call->ops.deletion_count; i++) {
-        struct kv_result result = kv_result_read(r, first + (int)call->ops.deletions[i].index);
-        if (result.applied.type == JSON_TRUE && !slice_is(result.version.raw, "0"))
-            audit_done(call->audits[i], 1);
-    }
-}
-
 /* The call's results are the rows from `first` on. */
 static void kv_render_results(struct kv_call *call, const PGresult *r, int first, struct buf *body)
 {
-    kv_audit_results(call, r, first);
+    for (size_t i = 0; i < call->ops.deletion_count; i++) {
+        const struct kv_deletion *d = &call->ops.deletions[i];
+        kv_audit_result(d, pg_get_bytes(r, first + (int)d->index, CALL_RESULT));
+    }
     if (call->single) {
         kv_set_etag(&call->admin, r, first);
         kv_render_result(r, first, 0, body);
@@ -304,7 +284,7 @@ static void kv_call_start(struct worker *w, struct request *r, struct json_value
     }
     if (call->ops.grows && storage_refuses_values(w, r, false))
         return;
-    kv_audit_open(call);
+    kv_audit_open(&call->ops, r, &call->admin.pg);
     call->single = single;
     call->admin.pg.once = call->ops.writes;
     WORKER_COUNT(w, kv_operations, call->ops.count);

@@ -11,6 +11,7 @@
 struct kv_deletion {
     size_t index;
     struct slice ns, key;
+    struct audit *audit; /* NULL until kv_audit_open() */
 };
 
 struct kv_ops {

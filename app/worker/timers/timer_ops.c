@@ -7,6 +7,7 @@
 #include "wire/base64.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
+#include "worker/core/audit.h"
 #include "worker/core/gate.h"
 #include "worker/core/key_guard.h"
 #include "worker/core/payload.h"
@@ -339,6 +340,22 @@ bool timer_ops_lack_key(struct worker *w, struct request *r, const struct timer_
             key_guard_refuses(w, r, ops->list[i].queue, ops->list[i].payload))
             return true;
     return false;
+}
+
+void timer_ops_audit_open(struct timer_ops *ops, struct request *r, const struct pg_call *pg)
+{
+    for (size_t i = 0; i < ops->count; i++) {
+        struct timer_op *op = &ops->list[i];
+        if (op->cancel)
+            op->audit = audit_open(r, pg, "timer.cancel", false,
+                                   AUDIT_FIELDS({"queue", op->queue}, {"key", op->key}));
+    }
+}
+
+void timer_op_audit_result(const struct timer_op *op, struct slice status)
+{
+    if (slice_is(status, "cancelled"))
+        audit_done(op->audit, 1);
 }
 
 void timer_ops_bind(struct worker *w, struct timer_ops *ops, struct pg_params *params)

@@ -19,6 +19,7 @@ struct timer_op {
     struct uuid message_id;
     struct txn_hash hash;
     struct slice payload; /* from payload_seal(); in the arena or the request */
+    struct audit *audit;  /* of a cancel; NULL until timer_ops_audit_open() */
 };
 
 struct timer_ops {
@@ -44,6 +45,11 @@ bool timer_ops_schedule(const struct timer_ops *ops);
 /* key_guard_refuses() for each schedule. True: r was answered. */
 MUST_CHECK bool timer_ops_lack_key(struct worker *w, struct request *r,
                                    const struct timer_ops *ops);
+
+/* Opens an audit record for each cancel. `pg` is the call that will run them. */
+void timer_ops_audit_open(struct timer_ops *ops, struct request *r, const struct pg_call *pg);
+/* After the commit: logs a cancel that removed a timer. status is from log_timers_apply_v1. */
+void timer_op_audit_result(const struct timer_op *op, struct slice status);
 
 /* Appends the array parameters of log_timers_apply_v1, all but p_now. */
 void timer_ops_bind(struct worker *w, struct timer_ops *ops, struct pg_params *params);

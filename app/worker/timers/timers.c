@@ -8,7 +8,6 @@
 #include "wire/uri.h"
 #include "worker/core/admin.h"
 #include "worker/core/admission.h"
-#include "worker/core/audit.h"
 #include "worker/core/payload.h"
 #include "worker/timers/timer_ops.h"
 
@@ -50,8 +49,7 @@ enum {
 struct timers_call {
     struct admin_call admin;
     struct timer_ops ops;
-    struct audit **audits; /* by operation; NULL for a schedule */
-    bool single;           /* one timer in the path: the answer is the result itself */
+    bool single; /* one timer in the path: the answer is the result itself */
 };
 
 static struct timers_call *timers_call_of(struct admin_call *call)
@@ -116,8 +114,7 @@ static int apply_render(struct admin_call *call, const PGresult *r, struct buf *
         BUF_PUT_LITERAL(body, "{\"results\":[");
     for (int row = 0; row < PQntuples(r); row++) {
         bool due = !pg_is_null(r, row, APPLY_DELIVER_AT), txn = !pg_is_null(r, row, APPLY_TXN);
-        if (slice_is(pg_get_bytes(r, row, APPLY_STATUS), "cancelled"))
-            audit_done(timers->audits[row], 1);
+        timer_op_audit_result(&timers->ops.list[row], pg_get_bytes(r, row, APPLY_STATUS));
         if (row > 0)
             buf_putc(body, ',');
         buf_putc(body, '{');
@@ -134,14 +131,7 @@ static int apply_render(struct admin_call *call, const PGresult *r, struct buf *
 
 static void apply_start(struct timers_call *call)
 {
-    call->audits =
-        arena_zarray(request_arena(call->admin.r), call->ops.count, sizeof(struct audit *));
-    for (size_t i = 0; i < call->ops.count; i++) {
-        const struct timer_op *op = &call->ops.list[i];
-        if (op->cancel)
-            call->audits[i] =
-                AUDIT_WATCH(&call->admin, "timer.cancel", {"queue", op->queue}, {"key", op->key});
-    }
+    timer_ops_audit_open(&call->ops, call->admin.r, &call->admin.pg);
     call->admin.pg.once = true;
     admin_call_start(&call->admin);
 }

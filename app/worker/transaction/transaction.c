@@ -9,6 +9,7 @@
 #include "wire/hex.h"
 #include "worker/ack/ack_restore.h"
 #include "worker/core/admission.h"
+#include "worker/kv/kv_audit.h"
 
 #include <stdio.h>
 
@@ -322,11 +323,22 @@ static void gate_done(struct push_gate *gate, enum push_gate_result result)
     }
 }
 
+/* A transaction with an ack or a lease is a step of consuming, which happens for each message. */
+static void open_audits(struct transaction *t)
+{
+    if (t->ack_count > 0 || t->names_leases)
+        return;
+    kv_audit_open(&t->kv, t->r, &t->pg);
+    timer_ops_audit_open(&t->timers, t->r, &t->pg);
+    transaction_audit_positions(t);
+}
+
 static void start(struct transaction *t)
 {
     if (push_items_lack_key(t->w, t->r, t->pushes, t->push_count) ||
         timer_ops_lack_key(t->w, t->r, &t->timers))
         return;
+    open_audits(t);
     push_items_mark_repeats(request_arena(t->r), t->pushes, t->push_count);
     for (const struct push_item *item = t->pushes; item < t->pushes + t->push_count; item++)
         if (item->link == NULL && item->leader != NULL && item->leader->link != NULL)

@@ -39,6 +39,15 @@ struct txn_dead_letter {
     struct dead_letter letter;
 };
 
+/* Consecutive positions of one queue and group. */
+struct txn_seek {
+    struct slice queue, group;
+    int64_t count;
+    struct slice partition; /* of the first position */
+    int64_t offset;         /* likewise; -1 = the start of the subscription */
+    struct audit *audit;    /* NULL unless the transaction is audited */
+};
+
 /* In the request's arena. */
 struct transaction {
     struct worker *w;
@@ -66,7 +75,8 @@ struct transaction {
     struct {
         size_t count;
         struct slice json; /* for positions_rows_v1 */
-        uint64_t *queues;  /* table_hash() of each one's queue */
+        struct txn_seek *seeks;
+        size_t seek_count;
     } positions;
     /* The first ack that cannot be right, whatever the database says; text.p NULL = none. */
     struct {
@@ -108,6 +118,9 @@ struct txn_refusal {
 MUST_CHECK bool transaction_parse(struct transaction *t, struct txn_refusal *refusal);
 MUST_CHECK bool transaction_parse_positions(struct transaction *t, struct json_value list,
                                             struct txn_refusal *refusal);
+
+/* Opens an audit record for each of positions.seeks. */
+void transaction_audit_positions(struct transaction *t);
 
 /* The call of log_transaction_call_v2. */
 extern const struct pg_statement transaction_statement;

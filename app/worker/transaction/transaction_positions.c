@@ -3,6 +3,7 @@
 
 #include "wire/json_field.h"
 #include "wire/json_write.h"
+#include "worker/core/audit.h"
 #include "worker/core/subscription.h"
 
 enum { POSITIONS_MAX = 16384, METADATA_MAX_BYTES = 4096 };
@@ -57,6 +58,20 @@ static void position_write(const struct position *p, struct buf *json)
     buf_putc(json, '}');
 }
 
+static void position_note(struct transaction *t, const struct position *p)
+{
+    struct txn_seek *seeks = t->positions.seeks;
+    size_t n = t->positions.seek_count;
+    if (n == 0 || !slice_equal(seeks[n - 1].queue, p->queue) ||
+        !slice_equal(seeks[n - 1].group, p->group))
+        seeks[t->positions.seek_count++] = (struct txn_seek){.queue = p->queue,
+                                                             .group = p->group,
+                                                             .partition = p->partition,
+                                                             .offset = p->removes ? -1 : p->offset};
+    seeks[t->positions.seek_count - 1].count++;
+    t->positions.count++;
+}
+
 static bool position_add(struct transaction *t, struct json_iter *it, struct buf *json,
                          struct txn_refusal *refusal)
 {
@@ -76,7 +91,7 @@ static bool position_add(struct transaction *t, struct json_iter *it, struct buf
     }
     buf_putc(json, t->positions.count == 0 ? '[' : ',');
     position_write(&p, json);
-    t->positions.queues[t->positions.count++] = table_hash(p.queue, (struct slice){0});
+    position_note(t, &p);
     return true;
 }
 
@@ -97,7 +112,7 @@ bool transaction_parse_positions(struct transaction *t, struct json_value list,
         return err_set(&refusal->text, "positions has %zu elements, the limit is %d", count,
                        POSITIONS_MAX);
     refusal->status = 200; /* a malformed element is reported as a rollback */
-    t->positions.queues = arena_zarray(request_arena(t->r), count, sizeof *t->positions.queues);
+    t->positions.seeks = arena_zarray(request_arena(t->r), count, sizeof *t->positions.seeks);
     struct buf json = {0};
     bool ok = true;
     for (struct json_iter it = json_iterate(list); ok && json_more(&it);)
@@ -106,4 +121,19 @@ bool transaction_parse_positions(struct transaction *t, struct json_value list,
     t->positions.json = arena_copy(request_arena(t->r), buf_slice(&json));
     buf_free(&json);
     return ok || err_prefix(&refusal->text, "positions[%zu]", t->positions.count);
+}
+
+void transaction_audit_positions(struct transaction *t)
+{
+    for (size_t i = 0; i < t->positions.seek_count; i++) {
+        struct txn_seek *s = &t->positions.seeks[i];
+        s->audit = AUDIT_WATCH(t, "group.position", {"queue", s->queue}, {"group", s->group});
+        if (s->count > 1)
+            continue;
+        audit_field(s->audit, "partition", s->partition);
+        if (s->offset < 0)
+            audit_field(s->audit, "to", SLICE_LITERAL("start"));
+        else
+            audit_number(s->audit, "to", s->offset);
+    }
 }

@@ -5,6 +5,7 @@
 #include "wire/json_write.h"
 #include "worker/core/observe.h"
 #include "worker/core/wake.h"
+#include "worker/kv/kv_audit.h"
 
 #include <stdio.h>
 
@@ -17,6 +18,7 @@ static void answer_unavailable(struct transaction *t, const char *code, const ch
 
 void transaction_answer_unknown(struct transaction *t)
 {
+    t->pg.unsettled = true; /* for the audit records of a group's member */
     answer_unavailable(t, "outcome_unknown", "the transaction may or may not have been committed");
 }
 
@@ -335,12 +337,14 @@ static void write_rider_head(struct buf *body, size_t index, size_t place, const
 static void write_kv(const struct transaction *t, struct json_iter *it, struct buf *body)
 {
     struct json_value element;
-    for (size_t i = 0; i < t->kv.count; i++) {
+    for (size_t i = 0, deletion = 0; i < t->kv.count; i++) {
         struct slice text;
         struct err err;
         if (!json_next(it, &element) || !json_string(element, request_arena(t->r), &text, &err) ||
             text.n < 2)
             die("log_transaction_wire_v2 has no result of kv operation %zu", i);
+        if (deletion < t->kv.deletion_count && t->kv.deletions[deletion].index == i)
+            kv_audit_result(&t->kv.deletions[deletion++], text);
         write_rider_head(body, t->entry_count + i, i, "kv");
         buf_put(body, text.p + 1, text.n - 1);
     }
@@ -365,6 +369,7 @@ static void write_timers(const struct transaction *t, struct json_iter *it, stru
             if (hex_decode(hex, (uint8_t *)bytes))
                 id = (struct slice){bytes, hex.n / 2};
         }
+        timer_op_audit_result(&t->timers.list[i], word);
         write_rider_head(body, t->entry_count + t->kv.count + i, i, "timer");
         timer_op_write(&t->timers.list[i], word, deliver_us, id, body);
         buf_putc(body, '}');
@@ -373,9 +378,12 @@ static void write_timers(const struct transaction *t, struct json_iter *it, stru
 
 static void note_positions(const struct transaction *t)
 {
-    for (size_t i = 0; i < t->positions.count; i++)
-        if (i == 0 || t->positions.queues[i] != t->positions.queues[i - 1])
-            wake_send(t->w, t->positions.queues[i], 0, 0);
+    const struct txn_seek *seeks = t->positions.seeks;
+    for (size_t i = 0; i < t->positions.seek_count; i++) {
+        audit_done(seeks[i].audit, seeks[i].count);
+        if (i == 0 || !slice_equal(seeks[i].queue, seeks[i - 1].queue))
+            wake_send(t->w, table_hash(seeks[i].queue, (struct slice){0}), 0, 0);
+    }
 }
 
 static void write_positions(const struct transaction *t, struct buf *body)

@@ -6,13 +6,14 @@ import { describe, it } from 'node:test';
 import { blocked, hold } from '../../lib/hold.mjs';
 import { checkout, signal } from '../../lib/instance.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
-import { caller, methodOf, populate, timer } from '../../lib/tenant_routes.mjs';
+import { ack, caller, methodOf, populate, put, timer } from '../../lib/tenant_routes.mjs';
 import { SECRET, sign } from '../../lib/tokens.mjs';
 
 const V1 = '/api/v1';
 const QUEUE = 'shop.orders';
 const DEFAULT_TENANT = '00000000-0000-0000-0000-000000000001';
 const PAST = '2020-01-01T00:00:00Z';
+const position = (partition, offset, consumerGroup = 'g') => ({ queue: QUEUE, consumerGroup, partition, offset });
 const replayed = (w) => ({ message: 'dlq.replay', count: '1', queue: QUEUE, group: 'g', partition: w.mark, transaction_id: 'dead', dlq_id: w.letterId });
 
 /* For a populated tenant: [target, body, fields of the last line]. */
@@ -46,6 +47,8 @@ const audited = {
     'POST api/v1/timers': (w) => [`${V1}/timers`, { operations: [{ op: 'cancel', queue: QUEUE, timerKey: 't' }, timer(w, 'u')] },
         { message: 'timer.cancel', count: '1', queue: QUEUE, key: 't' }],
     'DELETE api/v1/timers/:/*': () => [`${V1}/timers/${QUEUE}/t`, undefined, { message: 'timer.cancel', count: '1', queue: QUEUE, key: 't' }],
+    'POST api/v1/transaction': (w) => [`${V1}/transaction`, { positions: [position(w.mark, 3)] },
+        { message: 'group.position', count: '1', queue: QUEUE, group: 'g', partition: w.mark, to: '3' }],
     'POST api/v1/ephemeral/configure': () => [`${V1}/ephemeral/configure`, { queue: QUEUE, options: { maxLength: 5, retryLimit: 5 } },
         { message: 'ephemeral.configure', count: '1', queue: QUEUE, changes: 'maxLength: 10000 -> 5' }],
     'POST api/v1/ephemeral/reset': () => [`${V1}/ephemeral/reset`, { queue: QUEUE }, { message: 'ephemeral.reset', count: '1', queue: QUEUE }],
@@ -67,14 +70,14 @@ const exempt = {
         'GET api/v1/system/kv-timers', 'GET api/v1/system/shared-state'],
     'stores data': ['POST api/v1/push', 'POST api/v1/ephemeral/push', 'POST api/v1/traces', 'PUT api/v1/kv/:/*'],
     'is part of consuming a message': ['POST api/v1/ack', 'POST api/v1/ack/batch', 'POST api/v1/lease/:/extend', 'POST api/v1/ephemeral/ack',
-        'POST api/v1/transaction', 'POST streams/v1/claim', 'POST streams/v1/cycle'],
+        'POST streams/v1/claim', 'POST streams/v1/cycle'],
     'releases only a permit whose token the caller holds': ['POST api/v1/locks'],
     'only measures again': ['POST api/v1/stats/refresh'],
 };
 
 describe('the audit log', () => {
     const c = useQueen({ workers: 1, env: {
-        QUEEN_LOG_FORMAT: 'json', QUEEN_LOG_LEVEL: 'error', QUEEN_REQUEST_TIMEOUT_MS: '10000',
+        QUEEN_LOG_FORMAT: 'json', QUEEN_LOG_LEVEL: 'error',
         JWT_ENABLED: 'true', JWT_ALGORITHM: 'HS256', JWT_SECRET: SECRET, JWT_TENANT_CLAIM: 'tenant',
     } });
     const parse = (text) => text.split('\n').filter((line) => line.startsWith('{')).map((line) => JSON.parse(line)).filter((line) => line.target === 'audit');
@@ -126,6 +129,25 @@ describe('the audit log', () => {
     for (const [route, [body, fields]] of Object.entries(switches)) {
         it(`records ${route}`, async () => assertAudited(await admin({}), route, `/${route.split(' ')[1]}`, body, fields));
     }
+
+    it('records the deletes, cancels and positions of a transaction, unless it consumes or rolls back', async () => {
+        const w = await populate(await admin());
+        const commit = async (body, success = true) => {
+            const { id, answer } = w.call('POST', `${V1}/transaction`, body);
+            assert.equal((await answer).json.success, success);
+            return linesOf(id).map((line) => [line.message, line.outcome, line.count, line.key ?? line.group, line.to].join(' ').trim());
+        };
+        const changes = {
+            kv: [put(w, 'other'), { op: 'delete', ns: 'ns', key: 'absent' }, { op: 'delete', ns: 'ns', key: 'k' }],
+            timers: [timer(w, 'u'), { op: 'cancel', queue: QUEUE, timerKey: 'absent' }, { op: 'cancel', queue: QUEUE, timerKey: 't' }],
+            positions: [position('a', 5), position('b', 7), position('a', null, 'h')],
+        };
+        assert.deepEqual(await commit({ ...changes, positions: [{ ...position('a', 0), queue: 'absent' }] }, false), []);
+        assert.deepEqual(await commit(changes),
+            ['group.position done 2 g', 'group.position done 1 h start', 'kv.delete done 1 k', 'timer.cancel done 1 t']);
+        assert.deepEqual(await commit({ requiredLeases: [w.leaseId], timers: [{ op: 'cancel', queue: QUEUE, timerKey: 'u' }] }), []);
+        assert.deepEqual(await commit({ operations: [{ type: 'ack', ...ack(w) }], kv: [{ op: 'delete', ns: 'other', key: 'k' }] }), []);
+    });
 
     it('has no rate limit', async () => {
         const w = { ...await admin(), queue: QUEUE, mark: 'm' };
@@ -195,12 +217,26 @@ describe('the audit log', () => {
         assert.deepEqual(outcomes(id), ['started', 'partial 200']);
     });
 
-    it('says unknown when the database does not answer in time', async () => {
+    /* The next delete from the table fails with the SQLSTATE that leaves its outcome open. */
+    const loseOutcome = (table) => c.instance.psql(`
+        create sequence public.${table}_tries;
+        create function public.${table}_lose() returns trigger language plpgsql as $$
+        begin
+            if nextval('public.${table}_tries') = 1 then raise statement_completion_unknown; end if;
+            return old;
+        end $$;
+        create trigger lose before delete on queen.${table} for each row execute function public.${table}_lose()`);
+
+    it('says unknown when the outcome is lost, and retried when a second try succeeds', async () => {
         const w = await populate(await admin());
-        const release = await hold(c.instance, `select from queen.log_timers where txn = '${w.mark}' for update`);
-        const id = await w.done('DELETE', `${V1}/timers/${QUEUE}/t`).finally(release);
-        assert.deepEqual(outcomes(id), ['unknown']);
-        assertHas(linesOf(id)[0], { message: 'timer.cancel', subject: 'alice', key: 't', status: '503' });
+        await loseOutcome('log_timers');
+        const cancel = await w.done('DELETE', `${V1}/timers/${QUEUE}/t`);
+        assert.deepEqual(outcomes(cancel), ['unknown']);
+        assertHas(linesOf(cancel)[0], { message: 'timer.cancel', subject: 'alice', key: 't', status: '503' });
+        await loseOutcome('log_dlq');
+        const purge = await w.done('DELETE', `${V1}/dlq?queue=${QUEUE}`);
+        assert.deepEqual(outcomes(purge), ['started', 'done 1']);
+        assert.equal(linesOf(purge)[1].retried, 'true');
     });
 
     it('records queenctl tenant delete in the run directory', async () => {
@@ -233,6 +269,9 @@ describe('the audit log', () => {
             await release();
         }
         assert.deepEqual(outcomes(id), ['started']);
+        await until(async () => !await c.instance.psql(`select 1 from queen.queues where queen.name_tenant_v1(name) = '${who.tenant}'`), 'the deletion commits');
+        /* The keeper of any host does this, but only every ten seconds. */
+        await c.instance.psql('do $$ begin while queen.log_deleted_purge_v1(1000, 200) > 0 loop end loop; end $$');
         const line = await until(() => linesOf(id, 'keeper')[0], "the keeper's line", 60000);
         assertHas(line, { message: 'queue.delete', outcome: 'done', count: '600', subject: 'alice', tenant: who.tenant, address: '127.0.0.1', queue: QUEUE });
         await until(async () => await c.instance.psql('select count(*) from queen.queue_deletions') === '0', 'the counts are removed');
