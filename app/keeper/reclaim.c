@@ -31,10 +31,11 @@ struct reclaim {
 
 /* VACUUM takes no parameter and cannot run in a function. A role that does not own the table gets a
  * warning, and autovacuum does the work later. */
-#define VACUUM_OF(table)                                                                           \
-    {                                                                                              \
-        .name = #table, .sql = "vacuum (skip_locked, index_cleanup on) queen." #table              \
-    }
+/* Versions 14 and 19 of clang-format lay out braces in a macro differently. */
+// clang-format off
+#define VACUUM_OF(table) \
+    {.name = #table, .sql = "vacuum (skip_locked, index_cleanup on) queen." #table}
+// clang-format on
 static const struct pg_statement vacuums[] = {
     VACUUM_OF(log_segments), VACUUM_OF(log_txns),           VACUUM_OF(log_old_txns),
     VACUUM_OF(log_dlq),      VACUUM_OF(log_timers),         VACUUM_OF(kv),
@@ -166,6 +167,7 @@ static void reclaim_wait(struct loop_timer *timer)
     struct pg_lane_config lane = {.name = "reclaim",
                                   .conninfo = k->settings.database_url,
                                   .connections = 1,
+                                  .kind = PG_LANE_OPTIONAL,
                                   .statement_timeout_ms = STATEMENT_MS};
     r->lane = pg_lane_new(k->loop, &lane);
     pg_periodic_start(&r->round, k->loop, r->lane);
