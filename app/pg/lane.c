@@ -167,11 +167,17 @@ static void lane_shrink(struct pg_lane *lane, uint64_t idle_ms)
     }
 }
 
-/* Closes the first connection of a lane without work, or ends its attempts to open one. */
-static void lane_rest(struct pg_lane *lane)
+/* An optional lane yields its first connection too. */
+static bool lane_stands_back(const struct pg_lane *lane)
+{
+    return lane->kind == PG_LANE_OPTIONAL && lane->paused;
+}
+
+/* Closes the first connection if it has been idle for so long, or ends the attempts to open it. */
+static void lane_rest(struct pg_lane *lane, uint64_t idle_ms)
 {
     struct connection *c = &lane->connections[0];
-    if (c->state == CONN_IDLE && loop_now_ms(lane->loop) >= c->asked_ms + UNNEEDED_MS) {
+    if (c->state == CONN_IDLE && loop_now_ms(lane->loop) >= c->asked_ms + idle_ms) {
         connection_release(c);
         lane->up--;
     } else if (c->state == CONN_DOWN && !c->renewing) {
@@ -257,7 +263,7 @@ void pg_lane_dispatch(struct pg_lane *lane)
     for (int i = 0; i < lane->connection_count && lane->queued > 0; i++)
         if (lane->connections[i].state == CONN_IDLE)
             lane_run_next(lane, &lane->connections[i]);
-    if (lane->queued == 0)
+    if (lane->queued == 0 || lane_stands_back(lane))
         return;
     if (lane->connections[0].state == CONN_UNUSED) {
         lane->lost_ms = loop_now_ms(lane->loop);
@@ -460,7 +466,9 @@ void pg_lanes_trim(bool yield)
         if (was_paused && !lane->paused)
             lane_freed(lane);
         lane_shrink(lane, yield ? 0 : UNNEEDED_MS);
-        if (lane->kind != PG_LANE_STANDING && lane->queued == 0)
-            lane_rest(lane);
+        if (lane_stands_back(lane))
+            lane_rest(lane, 0);
+        else if (lane->kind != PG_LANE_STANDING && lane->queued == 0)
+            lane_rest(lane, UNNEEDED_MS);
     }
 }

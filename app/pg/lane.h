@@ -143,7 +143,8 @@ struct pg_shortage {
 struct pg_shortage pg_lanes_shortage(void);
 
 /* Closes this process's connections that have not been needed for 10 s. Call it about once a
- * second. With `yield`, and until a call without it, each lane makes do with one connection. */
+ * second. With `yield`, and until a call without it, each lane makes do with one connection,
+ * and an optional one with none. */
 void pg_lanes_trim(bool yield);
 
 #endif

@@ -91,6 +91,29 @@ static void yielding(void **state)
     pg_lane_free(lane);
 }
 
+/* Otherwise it could keep the connection that a standing lane lacks. */
+static void optional_lane_yields_its_only_connection(void **state)
+{
+    (void)state;
+    struct probe p = probe_of(&one);
+    lane = lane_of_role(10, 1, PG_LANE_OPTIONAL);
+    check_works();
+    pg_lanes_trim(true);
+    assert_int_equal(pg_lane_up(lane), 0);
+    p.job.deadline_ms = clock_mono_ms() + 200;
+    submit(&p);
+    run_jobs(1);
+    assert_int_equal(p.status, PG_NOT_SENT);
+
+    p = probe_of(&one);
+    submit(&p);
+    pg_lane_dispatch(lane);
+    pg_lanes_trim(false);
+    run_jobs(1);
+    assert_int_equal(p.status, PG_DONE);
+    pg_lane_free(lane);
+}
+
 /* Pushes that have waited long go to the spool as soon as their lane is not connected. */
 static void deadline_is_no_outage(void **state)
 {
@@ -134,6 +157,7 @@ int main(void)
         cmocka_unit_test(opened_and_given_back),
         cmocka_unit_test(spare_connections_stay_free),
         cmocka_unit_test(yielding),
+        cmocka_unit_test(optional_lane_yields_its_only_connection),
         cmocka_unit_test(deadline_is_no_outage),
         cmocka_unit_test(shortage),
     };
