@@ -2,12 +2,13 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
+import { hold } from '../lib/hold.mjs';
 import { checkout, freePort, run, signal, startInstance } from '../lib/instance.mjs';
 import { databaseUrl, startPgBouncer, startPostgres } from '../lib/postgres.mjs';
 import { until } from '../lib/queen.mjs';
 import { queenctl } from '../lib/queenctl.mjs';
 import { machineEnvironment } from './lib/machine.mjs';
-import { assertRoundTrip, scratchDirectory } from './lib/setup.mjs';
+import { assertRoundTrip, curl, scratchDirectory } from './lib/setup.mjs';
 
 const MACHINES = [
     { cores: 1, files: 'unlimited', shmMb: 64, workers: 1, maxConnections: 252 },
@@ -56,12 +57,20 @@ describe('control groups', () => {
         });
     }
 
-    it('size the workers, nginx, the private cluster and the shared memory', async (t) => {
-        const instance = await startOn(t, { cores: 64, cgroup: { files: { 'fs/cpu.max': '250000 100000', 'fs/memory.max': 384 << 20 } } });
+    it('size the workers, nginx, the private cluster, the shared memory and the memory for bodies', async (t) => {
+        const cgroup = { files: { 'fs/cpu.max': '250000 100000', 'fs/memory.max': 384 << 20 } };
+        const instance = await startOn(t, { cores: 64, cgroup }, { QUEEN_ADMIT_HOLD_MS: '100', QUEEN_ADMIT_WAIT_MS: '50000' });
         await assertServes(instance, 2);
         assert.equal(instance.pids().nginx.length - 1, 3);
         assert.equal(await instance.psql("select current_setting('max_connections'), current_setting('shared_buffers')"), '252|48MB');
         assert.match(['worker', 'flusher', 'keeper'].map((name) => instance.log(name)).join(''), /the ack registry gets 32 of 64 MiB/);
+
+        // Each of the two workers has 64 MiB, so one of three bodies of 33 MiB finds no room.
+        fs.writeFileSync(`${dir}/body`, JSON.stringify({ items: [{ queue: 'queue-0', payload: 1 }] }).padEnd(33 << 20));
+        const release = await hold(instance, 'lock table queen.log_segments in exclusive mode');
+        const pushes = [1, 2, 3].map(() => curl(`${instance.url}/api/v1/push`, '--data-binary', `@${dir}/body`));
+        await until(async () => /reason="memory"\S* [1-9]/.test((await curl(`${instance.url}/metrics/prometheus`)).text), 'a refusal for memory').finally(release);
+        await Promise.all(pushes);
     });
 });
 
