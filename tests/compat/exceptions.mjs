@@ -5,6 +5,7 @@
 //   test      its own name, without the names of its suites
 //   error     part of one line of the failure, so that a failure for another reason is still reported
 //   corrects  the wrong result that the test asserts
+//   sometimes true if the test may also pass
 const FIRST = ['14fe627'];
 const SECOND = ['f596b3d'];
 const BOTH = [...FIRST, ...SECOND];
@@ -88,6 +89,11 @@ const WRONG_REFUSALS = [
 
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
+    {
+        releases: BOTH, file: 'long_poll', test: '1,000 polls are parked without database connections, and every one is served',
+        error: ' database connections, ', sometimes: true,
+        corrects: 'Every connection was opened at the start. The test allows two more, and lanes now open theirs on demand.',
+    },
     {
         releases: SECOND, file: 'auth', test: 'each role reaches exactly its routes, with every method and spelling', error: 'needs the role',
         corrects: 'A 403 did not say which role was needed.',

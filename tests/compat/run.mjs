@@ -1,5 +1,5 @@
 // node tests/compat/run.mjs [FILE...]: runs the end-to-end tests of each release, unedited, against the current build.
-// Every failure must be listed in exceptions.mjs, and every listed failure must occur.
+// Every failure must be listed in exceptions.mjs, and every listed failure must occur unless it is marked `sometimes`.
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -41,7 +41,7 @@ function judgeFile(release, { file, code, output, seconds }) {
     const failures = results.filter((result) => 'error' in result).map((result) => ({ ...result, file: name }));
     const listed = EXCEPTIONS.filter((exception) => exception.releases.includes(release));
     const unlisted = failures.filter((failure) => !isExcepted(failure, listed));
-    const stale = listed.filter((exception) => exception.file === name && !failures.some((failure) => covers(exception, failure)));
+    const stale = listed.filter((exception) => exception.file === name && !exception.sometimes && !failures.some((failure) => covers(exception, failure)));
     const found = [
         ...unlisted.map(({ test, error }) => `"${test}" failed\n${error}`),
         ...stale.map(({ test }) => `"${test}" no longer fails as listed in tests/compat/exceptions.mjs`),

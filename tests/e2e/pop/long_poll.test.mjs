@@ -199,10 +199,10 @@ describe('long poll', () => {
     it('1,000 polls are parked without database connections, and every one is served', { timeout: 120000 }, async (t) => {
         const queue = unique();
         const agent = new http.Agent({ keepAlive: false, maxSockets: Infinity });
-        const connections = async () => Number(String(await c.instance.psql('select count(*) from pg_stat_activity where datname = current_database()')).trim());
-        const before = await connections();
+        const connections = async () => Number(String(await c.instance.psql("select count(*) from pg_stat_activity where application_name like 'queen-%'")).trim());
         const polls = await park(...Array.from({ length: 1000 }, () => () => c.queen.pop(queue, { wait: true, timeout: 90000, batch: 1 }, { agent })));
-        assert.ok((await connections()) <= before + 2, `${await connections()} database connections, ${before} before`);
+        const most = 12 * c.instance.pids().worker.length + 2 + 7; // what the workers, the flusher and the keeper may open
+        assert.ok((await connections()) <= most, `${await connections()} database connections`);
         assert.equal((await c.queen.get('/health')).status, 200, 'the workers serve others meanwhile');
         const started = Date.now();
         const expected = [];
