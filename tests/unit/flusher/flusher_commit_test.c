@@ -127,6 +127,18 @@ static void test_postgres_crash(void **state)
     }
 }
 
+/* With a short timeout, the first tries may end before the flusher has connected again. */
+static void assert_commits_again(unsigned partition)
+{
+    uint64_t until = clock_mono_ms() + PATIENCE_MS;
+    while (committed(partition) != 100) {
+        size_t ticket = answered + 1;
+        assert_true(clock_mono_ms() < until);
+        worker_send(ticket, partition, partition);
+        worker_await(ticket);
+    }
+}
+
 /* PostgreSQL is away for longer than anybody waits. What was never sent has not happened; what was
  * under way may have. */
 static void test_postgres_away(void **state)
@@ -147,9 +159,7 @@ static void test_postgres_away(void **state)
     assert_int_equal(verdicts[2], ACK_NOT_TRIED);
     assert_int_equal(committed(1), -1);
     assert_int_equal(committed(2), -1);
-    worker_send(3, 2, 2);
-    worker_await(3);
-    assert_int_equal(verdicts[3], ACK_COMMITTED);
+    assert_commits_again(2);
 }
 
 /* A statement that runs into its deadline may still commit: unknown. */
@@ -164,9 +174,7 @@ static void test_deadline_is_unknown(void **state)
     worker_await(1);
     assert_int_equal(verdicts[1], ACK_UNKNOWN);
     PQfinish(lock);
-    worker_send(2, 2, 2);
-    worker_await(2);
-    assert_int_equal(verdicts[2], ACK_COMMITTED);
+    assert_commits_again(2);
 }
 
 int main(int argc, char **argv)
