@@ -240,7 +240,7 @@ await_database() {
 relay_logs() {
     local name fifo=$RUN/log/relay
     as_user mkfifo -m 0600 "$fifo"
-    for name in $COMPONENTS access; do
+    for name in $COMPONENTS access queenctl; do
         as_user ln --backup=simple --suffix=.old "$fifo" "$RUN/log/$name.log"
     done
     # shellcheck disable=SC2016

@@ -1,24 +1,41 @@
 /* Chooses the output and the subject of queenctl's audit lines. */
 #include "ctl/local_audit.h"
 
+#include <fcntl.h>
 #include <limits.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+/* `queen serve` copies this FIFO to its stdout. One that a killed instance left has no reader,
+ * and the logger would wait for ever to open it. */
+static bool find_relay(const char *run_dir, char path[PATH_MAX])
+{
+    struct stat status;
+    (void)snprintf(path, PATH_MAX, "%s/log/queenctl.log", run_dir);
+    if (lstat(path, &status) != 0 || !S_ISFIFO(status.st_mode) || status.st_uid != geteuid())
+        return false;
+    int fd = open(path, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
+    return fd >= 0 && close(fd) == 0;
+}
+
+/* A file of another owner would lock the services out of their fallback. */
+static bool find_fallback(const char *run_dir, char path[PATH_MAX])
+{
+    struct stat directory;
+    (void)snprintf(path, PATH_MAX, "%s/queen.log", run_dir);
+    return stat(run_dir, &directory) == 0 && directory.st_uid == geteuid();
+}
+
 void local_audit_open(const struct settings *settings)
 {
     struct settings own = *settings;
-    struct stat directory;
     struct err err;
     char path[PATH_MAX];
-    /* A file of another owner would lock the services out of their fallback. */
-    bool ours = stat(own.run_dir, &directory) == 0 && directory.st_uid == geteuid();
-    if (ours && strcmp(own.log_output, "stderr") == 0) {
-        (void)snprintf(path, sizeof path, "%s/queen.log", own.run_dir);
+    if (strcmp(own.log_output, "stderr") == 0 &&
+        (find_relay(own.run_dir, path) || find_fallback(own.run_dir, path)))
         own.log_output = path;
-    }
     if (!logger_configure(&own, &err))
         (void)fprintf(stderr, "warning: %s\n", err.text);
 }

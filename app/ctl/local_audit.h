@@ -5,8 +5,9 @@
 #include "base/logger.h"
 #include "base/settings.h"
 
-/* Sends the logger's lines to QUEEN_LOG_OUTPUT. The services' stderr is out of reach, so queen.log
- * in the run directory takes its place. Print later errors to stderr yourself. */
+/* Sends the logger's lines to QUEEN_LOG_OUTPUT. The services' stderr is out of reach, so the relay
+ * of `queen serve` takes its place, or else queen.log in the run directory. Print later errors to
+ * stderr yourself. */
 void local_audit_open(const struct settings *settings);
 
 /* Logs a line with the local user as its subject. At most eight fields describe the target. */

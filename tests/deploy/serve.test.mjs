@@ -23,6 +23,7 @@ describe('the scripts, as containers use them', { timeout: 300000 }, () => {
             http_proxy: `http://127.0.0.1:${await freePort()}`, // not for the script's own requests
         };
         const queen = (command) => run(script, [command], { env, cwd: '/', ...user });
+        const forgetKey = () => run(`${volume}/bin/queenctl`, ['forget-key'], { env, cwd: '/', ...user });
         const instance = new Instance({ url: `http://127.0.0.1:${port}`, runDir: volume, env });
         await server.ctl('stop');
         const child = spawn(script, ['serve'], { env, cwd: '/', ...user, stdio: ['ignore', 'pipe', 'inherit'] });
@@ -43,6 +44,8 @@ describe('the scripts, as containers use them', { timeout: 300000 }, () => {
         await logged(/Queen is up/);
         await assertRoundTrip(instance.url, 'orders');
         await logged(/method="POST" path="\/api\/v1\/push"/);
+        await forgetKey();
+        await logged(/audit: encryption.forget_key outcome="done"/);
         signal(instance.pids().keeper, 'SIGKILL');
         await logged(/supervise.* keeper: ended with status 137/);
         assert.equal(fs.statSync(`${volume}/nginx.conf`).mode & 0o077, 0);
@@ -55,6 +58,7 @@ describe('the scripts, as containers use them', { timeout: 300000 }, () => {
         await instance.killAll();
         await closed; // the relay has ended too
         await assert.rejects(queen('alive'), /no worker answers/);
+        await forgetKey(); // does not wait for a reader of the FIFO that is left
         await queen('up');
         assert.equal((await curl(`${instance.url}/health`)).status, 200);
         assert.match(instance.log('worker'), /INFO/);
