@@ -73,6 +73,12 @@ describe('the image', { timeout: 900000 }, () => {
             await assert.rejects(container.exec('id', '-un'), /cannot find name/);
         });
 
+        it('has a queenctl check that refuses DATABASE_URL alone', async () => {
+            assert.match(await container.exec('queenctl', 'check'), /^database: /m);
+            const alone = ['QUEEN_DATABASE_URL=', 'DATABASE_URL=postgresql://127.0.0.1:1/app'];
+            await assert.rejects(container.exec('env', ...alone, 'queenctl', 'check'), /DATABASE_URL is set/);
+        });
+
         it('logs on stdout only, nginx too', async () => {
             await container.logged(/^\{.*"method":"POST","path":"\/api\/v1\/push"/m);
             for (const program of ['worker', 'flusher', 'keeper']) await container.logged(new RegExp(`^\\{.*"program":"[a-z-]*${program}"`, 'm'));
