@@ -9,10 +9,10 @@ _queenctl() {
     else
         case "$command $previous" in
         'dlq dlq') words='list reasons replay purge add' ;;
-        'tenant tenant') words='list delete' ;;
+        'tenant tenant') words='list delete id' ;;
         'seek --to') words='start end' ;;
         *' --sort') words='name pending' ;;
-        *' --role') words='admin read-write read-only write-only' ;;
+        *' --role') words='operator admin read-write read-only write-only' ;;
         *' --cacert' | 'push '* | 'exec '*) compopt -o default ;;
         esac
     fi

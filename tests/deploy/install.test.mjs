@@ -76,6 +76,8 @@ describe('an installed Queen', { timeout: 300000 }, () => {
             `${prefix}/share/bash-completion/completions/queenctl`, `${prefix}/bin/queenctl`, ...words])).split(' ');
         assert.deepEqual(await complete('w'), ['why']);
         assert.deepEqual(await complete('dlq', 're'), ['reasons', 'replay']);
+        assert.deepEqual(await complete('tenant', 'i'), ['id']);
+        assert.deepEqual(await complete('token', '--role', 'o'), ['operator']);
         assert.deepEqual(await complete('lag', '--w'), ['--watch']);
         const page = fs.readFileSync(`${prefix}/share/man/man1/queenctl.1`, 'utf8').replaceAll('\\-', '-');
         const help = await run(`${prefix}/bin/queenctl`, ['--help']);
