@@ -19,11 +19,11 @@ groups:
           runbook_url: docs/troubleshooting.md#queenprocessmissing
 
       - alert: QueenDatabaseUnreachable
-        expr: queen_file_buffer_db_healthy == 0
+        expr: queen_file_buffer_db_healthy == 0 or sum without (cause) (queen_database_lanes_without_connection) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has no connection to PostgreSQL."
+          summary: "{{ $labels.instance }} cannot connect to PostgreSQL."
           runbook_url: docs/troubleshooting.md#queendatabaseunreachable
 
       - alert: QueenRequestsFailing

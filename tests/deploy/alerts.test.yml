@@ -40,7 +40,25 @@ tests:
         exp_alerts:
           - exp_labels: {instance: a, job: queen, severity: critical}
             exp_annotations:
-              summary: a has no connection to PostgreSQL.
+              summary: a cannot connect to PostgreSQL.
+              runbook_url: docs/troubleshooting.md#queendatabaseunreachable
+
+  - interval: 1m
+    input_series:
+      - series: queen_file_buffer_db_healthy{instance="a", job="queen"}
+        values: 1x41
+      - series: queen_database_lanes_without_connection{instance="a", job="queen", cause="exhausted"}
+        values: 0x20 3x20
+      - series: queen_database_lanes_without_connection{instance="a", job="queen", cause="failing"}
+        values: 0x20 1x20
+    alert_rule_test:
+      - {alertname: QueenDatabaseUnreachable, eval_time: 20m, exp_alerts: []}
+      - alertname: QueenDatabaseUnreachable
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {instance: a, job: queen, severity: critical}
+            exp_annotations:
+              summary: a cannot connect to PostgreSQL.
               runbook_url: docs/troubleshooting.md#queendatabaseunreachable
 
   - interval: 1m
