@@ -2575,7 +2575,7 @@ paths:
                   keeper: {type: string}
                   storage: {type: string, enum: [ok, full, unknown, unwatched]}
         '503':
-          description: The broker is unhealthy. While a lane can get no database connection, `connections` is `exhausted` or `failing`.
+          description: The broker is unhealthy. The body has the fields of a 200. While a lane can get no database connection, `connections` is `exhausted` or `failing`.
           content: {application/json: {schema: {type: object}}}
         default: {$ref: '#/components/responses/Error'}
   /status:
