@@ -356,10 +356,12 @@ describe('POST /streams/v1/cycle', () => {
         const s = await stream();
         const total = 60;
         for (let i = 0; i < total; i += 3) await c.queen.push(s.queue, [`m${i}`, `m${i + 1}`, `m${i + 2}`], `p${i % 2}`);
-        let cutting = true;
+        // Each batch allows two more cuts. Without that bound, a quick cutter lets no cycle finish.
+        let cutting = true, cuts = 0, allowed = 0;
+        const cut = "select count(pg_terminate_backend(pid)) from pg_stat_activity where application_name like '%streams%'";
         const cutter = (async () => {
             while (cutting) {
-                await c.queen.instance.psql("select pg_terminate_backend(pid) from pg_stat_activity where application_name like '%streams%'");
+                if (cuts < allowed) cuts += Number(await c.queen.instance.psql(cut));
                 await new Promise((resolve) => setTimeout(resolve, 15));
             }
         })();
@@ -370,6 +372,7 @@ describe('POST /streams/v1/cycle', () => {
                 if (answer.status === 204) break;
                 assert.equal(answer.status, 200, answer.text);
                 s.batch = answer.json;
+                allowed = cuts + 2;
                 const before = (await state(s)).count ?? 0;
                 await done(cycle(s, {
                     state_ops: [{ type: 'upsert', key: 'count', value: before + s.batch.messages.length }],
@@ -382,6 +385,7 @@ describe('POST /streams/v1/cycle', () => {
             await cutter;
         }
         assert.equal(committed, total);
+        assert.ok(cuts > 0);
         const counts = await c.queen.instance.psql(`select sum(value::int) from queen.stream_state where query_id = '${s.id}'`);
         assert.equal(Number(counts), total);
         const { messages } = (await c.queen.pop(s.sink, { batch: 1000 })).json;

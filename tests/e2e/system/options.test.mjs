@@ -41,10 +41,12 @@ async function withInstance(settings, fn) {
 describe('settings', { concurrency: 2 }, () => {
     const combinations = [
         { workers: 2, env: { QUEEN_ACK_REGISTRY: '0', QUEEN_ACK_FUSION: '1' } },
-        { workers: 2, env: { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '0' } },
         { workers: 1, env: { QUEEN_ACK_REGISTRY: '0', QUEEN_ACK_FUSION: '0', QUEEN_READY_BOARD: '0' } },
-        { workers: 3, env: { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '1' } },
     ];
+    // For make soak. The model test has the first of these settings, and the topics' own run the second, with two workers.
+    if (process.env.QUEEN_TEST_ALL_SETTINGS) {
+        combinations.push({ workers: 2, env: { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '0' } }, { workers: 3, env: { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '1' } });
+    }
     for (const settings of combinations) {
         it(`acks answer the same with ${settings.workers} workers and ${JSON.stringify(settings.env)}`, { timeout: 180000 }, async () => {
             await withInstance(settings, async (instance) => {
