@@ -51,7 +51,7 @@ help:
 	@echo 'make test-clients the published Python and Rust libraries, and schemathesis; needs PyPI, crates.io and cargo'
 	@echo 'make test-compat  the HTTP tests of every release, unedited, against this build'
 	@echo 'make test-debian  make run, test and deb in bare roots of Debian 12 and 13; make test-arm64: unit tests under qemu'
-	@echo 'make soak         the model test of push, pop and ack at length, from a new seed'
+	@echo 'make soak         the ack tests with all settings, and the model test at length, from a new seed'
 	@echo 'make fuzz         libFuzzer on the input readers, two minutes each'
 	@echo 'make test-failover  a Patroni cluster whose primary is switched over, killed and frozen under load'
 	@echo 'make test-container  build the container image and run it; needs root, but no engine or registry'
