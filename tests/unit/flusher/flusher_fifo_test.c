@@ -204,6 +204,7 @@ static void test_backpressure(void **state)
         if (fifo_write(ack_fd, &r, sizeof r) == FIFO_DONE) {
             sent++;
             full_for = 0;
+            until = clock_mono_ms() + PATIENCE_MS;
         } else {
             (void)usleep(1000);
             full_for++;

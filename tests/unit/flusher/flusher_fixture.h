@@ -140,7 +140,8 @@ static inline void worker_await(size_t count)
 {
     uint64_t until = clock_mono_ms() + PATIENCE_MS;
     while (answered < count && clock_mono_ms() < until)
-        (void)worker_read(100);
+        if (worker_read(100) > 0)
+            until = clock_mono_ms() + PATIENCE_MS;
     assert_int_equal(answered, count);
 }
 
