@@ -15,7 +15,10 @@ async function flood(t, options, answer) {
   const seen = { requests: 0, connections: 0 };
   const server = http.createServer((request, response) => answer(seen.requests++, request, response));
   server.on('connection', () => seen.connections++);
-  t.after(() => server.close().closeAllConnections());
+  t.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const report = await generate(asArguments({ port: server.address().port, scenario: 'flood', warmup: 0, seconds: 600, timeout: 600_000, ...options }));
   const { lag_ms, ...counts } = report.flood;

@@ -341,8 +341,8 @@ describe('life of an instance', () => {
                 }
                 assert.doesNotMatch(environment, /(^|\0)HOME=\/root\0/);
             }
-            const others = fs.readdirSync(instance.runDir, { recursive: true }).filter((file) => fs.lstatSync(path.join(instance.runDir, file), { throwIfNoEntry: false })?.uid === 0);
-            assert.deepEqual(uid === 0 ? [] : others, [], 'of root');
+            const others = await run('find', [instance.runDir, '-ignore_readdir_race', '-uid', '0']);
+            assert.equal(uid === 0 ? '' : others, '', 'of root');
             assert.equal(fs.statSync(instance.runDir).mode & 0o777, 0o700);
             assert.equal(fs.statSync(path.join(instance.runDir, 'environment')).mode & 0o777, 0o600);
             const modes = fs.readdirSync(instance.runDir).filter((f) => /\.(fifo|sock)$/.test(f)).map((f) => fs.statSync(path.join(instance.runDir, f)).mode & 0o777);
