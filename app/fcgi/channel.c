@@ -114,15 +114,15 @@ void channel_close(struct channel *c)
     fcgi_server_check_drained(s);
 }
 
-/* Ends an idle connection of a stopping server. A retiring one sends an empty STDERR record: nginx
- * closes a kept connection on which anything arrives, and skips the record if it has just sent a
- * request. That request is then served, and this is repeated. */
+/* Ends an idle connection of a stopping server with an empty STDERR record: nginx closes a kept
+ * connection on which anything arrives, and skips the record if it has just sent a request. That
+ * request is then served, and this is repeated. */
 static void channel_dismiss(struct channel *c)
 {
     static const FCGI_Header record = {
         .version = FCGI_VERSION_1, .type = FCGI_STDERR, .requestIdB0 = 1};
-    if (!c->server->retiring || send(c->fcgi.ipcFd, &record, sizeof record,
-                                     MSG_DONTWAIT | MSG_NOSIGNAL) != (ssize_t)sizeof record)
+    if (send(c->fcgi.ipcFd, &record, sizeof record, MSG_DONTWAIT | MSG_NOSIGNAL) !=
+        (ssize_t)sizeof record)
         channel_close(c);
 }
 

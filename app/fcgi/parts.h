@@ -21,8 +21,7 @@ struct fcgi_server {
     size_t answer_bytes;              /* of large answers that nginx has not taken yet */
     struct channel_queue connections; /* by channel.link: adopted and not closed */
     bool stopping;
-    bool retiring; /* stopping, and nginx is the side that closes each connection */
-    bool drained;  /* reported */
+    bool drained; /* reported */
     struct loop_task drained_task;
     unsigned char preview[FCGI_PREVIEW_BYTES];
 };

@@ -133,7 +133,7 @@ bool fcgi_server_start(struct loop *loop, const struct fcgi_server_config *confi
     return true;
 }
 
-static void fcgi_server_drain(struct fcgi_server *s)
+void fcgi_server_retire(struct fcgi_server *s)
 {
     if (s->stopping)
         return;
@@ -151,13 +151,7 @@ static void fcgi_server_drain(struct fcgi_server *s)
 void fcgi_server_stop(struct fcgi_server *s)
 {
     body_memory_stop(&s->memory);
-    fcgi_server_drain(s);
-}
-
-void fcgi_server_retire(struct fcgi_server *s)
-{
-    s->retiring = true;
-    fcgi_server_drain(s);
+    fcgi_server_retire(s);
 }
 
 void fcgi_server_free(struct fcgi_server *s)

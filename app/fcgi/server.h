@@ -32,13 +32,13 @@ struct fcgi_server_config {
 MUST_CHECK bool fcgi_server_start(struct loop *loop, const struct fcgi_server_config *config,
                                   struct fcgi_server **out, struct err *err);
 
-/* Stops accepting, closes idle kept connections, lets open requests finish; then drained(). The
+/* Stops accepting and lets open requests finish; then drained(). nginx may be writing a request
+ * into an idle connection at any moment, so it is made to close them itself. */
+void fcgi_server_retire(struct fcgi_server *server);
+
+/* The same, but refuses requests that wait for memory. It may follow fcgi_server_retire(). The
  * application answers its parked requests itself. */
 void fcgi_server_stop(struct fcgi_server *server);
-
-/* The same without failing a request: nginx may be writing one into an idle connection at any
- * moment, so it is made to close them itself. fcgi_server_stop() may follow. */
-void fcgi_server_retire(struct fcgi_server *server);
 void fcgi_server_free(struct fcgi_server *server);
 
 size_t fcgi_server_connections(const struct fcgi_server *server);

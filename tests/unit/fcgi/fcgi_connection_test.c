@@ -262,6 +262,38 @@ static void a_peer_that_reads_no_answers_is_dropped(void **state)
     fixture_stop(&f);
 }
 
+/* What makes nginx close a kept connection. */
+static void assert_asked_to_close(int fd)
+{
+    struct buf content = {0};
+    assert_int_equal(wire_read_record(fd, &content), FCGI_STDERR);
+    assert_int_equal(content.n, 0);
+    buf_free(&content);
+}
+
+static void assert_dismissed(int fd)
+{
+    assert_asked_to_close(fd);
+    (void)close(fd);
+}
+
+static void stop_serves_a_request_that_crosses_the_dismissal(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_start(&f, &plain, 0);
+    int fd = fixture_connect(f.socket);
+    ask_on(fd, "/null", NULL, 0);
+    assert_answer(wire_answer(fd), 200, "{}");
+    assert_int_equal(kill(f.server, SIGTERM), 0);
+    assert_asked_to_close(fd);
+    ask_on(fd, "/echo", "x", 1);
+    assert_answer(wire_answer(fd), 200, "x");
+    assert_dismissed(fd);
+    assert_int_equal(process_wait(f.server), 0);
+    fixture_remove(&f);
+}
+
 static void stop_answers_what_is_open_and_closes_the_rest(void **state)
 {
     (void)state;
@@ -284,16 +316,16 @@ static void stop_answers_what_is_open_and_closes_the_rest(void **state)
     assert_int_equal(kill(f.server, SIGTERM), 0);
     assert_answer(wire_answer(parked), 200, "held 0");
     assert_answer(wire_answer(held), 200, "held 3");
-    assert_closed(idle);
-    assert_closed(parked);
-    assert_closed(held);
+    assert_dismissed(idle);
+    assert_dismissed(parked);
+    assert_dismissed(held);
     assert_true(wire_send_part(reading, out.p + out.n - 10, 10));
     assert_answer(wire_answer(reading), 200, "late");
-    assert_closed(reading);
+    assert_dismissed(reading);
     struct answer a = wire_answer(sending);
     assert_int_equal(a.body.n, 20971520);
     answer_free(&a);
-    assert_closed(sending);
+    assert_dismissed(sending);
     assert_int_equal(process_wait(f.server), 0);
     buf_free(&out);
     fixture_remove(&f);
@@ -315,9 +347,9 @@ static void stop_refuses_who_waits_for_memory(void **state)
     assert_int_equal(kill(f.server, SIGTERM), 0);
     assert_answer(wire_answer(waiter), 429, "{\"error\":\"overloaded\",\"code\":\"overloaded\"}");
     assert_answer(wire_answer(holder), 200, "held 900000");
-    assert_int_equal(process_wait(f.server), 0);
     (void)close(holder);
     (void)close(waiter);
+    assert_int_equal(process_wait(f.server), 0);
     free(bytes);
     fixture_remove(&f);
 }
@@ -342,7 +374,7 @@ static void requests_already_written_are_served_at_stop(void **state)
     assert_int_equal(kill(f.server, SIGCONT), 0);
     for (int i = 0; i < N; i++) {
         assert_answer(wire_answer(fd[i]), 200, "x");
-        assert_closed(fd[i]);
+        assert_dismissed(fd[i]);
     }
     assert_int_equal(process_wait(f.server), 0);
     fixture_remove(&f);
@@ -372,6 +404,7 @@ int main(void)
         cmocka_unit_test(slow_readers_do_not_use_up_the_threads),
         cmocka_unit_test(a_peer_that_reads_no_answers_is_dropped),
         cmocka_unit_test(stop_answers_what_is_open_and_closes_the_rest),
+        cmocka_unit_test(stop_serves_a_request_that_crosses_the_dismissal),
         cmocka_unit_test(stop_refuses_who_waits_for_memory),
         cmocka_unit_test(requests_already_written_are_served_at_stop),
         cmocka_unit_test(a_server_without_connections_stops),
