@@ -10,7 +10,12 @@ const ackOp = (message, more = {}) => ({ type: 'ack', transactionId: message.tra
 
 describe('transactions over connections that break', () => {
     const near = useQueen({ workers: 1 });
-    const far = useFarHost(near, { workers: 1, env: { QUEEN_REQUEST_TIMEOUT_MS: '3000' } });
+    // Each cut lengthens the pause before the next connection, so a try that must succeed needs a distant deadline.
+    const far = useFarHost(near, { workers: 1, env: { QUEEN_REQUEST_TIMEOUT_MS: '50000' } });
+    const hasty = useFarHost(near, { workers: 1, env: { QUEEN_REQUEST_TIMEOUT_MS: '3000' } });
+
+    /* So that the deadline does not pass while the lane still connects. */
+    const connected = () => until(async () => (await hasty.queen.post('/api/v1/transaction', { operations: [pushOp(unique(), 'x')] })).json.success, 'a transaction commits');
 
     /* One of everything; a second run would show in each part. */
     async function bundle() {
@@ -84,9 +89,10 @@ describe('transactions over connections that break', () => {
     it('cut until the deadline: the outcome is unknown, and said to be', async () => {
         const { body, times } = await bundle();
         delete body.operations[2].status;
-        far.relay.cut('transaction', 'after', 1e9);
-        const answer = await far.queen.post('/api/v1/transaction', body);
-        far.relay.cut('transaction', 'after', 0);
+        await connected();
+        hasty.relay.cut('transaction', 'after', 1e9);
+        const answer = await hasty.queen.post('/api/v1/transaction', body);
+        hasty.relay.cut('transaction', 'after', 0);
         assert.deepEqual([answer.status, answer.json.code, answer.headers['retry-after']], [503, 'outcome_unknown', '1'], answer.text);
         assert.match(answer.json.error, /outcome_unknown/);
         assert.deepEqual(await times(), [1, 1, 0, true]);
@@ -96,10 +102,11 @@ describe('transactions over connections that break', () => {
         const ns = unique('full');
         await near.instance.psql(`create function queen.test_full() returns trigger language plpgsql as $$ begin raise disk_full; end $$;
             create trigger test_full before insert on queen.kv for each row when (new.namespace = '${ns}') execute function queen.test_full()`);
-        far.relay.cut('transaction', 'before');
-        const answer = await far.queen.post('/api/v1/transaction', { kv: [{ op: 'put', ns, key: 'k', value: 1, forever: true }] });
+        await connected();
+        hasty.relay.cut('transaction', 'before');
+        const answer = await hasty.queen.post('/api/v1/transaction', { kv: [{ op: 'put', ns, key: 'k', value: 1, forever: true }] });
         await near.instance.psql('drop function queen.test_full cascade');
-        assert.equal(far.relay.hits, 1);
+        assert.equal(hasty.relay.hits, 1);
         assert.deepEqual([answer.status, answer.json.code], [503, 'outcome_unknown'], answer.text);
     });
 });
