@@ -6,9 +6,12 @@
 #include "wire/uri.h"
 #include "worker/ack/ack.h"
 #include "worker/ack/lease.h"
+#include "worker/control/group_pause.h"
 #include "worker/control/groups.h"
+#include "worker/control/lease_end.h"
 #include "worker/control/maintenance.h"
 #include "worker/control/queue_admin.h"
+#include "worker/control/queue_options.h"
 #include "worker/control/resources.h"
 #include "worker/control/switches.h"
 #include "worker/control/why.h"
@@ -23,9 +26,11 @@
 #include "worker/kv/locks.h"
 #include "worker/messages/dlq.h"
 #include "worker/messages/messages.h"
+#include "worker/messages/search.h"
 #include "worker/messages/traces.h"
 #include "worker/pop/pop.h"
 #include "worker/push/push.h"
+#include "worker/schedules/schedules.h"
 #include "worker/status/health.h"
 #include "worker/status/host.h"
 #include "worker/status/prometheus.h"
@@ -84,6 +89,8 @@ static const struct route routes[] = {
     {"GET", "api/v1/resources/tasks", ACCESS_READ, WORK_REPORT, resources_handle_tasks, BY_QUEUE},
     {"GET", "api/v1/resources/partitions", ACCESS_READ, WORK_REPORT, resources_handle_partitions,
      BY_QUEUE},
+    {"GET", "api/v1/resources/queue-options", ACCESS_READ, WORK_GLANCE, queue_options_handle,
+     BY_QUEUE},
     {"GET", "api/v1/consumer-groups", ACCESS_READ, WORK_REPORT, groups_handle_list, BY_QUEUE},
     /* before a group's name */
     {"GET", "api/v1/consumer-groups/lagging", ACCESS_READ, WORK_REPORT, groups_handle_lagging,
@@ -98,7 +105,14 @@ static const struct route routes[] = {
      group_handle_seek_queue, BY_QUEUE},
     {"POST", "api/v1/consumer-groups/:/queues/:/partitions/:/seek", ACCESS_READ_WRITE, WORK_BULK,
      group_handle_seek_partition, BY_QUEUE},
+    {"POST", "api/v1/consumer-groups/:/queues/:/pause", ACCESS_READ_WRITE, WORK_CONTROL,
+     group_handle_pause, BY_QUEUE},
+    {"POST", "api/v1/consumer-groups/:/queues/:/resume", ACCESS_READ_WRITE, WORK_CONTROL,
+     group_handle_resume, BY_QUEUE},
+    {"POST", "api/v1/consumer-groups/:/queues/:/partitions/:/end-lease", ACCESS_ADMIN, WORK_CONTROL,
+     lease_handle_end, BY_QUEUE},
     {"GET", "api/v1/messages", ACCESS_READ, WORK_REPORT, messages_handle_list, BY_QUEUE},
+    {"GET", "api/v1/messages/search", ACCESS_READ, WORK_REPORT, search_handle, BY_QUEUE},
     {"GET", "api/v1/messages/:/:", ACCESS_READ, WORK_CONTROL, message_handle_get, BY_QUEUE},
     {"DELETE", "api/v1/messages/:/:", ACCESS_READ_WRITE, WORK_CONTROL, message_handle_delete,
      BY_QUEUE},
@@ -123,6 +137,13 @@ static const struct route routes[] = {
     {"GET", "api/v1/timers/:", ACCESS_READ, WORK_KEYS, timers_handle_list, BY_QUEUE},
     {"GET", "api/v1/timers/:/*", ACCESS_READ, WORK_KEYS, timers_handle_get, BY_QUEUE},
     {"DELETE", "api/v1/timers/:/*", ACCESS_READ_WRITE, WORK_KEYS, timers_handle_cancel, BY_QUEUE},
+    {"GET", "api/v1/schedules", ACCESS_READ, WORK_REPORT, schedules_handle_list, BY_QUEUE},
+    {"GET", "api/v1/schedules/:", ACCESS_READ, WORK_REPORT, schedules_handle_list_queue, BY_QUEUE},
+    {"PUT", "api/v1/schedules/:/*", ACCESS_READ_WRITE, WORK_CONTROL, schedules_handle_put,
+     BY_QUEUE},
+    {"GET", "api/v1/schedules/:/*", ACCESS_READ, WORK_CONTROL, schedules_handle_get, BY_QUEUE},
+    {"DELETE", "api/v1/schedules/:/*", ACCESS_READ_WRITE, WORK_CONTROL, schedules_handle_delete,
+     BY_QUEUE},
     {"POST", "api/v1/fetch", ACCESS_READ, WORK_FETCH, fetch_handle, BY_QUEUE},
     {"POST", "api/v1/fetch/offsets", ACCESS_READ, WORK_FETCH, fetch_handle_offsets, BY_QUEUE},
     {"POST", "api/v1/partitions/changed", ACCESS_READ, WORK_FETCH, fetch_handle_changed, BY_QUEUE},
@@ -221,6 +242,7 @@ static const struct {
      {(const char *const[]){"deleteMetadata", NULL}, {"consumerGroup", "queue"}}},
     {message_handle_delete, {.path_fields = {"partitionId", "transactionId"}}},
     {timers_handle_cancel, {(const char *const[]){"txn", NULL}, {"queue", "timerKey"}}},
+    {schedules_handle_delete, {.path_fields = {"queue", "key"}}},
     {ephemeral_handle_delete, {.path_fields = {"queue"}}},
 };
 
