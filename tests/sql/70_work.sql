@@ -98,7 +98,7 @@ select is(pg_temp.made('stepwise'), 900::bigint, 'a step of the deletion of a gr
 select is((with recursive steps (cursors, subscriptions, next) as (
                select 700::bigint, 0::bigint, :'step'
                union all
-               select d.* from steps s, queen.group_delete_v2('stepwise', null, true, s.next, 700) as d where s.next is not null)
+               select d.cursors, d.subscriptions, d.next from steps s, queen.group_delete_v2('stepwise', null, true, s.next, 700) as d where s.next is not null)
            select array[sum(cursors), sum(subscriptions), count(*)] from steps), '{1600,1,4}', 'its steps add up');
 select is(pg_temp.made('stepwise') + (select count(*) from queen.log_groups where consumer_group = 'stepwise'), 0::bigint, 'and leave nothing');
 
@@ -128,11 +128,11 @@ select lives_ok($$select pg_temp.delete_in_steps('select queen.group_seek_v1(''s
 select lives_ok($$select pg_temp.delete_in_steps('select pg_temp.pop(''big'', ''w'', p_group => ''stepwise'')')$$, 'and so do those of a group that comes back');
 
 select pg_temp.push('big', 'p1002', array['m' || n]) from generate_series(1, 150) as n \g /dev/null
-select is(queen.queue_clear_v2('big', '', '', 10)::text ~ '^\(100,p100\d\)$', true, 'a step of a clear stops within a partition that has many segments');
+select is(queen.queue_clear_v2('big', '', '', 10)::text ~ '^\(100,p100\d,\d+\)$', true, 'a step of a clear stops within a partition that has many segments');
 select is((with recursive steps (cleared, next) as (
                select 100::bigint, ''
                union all
-               select c.* from steps s, queen.queue_clear_v2('big', '', s.next, 100) as c where s.next is not null)
+               select c.cleared, c.next from steps s, queen.queue_clear_v2('big', '', s.next, 100) as c where s.next is not null)
            select sum(cleared) || ' in ' || count(*) - 1 from steps), '1752 in 16', 'the steps add up');
 select pg_temp.upkeep();
 select is(pg_temp.rows($$select partitions, total, pending, dead from queen.queue_load_v1(array(select id from queen.queues where name = 'big'))$$),

@@ -5,6 +5,7 @@
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/core/audit.h"
+#include "worker/core/cursor_move.h"
 #include "worker/core/report.h"
 #include "worker/core/wake.h"
 
@@ -27,8 +28,9 @@ PG_STATEMENT(subscription_statement, "group_subscription",
 
 /* An empty partition is every partition, an empty time the end. */
 PG_STATEMENT(seek_statement, "group_seek",
-             "select queen.group_seek_v1($1, $2, nullif($3, ''), $4 = '', $4)", PG_TEXT, PG_TEXT,
-             PG_TEXT, PG_TEXT);
+             "select * from queen.group_seek_v2($1, $2, nullif($3, ''), $4 = '', $4)", PG_TEXT,
+             PG_TEXT, PG_TEXT, PG_TEXT);
+enum { SEEK_CURSORS, SEEK_SKIPPED, SEEK_REDELIVERED };
 
 PG_STATEMENT(
     preview_statement, "group_seek_preview",
@@ -38,7 +40,7 @@ PG_STATEMENT(
 PG_STATEMENT(delete_statement, "group_delete",
              "select * from queen.group_delete_v2($1, nullif($2, ''), $3 <> 0, $4, 5000)", PG_TEXT,
              PG_TEXT, PG_INT4, PG_TEXT);
-enum { DELETE_CURSORS, DELETE_SUBSCRIPTIONS, DELETE_NEXT };
+enum { DELETE_CURSORS, DELETE_SUBSCRIPTIONS, DELETE_NEXT, DELETE_SKIPPED, DELETE_REDELIVERED };
 
 /* The call's names by place in call.text. */
 enum { GROUP, QUEUE, PARTITION, TIMESTAMP };
@@ -136,7 +138,7 @@ static int seek_render(struct admin_call *call, const PGresult *r, struct buf *b
 {
     const struct slice none = {0};
     struct slice partition = call->text[PARTITION], timestamp = call->text[TIMESTAMP];
-    int64_t cursors = pg_get_int8(r, 0, 0);
+    int64_t cursors = pg_get_int8(r, 0, SEEK_CURSORS);
     if (cursors == 0)
         return seek_render_missing(call, body);
     audit_done(call->audit, cursors);
@@ -157,9 +159,11 @@ static int seek_render(struct admin_call *call, const PGresult *r, struct buf *b
     else
         BUF_PUT_LITERAL(body, "null");
     if (partition.n > 0)
-        BUF_PUT_LITERAL(body, ",\"updated\":true}");
+        BUF_PUT_LITERAL(body, ",\"updated\":true");
     else
-        buf_printf(body, ",\"partitionsUpdated\":%lld}", (long long)cursors);
+        buf_printf(body, ",\"partitionsUpdated\":%lld", (long long)cursors);
+    cursor_move_write(body, pg_get_int8(r, 0, SEEK_SKIPPED), pg_get_int8(r, 0, SEEK_REDELIVERED));
+    buf_putc(body, '}');
     return 200;
 }
 
@@ -229,11 +233,16 @@ void group_handle_seek_partition(const struct route_call *c)
     seek_start(c->w, c->r, c->names[0], c->names[1], &c->names[2]);
 }
 
-/* text[PARTITION] is where the next step begins, and number[1] what was deleted so far. */
+/* The sums over the steps of a deletion, by place in call.number. */
+enum { SUM_CURSORS = 1, SUM_SKIPPED, SUM_REDELIVERED };
+
+/* text[PARTITION] is where the next step begins. */
 static int delete_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     const struct slice none = {0};
-    call->number[1] += pg_get_int8(r, 0, DELETE_CURSORS);
+    call->number[SUM_CURSORS] += pg_get_int8(r, 0, DELETE_CURSORS);
+    call->number[SUM_SKIPPED] += pg_get_int8(r, 0, DELETE_SKIPPED);
+    call->number[SUM_REDELIVERED] += pg_get_int8(r, 0, DELETE_REDELIVERED);
     if (!pg_is_null(r, 0, DELETE_NEXT)) {
         audit_step(call->audit, pg_get_int8(r, 0, DELETE_CURSORS));
         call->text[PARTITION] = arena_copy(request_arena(call->r), pg_get_bytes(r, 0, DELETE_NEXT));
@@ -251,9 +260,11 @@ static int delete_render(struct admin_call *call, const PGresult *r, struct buf 
         BUF_PUT_LITERAL(body, ",\"queueName\":");
         json_write_string(body, scope_plain_name(call->text[QUEUE]));
     }
-    buf_printf(body, ",\"deletedPartitions\":%lld,\"metadataDeleted\":%s}",
-               (long long)call->number[1],
+    buf_printf(body, ",\"deletedPartitions\":%lld,\"metadataDeleted\":%s",
+               (long long)call->number[SUM_CURSORS],
                pg_get_int8(r, 0, DELETE_SUBSCRIPTIONS) > 0 ? "true" : "false");
+    cursor_move_write(body, call->number[SUM_SKIPPED], call->number[SUM_REDELIVERED]);
+    buf_putc(body, '}');
     return 200;
 }
 

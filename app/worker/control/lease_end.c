@@ -1,6 +1,67 @@
+/* Ends a lease on an admin's request. SQL lets it expire; this file wakes the group's polls. */
 #include "worker/control/lease_end.h"
+
+#include "wire/json_field.h"
+#include "wire/json_write.h"
+#include "worker/core/audit.h"
+#include "worker/core/cursor_move.h"
+#include "worker/core/report.h"
+#include "worker/core/wake.h"
+
+PG_STATEMENT(end_statement, "lease_end",
+             "select ended, redelivered from queen.lease_end_v1($1, $2, $3, $4 <> 0)", PG_TEXT,
+             PG_TEXT, PG_TEXT, PG_INT4);
+enum { END_ENDED, END_REDELIVERED };
+
+enum { GROUP, QUEUE, PARTITION }; /* places in call.text */
+enum { DRY_RUN };                 /* in call.number */
+
+static int lease_end_render(struct admin_call *call, const PGresult *r, struct buf *body)
+{
+    const struct slice none = {0};
+    if (pg_is_null(r, 0, END_ENDED)) {
+        BUF_PUT_LITERAL(body, "{\"success\":false,"
+                              "\"error\":\"Queue, partition or consumer group not found\"}");
+        return 404;
+    }
+    bool ended = pg_get_bool(r, 0, END_ENDED), dry_run = call->number[DRY_RUN] != 0;
+    int64_t redelivered = pg_get_int8(r, 0, END_REDELIVERED);
+    if (ended && !dry_run) {
+        audit_done(call->audit, redelivered);
+        /* For any partition: maxConcurrency may have held the polls of others. */
+        wake_send(call->w, table_hash(call->text[QUEUE], none), 0,
+                  table_hash(call->text[GROUP], none));
+    }
+    buf_printf(body, "{\"success\":true,%s\"ended\":", dry_run ? "\"dryRun\":true," : "");
+    json_write_bool(body, ended);
+    cursor_move_write(body, 0, redelivered);
+    buf_putc(body, '}');
+    return 200;
+}
 
 void lease_handle_end(const struct route_call *c)
 {
-    request_answer_error(c->r, 501, "Not Implemented");
+    struct err err;
+    struct json_value dry;
+    const struct json_field fields[] = {{"dryRun", &dry}};
+    bool dry_run = false;
+    if (!json_field_optional_body(request_body(c->r), JSON_FIELDS(fields), &err) ||
+        !json_field_bool(dry, "dryRun", &dry_run, &err)) {
+        request_answer_error(c->r, 400, "bad body: %s", err.text);
+        return;
+    }
+    struct report *report = report_new(c->w, c->r, &end_statement);
+    struct admin_call *call = &report->call;
+    call->number[DRY_RUN] = dry_run;
+    call->render = lease_end_render;
+    call->pg.once = !dry_run; /* a retry could end the next consumer's lease */
+    if (!report_name(report, GROUP, "consumerGroup", c->names[0]) ||
+        !report_name(report, QUEUE, "queue", c->names[1]) ||
+        !report_name(report, PARTITION, "partition", c->names[2]))
+        return;
+    if (!dry_run)
+        call->audit =
+            AUDIT_BEGIN(call, "lease.end", {"queue", call->text[QUEUE]},
+                        {"group", call->text[GROUP]}, {"partition", call->text[PARTITION]});
+    report_start(report);
 }

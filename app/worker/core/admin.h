@@ -11,7 +11,7 @@ struct admin_call {
     struct request *r;
     /* The statement's parameters, as far as the call has them; live as long as the request. */
     struct slice text[6];
-    int64_t number[3];
+    int64_t number[4];
     /* Writes the answer's body for the result and returns the HTTP status, or goes on with
      * admin_call_next() and returns 0. */
     int (*render)(struct admin_call *call, const PGresult *result, struct buf *body);

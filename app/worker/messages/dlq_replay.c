@@ -24,12 +24,12 @@ PG_STATEMENT(read_statement, "dlq_read",
              PG_UUID, PG_UUID, PG_BYTEA);
 
 PG_STATEMENT(move_statement, "dlq_move",
-             "select result, off, letter_id, message_id"
+             "select result, off, letter_id, message_id, queen.dlq_receivers_v1($15[1], $20)"
              " from queen.dlq_move_v2(" STORE_SINGLE_ARGS ", p_id => $18, p_message_id => $19)",
-             STORE_TYPES, PG_UUID, PG_UUID);
+             STORE_TYPES, PG_UUID, PG_UUID, PG_TEXT);
 
 enum { READ_QUEUE = LETTER_COLUMNS, READ_PARTITION, READ_GROUP };
-enum { MOVE_RESULT, MOVE_OFFSET, MOVE_LETTER_ID, MOVE_MESSAGE_ID };
+enum { MOVE_RESULT, MOVE_OFFSET, MOVE_LETTER_ID, MOVE_MESSAGE_ID, MOVE_OTHER_GROUPS };
 
 struct replay {
     struct admin_call admin;
@@ -122,6 +122,7 @@ static void move_build(struct pg_job *job, struct pg_params *params)
                replay->admin.pg.unsettled, params);
     pg_param_uuid(params, &replay->id);
     pg_param_uuid(params, &replay->copy.id);
+    pg_param_text(params, replay->group);
 }
 
 static struct slice replay_transaction_id(struct arena *arena, struct uuid letter_id)
@@ -156,6 +157,10 @@ static int move_render(struct admin_call *admin, const PGresult *r, struct buf *
     replay_write_text(body, "queue", scope_plain_name(replay->queue));
     replay_write_text(body, "partition", replay->partition);
     replay_write_text(body, "consumerGroup", replay->group);
+    if (moved && !shares_copy && !pg_is_null(r, 0, MOVE_OTHER_GROUPS)) {
+        BUF_PUT_LITERAL(body, ",\"otherGroups\":");
+        buf_put_slice(body, pg_get_bytes(r, 0, MOVE_OTHER_GROUPS));
+    }
     BUF_PUT_LITERAL(body, ",\"dlqId\":");
     json_write_uuid(body, &replay->id);
     if (replay->has_original_id)

@@ -3,13 +3,16 @@
  * hash, and last in the newest segments whose hashes are purged. */
 #include "worker/messages/messages.h"
 
+#include "auth/roles.h"
 #include "base/logger.h"
 #include "log/txn_hash.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/core/admin.h"
 #include "worker/core/audit.h"
+#include "worker/core/cursor_move.h"
 #include "worker/core/dead_letter.h"
+#include "worker/core/gate.h"
 #include "worker/core/wake.h"
 
 enum {
@@ -21,7 +24,7 @@ PG_STATEMENT(
     detail_statement, "message_detail",
     "select partition, queue, namespace, task, priority, scan_below, \"offset\", base_offset,"
     " created_at, blob, status, consumed_by, total_groups, lease_expires_at, queue_mode,"
-    " error, retry_count, config, consumer_groups"
+    " error, retry_count, config, consumer_groups, last_errors"
     " from queen.message_detail_v1($1, $2, $3)",
     PG_UUID, PG_BYTEA, PG_INT8);
 
@@ -42,9 +45,10 @@ PG_STATEMENT(delete_statement, "message_delete",
 enum { DELETE_COUNT, DELETE_QUEUE, DELETE_PARTITION };
 
 PG_STATEMENT(dead_letter_statement, "message_dead_letter",
-             "select queen.message_dead_letter_v2($8, $1, $3, $4, $5, $6,"
-             " timestamptz 'epoch' + $9 * interval '1 microsecond', $7, $2)",
-             DEAD_LETTER_TYPES, PG_UUID, PG_INT8);
+             "select refusal, redelivered from queen.message_dead_letter_v3($8, $1, $3, $4, $5, $6,"
+             " timestamptz 'epoch' + $9 * interval '1 microsecond', $7, $2, $10)",
+             DEAD_LETTER_TYPES, PG_UUID, PG_INT8, PG_BOOL);
+enum { FILING_REFUSAL, FILING_REDELIVERED };
 
 enum {
     DETAIL_PARTITION,
@@ -66,6 +70,7 @@ enum {
     DETAIL_RETRIES,
     DETAIL_CONFIG,
     DETAIL_CONSUMERS,
+    DETAIL_LAST_ERRORS,
 };
 
 struct message_call {
@@ -78,7 +83,7 @@ struct message_call {
     int64_t scan_below; /* the search goes on below this offset */
     int scanned;        /* segments */
     /* Only for a dead letter by request. */
-    bool dead_letter;
+    bool dead_letter, end_lease;
     struct dead_letter letter;
     struct uuid letter_id;
     int64_t created_us;
@@ -165,6 +170,10 @@ static void detail_write(struct buf *body, const struct message_call *call, cons
     buf_put_slice(body, pg_get_bytes(r, 0, DETAIL_CONFIG));
     BUF_PUT_LITERAL(body, ",\"mode\":");
     message_write_mode(body, pg_get_bool(r, 0, DETAIL_QUEUE_MODE), m.total_groups);
+    if (!pg_is_null(r, 0, DETAIL_LAST_ERRORS)) {
+        BUF_PUT_LITERAL(body, ",\"lastErrors\":");
+        buf_put_slice(body, pg_get_bytes(r, 0, DETAIL_LAST_ERRORS));
+    }
     buf_putc(body, '}');
 }
 
@@ -174,25 +183,32 @@ static void dead_letter_build(struct pg_job *job, struct pg_params *params)
     dead_letter_bind(&call->letter, params);
     pg_param_uuid(params, &call->letter_id);
     pg_param_int8(params, call->created_us);
+    pg_param_bool(params, call->end_lease);
 }
 
 static int dead_letter_render(struct admin_call *admin, const PGresult *r, struct buf *body)
 {
     const struct message_call *call = TABLE_OWNER(admin, struct message_call, admin);
-    bool filed = pg_is_null(r, 0, 0);
+    bool filed = pg_is_null(r, 0, FILING_REFUSAL);
+    bool lease_ended = !pg_is_null(r, 0, FILING_REDELIVERED);
     buf_printf(body, "{\"success\":%s,", filed ? "true" : "false");
     message_write_address(body, call);
     if (filed) {
+        if (lease_ended)
+            audit_field(admin->audit, "lease_ended", SLICE_LITERAL("true"));
         audit_done(admin->audit, 1);
         wake_send(admin->w, 0, 0, table_hash(call->letter.group, (struct slice){0}));
         dead_letter_filed(&call->letter, 1, admin->w, admin->r);
         BUF_PUT_LITERAL(body, ",\"dlqId\":");
         json_write_uuid(body, &call->letter_id);
+        cursor_move_write(body, 1, lease_ended ? pg_get_int8(r, 0, FILING_REDELIVERED) : 0);
+        BUF_PUT_LITERAL(body, ",\"leaseEnded\":");
+        json_write_bool(body, lease_ended);
         BUF_PUT_LITERAL(body, ",\"message\":\"Message moved to the dead-letter queue\"}");
         return 200;
     }
     BUF_PUT_LITERAL(body, ",\"error\":");
-    json_write_string(body, pg_get_bytes(r, 0, 0));
+    json_write_string(body, pg_get_bytes(r, 0, FILING_REFUSAL));
     buf_putc(body, '}');
     return 409;
 }
@@ -385,16 +401,18 @@ void message_handle_delete(const struct route_call *c)
     admin_call_next(&call->admin, &delete_statement, delete_build, delete_render);
 }
 
-/* The optional body: {"error":"reason","consumerGroup":"name"}. */
+/* The optional body: {"error":"reason","consumerGroup":"name","endLease":true}. */
 static bool dead_letter_body(struct request *r, struct slice *reason, struct slice *group,
-                             struct err *err)
+                             bool *end_lease, struct err *err)
 {
-    struct json_value error, name;
-    const struct json_field fields[] = {{"error", &error}, {"consumerGroup", &name}};
+    struct json_value error, name, end;
+    const struct json_field fields[] = {
+        {"error", &error}, {"consumerGroup", &name}, {"endLease", &end}};
     *group = SLICE_LITERAL(QUEUE_MODE_GROUP);
     *reason = SLICE_LITERAL("Moved to the dead-letter queue by request");
     if (!json_field_optional_body(request_body(r), JSON_FIELDS(fields), err) ||
         !json_field_string(error, "error", request_arena(r), reason, err) ||
+        !json_field_bool(end, "endLease", end_lease, err) ||
         (!slice_is(name.raw, "\"\"") &&
          !json_field_text(name, "consumerGroup", request_arena(r), group, err)) ||
         name_check("consumerGroup", *group, err) != 0)
@@ -407,14 +425,21 @@ void message_handle_dead_letter(const struct route_call *c)
 {
     struct err err;
     struct slice reason, group;
-    if (!dead_letter_body(c->r, &reason, &group, &err)) {
+    bool end_lease = false;
+    if (!dead_letter_body(c->r, &reason, &group, &end_lease, &err)) {
         request_answer_error(c->r, 400, "bad body: %s", err.text);
+        return;
+    }
+    if (end_lease && !gate_allows(c->w->gate, c->r, ACCESS_ADMIN)) {
+        request_answer_error(c->r, 403, GATE_FORBIDDEN ": endLease %s",
+                             roles_needed(&c->w->settings, ACCESS_ADMIN, request_arena(c->r)));
         return;
     }
     struct message_call *call = message_call_new(c->w, c->r, c->names[0], c->names[1]);
     if (call == NULL)
         return;
     call->dead_letter = true;
+    call->end_lease = end_lease;
     call->letter =
         (struct dead_letter){.partition_id = call->partition_id, .group = group, .reason = reason};
     call->letter_id = uuid_v7();

@@ -1,5 +1,6 @@
 /* A transaction as one statement: the parameters of log_transaction_call_v2. */
 #include "shm/lease_index.h"
+#include "worker/ack/ack_errors.h"
 #include "worker/transaction/transaction.h"
 
 enum { LEASE_PARTITIONS_MAX = 100000 }; /* beyond these, a scan of all cursors costs no more */
@@ -17,8 +18,8 @@ const struct pg_statement transaction_statement = {
            " p_dead_payloads => $41, p_dead_errors => $42,"
            " p_positions => $43::jsonb, p_lease_pids => $44, p_restores => true,"
            " p_limit_queues => $45, p_limit_counts => $46, p_limit_requests => $47,"
-           " p_limit_acked_by => $48)",
-    .param_count = 48,
+           " p_limit_acked_by => $48, p_errors => $49::jsonb)",
+    .param_count = 49,
     .types = {STORE_TYPES, PG_TEXT, PG_TEXT_ARRAY, TIMER_PARAM_TYPES,
               /* acks */
               PG_TEXT_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY,
@@ -27,7 +28,9 @@ const struct pg_statement transaction_statement = {
               PG_INT4_ARRAY, PG_INT8_ARRAY, PG_UUID_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY,
               PG_TEXT_ARRAY,
               /* positions, partitions of the leases */
-              PG_TEXT, PG_UUID_ARRAY, PUSH_ROOM_TYPES}};
+              PG_TEXT, PG_UUID_ARRAY, PUSH_ROOM_TYPES,
+              /* errors of the nacks */
+              PG_TEXT}};
 
 /* Hashes and status letters of each cursor. */
 static void build_marks(const struct transaction *t, struct pg_params *params)
@@ -118,6 +121,26 @@ static void build_limits(const struct transaction *t, struct pg_params *params)
     push_room_bind(demands, count, params);
 }
 
+/* NULL unless there is a nack. */
+static void build_errors(const struct transaction *t, struct pg_params *params)
+{
+    bool nacks = false;
+    for (size_t i = 0; i < t->cursor_count; i++)
+        nacks |= !t->cursors[i]->all_completed;
+    if (!nacks) {
+        pg_param_null(params);
+        return;
+    }
+    struct buf json = {0};
+    for (size_t i = 0; i < t->cursor_count; i++) {
+        buf_putc(&json, i == 0 ? '[' : ',');
+        ack_errors_write(&json, t->cursors[i]->acks, t->cursors[i]->count);
+    }
+    buf_putc(&json, ']');
+    pg_param_text(params, buf_slice(&json));
+    buf_free(&json);
+}
+
 void transaction_build(struct pg_job *job, struct pg_params *params)
 {
     struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
@@ -139,4 +162,5 @@ void transaction_build(struct pg_job *job, struct pg_params *params)
         pg_param_null(params);
     build_lease_partitions(t, params);
     build_limits(t, params);
+    build_errors(t, params);
 }

@@ -4,6 +4,7 @@
 --             p_worker   lease id; '' = lease-less: the lease is not validated
 --             p_hashes   16-byte hashes; p_statuses: completed, failed, retry, dlq; aligned
 --             p_restores the caller can restore purged hashes; otherwise their ids are unresolved
+--             p_errors   the error texts of the nacks, by hash in hex; under "", the one for a nack without its own
 -- Returns:    {"ok":false,"gaps"}: nothing has changed; restore these (log_restore_read_v1) and call again.
 --             {"ok":false,"error"} or {"ok":true,"leaseReleased","dlq","off","acked","repeat",
 --             "noopHashes","staleHashes","unresolvedHashes","dlqHashes"[,"dropped"][,"conflated"][,"doubted"]}; the lists hold
@@ -20,9 +21,10 @@
 -- Tables:     log_consumers (update), log_failures (insert), log_partitions, queues, those of log_ack_resolve_v1 (read)
 -- Locks:      the log_consumers row FOR UPDATE; before it those of log_cursors_ensure_v1, if it is not made yet
 drop function if exists queen.log_ack_by_hash_v1(uuid, text, text, bytea[], text[]);
+drop function if exists queen.log_ack_by_hash_v1(uuid, text, text, bytea[], text[], boolean);
 create or replace function queen.log_ack_by_hash_v1(p_partition_id uuid, p_group text, p_worker text,
                                                     p_hashes bytea[], p_statuses text[],
-                                                    p_restores boolean default false)
+                                                    p_restores boolean default false, p_errors jsonb default null)
 returns jsonb
 language plpgsql
 set enable_seqscan = off
@@ -31,6 +33,7 @@ set jit = off
 set plan_cache_mode = force_generic_plan
 as $$
 declare
+    c_error_length constant int := 500; -- characters; every claim copies the cursor's row
     v_row queen.log_consumers;
     v_now timestamptz;
     v_repeat boolean := false;
@@ -48,6 +51,7 @@ declare
     v_pause interval := '0';
     v_limit int;
     v_dlq_on boolean;
+    v_error text;
     v_result jsonb;
 begin
     if cardinality(p_hashes) is distinct from cardinality(p_statuses) then
@@ -157,13 +161,17 @@ begin
           and v_new > c.committed;
         return v_result;
     end if;
+    v_error := case when v_signal is not null then coalesce(p_errors ->> (v_dead ->> 0), p_errors ->> '') end;
+    if v_error is not null then
+        v_row.last_error := row(v_off, v_now, left(v_error, c_error_length));
+    end if;
     update queen.log_consumers c
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
          batch_retry_count, attempt_offset, attempt_count, total_consumed, released_worker, released_from, released_end,
          released_upto, released_signal, released_offset)
         = (select * from queen.cursor_released_v1(v_row, v_now + v_pause, p_worker, v_cursor + 1, v_new,
                                                   v_new - v_row.committed, v_signal, v_off)),
-        failed_offset = v_row.failed_offset
+        failed_offset = v_row.failed_offset, last_error = queen.nack_error_v1(v_row.last_error, v_new)
     where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;
     return v_result || jsonb_build_object('leaseReleased', true);
 end

@@ -107,7 +107,7 @@ begin
                       c.total_consumed + a.upto - c.committed, c.released_worker, c.released_from, c.released_end,
                       c.released_upto, c.released_signal, c.released_offset
                where a.open),
-            generation = greatest(c.generation, c.total_consumed / 32)
+            last_error = queen.nack_error_v1(c.last_error, a.upto), generation = greatest(c.generation, c.total_consumed / 32)
         from (select r.pid, r.consumer_group, r.worker, r.row_place, r.committed, r.batch_end, r.queue_id,
                      max(r.highest) as upto, max(r.highest) < r.batch_end as open,
                      coalesce((array_agg(r.highest order by r.ord desc))[2], min(r.low) - 1) as before,

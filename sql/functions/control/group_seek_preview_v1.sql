@@ -13,17 +13,17 @@ set enable_bitmapscan = off
 set jit = off
 as $$
     with moves as materialized (
-        select greatest(queen.group_seek_target_v1(row(p.*), p_moment), p.log_start - 1)
-                   - greatest(c.committed, p.log_start - 1) as forward,
-               queen.lease_is_live_v1(c.cursor, now()) as leased, c.committed is null as is_new
+        select m.skipped, m.redelivered, queen.lease_is_live_v1(c.cursor, now()) as leased, c.committed is null as is_new
         from queen.queues q
         cross join lateral queen.log_partition_ids_v1(q.id, nullif(p_partition, '')) as k
         cross join lateral queen.log_partition_v1(k.id) as p
         left join lateral queen.log_cursors_v1(row(p.*)) as c on c.consumer_group = p_group
+        cross join lateral (select queen.group_seek_target_v1(row(p.*), p_moment) as target offset 0) as t
+        cross join lateral queen.group_move_v1(row(p.*), c.committed, t.target) as m
         where q.name = p_queue
     )
     select json_build_object('success', true, 'dryRun', true, 'partitions', count(*),
-                             'skipped', sum(greatest(m.forward, 0)), 'redelivered', sum(greatest(-m.forward, 0)),
+                             'skipped', sum(m.skipped), 'redelivered', sum(m.redelivered),
                              'leases', count(*) filter (where m.leased),
                              'newCursors', count(*) filter (where m.is_new))::text
     from moves m

@@ -1,77 +1,8 @@
--- group_seek_v1: moves a group's cursors on a queue.
---
--- Parameters: p_group, p_queue
---             p_partition  NULL = every partition
---             p_to_end     to last_offset; else just before the first segment at or after ..
---             p_timestamp  .. this time: text as the client sent it; what does not parse is refused with
---                          SQLSTATE 22007
--- Returns:    number of cursors; 0 = no such queue or partition
--- Algorithm:  cursors that do not exist are made, unless the subscription already puts them at the target.
---             No subscription is recorded. See cursor_reset_v1.
---             The watermarks are read under the cursors' locks. Only a cursor that moves back gains work.
--- Tables:     queues, log_catalog, log_partitions, log_segments (read), log_groups, log_consumers (insert, update),
---             log_work (insert)
--- Locks, in order: the queues row KEY SHARE; the log_groups row FOR NO KEY UPDATE; those of log_cursors_make_v1;
---             log_consumers FOR UPDATE ascending by partition_id. No push waits for these.
+-- group_seek_v1: group_seek_v2 for hosts of 0.1.0 and 0.2.0. It returns the number of cursors.
 create or replace function queen.group_seek_v1(p_group text, p_queue text, p_partition text,
                                                p_to_end boolean, p_timestamp text)
 returns bigint
-language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set jit = off
+language sql
 as $$
-declare
-    v_moment constant timestamptz := case when not p_to_end then queen.time_parameter_v1('timestamp', p_timestamp) end;
-    v_queue uuid;
-    v_group queen.log_groups;
-    v_ids uuid[];
-    v_back uuid[];
-    v_rows bigint;
-    v_is_new boolean;
-    v_now timestamptz;
-begin
-    select q.id into v_queue from queen.queues q where q.name = p_queue for key share;
-    select array_agg(p.id order by p.id) into v_ids from queen.log_partition_ids_v1(v_queue, p_partition) as p;
-    if v_ids is null then
-        return 0;
-    end if;
-    v_rows := cardinality(v_ids);
-    while v_group.id is null loop
-        insert into queen.log_groups (queue_id, consumer_group) values (v_queue, p_group) on conflict do nothing;
-        v_is_new := found;
-        select * into v_group from queen.log_groups g where g.queue_id = v_queue and g.consumer_group = p_group for no key update;
-    end loop;
-    if v_group.cursors_from is not null then
-        v_ids := array(
-            select u.id from unnest(v_ids) as u (id)
-            where (select true from queen.log_cursor_row_v1(u.id, p_group))
-               or (select queen.log_cursor_start_v1(p, v_group.cursors_from) <> queen.group_seek_target_v1(p, v_moment)
-                   from queen.log_partition_v1(u.id) as p));
-    end if;
-    v_group.cursors_from := coalesce(v_moment, 'infinity'); -- new cursors start at the target
-    perform queen.log_cursors_make_v1(v_group, v_ids, false);
-
-    perform from queen.log_cursors_lock_v1(v_ids, array_fill(p_group, array[cardinality(v_ids)]));
-    v_now := clock_timestamp();
-    with moved as (
-        update queen.log_consumers c
-        set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
-             batch_retry_count, attempt_offset, attempt_count, expiries)
-            = (select * from queen.cursor_reset_v1(v_now, queen.group_seek_target_v1(row(p.*), v_moment)))
-        from unnest(v_ids) as u (id), queen.log_partition_v1(u.id) as p, queen.log_cursor_v1(u.id, p_group) as earlier,
-             queen.log_cursor_row_v1(u.id, p_group) as r
-        where c.ctid = r.place
-        returning c.partition_id, c.committed < earlier.committed as back
-    )
-    select array_agg(m.partition_id) into v_back from moved m where m.back;
-    -- Pushes have not seen a new group meanwhile.
-    v_back := v_back || array(select distinct p.id from queen.log_partitions p
-                              where v_is_new and p.queue_id = v_queue and p.last_write_at > now() - interval '2 seconds'
-                                and (p_partition is null or p.id = v_ids[1]));
-    perform queen.log_work_add_v1(v_queue, v_group.id, v_back);
-    return v_rows;
-end
+    select cursors from queen.group_seek_v2(p_group, p_queue, p_partition, p_to_end, p_timestamp);
 $$;

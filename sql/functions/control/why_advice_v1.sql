@@ -1,4 +1,6 @@
 -- why_advice_v1: what each state of a cursor means, and what an operator can do about it.
+--
+-- A name with a slash is a case of the state before the slash. The last states concern a whole queue.
 create or replace function queen.why_advice_v1()
 returns table (state text, explanation text, remedy text)
 language sql immutable
@@ -7,7 +9,27 @@ as $$
         ('maintenance', 'Pop maintenance is on, so nothing is delivered.',
          'Turn pop maintenance off.'),
         ('leased', 'A consumer holds the head message and has not acknowledged it.',
-         'Wait for the ack or for the lease to expire. If attempts keep rising, fix the consumer or set maxDeliveries.'),
+         'Wait for the ack or for the lease to expire. If the consumer is gone or hangs, an admin can end the lease.'),
+        ('crash_loop/head', 'Leases of the head message keep expiring: it crashes its consumer, or takes longer than leaseTime.',
+         'Set maxDeliveries, for example to 2, or dead-letter the head message. If the consumer is only slow, raise leaseTime.'),
+        ('crash_loop/batch', 'Leases of this batch keep expiring: one of its messages crashes the consumer, or the batch '
+                             'takes longer than leaseTime. The cause can be any message of the lease, not only the head.',
+         'Set maxDeliveries, for example to 2. Queen then delivers the batch one message at a time, and sets aside only '
+         'the message that keeps crashing. If the consumer is only slow, raise leaseTime.'),
+        ('crash_loop/limited', 'Leases keep expiring here. maxDeliveries is set, so Queen will deliver these messages one '
+                               'at a time and set aside the one that keeps crashing the consumer.',
+         'Keep the consumer running. To speed this up, lower maxDeliveries, or end each lease once its consumer has died.'),
+        ('crash_loop/conflated', 'Leases keep expiring: the newest message crashes its consumer, or takes longer than '
+                                 'leaseTime. This group conflates, so maxDeliveries does not apply.',
+         'Fix the consumer, push a newer message, or seek this partition to the end.'),
+        ('paused', 'The queue is paused, so nothing is delivered. Pushes and acks continue.',
+         'Resume the queue: set the option paused to false.'),
+        ('group_paused', 'This group is paused, so nothing is delivered to it.',
+         'Resume the group.'),
+        ('max_concurrency', 'The group holds as many leases as maxConcurrency allows.',
+         'Wait for a lease to end, or raise maxConcurrency. More consumers do not help.'),
+        ('rate_limit', 'The group has received as many messages as rateLimit allows.',
+         'Wait, or raise rateLimit. More consumers do not help.'),
         ('retry_pause', 'The head message failed and is waiting out its retry delay.',
          'Fix the cause of the failure and wait for the pause to end, or dead-letter the message.'),
         ('delayed', 'The head message is younger than the queue''s delayedProcessing.',
@@ -19,5 +41,10 @@ as $$
         ('retrying', 'The head message was delivered but not completed, and is ready for another attempt.',
          'Fix the cause of the failure and check that a consumer is running, or dead-letter the message.'),
         ('waiting', 'Messages are ready, but no consumer of this group has taken them.',
-         'Start or add consumers. If the group is no longer used, remove it.');
+         'Start or add consumers.'),
+        ('waiting/idle', 'Messages have been ready for over an hour, and no consumer of this group has been active in that time.',
+         'Start its consumers. If the group is no longer used, remove it. Check first how many messages a consumer that '
+         'returns would receive again or miss.'),
+        ('full', 'The queue holds as many pending messages as maxSize allows, so pushes are refused with 429.',
+         'Get the group that holds the queue back moving, or raise maxSize.');
 $$;

@@ -2,12 +2,18 @@
 --
 -- Parameters: p_queue_id; p_now  the moment at which leases and delays are judged
 -- Returns:    a row per cursor. head: its first pending offset; oldest: when that message was pushed;
---             attempts: deliveries of the head. The last four columns are those of claim_hold_v1.
+--             attempts: deliveries of the head; expiries: its expired leases, counted as the next claim will;
+--             isolating: maxDeliveries delivers it alone; lease_id, batch_end: of the last lease, unless an ack ended it;
+--             ready_at: since when the head can be claimed. The last four columns are those of claim_hold_v1.
+-- Algorithm:  a conflating cursor has no record of expiries, so they are the deliveries that no failure explains.
 -- Tables:     queues, those of log_active_v1 and cursor_lag_v1 (read)
 -- Locks:      none
-create or replace function queen.why_cursors_v2(p_queue_id uuid, p_now timestamptz)
+drop function if exists queen.why_cursors_v2(uuid, timestamptz);
+create function queen.why_cursors_v2(p_queue_id uuid, p_now timestamptz)
 returns table (partition_id uuid, partition text, consumer_group text, head bigint, pending bigint,
                oldest timestamptz, active_at timestamptz, attempts int, retries_used int, lease_expired boolean,
+               expiries int, isolating boolean, conflated boolean, lease_id text, batch_end bigint, batch_size bigint,
+               lease_expires_at timestamptz, last_error queen.nack_error, ready_at timestamptz,
                reason text, leased_until timestamptz, paused_until timestamptz, delayed_until timestamptz)
 language sql stable
 as $$
@@ -15,12 +21,23 @@ as $$
            case when c.attempt_offset = l.head then c.attempt_count
                 when c.attempt_offset < l.head and greatest(c.batch_end, c.released_end) >= l.head then 1
                 else 0 end,
-           coalesce(c.batch_retry_count, 0), c.batch_end is not null and hold.leased_until is null,
+           coalesce(c.batch_retry_count, 0), x.expired_end is not null,
+           case when c.lease_conflated and c.batch_end is not null
+                then greatest(c.attempt_count - c.batch_retry_count - (x.expired_end is null)::int, 0)
+                else coalesce((e.expiries).total, 0) end,
+           (e.expiries).single_upto is not null, c.lease_conflated, c.worker_id, c.batch_end,
+           queen.delivery_size_v1(l.cursor, l.head), c.lease_expires_at, queen.nack_error_v1(c.last_error, l.head - 1),
+           case when l.lag > 0 and hold.reason is null then hold.ends_at end,
            hold.reason, hold.leased_until, hold.paused_until, hold.delayed_until
     from queen.queues q
     cross join lateral queen.log_active_v1(q.id) as a
     cross join lateral queen.cursor_lag_v1(a.id) as l
     cross join lateral (select (l.cursor).*) as c
     cross join lateral queen.claim_hold_v1(l.cursor, p_now, q, l.lag, l.oldest) as hold
+    cross join lateral (select case when hold.leased_until is null then c.batch_end end as expired_end) as x
+    cross join lateral (
+        select case when coalesce(x.expired_end, (c.expiries).head) is not null
+                    then queen.lease_expiries_v1(c.expiries, q.max_deliveries, l.head, c.attempt_offset, x.expired_end, null) end
+        offset 0) as e (expiries)
     where q.id = p_queue_id;
 $$;

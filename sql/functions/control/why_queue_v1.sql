@@ -3,14 +3,20 @@
 -- Parameters: p_queue
 --             p_group, p_partition  select cursors; '' = all. The summary always covers the whole queue.
 --             p_limit, p_offset     of the cursors with pending messages: failing ones first, then the oldest
+--             p_metadata            a group's removal would delete its subscription too
 -- Returns:    no row if the queue does not exist. Otherwise the summary, then a row per cursor.
 --             entry: a JSON object. The other columns locate a cursor's head message; blob is NULL once the
 --             rows before it hold 32 MiB.
 -- Algorithm:  a group holds back the messages that every other group has consumed: in each partition, its
 --             distance to the second slowest cursor.
--- Tables:     those of why_cursors_v2, groups_idle_v1 and queue_load_v1, system_state (read)
+--             The database knows nothing of polls, but a running consumer takes what is ready. So a group is idle
+--             only if it has left a ready message alone for an hour, and has done nothing else in that time.
+-- Tables:     those of why_cursors_v2, why_summary_v1, why_removals_v1, groups_idle_v1 and queue_load_v1;
+--             consumer_groups_metadata, system_state (read)
 -- Locks:      none
-create or replace function queen.why_queue_v1(p_queue text, p_group text, p_partition text, p_limit int, p_offset int)
+drop function if exists queen.why_queue_v1(text, text, text, int, int);
+create or replace function queen.why_queue_v1(p_queue text, p_group text, p_partition text, p_limit int, p_offset int,
+                                              p_metadata boolean default true)
 returns table (entry text, head bigint, created_at timestamptz, base_offset bigint, blob bytea)
 language plpgsql stable
 set plan_cache_mode = force_custom_plan
@@ -23,7 +29,11 @@ as $$
 declare
     c_blob_bytes constant bigint := 32 << 20;
     v_now constant timestamptz := clock_timestamp();
+    c_quiet_since constant timestamptz := v_now - interval '1 hour';
+    c_loop_expiries constant int := 2;
     v_queue queen.queues;
+    v_summary record;
+    v_delivering_since timestamptz;
     v_maintenance record;
     v_load record;
 begin
@@ -33,6 +43,9 @@ begin
     end if;
     select * into v_maintenance from queen.maintenance_get_v1();
     select * into v_load from queen.queue_load_v1(array[v_queue.id]);
+    select * into v_summary from queen.why_summary_v1(v_queue);
+    v_delivering_since := case when v_maintenance.pop then v_now
+                               else (select s.updated_at from queen.system_state s where s.key = 'pop_maintenance_mode') end;
     return query
     with cursors as materialized (
         select c.*, case when row_number() over w = 1 then c.pending - lead(c.pending) over w end as holds_back
@@ -40,31 +53,33 @@ begin
         window w as (partition by c.partition_id order by c.pending desc)
     ), counted as (
         select c.consumer_group, 1 as cursors, c.pending, least(c.pending, 1) as partitions_pending, c.leased_until, c.oldest,
-               c.active_at, c.holds_back
+               c.active_at, c.holds_back, c.lease_expires_at, c.ready_at
         from cursors c
         union all
         select i.consumer_group, i.cursors, i.pending, i.partitions_pending, null,
-               case when i.pending > 0 then queen.queue_idle_oldest_v1(v_queue.id) end, i.active_at, null
+               case when i.pending > 0 then queen.queue_idle_oldest_v1(v_queue.id) end, i.active_at, null, null, null
         from queen.groups_idle_v1(v_queue.id) as i
-    ), by_group as (
-        select c.consumer_group, sum(c.pending) as pending, json_build_object(
-            'name', c.consumer_group, 'queueMode', c.consumer_group = '__QUEUE_MODE__', 'pending', sum(c.pending),
-            'partitionsPending', sum(c.partitions_pending), 'leases', count(c.leased_until),
-            'oldestSeconds', queen.seconds_since_v1(min(c.oldest)),
-            'lastActiveAt', queen.time_text_v1(max(c.active_at))::json,
-            'holdsBack', coalesce(sum(c.holds_back), 0),
-            'holdsRetention', (v_queue.retention_enabled and v_queue.completed_retention_seconds > 0
-                and min(c.oldest) < v_now - make_interval(secs => v_queue.completed_retention_seconds)) is true) as entry
+    ), by_group as materialized (
+        select c.consumer_group, sum(c.pending) as pending, sum(c.partitions_pending) as partitions_pending,
+               count(c.leased_until) as leases, min(c.oldest) as oldest, max(c.active_at) as active_at,
+               coalesce(sum(c.holds_back), 0) as holds_back,
+               min(c.ready_at) is not null and c_quiet_since > greatest(
+                   min(c.ready_at), max(c.active_at), max(c.lease_expires_at), v_delivering_since,
+                   (select m.created_at from queen.consumer_groups_metadata m
+                    where m.queue_id = v_queue.id and m.consumer_group = c.consumer_group)) as idle
         from counted c
         group by c.consumer_group
         having sum(c.cursors) > 0
     ), behind as not materialized (
-        select c.*, c.attempts > 1 or c.retries_used > 0 or c.lease_expired as failing
+        select c.*, c.attempts > 1 or c.retries_used > 0 or c.lease_expired or c.expiries > 0 as failing
         from cursors c
         where c.pending > 0 and p_group in ('', c.consumer_group) and p_partition in ('', c.partition)
     ), page as (
         select b.*, row_number() over (order by b.failing desc, b.oldest, b.partition, b.consumer_group) as place,
                case when v_maintenance.pop then 'maintenance'
+                    when b.reason in ('paused', 'group_paused') then b.reason
+                    when b.batch_end is not null and b.expiries >= case when b.isolating then 1 else c_loop_expiries end
+                        then 'crash_loop'
                     when b.reason is not null then b.reason
                     when b.lease_expired then 'lease_expired'
                     when b.attempts > 0 then 'retrying'
@@ -76,9 +91,23 @@ begin
             'queue', queen.name_plain_v1(v_queue.name),
             'pending', coalesce(v_load.pending, 0), 'deadLetters', coalesce(v_load.dead, 0),
             'maintenance', json_build_object('push', v_maintenance.push, 'pop', v_maintenance.pop),
+            'paused', v_queue.paused is true, 'maxConcurrency', nullif(v_queue.max_concurrency, 0), 'rateLimit', v_queue.rate_limit,
+            'maxDeliveries', v_summary.max_deliveries, 'maxSize', v_summary.max_size, 'full', v_summary.is_full,
+            'findings', v_summary.findings,
             'heldBackBy', (select g.consumer_group from by_group g where g.pending > 0
                            order by g.pending desc, g.consumer_group limit 1),
-            'groups', (select coalesce(json_agg(g.entry order by g.pending desc, g.consumer_group), '[]') from by_group g),
+            'groups', (
+                select coalesce(json_agg(json_build_object(
+                    'name', g.consumer_group, 'queueMode', g.consumer_group = '__QUEUE_MODE__', 'pending', g.pending,
+                    'partitionsPending', g.partitions_pending, 'leases', g.leases,
+                    'oldestSeconds', queen.seconds_since_v1(g.oldest), 'lastActiveAt', queen.time_text_v1(g.active_at)::json,
+                    'holdsBack', g.holds_back,
+                    'holdsRetention', (v_queue.retention_enabled and v_queue.completed_retention_seconds > 0
+                        and g.oldest < v_now - make_interval(secs => v_queue.completed_retention_seconds)) is true,
+                    'paused', false, 'idle', g.idle, 'redeliveredIfRemoved', coalesce(r.redelivered, 0),
+                    'skippedIfRemoved', coalesce(r.skipped, 0), 'removalExact', r.exact is not false)
+                    order by g.pending desc, g.consumer_group), '[]')
+                from by_group g left join queen.why_removals_v1(v_queue.id, p_metadata) as r using (consumer_group)),
             'total', (select count(*) from behind)), null, null, null, null
         union all
         select g.place, json_build_object(
@@ -88,11 +117,24 @@ begin
             'leasedUntil', queen.time_text_v1(g.leased_until)::json,
             'pausedUntil', queen.time_text_v1(g.paused_until)::json,
             'delayedUntil', queen.time_text_v1(g.delayed_until)::json,
-            'attempts', g.attempts, 'retriesUsed', g.retries_used, 'retryLimit', v_queue.retry_limit),
+            'limitedUntil', null,
+            'attempts', g.attempts, 'retriesUsed', g.retries_used, 'retryLimit', v_queue.retry_limit,
+            'expiries', g.expiries, 'batchSize', g.batch_size, 'lastError', queen.nack_error_json_v1(g.last_error),
+            'suspects', case when g.state = 'crash_loop' then json_build_object(
+                'from', g.batch_end - g.batch_size + 1, 'to', g.batch_end, 'otherPartitions', l.others, 'headOnly', l.head_only) end),
             g.head, g.oldest, s.base_offset,
             case when sum(length(s.blob)) over (order by g.place) - length(s.blob) < c_blob_bytes then s.blob end
         from page g
-        left join queen.why_advice_v1() as a on a.state = g.state
+        cross join lateral (
+            select count(*) as others, count(*) = 0 and g.batch_end = g.head as head_only from cursors o
+            where g.state = 'crash_loop' and o.lease_id = g.lease_id and o.partition_id <> g.partition_id) as l
+        left join queen.why_advice_v1() as a on a.state = g.state || case
+            when g.state = 'waiting' and (select y.idle from by_group y where y.consumer_group = g.consumer_group) then '/idle'
+            when g.state <> 'crash_loop' then ''
+            when g.conflated then '/conflated'
+            when v_summary.max_deliveries is not null then '/limited'
+            when l.head_only then '/head'
+            else '/batch' end
         left join lateral queen.log_segments_at_v1(array[g.partition_id], array[g.head]) as s on true
     )
     select e.entry::text, e.head, e.created_at, e.base_offset, e.blob from entries e order by e.place;

@@ -61,8 +61,7 @@ begin
     from (select 0 as place,
                  queen.dlq_count_v1(p_queue, p_group, p_partition, p_from, v_upto, p_reason) - count(*) as replayable,
                  count(*) as unreadable,
-                 (select coalesce(json_agg(g.consumer_group order by g.consumer_group), '[]')::text
-                  from queen.consumer_groups_metadata g where g.queue_id = v_queue) as groups,
+                 coalesce(queen.dlq_receivers_v1(p_queue), '[]') as groups,
                  null::uuid as partition_id, null::uuid as id, null::uuid as message_id,
                  null::bytea as transaction_id, null::bytea as payload
           from (select from matching m where m.payload is null order by m.queue_id, m."offset") as without_payload

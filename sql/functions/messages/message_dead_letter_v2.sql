@@ -1,69 +1,10 @@
--- message_dead_letter_v2: dead-letters a message by request, if it is the next one of a group.
---
--- Parameters: p_id  of the dead letter to be; a repeat of the call finds it and is answered as the first
---             p_partition_id, p_off  the message's place
---             p_message_id, p_txn, p_payload, p_created_at  its snapshot
---             p_error  the reason
---             p_group  whose cursor moves
--- Returns:    NULL when it was filed, else why not
--- Algorithm:  the next message is the first stored one behind the group's cursor; a live lease may
---             hold it, then it is its consumer's. The cursor moves past the one message, an expired
---             lease and the retry state go. Where nobody has consumed yet, the first stored message is
---             the next, and the queue mode is registered, as a first pop does. Where only named groups
---             consume, it is not: a cursor that nobody moves would keep everything pending.
--- Tables:     log_partitions, log_segments (read), log_consumers (update), log_dlq, log_failures (insert); those of
---             log_group_register_v1
--- Locks, in order: those of log_group_register_v1 and log_cursors_ensure_v1, when they are needed; the
---             group's log_consumers row FOR UPDATE
+-- message_dead_letter_v2: message_dead_letter_v3 for hosts of 0.2.0. It returns the refusal.
 create or replace function queen.message_dead_letter_v2(p_id uuid, p_partition_id uuid, p_off bigint, p_message_id uuid,
                                                         p_txn bytea, p_payload bytea, p_created_at timestamptz,
                                                         p_error text, p_group text)
 returns text
-language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+language sql
 as $$
-declare
-    c_named constant boolean := p_group <> '__QUEUE_MODE__';
-    c_cursor constant text := case when c_named then 'the group''s cursor' else 'the queue-mode cursor' end;
-    c_not_next constant text := 'another message is next: one can be dead-lettered only at ' || c_cursor;
-    v_row queen.log_consumers;
-    v_next bigint;
-begin
-    perform queen.log_group_register_v1(array[p.queue_id], '{__QUEUE_MODE__}', '{all}', '{""}', '{null}')
-    from queen.log_partition_v1(p_partition_id) as p
-    where not c_named and not exists (select from queen.log_cursors_v1(p))
-      and p_off = (select min(s.base_offset) from queen.log_segments s where s.partition_id = p.id);
-    perform queen.log_cursors_ensure_v1(array[p_partition_id], array[p_group]);
-    select * into v_row from queen.log_cursors_lock_v1(array[p_partition_id], array[p_group]);
-    if not found and c_named then
-        return 'the group does not consume this partition';
-    elsif not found and exists (select 1 from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(p)) then
-        return 'only named groups consume this partition';
-    elsif not found then
-        return c_not_next;
-    end if;
-    if exists (select 1 from queen.log_dlq d where d.id = p_id) then
-        return null;
-    end if;
-    if p_off <= v_row.committed then
-        return c_cursor || ' is past this message';
-    end if;
-    if queen.lease_is_live_v1(v_row, clock_timestamp()) then
-        return 'the next messages are leased to a consumer';
-    end if;
-    select greatest(h.base_offset, v_row.committed + 1) into v_next from queen.log_head_v1(p_partition_id, v_row.committed + 1) as h;
-    if v_next is distinct from p_off then
-        return c_not_next;
-    end if;
-    perform queen.dlq_insert_v1(v_row, p_off, p_error, v_row.batch_retry_count, p_message_id, p_txn, p_payload, p_id, p_created_at);
-    update queen.log_consumers c
-    set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
-         batch_retry_count, attempt_offset, attempt_count, expiries)
-        = (select * from queen.cursor_reset_v1(clock_timestamp(), p_off)),
-        total_consumed = c.total_consumed + 1
-    where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;
-    return null;
-end
+    select refusal from queen.message_dead_letter_v3(p_id, p_partition_id, p_off, p_message_id, p_txn, p_payload,
+                                                     p_created_at, p_error, p_group, null);
 $$;

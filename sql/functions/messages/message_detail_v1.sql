@@ -4,7 +4,8 @@
 --             p_hash    of its transaction id: the lowest retained offset with it is meant
 --             p_offset  its offset, when that is known already; p_hash is not looked at then
 -- Returns:    no row when the partition does not exist. offset is NULL when the hash is not known;
---             scan_below is where segments without known hashes end. config and consumer_groups: JSON
+--             scan_below is where segments without known hashes end. config and consumer_groups: JSON.
+--             last_errors: JSON, of the groups that are retrying it; NULL = none
 -- Tables:     log_partitions, queues, log_txns, log_segments, log_consumers, log_dlq (read)
 -- Locks:      none
 drop function if exists queen.message_detail_v1(uuid, bytea, bigint);
@@ -12,7 +13,7 @@ create function queen.message_detail_v1(p_partition_id uuid, p_hash bytea, p_off
 returns table (partition text, queue text, namespace text, task text, priority int, scan_below bigint, "offset" bigint,
                base_offset bigint, created_at timestamptz, blob bytea, status text, consumed_by int,
                total_groups int, lease_expires_at timestamptz, queue_mode boolean, error text, retry_count int,
-               config text, consumer_groups text)
+               config text, consumer_groups text, last_errors text)
 language sql stable
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -33,7 +34,11 @@ as $$
                                                 then queen.time_text_v1((c.cursor).lease_expires_at)::json end)
                          order by c.consumer_group)
                      from queen.log_cursors_v1(p) as c
-                     where c.consumer_group <> '__QUEUE_MODE__')::text, '[]')
+                     where c.consumer_group <> '__QUEUE_MODE__')::text, '[]'),
+           (select json_agg(jsonb_build_object('consumerGroup', c.consumer_group)
+                            || queen.nack_error_json_v1((c.cursor).last_error) order by c.consumer_group)::text
+            from queen.log_cursors_v1(p) as c
+            where (queen.nack_error_v1((c.cursor).last_error, c.committed))."offset" = s.off)
     from queen.log_partition_v1(p_partition_id) as p
     join queen.queues q on q.id = p.queue_id
     cross join lateral queen.log_progress_v1(p.id) as g

@@ -1,4 +1,4 @@
--- lease_expiries_v1: maxDeliveries: a cursor's record of expired leases, as it is after the claim under way.
+-- lease_expiries_v1: a cursor's record of expired leases, as it is after the claim under way.
 --
 -- Parameters: p_before   the record so far
 --             p_max      the queue's maxDeliveries; NULL = the host's
@@ -9,6 +9,8 @@
 -- Algorithm:  any message of a batch may have crashed the consumer, so p_max expiries only start single
 --             deliveries. The head is exhausted after p_max expiries alone. A span of one message may have
 --             shared its lease with other partitions, so it counts as alone only if the group pops singly.
+--             Without maxDeliveries only the total is counted, by which why recognises a crash loop. So a limit that
+--             is set later starts single deliveries at once, but gives each message all its tries.
 create or replace function queen.lease_expiries_v1(p_before queen.lease_expiries, p_max int, p_head bigint,
                                                    p_expired_from bigint, p_expired_end bigint, p_budget int)
 returns queen.lease_expiries
@@ -19,14 +21,17 @@ declare
     v_after queen.lease_expiries := p_before;
 begin
     if c_max = 0 then
-        return null;
+        v_after.alone := 0;
+        v_after.single_upto := null;
     end if;
     if p_before.head is distinct from p_head then
-        v_after := row(p_head, 0, 0, case when p_head between p_before.head and p_before.single_upto
-                                          then p_before.single_upto end, false);
+        v_after := row(p_head, 0, 0, case when p_head between p_before.head and v_after.single_upto
+                                          then v_after.single_upto end, false);
     end if;
     if p_expired_end >= p_head then
         v_after.total := v_after.total + 1;
+    end if;
+    if p_expired_end >= p_head and c_max > 0 then
         if p_expired_from = p_expired_end and (v_after.single_upto is not null or p_budget = 1) then
             v_after.alone := v_after.alone + 1;
         end if;

@@ -11,6 +11,7 @@
 --                        offset, message id, transaction id, payload (NULL: not readable any more), reason
 --             p_restores as of log_ack_by_hash_v1
 --             p_only_acks  the transaction does nothing else, so it may be repeated like a plain ack
+--             p_errors   per cursor, as of log_ack_by_hash_v1; NULL = there is no nack
 -- Returns:    per cursor, in order: {"queue","released":bool,"dlq":[hex]}; NULL when there are none
 -- Raises:     QT002 "<text>" with {"ack":place from 0[,"hash":hex]} as DETAIL: an ack that the contract
 --             refuses; QT003 with [{"ack","off","hash"}] as DETAIL: dead letters whose snapshot was not given;
@@ -26,6 +27,8 @@
 -- Locks, in order: log_consumers FOR UPDATE ascending by (partition_id, consumer_group).
 drop function if exists queen.log_transaction_acks_v1(text[], uuid[], text[], text[], bigint[], int[], bytea[], text[],
                                                       int[], bigint[], uuid[], bytea[], bytea[], text[]);
+drop function if exists queen.log_transaction_acks_v1(text[], uuid[], text[], text[], bigint[], int[], bytea[], text[],
+                                                      int[], bigint[], uuid[], bytea[], bytea[], text[], boolean, boolean);
 create or replace function queen.log_transaction_acks_v1(p_leases text[], p_pids uuid[], p_groups text[],
                                                          p_workers text[], p_ends bigint[], p_counts int[],
                                                          p_hashes bytea[], p_statuses text[],
@@ -33,7 +36,7 @@ create or replace function queen.log_transaction_acks_v1(p_leases text[], p_pids
                                                          p_dead_ids uuid[], p_dead_txns bytea[],
                                                          p_dead_payloads bytea[], p_dead_errors text[],
                                                          p_restores boolean default false,
-                                                         p_only_acks boolean default false)
+                                                         p_only_acks boolean default false, p_errors jsonb default null)
 returns jsonb
 language plpgsql
 set enable_seqscan = off
@@ -170,7 +173,7 @@ begin
             array(select case s.letter when 'c' then 'completed' when 'r' then 'retry' when 'd' then 'dlq'
                                        else 'failed' end
                   from unnest(string_to_array(p_statuses[i], null)) with ordinality as s (letter, n) order by s.n),
-            p_restores);
+            p_restores, p_errors -> (i - 1));
         if v_answer ? 'gaps' then
             v_gaps := v_gaps || (v_answer -> 'gaps' -> 0);
             continue;

@@ -19,6 +19,11 @@ drop function if exists queen.log_transaction_call_v2(
     text[], text[], int[], bytea[], bigint[], bytea[], bigint[], uuid[],
     text[], uuid[], text[], text[], bigint[], int[], bytea[], text[], int[], bigint[], uuid[], bytea[], bytea[], text[],
     timestamptz[], timestamptz[], int[], int[], int[], bigint[], jsonb, uuid[], boolean);
+drop function if exists queen.log_transaction_call_v2(
+    uuid, boolean, jsonb, text[], text[], text[], text[], text[], bigint[], bytea[], uuid[], bytea[], bytea[],
+    text[], text[], int[], bytea[], bigint[], bytea[], bigint[], uuid[],
+    text[], uuid[], text[], text[], bigint[], int[], bytea[], text[], int[], bigint[], uuid[], bytea[], bytea[], text[],
+    timestamptz[], timestamptz[], int[], int[], int[], bigint[], jsonb, uuid[], boolean, text[], int[], int[], int[]);
 create or replace function queen.log_transaction_call_v2(
     p_request_id uuid, p_retry boolean,
     p_kv_ops jsonb, p_kv_values text[],
@@ -35,7 +40,7 @@ create or replace function queen.log_transaction_call_v2(
     p_suspect_offsets bigint[] default null, p_positions jsonb default null,
     p_lease_pids uuid[] default null, p_restores boolean default false,
     p_limit_queues text[] default null, p_limit_counts int[] default null, p_limit_requests int[] default null,
-    p_limit_acked_by int[] default null)
+    p_limit_acked_by int[] default null, p_errors jsonb default null)
 returns table (outcome text, state text, error text, detail text)
 language plpgsql
 as $$
@@ -62,7 +67,7 @@ begin
             p_ack_statuses, p_dead_acks, p_dead_offsets, p_dead_ids, p_dead_txns, p_dead_payloads, p_dead_errors,
             p_verified_at, p_unverified_at, p_suspect_segments, p_suspect_items, p_suspect_counts,
             p_suspect_offsets, p_positions, p_lease_pids, p_restores, p_limit_queues, p_limit_counts,
-            p_limit_requests, p_limit_acked_by)::text;
+            p_limit_requests, p_limit_acked_by, p_errors)::text;
     exception when check_violation or sqlstate 'QT001' or sqlstate 'QT002' or sqlstate 'QT003' or sqlstate 'QT004'
                    or sqlstate 'QT005' or sqlstate 'QT006' or sqlstate 'QT007' then
         get stacked diagnostics state = returned_sqlstate, error = message_text, detail = pg_exception_detail;

@@ -5,7 +5,7 @@
 --             p_timer_*     as of log_timers_apply_v1
 --             p_queues .. p_verified_ids, p_verified_at .. p_suspect_offsets  as of log_push_multi_v1, each
 --                           (queue, partition) once
---             p_leases .. p_dead_errors, p_restores  as of log_transaction_acks_v1
+--             p_leases .. p_dead_errors, p_restores, p_errors  as of log_transaction_acks_v1
 --             p_positions   as of positions_rows_v1; NULL = none. They are applied after the acks.
 --             p_lease_pids  as of transaction_lock_v1
 --             p_limit_*     as of queue_demands_v1, with p_ack_pids. Empty = the caller knows of no limit on its
@@ -32,6 +32,11 @@ drop function if exists queen.log_transaction_wire_v2(
     text[], text[], int[], bytea[], bigint[], bytea[], bigint[], uuid[],
     text[], uuid[], text[], text[], bigint[], int[], bytea[], text[], int[], bigint[], uuid[], bytea[], bytea[], text[],
     timestamptz[], timestamptz[], int[], int[], int[], bigint[], jsonb, uuid[], boolean);
+drop function if exists queen.log_transaction_wire_v2(
+    uuid, jsonb, text[], text[], text[], text[], text[], bigint[], bytea[], uuid[], bytea[], bytea[],
+    text[], text[], int[], bytea[], bigint[], bytea[], bigint[], uuid[],
+    text[], uuid[], text[], text[], bigint[], int[], bytea[], text[], int[], bigint[], uuid[], bytea[], bytea[], text[],
+    timestamptz[], timestamptz[], int[], int[], int[], bigint[], jsonb, uuid[], boolean, text[], int[], int[], int[]);
 create or replace function queen.log_transaction_wire_v2(
     p_request_id uuid,
     p_kv_ops jsonb, p_kv_values text[],
@@ -48,7 +53,7 @@ create or replace function queen.log_transaction_wire_v2(
     p_suspect_offsets bigint[] default null, p_positions jsonb default null,
     p_lease_pids uuid[] default null, p_restores boolean default false,
     p_limit_queues text[] default null, p_limit_counts int[] default null, p_limit_requests int[] default null,
-    p_limit_acked_by int[] default null)
+    p_limit_acked_by int[] default null, p_errors jsonb default null)
 returns jsonb
 language plpgsql
 as $$
@@ -120,7 +125,7 @@ begin
     v_acks := queen.log_transaction_acks_v1(p_leases, p_ack_pids, p_ack_groups, p_ack_workers, p_ack_ends,
                                             p_ack_counts, p_ack_hashes, p_ack_statuses, p_dead_acks,
                                             p_dead_offsets, p_dead_ids, p_dead_txns, p_dead_payloads, p_dead_errors,
-                                            p_restores, num_nonnulls(v_kv, v_timers, v_pushes, p_positions) = 0);
+                                            p_restores, num_nonnulls(v_kv, v_timers, v_pushes, p_positions) = 0, p_errors);
     if not v_holds then
         raise exception 'requiredLeases: invalid or expired lease' using errcode = 'QT005';
     end if;

@@ -1,0 +1,52 @@
+/* Only SQL knows which nack comes first in the partition, so it gets the text of each. */
+#include "worker/ack/ack_errors.h"
+
+#include "wire/json_write.h"
+
+/* SQL keeps 500 characters, and each has at most four bytes. */
+enum { ACK_ERROR_MAX_BYTES = 2000 };
+
+static struct slice ack_error_cut(struct slice text)
+{
+    if (text.n <= ACK_ERROR_MAX_BYTES)
+        return text;
+    text.n = ACK_ERROR_MAX_BYTES;
+    while (((unsigned char)text.p[text.n] & 0xc0) == 0x80) /* inside a character */
+        text.n--;
+    return text;
+}
+
+void ack_errors_write(struct buf *json, struct ack_item *const *items, size_t count)
+{
+    bool first = true;
+    buf_putc(json, '{');
+    for (size_t i = 0; i < count; i++) {
+        const struct ack_item *item = items[i];
+        if (item->status == ACK_COMPLETED || item->reason.n == 0)
+            continue;
+        struct slice text = ack_error_cut(item->reason);
+        if (first) { /* as for a dead letter, it stands in for a nack without a text */
+            BUF_PUT_LITERAL(json, "\"\":");
+            json_write_string(json, text);
+            first = false;
+        }
+        BUF_PUT_LITERAL(json, ",\"");
+        for (size_t at = 0; at < TXN_HASH_SIZE; at++)
+            buf_printf(json, "%02x", item->hash.bytes[at]);
+        BUF_PUT_LITERAL(json, "\":");
+        json_write_string(json, text);
+    }
+    buf_putc(json, '}');
+}
+
+void ack_errors_bind(const struct ack_group *g, struct pg_params *params)
+{
+    if (g->all_completed) {
+        pg_param_null(params);
+        return;
+    }
+    struct buf json = {0};
+    ack_errors_write(&json, g->items, g->count);
+    pg_param_text(params, buf_slice(&json));
+    buf_free(&json);
+}

@@ -1,0 +1,13 @@
+/* The error texts of nacks, on their way to the cursor's last error. */
+#ifndef WORKER_ACK_ERRORS_H
+#define WORKER_ACK_ERRORS_H
+
+#include "worker/ack/ack_group.h"
+
+/* Appends p_errors of log_ack_by_hash_v1 for the items of one cursor, as a JSON object. */
+void ack_errors_write(struct buf *json, struct ack_item *const *items, size_t count);
+
+/* Binds the same as a text, or NULL if the group has no nack. */
+void ack_errors_bind(const struct ack_group *g, struct pg_params *params);
+
+#endif

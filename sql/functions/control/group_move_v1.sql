@@ -1,0 +1,8 @@
+-- group_move_v1: the stored messages that a cursor skips, or receives again, when it moves between two committed offsets.
+create or replace function queen.group_move_v1(p_partition queen.log_partitions, p_from bigint, p_to bigint)
+returns table (skipped bigint, redelivered bigint)
+language sql immutable
+as $$
+    select greatest(m.forward, 0), greatest(-m.forward, 0)
+    from (select greatest(p_to, p_partition.log_start - 1) - greatest(p_from, p_partition.log_start - 1) as forward offset 0) as m;
+$$;
