@@ -10,6 +10,7 @@ export function ageGroup(instance, queue, group, interval = '2 hours') {
     // The lock keeps the keeper's sweep from counting the old times meanwhile.
     return instance.psql(`
         select pg_advisory_xact_lock(hashtextextended('queen.log_sweep', 42));
+        update queen.log_partitions set ${back('last_created_at', 'oldest_live_at')} where id in ${partitions};
         update queen.log_segments set ${back('created_at')} where partition_id in ${partitions};
         update queen.log_consumers set ${back('lease_acquired_at', 'lease_expires_at', 'released_at')} where partition_id in ${partitions} and ${ofGroup};
         update queen.consumer_groups_metadata set ${back('created_at')} where queue_id = ${id} and ${ofGroup};

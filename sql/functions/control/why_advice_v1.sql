@@ -14,8 +14,8 @@ as $$
          'Set maxDeliveries, for example to 2, or dead-letter the head message. If the consumer is only slow, raise leaseTime.'),
         ('crash_loop/batch', 'Leases of this batch keep expiring: one of its messages crashes the consumer, or the batch '
                              'takes longer than leaseTime. The cause can be any message of the lease, not only the head.',
-         'Set maxDeliveries, for example to 2. Queen then delivers the batch one message at a time, and sets aside only '
-         'the message that keeps crashing. If the consumer is only slow, raise leaseTime.'),
+         'Set maxDeliveries, for example to 2. Queen then delivers the batch one message at a time, and dead-letters only '
+         'the one that keeps crashing, or drops it if dead letters are off. If the consumer is only slow, raise leaseTime.'),
         ('crash_loop/limited', 'Leases keep expiring here. maxDeliveries is set, so Queen will deliver these messages one '
                                'at a time and set aside the one that keeps crashing the consumer.',
          'Keep the consumer running. To speed this up, lower maxDeliveries, or end each lease once its consumer has died.'),

@@ -1,0 +1,98 @@
+// An admin ends a lease. The far host checks tokens, and its polls have no fallback within a test's time.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { useFarHost } from '../../lib/far_host.mjs';
+import { assertError, Batch, ERROR_LEASE, unique, until, useQueen } from '../../lib/queen.mjs';
+import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
+
+const G = { consumerGroup: 'g', subscriptionMode: 'all', batch: 3, leaseSeconds: 3600 };
+const IDS = ['a', 'b', 'c'];
+
+describe('ending a lease', () => {
+    const c = useQueen();
+    const far = useFarHost(c, { workers: 1, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET, QUEEN_FALLBACK_POLL_MS: '60000' } });
+    const as = async (role) => bearer(await sign({ sub: 'alice', role }));
+    const leased = async () => {
+        const queue = unique();
+        await c.queen.push(queue, IDS);
+        return c.queen.take(queue, IDS, G);
+    };
+    const path = ({ json: { queue } }) => `/api/v1/consumer-groups/g/queues/${queue}/partitions/Default/end-lease`;
+    const file = (batch, id, body, host = c, options = {}) =>
+        host.queen.post(`/api/v1/messages/${batch.partitionId}/${id}/dlq`, { consumerGroup: 'g', ...body }, options);
+    const acks = ({ partitionId, leaseId }, ids, status = 'completed') => ids.map((transactionId) => ({ transactionId, partitionId, leaseId, status }));
+    const audited = (action, { json: { queue } }) => far.instance.log('worker').split('\n')
+        .filter((line) => line.includes(action) && line.includes(queue) && line.includes('outcome=done'));
+
+    it('says what it would redeliver, and then does', async () => {
+        const batch = await leased();
+        await batch.ack([['a', 'completed']]);
+        assert.deepEqual((await c.queen.post(path(batch), { dryRun: true })).json, { success: true, dryRun: true, ended: true, skipped: 0, redelivered: 2 });
+        await c.queen.nothing(batch.json.queue, G);
+        assert.deepEqual((await c.queen.post(path(batch), '')).json, { success: true, ended: true, skipped: 0, redelivered: 2 });
+        assert.deepEqual((await c.queen.post(path(batch), {})).json, { success: true, ended: false, skipped: 0, redelivered: 0 });
+        await c.queen.take(batch.json.queue, ['b', 'c'], G);
+    });
+
+    it('refuses unknown names and a bad body', async () => {
+        const batch = await leased();
+        for (const name of ['/g/', `/${batch.json.queue}/`, '/Default/'])
+            assertError(await c.queen.post(path(batch).replace(name, '/other/'), {}), 404, /not found/);
+        assertError(await c.queen.post(path(batch), { dryRun: 'perhaps' }), 400, /dryRun/);
+        assertError(await file(batch, 'a', { endLease: 'perhaps' }), 400, /endLease/);
+        await batch.complete();
+    });
+
+    const enders = {
+        'end-lease': [async (batch) => far.queen.post(path(batch), {}, await as('admin')), IDS],
+        endLease: [async (batch) => file(batch, 'a', { endLease: true }, far, await as('admin')), ['b', 'c']],
+    };
+    for (const [name, [end, left]] of Object.entries(enders)) {
+        it(`refuses every late use of a lease that another host ended by ${name}`, async () => {
+            const batch = await leased();
+            assert.equal((await end(batch)).status, 200);
+            // The whole batch comes first, while this host's ack registry still knows it.
+            for (const [items, host, options] of [[acks(batch, IDS), c], [acks(batch, ['b']), c], [acks(batch, ['b'], 'failed'), c],
+                [acks(batch, IDS), far, await as('admin')]])
+                assert.deepEqual((await host.queen.ackBatch(items, 'g', options)).json.map((r) => r.error), items.map(() => ERROR_LEASE));
+            const operations = acks(batch, ['b']).map((ack) => ({ type: 'ack', consumerGroup: 'g', ...ack }));
+            assert.equal((await c.queen.post('/api/v1/transaction', { operations })).json.success, false);
+            assert.equal((await c.queen.extend(batch.leaseId)).json.success, false);
+            await c.queen.take(batch.json.queue, left, G, { waitMs: 50000 });
+        });
+
+        it(`wakes a poll that is parked on another host, by ${name}`, async () => {
+            const batch = await leased();
+            const { pop_parked: before } = await far.queen.counters();
+            const poll = far.queen.pop(batch.json.queue, { ...G, wait: true, timeout: 50000 }, await as('admin'));
+            await until(async () => (await far.queen.counters()).pop_parked > before, 'the poll is parked');
+            await until(async () => (await c.queen.counters()).hosts_waiting === 1, 'this host knows of it');
+            await (name === 'endLease' ? file(batch, 'a', { endLease: true }) : c.queen.post(path(batch), {}));
+            const answer = await poll;
+            assert.equal(answer.status, 200);
+            assert.deepEqual(new Batch(c.queen, answer.json).messages.map((m) => m.transactionId), left);
+        });
+    }
+
+    it('files a leased message only with endLease, and ends no lease when it refuses', async () => {
+        const batch = await leased();
+        assertError(await file(batch, 'a', {}), 409, /leased.*endLease/);
+        assertError(await file(batch, 'b', { endLease: true }), 409, /another message/);
+        assert.equal((await c.queen.extend(batch.leaseId)).json.success, true);
+        const effect = async (id) => {
+            const { json } = await file(batch, id, { endLease: true });
+            return [json.skipped, json.redelivered, json.leaseEnded];
+        };
+        assert.deepEqual([await effect('a'), await effect('b')], [[1, 2, true], [1, 0, false]]);
+    });
+
+    it('is for admins only, and is audited', async () => {
+        const [first, second] = [await leased(), await leased()];
+        assertError(await far.queen.post(path(first), {}, await as('read-write')), 403);
+        assertError(await file(second, 'a', { endLease: true }, far, await as('read-write')), 403, /endLease needs the role/);
+        await far.queen.post(path(first), {}, await as('admin'));
+        await file(second, 'a', { endLease: true }, far, await as('admin'));
+        assert.match(audited('lease.end', first).join(), /count=3.*alice|alice.*count=3/);
+        assert.match(audited('dlq.add', second).join(), /lease_ended=true/);
+    });
+});

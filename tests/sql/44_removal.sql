@@ -1,0 +1,42 @@
+-- What the removal or the seek of a group skips and redelivers in a large queue, where some cursors are not made.
+begin;
+\ir helpers.psql
+select no_plan();
+select pg_temp.hurry();
+
+create function pg_temp.push_all(p_id text, p_partitions int) returns void language sql as $$
+    select from (select array_agg('big'::text), array_agg('p' || n), array_agg(1), array_agg(pg_temp.hash(p_id)), array_agg(-1::bigint),
+                        array_agg(p_id::bytea)
+                 from generate_series(1, p_partitions) as n) as a (q, p, n, h, v, b),
+                queen.log_push_multi_v1(a.q, a.p, a.n, a.h, a.v, a.b, null, false) $$;
+create function pg_temp.predicted(p_group text, p_metadata boolean) returns text language sql as $$
+    select concat_ws(' ', g ->> 'skippedIfRemoved', g ->> 'redeliveredIfRemoved', g ->> 'removalExact')
+    from queen.why_queue_v1('big', '', '', 0, 0, p_metadata) as w, json_array_elements(w.entry::json -> 'groups') as g
+    where g ->> 'name' = p_group $$;
+create function pg_temp.remove(p_group text, p_metadata boolean) returns text language sql as $$
+    with recursive steps as (
+        select * from queen.group_delete_v2(p_group, 'big', p_metadata, '', 250)
+        union all
+        select d.* from steps s, queen.group_delete_v2(p_group, 'big', p_metadata, s.next, 250) as d where s.next is not null)
+    select sum(skipped) || ' ' || sum(redelivered) || ' in ' || count(*) from steps $$;
+
+-- 600 partitions have a message from before the groups subscribed, and 100 of them one from after.
+select pg_temp.push_all('old', 600);
+select pg_temp.upkeep();
+select pg_temp.pop('big', 'w', p_group => g, p_mode => 'new') from unnest('{moved,kept,gone}'::text[]) as g;
+select pg_temp.upkeep();
+select pg_temp.push_all('new', 100);
+select pg_temp.pop('big', 'w', 100, 30, g, p_auto => true) from unnest('{moved,kept,gone}'::text[]) as g \g /dev/null
+select pg_temp.upkeep();
+select cmp_ok((select count(*) from queen.log_consumers where consumer_group = 'moved'), '<', 600::bigint, 'some cursors are not made');
+
+select is(pg_temp.predicted('gone', true), '70 0 true', 'a group in mode new would skip its backlog');
+select matches(pg_temp.predicted('kept', false), '^0 [3-9]\d false$', 'beyond 500 resting partitions with older messages, why gives an upper bound');
+select is(pg_temp.remove('gone', true), '70 0 in 4', 'the steps of a removal add up');
+select is(pg_temp.remove('kept', false), '0 30 in 4', 'and are exact where why is not');
+
+select is(queen.group_seek_preview_v1('moved', 'big', '', 'epoch')::json ->> 'redelivered', '630', 'the preview of a seek counts cursors that are not made');
+select is(queen.group_seek_v2('moved', 'big', null, false, '1970-01-01Z')::text, '(600,0,630)', 'and so does the seek');
+
+select * from finish();
+rollback;
