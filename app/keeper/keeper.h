@@ -4,6 +4,7 @@
 
 #include "base/loop.h"
 #include "base/settings.h"
+#include "log/cipher.h"
 #include "pg/lane.h"
 #include "shm/shm.h"
 #include "shm/slots.h"
@@ -16,7 +17,8 @@ struct keeper {
     struct shm *shm;
     struct slot slot;
     struct pg_lane *lane;
-    struct store store;             /* for the spool and the outbox */
+    struct cipher *cipher;          /* NULL without QUEEN_ENCRYPTION_KEY */
+    struct store store;             /* for the spool, the outbox and schedules */
     struct buf hashes;              /* the store's scratch */
     struct dedup_suspects suspects; /* the store's scratch */
     struct space space;             /* at the last look of headroom.c */

@@ -81,6 +81,11 @@ static bool keeper_start(struct keeper *k, struct err *err)
 {
     if (!logger_load_settings(&k->settings, err))
         return false;
+    if (*k->settings.encryption_key != '\0') {
+        k->cipher = cipher_new(&k->settings, err);
+        if (k->cipher == NULL)
+            return false;
+    }
     k->loop = loop_new();
     if (!keeper_watch_signals(k, err) || !shm_attach(&k->settings, &k->shm, err) ||
         !slot_claim(k->shm, SLOT_KEEPER, &k->slot, err))
@@ -156,6 +161,7 @@ int main(int argc, char **argv)
     headroom_free(headroom);
     hints_free(hints);
     segment_packer_free(k.store.packer);
+    cipher_free(k.cipher);
     buf_free(&k.hashes);
     free(k.suspects.at);
     slot_release(&k.slot);

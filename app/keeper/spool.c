@@ -34,7 +34,6 @@ struct spool {
     struct spool_files files;
     struct spool_batch batch;
     struct pg_job check, store;
-    struct cipher *cipher;       /* NULL without QUEEN_ENCRYPTION_KEY */
     struct batch_segment **sent; /* segments of the statement that runs */
     size_t sent_count;
     int64_t horizon;     /* every record that was durable at this stamp is in an open file */
@@ -283,7 +282,7 @@ static void check_done(struct pg_job *job, const struct pg_outcome *outcome)
     }
     for (int row = 0; row < PQntuples(outcome->result); row++) {
         struct batch_segment *s = spool->batch.segments[pg_get_int4(outcome->result, row, 0)];
-        if (!s->settled && !spool_batch_seal(&spool->batch, s, spool->cipher) &&
+        if (!s->settled && !spool_batch_seal(&spool->batch, s, spool->keeper->cipher) &&
             !segment_save(spool, s, "it is encrypted, and this host has no QUEEN_ENCRYPTION_KEY"))
             return;
     }
@@ -351,11 +350,8 @@ struct spool *spool_new(struct keeper *keeper, struct hints *hints,
     struct spool *spool = mem_zalloc(sizeof *spool);
     spool_path(&keeper->settings, dir, sizeof dir);
     (void)snprintf(failed, sizeof failed, "%s/failed", dir);
-    bool has_key = *keeper->settings.encryption_key != '\0';
-    spool->cipher = has_key ? cipher_new(&keeper->settings, err) : NULL;
-    if ((has_key && spool->cipher == NULL) || !spool_files_open(&spool->files, dir, err) ||
+    if (!spool_files_open(&spool->files, dir, err) ||
         !spool_writer_open(&spool->failed, failed, err)) {
-        cipher_free(spool->cipher);
         free(spool);
         return NULL;
     }
@@ -384,7 +380,6 @@ void spool_free(struct spool *spool)
     loop_timer_cancel(spool->keeper->loop, &spool->timer);
     spool_batch_clear(&spool->batch);
     spool_files_close(&spool->files);
-    cipher_free(spool->cipher);
     free(spool->sent);
     free(spool);
 }

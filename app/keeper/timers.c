@@ -1,11 +1,13 @@
 /* The fire loop: one statement takes the timers that are due, stores their messages and says when
  * the next one is due, all in one transaction: a keeper that dies at any moment neither loses nor
- * repeats one. */
+ * repeats one. The statement also says when a schedule is due. The round then goes on to read the
+ * due schedules and to store their ticks, so timers and schedules take turns. */
 #include "keeper/timers.h"
 
 #include "base/clock.h"
 #include "base/logger.h"
 #include "base/table.h"
+#include "keeper/ticks.h"
 #include "pg/periodic.h"
 #include "pg/result.h"
 #include "pg/retry.h"
@@ -16,7 +18,8 @@
 #include <unistd.h>
 
 enum {
-    FIRE_MAX = 100,       /* payloads of at most 1 MiB by default make a segment that can be read */
+    FIRE_MAX = 100, /* payloads of at most 1 MiB by default make a segment that can be read */
+    TICKS_MAX = 500,
     LOCKED_PAUSE_MS = 10, /* what is due is being fired by another host */
     FAILED_PAUSE_MS = 200,
     FULL_SCAN_MS = 1000, /* between searches from the first timer, which find late commits */
@@ -39,15 +42,42 @@ struct timers {
     bool resumed;          /* the running search started at resume_us */
     bool late;             /* a worker has committed a timer that may lie before resume_us */
     char why[256];         /* of the timer to be put off */
+    struct ticks ticks;    /* of the running round */
+    int64_t first_tick_us; /* where its search for due schedules starts */
+    size_t ticks_alone;    /* schedules left to try one by one, after a refused statement */
 };
 
-PG_STATEMENT(fire_statement, "timers_fire",
-             "select queue, partition, fired, next_us, resume_at"
-             " from queen.log_timers_fire_v2($1, $2, $3)",
-             PG_INT4, PG_TIMESTAMPTZ, PG_INT4);
-enum { FIRE_QUEUE, FIRE_PARTITION, FIRE_FIRED, FIRE_NEXT_US, FIRE_RESUME_AT };
+PG_STATEMENT(
+    fire_statement, "timers_fire",
+    "select queue, partition, fired, next_us, least(resume_at, first_at), first_at, wait_us"
+    " from queen.schedules_next_v1($2, $3, $4), queen.log_timers_fire_v2($1, $2, $3)",
+    PG_INT4, PG_TIMESTAMPTZ, PG_INT4, PG_BOOL);
+enum {
+    FIRE_QUEUE,
+    FIRE_PARTITION,
+    FIRE_FIRED,
+    FIRE_NEXT_US,
+    FIRE_RESUME_AT,
+    FIRE_TICK_AT,
+    FIRE_TICK_US
+};
 
 PG_STATEMENT(defer_statement, "timers_defer", "select from queen.log_timers_defer_v1($1)", PG_TEXT);
+
+PG_STATEMENT(due_statement, "schedules_due",
+             "select " TICKS_DUE_COLUMNS " from queen.schedules_due_v1($1, $2, $3)", PG_INT4,
+             PG_TIMESTAMPTZ, PG_BOOL);
+
+/* Its columns are the first of fire_statement. */
+PG_STATEMENT(push_statement, "schedules_fire",
+             "select queue, partition, fired"
+             " from queen.schedules_fire_v1($1, $2, $3, $4, $5, $6, $7, $8, $9)",
+             STORE_FRAMES_TYPES, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_TIMESTAMPTZ_ARRAY,
+             PG_TIMESTAMPTZ_ARRAY, PG_BYTEA_ARRAY);
+
+PG_STATEMENT(put_off_statement, "schedules_defer",
+             "select from queen.schedules_defer_v1($1, $2, $3, $4, $5)", PG_TEXT_ARRAY,
+             PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_TEXT_ARRAY, PG_BOOL_ARRAY);
 
 /* Other hosts schedule timers without telling this one, so no pause exceeds the fallback interval.
  */
@@ -69,13 +99,17 @@ static void timers_read(struct loop_io *io, uint32_t events)
     }
 }
 
+static uint64_t timers_wait_ms(const PGresult *r, int column)
+{
+    int last = PQntuples(r) - 1;
+    return pg_is_null(r, last, column) ? UINT32_MAX
+                                       : ((uint64_t)pg_get_int8(r, last, column) + 999) / 1000;
+}
+
 /* The pause until the next timer is due. */
 static uint64_t timers_wait(const struct timers *t, const PGresult *r, uint64_t when_now_ms)
 {
-    uint64_t wait_ms = UINT32_MAX;
-    int last = PQntuples(r) - 1;
-    if (!pg_is_null(r, last, FIRE_NEXT_US))
-        wait_ms = ((uint64_t)pg_get_int8(r, last, FIRE_NEXT_US) + 999) / 1000;
+    uint64_t wait_ms = timers_wait_ms(r, FIRE_NEXT_US);
     return timers_pause(t, wait_ms == 0 ? when_now_ms : wait_ms);
 }
 
@@ -92,6 +126,7 @@ static void fire_build(struct pg_job *job, struct pg_params *params)
     else
         pg_param_null(params);
     pg_param_int4(params, (int32_t)t->keeper->settings.fallback_poll_ms);
+    pg_param_bool(params, t->keeper->cipher != NULL);
 }
 
 static void timers_wake(struct timers *t, const PGresult *r)
@@ -116,6 +151,103 @@ static void timers_wake(struct timers *t, const PGresult *r)
         hints_wake(t->hints, records, count);
 }
 
+static void put_off_build(struct pg_job *job, struct pg_params *params)
+{
+    ticks_bind_failed(&TABLE_OWNER(job, struct timers, fire.job)->ticks, params);
+}
+
+static uint64_t put_off_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct timers *t = TABLE_OWNER(job, struct timers, fire.job);
+    ticks_clear(&t->ticks);
+    return outcome->status == PG_DONE ? 0 : FAILED_PAUSE_MS;
+}
+
+static const struct pg_step put_off_step = {&put_off_statement, put_off_build, put_off_done,
+                                            "cannot put off a schedule"};
+
+/* Ends the round with this pause, unless some of its schedules have to be put off first. */
+static uint64_t timers_end_ticks(struct timers *t, uint64_t pause_ms)
+{
+    if (t->ticks.failed_count == 0) {
+        ticks_clear(&t->ticks);
+        return pause_ms;
+    }
+    slot_count(&t->keeper->slot.counters->timers_failed, 1);
+    logger_error("timers", "cannot fire %zu schedules: %s", t->ticks.failed_count,
+                 t->ticks.failed[0].error);
+    return pg_periodic_continue(&t->fire, &put_off_step);
+}
+
+static void push_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct timers *t = TABLE_OWNER(job, struct timers, fire.job);
+    ticks_bind_ready(&t->ticks, t->keeper->store, params);
+}
+
+static uint64_t push_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct timers *t = TABLE_OWNER(job, struct timers, fire.job);
+    const PGresult *r = outcome->result;
+    if (outcome->status == PG_DONE) {
+        for (int row = 0; row < PQntuples(r); row++)
+            slot_count(&t->keeper->slot.counters->timers_fired,
+                       (uint64_t)pg_get_int8(r, row, FIRE_FIRED));
+        timers_wake(t, r);
+        return timers_end_ticks(t, PQntuples(r) == 0 ? LOCKED_PAUSE_MS : 0);
+    }
+    t->everything |= outcome->status == PG_UNKNOWN;
+    bool locked_out = outcome->status == PG_REFUSED && strcmp(outcome->sqlstate, "55P03") == 0;
+    if (!locked_out && (outcome->status != PG_REFUSED || pg_outcome_may_pass(outcome)))
+        return timers_end_ticks(t, FAILED_PAUSE_MS);
+    if (t->ticks.ready_count > 1)
+        t->ticks_alone = t->ticks.ready_count;
+    else
+        ticks_fail_last(&t->ticks, locked_out
+                                       ? "another transaction keeps its queue or partition locked"
+                                       : outcome->text);
+    return timers_end_ticks(t, 0);
+}
+
+static const struct pg_step push_step = {&push_statement, push_build, push_done,
+                                         "cannot fire schedules"};
+
+static void due_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct timers *t = TABLE_OWNER(job, struct timers, fire.job);
+    pg_param_int4(params, t->ticks_alone > 0 ? 1 : TICKS_MAX);
+    pg_param_int8(params, t->first_tick_us - CLOCK_PG_EPOCH_US);
+    pg_param_bool(params, t->keeper->cipher != NULL);
+}
+
+static uint64_t due_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct timers *t = TABLE_OWNER(job, struct timers, fire.job);
+    if (outcome->status != PG_DONE)
+        return FAILED_PAUSE_MS;
+    if (t->ticks_alone > 0)
+        t->ticks_alone--;
+    ticks_read(&t->ticks, outcome->result, t->keeper->cipher);
+    return t->ticks.ready_count > 0 ? pg_periodic_continue(&t->fire, &push_step)
+                                    : timers_end_ticks(t, LOCKED_PAUSE_MS);
+}
+
+static const struct pg_step due_step = {&due_statement, due_build, due_done,
+                                        "cannot read schedules"};
+
+/* Goes on with the schedules if one is due. The next round begins after pause_ms at the latest. */
+static uint64_t timers_attend_schedules(struct timers *t, const PGresult *r, uint64_t pause_ms)
+{
+    uint64_t wait_ms = timers_wait_ms(r, FIRE_TICK_US);
+    if (wait_ms > 0) {
+        t->ticks_alone = 0;
+        return wait_ms < pause_ms ? wait_ms : pause_ms;
+    }
+    t->first_tick_us = pg_get_time_us(r, 0, FIRE_TICK_AT);
+    pg_periodic_wake(&t->fire, clock_mono_ms() + pause_ms);
+    return pg_periodic_continue(&t->fire, &due_step);
+}
+
 static uint64_t fire_committed(struct timers *t, const PGresult *r)
 {
     int last = PQntuples(r) - 1;
@@ -130,7 +262,7 @@ static uint64_t fire_committed(struct timers *t, const PGresult *r)
         t->full_scan_ms = loop_now_ms(t->keeper->loop) + FULL_SCAN_MS;
     slot_count(&t->keeper->slot.counters->timers_fired, (uint64_t)fired);
     timers_wake(t, r);
-    return timers_wait(t, r, fired == 0 ? LOCKED_PAUSE_MS : 0);
+    return timers_attend_schedules(t, r, timers_wait(t, r, fired == 0 ? LOCKED_PAUSE_MS : 0));
 }
 
 static void defer_build(struct pg_job *job, struct pg_params *params)
@@ -211,5 +343,6 @@ void timers_free(struct timers *timers)
     pg_periodic_stop(&timers->fire);
     loop_unwatch(timers->keeper->loop, &timers->in);
     (void)close(timers->in.fd);
+    ticks_clear(&timers->ticks);
     free(timers);
 }

@@ -1,4 +1,5 @@
-/* Timers: fires those that are due and wakes the pops that wait for their messages. */
+/* Timers and schedules: fires those that are due and wakes the pops that wait for their messages.
+ */
 #ifndef KEEPER_TIMERS_H
 #define KEEPER_TIMERS_H
 

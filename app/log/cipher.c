@@ -86,6 +86,12 @@ struct slice cipher_key_id(const struct cipher *cipher, size_t index)
     return (struct slice){(const char *)&cipher->keys[index].id, KEY_ID_BYTES};
 }
 
+bool cipher_is_current(const struct cipher *cipher, struct slice payload)
+{
+    return cipher_is_envelope(payload) && payload.n >= NONCE_AT &&
+           memcmp(payload.p + 1, &cipher->keys[0].id, KEY_ID_BYTES) == 0;
+}
+
 void cipher_free(struct cipher *cipher)
 {
     if (cipher == NULL)

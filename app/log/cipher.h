@@ -27,6 +27,9 @@ static inline bool cipher_is_envelope(struct slice payload)
 /* The id of key number `index`, as envelopes carry it; empty after the last key. */
 struct slice cipher_key_id(const struct cipher *cipher, size_t index);
 
+/* Whether the payload is an envelope of QUEEN_ENCRYPTION_KEY, which must be set. */
+bool cipher_is_current(const struct cipher *cipher, struct slice payload);
+
 /* Appends the envelope. QUEEN_ENCRYPTION_KEY must be set. */
 void cipher_seal(struct cipher *cipher, struct slice plain, struct buf *out);
 

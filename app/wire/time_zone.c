@@ -10,8 +10,6 @@
 
 #define ZONE_FOLDER "/usr/share/zoneinfo"
 
-enum { DAY_SECONDS = 86400 };
-
 /* Abbreviations mean what they mean to PostgreSQL. */
 static const struct {
     int minutes;
@@ -174,7 +172,41 @@ static bool find_linked_zone_file(struct slice name, char path[PATH_MAX])
     return found && find_zone_file(slice_of(zone), path);
 }
 
-static long offset_at(time_t instant)
+/* The zone that TZ is set to, and what TZ was before. */
+static struct {
+    struct arena arena;
+    struct slice name; /* empty: none is selected */
+    const char *previous;
+} selected;
+
+bool time_zone_select(struct slice zone)
+{
+    char path[PATH_MAX];
+    if (zone.n > 0 && slice_equal(zone, selected.name))
+        return true;
+    if (!find_zone_file(zone, path) && !find_linked_zone_file(zone, path))
+        return false;
+    const char *previous = getenv("TZ");
+    if (selected.name.n == 0 && previous != NULL)
+        selected.previous = arena_cstr(&selected.arena, slice_of(previous));
+    selected.name = arena_copy(&selected.arena, zone);
+    if (setenv("TZ", path, 1) != 0)
+        die("out of memory: setting TZ");
+    tzset();
+    return true;
+}
+
+void time_zone_release(void)
+{
+    if (selected.name.n == 0)
+        return;
+    (void)(selected.previous != NULL ? setenv("TZ", selected.previous, 1) : unsetenv("TZ"));
+    tzset();
+    arena_free(&selected.arena);
+    memset(&selected, 0, sizeof selected);
+}
+
+long time_zone_offset_at(time_t instant)
 {
     struct tm local;
     return localtime_r(&instant, &local) != NULL ? local.tm_gmtoff : 0;
@@ -184,28 +216,20 @@ static long offset_at(time_t instant)
  * result would depend on the previous call. */
 static time_t local_to_utc(struct tm local)
 {
-    tzset();
     time_t wall = timegm(&local);
-    long after = offset_at(wall + DAY_SECONDS);
-    return wall - (offset_at(wall - after) == after ? after : offset_at(wall - DAY_SECONDS));
+    long before = time_zone_offset_at(wall - DAY_SECONDS);
+    long after = time_zone_offset_at(wall + DAY_SECONDS);
+    return wall - (time_zone_offset_at(wall - after) == after ? after : before);
 }
 
 bool time_zone_convert(struct slice zone, struct tm local, time_t *out)
 {
-    char path[PATH_MAX];
     for (size_t i = 0; i < sizeof changing_zones / sizeof *changing_zones; i++)
         if (is_among(zone, changing_zones[i].names))
             zone = slice_of(changing_zones[i].zone);
-    if (!find_zone_file(zone, path) && !find_linked_zone_file(zone, path))
+    if (!time_zone_select(zone))
         return false;
-    struct arena scratch = {0};
-    const char *previous = getenv("TZ");
-    if (previous != NULL)
-        previous = arena_cstr(&scratch, slice_of(previous));
-    bool ok = setenv("TZ", path, 1) == 0;
     *out = local_to_utc(local);
-    (void)(previous != NULL ? setenv("TZ", previous, 1) : unsetenv("TZ"));
-    tzset();
-    arena_free(&scratch);
-    return ok;
+    time_zone_release();
+    return true;
 }

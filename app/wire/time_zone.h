@@ -7,6 +7,8 @@
 
 #include <time.h>
 
+enum { DAY_SECONDS = 86400 };
+
 /* Looks up an abbreviation such as CET, and gives its minutes east of UTC. */
 MUST_CHECK bool time_zone_offset(struct slice abbreviation, int *minutes);
 
@@ -14,5 +16,13 @@ MUST_CHECK bool time_zone_offset(struct slice abbreviation, int *minutes);
  * The C library takes the zone only from TZ, so no other thread may use the environment meanwhile.
  */
 MUST_CHECK bool time_zone_convert(struct slice zone, struct tm local, time_t *out);
+
+/* Sets TZ to a zone of tzdata until time_zone_release(), under the same condition. False if there
+ * is no such zone. Selecting the same zone again reads no file. */
+MUST_CHECK bool time_zone_select(struct slice zone);
+void time_zone_release(void);
+
+/* Seconds east of UTC in the selected zone. */
+long time_zone_offset_at(time_t instant);
 
 #endif

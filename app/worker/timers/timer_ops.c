@@ -410,9 +410,13 @@ void timer_ops_tell_keeper(struct worker *w, const struct timer_ops *ops)
     for (size_t i = 0; i < ops->count; i++)
         if (!ops->list[i].cancel && ops->list[i].delay_us < earliest)
             earliest = ops->list[i].delay_us;
-    if (earliest == INT64_MAX)
-        return;
-    struct timer_record record = {ops->bound_ms + (uint64_t)earliest / 1000};
+    if (earliest != INT64_MAX)
+        timer_tell_keeper(w, ops->bound_ms + (uint64_t)earliest / 1000);
+}
+
+void timer_tell_keeper(struct worker *w, uint64_t due_ms)
+{
+    struct timer_record record = {due_ms};
     for (int tries = 0; tries < 2; tries++) {
         if (w->timers_fifo < 0) {
             char path[PATH_MAX];

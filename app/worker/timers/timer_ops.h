@@ -62,5 +62,7 @@ void timer_op_write(const struct timer_op *op, struct slice status, int64_t deli
 /* After the commit: tells the keeper when the earliest of these is due. A hint that gets lost costs
  * one fallback interval. */
 void timer_ops_tell_keeper(struct worker *w, const struct timer_ops *ops);
+/* The same for anything that is due at this clock_mono_ms() time. */
+void timer_tell_keeper(struct worker *w, uint64_t due_ms);
 
 #endif

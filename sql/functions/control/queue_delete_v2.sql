@@ -2,15 +2,15 @@
 --
 -- Parameters: p_queue  name
 --             p_subject, p_address, p_request_id  for the keeper's audit line; p_request_id NULL = count nothing
--- Returns:    existed   whether there was something of it; timers may be all there is, and would create it
+-- Returns:    existed   whether there was something of it; timers or schedules may be all there is, and would create it
 --             messages  how many it stored; NULL = queue_deletion_next_v1 will tell
---             timers    how many were deleted
+--             timers    how many timers and schedules were deleted
 -- Algorithm:  its partitions are out of reach with the queue's row. Deleting them all takes long, and pushes to
 --             this queue would wait for it, and others behind them. So all but a small queue
 --             is left to log_deleted_purge_v1.
--- Tables:     queues, log_groups, consumer_groups_metadata, log_timers (delete), queue_deletions (insert, delete),
+-- Tables:     queues, log_groups, consumer_groups_metadata, log_timers, schedules (delete), queue_deletions (insert, delete),
 --             those of log_deleted_queue_v1 and log_deleted_attached_v1
--- Locks, in order: its log_timers ascending by timer_key, the queues row FOR UPDATE (no partition is
+-- Locks, in order: its log_timers ascending by timer_key, its schedules by key, the queues row FOR UPDATE (no partition is
 --             created meanwhile), its log_groups, those of the two functions.
 create or replace function queen.queue_delete_v2(p_queue text, p_subject bytea, p_address bytea, p_request_id bytea,
                                                  out existed boolean, out messages bigint, out timers bigint)
@@ -18,10 +18,15 @@ language plpgsql
 as $$
 declare
     v_id uuid;
+    v_schedules bigint;
 begin
     perform 1 from queen.log_timers t where t.queue = p_queue order by t.timer_key for update;
     delete from queen.log_timers t where t.queue = p_queue and queen.storage_pace_v1(length(t.blob));
     get diagnostics timers = row_count;
+    perform 1 from queen.schedules s where s.queue = p_queue order by s.key for update;
+    delete from queen.schedules s where s.queue = p_queue and queen.storage_pace_v1(length(s.payload));
+    get diagnostics v_schedules = row_count;
+    timers := timers + v_schedules;
     delete from queen.queues q where q.name = p_queue returning q.id into v_id;
     existed := v_id is not null or timers > 0;
     if v_id is null then

@@ -1,6 +1,6 @@
--- tenants_list_v1: every tenant that has data, and how much. Tenants are not registered anywhere.
+-- tenants_list_v1: every tenant that has data, and how much. Tenants are not registered anywhere. Schedules count as timers.
 --
--- Tables:     queues, kv, log_timers, message_traces, stream_queries, ephemeral queues (read in full), those of queue_load_v1
+-- Tables:     queues, kv, log_timers, schedules, message_traces, stream_queries, ephemeral queues (read in full), those of queue_load_v1
 create or replace function queen.tenants_list_v1()
 returns table (tenant text, queues bigint, messages bigint, keys bigint, timers bigint, traces bigint, streams bigint)
 language sql stable
@@ -15,6 +15,8 @@ as $$
         select coalesce(substring(k.namespace from '^(.*)/'), queen.tenant_default_v1()), 'key', 0 from queen.kv k where not k.deleted
         union all
         select queen.name_tenant_v1(t.queue), 'timer', 0 from queen.log_timers t
+        union all
+        select queen.name_tenant_v1(s.queue), 'timer', 0 from queen.schedules s
         union all
         select t.tenant::text, 'trace', 0 from queen.message_traces t
         union all

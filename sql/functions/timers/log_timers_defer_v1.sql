@@ -3,7 +3,7 @@
 --
 -- Parameters: p_error  why it failed; kept for whoever looks at the timer
 -- Returns:    nothing
--- Algorithm:  a pause of 1 s, doubled with every attempt, at most a minute; deliver_at stays as promised.
+-- Algorithm:  pauses until log_timers_retry_at_v1; deliver_at stays as promised.
 -- Tables:     log_timers (update)
 -- Locks:      one log_timers row, never waiting
 create or replace function queen.log_timers_defer_v1(p_error text)
@@ -13,7 +13,7 @@ as $$
     update queen.log_timers t
     set attempts = t.attempts + 1,
         last_error = left(p_error, 500),
-        visible_at = clock_timestamp() + least(power(2, least(t.attempts, 6)), 60) * interval '1 second'
+        visible_at = queen.log_timers_retry_at_v1(t.attempts)
     from (select x.queue, x.timer_key
           from queen.log_timers x
           where x.visible_at <= now()

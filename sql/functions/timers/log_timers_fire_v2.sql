@@ -13,9 +13,8 @@
 --             put together, are a blob. At most 64 KiB are put together, or one larger timer: log_segment_size_v1
 --             knows the first frame only, and a segment has a largest size. No duplicates are looked for (data-plane detail, C24): a timer is a
 --             promise of its own, whatever else has its transaction id.
--- Tables:     log_timers (delete), queues, system_state (read); those of log_provision_v1 and log_allocate_v1
--- Locks, in order: log_timers rows (never waiting), those of log_provision_v1 (only when something is
---             missing), log_partitions FOR NO KEY UPDATE ascending by id
+-- Tables:     log_timers (delete), system_state (read), those of log_timers_store_v1
+-- Locks, in order: log_timers rows (never waiting), those of log_timers_store_v1
 -- (Keepers of the release before go on with its log_timers_due_v1 and log_timers_fire_v1, which stay.)
 drop function if exists queen.log_timers_fire_v2(int);
 create or replace function queen.log_timers_fire_v2(p_limit int, p_from timestamptz default null, p_ahead_ms int default null)
@@ -39,8 +38,6 @@ declare
     v_counts int[];
     v_hashes bytea[];
     v_blobs bytea[];
-    v_ids uuid[];
-    v_stored bigint := 0;
 begin
     if v_next is not null and not queen.switch_is_on_v1('timers_fire_enabled') then
         v_next := null;
@@ -74,31 +71,9 @@ begin
     end if;
 
     if v_queues is not null then
-        for i in 1 .. cardinality(v_queues) loop
-            if length(v_hashes[i]) <> 16 * v_counts[i] then
-                raise exception 'QTIMER queue "%", partition "%": % bytes of hashes for % messages',
-                    v_queues[i], v_partitions[i], length(v_hashes[i]), v_counts[i] using errcode = '22023';
-            end if;
-        end loop;
-        for v_try in 1 .. 2 loop
-            select array_agg(p.id order by p.id), array_agg(u.queue order by p.id),
-                   array_agg(u.partition order by p.id), array_agg(u.count order by p.id),
-                   array_agg(u.hashes order by p.id), array_agg(u.blob order by p.id)
-            into v_ids, v_queues, v_partitions, v_counts, v_hashes, v_blobs
-            from unnest(v_queues, v_partitions, v_counts, v_hashes, v_blobs) as u (queue, partition, count, hashes, blob)
-            left join queen.queues q on q.name = u.queue
-            left join lateral queen.log_partition_named_v1(q.id, u.partition) as p on true;
-            exit when array_position(v_ids, null) is null;
-            perform queen.log_provision_v1(v_queues, v_partitions);
-        end loop;
-        perform queen.log_partitions_lock_v1(v_ids, true);
         return query
-        select v_queues[a.ordinal], v_partitions[a.ordinal], v_counts[a.ordinal]::bigint, null::bigint, null::timestamptz
-        from queen.log_allocate_v1(v_ids, v_counts, v_hashes, v_blobs, null) as a;
-        get diagnostics v_stored = row_count;
-        if v_stored < cardinality(v_queues) then
-            raise exception 'QTIMER a partition was deleted meanwhile' using errcode = '40001';
-        end if;
+        select s.*, null::bigint, null::timestamptz
+        from queen.log_timers_store_v1(v_queues, v_partitions, v_counts, v_hashes, v_blobs) as s;
     end if;
     return query
     select null::text, null::text, coalesce((select sum(c) from unnest(v_counts) as c), 0)::bigint,

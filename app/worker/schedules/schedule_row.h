@@ -1,0 +1,42 @@
+/* What the routes of schedules share: the names in the path, and a row of queen.schedules as JSON.
+ */
+#ifndef WORKER_SCHEDULE_ROW_H
+#define WORKER_SCHEDULE_ROW_H
+
+#include "worker/core/admin.h"
+#include "worker/core/route_call.h"
+
+/* The columns that a statement selects from a function that returns rows of queen.schedules. */
+#define SCHEDULE_COLUMNS                                                                           \
+    "queue, key, coalesce(cron, ''), coalesce(timezone, ''), coalesce(every_seconds, 0),"          \
+    " partition, payload, next_at, last_tick_at, queen.schedule_is_overdue_v1(next_at), attempts," \
+    " last_error, created_at, updated_at, clock_timestamp()"
+enum {
+    SCHEDULE_QUEUE,
+    SCHEDULE_KEY,
+    SCHEDULE_CRON,
+    SCHEDULE_ZONE,
+    SCHEDULE_EVERY,
+    SCHEDULE_PARTITION,
+    SCHEDULE_PAYLOAD,
+    SCHEDULE_NEXT_AT,
+    SCHEDULE_LAST_TICK_AT,
+    SCHEDULE_OVERDUE,
+    SCHEDULE_ATTEMPTS,
+    SCHEDULE_LAST_ERROR,
+    SCHEDULE_CREATED_AT,
+    SCHEDULE_UPDATED_AT,
+    SCHEDULE_NOW,
+};
+
+/* Puts the path's queue, as a stored name, into call->text[0] and its key into text[1]. False:
+ * refused and answered. */
+MUST_CHECK bool schedule_read_path(struct admin_call *call, const struct route_call *c);
+
+/* A build() that binds those two. */
+void schedule_bind_path(struct pg_job *job, struct pg_params *params);
+
+/* Appends the object without its closing brace. Call time_zone_release() after the last row. */
+void schedule_write(struct worker *w, const PGresult *r, int row, struct buf *body);
+
+#endif

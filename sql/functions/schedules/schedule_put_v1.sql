@@ -1,0 +1,52 @@
+-- schedule_put_v1: creates or replaces a schedule.
+--
+-- Parameters: p_cron, p_timezone, p_every_seconds  the timing: the first two, or the third
+--             p_payload   as it is stored
+--             p_first_at  the first time of p_cron from now on
+-- Returns:    the row; none if p_first_at is needed and has passed, and the caller tries again with a later one
+-- Raises:     QS001 timers_disabled when the switch for scheduling is off
+-- Algorithm:  the same timing keeps its next tick, even a due one. A new timing starts after now and after the last
+--             tick, so no transaction id is used twice, even if the clock was set back.
+-- Tables:     schedules (insert, update), system_state (read)
+-- Locks:      the row of schedules
+create or replace function queen.schedule_put_v1(p_queue text, p_key text, p_cron text, p_timezone text, p_every_seconds int,
+                                                 p_partition text, p_payload bytea, p_first_at timestamptz)
+returns setof queen.schedules
+language plpgsql
+as $$
+declare
+    v_old queen.schedules;
+    v_after timestamptz;
+    v_next timestamptz;
+begin
+    if not queen.switch_is_on_v1('timers_schedule_enabled') then
+        raise exception 'timers_disabled: scheduling of timers is switched off' using errcode = 'QS001';
+    end if;
+    loop
+        select * into v_old from queen.schedules s where s.queue = p_queue and s.key = p_key for update;
+        if (v_old.cron, v_old.timezone, v_old.every_seconds) is not distinct from (p_cron, p_timezone, p_every_seconds) then
+            v_next := v_old.next_at;
+        else
+            v_after := greatest(clock_timestamp(), v_old.last_tick_at);
+            v_next := coalesce(date_trunc('second', v_after) + make_interval(secs => p_every_seconds), p_first_at);
+            exit when v_next <= v_after;
+        end if;
+        if v_old.key is not null then
+            return query
+            update queen.schedules s
+            set cron = p_cron, timezone = p_timezone, every_seconds = p_every_seconds, partition = p_partition,
+                payload = p_payload, next_at = v_next, updated_at = clock_timestamp(),
+                attempts = 0, last_error = null, retry_at = null, awaits_key = false
+            where s.queue = p_queue and s.key = p_key
+            returning s.*;
+        else
+            return query
+            insert into queen.schedules as s (queue, key, cron, timezone, every_seconds, partition, payload, next_at)
+            values (p_queue, p_key, p_cron, p_timezone, p_every_seconds, p_partition, p_payload, v_next)
+            on conflict do nothing
+            returning s.*;
+        end if;
+        exit when found;
+    end loop;
+end
+$$;

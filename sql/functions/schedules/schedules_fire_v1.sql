@@ -1,0 +1,63 @@
+-- schedules_fire_v1: stores ticks and advances their schedules in one transaction, so every tick is pushed once,
+-- whoever fires and whenever it dies.
+--
+-- Parameters: p_queues, p_keys, p_versions  from schedules_due_v1; all arrays are aligned
+--             p_counts, p_hashes, p_blobs   the tick, as a segment of one frame
+--             p_ticks, p_nexts              its time, and that of the following tick
+--             p_payloads                    the schedule's payload if the keeper has encrypted it anew, otherwise NULL
+-- Returns:    as log_timers_store_v1
+-- Raises:     55P03 after waiting a second for a lock, because the keeper's timers wait meanwhile
+-- Algorithm:  passes over a schedule that has fired, changed or gone since it was read, and over a plain tick whose
+--             queue has become encrypted.
+-- Tables:     schedules (update), queues, system_state (read), those of log_timers_store_v1
+-- Locks, in order: rows of schedules (never waiting), those of log_timers_store_v1
+create or replace function queen.schedules_fire_v1(p_counts int[], p_hashes bytea[], p_blobs bytea[], p_queues text[],
+                                                   p_keys text[], p_versions bigint[], p_ticks timestamptz[],
+                                                   p_nexts timestamptz[], p_payloads bytea[])
+returns table (queue text, partition text, fired bigint)
+language plpgsql
+set enable_seqscan = off
+set enable_bitmapscan = off
+set enable_hashjoin = off
+set enable_mergejoin = off
+set plan_cache_mode = force_generic_plan
+set jit = off
+set lock_timeout = '1s'
+as $$
+#variable_conflict use_column
+declare
+    c_envelope constant bytea := '\x01'; -- app/log/cipher.h
+    c_need_key constant int[] := array(select n + 1 from queen.queues_need_key_among_v1(p_queues) as n);
+    v_ordinals int[];
+    v_places tid[];
+    v_queues text[];
+    v_partitions text[];
+    v_counts int[];
+    v_hashes bytea[];
+    v_blobs bytea[];
+begin
+    select array_agg(t.ordinal), array_agg(t.place) into v_ordinals, v_places
+    from queen.schedules_take_v1(p_queues, p_keys, p_versions) as t;
+    with advanced as (
+        update queen.schedules s
+        set next_at = p_nexts[t.i], last_tick_at = p_ticks[t.i], payload = coalesce(p_payloads[t.i], s.payload),
+            attempts = 0, last_error = null, retry_at = null, awaits_key = false
+        from unnest(v_ordinals, v_places) as t (i, place)
+        where s.ctid = t.place
+          and (t.i <> all (c_need_key) or p_payloads[t.i] is not null or substr(s.payload, 1, 1) = c_envelope)
+        returning s.queue, s.partition, s.key, s.last_tick_at, t.i
+    ), segments as (
+        select a.queue, a.partition, sum(p_counts[a.i])::int as count,
+               string_agg(p_hashes[a.i], ''::bytea order by a.last_tick_at, a.key) as hashes,
+               string_agg(p_blobs[a.i], ''::bytea order by a.last_tick_at, a.key) as blob
+        from advanced a
+        group by a.queue, a.partition
+    )
+    select array_agg(s.queue), array_agg(s.partition), array_agg(s.count), array_agg(s.hashes), array_agg(s.blob)
+    into v_queues, v_partitions, v_counts, v_hashes, v_blobs
+    from segments s;
+    if v_queues is not null then
+        return query select * from queen.log_timers_store_v1(v_queues, v_partitions, v_counts, v_hashes, v_blobs);
+    end if;
+end
+$$;

@@ -1,0 +1,166 @@
+// Schedules on one host: the routes, and what a tick is.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { hold } from '../../lib/hold.mjs';
+import { assertError, TIME, unique, until, useQueen } from '../../lib/queen.mjs';
+import { fired, makeDue, NEVER, past, PATIENCE_MS, put, schedulePath, show, storedIds, tryPut, untilSchedule } from '../../lib/schedules.mjs';
+
+const c = useQueen();
+const remove = (queue, key) => c.queen.request('DELETE', schedulePath(queue, key));
+const waiting = { wait: true, timeout: PATIENCE_MS };
+const seconds = (time) => Date.parse(time) / 1000;
+
+async function pages(target) {
+    const all = [];
+    for (let after = ''; after !== null;) {
+        const { json } = await c.queen.get(`${target}&after=${after}`);
+        assert.equal(json.truncated, json.nextAfter !== null);
+        all.push(json.schedules);
+        after = json.nextAfter;
+    }
+    return all;
+}
+
+describe('schedules', { concurrency: true }, () => {
+    it('PUT, GET and DELETE show a schedule and its next three times', async () => {
+        const queue = unique(), key = 'reports/süd';
+        const body = { cron: '30 4 29 feb *', timezone: 'Asia/Kolkata', payload: { a: 1 }, partition: 'p', headers: { a: 'b' } };
+        const { created, changed, ...schedule } = await put(c.queen, queue, key, body);
+        const { next, createdAt, updatedAt, ...rest } = schedule;
+        assert.deepEqual([created, changed], [true, true]);
+        assert.deepEqual(rest, { queue, key, ...body, everySeconds: null, producerSub: null, encrypted: false, lastFiredAt: null,
+            overdueSince: null, attempts: 0, lastError: null });
+        for (const time of [createdAt, updatedAt]) assert.match(time, TIME);
+        const year = Number(next[0].slice(0, 4));
+        assert.deepEqual(next, [0, 4, 8].map((later) => `${year + later}-02-28T23:00:00.000000Z`));
+        assert.ok(next[0] > createdAt && year - Number(createdAt.slice(0, 4)) <= 4);
+        assert.deepEqual((await c.queen.get(`/api/v1/schedules/${queue}/reports/s%C3%BCd`)).json, schedule);
+        assert.equal((await put(c.queen, queue, key, { cron: '0 0 1 1 *', payload: null })).timezone, 'UTC');
+        assert.deepEqual((await remove(queue, key)).json, { deleted: true, queue, key });
+        assert.deepEqual((await remove(queue, key)).json, { deleted: false, queue, key });
+        assertError(await c.queen.get(schedulePath(queue, key)), 404, /not found/);
+    });
+
+    it('bad input names its field and leaves the schedule as it was', async () => {
+        const queue = unique();
+        await put(c.queen, queue, 'k');
+        const before = await show(c.queen, queue, 'k');
+        for (const [fields, status, text] of [
+            [{}, 400, /cron or everySeconds/], [{ cron: '* * * * *', everySeconds: 1 }, 400, /not both/],
+            [{ cron: '61 * * * *' }, 400, /^cron: minute: "61"/], [{ cron: '0 0 30 2 *' }, 400, /^cron: day of month.*never fires/],
+            [{ cron: '' }, 400, /^cron: expected 5 fields/], [{ cron: 5 }, 400, /cron/],
+            ...['Mars/Olympus', '', 'Europe', 'Europe/../UTC', 'localtime', 'zone.tab'].map((timezone) => [{ cron: '* * * * *', timezone }, 400, /^timezone/]),
+            ...[0, -1, 1.5, NEVER + 1, 'x'].map((everySeconds) => [{ everySeconds }, 400, /everySeconds/]),
+            [{ everySeconds: 1, payload: undefined }, 400, /^payload is required/], [{ everySeconds: 1, partition: '' }, 400, /^partition/],
+            [{ everySeconds: 1, payload: 'x'.repeat(1 << 20) }, 413, /^payload.*1048576/],
+        ]) assertError(await tryPut(c.queen, queue, 'k', { payload: 2, ...fields }), status, text);
+        assertError(await tryPut(c.queen, queue, 'k'.repeat(513), { everySeconds: 1, payload: 1 }), 413, /^key/);
+        for (const after of ['x', '6', '61', '6100', 'ff0061']) assertError(await c.queen.get(`/api/v1/schedules?after=${after}`), 400, /^after/);
+        const warned = await tryPut(c.queen, queue, 'k', { everySeconds: NEVER, payload: 1, timezone: 'Europe/Rome' });
+        assert.match(warned.headers['queen-warning'], /timezone applies only to cron/);
+        assert.deepEqual(await show(c.queen, queue, 'k'), before);
+    });
+
+    it('a tick reaches a parked poll with the bytes, partition and headers that were sent', async () => {
+        const queue = unique(), payload = '{"z":1.50,"a":12345678901234567890,"z":"\\u0000\\/"}';
+        const poll = c.queen.pop(queue, waiting);
+        const { next, createdAt } = await put(c.queen, queue, 'k', `{"everySeconds":1,"partition":"p","headers":{"a":"b"},"payload":${payload}}`);
+        assert.deepEqual(next.map((time) => seconds(time) - seconds(next[0])), [0, 1, 2]);
+        const answer = await poll, [message] = answer.json.messages;
+        assert.ok(answer.text.includes(payload) && (await c.queen.get(schedulePath(queue, 'k'))).text.includes(payload), answer.text);
+        assert.deepEqual([message.partition, message.headers], ['p', { a: 'b' }]);
+        assert.match(message.transactionId, /^k@[-\dT:]{19}\.000000Z$/);
+        const time = message.transactionId.slice(2);
+        assert.ok(createdAt < time && time <= message.createdAt, answer.text);
+        await remove(queue, 'k');
+    });
+
+    it('the latest missed time stands for years of them, and the rhythm stays', async () => {
+        const queue = unique();
+        await put(c.queen, queue, 'cron', { cron: '0 0 29 2 *', payload: 1 });
+        await put(c.queen, queue, 'every', { everySeconds: NEVER, payload: 1 });
+        await c.instance.psql(`update queen.schedules set next_at = '1972-02-29Z' where queue = '${queue}'`);
+        const [cron, every] = await Promise.all(['cron', 'every'].map((key) => untilSchedule(c.queen, queue, key, (s) => s.lastFiredAt)));
+        assert.equal(cron.lastFiredAt, `${cron.next[0].slice(0, 4) - 4}-02-29T00:00:00.000000Z`);
+        assert.equal(seconds(every.next[0]) - seconds(every.lastFiredAt), NEVER);
+        assert.equal((seconds(every.next[0]) - seconds('1972-02-29')) % NEVER, 0);
+        assert.deepEqual(await storedIds(c.queen, queue), [`cron@${cron.lastFiredAt}`, `every@${every.lastFiredAt}`]);
+    });
+
+    it('a PUT with the same timing keeps a due tick and the rhythm', async () => {
+        const queue = unique(), body = { everySeconds: NEVER, payload: 'old' };
+        const first = await put(c.queen, queue, 'k', body);
+        await c.instance.psql(`update queen.schedules set next_at = '${past(0)}', retry_at = 'infinity' where queue = '${queue}'`);
+        const same = await put(c.queen, queue, 'k', body);
+        assert.deepEqual([same.created, same.changed, same.updatedAt, same.overdueSince], [false, false, first.updatedAt, past(0)]);
+        const other = await put(c.queen, queue, 'k', { ...body, payload: 'new' });
+        assert.deepEqual([other.created, other.changed, other.next], [false, true, same.next]);
+        assert.equal((await c.queen.take(queue, [`k@${past(0)}`], waiting)).messages[0].data, 'new');
+        assert.deepEqual((await put(c.queen, queue, 'k', body)).next, same.next);
+        assert.equal(seconds(same.next[0]), seconds(past(NEVER)));
+    });
+
+    it('after the clock was set back, a new timing starts after the last tick', async () => {
+        const queue = unique();
+        await put(c.queen, queue, 'k');
+        await c.instance.psql(`update queen.schedules set last_tick_at = '2200-01-01Z', next_at = '2201-01-01Z' where queue = '${queue}'`);
+        assert.equal((await put(c.queen, queue, 'k', { cron: '* * * * *', payload: 1 })).next[0], '2200-01-01T00:01:00.000000Z');
+        assert.equal((await put(c.queen, queue, 'k', { everySeconds: 7, payload: 1 })).next[0], '2200-01-01T00:00:07.000000Z');
+    });
+
+    it('a bare create() leaves schedules, a full queue takes their ticks, and deleting the queue deletes them', async () => {
+        const queue = unique();
+        await put(c.queen, queue, 'k');
+        await c.queen.configure(queue);
+        await c.queen.configure(queue, { maxSize: 1, enforce: ['maxSize'] });
+        await c.queen.push(queue, ['a']);
+        assert.equal((await c.queen.pushItems([{ queue, payload: 1 }])).status, 429);
+        await makeDue(c.instance, queue, 0);
+        await fired(c.queen, queue, 'k', 0);
+        assert.deepEqual(await storedIds(c.queen, queue), ['a', `k@${past(0)}`]);
+        await c.queen.delete(queue);
+        assert.equal((await c.queen.get(schedulePath(queue, 'k'))).status, 404);
+    });
+
+    it('schedules that cannot fire show why, hold up no other, and fire once they can', async () => {
+        const [zone, refused, locked, good] = [unique(), unique(), unique(), unique()];
+        await put(c.queen, zone, 'k', { cron: '0 0 29 2 *', payload: 1 });
+        for (const queue of [refused, locked, good]) await put(c.queen, queue, 'k');
+        await c.queen.push(locked, ['a']);
+        const release = await hold(c.instance, `select from queen.log_partitions where queue_id = (select id from queen.queues where name = '${locked}') for update`);
+        try {
+            await c.instance.psql(`update queen.schedules set next_at = '${past(0)}'::timestamptz + (queue = '${good}')::int * interval '1 s',
+                timezone = case when queue = '${zone}' then 'Mars/Olympus' end,
+                partition = case when queue = '${refused}' then (select string_agg(md5(n::text), '') from generate_series(1, 200) n) else partition end
+                where queue in ('${zone}', '${refused}', '${locked}', '${good}')`);
+            await fired(c.queen, good, 'k', 1);
+            for (const [queue, error] of [[zone, /Mars\/Olympus/], [refused, /index row/], [locked, /locked/]]) {
+                const schedule = await untilSchedule(c.queen, queue, 'k', (s) => error.test(s.lastError));
+                assert.deepEqual([schedule.overdueSince, schedule.lastFiredAt, schedule.attempts > 0], [past(0), null, true]);
+            }
+        } finally {
+            await release();
+        }
+        await remove(zone, 'k');
+        await put(c.queen, refused, 'k');
+        await c.instance.psql(`update queen.schedules set retry_at = now() where queue = '${locked}'`);
+        for (const queue of [refused, locked]) {
+            const schedule = await fired(c.queen, queue, 'k', 0);
+            assert.deepEqual([schedule.overdueSince, schedule.attempts, schedule.lastError], [null, 0, null]);
+        }
+    });
+
+    it('listings are paged by count and by bytes', async () => {
+        const prefix = unique(), [a, b, large] = ['a', 'b', 'large'].map((name) => `${prefix}-${name}`);
+        for (const [queue, key] of [[b, '1'], [a, 'é'], [a, '2'], [a, '1']]) await put(c.queen, queue, key);
+        assert.deepEqual((await pages(`/api/v1/schedules/${a}?limit=2`)).map((page) => page.map((s) => s.key)), [['1', '2'], ['é']]);
+        assert.deepEqual((await pages(`/api/v1/schedules?queue=${b}&limit=1`)).map((page) => page.map((s) => s.key)), [['1']]);
+        assert.deepEqual((await pages('/api/v1/schedules?limit=2')).flat().filter((s) => s.queue.startsWith(prefix)).map((s) => [s.queue, s.key]),
+            [[a, '1'], [a, '2'], [a, 'é'], [b, '1']]);
+        for (const key of 'abcdef') await put(c.queen, large, key, { everySeconds: NEVER, payload: key.repeat(1000000) });
+        assert.deepEqual((await pages(`/api/v1/schedules/${large}?limit=100`)).map((page) => page.length), [5, 1]);
+        await makeDue(c.instance, large, 0);
+        await until(async () => (await storedIds(c.queen, large)).length === 6, 'the large ticks are stored', PATIENCE_MS);
+        for (const queue of [a, b, large]) await c.queen.delete(queue);
+    });
+});
