@@ -7,14 +7,15 @@
 #include "shm/registry.h"
 #include "wire/hex.h"
 #include "wire/json.h"
+#include "worker/ack/ack_errors.h"
 #include "worker/ack/ack_restore.h"
 
 #include <stdlib.h>
 
 PG_STATEMENT(hash_statement, "ack_by_hash",
-             "select queen.log_ack_by_hash_v1(queen.scope_partition_v1($1), $2, $3, $4, $5, true),"
-             " (select q.name from queen.log_queue_of_v1($1) as q)",
-             PG_UUID, PG_TEXT, PG_TEXT, PG_BYTEA_ARRAY, PG_TEXT_ARRAY);
+             "select queen.log_ack_by_hash_v1(queen.scope_partition_v1($1), $2, $3, $4, $5, true,"
+             " $6::jsonb), (select q.name from queen.log_queue_of_v1($1) as q)",
+             PG_UUID, PG_TEXT, PG_TEXT, PG_BYTEA_ARRAY, PG_TEXT_ARRAY, PG_TEXT);
 
 static void ack_hash_build(struct pg_job *job, struct pg_params *params)
 {
@@ -29,6 +30,7 @@ static void ack_hash_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_BYTEA, g->count,
              (struct slice){(const char *)g->items[i]->hash.bytes, TXN_HASH_SIZE});
     PG_ARRAY(params, PG_TEXT, g->count, slice_of(words[g->items[i]->status]));
+    ack_errors_bind(g, params);
 }
 
 /* A JSON array of 32-digit hex tokens as sorted hashes, to search in. */
