@@ -46,5 +46,8 @@ as $$
          'Start its consumers. If the group is no longer used, remove it. Check first how many messages a consumer that '
          'returns would receive again or miss.'),
         ('full', 'The queue holds as many pending messages as maxSize allows, so pushes are refused with 429.',
-         'Get the group that holds the queue back moving, or raise maxSize.');
+         'Get the group that holds the queue back moving, or raise maxSize.'),
+        ('schedules_overdue', 'A schedule of this queue is overdue: its tick has not been pushed.',
+         'Check that a keeper runs, that timersFireEnabled is on and that the disk is not full. '
+         'If the schedule has a lastError, correct that.');
 $$;

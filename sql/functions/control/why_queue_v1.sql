@@ -93,7 +93,7 @@ begin
             'maintenance', json_build_object('push', v_maintenance.push, 'pop', v_maintenance.pop),
             'paused', v_queue.paused is true, 'maxConcurrency', nullif(v_queue.max_concurrency, 0), 'rateLimit', v_queue.rate_limit,
             'maxDeliveries', v_summary.max_deliveries, 'maxSize', v_summary.max_size, 'full', v_summary.is_full,
-            'findings', v_summary.findings,
+            'schedules', v_summary.schedules, 'findings', v_summary.findings,
             'heldBackBy', (select g.consumer_group from by_group g where g.pending > 0
                            order by g.pending desc, g.consumer_group limit 1),
             'groups', (

@@ -2,16 +2,18 @@
 --
 -- Returns:    one row. A limit that is off is NULL. is_full: a push of one message is refused.
 --             findings: a JSON array of states of why_advice_v1
--- Tables:     those of queue_room_look_v1 (read)
+-- Tables:     those of queue_room_look_v1 and schedules_summary_v1 (read)
 -- Locks:      none
 create or replace function queen.why_summary_v1(p_queue queen.queues)
-returns table (max_deliveries int, max_size int, is_full boolean, findings json)
+returns table (max_deliveries int, max_size int, is_full boolean, schedules json, findings json)
 language sql stable
 as $$
     select nullif(coalesce(p_queue.max_deliveries, queen.host_default_v1('max_deliveries')::int), 0),
-           case when queen.queue_is_limited_v1(p_queue.max_size, p_queue.enforce) then p_queue.max_size end, s.is_full,
+           case when queen.queue_is_limited_v1(p_queue.max_size, p_queue.enforce) then p_queue.max_size end, s.is_full, s.schedules,
            (select coalesce(json_agg(a order by a.state), '[]') from queen.why_advice_v1() as a
-            where a.state in (case when s.is_full then 'full' end, case when p_queue.paused then 'paused' end))
-    from (select exists (select from queen.queue_room_look_v1(array[p_queue.name], '{1}', '{0}', '{}', '{}')) as is_full
+            where a.state in (case when s.is_full then 'full' end, case when p_queue.paused then 'paused' end,
+                              case when (s.schedules ->> 'overdue')::int > 0 then 'schedules_overdue' end))
+    from (select exists (select from queen.queue_room_look_v1(array[p_queue.name], '{1}', '{0}', '{}', '{}')) as is_full,
+                 queen.schedules_summary_v1(p_queue.name) as schedules
           offset 0) as s;
 $$;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
-import { assertError, Batch, ERROR_LEASE, unique, until, useQueen } from '../../lib/queen.mjs';
+import { assertError, ERROR_LEASE, unique, until, useQueen } from '../../lib/queen.mjs';
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
 
 const G = { consumerGroup: 'g', subscriptionMode: 'all', batch: 3, leaseSeconds: 3600 };
@@ -10,7 +10,7 @@ const IDS = ['a', 'b', 'c'];
 
 describe('ending a lease', () => {
     const c = useQueen();
-    const far = useFarHost(c, { workers: 1, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET, QUEEN_FALLBACK_POLL_MS: '60000' } });
+    const far = useFarHost(c, { workers: 1, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET, QUEEN_LOG_FORMAT: 'json', QUEEN_FALLBACK_POLL_MS: '60000' } });
     const as = async (role) => bearer(await sign({ sub: 'alice', role }));
     const leased = async () => {
         const queue = unique();
@@ -22,7 +22,7 @@ describe('ending a lease', () => {
         host.queen.post(`/api/v1/messages/${batch.partitionId}/${id}/dlq`, { consumerGroup: 'g', ...body }, options);
     const acks = ({ partitionId, leaseId }, ids, status = 'completed') => ids.map((transactionId) => ({ transactionId, partitionId, leaseId, status }));
     const audited = (action, { json: { queue } }) => far.instance.log('worker').split('\n')
-        .filter((line) => line.includes(action) && line.includes(queue) && line.includes('outcome=done'));
+        .filter((line) => line.includes(queue)).map((line) => JSON.parse(line)).find((line) => line.message === action && line.outcome === 'done');
 
     it('says what it would redeliver, and then does', async () => {
         const batch = await leased();
@@ -70,7 +70,7 @@ describe('ending a lease', () => {
             await (name === 'endLease' ? file(batch, 'a', { endLease: true }) : c.queen.post(path(batch), {}));
             const answer = await poll;
             assert.equal(answer.status, 200);
-            assert.deepEqual(new Batch(c.queen, answer.json).messages.map((m) => m.transactionId), left);
+            assert.deepEqual(answer.json.messages.map((m) => m.transactionId), left);
         });
     }
 
@@ -92,7 +92,8 @@ describe('ending a lease', () => {
         assertError(await file(second, 'a', { endLease: true }, far, await as('read-write')), 403, /endLease needs the role/);
         await far.queen.post(path(first), {}, await as('admin'));
         await file(second, 'a', { endLease: true }, far, await as('admin'));
-        assert.match(audited('lease.end', first).join(), /count=3.*alice|alice.*count=3/);
-        assert.match(audited('dlq.add', second).join(), /lease_ended=true/);
+        const { subject, group, partition, count } = audited('lease.end', first);
+        assert.deepEqual([subject, group, partition, count], ['alice', 'g', 'Default', '3']);
+        assert.equal(audited('dlq.add', second).lease_ended, 'true');
     });
 });

@@ -27,7 +27,7 @@ describe('removing groups and moving cursors', { concurrency: 4 }, () => {
         const ids = [];
         for (;;) {
             const answer = await c.queen.pop(queue, { ...parameters, batch: 100, autoAck: true });
-            if (answer.status === 204) return ids;
+            if (answer.status === 204 || answer.json.messages.length === 0) return ids;
             ids.push(...answer.json.messages.map((m) => m.transactionId));
         }
     };
