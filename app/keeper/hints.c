@@ -1,6 +1,6 @@
 /* Hints: wakes this host's parked pops for what other hosts tell (hosts.h), and for the queues that
- * were written to lately, which PostgreSQL is asked for. A lost hint costs one interval, a
- * superfluous one a claim that comes back empty. */
+ * were written to lately or have got room under a limit, which PostgreSQL is asked for. A lost hint
+ * costs one interval, a superfluous one a claim that comes back empty. */
 #include "keeper/hints.h"
 
 #include "base/clock.h"
@@ -33,9 +33,12 @@ struct hints {
 };
 
 PG_STATEMENT(look_statement, "recent_writes",
-             "select queue from queen.log_recent_writes_v1("
+             "select queue, null::text, not is_new from queen.log_recent_writes_v1("
+             "clock_timestamp() - $1 * interval '1 millisecond')"
+             " union all select queue, consumer_group, false from queen.log_recent_room_v1("
              "clock_timestamp() - $1 * interval '1 millisecond')",
              PG_INT8);
+enum { LOOK_QUEUE, LOOK_GROUP, LOOK_ONLY_PUSHED };
 
 static bool wake_write(struct hints *h, uint32_t slot, const struct wake_record *records,
                        size_t count)
@@ -116,17 +119,35 @@ void hints_wake_batch(struct hints *h, const struct spool_batch *batch)
     }
 }
 
+static struct wake_record look_record(const PGresult *r, int row)
+{
+    const struct slice none = {0};
+    return (struct wake_record){
+        .queue = table_hash(pg_get_bytes(r, row, LOOK_QUEUE), none),
+        .partition = pg_get_bool(r, row, LOOK_ONLY_PUSHED) ? WAKE_SOME_PARTITION : 0,
+        .group =
+            pg_is_null(r, row, LOOK_GROUP) ? 0 : table_hash(pg_get_bytes(r, row, LOOK_GROUP), none),
+    };
+}
+
 static void hints_tell(struct hints *h, const PGresult *r)
 {
-    struct wake_record records[WAKES_MAX] = {{0}};
-    size_t count = (size_t)PQntuples(r);
-    if (h->everything || count > WAKES_MAX) {
-        h->everything = false; /* hints_pass() sets it again where a FIFO is full */
-        hints_written(h, records, 1);
-        return;
+    /* With many queues, the first record stands for all pushes. */
+    struct wake_record records[WAKES_MAX] = {{.partition = WAKE_SOME_PARTITION}};
+    bool many = PQntuples(r) > WAKES_MAX;
+    size_t count = many;
+    for (int row = 0; row < PQntuples(r) && !h->everything; row++) {
+        if (many && pg_get_bool(r, row, LOOK_ONLY_PUSHED))
+            continue;
+        h->everything = count == WAKES_MAX;
+        if (!h->everything)
+            records[count++] = look_record(r, row);
     }
-    for (size_t i = 0; i < count; i++)
-        records[i].queue = table_hash(pg_get_bytes(r, (int)i, 0), (struct slice){0});
+    if (h->everything) {
+        h->everything = false; /* hints_pass() sets it again where a FIFO is full */
+        records[0] = (struct wake_record){0};
+        count = 1;
+    }
     if (count > 0)
         hints_written(h, records, count);
 }

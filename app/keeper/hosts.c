@@ -20,6 +20,14 @@ enum {
     QUEUES_MAX = PIPE_BUF / sizeof(struct wake_record), /* more: "every queue" */
 };
 
+#define HINT_GROUP_FOLLOWS UINT64_MAX
+#define HINT_ANY_GROUP     UINT64_MAX
+
+struct hint {
+    uint64_t queue;
+    uint64_t group; /* whom more than new messages concerns; 0 = nobody */
+};
+
 struct hosts {
     struct keeper *keeper;
     hosts_heard *heard;
@@ -28,9 +36,10 @@ struct hosts {
     struct loop_io in;    /* from workers, while hosts_waiting is set */
     struct loop_timer look_timer, send_timer;
     struct pg_job announce, send;
-    uint64_t waiting_until_ms;                     /* polls wait on other hosts */
-    uint64_t announce_at_ms, send_at_ms;           /* not before */
-    uint64_t queues[QUEUES_MAX], sent[QUEUES_MAX]; /* to be told; of the statement in flight */
+    uint64_t waiting_until_ms;           /* polls wait on other hosts */
+    uint64_t announce_at_ms, send_at_ms; /* not before */
+    struct hint queues[QUEUES_MAX];      /* to be told */
+    uint64_t sent[QUEUES_MAX];           /* the words of the statement in flight */
     size_t queue_count, sent_count;
 };
 
@@ -44,14 +53,56 @@ static void hosts_arm(struct hosts *h)
         loop_timer_set(h->keeper->loop, &h->send_timer, h->send_at_ms);
 }
 
-static void hosts_add(struct hosts *h, uint64_t queue)
+static void hosts_add(struct hosts *h, const struct wake_record *record)
 {
-    for (size_t i = 0; i < h->queue_count; i++)
-        if (h->queues[i] == queue || h->queues[i] == 0)
-            return;
-    if (queue == 0 || h->queue_count == QUEUES_MAX)
-        h->queue_count = queue = 0;
-    h->queues[h->queue_count++] = queue;
+    struct hint hint = {record->queue, record->group};
+    if (record->group == 0 && !wake_is_push(record->partition, record->group))
+        hint.group = HINT_ANY_GROUP;
+    for (size_t i = 0; i < h->queue_count; i++) {
+        struct hint *known = &h->queues[i];
+        if (known->queue != hint.queue && known->queue != 0)
+            continue;
+        if (hint.group != 0 && hint.group != known->group)
+            known->group = known->group == 0 ? hint.group : HINT_ANY_GROUP;
+        return;
+    }
+    if (hint.queue == 0 || h->queue_count == QUEUES_MAX) {
+        h->queue_count = 0;
+        hint = (struct hint){0, HINT_ANY_GROUP};
+    }
+    h->queues[h->queue_count++] = hint;
+}
+
+/* Every queue is sent, and its group while there is room. */
+static void hosts_encode(struct hosts *h)
+{
+    size_t spare = QUEUES_MAX - h->queue_count;
+    h->sent_count = 0;
+    for (size_t i = 0; i < h->queue_count; i++) {
+        h->sent[h->sent_count++] = h->queues[i].queue;
+        if (h->queues[i].group == HINT_ANY_GROUP || spare < 2)
+            continue;
+        h->sent[h->sent_count++] = HINT_GROUP_FOLLOWS;
+        h->sent[h->sent_count++] = h->queues[i].group;
+        spare -= 2;
+    }
+}
+
+/* Returns the number of records, which is at most that of the words. */
+static size_t hosts_decode(const uint64_t *words, size_t count, struct wake_record *records)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < count; i++) {
+        uint64_t queue = words[i];
+        bool narrow = i + 2 < count && words[i + 1] == HINT_GROUP_FOLLOWS;
+        records[n++] = (struct wake_record){queue, narrow ? WAKE_SOME_PARTITION : 0, 0};
+        if (!narrow)
+            continue;
+        i += 2;
+        if (words[i] != 0 && words[i] != WAKE_TURN)
+            records[n++] = (struct wake_record){queue, 0, words[i]};
+    }
+    return n;
 }
 
 void hosts_tell(struct hosts *h, const struct wake_record *records, size_t count)
@@ -59,7 +110,7 @@ void hosts_tell(struct hosts *h, const struct wake_record *records, size_t count
     if (!slot_hosts_wait(h->keeper->shm))
         return;
     for (size_t i = 0; i < count; i++)
-        hosts_add(h, records[i].queue);
+        hosts_add(h, &records[i]);
     hosts_arm(h);
 }
 
@@ -89,8 +140,7 @@ static void send_tick(struct loop_timer *timer)
 {
     struct hosts *h = TABLE_OWNER(timer, struct hosts, send_timer);
     uint64_t now = loop_now_ms(h->keeper->loop);
-    memcpy(h->sent, h->queues, sizeof h->sent);
-    h->sent_count = h->queue_count;
+    hosts_encode(h);
     h->queue_count = 0;
     h->send_at_ms = now + (h->sent[0] == 0 ? EVERYTHING_PAUSE_MS : PAUSE_MS);
     h->send.deadline_ms = now + STATEMENT_MS;
@@ -112,9 +162,7 @@ static void hosts_notified(void *owner, const char *payload)
     if (count == 0 || count > QUEUES_MAX || text.n % (2 * sizeof *queues) != 0 ||
         !hex_decode(text, (uint8_t *)queues))
         return; /* not from a keeper */
-    for (size_t i = 0; i < count; i++)
-        records[i].queue = queues[i];
-    h->heard(h->owner, records, count);
+    h->heard(h->owner, records, hosts_decode(queues, count, records));
 }
 
 static void announce_done(struct pg_job *job, const struct pg_outcome *outcome)

@@ -2,6 +2,9 @@
  * channel queen_hints. Payloads:
  *   "waiting"       polls wait on the sender's host: tell it of work for the next half minute
  *   hex digits      there may be work in these queues, 16 digits each (struct wake_record.queue)
+ * A queue may be followed by 16 times "f" and a group: beside new messages, only that group has got
+ * anything, or with 0 none. Polls of other groups that a pause or limit blocks then stay parked.
+ * Older hosts take both words for queues that they do not have.
  * One that is lost costs a fallback poll. Behind a pooler that does not keep a session per client
  * nothing is heard, and so nothing but "waiting" is sent. */
 #ifndef KEEPER_HOSTS_H

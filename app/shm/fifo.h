@@ -55,6 +55,20 @@ struct wake_record {
 };
 /* To a worker that waits for its turn to push (turn.h); not about pops. */
 #define WAKE_TURN UINT64_MAX
+/* In place of the partition that messages were stored in, if that is not known. */
+#define WAKE_SOME_PARTITION UINT64_MAX
+
+/* A record with a partition and no group tells only of new messages. */
+static inline bool wake_is_push(uint64_t partition, uint64_t group)
+{
+    return partition != 0 && group == 0;
+}
+
+/* Whether a record's partition may be this one. */
+static inline bool wake_covers(uint64_t named, uint64_t partition)
+{
+    return named == 0 || named == WAKE_SOME_PARTITION || named == partition;
+}
 
 /* Worker to keeper: a timer is due then. */
 struct timer_record {

@@ -1,11 +1,63 @@
+/* Pausing and resuming a group. SQL stores the pause, and the claims obey it. */
 #include "worker/control/group_pause.h"
+
+#include "wire/json_write.h"
+#include "worker/core/audit.h"
+#include "worker/core/report.h"
+#include "worker/core/wake.h"
+
+PG_STATEMENT(pause_statement, "group_pause", "select queen.group_pause_v1($1, $2, $3 <> 0)",
+             PG_TEXT, PG_TEXT, PG_INT4);
+
+/* The call's names by place in call.text. number[0] says whether it pauses. */
+enum { GROUP, QUEUE };
+
+static int pause_render(struct admin_call *call, const PGresult *r, struct buf *body)
+{
+    const struct slice none = {0};
+    if (pg_is_null(r, 0, 0)) {
+        BUF_PUT_LITERAL(body, "{\"error\":\"Queue not found\"}");
+        return 404;
+    }
+    bool paused = call->number[0] != 0;
+    /* An unsettled try may have made the change. */
+    bool changed = pg_get_bool(r, 0, 0) || call->pg.unsettled;
+    audit_done(call->audit, changed);
+    if (!paused)
+        wake_send(call->w, table_hash(call->text[QUEUE], none), 0,
+                  table_hash(call->text[GROUP], none));
+    BUF_PUT_LITERAL(body, "{\"success\":true,\"queue\":");
+    json_write_string(body, scope_plain_name(call->text[QUEUE]));
+    BUF_PUT_LITERAL(body, ",\"consumerGroup\":");
+    json_write_string(body, call->text[GROUP]);
+    BUF_PUT_LITERAL(body, ",\"paused\":");
+    json_write_bool(body, paused);
+    BUF_PUT_LITERAL(body, ",\"changed\":");
+    json_write_bool(body, changed);
+    buf_putc(body, '}');
+    return 200;
+}
+
+static void pause_start(const struct route_call *c, bool paused)
+{
+    struct report *report = report_new(c->w, c->r, &pause_statement);
+    struct admin_call *call = &report->call;
+    if (!report_name(report, GROUP, "consumerGroup", c->names[0]) ||
+        !report_name(report, QUEUE, "queue", c->names[1]))
+        return;
+    call->number[0] = paused;
+    call->render = pause_render;
+    call->audit = AUDIT_BEGIN(call, paused ? "group.pause" : "group.resume",
+                              {"queue", call->text[QUEUE]}, {"group", call->text[GROUP]});
+    report_start(report);
+}
 
 void group_handle_pause(const struct route_call *c)
 {
-    request_answer_error(c->r, 501, "Not Implemented");
+    pause_start(c, true);
 }
 
 void group_handle_resume(const struct route_call *c)
 {
-    request_answer_error(c->r, 501, "Not Implemented");
+    pause_start(c, false);
 }

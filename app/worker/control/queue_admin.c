@@ -20,6 +20,8 @@ PG_STATEMENT(configure_statement, "configure",
              ", 'encryptionEnabled' = any (changed), queen.encryption_key_seen_v1()"
              ", answer -> 'options' -> 'maxSize' <> '0'"
              " and queen.options_enforce_v1(answer -> 'options', 'maxSize')"
+             ", case when 'paused' = any (changed)"
+             " then coalesce(answer -> 'options' ->> 'paused', 'false') else '' end"
              " from queen.configure_v2($1, $2::jsonb, $3)",
              PG_TEXT, PG_TEXT, PG_BOOL);
 enum {
@@ -32,6 +34,7 @@ enum {
     CONFIGURE_ENCRYPTION_CHANGED,
     CONFIGURE_KEY_SEEN,
     CONFIGURE_LIMITED,
+    CONFIGURE_PAUSED,
 };
 
 static void configure_build(struct pg_job *job, struct pg_params *params)
@@ -62,6 +65,7 @@ static void configure_audit(struct admin_call *call, const PGresult *r)
         return;
     audit_field(call->audit, "changes", pg_get_bytes(r, 0, CONFIGURE_CHANGES));
     audit_field(call->audit, "weakened", pg_get_bytes(r, 0, CONFIGURE_WEAKENED));
+    audit_field(call->audit, "paused", pg_get_bytes(r, 0, CONFIGURE_PAUSED));
     audit_done(call->audit, count);
 }
 

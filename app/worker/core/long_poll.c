@@ -2,6 +2,7 @@
  * leaves. Every poll runs once more at its deadline. */
 #include "worker/core/long_poll.h"
 
+#include "shm/fifo.h"
 #include "worker/core/admission.h"
 #include "worker/core/waiters.h"
 
@@ -26,7 +27,7 @@ static void line_wake(struct waiter *waiter, uint64_t partition, uint64_t group)
     struct long_poll *first =
         TAILQ_FIRST(&TABLE_OWNER(waiter, struct poll_watch, waiter)->line->polls);
     /* The end of a group's lease concerns only pops. */
-    if (group == 0 && (partition == 0 || first->partition == 0 || first->partition == partition))
+    if (group == 0 && (first->partition == 0 || wake_covers(partition, first->partition)))
         poll_wake(first);
 }
 

@@ -48,10 +48,10 @@ void waiters_wake(struct worker *w, uint64_t queue, uint64_t partition, uint64_t
 {
     if (queue != 0) {
         wake_from(waiter_first(w, queue), partition, group);
-        wake_from(waiter_first(w, 0), 0, group);
+        wake_from(waiter_first(w, 0), partition, group);
         return;
     }
     for (size_t i = 0; i < w->waiters.bucket_count; i++)
         for (struct table_node *node = w->waiters.buckets[i]; node != NULL; node = node->next)
-            wake_from(LIST_FIRST(&list_of(node)->waiters), 0, group);
+            wake_from(LIST_FIRST(&list_of(node)->waiters), partition, group);
 }

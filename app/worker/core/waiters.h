@@ -7,7 +7,7 @@
 
 /* Embedded in its owner, which sets `wake` and removes the waiter before it is freed. */
 struct waiter {
-    /* Gets hashes, or 0 for any. It must not add or remove a waiter. */
+    /* Gets the fields of a wake_record (shm/fifo.h). It must not add or remove a waiter. */
     void (*wake)(struct waiter *waiter, uint64_t partition, uint64_t group);
 
     /* Private. */

@@ -67,8 +67,10 @@ void pop_call_claim(struct pop_call *call)
     struct pop_engine *engine = call->w->pop;
     call->misses = 0;
     call->bytes = 0;
-    if (call->set != NULL)
+    if (call->set != NULL) {
         call->set->probing++;
+        call->set->blocked = false;
+    }
     pop_call_queue(call, pop_ready_serves(call) ? &engine->named : &engine->searched, false);
 }
 
@@ -189,7 +191,7 @@ static bool pop_looks_again(struct pop_call *call, int64_t retry_after_ms)
     return true;
 }
 
-void pop_call_empty(struct pop_call *call, int64_t retry_after_ms, bool held)
+void pop_call_empty(struct pop_call *call, int64_t retry_after_ms, enum pop_lack lack)
 {
     if (pop_looks_again(call, retry_after_ms))
         return;
@@ -203,7 +205,7 @@ void pop_call_empty(struct pop_call *call, int64_t retry_after_ms, bool held)
     if (!leaves)
         pop_call_move(call, POP_PARKED, &set->parked, true);
     if (set != NULL)
-        pop_park_probed(set, retry_after_ms, held); /* may send the call to look again */
+        pop_park_probed(set, retry_after_ms, lack); /* may send the call to look again */
     if (leaves)
         pop_call_answer_empty(call);
 }
@@ -215,7 +217,7 @@ void pop_call_failed(struct pop_call *call)
          * claim is another lease. */
         call->lease_id = uuid_v7();
         uuid_format(&call->lease_id, call->lease_text);
-        pop_call_empty(call, call->w->settings.fallback_poll_ms, false);
+        pop_call_empty(call, call->w->settings.fallback_poll_ms, POP_LACKS_WORK);
         return;
     }
     pop_call_move(call, POP_IDLE, NULL, false);

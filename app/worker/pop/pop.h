@@ -26,6 +26,13 @@ enum pop_policy {
 /* What a parameter that may be left out says. */
 enum pop_wish { POP_UNSAID, POP_NO, POP_YES };
 
+/* Why a claim brought nothing. */
+enum pop_lack {
+    POP_LACKS_WORK,  /* nothing is claimable */
+    POP_LACKS_BATCH, /* there is less than the call waits for (minPopWaitTime) */
+    POP_LACKS_ROOM,  /* a pause or a limit blocks the group */
+};
+
 /* Calls that wait for the same thing: same queue (or namespace and task), partition and group. */
 struct pop_set {
     struct table_node node; /* in pop_engine.sets */
@@ -35,6 +42,8 @@ struct pop_set {
     size_t members;               /* calls that name this set, parked or not */
     unsigned probing;             /* claims of members on their way */
     bool again;                   /* a wake-up came that no later claim has looked at yet */
+    bool again_for_room;          /* the same, not counting pushes */
+    bool blocked;                 /* the last claim lacked room, so pushes do not wake it */
     bool known_empty;             /* the last claim came back empty, no wake-up since */
     struct loop_timer look_timer; /* SQL said when something may become claimable */
     uint64_t refused_until_ms;    /* no wake-up brings a claim before */
@@ -118,9 +127,8 @@ void pop_call_again(struct pop_call *call, struct pop_line *line);
 /* What a claim brought. rows [first, last) of r belong to the call; none with a partition: empty.
  */
 void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int last);
-/* Nothing claimable; look again in retry_after_ms (-1: when woken; 0: at once). held: there is
- * something, but less than the call waits for (minPopWaitTime). */
-void pop_call_empty(struct pop_call *call, int64_t retry_after_ms, bool held);
+/* Nothing claimable; look again in retry_after_ms (-1: when woken; 0: at once). */
+void pop_call_empty(struct pop_call *call, int64_t retry_after_ms, enum pop_lack lack);
 /* The claim failed. */
 void pop_call_failed(struct pop_call *call);
 /* Ends the call with an answer. */
@@ -147,17 +155,19 @@ enum {
     POP_HELD,
     POP_AUTO_PARTITIONS,
     POP_AUTO_BATCH,
+    POP_BLOCKED,
 };
 #define POP_COLUMNS                                                                                \
     "claim, queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset,"       \
     " start_idx, take, created_at, blob, retry_after_ms, conflation, conflated, held,"             \
-    " auto_partitions, auto_batch"
+    " auto_partitions, auto_batch, blocked"
 
 /* The same of log_pop_serve_v1 behind POP_CLAIM, and whether something is left behind the batch. */
 #define POP_SERVED_COLUMNS                                                                         \
     "queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset, start_idx,"   \
-    " take, created_at, blob, null::int, false, null::int, false, null::int, null::int, more"
-enum { POP_MORE = POP_AUTO_BATCH + 1 };
+    " take, created_at, blob, null::int, false, null::int, false, null::int, null::int,"   \
+    " false, more"
+enum { POP_MORE = POP_BLOCKED + 1 };
 
 struct slice pop_call_lease(const struct pop_call *call);
 
@@ -186,6 +196,9 @@ void pop_ready_start(struct pop_engine *engine);
 bool pop_ready_serves(const struct pop_call *call);
 /* What a search brought is leased now: rows [first, last) as in pop_call_deliver(). */
 void pop_ready_note(const struct pop_call *call, const PGresult *r, int first, int last);
+/* A search that was sent at asked_us (clock_mono_us()) lacked room. The board stops serving the
+ * group, so that the end of any of its leases wakes its polls. */
+void pop_ready_close(const struct pop_call *call, uint64_t asked_us);
 void pop_ready_lane_idle(struct pop_engine *engine);
 /* Delivers rows [first, last), POP_SERVED_COLUMNS of batches that were entered as leased. */
 void pop_ready_deliver(struct pop_call *call, const PGresult *r, int first, int last);
@@ -208,7 +221,7 @@ void pop_park_served(struct pop_set *set);
 /* PostgreSQL refuses the claim of a member: the set looks again in a second, whatever wakes it. */
 void pop_park_refused(struct pop_set *set);
 /* A member's claim is over: it got nothing. See pop_call_empty(). */
-void pop_park_probed(struct pop_set *set, int64_t retry_after_ms, bool held);
+void pop_park_probed(struct pop_set *set, int64_t retry_after_ms, enum pop_lack lack);
 /* How long a claim that starts now may be held for more to come; 0 = not at all. */
 int32_t pop_park_hold_ms(const struct pop_call *call);
 /* A member that was to look left before it did. */

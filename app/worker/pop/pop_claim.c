@@ -2,6 +2,7 @@
  * are when a connection comes free (pop fusion). SQL decides who gets what. */
 #include "worker/pop/pop.h"
 
+#include "base/clock.h"
 #include "base/logger.h"
 #include "worker/pop/pop_settle.h"
 #include "worker/pop/pop_size.h"
@@ -31,6 +32,7 @@ struct pop_claim {
     struct pg_job job;
     struct worker *w;
     struct pop_line *line;
+    uint64_t asked_us;
     size_t count;
     struct pop_call *calls[CLAIM_MAX];
 };
@@ -122,6 +124,18 @@ static void pop_claim_policy(struct pop_call *call, const PGresult *r, int row)
         call->set->policy = call->policy;
 }
 
+static void pop_claim_empty(const struct pop_claim *claim, struct pop_call *call, const PGresult *r,
+                            int row)
+{
+    enum pop_lack lack = pg_get_bool(r, row, POP_HELD)      ? POP_LACKS_BATCH
+                         : pg_get_bool(r, row, POP_BLOCKED) ? POP_LACKS_ROOM
+                                                            : POP_LACKS_WORK;
+    if (lack == POP_LACKS_ROOM)
+        pop_ready_close(call, claim->asked_us);
+    pop_call_empty(call, pg_is_null(r, row, POP_RETRY_MS) ? -1 : pg_get_int4(r, row, POP_RETRY_MS),
+                   lack);
+}
+
 static void pop_claim_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct pop_claim *claim = TABLE_OWNER(job, struct pop_claim, job);
@@ -162,11 +176,10 @@ static void pop_claim_done(struct pg_job *job, const struct pg_outcome *outcome)
         } else if (row > first && !pg_is_null(r, first, POP_PARTITION_ID)) {
             pop_ready_note(claim->calls[i], r, first, row);
             pop_call_deliver(claim->calls[i], r, first, row);
-        } else if (row > first && !pg_is_null(r, first, POP_RETRY_MS)) {
-            pop_call_empty(claim->calls[i], pg_get_int4(r, first, POP_RETRY_MS),
-                           pg_get_bool(r, first, POP_HELD));
+        } else if (row > first) {
+            pop_claim_empty(claim, claim->calls[i], r, first);
         } else {
-            pop_call_empty(claim->calls[i], -1, false);
+            pop_call_empty(claim->calls[i], -1, POP_LACKS_WORK);
         }
     }
     if (row != rows)
@@ -179,6 +192,7 @@ static struct pop_claim *pop_claim_new(struct pop_line *line, bool discovery)
     struct pop_claim *claim = mem_zalloc(sizeof *claim);
     claim->w = line->fuse.w;
     claim->line = line;
+    claim->asked_us = clock_mono_us();
     claim->job.statement = discovery ? &discover_statement : &claim_statement;
     claim->job.build = discovery ? pop_discover_build : pop_claim_build;
     claim->job.done = pop_claim_done;
@@ -190,8 +204,8 @@ static void pop_claim_add(struct pop_claim *claim, struct pop_call *call)
 {
     pop_call_move(call, POP_CLAIMING, NULL, false);
     call->looked = true;
-    if (call->set != NULL)
-        call->set->again = false; /* this look sees every wake-up so far */
+    if (call->set != NULL) /* this look sees every wake-up so far */
+        call->set->again = call->set->again_for_room = false;
     if (call->discovery)
         claim->job.scope = call->scope; /* it is the statement's only call */
     claim->calls[claim->count++] = call;

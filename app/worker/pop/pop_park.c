@@ -1,7 +1,8 @@
 /* Parked pops. A set holds the calls that wait for the same thing. Its rule: a set is always left
  * by a claim that came back empty and was started after the last wake-up, and that claim says when
  * to look again. So one parked call is woken per wake-up; a success wakes two more, an empty claim
- * ends the chain, and idle sets cost nothing. */
+ * ends the chain, and idle sets cost nothing. A set that a pause or a limit blocks does not hear of
+ * pushes. */
 #include "worker/pop/pop.h"
 
 #include "base/buf.h"
@@ -14,6 +15,7 @@ enum {
     POP_HOLD_MARGIN_MS = 50, /* a held call looks again so long before its last moment */
     KEEPER_SILENT_MS = 2000, /* over its interval */
     POP_REFUSED_MS = 1000,
+    POP_BLOCKED_MS = 60000, /* a blocked set looks again after so long at the latest */
 };
 
 static bool pop_set_equal(const struct table_node *node, const void *key)
@@ -28,13 +30,21 @@ void pop_sets_init(struct pop_engine *engine)
 }
 
 static void pop_set_wake(struct pop_set *set);
+static void pop_set_wake_for_work(struct pop_set *set);
 
 static void pop_set_hear(struct waiter *waiter, uint64_t partition, uint64_t group)
 {
     struct pop_set *set = TABLE_OWNER(waiter, struct pop_set, waiter);
-    if ((!set->pinned || partition == 0 || partition == set->partition_hash) &&
-        (group == 0 || group == set->group_hash))
-        pop_set_wake(set);
+    bool concerned = !set->pinned || wake_covers(partition, set->partition_hash);
+    if (wake_is_push(partition, group)) {
+        if (concerned)
+            pop_set_wake_for_work(set);
+    } else if (group == 0 || group == set->group_hash) {
+        /* The end of a lease in any partition makes room. */
+        if (concerned || set->blocked)
+            pop_set_wake(set);
+        set->again_for_room |= set->probing > 0;
+    }
 }
 
 /* The first set among the waiters from this one on, or NULL. */
@@ -163,12 +173,21 @@ struct pop_call *pop_park_offer(struct pop_engine *engine, struct slice queue,
     return NULL;
 }
 
-static void pop_set_wake(struct pop_set *set)
+static void pop_set_wake_for_work(struct pop_set *set)
 {
+    if (set->blocked)
+        return;
     set->again = true;
     set->known_empty = false;
     if (set->probing == 0 && loop_now_ms(set->engine->w->loop) >= set->refused_until_ms)
         (void)pop_set_probe(set);
+}
+
+static void pop_set_wake(struct pop_set *set)
+{
+    set->blocked = false;
+    set->again_for_room = true;
+    pop_set_wake_for_work(set);
 }
 
 void pop_park_refused(struct pop_set *set)
@@ -216,9 +235,12 @@ static int64_t pop_set_hold(struct pop_set *set, int64_t retry_after_ms)
     return left < retry_after_ms ? left : retry_after_ms;
 }
 
-void pop_park_probed(struct pop_set *set, int64_t retry_after_ms, bool held)
+void pop_park_probed(struct pop_set *set, int64_t retry_after_ms, enum pop_lack lack)
 {
     struct worker *w = set->engine->w;
+    bool held = lack == POP_LACKS_BATCH;
+    /* A push may bring a discovery pop another queue. */
+    bool blocked = lack == POP_LACKS_ROOM && !set->discovery;
     set->probing--;
     if (loop_now_ms(w->loop) < set->refused_until_ms) {
         set->again = true;
@@ -227,24 +249,28 @@ void pop_park_probed(struct pop_set *set, int64_t retry_after_ms, bool held)
     }
     /* Another claim is on its way, and which of the two looked last is not known: only the last one
      * to come back, with none beside it, may say that there is nothing. */
-    if (set->again || set->probing > 0) {
-        set->again = true;
+    if ((set->again && !blocked) || (set->again_for_room && lack == POP_LACKS_ROOM) ||
+        set->probing > 0) {
+        set->again = set->again_for_room = true;
         if (set->probing == 0)
             (void)pop_set_probe(set);
         return;
     }
     /* Whoever comes while another is held may want less than that one: it looks for itself. */
     set->known_empty = !held;
+    set->blocked = blocked;
     if (held)
         retry_after_ms = pop_set_hold(set, retry_after_ms);
-    if (retry_after_ms < 0) {
+    if (retry_after_ms < 0 && lack != POP_LACKS_ROOM) {
         loop_timer_cancel(w->loop, &set->look_timer);
         return;
     }
     /* Something is pending but not claimable yet. What ends that earlier (an ack) normally wakes
-     * us; the cap bounds what the loss of that wake-up costs. */
-    if (retry_after_ms > w->settings.fallback_poll_ms)
-        retry_after_ms = w->settings.fallback_poll_ms;
+     * us; the cap bounds what the loss of that wake-up costs. The keeper makes up for the lost
+     * wake-ups of a blocked set. */
+    int64_t most_ms = lack == POP_LACKS_ROOM ? POP_BLOCKED_MS : w->settings.fallback_poll_ms;
+    if (retry_after_ms < 0 || retry_after_ms > most_ms)
+        retry_after_ms = most_ms;
     loop_timer_set(w->loop, &set->look_timer, loop_now_ms(w->loop) + (uint64_t)retry_after_ms + 1);
 }
 
@@ -259,7 +285,7 @@ void pop_park_looked(struct pop_engine *engine, uint64_t queue, uint64_t group)
     struct pop_set *set = pop_set_from(waiter_first(engine->w, queue));
     for (; set != NULL; set = pop_set_from(waiter_next(&set->waiter)))
         if (!set->pinned && set->group_hash == group)
-            pop_set_wake(set);
+            pop_set_wake_for_work(set);
 }
 
 void pop_watch_keeper(struct worker *w)

@@ -133,6 +133,19 @@ static void look_answered(const struct ready_look *look, const struct ready_ques
     pop_park_looked(w->pop, key.queue, key.group);
 }
 
+static void look_closed(struct shm *shm, struct board_key key, uint64_t asked_us, int64_t from)
+{
+    struct board_look look = {
+        .asked_us = asked_us, .closed = true, .from = from, .reached = BOARD_END, .next_ms = -1};
+    board_looked(shm, key, &look);
+}
+
+void pop_ready_close(const struct pop_call *call, uint64_t asked_us)
+{
+    if (!call->discovery)
+        look_closed(call->w->shm, call_key(call), asked_us, BOARD_START);
+}
+
 static void look_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct ready_look *look = TABLE_OWNER(job, struct ready_look, job);
@@ -145,12 +158,7 @@ static void look_done(struct pg_job *job, const struct pg_outcome *outcome)
         if (outcome->status == PG_DONE)
             look_answered(look, q, outcome->result, row);
         else if (outcome->status == PG_REFUSED) /* back to searches, and not asked at every pop */
-            board_looked(engine->w->shm, q->key,
-                         &(struct board_look){.asked_us = look->asked_us,
-                                              .closed = true,
-                                              .from = q->from,
-                                              .reached = BOARD_END,
-                                              .next_ms = -1});
+            look_closed(engine->w->shm, q->key, look->asked_us, q->from);
         TAILQ_REMOVE(&look->questions, q, link);
         free(q);
     }
@@ -402,7 +410,7 @@ static void ready_turn(struct ready_claim *claim, struct pop_call *call)
     if (call->set != NULL)
         call->set->again = false; /* this look sees every wake-up so far */
     if (turn.answer == BOARD_EMPTY) {
-        pop_call_empty(call, turn.again_ms, false);
+        pop_call_empty(call, turn.again_ms, POP_LACKS_WORK);
         return;
     }
     pop_call_move(call, POP_CLAIMING, NULL, false);

@@ -1,4 +1,4 @@
--- groups_list_v2: the consumer groups, one entry per (group, queue) that has cursors.
+-- groups_list_v2: the consumer groups, one entry per (group, queue) that has cursors or is paused.
 --
 -- Parameters: p_queue, p_group  '' = all
 --             p_search  in the name of the group or the queue; see listing_finds_v1
@@ -25,7 +25,9 @@ declare
     v_total bigint;
 begin
     with matching as materialized (
-        select s.*, queen.name_plain_v1(q.name) as queue, case when p_sort = 'pending' then s.lag end as weight
+        select s.*, queen.name_plain_v1(q.name) as queue, case when p_sort = 'pending' then s.lag end as weight,
+               jsonb_strip_nulls(jsonb_build_object('paused', nullif(s.consumer_group = any (q.paused_groups), false),
+                                                    'queuePaused', nullif(q.paused, false))) as pauses
         from (select c.consumer_group, u.id as queue_id, sum(c.cursors) as cursors, sum(c.lagging) as lagging,
                      sum(c.lag) as lag, bool_or(c.has_consumed) as has_consumed, bool_or(c.rests and c.lag > 0) as lags_at_rest
               from unnest(v_queues) as u (id)
@@ -35,24 +37,19 @@ begin
                   where p_group in ('', i.consumer_group)
                   union all
                   select l.consumer_group, 1, least(l.lag, 1), l.lag, (l.cursor).total_consumed > 0, false
-                  from queen.log_active_v1(u.id) as a, queen.cursor_lag_v1(a.id, nullif(p_group, '')) as l) as c
-              group by c.consumer_group, u.id
-              having sum(c.cursors) > 0) as s
+                  from queen.log_active_v1(u.id) as a, queen.cursor_lag_v1(a.id, nullif(p_group, '')) as l
+                  union all
+                  select g.name, 0, 0, 0, false, false from queen.queues x, unnest(x.paused_groups) as g (name)
+                  where x.id = u.id and p_group in ('', g.name)) as c
+              group by c.consumer_group, u.id) as s
         join queen.queues q on q.id = s.queue_id
-        where queen.listing_finds_v1(s.consumer_group, p_search)
-           or queen.listing_finds_v1(queen.name_plain_v1(q.name), p_search)
+        where (s.cursors > 0 or s.consumer_group = any (q.paused_groups))
+          and (queen.listing_finds_v1(s.consumer_group, p_search) or queen.listing_finds_v1(queen.name_plain_v1(q.name), p_search))
     ), page as materialized (
         select * from matching f order by f.weight desc, f.consumer_group, f.queue limit p_limit offset p_offset
     )
-    select coalesce(json_agg(json_build_object(
-               'name', t.consumer_group, 'topics', json_build_array(t.queue), 'queueName', t.queue,
-               'members', t.cursors, 'partitionCursors', t.cursors, 'partitionsWithLag', t.lagging,
-               'totalLag', t.lag, 'maxTimeLag', a.age,
-               'state', case when a.age > 300 then 'Lagging' when t.has_consumed then 'Stable' else 'Dead' end,
-               'storage', 'segments', 'subscriptionMode', m.subscription_mode,
-               'subscriptionTimestamp', queen.time_text_v1(m.subscription_timestamp)::json,
-               'subscriptionCreatedAt', queen.time_text_v1(m.created_at)::json,
-               'conflation', queen.group_conflates_v1(m)) order by t.weight desc, t.consumer_group, t.queue), '[]'),
+    select coalesce(json_agg(case when t.pauses = '{}' then entry else (entry::jsonb || t.pauses)::json end
+                             order by t.weight desc, t.consumer_group, t.queue), '[]'),
            (select count(*) from matching)
     into v_groups, v_total
     from page t
@@ -60,7 +57,16 @@ begin
         select queen.seconds_since_v1(least(min(l.oldest), case when t.lags_at_rest then queen.queue_idle_oldest_v1(t.queue_id) end)) as age
         from queen.log_active_v1(t.queue_id) as x, queen.cursor_lag_v1(x.id, t.consumer_group) as l
         where t.lag > 0) as a
-    left join queen.consumer_groups_metadata m on m.queue_id = t.queue_id and m.consumer_group = t.consumer_group;
+    left join queen.consumer_groups_metadata m on m.queue_id = t.queue_id and m.consumer_group = t.consumer_group
+    cross join lateral json_build_object(
+               'name', t.consumer_group, 'topics', json_build_array(t.queue), 'queueName', t.queue,
+               'members', t.cursors, 'partitionCursors', t.cursors, 'partitionsWithLag', t.lagging,
+               'totalLag', t.lag, 'maxTimeLag', a.age,
+               'state', case when a.age > 300 then 'Lagging' when t.has_consumed then 'Stable' else 'Dead' end,
+               'storage', 'segments', 'subscriptionMode', m.subscription_mode,
+               'subscriptionTimestamp', queen.time_text_v1(m.subscription_timestamp)::json,
+               'subscriptionCreatedAt', queen.time_text_v1(m.created_at)::json,
+               'conflation', queen.group_conflates_v1(m)) as entry;
     return case when p_count then json_build_object('groups', v_groups, 'total', v_total) else v_groups end::text;
 end
 $$;

@@ -8,6 +8,7 @@
 --             leased_until, paused_until, delayed_until  each wait alone; NULL unless it is in force
 -- Algorithm:  a retry pause is a released_at in the future. A window ends windowBuffer after its first message,
 --             so that a busy partition does not starve, or when it has 100 messages.
+--             A pause of the queue or group has no end, so an hour stands for it. Limits on a whole group are in claim_room_v1.
 create or replace function queen.claim_hold_v1(p_cursor queen.log_consumers, p_now timestamptz,
                                                p_queue queen.queues default null, p_pending bigint default null,
                                                p_oldest timestamptz default null)
@@ -16,16 +17,19 @@ returns table (reason text, ends_at timestamptz, due_upto timestamptz, leased_un
 language sql stable
 as $$
     select case when h.leased then 'leased'
+                when h.halt is not null then h.halt
                 when h.paused then 'retry_pause'
                 when h.delay_end > p_now then 'delayed'
                 when h.window_end > p_now then 'window_buffer' end,
            case when h.leased then p_cursor.lease_expires_at
+                when h.halt is not null then p_now + interval '1 hour'
                 else greatest(p_oldest, h.delay_end, h.window_end, p_cursor.released_at, p_cursor.lease_expires_at) end,
            p_now - make_interval(secs => p_queue.delayed_processing),
            case when h.leased then p_cursor.lease_expires_at end,
            case when h.paused then p_cursor.released_at end,
            nullif(greatest(h.delay_end, h.window_end, p_now), p_now)
     from (select queen.lease_is_live_v1(p_cursor, p_now) as leased,
+                 queen.claim_pause_v1(p_queue, p_cursor.consumer_group) as halt,
                  p_cursor.released_at > p_now and p_cursor.released_signal = 'failed' as paused,
                  case when p_queue.delayed_processing > 0
                       then p_oldest + make_interval(secs => p_queue.delayed_processing) end as delay_end,

@@ -22,7 +22,7 @@ as $$
         select array_agg(k.sure order by k.claimable_at) as sure,
                count(*) filter (where k.claimable_at < n.now - interval '25 milliseconds') as overdue
         from (select x.sure, x.claimable_at
-              from queen.log_pop_pending_v2(array[u.queue_id], u.partition, u.consumer_group, n.now) as x
+              from queen.log_pop_pending_v2(array[u.queue_id], u.partition, u.consumer_group, n.now, p_want => 64) as x
               where (u.budget = 0 or u.max_partitions = 0) and x.claimable_at < n.now
               order by x.claimable_at
               limit 64) as k) as r

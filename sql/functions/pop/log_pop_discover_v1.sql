@@ -6,9 +6,10 @@
 --             partitions of all of them, by priority, then oldest claimable first. Each queue is served by the group's
 --             policy there; when all of them conflate, the number of partitions is the only limit.
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments, log_consumers
--- Locks, in order: those of log_group_register_v1, then log_consumers FOR UPDATE SKIP LOCKED.
+-- Locks, in order: those of log_group_register_v1, then log_consumers FOR UPDATE SKIP LOCKED, and those of log_pop_admit_v1.
 drop function if exists queen.log_pop_discover_v1(text, text, text, int, int, int, text, boolean, text, text);
 drop function if exists queen.log_pop_discover_v1(text, text, text, int, int, int, text, boolean, text, text, boolean, int);
+drop function if exists queen.log_pop_discover_v1(text, text, text, int, int, int, text, boolean, text, text, boolean, int, int, int);
 create or replace function queen.log_pop_discover_v1(p_namespace text, p_task text, p_group text,
                                                      p_budget int, p_max_partitions int,
                                                      p_lease_seconds int, p_worker text,
@@ -19,7 +20,7 @@ create or replace function queen.log_pop_discover_v1(p_namespace text, p_task te
 returns table (claim int, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
                created_at timestamptz, blob bytea, retry_after_ms int, conflation boolean, conflated int,
-               held boolean, auto_partitions int, auto_batch int)
+               held boolean, auto_partitions int, auto_batch int, blocked boolean)
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -34,8 +35,10 @@ declare
     c_soon constant int := 20;      -- ms
     v_ids uuid[];
     v_ranked boolean;
+    v_restricted boolean;
     v_known uuid[];
     v_partitions uuid[];
+    v_caps int[];
     v_newest_queues uuid[];
     v_newest uuid[];
     v_conflation boolean := coalesce(p_conflate, false);
@@ -43,8 +46,9 @@ declare
     v_max_partitions int := p_max_partitions;
     v_served boolean := false;
 begin
-    select array_agg(q.id), bool_or(q.priority <> 0 and queen.queue_enforces_v1(q.enforce, 'priority'))
-    into v_ids, v_ranked
+    select array_agg(q.id), bool_or(q.priority <> 0 and queen.queue_enforces_v1(q.enforce, 'priority')),
+           bool_or(queen.claim_is_restricted_v1(row(q.*), p_group))
+    into v_ids, v_ranked, v_restricted
     from queen.queues q
     where (p_namespace = '' or q.namespace = p_namespace) and (p_task = '' or q.task = p_task) and queen.scope_has_v1(q.name);
     if v_ids is not null then
@@ -69,43 +73,55 @@ begin
             from queen.log_pop_take_v1(array(select 1 from unnest(v_known)), v_known, array[null::text],
                                        array[p_group], array[1], array[v_budget], array[v_max_partitions]) as t;
         end if;
+        if v_restricted and v_partitions <> '{}' then
+            select a.partition_ids, a.caps into v_partitions, v_caps
+            from queen.log_pop_admit_v1(array(select 1 from unnest(v_partitions)), v_partitions, array[null::text], array[p_group],
+                                        array[p_budget]) as a;
+        end if;
         if v_newest_queues is not null then
             select array_agg(p.id order by u.ord) filter (where p.queue_id <> all (v_newest_queues)),
+                   array_agg(u.cap order by u.ord) filter (where p.queue_id <> all (v_newest_queues)),
                    array_agg(p.id order by u.ord) filter (where p.queue_id = any (v_newest_queues))
-            into v_partitions, v_newest
-            from unnest(v_partitions) with ordinality as u (id, ord)
+            into v_partitions, v_caps, v_newest
+            from unnest(v_partitions, v_caps) with ordinality as u (id, cap, ord)
             cross join lateral queen.log_partition_v1(u.id) as p;
         end if;
         if v_partitions is not null and v_newest is not null then
             p_most_bytes := null; -- two calls serve the claim, and one must not lease while the other declines
         end if;
         return query
+        with served as materialized (
+            select x.claim, x.rank, x.queue, x.partition_id, x.partition, x.batch_end, x.lease_seconds,
+                   x.attempt, x.base_offset, x.start_idx, x.take, x.created_at, x.blob,
+                   null::int as conflated
+            from queen.log_pop_serve_v1(array(select 1 from unnest(v_partitions)), v_partitions,
+                                        array(select p_group from unnest(v_partitions)), array[p_budget],
+                                        array[p_lease_seconds], array[p_worker], array[p_auto_ack],
+                                        null, p_most_bytes, p_cut_bytes, v_caps) as x
+            union all
+            select x.*
+            from queen.log_pop_serve_newest_v1(array(select 1 from unnest(v_newest)), v_newest,
+                                               array(select p_group from unnest(v_newest)),
+                                               array[p_lease_seconds], array[p_worker], array[p_auto_ack], p_most_bytes, p_cut_bytes) as x
+            where v_newest is not null
+        )
         select 1, s.queue, s.partition_id, s.partition, s.batch_end, s.lease_seconds, s.attempt,
                s.base_offset, s.start_idx, s.take, s.created_at, s.blob, null::int, v_conflation, s.conflated,
-               false, null::int, null::int
-        from (select x.claim, x.rank, x.queue, x.partition_id, x.partition, x.batch_end, x.lease_seconds,
-                     x.attempt, x.base_offset, x.start_idx, x.take, x.created_at, x.blob,
-                     null::int as conflated
-              from queen.log_pop_serve_v1(array(select 1 from unnest(v_partitions)), v_partitions,
-                                          array(select p_group from unnest(v_partitions)), array[p_budget],
-                                          array[p_lease_seconds], array[p_worker], array[p_auto_ack],
-                                          null, p_most_bytes, p_cut_bytes) as x
-              union all
-              select x.*
-              from queen.log_pop_serve_newest_v1(array(select 1 from unnest(v_newest)), v_newest,
-                                                 array(select p_group from unnest(v_newest)),
-                                                 array[p_lease_seconds], array[p_worker], array[p_auto_ack], p_most_bytes, p_cut_bytes) as x
-              where v_newest is not null) as s
+               false, null::int, null::int, false
+        from served s
+        where not v_restricted
+           or (select queen.log_pop_charge_v1(array_agg(x.partition_id), array_agg(p_group), array_agg(x.take)) from served x)
         order by s.conflated is not null, s.rank, s.base_offset;
         v_served := found;
     end if;
     if not v_served then
         return query
         select 1, null::text, null::uuid, null::text, null::bigint, null::int, null::int, null::bigint,
-               null::int, null::int, null::timestamptz, null::bytea,
-               case when cardinality(v_known) is distinct from cardinality(v_ids) then c_soon
-                    else queen.log_pop_wait_v1(v_ids, null, p_group) end,
-               v_conflation, null::int, false, null::int, null::int;
+               null::int, null::int, null::timestamptz, null::bytea, r.ms, v_conflation, null::int, false, null::int, null::int, r.blocked
+        from (select c_soon as ms, false as blocked where cardinality(v_known) is distinct from cardinality(v_ids)
+              union all
+              select x.ms, x.blocked from queen.log_pop_retry_v1(v_ids, null, p_group, v_restricted) as x
+              where cardinality(v_known) is not distinct from cardinality(v_ids)) as r;
     end if;
 end
 $$;

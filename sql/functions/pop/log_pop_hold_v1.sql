@@ -22,6 +22,6 @@ as $$
              as u (queue_id, partition, consumer_group, budget, wait, hold_ms, ord)
     cross join lateral (
         select sum(k.sure) as ready, min(k.claimable_at) + make_interval(secs => u.wait / 1000.0) as until
-        from queen.log_pop_pending_v2(array[u.queue_id], u.partition, u.consumer_group, n.now) as k
+        from queen.log_pop_pending_v2(array[u.queue_id], u.partition, u.consumer_group, n.now, p_want => u.budget) as k
         where u.wait > 0 and u.hold_ms > 0 and u.budget > 1 and k.claimable_at < n.now) as e;
 $$;

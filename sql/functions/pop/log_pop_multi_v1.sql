@@ -17,18 +17,21 @@
 --             may become claimable, 0 = now: cursor rows are being made, NULL = nothing pending. On every row: conflation: the policy that
 --             applies; held: something is claimable, but the caller waits for more; auto_partitions and
 --             auto_batch: what was chosen. conflated: see log_pop_serve_newest_v1; NULL = not conflating.
+--             blocked: see log_pop_retry_v1.
 -- Algorithm:  unknown queues are created and groups registered, both at first contact only and for all
 --             claims before any cursor is locked. Claims that want the same (queue, partition, group),
 --             a target, share one look for candidates. A handful of statements does it for all targets.
---             What only few claims need (a conflating group, autopilot, minPopWaitTime) costs the others a
---             comparison.
+--             What only few claims need (a conflating group, autopilot, minPopWaitTime, a pause or limit) costs the
+--             others a comparison.
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments, log_consumers
 -- Locks, in order: new queues rows (log_queue_create_v1), those of log_group_register_v1, then
---             log_consumers FOR UPDATE SKIP LOCKED.
+--             log_consumers FOR UPDATE SKIP LOCKED, and those of log_pop_admit_v1.
 drop function if exists queen.log_pop_multi_v1(text[], text[], text[], int[], int[], int[], text[], boolean[],
                                               text[], text[]);
 drop function if exists queen.log_pop_multi_v1(text[], text[], text[], int[], int[], int[], text[], boolean[],
                                               text[], text[], boolean[], int[], int[]);
+drop function if exists queen.log_pop_multi_v1(text[], text[], text[], int[], int[], int[], text[], boolean[],
+                                              text[], text[], boolean[], int[], int[], int, int);
 create or replace function queen.log_pop_multi_v1(p_queues text[], p_partitions text[], p_groups text[],
                                                   p_budgets int[], p_max_partitions int[],
                                                   p_lease_seconds int[], p_workers text[],
@@ -40,7 +43,7 @@ create or replace function queen.log_pop_multi_v1(p_queues text[], p_partitions 
 returns table (claim int, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
                created_at timestamptz, blob bytea, retry_after_ms int, conflation boolean, conflated int,
-               held boolean, auto_partitions int, auto_batch int)
+               held boolean, auto_partitions int, auto_batch int, blocked boolean)
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -66,11 +69,16 @@ declare
     v_target_groups text[];
     v_claims int[];
     v_partitions uuid[];
+    v_caps int[];
+    v_restricted int[];             -- the claims that a pause or limit applies to
+    v_limited boolean;              -- some of them have taken a partition
     v_newest_claims int[];
     v_newest_partitions uuid[];
 begin
     for v_try in 1 .. 2 loop
-        select array_agg(q.id order by u.ord), array_agg(q.min_pop_wait_time order by u.ord) into v_ids, v_waits
+        select array_agg(q.id order by u.ord), array_agg(q.min_pop_wait_time order by u.ord),
+               array_agg(u.ord::int) filter (where queen.claim_is_restricted_v1(row(q.*), p_groups[u.ord]))
+        into v_ids, v_waits, v_restricted
         from unnest(p_queues) with ordinality as u (name, ord)
         left join queen.queues q on q.name = u.name;
         exit when array_position(v_ids, null) is null;
@@ -125,13 +133,19 @@ begin
         from unnest(v_claims, v_partitions) with ordinality as u (claim, partition_id, ord)
         where v_holds[u.claim] is null;
     end if;
+    v_limited := (v_claims && v_restricted) is true;
+    if v_limited then
+        select a.claims, a.partition_ids, a.caps into v_claims, v_partitions, v_caps
+        from queen.log_pop_admit_v1(v_claims, v_partitions, p_partitions, p_groups, v_budgets) as a;
+    end if;
     if true = any (v_conflation) then
         select array_agg(u.claim order by u.ord) filter (where not v_conflation[u.claim]),
                array_agg(u.partition_id order by u.ord) filter (where not v_conflation[u.claim]),
+               array_agg(u.cap order by u.ord) filter (where not v_conflation[u.claim]),
                array_agg(u.claim order by u.ord) filter (where v_conflation[u.claim]),
                array_agg(u.partition_id order by u.ord) filter (where v_conflation[u.claim])
-        into v_claims, v_partitions, v_newest_claims, v_newest_partitions
-        from unnest(v_claims, v_partitions) with ordinality as u (claim, partition_id, ord);
+        into v_claims, v_partitions, v_caps, v_newest_claims, v_newest_partitions
+        from unnest(v_claims, v_partitions, v_caps) with ordinality as u (claim, partition_id, cap, ord);
     end if;
 
     return query
@@ -139,7 +153,7 @@ begin
         select s.claim, s.rank, s.queue, s.partition_id, s.partition, s.batch_end, s.lease_seconds, s.attempt,
                s.base_offset, s.start_idx, s.take, s.created_at, s.blob, null::int as conflated
         from queen.log_pop_serve_v1(v_claims, v_partitions, array(select p_groups[c] from unnest(v_claims) as c),
-                                    v_budgets, p_lease_seconds, p_workers, p_auto_ack, null, p_most_bytes, p_cut_bytes) as s
+                                    v_budgets, p_lease_seconds, p_workers, p_auto_ack, null, p_most_bytes, p_cut_bytes, v_caps) as s
         union all
         select s.*
         from queen.log_pop_serve_newest_v1(v_newest_claims, v_newest_partitions,
@@ -151,24 +165,28 @@ begin
         from unnest(v_claim_targets) with ordinality as u (target, ord)
         where not exists (select 1 from served s where s.claim = u.ord)
     ), waits as materialized (
-        select t.target, queen.log_pop_wait_v1(array[v_target_ids[t.target]], v_target_partitions[t.target],
-                                               v_target_groups[t.target]) as ms
-        from (select distinct e.target from empty e where e.target is not null) as t
+        select t.target, r.ms, r.blocked
+        from (select distinct e.target, e.claim = any (v_restricted) as restricted from empty e where e.target is not null) as t
+        cross join lateral queen.log_pop_retry_v1(array[v_target_ids[t.target]], v_target_partitions[t.target],
+                                                  v_target_groups[t.target], t.restricted) as r
     )
     select t.claim, t.queue, t.partition_id, t.partition, t.batch_end, t.lease_seconds, t.attempt,
            t.base_offset, t.start_idx, t.take, t.created_at, t.blob, t.ms,
            coalesce(v_conflation[t.claim], p_conflate[t.claim], false), t.conflated, v_holds[t.claim] is not null,
            case when p_max_partitions[t.claim] = 0 then v_max_partitions[t.claim] end,
-           case when p_budgets[t.claim] = 0 then v_budgets[t.claim] end
+           case when p_budgets[t.claim] = 0 then v_budgets[t.claim] end, t.blocked
     from (select s.claim, s.queue, s.partition_id, s.partition, s.batch_end, s.lease_seconds, s.attempt,
-                 s.base_offset, s.start_idx, s.take, s.created_at, s.blob, null::int as ms, s.conflated, s.rank
+                 s.base_offset, s.start_idx, s.take, s.created_at, s.blob, null::int as ms, s.conflated, s.rank,
+                 false as blocked
           from served s
           union all
           select e.claim, p_queues[e.claim], null, null, null, null, null, null, null, null, null, null,
                  case when v_holds[e.claim] is not null then v_holds[e.claim]
-                      when e.target is null then c_soon else w.ms end, null, 0
+                      when e.target is null then c_soon else w.ms end, null, 0, w.blocked is true
           from empty e
           left join waits w on w.target = e.target) as t
+    where not v_limited -- a condition on no row is evaluated first, so the waits see the charge
+       or (select queen.log_pop_charge_v1(array_agg(s.partition_id), array_agg(p_groups[s.claim]), array_agg(s.take)) from served s)
     order by t.claim, t.rank, t.base_offset;
 end
 $$;

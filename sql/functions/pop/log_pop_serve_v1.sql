@@ -7,6 +7,7 @@
 --                       (claim_is_plain_v1); NULL = the caller has chosen the rows, and holds them
 --             p_most_bytes  the largest answer that a claim may have; NULL = any
 --             p_cut_bytes   a claim ends once it has so many bytes of messages; NULL = only the limit below
+--             p_caps  aligned with the rows: messages at most (log_pop_admit_v1); NULL = the budget
 -- Returns:    per segment served one row; rank orders the partitions of a claim; more: messages are left
 --             behind the batch. A row that another call holds or has leased, or with nothing pending, gives none.
 --             A claim above p_most_bytes changes nothing, and gives one row without a blob. Its take is minus the
@@ -25,10 +26,12 @@
 -- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED: never waits.
 drop function if exists queen.log_pop_serve_v1(int[], uuid[], text[], int[], int[], text[], boolean[]);
 drop function if exists queen.log_pop_serve_v1(int[], uuid[], text[], int[], int[], text[], boolean[], text[]);
+drop function if exists queen.log_pop_serve_v1(int[], uuid[], text[], int[], int[], text[], boolean[], text[], int, int);
 create or replace function queen.log_pop_serve_v1(p_claims int[], p_partition_ids uuid[], p_groups text[],
                                                   p_budgets int[], p_lease_seconds int[], p_workers text[],
                                                   p_auto_ack boolean[], p_queues text[] default null,
-                                                  p_most_bytes int default null, p_cut_bytes int default null)
+                                                  p_most_bytes int default null, p_cut_bytes int default null,
+                                                  p_caps int[] default null)
 returns table (claim int, rank bigint, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
                created_at timestamptz, blob bytea, more boolean)
@@ -51,8 +54,8 @@ begin
     return query
     with cursors as materialized (
         select u.claim, u.rank, q.name as queue, p.id, p.name, p.last_offset, u.consumer_group,
-               p_budgets[u.claim]::bigint as budget, p_workers[u.claim] as worker,
-               p_auto_ack[u.claim] as auto_ack,
+               p_budgets[u.claim]::bigint as budget, least(p_budgets[u.claim], p_caps[u.rank])::bigint as cap,
+               p_workers[u.claim] as worker, p_auto_ack[u.claim] as auto_ack,
                queen.lease_seconds_v1(q, p_lease_seconds[u.claim]) as lease_seconds, hold.due_upto,
                greatest(c.committed + 1, h.base_offset) as wanted, h.base_offset as head,
                seen.place, queen.cursor_attempt_v1(locked.cursor, greatest(c.committed + 1, h.base_offset)) as attempt,
@@ -83,14 +86,14 @@ begin
     ), offered as (
         select k.*, s.base_offset, s.created_at, s.blob, s.size, greatest(s.base_offset, k.wanted) as low,
                (k.expiries).single_upto is not null as single,
-               s.end_offset - greatest(s.base_offset, k.wanted) + 1 as frames
+               least(s.end_offset + 1, k.wanted + k.cap) - greatest(s.base_offset, k.wanted) as frames
         from cursors k
         cross join lateral ( -- limit: a range of the index, not a join that reads the whole partition
             select x.base_offset, x.end_offset, x.created_at, x.blob, queen.log_segment_size_v1(x.blob) as size
             from queen.log_segments x
-            where x.partition_id = k.id and x.base_offset >= k.head and x.base_offset < k.wanted + k.budget
+            where x.partition_id = k.id and x.base_offset >= k.head and x.base_offset < k.wanted + k.cap
             order by x.base_offset
-            limit k.budget) as s
+            limit k.cap) as s
         where s.created_at <= k.due_upto
     ), counted as (
         select o.*, coalesce(sum(case when o.single then o.budget else o.frames end) over w, 0)::bigint as before,

@@ -63,7 +63,8 @@ begin
               cross join lateral (
                   with listed as materialized (
                       select x.partition_id, x.sure, x.claimable_at, x.missing, x.finished
-                      from queen.log_pop_pending_v2(t.queue_ids, p_partitions[t.target], p_groups[t.target], v_now) as x
+                      from queen.log_pop_pending_v2(t.queue_ids, p_partitions[t.target], p_groups[t.target], v_now,
+                                                    p_want => least(n.want + c_spare, 2147483647)::int) as x
                   )
                   (select l.partition_id, l.sure, l.claimable_at from listed l
                    where l.claimable_at < v_now

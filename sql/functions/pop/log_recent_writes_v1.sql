@@ -1,16 +1,17 @@
 -- log_recent_writes_v1: the queues that were written to lately.
 --
 -- Parameters: p_since  last_write_at is quantised to one second: the caller allows for it
--- Returns:    distinct queue names
+-- Returns:    distinct queue names. is_new: it was made since, without a pause or limit, maybe in place of one that had them.
 -- Tables:     log_partitions (index range on last_write_at), queues (read)
 -- Locks:      none
+drop function if exists queen.log_recent_writes_v1(timestamptz);
 create or replace function queen.log_recent_writes_v1(p_since timestamptz)
-returns table (queue text)
+returns table (queue text, is_new boolean)
 language sql stable
 set enable_seqscan = off
 set jit = off
 as $$
-    select q.name
+    select q.name, q.created_at >= p_since and not queen.claim_is_restricted_v1(row(q.*), q.paused_groups[1])
     from (select distinct p.queue_id from queen.log_partitions p
           where p.last_write_at >= p_since and p.queue_id <> '00000000-0000-0000-0000-000000000000') as t
     join queen.queues q on q.id = t.queue_id;

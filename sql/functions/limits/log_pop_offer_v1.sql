@@ -1,0 +1,63 @@
+-- log_pop_offer_v1: the partitions that a search looks at for a paused or limited group, in place of its whole work list.
+--
+-- Parameters: p_partition  name; NULL = any
+--             p_want       claimable partitions at most; NULL = one, whatever the room
+-- Returns:    as many claimable partitions as there is room for, and the others that were passed on the way.
+--             A partition may occur twice. most: the messages that the rate allows; NULL = any number.
+-- Algorithm:  a limit lets a backlog grow, so no claim may read all of it. A short list is served oldest first, like any
+--             other. A long one is served in turns, from the hand that log_pop_admit_v1 moves.
+-- Tables:     queues, log_groups, log_catalog, those of group_room_v1, log_listed_v1 and log_pop_state_v1 (read)
+-- Locks:      none
+create or replace function queen.log_pop_offer_v1(p_queue_id uuid, p_partition text, p_group text, p_now timestamptz, p_want int)
+returns table (partition_id uuid, most int)
+language plpgsql stable
+rows 10
+as $$
+declare
+    c_short constant int := 200;    -- rows of a work list
+    v_queue queen.queues;
+    v_room record;
+    v_left int := 1;
+    v_group_id bigint;
+    v_hand bigint;
+    v_claimable boolean;
+begin
+    select * into v_queue from queen.queues q where q.id = p_queue_id;
+    if p_want is not null then
+        v_room := queen.group_room_v1(v_queue, p_group, p_now);
+        if v_room.reason is not null then
+            return;
+        end if;
+        v_left := least(p_want, v_room.places, v_room.messages);
+        most := v_room.messages;
+    end if;
+    if p_partition is not null then
+        return query select k.id, most from queen.log_catalog_named_v1(p_queue_id, p_partition) as k;
+        return;
+    end if;
+
+    select g.id into v_group_id from queen.log_groups g where g.queue_id = p_queue_id and g.consumer_group = p_group;
+    if not exists (select from queen.log_listed_v1(p_queue_id, v_group_id) offset c_short) then
+        return query
+        select k.id, most
+        from (select l.id, s.claimable_at, row_number() over (order by s.claimable_at, l.id) as nth
+              from (select distinct x.partition_id as id from queen.log_listed_v1(p_queue_id, v_group_id) as x) as l
+              cross join lateral queen.log_pop_state_v1(v_queue, l.id, p_group, p_now) as s) as k
+        where k.nth <= v_left or (k.claimable_at < p_now) is not true;
+        return;
+    end if;
+
+    v_hand := (queen.group_usage_v1(p_queue_id, p_group)).hand;
+    for partition_id, v_claimable in
+        select l.id, s.claimable_at < p_now
+        from (select x.partition_id as id from queen.log_listed_v1(p_queue_id, v_group_id, v_hand) as x
+              union all
+              select x.partition_id from queen.log_listed_v1(p_queue_id, v_group_id, 0, v_hand) as x) as l
+        cross join lateral (select x.claimable_at from queen.log_pop_state_v1(v_queue, l.id, p_group, p_now) as x offset 0) as s
+    loop
+        return next;
+        v_left := v_left - (v_claimable is true)::int;
+        exit when v_left <= 0;
+    end loop;
+end
+$$;
