@@ -1,6 +1,11 @@
+/* The table of queue options, for forms. SQL holds it and renders it. */
 #include "worker/control/queue_options.h"
+
+#include "worker/core/report.h"
+
+PG_STATEMENT(options_statement, "queue_options", "select queen.queue_options_list_v1()");
 
 void queue_options_handle(const struct route_call *c)
 {
-    request_answer_error(c->r, 501, "Not Implemented");
+    report_start(report_new(c->w, c->r, &options_statement));
 }

@@ -56,6 +56,10 @@ static void admin_refused(struct admin_call *call, const struct pg_outcome *outc
         request_answer_error(call->r, 413, "%s", outcome->text);
         return;
     }
+    if (strcmp(outcome->sqlstate, "42710") == 0) { /* what was to be created exists */
+        request_answer_error(call->r, 409, "%s", outcome->text);
+        return;
+    }
     if (memcmp(outcome->sqlstate, "22", 2) != 0) {
         logger_error("admin", "statement %s failed: %s %s", call->pg.job.statement->name,
                      outcome->sqlstate, outcome->text);

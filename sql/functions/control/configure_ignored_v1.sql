@@ -14,11 +14,7 @@ as $$
     from jsonb_each_text(case when jsonb_typeof(p_body -> 'options') = 'object' then p_body -> 'options'
                               else p_body - 'mode' - 'options' end) as sent
     left join queen.queue_options_v1() as spec on spec.option = sent.key
-    cross join lateral (
-        select case when jsonb_typeof(spec.default_value) = 'number' then sent.value::numeric end as number,
-               case when sent.key in ('priority', 'maxSize') then sent.key
-                    when sent.key in ('retryDelay', 'retryBackoff', 'retryDelayMax') then 'retryDelay' end as needs
-    ) as n
+    cross join lateral (select case when spec.type = 'integer' then sent.value::numeric end as number) as n
     cross join lateral (
         select case
             when sent.value is null or lower(sent.key) = 'queue' or sent.key = 'override' then null
@@ -30,16 +26,13 @@ as $$
                 format('%s %s was raised to the minimum, %s', sent.key, n.number, spec.low)
             when n.number > spec.high then
                 format('%s %s was lowered to the maximum, %s', sent.key, n.number, spec.high)
-            when p_stored -> sent.key in (spec.default_value, '0') then null
-            when n.needs is not null and not queen.options_enforce_v1(p_stored, n.needs) then
-                format('option %s has no effect until enforce lists %s', sent.key, n.needs)
-            when sent.key = 'ttl' then
-                'option ttl is stored but has no effect; maxWaitTimeSeconds deletes old messages'
-            when sent.key in ('retentionSinkHold', 'retentionSinkHoldMaxSeconds') then
-                format('option %s is stored but has no effect', sent.key)
-            when sent.key in ('retentionSeconds', 'completedRetentionSeconds')
-                 and p_stored -> 'retentionEnabled' = 'false' then
-                format('option %s has no effect until retentionEnabled is true', sent.key)
+            when p_stored -> sent.key in (spec.default_value, spec.unset_value, '0') then null
+            when spec.needs_enforce is not null and not queen.options_enforce_v1(p_stored, spec.needs_enforce) then
+                format('option %s has no effect until enforce lists %s', sent.key, spec.needs_enforce)
+            when spec.is_unused then
+                concat_ws('; ', format('option %s is stored but has no effect', sent.key), spec.instead)
+            when p_stored -> spec.needs_option = 'false' then
+                format('option %s has no effect until %s is true', sent.key, spec.needs_option)
             when sent.key in ('deadLetterQueue', 'dlqAfterMaxRetries')
                  and p_stored -> 'deadLetterQueue' <> p_stored -> 'dlqAfterMaxRetries' then
                 format('option %s has no effect until both deadLetterQueue and dlqAfterMaxRetries are false', sent.key)

@@ -8,9 +8,10 @@
 --             changed    the names of the options that have a new value
 --             weakened   as configure_weakened_v1
 -- Algorithm:  merge: an absent key keeps its value, null restores the default, a value sets it; replace:
---             everything from the defaults. A new queue is made from the defaults either way. Beside an
---             options object, namespace and task count only as texts that are not empty, and not when the
---             object has them too: clients always send them, as null when nobody set them. A value of
+--             everything from the defaults, but for the options that queue_options_v1 marks as kept; create: a
+--             queue that exists is refused with SQLSTATE 42710. A new queue is always made from the defaults.
+--             Beside an options object, namespace and task count only as texts that are not empty, and not when
+--             the object has them too: clients always send them, as null when nobody set them. A value of
 --             the wrong type or range is refused with SQLSTATE 22023; nothing is written.
 --             A protected queue keeps its options, unless an admin sends override. That may stand among the
 --             options too, because the client libraries can send nothing beside them.
@@ -31,11 +32,10 @@ declare
     v_new jsonb;
     v_spec record;
     v_value jsonb;
-    v_type text;
     v_id uuid;
 begin
-    if v_mode not in ('merge', 'replace') then
-        raise exception 'mode must be merge or replace, found "%"', left(v_mode, 64) using errcode = '22023';
+    if v_mode not in ('merge', 'replace', 'create') then
+        raise exception 'mode must be merge, replace or create, found "%"', left(v_mode, 64) using errcode = '22023';
     end if;
     if v_options ->> 'from' is not null or v_options ->> 'where' is not null then
         raise exception 'from and where (queues that read other queues) are not supported' using errcode = '22023';
@@ -45,6 +45,8 @@ begin
         on conflict (name) do nothing;
         if found then
             v_mode := 'replace';
+        elsif v_mode = 'create' then
+            raise exception '% already exists', c_title using errcode = '42710';
         end if;
         select to_jsonb(q), q.id into v_old, v_id from queen.queues q where q.name = p_queue for update;
     end loop;
@@ -52,54 +54,14 @@ begin
     v_new := v_old;
     for v_spec in select * from queen.queue_options_v1() loop
         v_value := v_options -> v_spec.option;
-        if v_value is null and v_spec.option in ('namespace', 'task')
+        if v_value is null and v_spec.is_label
            and jsonb_typeof(p_body -> v_spec.option) = 'string' and p_body ->> v_spec.option <> '' then
             v_value := p_body -> v_spec.option;
         end if;
-        if v_value is null and v_mode = 'merge' then
-            continue;
-        end if;
-        if v_value is null or v_value = 'null' then
-            v_value := case when v_spec.option in ('namespace', 'task')
-                            then to_jsonb(queen.queue_default_label_v1(p_queue, v_spec.option))
-                            else v_spec.default_value end;
-        end if;
-        v_type := jsonb_typeof(v_spec.default_value);
-        if v_type = 'null' and v_value <> 'null' then
-            perform queen.configure_choice_v1(v_spec.option, v_value);
-            v_type := case when v_spec.high > 0 then 'number' when v_spec.option = 'protected' then 'boolean'
-                           else jsonb_typeof(v_value) end;
-        end if;
-        -- Clients also send numbers and booleans as text, and 0 and 1 for booleans.
-        if v_type = 'number' and v_value #>> '{}' ~ '^-?[0-9]{1,18}$' then
-            v_value := to_jsonb((v_value #>> '{}')::bigint);
-        elsif v_type = 'boolean'
-              and lower(v_value #>> '{}') in ('true', 'false', 'yes', 'no', 'on', 'off', '1', '0') then
-            v_value := to_jsonb((v_value #>> '{}')::boolean);
-        end if;
-        if jsonb_typeof(v_value) <> v_type then
-            raise exception '% must be a %, found %', v_spec.option, v_type,
-                left(v_value::text, 64) using errcode = '22023';
-        end if;
-        if jsonb_typeof(v_value) = 'number' then
-            if v_value::numeric <> trunc(v_value::numeric) or v_value::numeric not between -2147483648 and 2147483647 then
-                raise exception '% must be a whole number of 32 bits, found %', v_spec.option,
-                    left(v_value::text, 64) using errcode = '22023';
-            end if;
-            if v_spec.refuse and v_value::numeric not between v_spec.low and v_spec.high then
-                raise exception '% must be from % to %, found %', v_spec.option, v_spec.low, v_spec.high, v_value
-                    using errcode = '22023';
-            end if;
-            v_value := to_jsonb(least(greatest(v_value::numeric, v_spec.low), v_spec.high)::bigint);
-        elsif jsonb_typeof(v_value) = 'string' then
-            if octet_length(v_value #>> '{}') > 512 then
-                raise exception '% has % bytes, the limit is 512', v_spec.option, octet_length(v_value #>> '{}')
-                    using errcode = '22023';
-            end if;
-            if v_spec.refuse and (v_value #>> '{}') !~ '^[A-Za-z0-9._-]{0,64}$' then
-                raise exception '% must match [A-Za-z0-9._-]{0,64}', v_spec.option using errcode = '22023';
-            end if;
-        end if;
+        continue when v_value is null and (v_mode = 'merge' or v_spec.is_kept);
+        v_value := case when v_value <> 'null' then queen.configure_value_v1(v_spec, v_value)
+                        when v_spec.is_label then to_jsonb(queen.queue_default_label_v1(p_queue, v_spec.option))
+                        else v_spec.default_value end;
         v_new := v_new || jsonb_build_object(v_spec.col, v_value);
     end loop;
 
@@ -126,7 +88,7 @@ begin
                                  'storage', 'segments',
                                  'options', (select jsonb_object_agg(s.option, v_new -> s.col)
                                              from queen.queue_options_v1() as s
-                                             where s.option not in ('namespace', 'task') and v_new -> s.col <> 'null'));
+                                             where not s.is_label and v_new -> s.col <> 'null'));
     weakened := queen.configure_weakened_v1(jsonb_populate_record(null::queen.queues, v_old),
                                             jsonb_populate_record(null::queen.queues, v_new));
     warnings := coalesce(warnings, to_jsonb(array(select c_title || ': ' || w from unnest(weakened) as w))

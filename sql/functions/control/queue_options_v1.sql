@@ -1,41 +1,134 @@
--- queue_options_v1: the options of a queue: name on the wire, column, default, range.
+-- queue_options_v1: the one table of a queue's options. Validation, warnings and the dashboard's form are made from it.
 --
--- Returns:    per option one row; refuse: a value outside the range or the pattern is an error, else a
---             number is clamped into the range. The default's JSON type is the option's type.
---             An option whose default is null is a number, a choice (configure_choice_v1) or protected,
---             and is reported only when set.
+-- Returns:    a row for each option, in the order of the form. A row leaves out what does not apply.
+--             option, col    its name on the wire, and its column of queues
+--             type           integer, boolean, string, choice (one of choices), choices (a list of them) or rate
+--             default_value  what is stored when nobody sets it. An option with null is reported only when set.
+--             unset_value    what applies while it is null, unless the host has a setting for it (host_default_v1)
+--             low, high      the range of an integer, or of a string's bytes; unit says what an integer counts
+--             refuse         an integer outside its range is an error; otherwise it is moved into the range
+--             pattern        a regular expression for the whole string
+--             fields         the integers that a rate consists of
+--             is_label       it may stand beside the options object, and a dotted queue name supplies its default
+--             is_kept        mode "replace" leaves it as it is
+--             needs_enforce  it has no effect until enforce lists this word
+--             needs_option   it has no effect until this other option is true
+--             is_unused      it is stored for the sake of existing clients and has no effect; instead says what does
 -- Tables:     none
 -- Locks:      none
-create or replace function queen.queue_options_v1()
-returns table (option text, col text, default_value jsonb, low bigint, high bigint, refuse boolean)
+drop function if exists queen.queue_options_v1();
+create function queen.queue_options_v1()
+returns table (option text, col text, type text, default_value jsonb, unset_value jsonb, low bigint, high bigint,
+               unit text, refuse boolean, pattern text, choices jsonb, fields jsonb, is_label boolean, is_kept boolean,
+               needs_enforce text, needs_option text, is_unused boolean, instead text, section text, description text,
+               place bigint)
 language sql immutable
 as $$
-    values
-        ('namespace', 'namespace', '""'::jsonb, 0::bigint, 0::bigint, false),
-        ('task', 'task', '""', 0, 0, false),
-        ('leaseTime', 'lease_time', '300', 1, 2147483647, false),
-        ('retryLimit', 'retry_limit', '3', 0, 2147483647, false),
-        ('retryDelay', 'retry_delay', '1000', 0, 2147483647, false),
-        ('retryBackoff', 'retry_backoff', 'null', 1, 100, true),
-        ('retryDelayMax', 'retry_delay_max', 'null', 1, 2147483647, true),
-        ('retryScope', 'retry_scope', 'null', 0, 0, true),
-        ('maxDeliveries', 'max_deliveries', 'null', 0, 1000000, true),
-        ('enforce', 'enforce', 'null', 0, 0, true),
-        ('deadLetterQueue', 'dead_letter_queue', 'true', 0, 0, false),
-        ('dlqAfterMaxRetries', 'dlq_after_max_retries', 'true', 0, 0, false),
-        ('delayedProcessing', 'delayed_processing', '0', 0, 2147483647, false),
-        ('windowBuffer', 'window_buffer', '0', 0, 2147483647, false),
-        ('minPopWaitTime', 'min_pop_wait_time', '0', 0, 60000, false),
-        ('retentionEnabled', 'retention_enabled', 'false', 0, 0, false),
-        ('retentionSeconds', 'retention_seconds', '0', 0, 2147483647, false),
-        ('completedRetentionSeconds', 'completed_retention_seconds', '0', 0, 2147483647, false),
-        ('maxWaitTimeSeconds', 'max_wait_time_seconds', '0', 0, 2147483647, false),
-        ('encryptionEnabled', 'encryption_enabled', 'false', 0, 0, false),
-        ('protected', 'protected', 'null', 0, 0, true),
-        ('dedupWindowSeconds', 'dedup_window_seconds', '3600', 0, 2147483647, false),
-        ('priority', 'priority', '0', -2147483648, 2147483647, false),
-        ('ttl', 'ttl', '3600', 0, 2147483647, false),
-        ('maxSize', 'max_size', '0', 0, 2147483647, false),
-        ('retentionSinkHold', 'retention_sink_hold', '""', 0, 0, true),
-        ('retentionSinkHoldMaxSeconds', 'retention_sink_hold_max_seconds', '604800', 60, 31536000, true);
+    select o ->> 'option', o ->> 'col', o ->> 'type', coalesce(o -> 'default', 'null'), o -> 'unset',
+           (o ->> 'low')::bigint, coalesce((o ->> 'high')::bigint, case when o ? 'low' then 2147483647 end),
+           o ->> 'unit', o ? 'refuse', o ->> 'pattern', o -> 'choices', o -> 'fields', o ? 'is_label', o ? 'is_kept',
+           o ->> 'needs_enforce', o ->> 'needs_option', o ? 'is_unused', o ->> 'instead', o ->> 'section',
+           o ->> 'description', place
+    from jsonb_array_elements('[
+        {"option": "leaseTime", "col": "lease_time", "section": "Delivery",
+         "type": "integer", "default": 300, "low": 1, "unit": "seconds",
+         "description": "An unacknowledged batch is delivered again after this time."},
+        {"option": "delayedProcessing", "col": "delayed_processing", "section": "Delivery",
+         "type": "integer", "default": 0, "low": 0, "unit": "seconds",
+         "description": "A message can be popped this long after its push."},
+        {"option": "windowBuffer", "col": "window_buffer", "section": "Delivery",
+         "type": "integer", "default": 0, "low": 0, "unit": "seconds",
+         "description": "A partition gathers messages this long before it is served, unless 100 have arrived."},
+        {"option": "minPopWaitTime", "col": "min_pop_wait_time", "section": "Delivery",
+         "type": "integer", "default": 0, "low": 0, "high": 60000, "unit": "milliseconds",
+         "description": "A long poll waits this long for a fuller batch."},
+
+        {"option": "paused", "col": "paused", "section": "Limits",
+         "type": "boolean", "unset": false, "is_kept": true,
+         "description": "No group receives messages, while pushes and acks continue."},
+        {"option": "maxConcurrency", "col": "max_concurrency", "section": "Limits",
+         "type": "integer", "unset": 0, "low": 0, "high": 1000000, "unit": "partitions", "refuse": true, "is_kept": true,
+         "description": "Each group may lease this many partitions at once; 0 means no limit."},
+        {"option": "rateLimit", "col": "rate_limit", "section": "Limits",
+         "type": "rate", "is_kept": true,
+         "fields": [{"name": "messages", "min": 1, "max": 1000000000, "unit": "messages"},
+                    {"name": "perSeconds", "min": 1, "max": 86400, "unit": "seconds"}],
+         "description": "Each group receives at most this many messages in the given time."},
+
+        {"option": "retryLimit", "col": "retry_limit", "section": "Failures",
+         "type": "integer", "default": 3, "low": 0, "unit": "retries",
+         "description": "A failing message becomes a dead letter after this many redeliveries."},
+        {"option": "retryScope", "col": "retry_scope", "section": "Failures",
+         "type": "choice", "unset": "batch", "choices": ["batch", "message"],
+         "description": "retryLimit counts the failures of a whole batch, or those of each message."},
+        {"option": "retryDelay", "col": "retry_delay", "section": "Failures",
+         "type": "integer", "default": 1000, "low": 0, "unit": "milliseconds", "needs_enforce": "retryDelay",
+         "description": "A partition waits this long after a failure."},
+        {"option": "retryBackoff", "col": "retry_backoff", "section": "Failures",
+         "type": "integer", "unset": 1, "low": 1, "high": 100, "refuse": true, "needs_enforce": "retryDelay",
+         "description": "Each further wait grows by this factor."},
+        {"option": "retryDelayMax", "col": "retry_delay_max", "section": "Failures",
+         "type": "integer", "unset": 300000, "low": 1, "unit": "milliseconds", "refuse": true, "needs_enforce": "retryDelay",
+         "description": "The wait after a failure stops growing at this length."},
+        {"option": "maxDeliveries", "col": "max_deliveries", "section": "Failures",
+         "type": "integer", "unset": 0, "low": 0, "high": 1000000, "unit": "deliveries", "refuse": true,
+         "description": "A message that crashes its consumer is set aside after this many expired leases; 0 means no limit."},
+        {"option": "deadLetterQueue", "col": "dead_letter_queue", "section": "Failures",
+         "type": "boolean", "default": true,
+         "description": "A message that has used its retries is dropped if this and dlqAfterMaxRetries are both off."},
+        {"option": "dlqAfterMaxRetries", "col": "dlq_after_max_retries", "section": "Failures",
+         "type": "boolean", "default": true,
+         "description": "A message that has used its retries is dropped if this and deadLetterQueue are both off."},
+
+        {"option": "retentionEnabled", "col": "retention_enabled", "section": "Retention",
+         "type": "boolean", "default": false,
+         "description": "retentionSeconds and completedRetentionSeconds take effect only when this is on."},
+        {"option": "retentionSeconds", "col": "retention_seconds", "section": "Retention",
+         "type": "integer", "default": 0, "low": 0, "unit": "seconds", "needs_option": "retentionEnabled",
+         "description": "Messages are deleted at this age, consumed or not; 0 means never."},
+        {"option": "completedRetentionSeconds", "col": "completed_retention_seconds", "section": "Retention",
+         "type": "integer", "default": 0, "low": 0, "unit": "seconds", "needs_option": "retentionEnabled",
+         "description": "Messages that all groups have consumed are deleted at this age; 0 means never."},
+        {"option": "maxWaitTimeSeconds", "col": "max_wait_time_seconds", "section": "Retention",
+         "type": "integer", "default": 0, "low": 0, "unit": "seconds",
+         "description": "Messages are deleted at this age, even if they are leased or retentionEnabled is off; 0 means never."},
+        {"option": "dedupWindowSeconds", "col": "dedup_window_seconds", "section": "Retention",
+         "type": "integer", "default": 3600, "low": 0, "unit": "seconds",
+         "description": "A push of the same transactionId to the same partition is a duplicate for this long; 0 turns that off."},
+
+        {"option": "namespace", "col": "namespace", "section": "Labels",
+         "type": "string", "default": "", "low": 0, "high": 512, "is_label": true,
+         "description": "A pop can select queues by this label, which defaults to jobs for a queue named jobs.urgent."},
+        {"option": "task", "col": "task", "section": "Labels",
+         "type": "string", "default": "", "low": 0, "high": 512, "is_label": true,
+         "description": "A pop can select queues by this label, which defaults to urgent for a queue named jobs.urgent."},
+
+        {"option": "encryptionEnabled", "col": "encryption_enabled", "section": "Security",
+         "type": "boolean", "default": false,
+         "description": "Payloads are encrypted at rest, if the broker has a key."},
+        {"option": "protected", "col": "protected", "section": "Security",
+         "type": "boolean", "unset": false,
+         "description": "Only an admin who sends override can change the options."},
+
+        {"option": "maxSize", "col": "max_size", "section": "Size and priority",
+         "type": "integer", "default": 0, "low": 0, "unit": "messages", "needs_enforce": "maxSize",
+         "description": "A push is refused if more messages than this would be pending; 0 means no limit."},
+        {"option": "priority", "col": "priority", "section": "Size and priority",
+         "type": "integer", "default": 0, "low": -2147483648, "needs_enforce": "priority",
+         "description": "A pop by namespace or task serves queues of higher priority first."},
+        {"option": "enforce", "col": "enforce", "section": "Size and priority",
+         "type": "choices", "unset": [], "choices": ["retryDelay", "maxSize", "priority"],
+         "description": "These options take effect only when they are listed here."},
+
+        {"option": "ttl", "col": "ttl", "section": "Without effect",
+         "type": "integer", "default": 3600, "low": 0, "unit": "seconds",
+         "is_unused": true, "instead": "maxWaitTimeSeconds deletes old messages",
+         "description": "This is stored but has no effect; use maxWaitTimeSeconds."},
+        {"option": "retentionSinkHold", "col": "retention_sink_hold", "section": "Without effect",
+         "type": "string", "default": "", "low": 0, "high": 64, "pattern": "[A-Za-z0-9._-]{0,64}", "is_unused": true,
+         "description": "This is stored but has no effect."},
+        {"option": "retentionSinkHoldMaxSeconds", "col": "retention_sink_hold_max_seconds", "section": "Without effect",
+         "type": "integer", "default": 604800, "low": 60, "high": 31536000, "unit": "seconds", "refuse": true, "is_unused": true,
+         "description": "This is stored but has no effect."}
+    ]') with ordinality as options (o, place);
 $$;

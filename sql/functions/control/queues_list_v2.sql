@@ -4,7 +4,7 @@
 --             p_sort    'pending' = largest backlog first; otherwise by name
 --             p_limit, p_offset
 --             p_count   adds the total, and each queue's dead letters and oldest pending message
--- Returns:    the answer of GET /api/v1/resources/queues, as text
+-- Returns:    the answer of GET /api/v1/resources/queues, as text. A queue shows its pause and limits if it has any.
 -- Algorithm:  only the queues of the page are counted, unless it is sorted by backlog
 -- Tables:     queues, queue_usage, those of queue_load_v1 (read)
 -- Locks:      none
@@ -29,7 +29,7 @@ declare
         limit p_limit offset p_offset);
 begin
     return (
-        select queen.json_extend_v1(json_build_object('queues', coalesce(json_agg(queen.json_extend_v1(
+        select queen.json_extend_v1(json_build_object('queues', coalesce(json_agg(queen.json_extend_v1(queen.json_extend_v1(
             json_build_object(
                 'id', q.id, 'name', queen.name_plain_v1(q.name), 'namespace', q.namespace, 'task', q.task,
                 'createdAt', queen.time_text_v1(q.created_at)::json,
@@ -39,7 +39,9 @@ begin
                     json_build_object('total', coalesce(l.total, 0), 'pending', coalesce(l.pending, 0),
                                       'processing', coalesce(l.processing, 0)),
                     case when p_count then json_build_object('deadLetter', coalesce(l.dead, 0)) end)),
-            case when p_count then json_build_object('oldestSeconds', queen.seconds_since_v1(o.oldest)) end)
+            case when p_count then json_build_object('oldestSeconds', queen.seconds_since_v1(o.oldest)) end),
+            case when q.paused or q.max_concurrency > 0 or q.rate_limit is not null then json_strip_nulls(json_build_object(
+                'paused', nullif(q.paused, false), 'maxConcurrency', nullif(q.max_concurrency, 0), 'rateLimit', q.rate_limit)) end)
             order by g.place), '[]')),
             case when p_count then json_build_object('total', cardinality(v_found)) end)::text
         from unnest(v_page) with ordinality as g (id, place)
