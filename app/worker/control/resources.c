@@ -21,8 +21,8 @@ PG_STATEMENT(depth_statement, "queue_depth", "select queen.queue_depth_v1($1, $2
 
 PG_STATEMENT(overview_statement, "overview", "select queen.overview_v1()");
 
-PG_STATEMENT(activity_statement, "overview_activity", "select queen.overview_activity_v1($1)",
-             PG_INT4);
+PG_STATEMENT(activity_statement, "overview_activity", "select queen.overview_activity_v1($1, $2)",
+             PG_INT4, PG_TEXT);
 
 PG_STATEMENT(labels_statement, "queue_labels", "select queen.queue_labels_v1($1, $2, $3)", PG_TEXT,
              PG_INT4, PG_INT4);
@@ -80,7 +80,8 @@ void resources_handle_activity(const struct route_call *c)
     }
     struct report *report = report_new(c->w, c->r, &activity_statement);
     report->call.number[0] = (int32_t)minutes;
-    report_start(report);
+    if (report_query(report, (const char *const[]){"queue"}, 1, 0))
+        report_start(report);
 }
 
 void resources_handle_overview(const struct route_call *c)

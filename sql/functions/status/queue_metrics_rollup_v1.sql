@@ -1,5 +1,5 @@
--- queue_metrics_rollup_v1: measures every queue: what was pushed and consumed since the last look, bytes, lag and
--- dead letters (of the 1,000 queues that have most).
+-- queue_metrics_rollup_v1: measures every queue: what was pushed and consumed since the last look, backlog, bytes,
+-- lag and dead letters (of the 1,000 queues that have most).
 --
 -- Parameters: p_min_age_s  nothing is done when the last look is younger
 -- Returns:    queues and partitions measured; NULL when another host is at it or has just been
@@ -10,7 +10,8 @@
 --             queue counts only when the queue is young:
 --             made since the last look at any, or in the last five minutes.
 -- Tables:     queues, log_segments (sample), log_catalog, those of queue_load_v1 and metrics_backlog_v1 (read), queue_usage,
---             queue_metrics_minute, stats (insert, update), queue_usage, log_failures (delete)
+--             queue_metrics_minute, stats, backlog_minutes, backlog_changes (insert, update), queue_usage, log_failures,
+--             backlog_minutes, backlog_changes (delete)
 -- Locks:      advisory (try)
 create or replace function queen.queue_metrics_rollup_v1(p_min_age_s int, out queues bigint, out partitions bigint)
 language plpgsql
@@ -21,6 +22,8 @@ as $$
 declare
     c_pages constant numeric := 2000;
     v_now constant timestamptz := clock_timestamp();
+    c_minute constant timestamptz := date_trunc('minute', v_now);
+    c_history constant interval := '70 minutes'; -- overview_activity_v1 lists an hour at most
     v_last timestamptz; -- read under the lock: another host may just have looked
     c_cursors constant numeric := 100000;
     v_percent real;
@@ -91,7 +94,8 @@ begin
         select p.queue_id, count(*) as failed from taken t, queen.log_catalog_v1(t.partition_id) as p group by p.queue_id
     ), look as materialized (
         select q.id, coalesce(l.partitions, 0) as partitions, coalesce(l.pushed, 0) as pushed,
-               coalesce(l.consumed, 0) as consumed, coalesce(l.pending, 0) as pending,
+               coalesce(l.consumed, 0) as consumed, coalesce(l.pending, 0) as pending, coalesce(l.processing, 0) as processing,
+               coalesce(o.pending, 0) as old_pending, coalesce(o.processing, 0) as old_processing,
                coalesce(u.segments, 0) as segments, coalesce(u.bytes, 0) as bytes, g.avg_ms, g.max_ms, coalesce(f.failed, 0) as failed,
                extract(epoch from v_now - case when o.queue_id is null then q.created_at else v_last end) as seconds,
                o.queue_id is null or (o.segments, o.bytes, o.pushed, o.consumed)
@@ -117,13 +121,20 @@ begin
             consumed = m.consumed + excluded.consumed, failed = m.failed + excluded.failed, pending = excluded.pending,
             partitions = excluded.partitions, lag_avg_ms = excluded.lag_avg_ms,
             lag_max_ms = greatest(m.lag_max_ms, excluded.lag_max_ms)
+    ), history as (
+        insert into queen.backlog_changes as c (queue_id, minute, pending, processing)
+        select k.id, c_minute, k.pending - k.old_pending, k.processing - k.old_processing from look k
+        where (k.pending, k.processing) <> (k.old_pending, k.old_processing)
+        on conflict (queue_id, minute) do update
+        set pending = c.pending + excluded.pending, processing = c.processing + excluded.processing
     ), used as (
-        insert into queen.queue_usage as u (queue_id, segments, bytes, pushed, consumed, measured_at)
-        select k.id, k.segments, k.bytes, k.pushed, k.consumed, v_now from look k
-        where k.changed
+        insert into queen.queue_usage as u (queue_id, segments, bytes, pushed, consumed, pending, processing, measured_at)
+        select k.id, k.segments, k.bytes, k.pushed, k.consumed, k.pending, k.processing, v_now from look k
+        where k.changed or (k.pending, k.processing) <> (k.old_pending, k.old_processing)
         on conflict (queue_id) do update
         set segments = excluded.segments, bytes = excluded.bytes, pushed = excluded.pushed,
-            consumed = excluded.consumed, measured_at = excluded.measured_at
+            consumed = excluded.consumed, pending = excluded.pending, processing = excluded.processing,
+            measured_at = excluded.measured_at
     )
     select count(*), coalesce(sum(k.partitions), 0)::bigint into queues, partitions from look k;
 
@@ -131,6 +142,9 @@ begin
     values ('backlog', queen.metrics_backlog_v1(1000, c_cursors::int), v_now)
     on conflict (topic) do update set value = excluded.value, measured_at = excluded.measured_at;
 
+    insert into queen.backlog_minutes (minute) values (c_minute) on conflict do nothing;
+    delete from queen.backlog_minutes m where m.minute < c_minute - c_history;
+    delete from queen.backlog_changes c where c.minute < c_minute - c_history;
     delete from queen.queue_usage u where not exists (select 1 from queen.queues q where q.id = u.queue_id);
 end
 $$;
