@@ -9,7 +9,7 @@ it('lists the measured backlog of all queues, or of one', async () => {
     const [first, second] = [unique(), unique()];
     await c.queen.push(first, ['a', 'b', 'c']);
     await c.queen.push(second, ['a', 'b']);
-    await c.queen.get(`/api/v1/pop/queue/${first}?leaseSeconds=3600`);
+    await c.queen.get(`/api/v1/pop/queue/${first}?batch=1&leaseSeconds=3600`);
     await until(async () => (await c.queen.post('/api/v1/stats/refresh', {})).json.queuesUpdated === 2, 'a measurement');
     await c.instance.psql(`update queen.backlog_minutes set minute = minute - interval '30 minutes';
                            update queen.backlog_changes set minute = minute - interval '30 minutes'`);
