@@ -83,6 +83,10 @@ MUST_CHECK bool json_string(struct json_value v, struct arena *arena, struct sli
  * what is no string is its JSON text. */
 struct slice json_prose(struct json_value v, struct arena *arena);
 
+/* The code point of the escape whose backslash is at *p; moves *p behind it. The text need not be
+ * validated: nothing is read at or beyond `end`. */
+unsigned json_unescape(const char **p, const char *end);
+
 /* A number that is a whole number in the int64 range ("1e3" and "5.0" are accepted, as clients'
  * serialisers write them). */
 MUST_CHECK bool json_int64(struct json_value v, int64_t *out);

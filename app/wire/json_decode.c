@@ -46,12 +46,27 @@ static unsigned json_decode_unicode(const char **p, const char *end)
     return 0x10000 + ((code - 0xd800) << 10) + (low - 0xdc00);
 }
 
+static const char escape_names[] = "\"\\/bfnrt", escape_bytes[] = "\"\\/\b\f\n\r\t";
+
+unsigned json_unescape(const char **p, const char *end)
+{
+    const char *letter = ++*p;
+    if (end - letter > 4 && *letter == 'u') {
+        ++*p;
+        return json_decode_unicode(p, end);
+    }
+    const char *name = letter < end ? memchr(escape_names, *letter, sizeof escape_names - 1) : NULL;
+    if (name == NULL)
+        return '\\';
+    ++*p;
+    return (unsigned char)escape_bytes[name - escape_names];
+}
+
 enum json_lone { JSON_LONE_REFUSED, JSON_LONE_REPLACED };
 
 static bool json_decode(struct json_value v, struct arena *arena, enum json_lone lone,
                         struct slice *out, struct err *err)
 {
-    static const char names[] = "\"\\/bfnrt", bytes[] = "\"\\/\b\f\n\r\t";
     if (v.type != JSON_STRING)
         return err_set(err, "expected a string, found %s", json_type_name(v.type));
     const char *p = v.raw.p + 1, *end = v.raw.p + v.raw.n - 1;
@@ -66,7 +81,7 @@ static bool json_decode(struct json_value v, struct arena *arena, enum json_lone
         to += slash - p;
         p = slash + 2;
         if (slash[1] != 'u') {
-            *to++ = bytes[strchr(names, slash[1]) - names];
+            *to++ = escape_bytes[strchr(escape_names, slash[1]) - escape_names];
             continue;
         }
         unsigned code = json_decode_unicode(&p, end);

@@ -1,0 +1,28 @@
+/* What a search looks for, and whether a message has it. The criteria stay in the worker: no error
+ * text quotes them, because errors are logged. */
+#ifndef WORKER_SEARCH_CRITERIA_H
+#define WORKER_SEARCH_CRITERIA_H
+
+#include "worker/core/worker.h"
+
+/* An empty or NULL member matches every message. */
+struct search_criteria {
+    struct slice transaction_id;
+    struct slice header; /* NAME or NAME:VALUE */
+    const struct search_text *text;
+};
+
+/* Reads them from a query. They live as long as the arena. */
+MUST_CHECK bool search_criteria_read(struct slice query, struct arena *arena,
+                                     struct search_criteria *out, struct err *err);
+
+enum search_verdict {
+    SEARCH_MISS,
+    SEARCH_HIT,
+    SEARCH_UNDECRYPTABLE, /* only the payload could decide, and this host cannot decrypt it */
+};
+
+enum search_verdict search_criteria_judge(const struct search_criteria *criteria, struct worker *w,
+                                          const struct frame *frame);
+
+#endif

@@ -1,0 +1,32 @@
+-- search_group_state_v1: what has become of a message in a group that has no dead letter of it.
+--
+-- Parameters: p_committed, p_cursor  from log_cursors_v1
+--             p_removed     retention has removed the message
+--             p_too_early   it was pushed before the time from which the group is subscribed
+-- Returns:    the status that message_status_v1 gives for this cursor alone, or one of two finer ones:
+--             retrying  it is pending, and it was the one that failed or its lease has expired
+--             skipped   the group has passed it or will pass it, without consuming it
+-- Algorithm:  a cursor does not record what it skipped, but it counts what it consumed. A message that is too early
+--             and still among the last total_consumed ones was reached by a seek.
+-- Tables:     none; without a partition, message_status_v1 finds no dead letter of another group
+create or replace function queen.search_group_state_v1(p_offset bigint, p_committed bigint, p_cursor queen.log_consumers,
+                                                       p_now timestamptz, p_removed boolean, p_too_early boolean)
+returns text
+language sql stable
+as $$
+    select case
+        when s.status = 'pending' and p_removed then 'skipped'
+        when s.status = 'pending'
+             and (p_offset <= p_cursor.batch_end
+                  or (p_offset = p_cursor.released_offset and p_cursor.released_signal in ('failed', 'retry')
+                      and p_cursor.attempt_count > 0)) then 'retrying'
+        when s.status = 'completed'
+             and (s.consumed = 0 or (p_too_early and p_offset <= p_committed - s.consumed)) then 'skipped'
+        else s.status
+    end
+    from (select queen.message_status_v1(null, p_offset, p_committed, array[p_committed + 1],
+                                         case when queen.lease_is_live_v1(p_cursor, p_now) then array[p_cursor.batch_end] end)
+                     as status,
+                 coalesce(p_cursor.total_consumed, 0) as consumed
+          offset 0) as s;
+$$;

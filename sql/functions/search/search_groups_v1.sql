@@ -1,0 +1,47 @@
+-- search_groups_v1: each group's state for one message that a search has found.
+--
+-- Parameters: p_created_at  of the message
+--             p_limit       most groups
+-- Returns:    groups  a JSON array: those with a dead letter first, even if they were removed since, then by name
+--             more    there are others
+-- Tables:     log_partitions, log_dlq, consumer_groups_metadata, those of log_cursors_v1 (read)
+-- Locks:      none
+create or replace function queen.search_groups_v1(p_partition_id uuid, p_offset bigint, p_created_at timestamptz, p_limit int,
+                                                  out groups text, out more boolean)
+language plpgsql stable
+set enable_seqscan = off
+set enable_bitmapscan = off
+set enable_sort = off
+set plan_cache_mode = force_generic_plan
+set jit = off
+as $$
+declare
+    c_now constant timestamptz := clock_timestamp();
+    v_part queen.log_partitions;
+begin
+    select * into v_part from queen.log_partition_v1(p_partition_id);
+    with letters as (
+        select distinct on (d.consumer_group) d.consumer_group, d.id, d.reason
+        from (select e.consumer_group, e.id, e.reason, e.failed_at from queen.log_dlq e
+              where e.partition_id = p_partition_id and e."offset" between p_offset and p_offset
+              order by e."offset" limit p_limit + 1) as d
+        order by d.consumer_group, d.failed_at desc
+    ), cursors as (
+        select c.consumer_group,
+               queen.search_group_state_v1(
+                   p_offset, c.committed, c.cursor, c_now, p_offset < v_part.log_start,
+                   (select p_created_at < m.subscription_timestamp from queen.consumer_groups_metadata m
+                    where m.queue_id = v_part.queue_id and m.consumer_group = c.consumer_group)) as state
+        from (select * from queen.log_cursors_v1(v_part) as x order by x.consumer_group limit p_limit + 1) as c
+    ), states as (
+        select row_number() over (order by l.id is null, consumer_group) as n,
+               case when l.id is null then json_build_object('name', consumer_group, 'state', c.state)
+                    else json_build_object('name', consumer_group, 'state', 'dead_letter', 'dlqId', l.id, 'reason', l.reason)
+               end as entry
+        from letters l full join cursors c using (consumer_group)
+    )
+    select coalesce(json_strip_nulls(json_agg(s.entry order by s.n) filter (where s.n <= p_limit))::text, '[]'), count(*) > p_limit
+    into groups, more
+    from states s;
+end
+$$;

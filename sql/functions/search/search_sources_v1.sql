@@ -1,0 +1,36 @@
+-- search_sources_v1: where a partition's messages are stored, from the highest offset down: its segments, and then the
+-- dead letters of the messages that retention has removed.
+--
+-- Parameters: p_log_start  of the partition
+--             p_below      only what starts below this offset
+--             p_hash       of the transaction id that is wanted; NULL = any
+-- Returns:    failed_at    NULL for a segment. A message has a dead letter for each group in which it failed.
+--             created_at   NULL if the segment was gone when the dead letter was filed
+--             blob         the segment, or the dead letter's payload
+--             ruled_out    the segment's stored hashes do not include p_hash
+--             bytes        what it takes to search it: the unpacked messages, or else the hashes
+-- Algorithm:  as search_partitions_v1.
+-- Tables:     log_segments, log_dlq, those of log_hashes_v1 (read)
+-- Locks:      none
+create or replace function queen.search_sources_v1(p_partition_id uuid, p_log_start bigint, p_below bigint, p_hash bytea)
+returns table (base_offset bigint, end_offset bigint, created_at timestamptz, failed_at timestamptz, blob bytea,
+               message_id uuid, transaction_id bytea, ruled_out boolean, bytes bigint)
+language sql stable
+as $$
+    (select s.base_offset, s.end_offset, s.created_at, null::timestamptz, s.blob, null::uuid, null::bytea, h.lacks is true,
+            case when h.lacks then h.bytes else greatest(queen.log_segment_size_v1(s.blob), length(s.blob)) end
+     from queen.log_segments s
+     left join lateral (
+         select position(p_hash in t.hashes) = 0 as lacks, length(t.hashes) as bytes
+         from queen.log_hashes_v1() as t
+         where p_hash is not null and t.partition_id = s.partition_id and t.base_offset = s.base_offset
+         limit 1) as h on true
+     where s.partition_id = p_partition_id and s.base_offset < p_below
+     order by s.base_offset desc)
+    union all
+    (select d."offset", d."offset", d.created_at, d.failed_at, d.payload, d.message_id, d.transaction_id, false,
+            coalesce(length(d.payload), 0) + coalesce(length(d.transaction_id), 0)
+     from queen.log_dlq d
+     where p_log_start > 0 and d.partition_id = p_partition_id and d."offset" < least(p_below, p_log_start)
+     order by d."offset" desc);
+$$;
