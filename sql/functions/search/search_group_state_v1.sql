@@ -2,7 +2,7 @@
 --
 -- Parameters: p_committed, p_cursor  from log_cursors_v1
 --             p_removed     retention has removed the message
---             p_too_early   it was pushed before the time from which the group is subscribed
+--             p_too_early   it was pushed before the time at which the group's cursors started
 -- Returns:    the status that message_status_v1 gives for this cursor alone, or one of two finer ones:
 --             retrying  it is pending, and it was the one that failed or its lease has expired
 --             skipped   the group has passed it or will pass it, without consuming it

@@ -4,7 +4,7 @@
 --             p_limit       most groups
 -- Returns:    groups  a JSON array: those with a dead letter first, even if they were removed since, then by name
 --             more    there are others
--- Tables:     log_partitions, log_dlq, consumer_groups_metadata, those of log_cursors_v1 (read)
+-- Tables:     log_partitions, log_dlq, log_groups, those of log_cursors_v1 (read)
 -- Locks:      none
 create or replace function queen.search_groups_v1(p_partition_id uuid, p_offset bigint, p_created_at timestamptz, p_limit int,
                                                   out groups text, out more boolean)
@@ -30,8 +30,7 @@ begin
         select c.consumer_group,
                queen.search_group_state_v1(
                    p_offset, c.committed, c.cursor, c_now, p_offset < v_part.log_start,
-                   (select p_created_at < m.subscription_timestamp from queen.consumer_groups_metadata m
-                    where m.queue_id = v_part.queue_id and m.consumer_group = c.consumer_group)) as state
+                   (select p_created_at < g.cursors_from from queen.log_groups g where g.id = c.group_id)) as state
         from (select * from queen.log_cursors_v1(v_part) as x order by x.consumer_group limit p_limit + 1) as c
     ), states as (
         select row_number() over (order by l.id is null, consumer_group) as n,

@@ -69,8 +69,8 @@ begin
                 if v_source.ruled_out then
                     v_bytes := v_bytes + v_source.bytes;
                     passed := passed + below - v_source.base_offset;
-                elsif case when v_source.created_at is null then round = 1 and created_at < c_before
-                           else least(created_at, (v_at.part).last_created_at) < v_before end then
+                elsif (case when v_source.created_at is null then round = 1 and created_at < c_before
+                            else least(created_at, (v_at.part).last_created_at) < v_before end) then
                     v_bytes := v_bytes + v_source.bytes + octet_length(queue) + octet_length(partition);
                     base_offset := v_source.base_offset;
                     in_log := v_source.failed_at is null;
