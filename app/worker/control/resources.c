@@ -4,6 +4,7 @@
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/core/audit.h"
+#include "worker/core/cursor_move.h"
 #include "worker/core/report.h"
 #include "worker/core/wake.h"
 
@@ -32,8 +33,8 @@ PG_STATEMENT(partitions_statement, "partitions_list",
              PG_TEXT, PG_INT4, PG_INT4, PG_INT4);
 
 PG_STATEMENT(clear_statement, "queue_clear",
-             "select cleared, next from queen.queue_clear_v2($1, $2, $3, 50)", PG_TEXT, PG_TEXT,
-             PG_TEXT);
+             "select cleared, next, skipped from queen.queue_clear_v2($1, $2, $3, 50)", PG_TEXT,
+             PG_TEXT, PG_TEXT);
 
 static void resources_page(struct report *report)
 {
@@ -112,7 +113,7 @@ void resources_handle_partitions(const struct route_call *c)
 }
 
 /* A large queue takes many steps. text[2] is where the next one begins,
- * and number[0] what was cleared so far. */
+ * number[0] what was cleared so far, and number[1] how much of that was pending. */
 static int clear_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     if (pg_is_null(r, 0, 0)) {
@@ -121,6 +122,7 @@ static int clear_render(struct admin_call *call, const PGresult *r, struct buf *
         return 404;
     }
     call->number[0] += pg_get_int8(r, 0, 0);
+    call->number[1] += pg_get_int8(r, 0, 2);
     if (!pg_is_null(r, 0, 1)) {
         audit_step(call->audit, pg_get_int8(r, 0, 0));
         call->text[2] = arena_copy(request_arena(call->r), pg_get_bytes(r, 0, 1));
@@ -131,7 +133,9 @@ static int clear_render(struct admin_call *call, const PGresult *r, struct buf *
     wake_send(call->w, table_hash(call->text[0], (struct slice){0}), 0, 0); /* leases have ended */
     BUF_PUT_LITERAL(body, "{\"success\":true,\"queue\":");
     json_write_string(body, scope_plain_name(call->text[0]));
-    buf_printf(body, ",\"cleared\":%lld}", (long long)call->number[0]);
+    buf_printf(body, ",\"cleared\":%lld", (long long)call->number[0]);
+    cursor_move_write(body, call->number[1], 0);
+    buf_putc(body, '}');
     return 200;
 }
 
