@@ -22,5 +22,6 @@ create table queen.schedules (
 -- Uncompressed, so that the first byte of a large payload can be read alone.
 alter table queen.schedules alter column payload set storage external;
 create index schedules_visible on queen.schedules (visible_at);
-create index schedules_next on queen.schedules (queue, next_at);
+-- Covers every row. Without its condition, a plan made on a small table may use it to look up a key.
+create index schedules_next on queen.schedules (queue, next_at) where isfinite(next_at);
 create index schedules_awaiting_key on queen.schedules (next_at) where awaits_key;

@@ -6,6 +6,7 @@
 create or replace function queen.schedule_delete_v1(p_queue text, p_key text)
 returns boolean
 language plpgsql
+set enable_seqscan = off
 as $$
 begin
     delete from queen.schedules s where s.queue = p_queue and s.key = p_key;

@@ -13,6 +13,7 @@ create or replace function queen.schedule_put_v1(p_queue text, p_key text, p_cro
                                                  p_partition text, p_payload bytea, p_first_at timestamptz)
 returns setof queen.schedules
 language plpgsql
+set enable_seqscan = off
 as $$
 declare
     v_old queen.schedules;

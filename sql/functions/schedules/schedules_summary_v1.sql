@@ -15,5 +15,6 @@ as $$
         'overdue', count(*) filter (where queen.schedule_is_overdue_v1(s.next_at)),
         'lastError', (array_agg(s.last_error order by s.next_at) filter (where s.last_error is not null))[1],
         'fireEnabled', queen.switch_is_on_v1('timers_fire_enabled'))
-    from (select x.next_at, x.last_error from queen.schedules x where x.queue = p_queue order by x.next_at limit 1000) as s;
+    from (select x.next_at, x.last_error from queen.schedules x
+          where x.queue = p_queue and isfinite(x.next_at) order by x.next_at limit 1000) as s;
 $$;
