@@ -8,6 +8,7 @@ returns json
 language sql stable
 set enable_seqscan = off
 set enable_bitmapscan = off
+set enable_sort = off
 set jit = off
 as $$
     select json_build_object(
