@@ -66,12 +66,24 @@ groups:
           runbook_url: docs/troubleshooting.md#queenstoragelow
 
       - alert: QueenConsumerLagging
-        expr: max by (job, tenant, queue, group) (queen_group_oldest_pending_age_seconds) > 600
+        expr: >-
+          max by (job, tenant, queue, group) (queen_group_oldest_pending_age_seconds) > 600
+          unless on (job, tenant, queue, group) queen_group_paused
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "Group {{ $labels.group }} is more than ten minutes behind on {{ $labels.queue }}."
           runbook_url: docs/troubleshooting.md#queenconsumerlagging
+
+      - alert: QueenLeftPaused
+        expr: >-
+          max by (job, tenant, queue, group) (queen_group_pending_messages) > 0
+          and on (job, tenant, queue, group) queen_group_paused
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "A pause has kept messages of {{ $labels.queue }} from group {{ $labels.group }} for an hour."
+          runbook_url: docs/troubleshooting.md#queenleftpaused
 
       - alert: QueenAcksRefused
         expr: rate(queen_ack_failed_total[5m]) / rate(queen_process_ack_messages_total[5m]) > 0.05

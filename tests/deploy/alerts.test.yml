@@ -111,6 +111,27 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: queen_group_oldest_pending_age_seconds{instance="a", job="queen", queue="orders", group="billing"}
+        values: 700x70
+      - series: queen_group_pending_messages{instance="a", job="queen", queue="orders", group="billing"}
+        values: 5x70
+      - series: queen_group_pending_messages{instance="a", job="queen", queue="orders", group="mail"}
+        values: 5x70
+      - series: queen_group_paused{instance="a", job="queen", queue="orders", group="billing"}
+        values: 1x70
+    alert_rule_test:
+      - {alertname: QueenConsumerLagging, eval_time: 40m, exp_alerts: []}
+      - {alertname: QueenLeftPaused, eval_time: 40m, exp_alerts: []}
+      - alertname: QueenLeftPaused
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {job: queen, queue: orders, group: billing, severity: warning}
+            exp_annotations:
+              summary: A pause has kept messages of orders from group billing for an hour.
+              runbook_url: docs/troubleshooting.md#queenleftpaused
+
+  - interval: 1m
+    input_series:
       - series: queen_ack_failed_total{instance="a", job="queen"}
         values: 0x20 0+50x20
       - series: queen_process_ack_messages_total{instance="a", job="queen"}

@@ -47,6 +47,17 @@ describe('monitoring', () => {
         }
     });
 
+    it('marks paused queues and groups', async () => {
+        const paused = async () => (await scrape()).match(/^queen_\w+_paused.*/gm);
+        const group = 'queen_group_paused{queue="orders",group="bill\\"ing"} 1';
+        assert.equal(await paused(), null);
+        await c.queen.configure('orders', { paused: true });
+        assert.deepEqual(await paused(), [group, 'queen_queue_paused{queue="orders"} 1']);
+        await c.queen.configure('orders', { paused: false });
+        await c.queen.post('/api/v1/consumer-groups/bill%22ing/queues/orders/pause', {});
+        assert.deepEqual(await paused(), [group]);
+    });
+
     it('counts requests by route and status, and keeps the counts when workers die', async () => {
         await Promise.all(Array.from({ length: 40 }, (_, i) => c.queen.get(`/api/unknown-${i}`)));
         await Promise.all(Array.from({ length: 20 }, (_, i) => c.queen.pop(`q${i}`, { batch: 'many' })));
@@ -77,6 +88,7 @@ describe('monitoring', () => {
 
     it('has a test, real metrics and a troubleshooting entry for every alert', async () => {
         await run('promtool', ['test', 'rules', `${checkout}/tests/deploy/alerts.test.yml`]);
+        await c.queen.configure('orders', { paused: true });
         const text = await scrape();
         for (const name of rules.match(/queen_\w+/g)) assert.match(text, new RegExp(`^${name}[ {]`, 'm'));
         for (const name of rules.match(/(?<=alert: )\w+/g)) {

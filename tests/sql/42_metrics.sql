@@ -173,6 +173,9 @@ select is(pg_temp.scrape('queen_kv%'), 'queen_kv_expired_not_pruned 10000; queen
 insert into queen.log_timers (queue, timer_key, partition, deliver_at, visible_at, txn, message_id, hash, blob, created_at, updated_at)
 select 'q', i::text, 'p', now(), now() - i * interval '1 s', '', gen_random_uuid(), '', '', now(), now() from unnest(array[-5, 5, 9]) i;
 select is(pg_temp.scrape('queen_timers%'), 'queen_timers_due 2; queen_timers_due_capped 0; queen_timers_oldest_late_seconds 9', 'timers that are due');
+insert into queen.schedules (queue, key, every_seconds, partition, payload, next_at)
+select 'q', i::text, 60, 'p', '1', now() - i * interval '1 s' from unnest(array[-5, 20]) i;
+select is(pg_temp.scrape('queen_timers%'), 'queen_timers_due 3; queen_timers_due_capped 0; queen_timers_oldest_late_seconds 20', 'and schedules');
 delete from queen.queues where name <> 'q';
 delete from queen.metrics_minute where instance = '/run';
 

@@ -5,7 +5,8 @@
 --             every few seconds. Each queue's latest minute within five, of 1,000 queues: five minutes hold at
 --             most five rows a queue, so the newest 5,000 rows are enough. Overdue timers, expired keys and
 --             the outbox are counted up to 10,000.
--- Tables:     stats, queue_metrics_minute, queues, log_timers, kv, outbox, pg_stat_activity, pg_prepared_xacts (read)
+-- Tables:     stats, queue_metrics_minute, queues, log_timers, schedules, kv, outbox, pg_stat_activity,
+--             pg_prepared_xacts (read)
 -- Locks:      none
 create or replace function queen.metrics_prometheus_v1()
 returns text
@@ -33,6 +34,8 @@ as $$
         ('queen_queue_oldest_pending_age_seconds', 'gauge', 'Age of the oldest pending message of the queue.'),
         ('queen_group_pending_messages', 'gauge', 'Messages that the group has not acknowledged.'),
         ('queen_group_oldest_pending_age_seconds', 'gauge', 'Age of the oldest pending message of the group.'),
+        ('queen_queue_paused', 'gauge', 'Present, as 1, while the queue is paused.'),
+        ('queen_group_paused', 'gauge', 'Present, as 1, while the group or its queue is paused.'),
         ('queen_backlog_omitted_series', 'gauge', 'Queues and groups with a backlog that exceed the limit of 1,000 each.'),
         ('queen_backlog_measurement_age_seconds', 'gauge', 'Time since the backlog was measured.'),
         ('queen_database_oldest_transaction_age_seconds', 'gauge', 'Age of the oldest open or prepared transaction in the database.'),
@@ -40,7 +43,7 @@ as $$
         ('queen_dlq_depth_by_queue', 'gauge', 'Dead letters of the queues that have most, counted once a minute.'),
         ('queen_outbox_pending_messages', 'gauge', 'Messages pushed from SQL that are not in their queues yet, up to 10,000.'),
         ('queen_outbox_oldest_age_seconds', 'gauge', 'Time since the oldest of them was pushed.'),
-        ('queen_timers_due', 'gauge', 'Timers that are due and not fired yet, up to 10,000.'),
+        ('queen_timers_due', 'gauge', 'Timers and schedules that are due and not fired yet, up to 10,000.'),
         ('queen_timers_due_capped', 'gauge', 'Whether there may be more.'),
         ('queen_timers_oldest_late_seconds', 'gauge', 'How long the oldest of them has been due.'),
         ('queen_kv_expired_not_pruned', 'gauge', 'Expired keys that are not deleted yet, up to 10,000.'),
@@ -59,14 +62,18 @@ as $$
     ), backlog as materialized (
         select case when e.value ->> 1 is null then 'queen_queue_' else 'queen_group_' end as prefix,
                '{' || concat_ws(',', queen.prometheus_queue_v1(q.name), queen.prometheus_label_v1('group', e.value ->> 1)) || '}' as labels,
-               (e.value ->> 2)::bigint as pending, (e.value ->> 3)::bigint as age
+               (e.value ->> 2)::bigint as pending, (e.value ->> 3)::bigint as age,
+               queen.claim_pause_v1(q, e.value ->> 1) is not null as paused
         from queen.stats s
         cross join lateral jsonb_array_elements(s.value -> 'series') as e
         join queen.queues q on q.id = (e.value ->> 0)::uuid
         where s.topic = 'backlog'
     ), late (what, number, seconds) as (
         select 'timers', count(*), coalesce(extract(epoch from now() - min(t.visible_at)), 0)
-        from (select x.visible_at from queen.log_timers x where x.visible_at <= now() order by x.visible_at limit 10000) as t
+        from ((select x.visible_at from queen.log_timers x where x.visible_at <= now() order by x.visible_at limit 10000)
+              union all
+              (select x.visible_at from queen.schedules x where x.visible_at <= now() order by x.visible_at limit 10000)
+              order by 1 limit 10000) as t
         union all
         select 'keys', count(*), coalesce(extract(epoch from now() - min(k.expires_at)), 0)
         from (select x.expires_at from queen.kv x where x.expires_at <= now() and not x.deleted order by x.expires_at limit 10000) as k
@@ -109,6 +116,8 @@ as $$
         select b.prefix || 'pending_messages', b.labels, b.pending from backlog b
         union all
         select b.prefix || 'oldest_pending_age_seconds', b.labels, b.age from backlog b
+        union all
+        select b.prefix || 'paused', b.labels, 1 from backlog b where b.paused
         union all
         select v.family, v.labels, v.value
         from queen.stats s
