@@ -24,6 +24,7 @@ tags:
   - name: Traces
   - name: Key/value and locks
   - name: Timers
+  - name: Schedules
   - name: Reads without a lease
   - name: Ephemeral queues
   - name: Streams
@@ -365,7 +366,11 @@ paths:
                 queue: {$ref: '#/components/schemas/Name'}
                 namespace: {$ref: '#/components/schemas/NameOrEmpty'}
                 task: {$ref: '#/components/schemas/NameOrEmpty'}
-                mode: {type: string, enum: [merge, replace], default: merge}
+                mode:
+                  type: string
+                  enum: [merge, replace, create]
+                  default: merge
+                  description: replace resets the omitted options, except paused, maxConcurrency and rateLimit. create answers 409 if the queue exists.
                 override: {type: boolean, description: Lets an admin change a protected queue. Other calls get a warning and change nothing.}
                 options: {$ref: '#/components/schemas/QueueOptions'}
       responses:
@@ -385,6 +390,7 @@ paths:
                   task: {type: string}
                   storage: {type: string}
                   options: {$ref: '#/components/schemas/QueueOptions'}
+        '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/resources/queues:
     get:
@@ -422,6 +428,9 @@ paths:
                         segments: {$ref: '#/components/schemas/SegmentCounts'}
                         messages: {$ref: '#/components/schemas/Backlog'}
                         oldestSeconds: {type: [number, 'null']}
+                        paused: {type: boolean, description: This field and the next two are present only while they are in effect.}
+                        maxConcurrency: {type: integer}
+                        rateLimit: {$ref: '#/components/schemas/RateLimit'}
                   total: {type: integer}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/resources/queues/{queue}:
@@ -540,6 +549,7 @@ paths:
         - $ref: '#/components/parameters/partition'
         - $ref: '#/components/parameters/limit'
         - $ref: '#/components/parameters/offset'
+        - {name: deleteMetadata, in: query, description: The kind of removal that the groups' figures assume., schema: {type: boolean, default: true}}
       responses:
         '200':
           description: OK
@@ -558,6 +568,30 @@ paths:
                       push: {type: boolean}
                       pop: {type: boolean}
                   heldBackBy: {type: [string, 'null']}
+                  paused: {type: boolean}
+                  maxConcurrency: {type: [integer, 'null'], description: This limit and the next three are null unless they are in effect.}
+                  rateLimit: {anyOf: [{$ref: '#/components/schemas/RateLimit'}, {type: 'null'}]}
+                  maxDeliveries: {type: [integer, 'null']}
+                  maxSize: {type: [integer, 'null']}
+                  full: {type: boolean}
+                  schedules:
+                    type: object
+                    properties:
+                      count: {type: integer}
+                      capped: {type: boolean, description: There may be more schedules than were counted.}
+                      nextAt: {type: [string, 'null'], format: date-time}
+                      overdue: {type: integer}
+                      lastError: {type: [string, 'null']}
+                      fireEnabled: {type: boolean}
+                  findings:
+                    type: array
+                    description: What concerns the whole queue.
+                    items:
+                      type: object
+                      properties:
+                        state: {type: string}
+                        explanation: {type: string}
+                        remedy: {type: string}
                   groups:
                     type: array
                     items:
@@ -572,6 +606,11 @@ paths:
                         lastActiveAt: {type: [string, 'null'], format: date-time}
                         holdsBack: {type: integer}
                         holdsRetention: {type: boolean}
+                        paused: {type: boolean}
+                        idle: {type: boolean, description: Offer to remove a group only if this is true.}
+                        redeliveredIfRemoved: {type: integer}
+                        skippedIfRemoved: {type: integer}
+                        removalExact: {type: boolean, description: False if redeliveredIfRemoved is an upper bound.}
                   total: {type: integer}
                   partitions:
                     type: array
@@ -589,9 +628,26 @@ paths:
                         leasedUntil: {type: [string, 'null'], format: date-time}
                         pausedUntil: {type: [string, 'null'], format: date-time}
                         delayedUntil: {type: [string, 'null'], format: date-time}
+                        limitedUntil: {type: [string, 'null'], format: date-time}
                         attempts: {type: integer}
                         retriesUsed: {type: integer}
                         retryLimit: {type: integer}
+                        expiries: {type: integer, description: Leases that expired at this head.}
+                        batchSize: {type: integer, description: Unsettled messages of the last delivery.}
+                        suspects:
+                          type: [object, 'null']
+                          description: 'In a crash loop, the offsets of the messages that may be its cause.'
+                          properties:
+                            from: {type: integer}
+                            to: {type: integer}
+                            otherPartitions: {type: integer}
+                            headOnly: {type: boolean}
+                        lastError:
+                          type: [object, 'null']
+                          properties:
+                            error: {type: string}
+                            at: {type: string, format: date-time}
+                            offset: {type: integer}
                         head:
                           type: [object, 'null']
                           properties:
@@ -626,6 +682,8 @@ paths:
                   success: {type: boolean}
                   queue: {type: string}
                   cleared: {type: integer}
+                  skipped: {type: integer}
+                  redelivered: {type: integer}
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/resources/partitions:
@@ -664,6 +722,23 @@ paths:
                         messages: {$ref: '#/components/schemas/Backlog'}
                         oldestSeconds: {type: [number, 'null']}
                   total: {type: integer}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/resources/queue-options:
+    get:
+      operationId: listQueueOptions
+      summary: Describe the options of a queue
+      tags: [Queues]
+      x-access: read
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [options]
+                properties:
+                  options: {type: array, items: {$ref: '#/components/schemas/QueueOption'}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/resources/namespaces:
     get:
@@ -778,6 +853,7 @@ paths:
       x-access: read
       parameters:
         - $ref: '#/components/parameters/minutes'
+        - $ref: '#/components/parameters/queue'
       responses:
         '200':
           description: OK
@@ -803,6 +879,8 @@ paths:
                         minute: {type: string, format: date-time}
                         pushedPerSecond: {type: number}
                         consumedPerSecond: {type: number}
+                        pending: {type: [integer, 'null'], description: Null for a minute without a measurement.}
+                        processing: {type: [integer, 'null']}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/consumer-groups:
     get:
@@ -885,6 +963,7 @@ paths:
                   type: object
                   properties:
                     conflation: {type: boolean}
+                    paused: {type: boolean, description: Present only when true.}
                     partitions:
                       type: array
                       items:
@@ -920,6 +999,9 @@ paths:
                   consumerGroup: {type: string}
                   deletedPartitions: {type: integer}
                   metadataDeleted: {type: boolean}
+                  skipped: {type: integer}
+                  redelivered: {type: integer}
+                  exact: {type: boolean, description: 'Present, and false, if redelivered is an upper bound.'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/consumer-groups/{group}/queues/{queue}:
     delete:
@@ -945,6 +1027,9 @@ paths:
                   queueName: {type: string}
                   deletedPartitions: {type: integer}
                   metadataDeleted: {type: boolean}
+                  skipped: {type: integer}
+                  redelivered: {type: integer}
+                  exact: {type: boolean, description: 'Present, and false, if redelivered is an upper bound.'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/consumer-groups/{group}/subscription:
     post:
@@ -1049,6 +1134,70 @@ paths:
                   newCursors: {type: integer}
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/consumer-groups/{group}/queues/{queue}/pause:
+    post:
+      operationId: pauseGroup
+      summary: Stop deliveries to a group
+      tags: [Consumer groups]
+      x-access: read-write
+      parameters:
+        - $ref: '#/components/parameters/groupInPath'
+        - $ref: '#/components/parameters/queueInPath'
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {$ref: '#/components/schemas/GroupPause'}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/consumer-groups/{group}/queues/{queue}/resume:
+    post:
+      operationId: resumeGroup
+      summary: End the pause of a group
+      tags: [Consumer groups]
+      x-access: read-write
+      parameters:
+        - $ref: '#/components/parameters/groupInPath'
+        - $ref: '#/components/parameters/queueInPath'
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {$ref: '#/components/schemas/GroupPause'}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/consumer-groups/{group}/queues/{queue}/partitions/{partition}/end-lease:
+    post:
+      operationId: endLease
+      summary: Let a lease expire now
+      tags: [Consumer groups]
+      x-access: admin
+      parameters:
+        - $ref: '#/components/parameters/groupInPath'
+        - $ref: '#/components/parameters/queueInPath'
+        - $ref: '#/components/parameters/partitionInPath'
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                dryRun: {type: boolean}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [success, ended, skipped, redelivered]
+                properties:
+                  success: {type: boolean}
+                  ended: {type: boolean, description: False if there was no live lease.}
+                  skipped: {type: integer}
+                  redelivered: {type: integer}
+                  dryRun: {type: boolean}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/messages:
     get:
       operationId: listMessages
@@ -1114,6 +1263,82 @@ paths:
                         decryptionError: {type: string}
                   mode: {$ref: '#/components/schemas/QueueMode'}
                   total: {type: integer}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/messages/search:
+    get:
+      operationId: searchMessages
+      summary: Search for messages, one step at a time
+      description: >-
+        At least one of transactionId, header and text is required, and a message must match all that are given.
+        Repeat the call with cursor set to next until that is null. See search.md.
+      tags: [Messages and dead letters]
+      x-access: read
+      parameters:
+        - {name: transactionId, in: query, description: The exact id., schema: {type: string, maxLength: 1024}}
+        - {name: header, in: query, description: 'NAME, or NAME:VALUE.', schema: {type: string, maxLength: 1024}}
+        - {name: text, in: query, description: 'Part of the payload, in any letter case.', schema: {type: string, maxLength: 1024}}
+        - $ref: '#/components/parameters/queue'
+        - $ref: '#/components/parameters/partition'
+        - $ref: '#/components/parameters/from'
+        - $ref: '#/components/parameters/to'
+        - {name: limit, in: query, description: 'Most messages in one step, up to 100.', schema: {type: integer, format: int64, default: 50}}
+        - {name: cursor, in: query, description: next of the previous step of the same search., schema: {type: string}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [messages, progress, unreadable, next]
+                properties:
+                  messages:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        queue: {type: string}
+                        partition: {type: string}
+                        partitionId: {type: string}
+                        offset: {type: integer}
+                        id: {type: [string, 'null'], format: uuid}
+                        transactionId: {type: [string, 'null']}
+                        createdAt: {type: [string, 'null'], format: date-time}
+                        inLog: {type: boolean, description: False if only a dead letter is left of the message.}
+                        data: {}
+                        dataOmitted: {type: boolean, description: Present if the payload exceeds 256 KiB.}
+                        dataBytes: {type: integer}
+                        isEncrypted: {type: boolean}
+                        decryptionError: {type: string}
+                        headers: {anyOf: [{$ref: '#/components/schemas/Headers'}, {type: 'null'}]}
+                        traceId: {type: string, format: uuid}
+                        producerSub: {type: string}
+                        replayOf: {$ref: '#/components/schemas/ReplayOf'}
+                        groups:
+                          type: array
+                          items:
+                            type: object
+                            required: [name, state]
+                            properties:
+                              name: {type: string}
+                              state: {type: string, enum: [pending, processing, retrying, completed, dead_letter, skipped]}
+                              dlqId: {type: string, format: uuid}
+                              reason: {type: [string, 'null']}
+                        moreGroups: {type: boolean}
+                  progress:
+                    type: object
+                    description: Over all steps so far.
+                    properties:
+                      scanned: {type: integer}
+                      total: {type: integer, description: An estimate.}
+                      counting: {type: boolean, description: total is still rising.}
+                  unreadable:
+                    type: object
+                    description: Messages that could not be searched, over all steps so far.
+                    properties:
+                      encrypted: {type: integer}
+                      damaged: {type: integer}
+                  next: {type: [string, 'null']}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/messages/{partitionId}/{transactionId}:
     get:
@@ -1186,6 +1411,16 @@ paths:
                   headers: {$ref: '#/components/schemas/Headers'}
                   replayOf: {$ref: '#/components/schemas/ReplayOf'}
                   decryptionError: {type: string}
+                  lastErrors:
+                    type: array
+                    description: Present while some group is retrying the message.
+                    items:
+                      type: object
+                      properties:
+                        consumerGroup: {type: string}
+                        error: {type: string}
+                        at: {type: string, format: date-time}
+                        offset: {type: integer}
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
     delete:
@@ -1253,6 +1488,7 @@ paths:
               properties:
                 consumerGroup: {$ref: '#/components/schemas/Name'}
                 error: {type: string}
+                endLease: {type: boolean, description: Ends a live lease first. It needs the admin role.}
       responses:
         '200':
           description: OK
@@ -1267,6 +1503,9 @@ paths:
                   transactionId: {type: string}
                   dlqId: {type: string}
                   message: {type: string}
+                  skipped: {type: integer}
+                  redelivered: {type: integer}
+                  leaseEnded: {type: boolean}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
@@ -1887,6 +2126,100 @@ paths:
         '200':
           description: OK
           content: {application/json: {schema: {$ref: '#/components/schemas/TimerResult'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/schedules:
+    get:
+      operationId: listSchedules
+      summary: List schedules
+      tags: [Schedules]
+      x-access: read
+      parameters:
+        - $ref: '#/components/parameters/queue'
+        - $ref: '#/components/parameters/scheduleAfter'
+        - $ref: '#/components/parameters/limit'
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {$ref: '#/components/schemas/SchedulePage'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/schedules/{queue}:
+    get:
+      operationId: listQueueSchedules
+      summary: List the schedules of a queue
+      tags: [Schedules]
+      x-access: read
+      parameters:
+        - $ref: '#/components/parameters/queueInPath'
+        - $ref: '#/components/parameters/scheduleAfter'
+        - $ref: '#/components/parameters/limit'
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {$ref: '#/components/schemas/SchedulePage'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/schedules/{queue}/{key}:
+    put:
+      operationId: putSchedule
+      summary: Create or replace a schedule
+      tags: [Schedules]
+      x-access: read-write
+      parameters:
+        - $ref: '#/components/parameters/queueInPath'
+        - $ref: '#/components/parameters/keyInPath'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [payload]
+              oneOf: [{required: [cron]}, {required: [everySeconds]}]
+              properties:
+                cron: {type: string, maxLength: 512, description: Five fields. See schedules.md.}
+                timezone: {type: string, default: UTC, description: The tzdata name of the zone in which cron is read.}
+                everySeconds: {type: integer, minimum: 1, maximum: 315360000}
+                payload: {}
+                partition: {$ref: '#/components/schemas/Name', default: Default}
+                headers: {$ref: '#/components/schemas/Headers'}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {$ref: '#/components/schemas/Schedule'}}}
+        default: {$ref: '#/components/responses/Error'}
+    get:
+      operationId: getSchedule
+      summary: Show a schedule
+      tags: [Schedules]
+      x-access: read
+      parameters:
+        - $ref: '#/components/parameters/queueInPath'
+        - $ref: '#/components/parameters/keyInPath'
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {$ref: '#/components/schemas/Schedule'}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: deleteSchedule
+      summary: Delete a schedule
+      tags: [Schedules]
+      x-access: read-write
+      parameters:
+        - $ref: '#/components/parameters/queueInPath'
+        - $ref: '#/components/parameters/keyInPath'
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [deleted, queue, key]
+                properties:
+                  deleted: {type: boolean}
+                  queue: {type: string}
+                  key: {type: string}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/fetch:
     post:
@@ -3599,6 +3932,7 @@ components:
       schema: {type: string, pattern: '^(\*|(W/)?"[0-9]+"(, ?(W/)?"[0-9]+")*)$'}
     keyInPath: {name: key, in: path, required: true, schema: {$ref: '#/components/schemas/Name'}}
     after: {name: after, in: query, description: nextAfter of the previous page., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
+    scheduleAfter: {name: after, in: query, description: nextAfter of the previous page., schema: {type: string}}
     mode: {name: mode, in: query, description: Count instead of listing. Not with after or limit., schema: {type: string, enum: [count]}}
     prefix: {name: prefix, in: query, description: 'The start of the keys. mode=count needs it, and it must not be empty.', schema: {$ref: '#/components/schemas/Text', maxLength: 128}}
     txn: {name: txn, in: query, description: The transaction id of the timer., schema: {$ref: '#/components/schemas/Text'}}
@@ -3823,10 +4157,89 @@ components:
         minPopWaitTime: {type: integer, format: int32}
         encryptionEnabled: {type: boolean}
         protected: {type: boolean}
+        paused: {type: boolean}
+        maxConcurrency: {type: integer, minimum: 0, maximum: 1000000}
+        rateLimit: {$ref: '#/components/schemas/RateLimit'}
         ttl: {type: integer, format: int32}
         retentionSinkHold: {type: string, pattern: '^[A-Za-z0-9._-]{0,64}$'}
         retentionSinkHoldMaxSeconds: {type: integer, minimum: 60, maximum: 31536000}
       description: queues.md explains each option. In a request, null restores the default.
+    RateLimit:
+      type: object
+      required: [messages, perSeconds]
+      properties:
+        messages: {type: integer, minimum: 1, maximum: 1000000000}
+        perSeconds: {type: integer, minimum: 1, maximum: 86400}
+      additionalProperties: false
+    QueueOption:
+      type: object
+      required: [name, type, default, optional, keptByReplace, hasEffect, section, description]
+      properties:
+        name: {type: string}
+        type: {type: string, enum: [integer, boolean, string, choice, choices, rate]}
+        default: {description: What applies while nobody sets the option.}
+        min: {type: integer, description: 'For a string, min and max count bytes.'}
+        max: {type: integer}
+        unit: {type: string}
+        pattern: {type: string, description: A regular expression for the whole string.}
+        choices: {type: array, items: {type: string}}
+        fields:
+          type: array
+          description: The integers of a rate.
+          items:
+            type: object
+            properties:
+              name: {type: string}
+              min: {type: integer}
+              max: {type: integer}
+              unit: {type: string}
+        optional: {type: boolean, description: A queue reports the option only when it is set.}
+        keptByReplace: {type: boolean}
+        hasEffect: {type: boolean}
+        needsEnforce: {type: string, description: The option has no effect until enforce lists this word.}
+        needsOption: {type: string, description: The option has no effect until this other option is true.}
+        section: {type: string}
+        description: {type: string}
+    GroupPause:
+      type: object
+      required: [success, queue, consumerGroup, paused, changed]
+      properties:
+        success: {type: boolean}
+        queue: {type: string}
+        consumerGroup: {type: string}
+        paused: {type: boolean}
+        changed: {type: boolean, description: False if the group was in that state already.}
+    Schedule:
+      type: object
+      required: [queue, key, cron, timezone, everySeconds, partition, payload, headers, next, lastFiredAt]
+      properties:
+        queue: {type: string}
+        key: {type: string}
+        cron: {type: [string, 'null']}
+        timezone: {type: [string, 'null']}
+        everySeconds: {type: [integer, 'null']}
+        partition: {type: string}
+        payload: {}
+        producerSub: {type: [string, 'null']}
+        headers: {anyOf: [{$ref: '#/components/schemas/Headers'}, {type: 'null'}]}
+        encrypted: {type: boolean}
+        decryptionError: {type: string}
+        next: {type: array, maxItems: 3, items: {type: string, format: date-time}}
+        lastFiredAt: {type: [string, 'null'], format: date-time}
+        overdueSince: {type: [string, 'null'], format: date-time, description: The oldest tick that is over five seconds late.}
+        attempts: {type: integer, description: Failed tries to push that tick.}
+        lastError: {type: [string, 'null']}
+        createdAt: {type: string, format: date-time}
+        updatedAt: {type: string, format: date-time}
+        created: {type: boolean, description: Only in the answer to a PUT.}
+        changed: {type: boolean, description: Only in the answer to a PUT.}
+    SchedulePage:
+      type: object
+      required: [schedules, truncated, nextAfter]
+      properties:
+        schedules: {type: array, items: {$ref: '#/components/schemas/Schedule'}}
+        truncated: {type: boolean}
+        nextAfter: {type: [string, 'null']}
     Seek:
       type: object
       anyOf:
@@ -3855,6 +4268,7 @@ components:
         originalTransactionId: {type: [string, 'null']}
         replayedAs: {$ref: '#/components/schemas/PushResult'}
         dlqRowRemoved: {type: boolean}
+        otherGroups: {type: array, items: {type: string}, description: 'The further groups that receive the copy, if there are any.'}
     KvOperation:
       type: object
       description: A call may write a key once. It may name 1,024 keys, and a transaction 256.
@@ -4149,3 +4563,5 @@ components:
         subscriptionTimestamp: {type: [string, 'null'], format: date-time}
         subscriptionCreatedAt: {type: [string, 'null'], format: date-time}
         conflation: {type: boolean}
+        paused: {type: boolean, description: Present only when true.}
+        queuePaused: {type: boolean, description: Present only when true.}

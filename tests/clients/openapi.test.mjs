@@ -29,10 +29,12 @@ const CHECKS = ['not_a_server_error', 'status_code_conformance', 'content_type_c
 const BEYOND_SCHEMA = [
     // The grammar of times, and the content of a timer's payload
     'does not parse as a time', 'is ambiguous', 'timers_payload_not_json', 'the payload is not zstd',
+    // The grammar of cron and of a header to search for, the names of zones, and values that only an earlier answer can supply
+    '"cron', '"timezone', 'its name is empty', 'cursor is damaged', 'after is not the nextAfter',
     // NUL at any depth of an unknown queue option
     'unsupported Unicode escape sequence',
     // One query parameter depends on another
-    'more than ten years apart', 'points between from and to', 'namespace or task is required',
+    'more than ten years apart', 'points between from and to', 'namespace or task is required', 'header or text is required',
     'conflation requires', 'conflation cannot be combined', 'timers_count_page_parameters', 'timers_count_prefix_required',
     // Rules over all operations of a call
     'kv_duplicate_key_in_call', 'kv_too_many_keys', 'kv keys in one transaction', 'locks_duplicate_in_call', 'locks_too_many_keys',
@@ -58,9 +60,10 @@ function stored(w, operation) {
         ['namespace', [operation.operationId === 'listKeys' ? 'ns' : 'shop']], ['task', ['orders']],
         ['partitionId partition_id partition_ids', [w.partitionId]], ['transactionId', transactionId ?? ['dead', 'held', 'next']],
         ['leaseId requiredLeases', [w.leaseId]], ['id', [w.letterId]], ['query_id', [w.queryId]],
-        ['ns', ['ns']], ['key keys timerKey', [operation.tags.includes('Timers') ? 't' : 'k']],
+        ['ns', ['ns']], ['key keys timerKey', [{ Timers: 't', Schedules: 's' }[operation.tags[0]] ?? 'k']],
         ['name', [operation.tags.includes('Traces') ? 'flow' : 'lock']],
         ['from to since timestamp subscriptionFrom subscriptionTimestamp', TIMES], ['payload', [PAYLOAD]],
+        ['cron', ['0 0 29 2 *', '30 2 1 1 *']], ['timezone', ['UTC', 'Europe/Berlin']], ['text', ['mark']], ['header', ['a:b']],
     ].flatMap(([names, values]) => names.split(' ').map((name) => [name, values])));
 }
 

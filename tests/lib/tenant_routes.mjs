@@ -14,6 +14,7 @@ const state = (w) => ({ query_id: w.queryId, partition_id: w.partitionId });
 const cycle = (w) => ({ ...state(w), consumer_group: 'g', state_ops: [{ type: 'upsert', key: 'k', value: w.mark }] });
 const ephemeral = (w) => ({ queue: w.queue, partition: w.mark, messages: [{ payload: w.mark }] });
 const acquire = (w) => [{ op: 'acquire', name: 'lock', owner: w.mark, ttlSeconds: 900 }];
+const schedule = (w) => ({ everySeconds: 86400, payload: w.mark });
 const NEW_GROUP = 'consumerGroup=new&subscriptionMode=all';
 
 /* Sends requests with these headers. ok() also requires success and parses the body. */
@@ -44,6 +45,7 @@ export async function populate(who, { queue = 'shop.orders', kv = true } = {}) {
         w.ok('POST', '/streams/v1/cycle', cycle(w)),
         w.ok('POST', `${V1}/traces`, trace(w)),
         w.ok('POST', `${V1}/timers`, { operations: [timer(w, 't')] }),
+        w.ok('PUT', `${V1}/schedules/${queue}/s`, schedule(w)),
         w.ok('POST', `${V1}/ephemeral/push`, ephemeral(w)),
         kv && w.ok('POST', `${V1}/locks`, acquire(w)),
         kv && w.ok('POST', `${V1}/kv`, [put(w), put(w, w.mark)]),
@@ -61,8 +63,9 @@ export const measure = (instance) => instance.psql(`
 /* What a populated caller sees of its data, without the figures that change by themselves. */
 export async function snapshot(w) {
     const pages = [`messages/${w.partitionId}/held`, `resources/queues/${w.queue}/depth`, `dlq?queue=${w.queue}`,
-        `traces/${w.partitionId}/held`, `timers/${w.queue}`, 'kv/ns/k', `ephemeral/queues/${w.queue}/depth`];
-    return Promise.all([...pages.map((page) => w.ok('GET', `${V1}/${page}`)), w.ok('POST', '/streams/v1/state/get', state(w))]);
+        `traces/${w.partitionId}/held`, `timers/${w.queue}`, `schedules/${w.queue}`, 'kv/ns/k', `ephemeral/queues/${w.queue}/depth`];
+    const paused = w.ok('GET', `${V1}/consumer-groups?queue=${w.queue}`).then((groups) => groups.map((group) => group.paused));
+    return Promise.all([...pages.map((page) => w.ok('GET', `${V1}/${page}`)), paused, w.ok('POST', '/streams/v1/state/get', state(w))]);
 }
 
 /* Keys are rows of the route table. A value lists requests: [target, expected, body]. `expected` is
@@ -95,7 +98,9 @@ export const byQueue = {
     'GET api/v1/resources/queues/:/depth': (w) => [[`${V1}/resources/queues/${w.queue}/depth`, w.mark]],
     'DELETE api/v1/queues/:/clear': (w) => [[`${V1}/queues/${w.queue}/clear`, (r) => r.cleared === 3]],
     'GET api/v1/whoami': () => [[`${V1}/whoami`, (r) => r.confined || r.tenant !== null]],
-    'GET api/v1/resources/activity': () => [[`${V1}/resources/activity?minutes=5`, (r) => r.queues === 1 && r.pushed === 3 && r.pending === 2]],
+    'GET api/v1/resources/activity': (w) => ['', `&queue=${w.queue}`]
+        .map((query) => [`${V1}/resources/activity?minutes=5${query}`, (r) => r.queues === 1 && r.pushed === 3 && r.pending === 2]),
+    'GET api/v1/resources/queue-options': () => [[`${V1}/resources/queue-options`, '"leaseTime"']],
     'GET api/v1/resources/overview': () => [[`${V1}/resources/overview`, (r) => r.queues === 1 && r.messages.total === 3 && r.lag.offset.max === 2]],
     'GET api/v1/resources/namespaces': () => [[`${V1}/resources/namespaces`, (r) => r.namespaces.length === 1 && r.namespaces[0].queues === 1]],
     'GET api/v1/resources/tasks': () => [[`${V1}/resources/tasks`, (r) => r.tasks[0].queues === 1]],
@@ -111,6 +116,12 @@ export const byQueue = {
         [`${V1}/consumer-groups/g/queues/${w.queue}/seek`, (r) => r.partitionsUpdated === 1, { toEnd: true }]],
     'POST api/v1/consumer-groups/:/queues/:/partitions/:/seek': (w) => [
         [`${V1}/consumer-groups/g/queues/${w.queue}/partitions/${w.mark}/seek`, (r) => r.updated, { toEnd: true }]],
+    'POST api/v1/consumer-groups/:/queues/:/pause': (w) => [[`${V1}/consumer-groups/g/queues/${w.queue}/pause`, (r) => r.paused && r.changed]],
+    'POST api/v1/consumer-groups/:/queues/:/resume': (w) => [[`${V1}/consumer-groups/g/queues/${w.queue}/resume`, (r) => !r.paused && r.queue === w.queue]],
+    'POST api/v1/consumer-groups/:/queues/:/partitions/:/end-lease': (w) => [{ dryRun: true }, {}]
+        .map((body) => [`${V1}/consumer-groups/g/queues/${w.queue}/partitions/${w.mark}/end-lease`, (r) => r.redelivered === 1, body]),
+    'GET api/v1/messages/search': (w) => ['transactionId=dead', 'text=mark', `transactionId=held&queue=${w.queue}`]
+        .map((query) => [`${V1}/messages/search?${query}`, w.mark]),
     'GET api/v1/messages': (w) => [[`${V1}/messages`, w.mark], [`${V1}/messages?queue=${w.queue}`, w.mark]],
     'GET api/v1/messages/:/:': (w) => [[`${V1}/messages/${w.partitionId}/held`, w.mark]],
     'DELETE api/v1/messages/:/:': (w) => [[`${V1}/messages/${w.partitionId}/dead`, (r) => r.success]],
@@ -123,6 +134,12 @@ export const byQueue = {
     'GET api/v1/timers/:': (w) => [[`${V1}/timers/${w.queue}`, w.mark]],
     'GET api/v1/timers/:/*': (w) => [[`${V1}/timers/${w.queue}/t`, w.mark], [`${V1}/timers/${w.queue}/none`, `"${w.queue}"`]],
     'DELETE api/v1/timers/:/*': (w) => [[`${V1}/timers/${w.queue}/t`, 'cancelled']],
+    'GET api/v1/schedules': (w) => [[`${V1}/schedules`, w.mark], [`${V1}/schedules?queue=${w.queue}`, w.mark]],
+    'GET api/v1/schedules/:': (w) => [[`${V1}/schedules/${w.queue}`, w.mark]],
+    'PUT api/v1/schedules/:/*': (w) => [[`${V1}/schedules/${w.queue}/s`, (r) => r.changed && !r.created,
+        { cron: '0 0 29 2 *', timezone: 'Europe/Berlin', payload: w.mark, partition: w.mark, headers: { a: 'b' } }]],
+    'GET api/v1/schedules/:/*': (w) => [[`${V1}/schedules/${w.queue}/s`, w.mark]],
+    'DELETE api/v1/schedules/:/*': (w) => [[`${V1}/schedules/${w.queue}/s`, (r) => r.deleted]],
     'POST api/v1/fetch': (w) => [[`${V1}/fetch`, '"held"', { entries: [{ queue: w.queue, partition: w.mark, offset: 0 }] }]],
     'POST api/v1/fetch/offsets': (w) => [[`${V1}/fetch/offsets`, '"offset":0', { entries: [{ queue: w.queue, partition: w.mark, timestamp: 0 }] }]],
     'POST api/v1/partitions/changed': (w) => [[`${V1}/partitions/changed`, w.mark, { entries: [{ queue: w.queue }] }]],

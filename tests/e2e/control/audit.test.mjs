@@ -19,7 +19,7 @@ const replayed = (w) => ({ message: 'dlq.replay', count: '1', queue: QUEUE, grou
 /* For a populated tenant: [target, body, fields of the last line]. */
 const audited = {
     'POST api/v1/configure': () => [`${V1}/configure`, { queue: QUEUE, options: { retryLimit: 9 } }, { message: 'queue.configure', count: '1', queue: QUEUE }],
-    'DELETE api/v1/resources/queues/:': () => [`${V1}/resources/queues/${QUEUE}`, undefined, { message: 'queue.delete', count: '3', queue: QUEUE, timers: '1' }],
+    'DELETE api/v1/resources/queues/:': () => [`${V1}/resources/queues/${QUEUE}`, undefined, { message: 'queue.delete', count: '3', queue: QUEUE, timers: '2' }],
     'DELETE api/v1/queues/:/clear': (w) => [`${V1}/queues/${QUEUE}/clear?partition=${w.mark}`, undefined,
         { message: 'queue.clear', count: '3', queue: QUEUE, partition: w.mark }],
     'DELETE api/v1/dlq': () => [`${V1}/dlq?queue=${QUEUE}&consumerGroup=g&from=${PAST}`, undefined,
@@ -42,6 +42,16 @@ const audited = {
         { message: 'group.seek', count: '1', queue: QUEUE, group: 'g', to: 'end' }],
     'POST api/v1/consumer-groups/:/queues/:/partitions/:/seek': (w) => [`${V1}/consumer-groups/g/queues/${QUEUE}/partitions/${w.mark}/seek`, { timestamp: PAST },
         { message: 'group.seek', count: '1', partition: w.mark, to: PAST }],
+    'POST api/v1/consumer-groups/:/queues/:/pause': () => [`${V1}/consumer-groups/g/queues/${QUEUE}/pause`, undefined,
+        { message: 'group.pause', count: '1', queue: QUEUE, group: 'g' }],
+    'POST api/v1/consumer-groups/:/queues/:/resume': async (w) => {
+        await w.ok('POST', `${V1}/consumer-groups/g/queues/${QUEUE}/pause`);
+        return [`${V1}/consumer-groups/g/queues/${QUEUE}/resume`, undefined, { message: 'group.resume', count: '1', queue: QUEUE, group: 'g' }];
+    },
+    'POST api/v1/consumer-groups/:/queues/:/partitions/:/end-lease': (w) => [`${V1}/consumer-groups/g/queues/${QUEUE}/partitions/${w.mark}/end-lease`, undefined,
+        { message: 'lease.end', count: '1', queue: QUEUE, group: 'g', partition: w.mark }],
+    'PUT api/v1/schedules/:/*': () => [`${V1}/schedules/${QUEUE}/s`, { everySeconds: 99999, payload: 1 }, { message: 'schedule.put', count: '1', queue: QUEUE, key: 's' }],
+    'DELETE api/v1/schedules/:/*': () => [`${V1}/schedules/${QUEUE}/s`, undefined, { message: 'schedule.delete', count: '1', queue: QUEUE, key: 's' }],
     'POST api/v1/kv': () => [`${V1}/kv`, [{ op: 'delete', ns: 'ns', key: 'k' }], { message: 'kv.delete', count: '1', namespace: 'ns', key: 'k' }],
     'DELETE api/v1/kv/:/*': () => [`${V1}/kv/ns/k`, undefined, { message: 'kv.delete', count: '1', namespace: 'ns', key: 'k' }],
     'POST api/v1/timers': (w) => [`${V1}/timers`, { operations: [{ op: 'cancel', queue: QUEUE, timerKey: 't' }, timer(w, 'u')] },
@@ -166,6 +176,8 @@ describe('the audit log', () => {
             await w.done('POST', `${V1}/dlq/replay`, { queue: QUEUE, dryRun: true }),
             await w.done('DELETE', `${V1}/queues/${QUEUE}/clear?partiton=x`),
             await w.done('DELETE', `${V1}/timers/${QUEUE}/absent`),
+            await w.done('DELETE', `${V1}/schedules/${QUEUE}/absent`),
+            await w.done('POST', `${V1}/consumer-groups/g/queues/${QUEUE}/partitions/${w.mark}/end-lease`, { dryRun: true }),
             await w.done('POST', `${V1}/ephemeral/configure`, { queue: QUEUE }),
             await w.done('POST', '/streams/v1/queries', { name: QUEUE, source_queue: QUEUE, config_hash: w.mark, reset: true }),
             await reader.done('DELETE', `${V1}/resources/queues/${QUEUE}`),

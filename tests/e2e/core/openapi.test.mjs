@@ -126,4 +126,28 @@ describe('the OpenAPI document', () => {
             assert.equal(answer.status, status, `${request}: ${answer.text}`);
         }
     });
+
+    it('describes pauses, limits and the state of failing work', async () => {
+        const w = await tenant();
+        const { queue } = w;
+        const group = `consumer-groups/g/queues/${queue}`;
+        const [pop, why] = [`GET pop/queue/${queue}?consumerGroup=g&batch=1&leaseSeconds=900`, `GET resources/queues/${queue}/why`];
+        const endLease = `POST ${group}/partitions/${w.mark}/end-lease`;
+        const limits = { paused: true, maxConcurrency: 1, rateLimit: { messages: 1, perSeconds: 3600 }, maxDeliveries: 5, maxSize: 1, enforce: ['maxSize'] };
+        for (const [request, shows, body] of [
+            ['POST ack', '"success":true', ack(w, { status: 'failed', error: 'declined' })],
+            [`GET messages/${w.partitionId}/held`, 'lastErrors'], [why, 'declined'],
+            [pop, 'held'], [endLease, 'ended'], [pop, 'held'], [endLease, 'ended'], [pop, 'held'], [`${why}?deleteMetadata=false`, 'headOnly'],
+            [`POST messages/${w.partitionId}/held/dlq`, 'leaseEnded', { consumerGroup: 'g', endLease: true }],
+            [`GET pop/queue/${queue}?consumerGroup=h&subscriptionMode=all`, 'dead'], [`POST dlq/${w.letterId}/replay`, 'otherGroups', {}],
+            ['POST configure', 'rateLimit', { queue, options: limits }], ['POST configure', 'already exists', { queue, mode: 'create' }],
+            [`POST ${group}/pause`, 'changed'], [`POST consumer-groups/new/queues/${queue}/pause`, 'changed'],
+            ['GET resources/queues', 'rateLimit'], [`GET resources/queues/${queue}`, 'rateLimit'], [why, 'explanation'],
+            ['GET consumer-groups', 'paused'], ['GET consumer-groups/g', 'paused'], ['GET consumer-groups/new', 'paused'],
+        ]) {
+            const [method, target] = request.split(' ');
+            const { text } = await w.send(method, `/api/v1/${target}`, body);
+            assert.ok(text.includes(shows), `${request}: ${text}`);
+        }
+    });
 });

@@ -155,7 +155,7 @@ describe('tenants', () => {
         const w = await populate(tenant());
         const list = async () => JSON.parse(await c.instance.queenctl('tenant', 'list', '--json'));
         const all = await list();
-        assert.match(await c.instance.queenctl('tenant', 'list'), new RegExp(`^${w.id} +2 +3 +3 +1 +1 +1$`, 'm'));
+        assert.match(await c.instance.queenctl('tenant', 'list'), new RegExp(`^${w.id} +2 +3 +3 +2 +1 +1$`, 'm'));
         assert.match(await c.instance.queenctl('tenant', 'delete', w.id), /deleted/);
         assert.deepEqual(await list(), all.filter((row) => row.tenant !== w.id));
         assert.equal(await c.instance.psql(`select count(*) from queen.stream_state where query_id = '${w.queryId}'`), '0');

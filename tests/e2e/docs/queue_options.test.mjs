@@ -1,6 +1,7 @@
-// The table of queue options in docs/queues.md has the product's options, defaults and ranges.
+// The queue options in docs/queues.md and docs/openapi.yaml are the product's, with its defaults and ranges.
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
+import YAML from 'yaml';
 import { readPage } from '../../lib/markdown.mjs';
 import { assertError, unique, useQueen } from '../../lib/queen.mjs';
 
@@ -14,11 +15,30 @@ function numbersOf(range) {
     return match ? { low: Number(match[1] ?? match[2]), high: Number(match[3] ?? INT_MAX), strict: match[4] !== undefined } : undefined;
 }
 
+/* [{name, min, max}] of a range such as "`messages` 1 to 10, `perSeconds` 1 to 5". */
+function fieldsOf(range) {
+    return [...range.replaceAll(',', '').matchAll(/`(\w+)` (\d+) to (\d+)/g)].map(([, name, min, max]) => ({ name, min: Number(min), max: Number(max) }));
+}
+
+/* The JSON schema of what configure accepts for a row of queue_options_v1. */
+function schemaOf({ type, low, high, refuse, pattern, choices, fields }) {
+    const integer = (minimum, maximum) => ({ type: 'integer', minimum, maximum });
+    switch (type) {
+    case 'integer': return refuse ? integer(low, high) : { type, format: 'int32' };
+    case 'string': return pattern ? { type, pattern: `^${pattern}$` } : { type, maxLength: high, pattern: '^[^\\x00]*$' };
+    case 'choice': return { type: 'string', enum: choices };
+    case 'choices': return { type: 'array', maxItems: choices.length, items: { type: 'string', enum: choices } };
+    case 'rate': return { type: 'object', required: fields.map((field) => field.name), additionalProperties: false,
+        properties: Object.fromEntries(fields.map(({ name, min, max }) => [name, integer(min, max)])) };
+    default: return { type };
+    }
+}
+
 function readTable() {
     const section = readPage('docs/queues.md').split(/^## /m).find((text) => text.startsWith('Queue options\n'));
     return section.split('\n').filter((line) => line.startsWith('|')).slice(2).map((line) => {
-        const [, option, value, mark, range] = /^\| `(\w+)` \| `(.+?)`( †)? \| (.+?) \| .+ \|$/.exec(line) ?? assert.fail(`unreadable row: ${line}`);
-        return { option, value: JSON.parse(value), unset: mark !== undefined, range, numbers: numbersOf(range) };
+        const [, option, value, mark, range, meaning] = /^\| `(\w+)` \| `(.+?)`( †)? \| (.+?) \| (.+) \|$/.exec(line) ?? assert.fail(`unreadable row: ${line}`);
+        return { option, value: JSON.parse(value), unset: mark !== undefined, range, numbers: numbersOf(range), meaning };
     });
 }
 
@@ -39,10 +59,20 @@ describe('the table of queue options', () => {
 
         it('the defaults and numeric ranges', () => {
             for (const { option, value, unset, numbers } of rows) {
-                const { default_value, low, high, refuse } = product[option];
-                assert.deepEqual({ option, value: unset ? null : value, numbers },
-                    { option, value: default_value, numbers: high > 0 ? { low, high, strict: refuse } : undefined });
+                const { type, default_value, unset_value, low, high, refuse } = product[option];
+                assert.deepEqual({ option, value, unset, numbers }, { option, value: default_value ?? unset_value, unset: default_value === null,
+                    numbers: type === 'integer' ? { low, high, strict: refuse } : undefined });
             }
+        });
+
+        it('the options without effect', () => {
+            for (const { option, meaning } of rows) assert.equal(meaning.startsWith('No effect'), product[option].is_unused, option);
+        });
+
+        it('the schema in docs/openapi.yaml', () => {
+            const { schemas } = YAML.parse(readPage('docs/openapi.yaml')).components;
+            const described = Object.entries(schemas.QueueOptions.properties).map(([option, schema]) => [option, schemas[schema.$ref?.split('/').at(-1)] ?? schema]);
+            assert.deepEqual(Object.fromEntries(described), Object.fromEntries(Object.values(product).map((row) => [row.option, schemaOf(row)])));
         });
     });
 
@@ -95,6 +125,14 @@ describe('the table of queue options', () => {
                 await accepts(true);
                 await accepts(false);
                 await refuses('maybe');
+            } else if (fieldsOf(range).length > 0) {
+                const fields = fieldsOf(range);
+                const lowest = Object.fromEntries(fields.map(({ name, min }) => [name, min]));
+                await accepts(lowest);
+                for (const { name, min, max } of fields) {
+                    await accepts({ ...lowest, [name]: max });
+                    for (const beyond of [min - 1, max + 1]) await refuses({ ...lowest, [name]: beyond });
+                }
             } else if (length) {
                 await accepts('Az0._-'.padEnd(Number(length[1]), 'x'));
                 await refuses('x'.repeat(Number(length[1]) + 1));
