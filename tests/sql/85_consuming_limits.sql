@@ -92,7 +92,7 @@ select is(pg_temp.room('c'), 'places 1', 'a lease that is handed back frees its 
 select pg_temp.expire('c') \g /dev/null
 select is(pg_temp.rows($$select claim, partition from queen.log_pop_multi_v1('{c,c,c,c}', '{p9,null,null,p8}', '{g,g,g,g}', '{1,1,1,1}',
               '{1,1,1,1}', '{0,0,0,0}', '{a,b,c,d}', '{f,f,f,f}', '{all,all,all,all}', '{"","","",""}') where take > 0$$),
-          '(1,p9) (4,p8)', 'so does an expiry, and the claims of one statement share the places');
+          '(1,p9) (2,p5)', 'so does an expiry, and the claims of one statement share the places');
 select pg_temp.configure('c', '{"maxConcurrency": 0}'), pg_temp.pop('c', 'w', 1), pg_temp.configure('c', '{"maxConcurrency": 4}') \g /dev/null
 select is(pg_temp.room('c'), 'places 1', 'a lease from between two limits counts');
 

@@ -3,7 +3,7 @@
 -- Parameters: p_claims, p_partition_ids  the rows of log_pop_take_v1, aligned
 --             p_partitions (name; NULL = any), p_groups, p_budgets  by claim number
 -- Returns:    the rows that may be served, in their order. caps: messages at most; NULL = the queue has no limit.
--- Algorithm:  the search has seen the room without a lock. Here it is counted again in the group's turn, and dealt out row by row.
+-- Algorithm:  the search has seen the room without a lock. Here it is counted again in the group's turn, and dealt out claim by claim.
 --             A row whose group has no room, or is another call's turn, is left out. log_pop_charge_v1 records what was served.
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_consumers, log_work (read), group_usage (insert, update)
 -- Locks:      those of group_usage_take_v1: never waits
@@ -22,9 +22,9 @@ declare
 begin
     for v_group in
         select (array_agg(q))[1] as queue, u.name, row_number() over (order by min(u.rank)) as nth,
-               array_agg(u.rank order by u.rank) as ranks,
+               array_agg(u.rank order by u.claim, u.rank) as ranks,
                array_agg(least(p_budgets[u.claim], case when m.conflation then 1 end,
-                               p.last_offset - greatest(c.committed, p.log_start - 1))::int order by u.rank) as wanted
+                               p.last_offset - greatest(c.committed, p.log_start - 1))::int order by u.claim, u.rank) as wanted
         from (select t.*, p_groups[t.claim] as name
               from unnest(p_claims, p_partition_ids) with ordinality as t (claim, id, rank)) as u
         cross join lateral queen.log_partition_v1(u.id) as p
