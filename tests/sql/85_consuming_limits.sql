@@ -61,19 +61,19 @@ select is(pg_temp.delivering('cap-', $$select pg_temp.pop($1, 'x', p_partition =
           '', 'nor at maxConcurrency, with a lease from before the limit');
 select is(pg_temp.delivering('rate-', $$select pg_temp.configure($1, pg_temp.rate(1)), pg_temp.pop($1, 'x', p_partition => 'p2')$$),
           '', 'nor with the rate used up');
-select is(array[pg_temp.empty('queue-any'), pg_temp.empty('cap-any'), pg_temp.empty('rate-any')], '{blocked,blocked 5,blocked 60}',
+select is(array[pg_temp.empty('queue-any'), pg_temp.empty('cap-any'), pg_temp.empty('rate-any')], '{blocked 60,blocked 5,blocked 60}',
           'an empty claim says that it is blocked, and until when');
 
 select pg_temp.fill('early', 1), queen.group_pause_v1('g', 'early', true) \g /dev/null
 select is((select count(*) from queen.log_groups g join queen.queues q on q.id = g.queue_id where q.name = 'early'), 0::bigint,
           'a pause does not subscribe');
-select is(pg_temp.pop('early', 'w', p_mode => 'new'), 'nothing', 'the first pop does');
+select is(pg_temp.pop('early', 'w', p_mode => 'new'), 'wait 3600000', 'the first pop does');
 select pg_temp.push('early', 'p1', '{f}'), queen.group_pause_v1('g', 'early', false) \g /dev/null
 select is(pg_temp.pop('early', 'w'), 'p1:f', 'from where it asked to');
 select queen.group_pause_v1('g', 'early', true), queen.group_seek_v1('g', 'early', null, false, '2000-01-01') \g /dev/null
-select is(pg_temp.pop('early', 'w'), 'nothing', 'a pause survives a seek');
+select is(pg_temp.pop('early', 'w'), 'wait 3600000', 'a pause survives a seek');
 select queen.group_delete_v1('g', 'early', true) \g /dev/null
-select is(pg_temp.pop('early', 'w'), 'nothing', 'and the deletion of the group');
+select is(pg_temp.pop('early', 'w'), 'wait 3600000', 'and the deletion of the group');
 update queen.queues set paused_groups = array(select 'g' || i from generate_series(1, 1000) as i) where name = 'early';
 select alike(pg_temp.raises($$select queen.group_pause_v1('g', 'early', true)$$), '22023 consumerGroup %1000%', 'paused groups are limited');
 select is(queen.group_pause_v1('g1', 'early', true), false, 'but a repeat is not refused');
@@ -90,9 +90,9 @@ select is(pg_temp.pop('c', 'w2', 1), 'p4:a', 'autoAck holds no place');
 select queen.log_pop_return_v1(array[pg_temp.pid('c', 'p4')], 'g', 'w2') \g /dev/null
 select is(pg_temp.room('c'), 'places 1', 'a lease that is handed back frees its place');
 select pg_temp.expire('c') \g /dev/null
-select is(pg_temp.rows($$select claim, partition from queen.log_pop_multi_v1('{c,c,c,c}', '{p9,null,null,p8}', '{g,g,g,g}', '{1,1,1,1}',
+select is(pg_temp.rows($$select claim from queen.log_pop_multi_v1('{c,c,c,c}', '{p9,null,null,p8}', '{g,g,g,g}', '{1,1,1,1}',
               '{1,1,1,1}', '{0,0,0,0}', '{a,b,c,d}', '{f,f,f,f}', '{all,all,all,all}', '{"","","",""}') where take > 0$$),
-          '(1,p9) (2,p5)', 'so does an expiry, and the claims of one statement share the places');
+          '(1) (2)', 'so does an expiry, and the claims of one statement share the places');
 select pg_temp.configure('c', '{"maxConcurrency": 0}'), pg_temp.pop('c', 'w', 1), pg_temp.configure('c', '{"maxConcurrency": 4}') \g /dev/null
 select is(pg_temp.room('c'), 'places 1', 'a lease from between two limits counts');
 

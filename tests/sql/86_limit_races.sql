@@ -3,7 +3,7 @@
 select no_plan();
 
 select pg_temp.configure('q', '{"maxConcurrency": 1}'), pg_temp.configure('r', '{"rateLimit": {"messages": 3, "perSeconds": 3600}}') \g /dev/null
-select pg_temp.push(q, p, '{a,b}') from unnest('{q,r,other}'::text[]) as q, unnest('{p,p2,p3}'::text[]) as p \g /dev/null
+select pg_temp.push(q, p, '{a,b}') from unnest('{q,r,other}'::text[]) with ordinality as u (q, n), unnest('{p,p2,p3}'::text[]) as p order by n \g /dev/null
 select pg_temp.pop(q, 'w', p_partition => 'none') from unnest('{q,r,other}'::text[]) as q \g /dev/null
 
 select pg_temp.do('a', 'begin') \g /dev/null
@@ -12,6 +12,8 @@ select is(pg_temp.on('a', $$select pg_temp.pop(q, 'w', p_partition => 'p') from 
 select is(pg_temp.rows($$select queue, take, retry_after_ms from queen.log_pop_multi_v1('{q,r,other}', '{p2,p2,p2}', '{g,g,g}', '{9,9,9}',
               '{1,1,1}', '{0,0,0}', '{a,b,c}', '{f,f,f}', '{all,all,all}', '{"","",""}')$$),
           '(q,,20) (r,,20) (other,2,)', 'others of their groups look again soon, and keep no other queue waiting');
+update queen.queues set namespace = 'n';
+select is((select queue from queen.log_pop_discover_v1('n', '', 'g', 1, 1, 0, 'w', false, 'all', '')), 'other', 'nor a discovery pop');
 select pg_temp.do('a', 'commit') \g /dev/null
 select alike(pg_temp.pop('q', 'w2'), 'wait %', 'then the place is taken');
 select is(pg_temp.pop('r', 'w2', p_partition => 'p2'), 'p2:a', 'and the rate has one message left');
@@ -27,6 +29,13 @@ select is(pg_temp.pop('q', 'w2', p_partition => 'p2'), 'p2:a,b', 'until it is kn
 select pg_temp.expire('q'), pg_temp.do('a', 'begin'), pg_temp.on('a', $$select 'held' from queen.log_groups for no key update$$) \g /dev/null
 select is(pg_temp.pop('q', 'w3', p_partition => 'p3'), 'p3:a,b', 'a lone claim is served while the group is being seeded');
 select pg_temp.do('a', 'rollback') \g /dev/null
+
+select pg_temp.do('c', 'begin'), pg_temp.on('c', $$select pg_temp.pop('other', 'w') from generate_series(1, 3)$$) \g /dev/null
+select is((select count(*) from pg_locks l join pids using (pid)
+           where name = 'c' and (l.locktype = 'advisory' or l.relation = 'queen.group_usage'::regclass
+                                 or (l.relation = 'queen.log_groups'::regclass and l.mode <> 'AccessShareLock'))), 0::bigint,
+          'claims without a limit take none of its locks');
+select pg_temp.do('c', 'rollback') \g /dev/null
 
 -- What the keeper finds for polls that have missed their wake-up.
 create function pg_temp.reopened(p_sql text) returns text language plpgsql as $$

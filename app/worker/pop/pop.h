@@ -165,7 +165,7 @@ enum {
 /* The same of log_pop_serve_v1 behind POP_CLAIM, and whether something is left behind the batch. */
 #define POP_SERVED_COLUMNS                                                                         \
     "queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset, start_idx,"   \
-    " take, created_at, blob, null::int, false, null::int, false, null::int, null::int,"   \
+    " take, created_at, blob, null::int, false, null::int, false, null::int, null::int,"           \
     " false, more"
 enum { POP_MORE = POP_BLOCKED + 1 };
 

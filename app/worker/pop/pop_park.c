@@ -261,7 +261,7 @@ void pop_park_probed(struct pop_set *set, int64_t retry_after_ms, enum pop_lack 
     set->blocked = blocked;
     if (held)
         retry_after_ms = pop_set_hold(set, retry_after_ms);
-    if (retry_after_ms < 0 && lack != POP_LACKS_ROOM) {
+    if (retry_after_ms < 0) {
         loop_timer_cancel(w->loop, &set->look_timer);
         return;
     }
@@ -269,7 +269,7 @@ void pop_park_probed(struct pop_set *set, int64_t retry_after_ms, enum pop_lack 
      * us; the cap bounds what the loss of that wake-up costs. The keeper makes up for the lost
      * wake-ups of a blocked set. */
     int64_t most_ms = lack == POP_LACKS_ROOM ? POP_BLOCKED_MS : w->settings.fallback_poll_ms;
-    if (retry_after_ms < 0 || retry_after_ms > most_ms)
+    if (retry_after_ms > most_ms)
         retry_after_ms = most_ms;
     loop_timer_set(w->loop, &set->look_timer, loop_now_ms(w->loop) + (uint64_t)retry_after_ms + 1);
 }

@@ -3,7 +3,7 @@
 -- Parameters: p_usage   its row of group_usage; NULL = it has none
 --             p_leases  how many live leases it holds; p_first_end  when the first of them expires
 -- Returns:    reason         a state of why_advice_v1; NULL = there is room
---             ends_at        when there may be room without an ack; NULL for a pause
+--             ends_at        when there may be room without an ack. An hour stands for a pause, as in claim_hold_v1.
 --             limited_until  when the rate allows a message again; NULL unless it is used up
 --             places, messages  the partitions and messages that are left; NULL = no limit
 -- Algorithm:  the rate's window slides. It is used up until the delivery that filled it, counted from the newest, has left it.
@@ -13,7 +13,8 @@ returns table (reason text, ends_at timestamptz, limited_until timestamptz, plac
 language sql stable
 as $$
     select coalesce(l.pause, case when l.places <= 0 then 'max_concurrency' when w.full_until is not null then 'rate_limit' end),
-           case when l.pause is null then greatest(case when l.places <= 0 then p_first_end end, w.full_until) end,
+           case when l.pause is not null then p_now + interval '1 hour'
+                else greatest(case when l.places <= 0 then p_first_end end, w.full_until) end,
            w.full_until, case when l.places < 0 then 0 else l.places end,
            case when w.full_until is null then l.rate - coalesce(w.spent, 0) else 0 end::int
     from (select queen.claim_pause_v1(p_queue, p_group) as pause, nullif(p_queue.max_concurrency, 0) - p_leases as places,

@@ -1,7 +1,7 @@
 -- log_pop_offer_v1: the partitions that a search looks at for a paused or limited group, in place of its whole work list.
 --
 -- Parameters: p_partition  name; NULL = any
---             p_want       claimable partitions at most; NULL = one, whatever the room
+--             p_want       claimable partitions at most; NULL = enough for log_pop_wait_v1 to mend, whatever the room
 -- Returns:    as many claimable partitions as there is room for, and the others that were passed on the way.
 --             A partition may occur twice. most: the messages that the rate allows; NULL = any number.
 -- Algorithm:  a limit lets a backlog grow, so no claim may read all of it. A short list is served oldest first, like any
@@ -17,7 +17,7 @@ declare
     c_short constant int := 200;    -- rows of a work list
     v_queue queen.queues;
     v_room record;
-    v_left int := 1;
+    v_left int := c_short;
     v_group_id bigint;
     v_hand bigint;
     v_claimable boolean;

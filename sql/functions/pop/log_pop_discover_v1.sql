@@ -5,6 +5,7 @@
 -- Algorithm:  registers the group on each matching queue, then claims as log_pop_multi_v1 does, from the
 --             partitions of all of them, by priority, then oldest claimable first. Each queue is served by the group's
 --             policy there; when all of them conflate, the number of partitions is the only limit.
+--             If it loses the turn in the limited queues that it chose, it searches the unlimited ones.
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments, log_consumers
 -- Locks, in order: those of log_group_register_v1, then log_consumers FOR UPDATE SKIP LOCKED, and those of log_pop_admit_v1.
 drop function if exists queen.log_pop_discover_v1(text, text, text, int, int, int, text, boolean, text, text);
@@ -37,6 +38,7 @@ declare
     v_ranked boolean;
     v_restricted boolean;
     v_known uuid[];
+    v_searched uuid[];
     v_partitions uuid[];
     v_caps int[];
     v_newest_queues uuid[];
@@ -66,18 +68,23 @@ begin
             v_budget := 2147483647;
             v_max_partitions := coalesce(p_width, 1);
         end if;
-        if v_ranked then
-            v_partitions := queen.log_pop_take_ranked_v1(v_known, p_group, v_budget, v_max_partitions);
-        else
-            select array_agg(t.partition_id) into v_partitions
-            from queen.log_pop_take_v1(array(select 1 from unnest(v_known)), v_known, array[null::text],
-                                       array[p_group], array[1], array[v_budget], array[v_max_partitions]) as t;
-        end if;
-        if v_restricted and v_partitions <> '{}' then
+        v_searched := v_known;
+        for v_try in 1 .. 2 loop
+            if v_ranked then
+                v_partitions := queen.log_pop_take_ranked_v1(v_searched, p_group, v_budget, v_max_partitions);
+            else
+                select array_agg(t.partition_id) into v_partitions
+                from queen.log_pop_take_v1(array(select 1 from unnest(v_searched)), v_searched, array[null::text],
+                                           array[p_group], array[1], array[v_budget], array[v_max_partitions]) as t;
+            end if;
+            exit when not v_restricted or coalesce(v_partitions, '{}') = '{}';
             select a.partition_ids, a.caps into v_partitions, v_caps
             from queen.log_pop_admit_v1(array(select 1 from unnest(v_partitions)), v_partitions, array[null::text], array[p_group],
                                         array[p_budget]) as a;
-        end if;
+            exit when v_partitions is not null;
+            v_searched := array(select q.id from queen.queues q
+                                where q.id = any (v_known) and not queen.claim_is_restricted_v1(row(q.*), p_group));
+        end loop;
         if v_newest_queues is not null then
             select array_agg(p.id order by u.ord) filter (where p.queue_id <> all (v_newest_queues)),
                    array_agg(u.cap order by u.ord) filter (where p.queue_id <> all (v_newest_queues)),

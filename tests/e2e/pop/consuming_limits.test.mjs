@@ -88,6 +88,10 @@ describe('pauses and limits on consuming', () => {
             await full(queue, { maxConcurrency: 1 });
             return () => queen.configure(queue, { maxConcurrency: 2 });
         },
+        'a seek of the leased partition': async (queue, queen) => {
+            await full(queue, { maxConcurrency: 1 });
+            return () => queen.post(`/api/v1/consumer-groups/g/queues/${queue}/partitions/a/seek`, { toEnd: true });
+        },
         'a removed rateLimit': async (queue, queen) => {
             await full(queue, HOURLY(1));
             return () => queen.configure(queue, { rateLimit: null });
@@ -96,12 +100,21 @@ describe('pauses and limits on consuming', () => {
             const batch = await full(queue, { maxConcurrency: 1 });
             return () => new Batch(queen, batch.json).complete();
         },
+        'an ack of a lease from the ready board': async (queue, queen) => {
+            await (await far.queen.take(queue, ['a', 'b'], { ...NOW, batch: 2, partitions: 2 })).complete();
+            await far.queen.nothing(queue, { ...LONG, timeout: 1 });
+            for (const name of ['a', 'b']) await far.queen.push(queue, [`${name}2`], name);
+            const batch = await far.queen.take(queue, ['a2'], NOW);
+            await queen.configure(queue, { maxConcurrency: 1 });
+            return () => new Batch(queen, batch.json).complete();
+        },
         'an ack in a transaction': async (queue, queen) => {
             const { partitionId, leaseId } = await full(queue, { maxConcurrency: 1 });
             const operations = [{ type: 'ack', transactionId: 'a', partitionId, leaseId, consumerGroup: 'g' }];
             return async () => assert.equal((await queen.post('/api/v1/transaction', { operations })).json.success, true);
         },
     };
+    /* They take turns. The fourth and seventh case need the first kind on their own host. */
     const polls = [
         (queue) => far.queen.popPartition(queue, 'b', LONG),
         (queue) => far.queen.pop(queue, LONG),
