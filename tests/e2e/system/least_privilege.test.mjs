@@ -5,6 +5,7 @@ import { startInstance } from '../../lib/instance.mjs';
 import { databaseUrl, psql, startPostgres } from '../../lib/postgres.mjs';
 import { Queen } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
+import * as schedules from '../../lib/schedules.mjs';
 
 const ROLE = 'Queen-App'; // needs quoting
 
@@ -53,6 +54,35 @@ describe('least privilege', () => {
         await queen.take('later', ['t'], {}, { waitMs: 20000 });
         assert.equal((await queen.get('/api/v1/status')).status, 200);
         assert.equal((await queen.delete('q')).status, 200);
+    });
+
+    it('the role pauses, limits, schedules, searches and ends a lease', async () => {
+        const call = async (method, target, body) => {
+            const answer = await queen.request(method, `/api/v1/${target}`, { body: JSON.stringify(body) });
+            assert.equal(answer.status, 200, `${method} ${target}: ${answer.text}`);
+            return answer.json;
+        };
+        const group = { consumerGroup: 'g' };
+        await queen.configure('flow', { maxConcurrency: 1, rateLimit: { messages: 2, perSeconds: 3600 } });
+        await schedules.put(queen, 'flow', 'k');
+        await schedules.makeDue(instance, 'flow', 0);
+        await schedules.fired(queen, 'flow', 'k', 0);
+        const tick = `k@${schedules.past(0)}`;
+        await call('POST', 'consumer-groups/g/queues/flow/pause');
+        await queen.nothing('flow', group);
+        await call('POST', 'consumer-groups/g/queues/flow/resume');
+        await queen.take('flow', [tick], group);
+        assert.equal((await call('POST', 'consumer-groups/g/queues/flow/partitions/Default/end-lease')).ended, true);
+        await (await queen.take('flow', [tick], group)).ack([[tick, 'failed', 'declined']]);
+        const { partitions: [{ state, lastError }], schedules: { count } } = await call('GET', 'resources/queues/flow/why');
+        assert.deepEqual([state, lastError.error, count], ['rate_limit', 'declined', 1]);
+        assert.equal((await call('GET', `messages/search?queue=flow&transactionId=${tick}`)).messages.length, 1);
+        for (const target of ['schedules', 'resources/queue-options', 'resources/activity?queue=flow']) await call('GET', target);
+        assert.equal((await call('DELETE', 'schedules/flow/k')).deleted, true);
+        await call('DELETE', 'consumer-groups/g/queues/flow');
+    });
+
+    it('no process is denied anything', () => {
         assert.doesNotMatch(instance.log('worker') + instance.log('keeper') + instance.log('flusher'), /permission denied/);
     });
 

@@ -1,26 +1,29 @@
-// A host of the last release keeps running while the current build migrates its database, and then serves the new schema alone.
-// upgrade.test.mjs covers the stored data, and hosts of both versions side by side.
+// A host of the last release keeps running while the current build migrates its database, and then serves the new schema.
+// It obeys the pauses and limits that a current host sets. upgrade.test.mjs covers the stored data, and work that passes between both versions.
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { deadLetters } from '../../lib/dead_letters.mjs';
 import { hold } from '../../lib/hold.mjs';
+import { startInstance } from '../../lib/instance.mjs';
 import { Batch, Queen, sleep, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
 import { buildRelease, RELEASES, skipWithout } from '../../lib/release.mjs';
+import * as schedules from '../../lib/schedules.mjs';
 
 const RELEASE = RELEASES.at(-1);
 const LEASE_SECONDS = 3; // a pop that is answered 503 may have left a lease
 
 let old;
 
-async function call(method, target, body) {
-    const answer = await old.request(method, `/api/v1/${target}`, { body: JSON.stringify(body) });
+async function call(method, target, body, host = old) {
+    const answer = await host.request(method, `/api/v1/${target}`, { body: JSON.stringify(body) });
     assert.ok(answer.status < 300 && answer.json.success !== false, `${method} ${target}: ${answer.status} ${answer.text}`);
     return answer.json;
 }
 
 const get = (target) => call('GET', target);
+const databaseUrl = () => `host=${old.instance.runDir}/postgres user=queen dbname=queen`;
 
 /* Producers and consumers that repeat a request after a 503. Any other failure ends up in `errors`. */
 class Load {
@@ -144,7 +147,7 @@ async function drain(queue, consumerGroup, parameters) {
 async function migrateSlowly() {
     const resume = await hold(old.instance, 'lock table queen.schema_functions');
     let result;
-    const migrated = queenctl(`host=${old.instance.runDir}/postgres user=queen dbname=queen`, ['migrate']).then((ended) => (result = ended));
+    const migrated = queenctl(databaseUrl(), ['migrate']).then((ended) => (result = ended));
     const paused = async () => await old.instance.psql("select count(*) from pg_locks where relation = 'queen.schema_functions'::regclass and not granted") !== '0';
     try {
         await until(async () => result ?? await paused(), 'the migrations');
@@ -322,6 +325,99 @@ describe(`a host of ${RELEASE} in a rolling upgrade`, { skip: skipWithout(RELEAS
         await old.push(queue, ['i1'], 'idle');
         assert.equal((await get(`resources/partitions?queue=${queue}&count=true`)).total, 1);
         assert.deepEqual(await drain(queue, 'g'), { idle: ['i1'] });
+    });
+
+    describe('beside a current host', () => {
+        const group = { consumerGroup: 'g', leaseSeconds: 3600 };
+        const WAIT = { wait: true, timeout: 60000 };
+        let current;
+        const callCurrent = (method, target, body) => call(method, target, body, current);
+
+        /* Three partitions with two messages each. The old host has served the group before, so it takes its fast paths. */
+        async function busyQueue(queue) {
+            for (const id of ['first', 'second']) {
+                await old.push(queue, [id], 'a');
+                await drain(queue, 'g');
+            }
+            for (const partition of ['a', 'b', 'c']) await old.push(queue, [`${partition}1`, `${partition}2`], partition);
+            return queue;
+        }
+
+        /* The server chooses the partitions. */
+        async function take(host, queue, count, parameters) {
+            const { json } = await host.pop(queue, { ...group, ...WAIT, batch: 10, ...parameters });
+            assert.equal(json.messages.length, count);
+            return new Batch(host, json);
+        }
+
+        async function assertHeld(queue) {
+            await old.configure(queue);
+            await old.configure(queue, { leaseTime: 300 }, { mode: 'replace' });
+            for (const parameters of [{ batch: 1 }, { batch: 10 }, { partitions: 3 }, { autoAck: true }]) await old.nothing(queue, { ...group, ...parameters });
+            assert.equal((await old.popPartition(queue, 'c', group)).status, 204);
+        }
+
+        before(async () => {
+            current = new Queen(await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL: databaseUrl() } }));
+        });
+
+        after(async () => {
+            current?.close();
+            await current?.instance.stop();
+        });
+
+        for (const [what, setPaused] of Object.entries({
+            queue: (queue, paused) => current.configure(queue, { paused }),
+            group: (queue, paused) => callCurrent('POST', `consumer-groups/g/queues/${queue}/${paused ? 'pause' : 'resume'}`),
+        })) {
+            it(`obeys and keeps the pause of a ${what}`, async () => {
+                const queue = await busyQueue(`paused-${what}`);
+                await setPaused(queue, true);
+                const poll = old.pop(queue, { ...group, ...WAIT });
+                await assertHeld(queue);
+                await old.push(queue, ['d1'], 'd');
+                assert.equal((await get(`resources/queues/${queue}/depth?group=g`)).processing, 0);
+                await setPaused(queue, false);
+                assert.equal((await poll).status, 200);
+            });
+        }
+
+        it('obeys and keeps maxConcurrency', async () => {
+            const queue = await busyQueue('capped');
+            await current.configure(queue, { maxConcurrency: 2 });
+            const batch = await take(current, queue, 2);
+            await take(old, queue, 2, { partitions: 3 });
+            await assertHeld(queue);
+            await batch.complete();
+            await take(old, queue, 2);
+        });
+
+        it('obeys and keeps rateLimit', async () => {
+            const queue = await busyQueue('throttled');
+            await current.configure(queue, { rateLimit: { messages: 3, perSeconds: 3600 } });
+            await take(current, queue, 2);
+            await take(old, queue, 1);
+            await assertHeld(queue);
+            await current.nothing(queue, group);
+        });
+
+        it('receives each tick of a schedule once', async () => {
+            await old.configure('ticks', { dedupWindowSeconds: 0 });
+            await schedules.put(current, 'ticks', 'k');
+            const seconds = [1, 2];
+            for (const second of seconds) {
+                await schedules.makeDue(current.instance, 'ticks', second);
+                await schedules.fired(current, 'ticks', 'k', second);
+            }
+            assert.deepEqual(await drain('ticks', 'g'), { Default: seconds.map((second) => `k@${schedules.past(second)}`) });
+        });
+
+        it('deletes the schedules of a queue with it', async () => {
+            await old.configure('unscheduled');
+            await schedules.put(current, 'unscheduled', 'k');
+            await call('DELETE', 'resources/queues/unscheduled');
+            assert.deepEqual((await callCurrent('GET', 'schedules/unscheduled')).schedules, []);
+        });
     });
 
     it('calls no function that is gone or ambiguous', () => {

@@ -6,13 +6,15 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { signal, startInstance } from '../../lib/instance.mjs';
 import { databaseUrl, startPostgres } from '../../lib/postgres.mjs';
-import { Queen, until } from '../../lib/queen.mjs';
+import { Queen, QUEUE_MODE, until } from '../../lib/queen.mjs';
 
 const TENANT = '11111111-1111-4111-8111-111111111111';
 let queen;
 const remove = (target) => queen.request('DELETE', `/api/v1/${target}`);
 const read = async (target) => (await queen.get(`/api/v1/${target}`)).json;
 const holds = (queue, ids) => queen.take(queue, ids, { batch: 10 }, { waitMs: 20000 });
+const putSchedule = (queue) => queen.request('PUT', `/api/v1/schedules/${queue}/k`, { body: '{"everySeconds":3600,"payload":1}' });
+const actOnGroup = (queue, action) => queen.post(`/api/v1/consumer-groups/${QUEUE_MODE}/queues/${queue}/${action}`, {});
 const noDeadLetters = async (queue) => assert.deepEqual((await queen.dlq({ queue })).json.messages, []);
 
 async function leased(queue, parameters) {
@@ -90,6 +92,42 @@ const CALLS = {
         prepare: (queue) => queen.post('/api/v1/timers', { operations: [{ op: 'schedule', queue, timerKey: 'k', delayMs: 3600000, txn: 't', payload: btoa('1') }] }),
         send: (queue) => remove(`timers/${queue}/k`),
         check: async (queue) => assert.equal((await read(`timers/${queue}/k`)).found, false),
+    },
+    'schedule-put': {
+        statement: /schedule_(put|get)/,
+        prepare: (queue) => queen.configure(queue),
+        send: putSchedule,
+        check: async (queue) => assert.equal((await read(`schedules/${queue}/k`)).everySeconds, 3600),
+    },
+    'schedule-delete': {
+        statement: /schedule_delete/,
+        prepare: putSchedule,
+        send: (queue) => remove(`schedules/${queue}/k`),
+        check: async (queue) => assert.deepEqual((await read(`schedules/${queue}`)).schedules, []),
+    },
+    'queue-pause': {
+        statement: /configure_queue/,
+        prepare: (queue) => queen.push(queue, ['a']),
+        send: (queue) => queen.post('/api/v1/configure', { queue, options: { paused: true } }),
+        check: (queue) => queen.nothing(queue),
+    },
+    'group-pause': {
+        statement: /group_pause/,
+        prepare: (queue) => queen.push(queue, ['a']),
+        send: (queue) => actOnGroup(queue, 'pause'),
+        check: (queue) => queen.nothing(queue),
+    },
+    'group-resume': {
+        statement: /group_pause/,
+        prepare: (queue) => queen.push(queue, ['a']).then(() => actOnGroup(queue, 'pause')),
+        send: (queue) => actOnGroup(queue, 'resume'),
+        check: (queue) => holds(queue, ['a']),
+    },
+    'end-lease': {
+        statement: /lease_end/,
+        prepare: leased,
+        send: (queue) => actOnGroup(queue, 'partitions/Default/end-lease'),
+        check: (queue) => holds(queue, ['a', 'b']),
     },
     'queue-delete': {
         statement: /queue_delete/,
@@ -202,7 +240,7 @@ describe('a failover while commits wait for the standby', () => {
             workers: 1,
             env: {
                 QUEEN_DATABASE_URL: databaseUrl([primary, standby], { user: 'broker' }), QUEEN_REQUEST_TIMEOUT_MS: '50000',
-                QUEEN_ADMIN_CONNECTIONS: '8', QUEEN_REPORT_CONNECTIONS: '8', QUEEN_KV_CONNECTIONS: '3',
+                QUEEN_ADMIN_CONNECTIONS: '14', QUEEN_REPORT_CONNECTIONS: '8', QUEEN_KV_CONNECTIONS: '3',
                 QUEEN_ACK_CONNECTIONS: '3', // the worker takes over the flusher's ack if the restart is slow
             },
         }));

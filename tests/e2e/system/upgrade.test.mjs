@@ -5,8 +5,9 @@ import { after, before, describe, it } from 'node:test';
 import { ephemeral } from '../../lib/ephemeral.mjs';
 import { Instance } from '../../lib/instance.mjs';
 import { makeOld } from '../../lib/old_queue.mjs';
-import { Queen, until } from '../../lib/queen.mjs';
+import { Batch, Queen, query, until } from '../../lib/queen.mjs';
 import { buildRelease, RELEASES, skipWithout } from '../../lib/release.mjs';
+import * as schedules from '../../lib/schedules.mjs';
 
 const SETTINGS = { QUEEN_BUILD_DIR: '' };
 const SECOND_RELEASE_SETTINGS = { ...SETTINGS, QUEEN_TENANCY_HEADER: 'true', QUEEN_ENCRYPTION_KEY: 'a1'.repeat(32) };
@@ -28,6 +29,16 @@ const deadLetters = async (queue) => (await get(`/api/v1/dlq?queue=${queue}`)).m
 function succeeded(answer) {
     assert.ok(answer.status < 300 && answer.json.success !== false, answer.text);
     return answer.json;
+}
+
+async function search(criteria) {
+    const found = [];
+    for (let cursor; cursor !== null;) {
+        const { messages, next } = await get(`/api/v1/messages/search${query({ ...criteria, cursor })}`);
+        found.push(...messages);
+        cursor = next;
+    }
+    return found;
 }
 
 /* Deep equality, except that objects may have gained members. */
@@ -138,6 +149,39 @@ const DATA = {
             await settle(await take('old', ['t3']), 't3', 'completed', false);
             await queen.nothing('old');
             assert.deepEqual((await deadLetters('old')).map((letter) => letter.data), [PAYLOADS[2], PAYLOADS[1]]);
+        };
+    },
+
+    async 'an old backlog that can be searched, paused, limited and scheduled'() {
+        const group = { consumerGroup: 'g', leaseSeconds: 3600 };
+        await post('/api/v1/push', { items: items('backlog', 'a') });
+        await take('backlog', ['t0', 't1'], group);
+        await queen.push('backlog', ['b0', 'b1'], 'b');
+        await makeOld(queen.instance, 'backlog');
+        return async () => {
+            const hit = (transactionId, state) => [{ transactionId, groups: [{ name: 'g', state }] }];
+            assertKept(await search({ queue: 'backlog', transactionId: 't0' }), hit('t0', 'processing'));
+            assertKept(await search({ queue: 'backlog', text: 'compressible' }), hit('t2', 'pending'));
+
+            await queen.configure('backlog', { paused: true });
+            await queen.nothing('backlog', group);
+            await queen.configure('backlog', { paused: false });
+            await post('/api/v1/consumer-groups/g/queues/backlog/pause', {});
+            await queen.nothing('backlog', group);
+            await post('/api/v1/consumer-groups/g/queues/backlog/resume', {});
+
+            await queen.configure('backlog', { maxConcurrency: 1, rateLimit: { messages: 1, perSeconds: 3600 } });
+            await queen.nothing('backlog', group); // the release's lease holds the place
+            assertKept(await post('/api/v1/consumer-groups/g/queues/backlog/partitions/a/end-lease', {}), { ended: true, redelivered: 2 });
+            const batch = new Batch(queen, await get('/api/v1/pop/queue/backlog/partition/b?consumerGroup=g&batch=10'));
+            assertKept(batch.messages, [{ transactionId: 'b0' }]);
+            await batch.complete();
+            await queen.nothing('backlog', group);
+
+            await schedules.put(queen, 'backlog', 'k', { everySeconds: schedules.NEVER, partition: 'b', payload: 1 });
+            await schedules.makeDue(queen.instance, 'backlog', 0);
+            await schedules.fired(queen, 'backlog', 'k', 0);
+            assertKept(await search({ queue: 'backlog', transactionId: `k@${schedules.past(0)}` }), [{ partition: 'b', offset: 2, data: 1 }]);
         };
     },
 };

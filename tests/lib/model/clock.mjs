@@ -23,10 +23,12 @@ export function passHours(instance, hours) {
             perform pg_advisory_xact_lock(hashtextextended('queen.log_txns_purge', 42));
             for v_shift in
                 select format('update %s set %s', c.oid::regclass,
-                              string_agg(format('%1$I = %1$I - interval ''${hours} hours''', a.attname), ', '))
+                              string_agg(format(case when a.attndims = 0 then '%1$I = %1$I - %2$s'
+                                                     else '%1$I = array(select t - %2$s from unnest(%1$I) as t)' end,
+                                                a.attname, 'interval ''${hours} hours'''), ', '))
                 from pg_class c join pg_attribute a on a.attrelid = c.oid
                 where c.relnamespace = 'queen'::regnamespace and c.relkind = 'r' and c.relname !~ '${STATISTICS_TABLES}'
-                  and a.atttypid = 'timestamptz'::regtype
+                  and a.atttypid in ('timestamptz'::regtype, 'timestamptz[]'::regtype) and a.attgenerated = ''
                 group by c.oid
             loop
                 execute v_shift;

@@ -1,10 +1,28 @@
 // The steps and outcomes that a run must contain. A walk that no longer reaches one of them would pass without testing it.
 import { WEIGHTS } from './walk.mjs';
 
+const HOLDS = ['paused', 'group_paused', 'max_concurrency', 'rate_limit'];
+
 const CASES = {
     step: Object.keys(WEIGHTS),
     push: ['duplicate', 'same id after the window', 'same id with dedup off'],
-    pop: ['ready', 'leased', 'paused', 'drained'],
+    pop: ['ready', 'leased', 'retry_pause', 'drained', ...HOLDS],
+    why: ['ready', 'leased', 'retry_pause', ...HOLDS],
+    'waiting poll': ['not held', ...HOLDS],
+    rateLimit: ['batch cut', 'part of the window passed', 'all of the window passed'],
+    race: ['for places', 'for messages'],
+    'pop of several partitions': ['cut by maxConcurrency', 'cut by rateLimit'],
+    create: ['kept a pause or limit'],
+    schedule: [
+        'created', 'unchanged', 'new payload', 'new timing', 'not due', 'tick', 'one tick for several', 'tick with a duplicate id', 'tick into a paused queue',
+    ],
+    seek: ['skipped', 'redelivered'],
+    'dry seek': ['skipped', 'redelivered'],
+    clear: ['skipped'],
+    'remove group': ['redelivered'],
+    'end-lease': ['redelivered', 'no live lease'],
+    'dry end-lease': ['redelivered'],
+    'dead letter by request': ['skipped', 'redelivered', 'refused'],
     ack: [
         'success', 'success leaseReleased', 'success leaseReleased dlq', 'success noop', 'invalid or expired lease', 'already committed', 'unresolvable',
         'on the same host', 'on another host', 'repeat of a release', 'without a lease id after expiry', 'deleted under its lease',

@@ -4,6 +4,13 @@
 const NO_FAILURES = { count: 0, offset: null, pausedUntil: 0 };
 const NO_EXPIRIES = { head: null, count: 0, alone: 0, singlyUntil: 0 };
 
+/* What a move of each cursor to the offset targetOf(cursor) skips and redelivers. Deleted and unwritten messages are neither. */
+export function countMoves(cursors, targetOf) {
+    const distances = cursors.map((cursor) => targetOf(cursor) - Math.min(cursor.head, cursor.log.end));
+    const sum = (sign) => distances.reduce((total, distance) => total + Math.max(sign * distance, 0), 0);
+    return { skipped: sum(1), redelivered: sum(-1) };
+}
+
 export class Cursor {
     next = 0; // the first offset that is not settled
     batch = null; // {lease, from, end, attempt, leasedAt, expiresAt}, kept after its lease has expired
@@ -15,8 +22,8 @@ export class Cursor {
     lastPauseEnd = 0;
     changedAt = 0; // the queue's event number of the last lease, release or move
 
-    constructor(queue, group, log) {
-        Object.assign(this, { queue, group, log, name: `${group}/${log.name}` });
+    constructor(queue, flow, log) {
+        Object.assign(this, { queue, flow, log, group: flow.group, name: `${flow.group}/${log.name}` });
     }
 
     get head() {
@@ -30,7 +37,18 @@ export class Cursor {
     get state() {
         if (this.liveLease) return 'leased';
         if (this.head >= this.log.end) return 'drained';
-        return this.failures.pausedUntil > this.queue.now ? 'paused' : 'ready';
+        return this.failures.pausedUntil > this.queue.now ? 'retry_pause' : 'ready';
+    }
+
+    /* The state with the group's hold. A retry pause hides a limit, but not a pause. */
+    get heldState() {
+        const { state, flow: { hold } } = this;
+        return (state === 'ready' && hold) || (state === 'retry_pause' && hold?.endsWith('paused')) ? hold : state;
+    }
+
+    /* The stored messages that the end of the live lease would redeliver. */
+    get leasedCount() {
+        return this.liveLease ? Math.max(this.batch.end - this.head, 0) : 0;
     }
 
     /* Whether maxDeliveries may limit the next pop to one message. */
@@ -41,8 +59,8 @@ export class Cursor {
     /* Returns {messages, attempt}, or null if there is nothing to deliver. */
     pop(lease, parameters) {
         const { batch: size, autoAck, leaseSeconds = this.queue.options.leaseTime } = parameters;
-        this.queue.saw(`pop: ${this.state}`);
-        if (this.state !== 'ready') return null;
+        this.queue.saw(`pop: ${this.heldState}`);
+        if (this.heldState !== 'ready') return null;
         const from = this.head;
         if (autoAck) this.expiries = NO_EXPIRIES; // it takes no lease that could expire
         else if (this.#countExpiry(size)) {
@@ -52,7 +70,10 @@ export class Cursor {
         }
         const singly = from < this.expiries.singlyUntil;
         if (singly && size > 1) this.queue.saw('maxDeliveries: single delivery');
-        const messages = this.log.messages.slice(from, from + (singly ? 1 : size));
+        const wanted = this.log.messages.slice(from, from + (singly ? 1 : size));
+        const messages = wanted.slice(0, this.flow.room);
+        if (messages.length < wanted.length) this.queue.saw('rateLimit: batch cut');
+        this.flow.spend(messages.length);
         const attempt = !autoAck && this.lastBatch?.from === from ? this.lastBatch.attempt + 1 : 1;
         this.next = from;
         this.batch = this.lastBatch = { lease, from, end: from + messages.length, attempt, leasedAt: this.queue.now, expiresAt: this.queue.now + leaseSeconds };
@@ -87,6 +108,11 @@ export class Cursor {
     moveTo(next) {
         this.#finish(next);
         this.expiries = NO_EXPIRIES;
+    }
+
+    startAnew() {
+        Object.assign(this, new Cursor(this.queue, this.flow, this.log), { passed: this.passed });
+        this.moveTo(this.log.start);
     }
 
     #release() {

@@ -1,4 +1,4 @@
-// The queue options of a walk. Every duration is a whole number of hours, so the real time that a walk takes decides nothing.
+// The queue options of a walk. Every duration is a multiple of half an hour, so the real time that a walk takes decides nothing.
 
 export const HOUR = 3600;
 
@@ -32,4 +32,11 @@ export function someOptions(random, variant) {
         maxWaitTimeSeconds: 0,
         ...inTurn(RETENTION),
     };
+}
+
+/* Changes one limit or both. A window of the rate ends on a half hour, because the server may count a message a little longer. */
+export function someLimits(random) {
+    const maxConcurrency = random.pick([null, 0, 1, 2, 2]);
+    const rateLimit = random.chance(0.5) ? { messages: random.pick([2, 5, 12]), perSeconds: random.pick([0.5, 1.5, 2.5]) * HOUR } : null;
+    return random.pick([{ maxConcurrency, rateLimit }, { maxConcurrency }, { rateLimit }]);
 }

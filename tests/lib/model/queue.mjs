@@ -1,6 +1,7 @@
 // The model of one tenant's queue: what it must answer, as plain data and rules. It knows nothing of HTTP or tables.
-import { Cursor } from './cursor.mjs';
+import { countMoves, Cursor } from './cursor.mjs';
 import { DeadLetters } from './dead_letters.mjs';
+import { Flow } from './flow.mjs';
 import { Log } from './log.mjs';
 
 export class QueueModel {
@@ -9,12 +10,14 @@ export class QueueModel {
     counter = 0; // a key that transactions increment
     seen = []; // names of the cases that occurred, for coverage.mjs
     deadLetters = new DeadLetters(this);
+    schedule = null;
 
     /* options: those of the configure route. */
     constructor(partitions, groups, options) {
         this.options = options;
         this.logs = partitions.map((name) => new Log(this, name));
-        this.cursors = groups.flatMap((group) => this.logs.map((log) => new Cursor(this, group, log)));
+        this.flows = groups.map((group) => new Flow(this, group));
+        this.cursors = this.flows.flatMap((flow) => this.logs.map((log) => new Cursor(this, flow, log)));
     }
 
     saw(name) {
@@ -36,6 +39,10 @@ export class QueueModel {
 
     cursorsOn(log) {
         return this.cursors.filter((cursor) => cursor.log === log);
+    }
+
+    cursorsOf(group) {
+        return this.cursors.filter((cursor) => cursor.group === group);
     }
 
     /* Returns a function that undoes all acks from now on. */
@@ -67,14 +74,25 @@ export class QueueModel {
         return cursors.length;
     }
 
-    /* Returns the number of deleted messages. */
+    /* skipped: the messages that the slowest group of each partition had yet to complete. */
     clear(logs) {
-        const count = logs.reduce((sum, log) => sum + log.end - log.start, 0);
+        const counts = { cleared: 0, skipped: 0, redelivered: 0 };
         for (const log of logs) {
+            counts.cleared += log.end - log.start;
+            counts.skipped += Math.max(0, ...this.cursorsOn(log).map(({ head }) => log.end - head));
             log.start = log.end;
             for (const cursor of this.cursorsOn(log)) cursor.moveTo(log.end);
         }
-        return count;
+        return counts;
+    }
+
+    /* The group starts anew at its next pop. Only its pause stays. */
+    removeGroup(flow) {
+        const cursors = this.cursorsOf(flow.group);
+        const counts = countMoves(cursors, ({ log }) => log.start);
+        for (const cursor of cursors) cursor.startAnew();
+        flow.spent = [];
+        return counts;
     }
 
     pass(seconds) {

@@ -3,7 +3,7 @@ import { QUEUE_MODE, query, sleep } from '../queen.mjs';
 import { HOUR } from './options.mjs';
 import { GROUPS } from './tenant.mjs';
 
-const WAIT = { wait: true, timeout: 20000 };
+export const WAIT = { wait: true, timeout: 60000 };
 
 export function someMessage(t, log = t.random.pick(t.model.logs)) {
     const number = ++t.lastBody;
@@ -26,8 +26,12 @@ function somePop(t) {
     return { batch: 1 + t.random.below(5), leaseSeconds: t.random.chance(0.15) ? 30 * HOUR : undefined };
 }
 
-/* Pops from these cursors of one group. The server chooses among partitions, so this sends as many concurrent pops as drain the choice. */
-async function pop(t, path, cursors, parameters) {
+export const queuePath = (t) => `/pop/queue/${t.queue}`;
+export const partitionPath = (t, log) => `${queuePath(t)}/partition/${log.name}`;
+export const popTarget = (path, group, parameters) => path + query({ consumerGroup: group === QUEUE_MODE ? undefined : group, ...parameters });
+
+/* Pops in the model: one lease for each cursor, or with `partitions` one for all. */
+export function claim(t, cursors, parameters) {
     const race = { from: t.model.nextEvent() };
     const sharedLease = parameters.partitions && t.model.newLease(race);
     const claims = cursors.map((cursor) => {
@@ -35,15 +39,18 @@ async function pop(t, path, cursors, parameters) {
         return { cursor, lease, host: t.walk.host, ...cursor.pop(lease, parameters) };
     }).filter(({ messages }) => messages);
     race.to = t.model.nextEvent();
-    const count = sharedLease ? 1 : Math.max(claims.length, 1);
-    const waits = count > 1 || (claims.length > 0 && !sharedLease && t.random.chance(0.3));
-    const [{ group }] = cursors;
-    const target = path + query({ consumerGroup: group === QUEUE_MODE ? undefined : group, ...parameters, ...(waits && WAIT) });
-    const answers = await Promise.all(Array.from({ length: count }, () => t.request('GET', target)));
-    for (const { status, text } of answers) if (status !== 204 && status !== 200) t.expect(`${target}: ${text}`, status, 200);
+    return claims;
+}
 
-    const received = answers.flatMap((answer) => (answer.status === 200 ? answer.json.messages : []))
-        .sort((a, b) => a.partition.localeCompare(b.partition));
+/* Pops on the server, and resolves to the messages. */
+export async function receive(t, target, host) {
+    const answer = await t.request('GET', target, undefined, host);
+    if (answer.status !== 204 && answer.status !== 200) t.expect(`${target}: ${answer.text}`, answer.status, 200);
+    return answer.status === 200 ? answer.json.messages : [];
+}
+
+export function expectClaims(t, target, received, claims, { autoAck }) {
+    received.sort((a, b) => a.partition.localeCompare(b.partition));
     t.expect(`${target} ${claims.map(({ cursor, lease }) => `${cursor.name}=L${lease.grantedAt}`)}`,
         received.map((m) => `${m.partition}@${m.offset} ${m.transactionId} ${m.data} #${m.deliveryAttempt}`),
         claims.flatMap(({ cursor, messages, attempt }) => messages.map((m) => `${cursor.log.name}@${m.offset} ${m.id} ${m.body} #${attempt}`)));
@@ -52,31 +59,44 @@ async function pop(t, path, cursors, parameters) {
         t.partitionIds.set(cursor.log, partitionId);
         lease.id = leaseId;
     }
-    if (!parameters.autoAck) t.deliveries.push(...claims);
+    if (!autoAck) t.deliveries.push(...claims);
+}
+
+/* Pops from these cursors of one group. The server chooses among partitions, so this sends as many concurrent pops as drain the choice.
+ * Returns false if a limit would not let them. */
+async function pop(t, path, cursors, parameters) {
+    const [{ group, flow }] = cursors;
+    if (flow.leavesChoice(cursors, parameters.batch)) return false;
+    const claims = claim(t, cursors, parameters);
+    const count = parameters.partitions ? 1 : Math.max(claims.length, 1);
+    const waits = count > 1 || (claims.length > 0 && !parameters.partitions && t.random.chance(0.3));
+    const target = popTarget(path, group, { ...parameters, ...(waits && WAIT) });
+    const answers = await Promise.all(Array.from({ length: count }, () => receive(t, target)));
+    expectClaims(t, target, answers.flat(), claims, parameters);
 }
 
 export function popPartition(t, cursor = t.random.pick(t.model.cursors), more = { autoAck: t.random.chance(0.15) || undefined }) {
-    return pop(t, `/pop/queue/${t.queue}/partition/${cursor.log.name}`, [cursor], { ...somePop(t), ...more });
+    return pop(t, partitionPath(t, cursor.log), [cursor], { ...somePop(t), ...more });
 }
 
 export async function popQueue(t, group = t.random.pick(GROUPS)) {
-    const cursors = t.model.cursors.filter((cursor) => cursor.group === group);
-    const [path, selector] = t.random.chance(0.2) ? ['/pop', { namespace: t.namespace }] : [`/pop/queue/${t.queue}`, {}];
+    const cursors = t.model.cursorsOf(group);
+    const [path, selector] = t.random.chance(0.2) ? ['/pop', { namespace: t.namespace }] : [queuePath(t), {}];
     const parameters = { ...somePop(t), ...selector };
-    await pop(t, path, cursors, parameters);
+    if (await pop(t, path, cursors, parameters) === false) return popPartition(t, t.random.pick(cursors.filter(({ state }) => state === 'ready')));
     await pop(t, path, cursors, parameters); // nothing is left
 }
 
 /* One lease on several partitions. */
 export function popSeveral(t, group = t.random.pick(GROUPS)) {
-    const cursors = t.model.cursors.filter((cursor) => cursor.group === group);
+    const cursors = t.model.cursorsOf(group);
     if (cursors.filter(({ state }) => state === 'ready').length < 2 || cursors.some((cursor) => cursor.suspectsPoison)) return false;
     return pop(t, '/pop', cursors, { namespace: t.namespace, batch: 10000, partitions: cursors.length });
 }
 
 /* Takes a short lease and lets it run out on the real clock, which the hosts' shared memory follows too. */
 export async function abandon(t) {
-    const cursor = t.random.pick(t.model.cursors.filter(({ state, suspectsPoison }) => state === 'ready' && !suspectsPoison));
+    const cursor = t.random.pick(t.model.cursors.filter(({ heldState, suspectsPoison }) => heldState === 'ready' && !suspectsPoison));
     if (!cursor) return false;
     await popPartition(t, cursor, { leaseSeconds: 1 });
     await sleep(1050);

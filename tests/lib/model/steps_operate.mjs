@@ -1,32 +1,68 @@
 // The steps of an operator, and the reads that compare the stored state with the model.
 import { query } from '../queen.mjs';
+import { countMoves } from './cursor.mjs';
 import { HOUR } from './options.mjs';
 import { popPartition } from './steps_deliver.mjs';
 import { GROUPS } from './tenant.mjs';
 
-const WHY_STATES = { leased: 'leased', retry_pause: 'paused', lease_expired: 'ready', retrying: 'ready', waiting: 'ready' };
+const READY_STATES = ['lease_expired', 'retrying', 'waiting', 'crash_loop'];
 
+const stateOf = ({ state, leasedUntil }) => (leasedUntil ? 'leased' : READY_STATES.includes(state) ? 'ready' : state);
 const messagePath = (t, log, id) => `/messages/${t.partitionIds.get(log)}/${encodeURIComponent(id)}`;
 const letterText = ({ cursor, message, body }) => `${cursor.name} ${message.id} ${body}`;
 const listedText = ({ consumerGroup, partition, transactionId, data }) => `${consumerGroup}/${partition} ${transactionId} ${data}`;
 
-async function fetchFrom(t, log, offset) {
+export async function fetchFrom(t, log, offset) {
     return (await t.call('POST', '/fetch', { entries: [{ queue: t.queue, partition: log.name, offset }] })).entries[0];
 }
 
-/* To the first message that is younger than `hours`; 0 is the end. */
-export async function seek(t, cursor = t.random.pick(t.model.cursors), hours = t.random.pick([0, 2, 30, 200])) {
-    const { group, log } = cursor;
-    const { success } = await t.call('POST', `/consumer-groups/${group}/queues/${t.queue}/partitions/${log.name}/seek`,
-        hours === 0 ? { toEnd: true } : { timestamp: new Date(Date.now() - (hours - 0.5) * HOUR * 1000) });
-    cursor.moveTo(log.messages.slice(log.start).find(({ offset }) => log.age(offset) < hours * HOUR)?.offset ?? log.end);
-    t.expect(`seek ${cursor.name} to ${hours} h ago, offset ${cursor.next}`, success, true);
+/* Compares the members that the model knows, which include the counts of an action that moves cursors. */
+function expectCounts(t, action, detail, answer, expected) {
+    t.expect(`${action} ${detail}`, Object.fromEntries(Object.keys(expected).map((name) => [name, answer[name]])), expected);
+    for (const name of ['skipped', 'redelivered']) if (expected[name] > 0) t.model.saw(`${action}: ${name}`);
 }
+
+/* To the first message that is younger than `hours`; 0 is the end. Several cursors are all those of a group. */
+async function seekCursors(t, cursors, hours = t.random.pick([0, 2, 30, 200])) {
+    const [first] = cursors;
+    const path = `/consumer-groups/${first.group}/queues/${t.queue}${cursors.length === 1 ? `/partitions/${first.log.name}` : ''}/seek`;
+    const target = hours === 0 ? { toEnd: true } : { timestamp: new Date(Date.now() - (hours - 0.5) * HOUR * 1000) };
+    const offsetOf = ({ log }) => log.messages.slice(log.start).find(({ offset }) => log.age(offset) < hours * HOUR)?.offset ?? log.end;
+    const detail = `${cursors.map((cursor) => `${cursor.name}@${offsetOf(cursor)}`)}, ${hours} h ago`;
+    const expected = { success: true, ...countMoves(cursors, offsetOf) };
+    if (t.random.chance(0.3)) expectCounts(t, 'dry seek', detail, await t.call('POST', path, { ...target, dryRun: true }), expected);
+    expectCounts(t, 'seek', detail, await t.call('POST', path, target), expected);
+    for (const cursor of cursors) cursor.moveTo(offsetOf(cursor));
+}
+
+export const seek = (t) => seekCursors(t, t.random.chance(0.2) ? t.model.cursorsOf(t.random.pick(GROUPS)) : [t.random.pick(t.model.cursors)]);
 
 export async function clear(t) {
     const log = t.random.pick([...t.model.logs, undefined]);
-    const { cleared } = await t.call('DELETE', `/queues/${t.queue}/clear${query({ partition: log?.name })}`);
-    t.expect(`clear ${log?.name ?? 'all'}`, cleared, t.model.clear(log ? [log] : t.model.logs));
+    const answer = await t.call('DELETE', `/queues/${t.queue}/clear${query({ partition: log?.name })}`);
+    expectCounts(t, 'clear', log?.name ?? 'all', answer, t.model.clear(log ? [log] : t.model.logs));
+}
+
+/* The group's consumers keep running, and their next pop registers it again. */
+export async function removeGroup(t) {
+    const flow = t.random.pick(t.model.flows);
+    const { groups } = await t.call('GET', `/resources/queues/${t.queue}/why`);
+    const { skippedIfRemoved: skipped, redeliveredIfRemoved: redelivered } = groups.find(({ name }) => name === flow.group);
+    const expected = t.model.removeGroup(flow);
+    t.expect(`if ${flow.group} were removed`, { skipped, redelivered }, expected);
+    expectCounts(t, 'remove group', flow.group, await t.call('DELETE', `/consumer-groups/${flow.group}/queues/${t.queue}`), expected);
+    await popPartition(t, t.random.pick(t.model.cursorsOf(flow.group)));
+}
+
+/* The lease expires in this partition, and stays live in its others. */
+export async function endLease(t) {
+    const cursor = t.random.pick(t.model.cursors.filter(({ liveLease }) => liveLease || t.random.chance(0.1)));
+    if (!cursor) return false;
+    const dryRun = t.random.chance(0.2);
+    const answer = await t.call('POST', `/consumer-groups/${cursor.group}/queues/${t.queue}/partitions/${cursor.log.name}/end-lease`, { dryRun });
+    expectCounts(t, dryRun ? 'dry end-lease' : 'end-lease', cursor.name, answer, { ended: cursor.liveLease !== null, skipped: 0, redelivered: cursor.leasedCount });
+    if (!cursor.liveLease) t.model.saw('end-lease: no live lease');
+    else if (!dryRun) cursor.setExpiry(t.model.now);
 }
 
 export async function lookUp(t) {
@@ -41,9 +77,13 @@ export async function deadLetterHead(t) {
     const cursor = t.random.pick(t.model.cursors.filter(({ head, log }) => head < log.end));
     if (!cursor) return false;
     const { id } = cursor.log.messages[cursor.head];
-    const { status } = await t.request('POST', `${messagePath(t, cursor.log, id)}/dlq`, { consumerGroup: cursor.group });
-    t.expect(`dead-letter the head ${id} of ${cursor.name}`, status, cursor.liveLease ? 409 : 200);
-    if (!cursor.liveLease) cursor.deadLetterHead();
+    const endLease = t.random.chance(0.6) || undefined;
+    const leaseEnded = cursor.liveLease !== null;
+    const { status, json } = await t.request('POST', `${messagePath(t, cursor.log, id)}/dlq`, { consumerGroup: cursor.group, endLease });
+    const expected = leaseEnded && !endLease ? { status: 409 } : { status: 200, leaseEnded, skipped: 1, redelivered: Math.max(cursor.leasedCount - 1, 0) };
+    expectCounts(t, 'dead letter by request', `${id} of ${cursor.name}${endLease ? ' with endLease' : ''}`, { ...json, status }, expected);
+    if (expected.status === 200) cursor.deadLetterHead();
+    else t.model.saw('dead letter by request: refused');
 }
 
 async function expectCopies(t, letters) {
@@ -83,15 +123,21 @@ async function expectDeadLetters(t) {
     return messages;
 }
 
+export async function expectBacklogs(t) {
+    const { partitions } = await t.call('GET', `/resources/queues/${t.queue}/why`);
+    const behind = t.model.cursors.filter(({ head, log }) => head < log.end);
+    t.expect('backlogs', partitions.map((p) => `${p.consumerGroup}/${p.partition}@${p.head.offset} ${stateOf(p)}`).sort(),
+        behind.map(({ name, head, heldState }) => `${name}@${head} ${heldState}`).sort());
+    for (const { heldState } of behind) t.model.saw(`why: ${heldState}`);
+}
+
 export async function inspect(t) {
-    const { logs, cursors, counter } = t.model;
+    const { logs, counter } = t.model;
     for (const log of logs) {
         const { logStartOffset, highWatermark } = await fetchFrom(t, log, log.end);
         t.expect(`bounds of ${log.name}`, [logStartOffset, highWatermark], [log.start, log.end]);
     }
-    const { partitions } = await t.call('GET', `/resources/queues/${t.queue}/why`);
-    t.expect('backlogs', partitions.map((p) => `${p.consumerGroup}/${p.partition}@${p.head.offset} ${WHY_STATES[p.state]}`).sort(),
-        cursors.filter(({ head, log }) => head < log.end).map(({ name, head, state }) => `${name}@${head} ${state}`).sort());
+    await expectBacklogs(t);
     await expectDeadLetters(t);
     const { results } = await t.call('POST', '/kv', { operations: [{ op: 'get', ns: t.namespace, key: 'counter' }] });
     t.expect('counter', results[0].value ?? 0, counter);
@@ -100,7 +146,7 @@ export async function inspect(t) {
 export async function readEverything(t) {
     await inspect(t);
     for (const cursor of t.model.cursors) {
-        await seek(t, cursor, t.walk.hours + 1);
+        await seekCursors(t, [cursor], t.walk.hours + 1);
         await popPartition(t, cursor, { batch: 10000 });
     }
 }

@@ -65,7 +65,7 @@ export async function ackInTurn(t) {
 
 /* Prefers the partition with the most failures, so that pauses grow and retries run out. */
 export async function failHead(t) {
-    const [cursor] = t.model.cursors.filter(({ state }) => state === 'ready').sort((a, b) => b.failures.count - a.failures.count);
+    const [cursor] = t.model.cursors.filter(({ heldState }) => heldState === 'ready').sort((a, b) => b.failures.count - a.failures.count);
     if (!cursor) return false;
     await popPartition(t, cursor, {});
     if (!cursor.liveLease) return false;

@@ -21,8 +21,8 @@ export class Tenant {
         this.model = new QueueModel(PARTITIONS, GROUPS, options);
     }
 
-    request(method, path, body) {
-        return this.walk.hosts[this.walk.host].request(method, `/api/v1${path}`, { headers: this.headers, body: body && JSON.stringify(body) });
+    request(method, path, body, host = this.walk.host) {
+        return this.walk.hosts[host].request(method, `/api/v1${path}`, { headers: this.headers, body: body && JSON.stringify(body) });
     }
 
     /* The body of an answer that must be a success. */

@@ -5,7 +5,9 @@ import { Unspecified } from './ack.mjs';
 import { passHours } from './clock.mjs';
 import { HOUR, someOptions } from './options.mjs';
 import * as deliver from './steps_deliver.mjs';
+import * as flow from './steps_flow.mjs';
 import * as operate from './steps_operate.mjs';
+import * as schedule from './steps_schedule.mjs';
 import * as settle from './steps_settle.mjs';
 import { GROUPS, Tenant } from './tenant.mjs';
 
@@ -13,9 +15,10 @@ export const WEIGHTS = {
     push: 60, popPartition: 50, popQueue: 50, popSeveral: 20, abandon: 1,
     ack: 100, ackInTurn: 15, failHead: 20, lateAck: 30, transaction: 40, stepsInAnyOrder: 8, lateTransaction: 25, positions: 15,
     repeatLast: 30, repeatEarlier: 20, extend: 10, wrongTenant: 5,
-    seek: 10, clear: 3, lookUp: 5, deadLetterHead: 8, replayMany: 8, replayOne: 6, inspect: 10,
+    seek: 10, clear: 3, lookUp: 5, deadLetterHead: 10, replayMany: 8, replayOne: 6, inspect: 10, endLease: 8, removeGroup: 2,
+    pauseQueue: 2, pauseGroup: 3, resume: 20, limit: 12, create: 3, serveWaitingPoll: 8, contend: 20, setTiming: 4, putAgain: 4, unschedule: 3,
 };
-const STEPS = { ...deliver, ...settle, ...operate };
+const STEPS = { ...deliver, ...settle, ...operate, ...flow, ...schedule };
 const LEFT_OUT = process.env.QUEEN_TEST_WITHOUT?.split(',') ?? [];
 const STEP_NAMES = Object.entries(WEIGHTS).flatMap(([name, weight]) => Array(weight).fill(name)).filter((name) => !LEFT_OUT.includes(name));
 const TENANT_HEADERS = { a: {}, b: { 'x-queen-tenant': '00000000-0000-4000-8000-00000000000b' } };
@@ -51,13 +54,19 @@ class Walk {
         }
     }
 
-    pass(hours) {
+    async pass(hours) {
         this.hours += hours;
-        for (const t of this.tenants) t.model.pass(hours * HOUR);
+        for (const t of this.tenants) {
+            t.model.pass(hours * HOUR);
+            await schedule.awaitTick(t);
+        }
     }
 
     async finish() {
-        for (const t of this.tenants) await operate.readEverything(t);
+        for (const t of this.tenants) {
+            await flow.liftEverything(t);
+            await operate.readEverything(t);
+        }
     }
 }
 
@@ -82,7 +91,7 @@ export async function runWalks(hosts, seeds, steps) {
         await together((walk) => walk.continueTo(done));
         const hours = HOURS_AFTER_ROUND[round % HOURS_AFTER_ROUND.length];
         await passHours(hosts[0].instance, hours);
-        for (const walk of walks) walk.pass(hours);
+        await together((walk) => walk.pass(hours));
     }
     await together((walk) => walk.finish());
     return {
