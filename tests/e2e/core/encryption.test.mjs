@@ -7,6 +7,7 @@ import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { checkout, run, startInstance } from '../../lib/instance.mjs';
 import { Batch, Queen, unique, until } from '../../lib/queen.mjs';
+import { search, searchStep } from '../../lib/search.mjs';
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
 
 const KEY = 'a1'.repeat(32);
@@ -38,9 +39,12 @@ after(async () => {
     }
 });
 
+/* Does nothing if the host already has these keys. */
 async function restartSecond(key, oldKeys = '') {
+    const { env } = second.instance;
+    if (env.QUEEN_ENCRYPTION_KEY === key && env.QUEEN_ENCRYPTION_OLD_KEYS === oldKeys) return;
     await second.instance.down();
-    Object.assign(second.instance.env, { QUEEN_ENCRYPTION_KEY: key, QUEEN_ENCRYPTION_OLD_KEYS: oldKeys });
+    Object.assign(env, { QUEEN_ENCRYPTION_KEY: key, QUEEN_ENCRYPTION_OLD_KEYS: oldKeys });
     await second.instance.up();
 }
 
@@ -224,6 +228,21 @@ test('headers are normalized, and invalid ones are left out with a warning', asy
     const largest = [many(64), { a: 'x'.repeat(8191) }];
     await queen.pushItems(largest.map((headers) => item(queue, { headers })));
     assert.deepEqual((await queen.pop(queue, { batch: 2 })).json.messages.map((message) => message.headers), largest);
+});
+
+test('a search reads encrypted payloads, and a host without the key continues it and says what it cannot read', async () => {
+    const queue = await newQueue();
+    await queen.pushItems(['a', 'b', 'c'].map((id) => item(queue, { transactionId: id, headers: { id } })));
+    const parameters = { queue, text: MARKER };
+    const first = await searchStep(queen, { ...parameters, limit: 1 });
+    assert.deepEqual([first.messages.map((m) => [m.data, m.isEncrypted]), first.unreadable.encrypted], [[[DATA, true]], 0]);
+
+    await restartSecond('');
+    const rest = await searchStep(second, { ...parameters, cursor: first.next });
+    assert.deepEqual([rest.messages, rest.unreadable], [[], { encrypted: 2, damaged: 0 }]);
+    assert.equal((await search(second, { ...parameters, header: 'id:a' })).unreadable.encrypted, 1);
+    const { messages: [hit], unreadable } = await search(second, { queue, transactionId: 'a' });
+    assert.deepEqual([hit.data, typeof hit.decryptionError, unreadable.encrypted], [null, 'string', 0]);
 });
 
 test('a missing or wrong key fails the pop and consumes nothing; an old key reads again', async () => {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ERROR_LEASE, unique, until, useQueen, ZERO_UUID } from '../../lib/queen.mjs';
+import { search, searchTarget } from '../../lib/search.mjs';
 
 describe('logs', () => {
     const c = useQueen({ workers: 1, env: { QUEEN_LOG_FORMAT: 'json', QUEEN_ACCESS_LOG: 'true', QUEEN_MAX_BODY_BYTES: '4096' } });
@@ -93,5 +94,23 @@ describe('logs', () => {
         await c.queen.request('PUT', '/api/v1/kv/n/k', { body: '{"value":"SECRET\\u0000","forever":true}' });
         await assertLogged(await c.queen.extend('SECRET', '['), { path: '/api/v1/lease/*/extend' }, 'access');
         for (const log of ['worker', 'access']) assert.doesNotMatch(c.instance.log(log), /SECRET/);
+    });
+
+    it('neither logs what is searched for nor sends it to PostgreSQL', async () => {
+        const [secret, queue] = [unique('wanted'), unique()];
+        for (const setting of [`log_statement = 'all'`, 'log_parameter_max_length = -1', `log_error_verbosity = 'default'`])
+            await c.instance.psql(`alter system set ${setting}`);
+        await c.instance.psql('select pg_reload_conf()');
+        const parameters = { queue, transactionId: secret, header: `h:${secret}`, text: secret };
+        for (const bad of [{ text: secret.repeat(100) }, { cursor: 'x' }]) {
+            const answer = await c.queen.get(searchTarget({ ...parameters, ...bad }));
+            for (const log of ['worker', 'access']) await assertLogged(answer, { status: '400' }, log);
+        }
+        await until(async () => {
+            await search(c.queen, parameters);
+            return new RegExp(`search_step_v1.*\n.*${queue}`).test(c.instance.log('postgres'));
+        }, 'PostgreSQL logs the search');
+        for (const log of ['worker', 'access', 'postgres'])
+            for (const form of [secret, Buffer.from(secret).toString('hex')]) assert.ok(!c.instance.log(log).includes(form), log);
     });
 });

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { before, describe, it } from 'node:test';
 import { startInstance } from '../../lib/instance.mjs';
 import { assertError, unique, useQueen } from '../../lib/queen.mjs';
+import { search, searchStep, searchTarget } from '../../lib/search.mjs';
 import {
     ack, assertApart, byQueue, byTenant, caller, item, measure, methodOf, onlyReads, populate, put, sendChanged, sendTo, snapshot, spanning,
 } from '../../lib/tenant_routes.mjs';
@@ -122,6 +123,20 @@ describe('the tenant claim', () => {
         await assertApart('GET api/v1/dlq', own, [other]);
         await assertApart('GET api/v1/dlq', { ...own, ...await holder(c, { org, queues: ['shop.*'] }) }, [other]);
         assert.equal((await letters({ org, queues: ['else'] })).json.total, 0);
+    });
+
+    it('confines a search, its count and its cursor', async () => {
+        const as = async (claims) => ({ headers: { authorization: `Bearer ${await sign({ role: 'read-only', ...claims })}` } });
+        const [ours, theirs, confined] = [await as({ org }), await as({ org: otherOrg }), await as({ org, queues: ['else'] })];
+        const { messages, progress } = await search(c.queen, { transactionId: 'dead', limit: 1 }, ours);
+        assert.deepEqual(messages.map((m) => [m.queue, m.data]), [[own.queue, own.mark]]);
+        assert.equal(progress.scanned, 3);
+        for (const partition of [undefined, own.mark]) {
+            for (const who of [theirs, confined]) assert.deepEqual((await search(c.queen, { text: own.mark, partition }, who)).ids, []);
+        }
+        const first = await searchStep(c.queen, { text: 'mark', limit: 1 }, ours);
+        assert.equal(first.progress.total, 3);
+        for (const who of [theirs, confined]) assertError(await c.queen.get(searchTarget({ text: 'mark', cursor: first.next }), who), 400, /another search/);
     });
 
     it('is minted by queenctl from a UUID only', async () => {
