@@ -35,6 +35,21 @@ bool search_criteria_read(struct slice query, struct arena *arena, struct search
     return true;
 }
 
+static bool original_matches(struct slice transaction_id, struct slice replay_of)
+{
+    struct json_value id;
+    const struct json_field fields[] = {{"transactionId", &id}};
+    struct err err;
+    if (replay_of.n == 0 || replay_of.p[0] != '{' ||
+        !json_pick((struct json_value){JSON_OBJECT, replay_of}, fields, 1, &err) ||
+        id.type != JSON_STRING)
+        return false;
+    struct arena scratch = {0};
+    bool same = slice_equal(transaction_id, json_prose(id, &scratch));
+    arena_free(&scratch);
+    return same;
+}
+
 /* The stored name decides where `wanted` is split, so a value may contain colons. */
 static bool header_matches(struct slice wanted, struct json_value key, struct json_value value,
                            struct arena *scratch)
@@ -82,11 +97,12 @@ static enum search_verdict text_judge(const struct search_text *text, struct wor
 enum search_verdict search_criteria_judge(const struct search_criteria *criteria, struct worker *w,
                                           const struct frame *frame)
 {
-    if (criteria->transaction_id.n > 0 &&
-        !slice_equal(criteria->transaction_id, frame->transaction_id))
-        return SEARCH_MISS;
     struct payload payload;
     payload_open(frame, &payload);
+    if (criteria->transaction_id.n > 0 &&
+        !slice_equal(criteria->transaction_id, frame->transaction_id) &&
+        !original_matches(criteria->transaction_id, payload.attributes.replay_of))
+        return SEARCH_MISS;
     if (criteria->header.n > 0 && !headers_match(criteria->header, payload.attributes.headers))
         return SEARCH_MISS;
     return criteria->text == NULL ? SEARCH_HIT : text_judge(criteria->text, w, &payload);

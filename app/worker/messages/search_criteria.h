@@ -7,8 +7,8 @@
 
 /* An empty or NULL member matches every message. */
 struct search_criteria {
-    struct slice transaction_id;
-    struct slice header; /* NAME or NAME:VALUE */
+    struct slice transaction_id; /* of the message, or of the original that it replays */
+    struct slice header;         /* NAME or NAME:VALUE */
     const struct search_text *text;
 };
 

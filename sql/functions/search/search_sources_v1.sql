@@ -7,10 +7,11 @@
 -- Returns:    failed_at    NULL for a segment. A message has a dead letter for each group in which it failed.
 --             created_at   NULL if the segment was gone when the dead letter was filed
 --             blob         the segment, or the dead letter's payload
---             ruled_out    the segment's stored hashes do not include p_hash
+--             ruled_out    the segment's stored hashes do not include p_hash, and it holds no replayed copy,
+--                          which is also found by its original's id
 --             bytes        what it takes to search it: the unpacked messages, or else the hashes
 -- Algorithm:  as search_partitions_v1.
--- Tables:     log_segments, log_dlq, those of log_hashes_v1 (read)
+-- Tables:     log_segments, log_dlq, dlq_copies, those of log_hashes_v1 (read)
 -- Locks:      none
 create or replace function queen.search_sources_v1(p_partition_id uuid, p_log_start bigint, p_below bigint, p_hash bytea)
 returns table (base_offset bigint, end_offset bigint, created_at timestamptz, failed_at timestamptz, blob bytea,
@@ -21,7 +22,11 @@ as $$
             case when h.lacks then h.bytes else greatest(queen.log_segment_size_v1(s.blob), length(s.blob)) end
      from queen.log_segments s
      left join lateral (
-         select position(p_hash in t.hashes) = 0 as lacks, length(t.hashes) as bytes
+         select position(p_hash in t.hashes) = 0
+                and (select c."offset" from queen.dlq_copies c
+                     where c.partition_id = s.partition_id and c."offset" between s.base_offset and s.end_offset
+                     order by c."offset" limit 1) is null as lacks,
+                length(t.hashes) as bytes
          from queen.log_hashes_v1() as t
          where p_hash is not null and t.partition_id = s.partition_id and t.base_offset = s.base_offset
          limit 1) as h on true
