@@ -42,6 +42,18 @@ describe('criteria', () => {
         assert.deepEqual((await search(c.queen, { queue, transactionId: 'twice' })).messages.map((m) => m.offset), [2, 1]);
     });
 
+    it('finds the replayed copy of a message by the original id', async () => {
+        const queue = unique();
+        const transactionId = 'order "é"';
+        await deadLetters(c.queen, queue, [transactionId, 'other']);
+        assert.equal((await c.queen.post('/api/v1/dlq/replay', { queue })).status, 200);
+        const places = async () => (await search(c.queen, { queue, transactionId })).messages.map((m) => [m.offset, m.replayOf?.transactionId, m.groups[0].state]);
+        const expected = [[2, transactionId, 'pending'], [0, undefined, 'completed']];
+        assert.deepEqual(await places(), expected);
+        await makeOld(c.instance, queue);
+        assert.deepEqual(await places(), expected);
+    });
+
     it('finds text as a person reads it', async () => {
         const queue = unique();
         const payloads = {
@@ -130,6 +142,42 @@ describe('states', () => {
         const [letter] = (await c.queen.dlq({ queue })).json.messages;
         assert.deepEqual((await search(c.queen, { queue, transactionId: 'a' })).messages[0].groups[0],
             { name: 'gave-up', state: 'dead_letter', dlqId: letter.id, reason: 'card declined' });
+    });
+
+    it('tells what a seek or a clear has skipped from what was consumed', async () => {
+        const queue = unique();
+        const seek = async (group, to) => assert.equal((await c.queen.post(`/api/v1/consumer-groups/${group}/queues/${queue}/seek`, to)).status, 200);
+        const consume = async (group, ids) => (await c.queen.take(queue, ids, all(group, ids.length))).complete();
+        const skipped = async (group) => (await search(c.queen, { queue, text: 't' })).messages
+            .filter((m) => m.groups.find((g) => g.name === group).state === 'skipped').map((m) => m.transactionId).reverse();
+        for (const [consumed, passed] of ['ab', 'cd']) {
+            await c.queen.push(queue, [consumed, passed]);
+            await consume('g', [consumed]);
+            await seek('g', { toEnd: true });
+        }
+        await seek('made-by-seek', { toEnd: true });
+        await c.queen.push(queue, ['e']);
+        for (const group of ['g', 'made-by-seek']) await consume(group, ['e']);
+        assert.deepEqual([await skipped('g'), await skipped('made-by-seek')], [['b', 'd'], ['a', 'b', 'c', 'd']]);
+
+        await seek('g', { timestamp: (await search(c.queen, { queue, transactionId: 'c' })).messages[0].createdAt });
+        await consume('g', ['c', 'd', 'e']);
+        assert.deepEqual(await skipped('g'), ['b']);
+        await c.queen.post('/api/v1/transaction', { positions: [{ queue, consumerGroup: 'g', offset: 0 }] });
+        await consume('g', ['a', 'b', 'c', 'd', 'e']);
+        assert.deepEqual(await skipped('g'), []);
+
+        await c.queen.push(queue, ['f']);
+        await (await c.queen.take(queue, ['f'], all('g'))).ack([['f', 'dlq']]);
+        assert.equal((await c.queen.request('DELETE', `/api/v1/queues/${queue}/clear`)).status, 200);
+        assert.deepEqual(await states(queue, 'f'), { g: 'dead_letter', 'made-by-seek': 'skipped' });
+    });
+
+    it('takes a message as completed once a position has passed it', async () => {
+        const queue = unique();
+        await c.queen.push(queue, ['a', 'b']);
+        await c.queen.post('/api/v1/transaction', { positions: [{ queue, consumerGroup: 'g', offset: 1 }] });
+        assert.deepEqual([await states(queue, 'a'), await states(queue, 'b')], [{ g: 'completed' }, { g: 'pending' }]);
     });
 
     it('agrees with the detail route', async () => {
