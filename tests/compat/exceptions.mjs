@@ -89,6 +89,18 @@ const WRONG_REFUSALS = [
 
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
+    ...[
+        ['groups', 'seek to the beginning replays; the old lease is gone'],
+        ['groups', 'seek to the end, of a group that never popped: its first pop keeps the place'],
+        ['groups', 'seek of one partition; an empty body is its end'],
+        ['groups', 'subscription: places the cursors of a group deleted without it'],
+        ['groups', 'a deleted group starts over, on one queue or on all'],
+        ['resources', 'clear: messages and leases go, configuration and groups stay'],
+        ['resources', 'the empty queue name is one'],
+    ].map(([file, test]) => ({
+        releases: BOTH, file, test, error: 'redelivered: ',
+        corrects: 'A seek, a clear or the removal of a group did not say how many messages it skips or redelivers.',
+    })),
     {
         releases: BOTH, file: 'long_poll', test: '1,000 polls are parked without database connections, and every one is served',
         error: ' database connections, ', sometimes: true,

@@ -65,10 +65,12 @@ begin
         update queen.log_consumers c
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
              batch_retry_count, attempt_offset, attempt_count, expiries)
-            = (select * from queen.cursor_reset_v1(v_now, queen.group_seek_target_v1(row(p.*), v_moment))),
+            = (select * from queen.cursor_reset_v1(v_now, t.target)),
+            (skips) = (select * from queen.cursor_skips_v1(row(c.*), t.target)),
             last_error = null
         from unnest(v_ids) as u (id), queen.log_partition_v1(u.id) as p, queen.log_cursor_v1(u.id, p_group) as earlier,
-             queen.log_cursor_row_v1(u.id, p_group) as r
+             queen.log_cursor_row_v1(u.id, p_group) as r,
+             lateral (select queen.group_seek_target_v1(row(p.*), v_moment) as target offset 0) as t
         where c.ctid = r.place
         returning c.partition_id, row(p.*)::queen.log_partitions as partition, earlier.committed as before, c.committed as after
     )

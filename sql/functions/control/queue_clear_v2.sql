@@ -56,6 +56,7 @@ begin
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
          batch_retry_count, attempt_offset, attempt_count, expiries)
         = (select * from queen.cursor_reset_v1(v_now, p.last_offset)),
+        (skips) = (select * from queen.cursor_skips_v1(row(c.*), p.last_offset)),
         last_error = null
     from unnest(v_cursors) as l, queen.log_partition_v1(l.partition_id) as p,
          queen.log_cursor_row_v1(l.partition_id, l.consumer_group) as r

@@ -4,9 +4,10 @@
 -- Returns:    a row per cursor. head: its first pending offset; oldest: when that message was pushed;
 --             attempts: deliveries of the head; expiries: its expired leases, counted as the next claim will;
 --             isolating: maxDeliveries delivers it alone; lease_id, batch_end: of the last lease, unless an ack ended it;
---             ready_at: since when the head can be claimed. The last four columns are those of claim_hold_v1.
+--             ready_at: since when the head can be claimed. The last columns are those of claim_hold_v1,
+--             and of group_room_v1 where nothing else holds the cursor.
 -- Algorithm:  a conflating cursor has no record of expiries, so they are the deliveries that no failure explains.
--- Tables:     queues, those of log_active_v1 and cursor_lag_v1 (read)
+-- Tables:     queues, log_groups, those of log_active_v1, cursor_lag_v1 and group_room_v1 (read)
 -- Locks:      none
 drop function if exists queen.why_cursors_v2(uuid, timestamptz);
 create function queen.why_cursors_v2(p_queue_id uuid, p_now timestamptz)
@@ -14,9 +15,17 @@ returns table (partition_id uuid, partition text, consumer_group text, head bigi
                oldest timestamptz, active_at timestamptz, attempts int, retries_used int, lease_expired boolean,
                expiries int, isolating boolean, conflated boolean, lease_id text, batch_end bigint, batch_size bigint,
                lease_expires_at timestamptz, last_error queen.nack_error, ready_at timestamptz,
-               reason text, leased_until timestamptz, paused_until timestamptz, delayed_until timestamptz)
+               reason text, leased_until timestamptz, paused_until timestamptz, delayed_until timestamptz,
+               limited_until timestamptz)
 language sql stable
 as $$
+    with rooms as materialized (
+        select g.consumer_group, r.reason, r.limited_until
+        from queen.queues q
+        join queen.log_groups g on g.queue_id = q.id
+        cross join lateral queen.group_room_v1(q, g.consumer_group, p_now) as r
+        where q.id = p_queue_id and r.reason is not null
+    )
     select l.partition_id, l.partition, l.consumer_group, l.head, l.lag, l.oldest, queen.cursor_active_at_v1(l.cursor, p_now),
            case when c.attempt_offset = l.head then c.attempt_count
                 when c.attempt_offset < l.head and greatest(c.batch_end, c.released_end) >= l.head then 1
@@ -27,8 +36,8 @@ as $$
                 else coalesce((e.expiries).total, 0) end,
            (e.expiries).single_upto is not null, c.lease_conflated, c.worker_id, c.batch_end,
            queen.delivery_size_v1(l.cursor, l.head), c.lease_expires_at, queen.nack_error_v1(c.last_error, l.head - 1),
-           case when l.lag > 0 and hold.reason is null then hold.ends_at end,
-           hold.reason, hold.leased_until, hold.paused_until, hold.delayed_until
+           case when l.lag > 0 and coalesce(hold.reason, r.reason) is null then hold.ends_at end,
+           coalesce(hold.reason, r.reason), hold.leased_until, hold.paused_until, hold.delayed_until, r.limited_until
     from queen.queues q
     cross join lateral queen.log_active_v1(q.id) as a
     cross join lateral queen.cursor_lag_v1(a.id) as l
@@ -39,5 +48,6 @@ as $$
         select case when coalesce(x.expired_end, (c.expiries).head) is not null
                     then queen.lease_expiries_v1(c.expiries, q.max_deliveries, l.head, c.attempt_offset, x.expired_end, null) end
         offset 0) as e (expiries)
+    left join rooms r on r.consumer_group = l.consumer_group
     where q.id = p_queue_id;
 $$;

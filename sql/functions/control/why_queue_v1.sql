@@ -11,6 +11,7 @@
 --             distance to the second slowest cursor.
 --             The database knows nothing of polls, but a running consumer takes what is ready. So a group is idle
 --             only if it has left a ready message alone for an hour, and has done nothing else in that time.
+--             The hour starts again when maintenance, a pause or the window of a rate ends.
 -- Tables:     those of why_cursors_v2, why_summary_v1, why_removals_v1, groups_idle_v1 and queue_load_v1;
 --             consumer_groups_metadata, system_state (read)
 -- Locks:      none
@@ -59,12 +60,15 @@ begin
         select i.consumer_group, i.cursors, i.pending, i.partitions_pending, null,
                case when i.pending > 0 then queen.queue_idle_oldest_v1(v_queue.id) end, i.active_at, null, null, null
         from queen.groups_idle_v1(v_queue.id) as i
+        union all -- a paused group is shown even if it has no cursor
+        select p.name, 1, 0, 0, null, null, null, null, null, null from unnest(v_queue.paused_groups) as p (name)
     ), by_group as materialized (
         select c.consumer_group, sum(c.pending) as pending, sum(c.partitions_pending) as partitions_pending,
                count(c.leased_until) as leases, min(c.oldest) as oldest, max(c.active_at) as active_at,
                coalesce(sum(c.holds_back), 0) as holds_back,
                min(c.ready_at) is not null and c_quiet_since > greatest(
-                   min(c.ready_at), max(c.active_at), max(c.lease_expires_at), v_delivering_since,
+                   min(c.ready_at), max(c.active_at), max(c.lease_expires_at), v_delivering_since, v_queue.reopened_at,
+                   max(c.active_at) + queen.rate_window_v1(v_queue),
                    (select m.created_at from queen.consumer_groups_metadata m
                     where m.queue_id = v_queue.id and m.consumer_group = c.consumer_group)) as idle
         from counted c
@@ -104,7 +108,8 @@ begin
                     'holdsBack', g.holds_back,
                     'holdsRetention', (v_queue.retention_enabled and v_queue.completed_retention_seconds > 0
                         and g.oldest < v_now - make_interval(secs => v_queue.completed_retention_seconds)) is true,
-                    'paused', false, 'idle', g.idle, 'redeliveredIfRemoved', coalesce(r.redelivered, 0),
+                    'paused', (g.consumer_group = any (v_queue.paused_groups)) is true, 'idle', g.idle,
+                    'redeliveredIfRemoved', coalesce(r.redelivered, 0),
                     'skippedIfRemoved', coalesce(r.skipped, 0), 'removalExact', r.exact is not false)
                     order by g.pending desc, g.consumer_group), '[]')
                 from by_group g left join queen.why_removals_v1(v_queue.id, p_metadata) as r using (consumer_group)),
@@ -117,7 +122,7 @@ begin
             'leasedUntil', queen.time_text_v1(g.leased_until)::json,
             'pausedUntil', queen.time_text_v1(g.paused_until)::json,
             'delayedUntil', queen.time_text_v1(g.delayed_until)::json,
-            'limitedUntil', null,
+            'limitedUntil', queen.time_text_v1(g.limited_until)::json,
             'attempts', g.attempts, 'retriesUsed', g.retries_used, 'retryLimit', v_queue.retry_limit,
             'expiries', g.expiries, 'batchSize', g.batch_size, 'lastError', queen.nack_error_json_v1(g.last_error),
             'suspects', case when g.state = 'crash_loop' then json_build_object(

@@ -22,7 +22,7 @@ begin
                 = (select * from queen.cursor_reset_v1(v_now, coalesce(r.next_offset - 1,
                                                        queen.log_offset_at_v1(r.partition_id, m.subscription_timestamp)))),
                 position_metadata = case when r.next_offset is not null then r.metadata end,
-                last_error = null, generation = c.generation + 1
+                last_error = null, skips = null, generation = c.generation + 1
             from queen.positions_rows_v1(p_positions) as r
             join queen.consumer_groups_metadata m using (queue_id, consumer_group)
             cross join lateral queen.log_cursor_v1(r.partition_id, r.consumer_group) as earlier

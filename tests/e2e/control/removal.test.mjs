@@ -74,6 +74,21 @@ describe('removing groups and moving cursors', { concurrency: 4 }, () => {
         assert.equal(await offersRemoval(old), false);
     });
 
+    it('does not offer it during a pause or a used-up rate, or soon after', async () => {
+        const queue = await filled({ rateLimit: { messages: 1, perSeconds: 6000 } });
+        await (await c.queen.take(queue, ['a'], G)).complete();
+        await ageGroup(c.instance, queue, 'g', '90 minutes');
+        assert.equal(await offersRemoval(queue), false);
+        await c.instance.psql(`delete from queen.group_usage where queue_id = (select id from queen.queues where name = '${queue}')`);
+        assert.equal(await offersRemoval(queue), false);
+        await ageGroup(c.instance, queue, 'g');
+        assert.equal(await offersRemoval(queue), true);
+        for (const action of ['pause', 'resume']) {
+            await c.queen.post(`/api/v1/consumer-groups/g/queues/${queue}/${action}`, {});
+            assert.equal(await offersRemoval(queue), false);
+        }
+    });
+
     it('does not offer it for a group that works in a partition that rests now', async () => {
         const queue = await filled();
         await (await c.queen.take(queue, ['a'], G)).complete();
