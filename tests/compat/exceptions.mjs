@@ -89,6 +89,19 @@ const WRONG_REFUSALS = [
 
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
+    ...['DELETE api/v1/queues/:/clear', 'DELETE api/v1/consumer-groups/:', 'DELETE api/v1/consumer-groups/:/queues/:',
+        'describes optional forms, empty answers and errors'].map((test) => ({
+        releases: SECOND, file: 'openapi', test, error: '"additionalProperty":"skipped"',
+        corrects: 'An action that moves a cursor did not say how many messages it skips or redelivers.',
+    })),
+    {
+        releases: SECOND, file: 'openapi', test: 'GET api/v1/resources/queues/:/why', error: '"additionalProperty":"paused"',
+        corrects: 'The diagnosis said nothing about pauses, limits, idle groups or crash loops.',
+    },
+    {
+        releases: SECOND, file: 'openapi', test: 'GET api/v1/resources/activity', error: '"additionalProperty":"pending"',
+        corrects: 'The activity had no history of the backlog.',
+    },
     ...[
         ['groups', 'seek to the beginning replays; the old lease is gone'],
         ['groups', 'seek to the end, of a group that never popped: its first pop keeps the place'],

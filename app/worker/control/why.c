@@ -1,6 +1,7 @@
 /* The diagnosis of a queue. SQL describes the cursors; this file adds their head messages. */
 #include "worker/control/why.h"
 
+#include "wire/input.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/core/listing.h"

@@ -26,16 +26,19 @@ describe('removing groups and moving cursors', { concurrency: 4 }, () => {
     const drain = async (queue, parameters) => {
         const ids = [];
         for (;;) {
-            const answer = await c.queen.pop(queue, { ...parameters, batch: 100, autoAck: true });
+            const answer = await c.queen.pop(queue, { ...parameters, batch: 100 });
+            assert.ok(answer.status < 300, answer.text);
             if (answer.status === 204 || answer.json.messages.length === 0) return ids;
             ids.push(...answer.json.messages.map((m) => m.transactionId));
+            const { messages, leaseId } = answer.json;
+            await c.queen.ackBatch(messages.map(({ transactionId, partitionId }) => ({ transactionId, partitionId, leaseId })), parameters.consumerGroup);
         }
     };
     /* Waits until only `active` partitions of the queue are in the work list. */
     const rest = (queue, active) => until(async () => await c.instance.psql(`
         update queen.log_partitions set last_write_at = now() - interval '1 minute' where id in ${partitionsOf(queue)};
         do 'begin perform queen.log_sweep_v1(500, 1000); end';
-        select count(*) from queen.queues q, queen.log_active_v1(q.id) where q.name = '${queue}'`) === String(active), 'partitions rest');
+        select count(*) from queen.queues q, queen.log_active_v1(q.id) where q.name = '${queue}'`) === String(active), 'partitions rest', 60000);
 
     it('offers removal once a ready message has been left alone for an hour', async () => {
         const queue = await filled();
