@@ -38,5 +38,8 @@ select is(pg_temp.remove('kept', false), '0 30 in 4', 'and are exact where why i
 select is(queen.group_seek_preview_v1('moved', 'big', '', 'epoch')::json ->> 'redelivered', '630', 'the preview of a seek counts cursors that are not made');
 select is(queen.group_seek_v2('moved', 'big', null, false, '1970-01-01Z')::text, '(600,0,630)', 'and so does the seek');
 
+update queen.log_consumers set committed = 99 where consumer_group = 'moved' and partition_id = pg_temp.pid('big', 'p1');
+select is(queen.group_seek_v2('moved', 'big', 'p1', false, '1970-01-01Z')::text, '(1,0,2)', 'a position beyond the end redelivers only what is stored');
+
 select * from finish();
 rollback;

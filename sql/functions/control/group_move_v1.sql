@@ -4,5 +4,5 @@ returns table (skipped bigint, redelivered bigint)
 language sql immutable
 as $$
     select greatest(m.forward, 0), greatest(-m.forward, 0)
-    from (select greatest(p_to, p_partition.log_start - 1) - greatest(p_from, p_partition.log_start - 1) as forward offset 0) as m;
+    from (select greatest(p_to, p_partition.log_start - 1) - greatest(least(p_from, p_partition.last_offset), p_partition.log_start - 1) as forward offset 0) as m;
 $$;

@@ -134,7 +134,8 @@ describe('a replay', () => {
 
     it('answers once with the shared copy for a dead letter that went with another', async () => {
         const queue = await failed(), [one, other] = await letters(queue);
-        const first = await ROUTES['by id'](one);
+        const { otherGroups, ...first } = await ROUTES['by id'](one);
+        assert.deepEqual(otherGroups, [other.consumerGroup]);
         assert.equal((await queen.post(`/api/v1/dlq/${other.id}/replay`, { queue: unique() })).status, 404);
         assert.deepEqual(await ROUTES['by id'](other),
             { ...first, dlqId: other.id, consumerGroup: other.consumerGroup, replayedAs: { ...first.replayedAs, status: 'duplicate' } });
