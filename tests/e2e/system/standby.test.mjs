@@ -106,7 +106,7 @@ const CALLS = {
         check: async (queue) => assert.deepEqual((await read(`schedules/${queue}`)).schedules, []),
     },
     'queue-pause': {
-        statement: /configure_queue/,
+        statement: /configure_v/,
         prepare: (queue) => queen.push(queue, ['a']),
         send: (queue) => queen.post('/api/v1/configure', { queue, options: { paused: true } }),
         check: (queue) => queen.nothing(queue),
