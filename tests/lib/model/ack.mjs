@@ -15,6 +15,7 @@ export function ack(cursor, lease, marks) {
     const view = { log, next, batch, retries: cursor.failures.count, withLease: lease !== null,
         openEnd: liveLease ? batch.end : Infinity, deliveredEnd: (batch ?? released)?.end ?? 0 };
     requireRemembered(view, marks, liveLease !== null);
+    if (!liveLease && next < log.emptiedAt) throw new Unspecified('a cursor that an empty pop may have moved past deleted messages');
     const plan = resolve(view, marks);
     recordCoverage(cursor, lease, plan);
 

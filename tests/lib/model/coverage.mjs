@@ -1,10 +1,10 @@
 // The steps and outcomes that a run must contain. A walk that no longer reaches one of them would pass without testing it.
-import { WEIGHTS } from './walk.mjs';
+import { FLOW_WEIGHTS, WEIGHTS } from './walk.mjs';
 
 const HOLDS = ['paused', 'group_paused', 'max_concurrency', 'rate_limit'];
 
 const CASES = {
-    step: Object.keys(WEIGHTS),
+    step: Object.keys({ ...WEIGHTS, ...FLOW_WEIGHTS }),
     push: ['duplicate', 'same id after the window', 'same id with dedup off'],
     pop: ['ready', 'leased', 'retry_pause', 'drained', ...HOLDS],
     why: ['ready', 'leased', 'retry_pause', ...HOLDS],

@@ -46,13 +46,13 @@ export async function liftEverything(t) {
     for (const flow of t.model.flows) await setPaused(t, flow, false);
 }
 
-/* A poll waits at the end of a partition. A push serves it, unless the group is held: then the end of the last hold does. */
+/* A push serves a poll that waits at the end of a partition. If the group is held, the end of its last hold does. */
 export async function serveWaitingPoll(t) {
-    const drained = t.model.cursors.filter(({ state, failures }) => state === 'drained' && failures.pausedUntil <= t.model.now);
-    const cursor = t.random.pick(drained.filter(({ flow }) => flow.hold)) ?? t.random.pick(drained);
+    const free = t.model.cursors.filter(({ liveLease, failures, suspectsPoison }) => !liveLease && failures.pausedUntil <= t.model.now && !suspectsPoison);
+    const cursor = t.random.pick(free.filter(({ flow }) => flow.hold)) ?? t.random.pick(free.filter(({ state }) => state === 'drained'));
     if (!cursor) return false;
     const { flow, group, log } = cursor;
-    const isOnlyChoice = t.model.cursorsOf(group).every(({ state }) => state !== 'ready');
+    const isOnlyChoice = t.model.cursorsOf(group).every((other) => other === cursor || other.state !== 'ready');
     const parameters = { batch: 1 + t.random.below(3) };
     const target = popTarget(isOnlyChoice ? queuePath(t) : partitionPath(t, log), group, { ...parameters, ...WAIT });
     const { host } = t.walk;

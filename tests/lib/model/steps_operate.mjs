@@ -74,7 +74,7 @@ export async function lookUp(t) {
 }
 
 export async function deadLetterHead(t) {
-    const cursor = t.random.pick(t.model.cursors.filter(({ head, log }) => head < log.end));
+    const cursor = t.random.pick(t.model.cursors.filter(({ head, log, liveLease }) => head < log.end && (liveLease || t.random.chance(0.5))));
     if (!cursor) return false;
     const { id } = cursor.log.messages[cursor.head];
     const endLease = t.random.chance(0.6) || undefined;

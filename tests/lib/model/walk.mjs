@@ -15,12 +15,15 @@ export const WEIGHTS = {
     push: 60, popPartition: 50, popQueue: 50, popSeveral: 20, abandon: 1,
     ack: 100, ackInTurn: 15, failHead: 20, lateAck: 30, transaction: 40, stepsInAnyOrder: 8, lateTransaction: 25, positions: 15,
     repeatLast: 30, repeatEarlier: 20, extend: 10, wrongTenant: 5,
-    seek: 10, clear: 3, lookUp: 5, deadLetterHead: 10, replayMany: 8, replayOne: 6, inspect: 10, endLease: 8, removeGroup: 2,
-    pauseQueue: 2, pauseGroup: 3, resume: 20, limit: 12, create: 3, serveWaitingPoll: 8, contend: 20, setTiming: 4, putAgain: 4, unschedule: 3,
+    seek: 10, clear: 3, lookUp: 5, deadLetterHead: 10, replayMany: 8, replayOne: 6, inspect: 10, endLease: 5, removeGroup: 2,
+    serveWaitingPoll: 5, setTiming: 3, putAgain: 4, unschedule: 3,
 };
+// Pauses and limits turn the fast paths off and leave fewer leases to settle, so only some tenants have them.
+export const FLOW_WEIGHTS = { pauseQueue: 8, pauseGroup: 12, resume: 30, limit: 35, create: 8, serveWaitingPoll: 35, contend: 90 };
+const SHARE_WITH_FLOW = 0.3;
 const STEPS = { ...deliver, ...settle, ...operate, ...flow, ...schedule };
 const LEFT_OUT = process.env.QUEEN_TEST_WITHOUT?.split(',') ?? [];
-const STEP_NAMES = Object.entries(WEIGHTS).flatMap(([name, weight]) => Array(weight).fill(name)).filter((name) => !LEFT_OUT.includes(name));
+const stepNames = (weights) => Object.entries(weights).flatMap(([name, weight]) => Array(weight).fill(name)).filter((name) => !LEFT_OUT.includes(name));
 const TENANT_HEADERS = { a: {}, b: { 'x-queen-tenant': '00000000-0000-4000-8000-00000000000b' } };
 
 // The walks share the database's clock, so all follow this schedule. The lengths have no common factor.
@@ -36,6 +39,7 @@ class Walk {
     constructor(hosts, seed) {
         Object.assign(this, { hosts, seed, random: random(seed) });
         this.tenants = Object.entries(TENANT_HEADERS).map(([name, headers], i) => new Tenant(this, name, headers, someOptions(this.random, 2 * seed + i)));
+        this.stepNames = new Map(this.tenants.map((t) => [t, stepNames(this.random.chance(SHARE_WITH_FLOW) ? { ...WEIGHTS, ...FLOW_WEIGHTS } : WEIGHTS)]));
     }
 
     async start() {
@@ -50,7 +54,8 @@ class Walk {
         while (this.steps < steps) {
             this.steps++;
             if (this.random.chance(0.3)) this.host = this.random.below(this.hosts.length);
-            await takeStep(this.random.pick(this.tenants), this.random.pick(STEP_NAMES));
+            const t = this.random.pick(this.tenants);
+            await takeStep(t, this.random.pick(this.stepNames.get(t)));
         }
     }
 
