@@ -48,7 +48,8 @@ export async function liftEverything(t) {
 
 /* A push serves a poll that waits at the end of a partition. If the group is held, the end of its last hold does. */
 export async function serveWaitingPoll(t) {
-    const free = t.model.cursors.filter(({ liveLease, failures, suspectsPoison }) => !liveLease && failures.pausedUntil <= t.model.now && !suspectsPoison);
+    const free = t.model.cursors.filter(({ head, log, liveLease, failures, suspectsPoison }) => (
+        head <= log.end && !liveLease && failures.pausedUntil <= t.model.now && !suspectsPoison));
     const cursor = t.random.pick(free.filter(({ flow }) => flow.hold)) ?? t.random.pick(free.filter(({ state }) => state === 'drained'));
     if (!cursor) return false;
     const { flow, group, log } = cursor;
