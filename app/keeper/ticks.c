@@ -6,7 +6,6 @@
 #include "pg/result.h"
 #include "wire/recurrence.h"
 #include "wire/time_zone.h"
-#include "wire/utf8.h"
 
 /* TICKS_DUE_COLUMNS */
 enum {
@@ -103,10 +102,7 @@ void ticks_fail_last(struct ticks *ticks, const char *error)
 {
     struct tick *tick = &ticks->failed[ticks->failed_count++];
     *tick = ticks->ready[--ticks->ready_count];
-    struct slice text = slice_of(error);
-    while (!utf8_valid(text)) /* it was cut within a character */
-        text.n--;
-    tick->error = arena_cstr(&ticks->arena, text);
+    tick->error = arena_cstr(&ticks->arena, slice_of(error));
 }
 
 static void ticks_bind_rows(const struct tick *list, size_t count, struct pg_params *params)

@@ -1,7 +1,8 @@
 /* Sends a job's statement, and decides what the server's answer means for the job. */
 #include "pg/statement.h"
 
-#include <stdio.h>
+#include "base/err.h"
+
 #include <string.h>
 
 enum { PARAMS_KEEP = 1024 * 1024 }; /* bytes of scratch that a connection keeps */
@@ -14,6 +15,9 @@ void statement_text_copy(char out[256], const char *text)
         if (!space || (n > 0 && out[n - 1] != ' '))
             out[n++] = (char)(space ? ' ' : *text);
     }
+    /* PostgreSQL would refuse the text as a parameter if it ended within a UTF-8 character. */
+    for (; n > 0 && ((unsigned char)*text & 0xc0) == 0x80; text--)
+        n--;
     while (n > 0 && out[n - 1] == ' ')
         n--;
     out[n] = '\0';
@@ -23,8 +27,11 @@ void statement_text_copy(char out[256], const char *text)
 static void text_drop_arguments(char out[256], const char *text)
 {
     const char *open = strchr(text, '('), *close = strrchr(text, ')');
-    if (strlen(text) > 255 && open != NULL && close != NULL)
-        (void)snprintf(out, 256, "%.*s(...%s", (int)(open - text), text, close);
+    if (strlen(text) > 255 && open != NULL && close != NULL) {
+        struct err shorter;
+        (void)err_set(&shorter, "%.*s(...%s", (int)(open - text), text, close);
+        statement_text_copy(out, shorter.text);
+    }
 }
 
 void statement_forget(struct connection *c)
