@@ -36,7 +36,7 @@ export function someOptions(random, variant) {
 
 /* Changes one limit or both. A window of the rate ends on a half hour, because the server may count a message a little longer. */
 export function someLimits(random) {
-    const maxConcurrency = random.pick([null, 0, 1, 2, 2]);
-    const rateLimit = random.chance(0.6) ? { messages: random.pick([2, 4, 7, 12]), perSeconds: random.pick([0.5, 1.5, 2.5]) * HOUR } : null;
+    const maxConcurrency = random.pick([null, 0, 1, 1, 2]);
+    const rateLimit = random.chance(0.6) ? { messages: random.pick([2, 4, 7, 12]), perSeconds: random.pick([0.5, 1.5, 2.5, 3.5]) * HOUR } : null;
     return random.pick([{ maxConcurrency, rateLimit }, { maxConcurrency }, { rateLimit }]);
 }

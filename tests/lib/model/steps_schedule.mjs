@@ -6,6 +6,9 @@ import { fetchFrom } from './steps_operate.mjs';
 
 const schedulePath = (t, key) => `/schedules/${t.queue}/${key}`;
 
+/* A keeper may take a second to find a tick that was moved into the past, so only some rounds have schedules. */
+const hasSchedules = ({ walk }) => walk.steps % 700 <= 200;
+
 function put(t, { key, everySeconds, log, body }) {
     return t.call('PUT', schedulePath(t, key), { everySeconds, partition: log.name, payload: body });
 }
@@ -21,7 +24,7 @@ export async function setTiming(t) {
     const old = t.model.schedule;
     const key = old?.key ?? `k${++t.lastBody}`;
     const log = t.random.pick(t.model.logs.filter(({ messages }) => !messages.some(({ id }) => id.startsWith(`${key}@`))));
-    if (!log) return false;
+    if (!log || !hasSchedules(t)) return false;
     const everySeconds = t.random.pick([HOUR, 2 * HOUR, 5 * HOUR].filter((seconds) => seconds !== old?.everySeconds));
     const fields = { key, everySeconds, log, body: `${t.name}${++t.lastBody}` };
     const answer = await put(t, fields);
@@ -44,6 +47,8 @@ export async function unschedule(t) {
     for (const expected of [true, false]) t.expect(`delete schedule ${key}`, (await t.call('DELETE', schedulePath(t, key))).deleted, expected);
     t.model.schedule = null;
 }
+
+export const endSchedules = (t) => hasSchedules(t) || unschedule(t);
 
 /* Follows the passing of hours. The keepers of both hosts compete for the tick; a later step would find one too many. */
 export async function awaitTick(t) {

@@ -16,11 +16,11 @@ export const WEIGHTS = {
     ack: 100, ackInTurn: 15, failHead: 20, lateAck: 30, transaction: 40, stepsInAnyOrder: 8, lateTransaction: 25, positions: 15,
     repeatLast: 30, repeatEarlier: 20, extend: 10, wrongTenant: 5,
     seek: 10, clear: 3, lookUp: 5, deadLetterHead: 10, replayMany: 8, replayOne: 6, inspect: 10, endLease: 5, removeGroup: 2,
-    serveWaitingPoll: 5, setTiming: 3, putAgain: 4, unschedule: 3,
+    serveWaitingPoll: 5, setTiming: 10, putAgain: 12, unschedule: 4,
 };
 // Pauses and limits turn the fast paths off and leave fewer leases to settle, so only some tenants have them.
 export const FLOW_WEIGHTS = { pauseQueue: 8, pauseGroup: 12, resume: 30, limit: 35, create: 8, serveWaitingPoll: 35, contend: 90 };
-const SHARE_WITH_FLOW = 0.3;
+const SHARE_WITH_FLOW = 1 / 3;
 const STEPS = { ...deliver, ...settle, ...operate, ...flow, ...schedule };
 const LEFT_OUT = process.env.QUEEN_TEST_WITHOUT?.split(',') ?? [];
 const stepNames = (weights) => Object.entries(weights).flatMap(([name, weight]) => Array(weight).fill(name)).filter((name) => !LEFT_OUT.includes(name));
@@ -57,6 +57,7 @@ class Walk {
             const t = this.random.pick(this.tenants);
             await takeStep(t, this.random.pick(this.stepNames.get(t)));
         }
+        for (const t of this.tenants) await schedule.endSchedules(t);
     }
 
     async pass(hours) {
