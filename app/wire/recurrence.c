@@ -5,9 +5,14 @@
 #include "wire/input.h"
 #include "wire/time_zone.h"
 
-/* "localtime" is a file of tzdata too, but means another zone on each host. */
+/* Two kinds of files in tzdata are refused. "localtime" means another zone on each host. A zone in
+ * "right/" makes gmtime_r() count leap seconds, and cron_next() would then never reach its day. */
 static bool zone_select(struct slice zone, struct err *err)
 {
+    const char *slash = zone.n > 0 ? memchr(zone.p, '/', zone.n) : NULL;
+    if (slash != NULL &&
+        slice_is_any_case((struct slice){zone.p, (size_t)(slash - zone.p)}, "right"))
+        return err_set(err, "timezone: zones in right/ count leap seconds; leave out that prefix");
     if (!slice_is_any_case(zone, "localtime") && time_zone_select(zone))
         return true;
     return err_set(
