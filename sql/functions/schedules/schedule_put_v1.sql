@@ -5,8 +5,8 @@
 --             p_first_at  the first time of p_cron from now on
 -- Returns:    the row; none if p_first_at is needed and has passed, and the caller tries again with a later one
 -- Raises:     QS001 timers_disabled when the switch for scheduling is off
--- Algorithm:  the same timing keeps its next tick, even a due one. A new timing starts after now and after the last
---             tick, so no transaction id is used twice, even if the clock was set back.
+-- Algorithm:  a due tick stays, and so does the next tick of the same timing. Otherwise the timing starts after now and
+--             after the last tick, so no transaction id is used twice, even if the clock was set back.
 -- Tables:     schedules (insert, update), system_state (read)
 -- Locks:      the row of schedules
 create or replace function queen.schedule_put_v1(p_queue text, p_key text, p_cron text, p_timezone text, p_every_seconds int,
@@ -25,7 +25,8 @@ begin
     end if;
     loop
         select * into v_old from queen.schedules s where s.queue = p_queue and s.key = p_key for update;
-        if (v_old.cron, v_old.timezone, v_old.every_seconds) is not distinct from (p_cron, p_timezone, p_every_seconds) then
+        if v_old.next_at <= clock_timestamp()
+           or (v_old.cron, v_old.timezone, v_old.every_seconds) is not distinct from (p_cron, p_timezone, p_every_seconds) then
             v_next := v_old.next_at;
         else
             v_after := greatest(clock_timestamp(), v_old.last_tick_at);
