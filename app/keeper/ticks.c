@@ -72,6 +72,13 @@ static void tick_name(struct tick *tick, struct arena *arena)
     buf_free(&id);
 }
 
+static void ticks_fail_last(struct ticks *ticks, const char *error)
+{
+    struct tick *tick = &ticks->failed[ticks->failed_count++];
+    *tick = ticks->ready[--ticks->ready_count];
+    tick->error = arena_cstr(&ticks->arena, slice_of(error));
+}
+
 void ticks_read(struct ticks *ticks, const PGresult *r, struct cipher *cipher)
 {
     struct arena *arena = &ticks->arena;
@@ -98,11 +105,10 @@ void ticks_read(struct ticks *ticks, const PGresult *r, struct cipher *cipher)
     time_zone_release();
 }
 
-void ticks_fail_last(struct ticks *ticks, const char *error)
+void ticks_refuse_last(struct ticks *ticks, const char *error)
 {
-    struct tick *tick = &ticks->failed[ticks->failed_count++];
-    *tick = ticks->ready[--ticks->ready_count];
-    tick->error = arena_cstr(&ticks->arena, slice_of(error));
+    ticks->ready[ticks->ready_count - 1].refused = true;
+    ticks_fail_last(ticks, error);
 }
 
 static void ticks_bind_rows(const struct tick *list, size_t count, struct pg_params *params)
@@ -129,6 +135,7 @@ void ticks_bind_failed(const struct ticks *ticks, struct pg_params *params)
     ticks_bind_rows(list, ticks->failed_count, params);
     PG_ARRAY(params, PG_TEXT, ticks->failed_count, slice_of(list[i].error));
     PG_ARRAY(params, PG_BOOL, ticks->failed_count, list[i].lacks_key);
+    PG_ARRAY(params, PG_BOOL, ticks->failed_count, list[i].refused);
 }
 
 void ticks_clear(struct ticks *ticks)

@@ -18,6 +18,7 @@ struct tick {
     bool resealed;     /* the payload was encrypted anew, and replaces the schedule's */
     const char *error; /* why it cannot fire */
     bool lacks_key;    /* that is because this host has no encryption key */
+    bool refused;      /* PostgreSQL did not store it */
 };
 
 /* Zero-initialise to start. Everything is in the arena. */
@@ -34,8 +35,8 @@ struct ticks {
     " next_at, read_at, payload, needs_key"
 void ticks_read(struct ticks *ticks, const PGresult *r, struct cipher *cipher);
 
-/* Moves the last ready tick to the failed ones. The error is copied. */
-void ticks_fail_last(struct ticks *ticks, const char *error);
+/* Moves the last ready tick, which PostgreSQL refused, to the failed ones. The error is copied. */
+void ticks_refuse_last(struct ticks *ticks, const char *error);
 
 /* The parameters of schedules_fire_v1, and those of schedules_defer_v1. */
 void ticks_bind_ready(const struct ticks *ticks, struct store store, struct pg_params *params);

@@ -1,7 +1,8 @@
 /* The fire loop: one statement takes the timers that are due, stores their messages and says when
  * the next one is due, all in one transaction: a keeper that dies at any moment neither loses nor
  * repeats one. The statement also says when a schedule is due. The round then goes on to read the
- * due schedules and to store their ticks, so timers and schedules take turns. */
+ * due schedules and to store their ticks, so timers and schedules take turns. While both
+ * are due, timers get at least half of the time. */
 #include "keeper/timers.h"
 
 #include "base/clock.h"
@@ -34,17 +35,19 @@ struct timers {
     struct pg_lane *lane; /* its own: no purge step may make a timer late */
     struct loop_io in;
     struct pg_periodic fire;
-    int32_t limit;         /* timers of the next statement; 1 while looking for one that fails */
-    int32_t alone;         /* how many of them are left to try */
-    bool everything;       /* a commit whose outcome is unknown may have stored something */
-    int64_t resume_us;     /* where the next search may start, by the database's clock */
-    uint64_t full_scan_ms; /* when a search must start from the first timer again */
-    bool resumed;          /* the running search started at resume_us */
-    bool late;             /* a worker has committed a timer that may lie before resume_us */
-    char why[256];         /* of the timer to be put off */
-    struct ticks ticks;    /* of the running round */
-    int64_t first_tick_us; /* where its search for due schedules starts */
-    size_t ticks_alone;    /* schedules left to try one by one, after a refused statement */
+    int32_t limit;           /* timers of the next statement; 1 while looking for one that fails */
+    int32_t alone;           /* how many of them are left to try */
+    bool everything;         /* a commit whose outcome is unknown may have stored something */
+    int64_t resume_us;       /* where the next search may start, by the database's clock */
+    uint64_t full_scan_ms;   /* when a search must start from the first timer again */
+    bool resumed;            /* the running search started at resume_us */
+    bool late;               /* a worker has committed a timer that may lie before resume_us */
+    char why[256];           /* of the timer to be put off */
+    struct ticks ticks;      /* of the running round */
+    int64_t first_tick_us;   /* where its search for due schedules starts */
+    size_t ticks_alone;      /* schedules left to try one by one, after a refused statement */
+    uint64_t ticks_began_ms; /* when the round went on to the schedules */
+    uint64_t timers_turn_ms; /* until then, schedules wait for timers that are due */
 };
 
 PG_STATEMENT(
@@ -52,17 +55,13 @@ PG_STATEMENT(
     "select queue, partition, fired, next_us, least(resume_at, first_at), first_at, wait_us"
     " from queen.schedules_next_v1($2, $3, $4), queen.log_timers_fire_v2($1, $2, $3)",
     PG_INT4, PG_TIMESTAMPTZ, PG_INT4, PG_BOOL);
-enum {
-    FIRE_QUEUE,
-    FIRE_PARTITION,
-    FIRE_FIRED,
-    FIRE_NEXT_US,
-    FIRE_RESUME_AT,
-    FIRE_TICK_AT,
-    FIRE_TICK_US
-};
+enum { FIRE_QUEUE, FIRE_PARTITION, FIRE_FIRED, FIRE_NEXT_US, FIRE_RESUME_AT };
 
-PG_STATEMENT(defer_statement, "timers_defer", "select from queen.log_timers_defer_v1($1)", PG_TEXT);
+/* Like fire_statement, it ends with the two columns of schedules_next_v1. */
+PG_STATEMENT(defer_statement, "timers_defer",
+             "select first_at, wait_us"
+             " from queen.schedules_next_v1(null, 0, $2), queen.log_timers_defer_v1($1)",
+             PG_TEXT, PG_BOOL);
 
 PG_STATEMENT(due_statement, "schedules_due",
              "select " TICKS_DUE_COLUMNS " from queen.schedules_due_v1($1, $2, $3)", PG_INT4,
@@ -76,8 +75,8 @@ PG_STATEMENT(push_statement, "schedules_fire",
              PG_TIMESTAMPTZ_ARRAY, PG_BYTEA_ARRAY);
 
 PG_STATEMENT(put_off_statement, "schedules_defer",
-             "select from queen.schedules_defer_v1($1, $2, $3, $4, $5)", PG_TEXT_ARRAY,
-             PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_TEXT_ARRAY, PG_BOOL_ARRAY);
+             "select from queen.schedules_defer_v1($1, $2, $3, $4, $5, $6)", PG_TEXT_ARRAY,
+             PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_BOOL_ARRAY);
 
 /* Other hosts schedule timers without telling this one, so no pause exceeds the fallback interval.
  */
@@ -169,6 +168,8 @@ static const struct pg_step put_off_step = {&put_off_statement, put_off_build, p
 /* Ends the round with this pause, unless some of its schedules have to be put off first. */
 static uint64_t timers_end_ticks(struct timers *t, uint64_t pause_ms)
 {
+    uint64_t now_ms = clock_mono_ms();
+    t->timers_turn_ms = now_ms + (now_ms - t->ticks_began_ms);
     if (t->ticks.failed_count == 0) {
         ticks_clear(&t->ticks);
         return pause_ms;
@@ -203,9 +204,9 @@ static uint64_t push_done(struct pg_job *job, const struct pg_outcome *outcome)
     if (t->ticks.ready_count > 1)
         t->ticks_alone = t->ticks.ready_count;
     else
-        ticks_fail_last(&t->ticks, locked_out
-                                       ? "another transaction keeps its queue or partition locked"
-                                       : outcome->text);
+        ticks_refuse_last(&t->ticks, locked_out
+                                         ? "another transaction keeps its queue or partition locked"
+                                         : outcome->text);
     return timers_end_ticks(t, 0);
 }
 
@@ -235,16 +236,21 @@ static uint64_t due_done(struct pg_job *job, const struct pg_outcome *outcome)
 static const struct pg_step due_step = {&due_statement, due_build, due_done,
                                         "cannot read schedules"};
 
-/* Goes on with the schedules if one is due. The next round begins after pause_ms at the latest. */
+/* Goes on with the schedules if the last two columns, those of schedules_next_v1, say that one is
+ * due. The next round begins after pause_ms at the latest. */
 static uint64_t timers_attend_schedules(struct timers *t, const PGresult *r, uint64_t pause_ms)
 {
-    uint64_t wait_ms = timers_wait_ms(r, FIRE_TICK_US);
+    uint64_t wait_ms = timers_wait_ms(r, PQnfields(r) - 1);
     if (wait_ms > 0) {
         t->ticks_alone = 0;
         return wait_ms < pause_ms ? wait_ms : pause_ms;
     }
-    t->first_tick_us = pg_get_time_us(r, 0, FIRE_TICK_AT);
-    pg_periodic_wake(&t->fire, clock_mono_ms() + pause_ms);
+    uint64_t now_ms = clock_mono_ms();
+    if (pause_ms == 0 && now_ms < t->timers_turn_ms)
+        return 0;
+    t->ticks_began_ms = now_ms;
+    t->first_tick_us = pg_get_time_us(r, 0, PQnfields(r) - 2);
+    pg_periodic_wake(&t->fire, now_ms + pause_ms);
     return pg_periodic_continue(&t->fire, &due_step);
 }
 
@@ -267,13 +273,17 @@ static uint64_t fire_committed(struct timers *t, const PGresult *r)
 
 static void defer_build(struct pg_job *job, struct pg_params *params)
 {
-    pg_param_text(params, slice_of(TABLE_OWNER(job, struct timers, fire.job)->why));
+    const struct timers *t = TABLE_OWNER(job, struct timers, fire.job);
+    pg_param_text(params, slice_of(t->why));
+    pg_param_bool(params, t->keeper->cipher != NULL);
 }
 
 static uint64_t defer_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    (void)outcome;
-    return timers_pause(TABLE_OWNER(job, struct timers, fire.job), FAILED_PAUSE_MS);
+    struct timers *t = TABLE_OWNER(job, struct timers, fire.job);
+    uint64_t pause_ms = timers_pause(t, FAILED_PAUSE_MS);
+    return outcome->status == PG_DONE ? timers_attend_schedules(t, outcome->result, pause_ms)
+                                      : pause_ms;
 }
 
 static const struct pg_step defer_step = {&defer_statement, defer_build, defer_done,

@@ -75,6 +75,15 @@ update queen.schedules set next_at = '2019-01-01' where key <> 'k';
 select is(read(), 1::bigint, 'a step is bounded in bytes');
 delete from queen.schedules;
 
+insert into queen.schedules (queue, key, every_seconds, partition, payload, next_at)
+values ('q', 'refused', 60, 'p', '1', '2020-01-01'), ('q', 'beside', 60, 'p', '1', '2020-01-02'), ('q', 'not due', 60, 'p', '1', '2200-01-01'),
+       ('q', 'no zone', 60, 'p2', '1', '2020-01-01'), ('q', 'other partition', 60, 'p2', '1', '2020-01-01'), ('q2', 'other queue', 60, 'p', '1', '2020-01-01');
+select queen.schedules_defer_v1('{q,q}', '{refused,no zone}', array_fill(xmin::text::bigint, '{2}'), '{locked,zone}', '{f,f}', '{t,f}')
+from queen.schedules where key = 'refused' \g /dev/null
+select is(array(select key || ': ' || last_error from queen.schedules where attempts = 1 order by key), '{beside: locked,no zone: zone,refused: locked}',
+          'a refusal puts off the due schedules of its partition, and no others');
+delete from queen.schedules;
+
 create function pg_temp.grow(p_from int, p_to int) returns void language sql as $$
     insert into queen.schedules (queue, key, every_seconds, partition, payload, next_at)
     select 'q', n, 60, 'p', '1', '2020-01-01' from generate_series(p_from, p_to) as n $$;
@@ -94,7 +103,8 @@ end $$;
 create temp view costs as
 select statement, pg_temp.cost(statement)
 from unnest(array['select read(), fire()', 'select queen.schedules_next_v1(null, 1000, true)', $$select queen.schedules_summary_v1('q')$$,
-                  $$select queen.schedules_defer_v1('{q}', '{none}', '{0}', '{e}', '{f}')$$, $$select put('999')$$,
+                  $$select queen.schedules_defer_v1('{q}', '{1}', array[xmin::text::bigint], '{e}', '{f}', '{f}')
+                    from queen.schedules where ctid = '(0,1)'$$, $$select put('999')$$,
                   $$select queen.schedule_get_v1('q', 'none')$$, $$select queen.schedule_delete_v1('q', 'none')$$,
                   $$select queen.schedules_page_v1('', 'q', '5', 100)$$, $$select queen.schedules_page_v1('other', '', '', 100)$$,
                   $$select set_config('queen.scope', gen_random_uuid()::text, true), queen.schedules_page_v1('', '', '', 100)$$]) as statement;

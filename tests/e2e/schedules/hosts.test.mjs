@@ -47,6 +47,12 @@ describe('schedules on two hosts', () => {
     const segmentsWith = (queue, hex) => sql(`select count(*) from queen.log_segments where position('\\x${hex}'::bytea in blob) > 0
         and partition_id in (select id from queen.log_catalog where ${ofQueue(queue)})`);
 
+    const setTimer = (queue, delayMs) => c.queen.post('/api/v1/timers', [{ op: 'schedule', queue, timerKey: 'k', txn: 't', delayMs, payload: 'e30=' }]);
+    /* The copies are due. */
+    const copyTimer = (queue, count) => sql(`insert into queen.log_timers
+        select (jsonb_populate_record(t, jsonb_build_object('timer_key', n, 'visible_at', now()))).*
+        from queen.log_timers t, generate_series(1, ${count}) n where queue = '${queue}'`);
+
     async function withoutKeeperOf(instance, work) {
         const pids = await until(() => instance.pids().keeper.length > 0 && instance.pids().keeper, 'a keeper runs', PATIENCE_MS);
         signal(pids, 'SIGSTOP');
@@ -56,14 +62,6 @@ describe('schedules on two hosts', () => {
             signal(pids, 'SIGCONT');
         }
     }
-
-    it('a tick wakes polls on both hosts', async () => {
-        const queue = unique();
-        const polls = [c.queen.pop(queue, { ...waiting, consumerGroup: 'a' }), keyed.pop(queue, { ...waiting, consumerGroup: 'b' }, admin)];
-        await put(c.queen, queue, 'k');
-        await makeDue(c.instance, queue, 0);
-        for (const poll of polls) assert.deepEqual((await poll).json.messages.map((m) => m.transactionId), [`k@${past(0)}`]);
-    });
 
     it('a lost answer or a broken connection pushes a tick once, without deduplication', async () => {
         const queue = unique(), faults = ['after', 'during', 'before'];
@@ -98,6 +96,62 @@ describe('schedules on two hosts', () => {
         assert.deepEqual(messages.map((m) => m.transactionId).sort(),
             ['first', ...Array.from({ length: count }, (_, n) => `${n + 1}@${past(0)}`)].sort());
         await c.queen.delete(queue);
+    });
+
+    /* While `work` runs, PostgreSQL runs this statement before it stores a row in one of the tables. */
+    async function withTrigger(tables, statement, work) {
+        await sql(`create function queen.test_trigger() returns trigger language plpgsql as $$ begin ${statement}; return new; end $$;
+            ${tables.map((table) => `create trigger test_trigger before insert on queen.${table} for each row execute function queen.test_trigger()`).join(';')}`);
+        try {
+            await work();
+        } finally {
+            await sql('drop function queen.test_trigger cascade');
+        }
+    }
+
+    it('timers and schedules are put off although the error is cut, and refused timers hold up no schedule', async () => {
+        const [bad, good] = [unique(), unique()];
+        const refuse = `if new.name = '${bad}' then raise exception '%', repeat('é', 200); end if`;
+        await withTrigger(['queues'], refuse, async () => {
+            await setTimer(bad, 0);
+            for (const queue of [bad, good]) await put(c.queen, queue, 'k');
+            await untilSql(`select last_error = repeat('é', 127) from queen.log_timers where queue = '${bad}'`);
+            await copyTimer(bad, 2000);
+            for (const queue of [bad, good]) await makeDue(c.instance, queue, 0);
+            await fired(c.queen, good, 'k', 0);
+            await untilSchedule(c.queen, bad, 'k', (s) => s.lastError === 'é'.repeat(127));
+            await c.queen.delete(bad);
+        });
+    });
+
+    it('slow schedules that are always due leave timers more than one statement a turn', async () => {
+        const queue = unique(), isTick = 'new.end_offset = new.base_offset';
+        await setTimer(queue, 3600000);
+        await withoutKeeperOf(keyed.instance, () => withTrigger(['log_segments'], `if ${isTick} then perform pg_sleep(1); end if`, async () => {
+            await put(c.queen, queue, 'k', { everySeconds: 1, payload: 1 });
+            await makeDue(c.instance, queue, 0);
+            await untilSql("select count(*) > 0 from pg_stat_activity where wait_event = 'PgSleep'");
+            await copyTimer(queue, 1000);
+            await untilSql(`select count(*) = 1 from queen.log_timers where queue = '${queue}'`);
+            await c.queen.request('DELETE', schedulePath(queue, 'k'));
+        }));
+        const { messages } = (await c.queen.pop(queue, { ...waiting, batch: 2000 })).json;
+        assert.match(messages.map((m) => m.transactionId[0]).join(''), /t{101}/);
+        await c.queen.delete(queue);
+    });
+
+    it('while PostgreSQL reports a full disk, a new schedule gets 507 and a tick waits', async () => {
+        const queue = unique();
+        await put(c.queen, queue, 'k');
+        await sql('create sequence queen.test_tries');
+        await withTrigger(['schedules', 'log_segments'], "perform nextval('queen.test_tries'); raise disk_full", async () => {
+            await makeDue(c.instance, queue, 0);
+            await untilSql('select is_called from queen.test_tries');
+            assertError(await tryPut(c.queen, queue, 'new', { everySeconds: 1, payload: 1 }), 507, /storage_full/);
+            assert.equal((await put(c.queen, queue, 'k')).overdueSince, past(0));
+        });
+        await fired(c.queen, queue, 'k', 0);
+        assert.deepEqual(await storedIds(c.queen, queue), [`k@${past(0)}`]);
     });
 
     it('the switches of timers apply, and push maintenance does not', async () => {

@@ -49,7 +49,7 @@ describe('schedules', { concurrency: true }, () => {
             [{}, 400, /cron or everySeconds/], [{ cron: '* * * * *', everySeconds: 1 }, 400, /not both/],
             [{ cron: '61 * * * *' }, 400, /^cron: minute: "61"/], [{ cron: '0 0 30 2 *' }, 400, /^cron: day of month.*never fires/],
             [{ cron: '' }, 400, /^cron: expected 5 fields/], [{ cron: 5 }, 400, /cron/],
-            ...['Mars/Olympus', '', 'Europe', 'Europe/../UTC', 'localtime', 'zone.tab'].map((timezone) => [{ cron: '* * * * *', timezone }, 400, /^timezone/]),
+            ...['Mars/Olympus', '', 'Europe', 'Europe/../UTC', 'localtime', 'zone.tab', 'Right/UTC'].map((timezone) => [{ cron: '* * * * *', timezone }, 400, /^timezone/]),
             ...[0, -1, 1.5, NEVER + 1, 'x'].map((everySeconds) => [{ everySeconds }, 400, /everySeconds/]),
             [{ everySeconds: 1, payload: undefined }, 400, /^payload is required/], [{ everySeconds: 1, partition: '' }, 400, /^partition/],
             [{ everySeconds: 1, payload: 'x'.repeat(1 << 20) }, 413, /^payload.*1048576/],
@@ -100,6 +100,18 @@ describe('schedules', { concurrency: true }, () => {
         assert.equal(seconds(same.next[0]), seconds(past(NEVER)));
     });
 
+    it('a PUT with another timing keeps a due tick too', async () => {
+        for (const timing of [{ cron: '0 0 29 2 *' }, { everySeconds: NEVER - 1 }]) {
+            const queue = unique();
+            await put(c.queen, queue, 'k');
+            await c.instance.psql(`update queen.schedules set next_at = '${past(0)}', retry_at = 'infinity' where queue = '${queue}'`);
+            const { next, overdueSince } = await put(c.queen, queue, 'k', { ...timing, payload: 1 });
+            assert.equal(overdueSince, past(0));
+            const schedule = await untilSchedule(c.queen, queue, 'k', (s) => s.lastFiredAt);
+            assert.deepEqual([await storedIds(c.queen, queue), schedule.next], [[`k@${schedule.lastFiredAt}`], next]);
+        }
+    });
+
     it('after the clock was set back, a new timing starts after the last tick', async () => {
         const queue = unique();
         await put(c.queen, queue, 'k');
@@ -127,6 +139,9 @@ describe('schedules', { concurrency: true }, () => {
         await put(c.queen, zone, 'k', { cron: '0 0 29 2 *', payload: 1 });
         for (const queue of [refused, locked, good]) await put(c.queen, queue, 'k');
         await c.queen.push(locked, ['a']);
+        // If each of these had its own wait for the lock, the good one would be minutes late.
+        await c.instance.psql(`insert into queen.schedules (queue, key, every_seconds, partition, payload, next_at)
+            select '${locked}', n, ${NEVER}, 'Default', '1', now() + interval '1 day' from generate_series(1, 200) n`);
         const release = await hold(c.instance, `select from queen.log_partitions where queue_id = (select id from queen.queues where name = '${locked}') for update`);
         try {
             await c.instance.psql(`update queen.schedules set next_at = '${past(0)}'::timestamptz + (queue = '${good}')::int * interval '1 s',
@@ -148,6 +163,7 @@ describe('schedules', { concurrency: true }, () => {
             const schedule = await fired(c.queen, queue, 'k', 0);
             assert.deepEqual([schedule.overdueSince, schedule.attempts, schedule.lastError], [null, 0, null]);
         }
+        await c.queen.delete(locked);
     });
 
     it('listings are paged by count and by bytes', async () => {

@@ -306,6 +306,17 @@ describe('without the fallback poll', () => {
         assertOnce((await c.queen.pop(queue, { wait: true, timeout: 25000, autoAck: true, consumerGroup: 'g0' })).json.messages, [later]);
     });
 
+    it('the keeper hears of a schedule, and a parked consumer of its tick', async () => {
+        const queue = unique('t');
+        const poll = c.queen.pop(queue, { wait: true, timeout: 50000, batch: 1 });
+        await until(async () => (await c.queen.counters()).pop_parked === 1, 'the pop is parked');
+        await c.queen.request('PUT', `/api/v1/schedules/${queue}/k`, { body: '{"everySeconds":1,"payload":1}' });
+        const answer = await poll;
+        await c.queen.delete(queue);
+        assert.equal(answer.status, 200);
+        assert.match(answer.json.messages[0].transactionId, /^k@/);
+    });
+
     it('a search that resumed is followed by one from the first timer', async () => {
         const queue = unique('t');
         await run(c, [timer(queue, 'late')]);
