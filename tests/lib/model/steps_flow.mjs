@@ -46,26 +46,41 @@ export async function liftEverything(t) {
     for (const flow of t.model.flows) await setPaused(t, flow, false);
 }
 
-/* A push serves a poll that waits at the end of a partition. If the group is held, the end of its last hold does. */
-export async function serveWaitingPoll(t) {
-    const free = t.model.cursors.filter(({ head, log, liveLease, failures, suspectsPoison }) => (
-        head <= log.end && !liveLease && failures.pausedUntil <= t.model.now && !suspectsPoison));
-    const cursor = t.random.pick(free.filter(({ flow }) => flow.hold)) ?? t.random.pick(free.filter(({ state }) => state === 'drained'));
+async function onSomeHost(t, step) {
+    const { host, hosts } = t.walk;
+    t.walk.host = t.random.below(hosts.length);
+    await step(t);
+    t.walk.host = host;
+}
+
+/* The cursors whose next message a poll gets as soon as no hold is left. */
+function freeCursors({ model }) {
+    return model.cursors.filter(({ head, log, liveLease, failures, suspectsPoison }) => (
+        head <= log.end && !liveLease && failures.pausedUntil <= model.now && !suspectsPoison));
+}
+
+const someDrainedCursor = (t) => t.random.pick(freeCursors(t).filter(({ state }) => state === 'drained'));
+
+export const serveWaitingPoll = (t) => pushToPoll(t, t.random.pick(freeCursors(t).filter(({ flow }) => flow.hold)) ?? someDrainedCursor(t));
+
+/* The poll's worker may still believe that nothing holds the group. */
+export const holdWaitingPoll = (t) => pushToPoll(t, someDrainedCursor(t), t.random.pick([pauseQueue, pauseGroup, limit, limit]));
+
+/* A push serves a waiting poll. If the group is held, the end of its last hold does. meanwhile: a step between the poll and the push. */
+async function pushToPoll(t, cursor, meanwhile) {
     if (!cursor) return false;
     const { flow, group, log } = cursor;
     const isOnlyChoice = t.model.cursorsOf(group).every((other) => other === cursor || other.state !== 'ready');
     const parameters = { batch: 1 + t.random.below(3) };
     const target = popTarget(isOnlyChoice ? queuePath(t) : partitionPath(t, log), group, { ...parameters, ...WAIT });
-    const { host } = t.walk;
     const poll = receive(t, target);
     poll.catch(() => {}); // reported below, unless another request fails first
     await sleep(10); // the result is the same if the poll is not parked yet
+    if (meanwhile) await onSomeHost(t, meanwhile);
     await push(t, [{ log, id: `m${++t.lastBody}`, body: `${t.name}${t.lastBody}` }]);
     t.model.saw(`waiting poll: ${flow.hold ?? 'not held'}`);
     if (flow.hold) await expectBacklogs(t);
-    t.walk.host = t.random.below(t.walk.hosts.length);
-    while (flow.hold) await lift(t, flow);
-    t.walk.host = host;
+    while (flow.hold) await onSomeHost(t, () => lift(t, flow));
     expectClaims(t, target, await poll, claim(t, [cursor], parameters), parameters);
 }
 

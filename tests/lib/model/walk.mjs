@@ -16,10 +16,10 @@ export const WEIGHTS = {
     ack: 100, ackInTurn: 15, failHead: 20, lateAck: 30, transaction: 40, stepsInAnyOrder: 8, lateTransaction: 25, positions: 15,
     repeatLast: 30, repeatEarlier: 20, extend: 10, wrongTenant: 5,
     seek: 10, clear: 3, lookUp: 5, deadLetterHead: 10, replayMany: 8, replayOne: 6, inspect: 10, endLease: 5, removeGroup: 2,
-    serveWaitingPoll: 5, setTiming: 10, putAgain: 12, unschedule: 4,
+    serveWaitingPoll: 5, setTiming: 4, putAgain: 8, unschedule: 4,
 };
 // Pauses and limits turn the fast paths off and leave fewer leases to settle, so only some tenants have them.
-export const FLOW_WEIGHTS = { pauseQueue: 8, pauseGroup: 12, resume: 30, limit: 35, create: 8, serveWaitingPoll: 35, contend: 90 };
+export const FLOW_WEIGHTS = { pauseQueue: 8, pauseGroup: 12, resume: 30, limit: 35, create: 8, serveWaitingPoll: 30, holdWaitingPoll: 20, contend: 90 };
 const SHARE_WITH_FLOW = 1 / 3;
 const STEPS = { ...deliver, ...settle, ...operate, ...flow, ...schedule };
 const LEFT_OUT = process.env.QUEEN_TEST_WITHOUT?.split(',') ?? [];
@@ -47,6 +47,7 @@ class Walk {
             await t.call('POST', '/configure', { queue: t.queue, namespace: t.namespace, options: t.model.options });
             await deliver.push(t, t.model.logs.map((log) => deliver.someMessage(t, log)));
             for (const group of GROUPS) await deliver.popQueue(t, group);
+            await schedule.setTiming(t);
         }
     }
 
