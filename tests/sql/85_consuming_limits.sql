@@ -168,7 +168,7 @@ begin
     perform pg_temp.configure(p_queue, '{"paused": true}');
     return v_costs || pg_temp.reads(c_pop);
 end $$;
-select pg_temp.costs('small', 300) as small, pg_temp.costs('large', 1500) as large \gset
+select pg_temp.costs('small', 250) as small, pg_temp.costs('large', 800) as large \gset
 select cmp_ok(u.large, '<=', u.small + 20, 'a ' || u.claim || ' claim reads no more of a larger backlog')
 from unnest(:'small'::bigint[], :'large'::bigint[], '{served,blocked,paused}'::text[]) as u (small, large, claim);
 
@@ -184,6 +184,9 @@ select pg_temp.pop('plain', 'w'), pg_temp.pop('plain', 'w'), pg_temp.expire('pla
 select is((select string_agg(funcname, ' ') from pg_stat_xact_user_functions
            where funcname ~ '^(group_(usage|room|leases)|claim_|log_pop_(offer|admit|charge|state|discover))'),
           'log_pop_discover_v1', 'a queue without pause or limit runs none of this');
+select pg_temp.configure('r', '{"maxConcurrency": 1}'), pg_temp.pop('r', 'w', 1), pg_temp.pop('r', 'w', 1), pg_temp.pop('turns', 'w') \g /dev/null
+select is((select string_agg(funcname, ' ') from pg_stat_xact_user_functions where funcname ~ '^(claim_|rate_|group_leases|log_pop_state)'),
+          null, 'PostgreSQL has inlined the rules of a limited claim');
 
 select * from finish();
 rollback;

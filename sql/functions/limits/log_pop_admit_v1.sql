@@ -16,6 +16,7 @@ declare
     v_caps int[] := array_fill(null::int, array[cardinality(p_claims)]);
     v_group record;
     v_usage queen.group_usage;
+    v_now timestamptz;
     v_room record;
     v_rank int;
     v_searched uuid;                    -- the last partition that a search has found
@@ -40,8 +41,8 @@ begin
         continue when v_group.nth > c_most_turns;
         v_usage := queen.group_usage_take_v1(v_group.queue, v_group.name);
         continue when v_usage is null;
-        select * into v_room
-        from queen.claim_room_v1(v_group.queue, v_group.name, clock_timestamp(), v_usage, cardinality(v_usage.leased), null);
+        v_now := clock_timestamp();
+        select * into v_room from queen.claim_room_v1(v_group.queue, v_group.name, v_now, v_usage, cardinality(v_usage.leased), null);
         v_searched := null;
         for i in 1 .. cardinality(v_group.ranks) loop
             exit when v_room.reason is not null or v_room.places = 0 or v_room.messages = 0;
