@@ -1,4 +1,5 @@
 // The model of one tenant's queue: what it must answer, as plain data and rules. It knows nothing of HTTP or tables.
+import { Unspecified } from './ack.mjs';
 import { countMoves, Cursor } from './cursor.mjs';
 import { DeadLetters } from './dead_letters.mjs';
 import { Flow } from './flow.mjs';
@@ -76,6 +77,9 @@ export class QueueModel {
 
     /* skipped: the messages that the slowest group of each partition had yet to complete. */
     clear(logs) {
+        if (logs.some((log) => log.start === log.end && this.cursorsOn(log).some(({ next, batch }) => batch || next !== log.end))) {
+            throw new Unspecified('a clear of an empty partition, whose cursors move only until it comes to rest');
+        }
         const counts = { cleared: 0, skipped: 0, redelivered: 0 };
         for (const log of logs) {
             counts.cleared += log.end - log.start;

@@ -39,8 +39,8 @@ export const seek = (t) => seekCursors(t, t.random.chance(0.2) ? t.model.cursors
 
 export async function clear(t) {
     const log = t.random.pick([...t.model.logs, undefined]);
-    const answer = await t.call('DELETE', `/queues/${t.queue}/clear${query({ partition: log?.name })}`);
-    expectCounts(t, 'clear', log?.name ?? 'all', answer, t.model.clear(log ? [log] : t.model.logs));
+    const expected = t.model.clear(log ? [log] : t.model.logs);
+    expectCounts(t, 'clear', log?.name ?? 'all', await t.call('DELETE', `/queues/${t.queue}/clear${query({ partition: log?.name })}`), expected);
 }
 
 /* The group's consumers keep running, and their next pop registers it again. */
