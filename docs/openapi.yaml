@@ -1001,7 +1001,6 @@ paths:
                   metadataDeleted: {type: boolean}
                   skipped: {type: integer}
                   redelivered: {type: integer}
-                  exact: {type: boolean, description: 'Present, and false, if redelivered is an upper bound.'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/consumer-groups/{group}/queues/{queue}:
     delete:
@@ -1029,7 +1028,6 @@ paths:
                   metadataDeleted: {type: boolean}
                   skipped: {type: integer}
                   redelivered: {type: integer}
-                  exact: {type: boolean, description: 'Present, and false, if redelivered is an upper bound.'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/consumer-groups/{group}/subscription:
     post:
