@@ -44,6 +44,11 @@ select set_config('queen.scope', queen.tenant_default_v1() || '["still"]', true)
 select is(pg_temp.history(), pg_temp.history('still'), 'a queues claim');
 select set_config('queen.scope', '', true);
 
+select queen.queue_delete_v1('busy');
+select is(pg_temp.history(), pg_temp.history('still'), 'a deleted queue leaves the sum');
+select pg_temp.push('busy', 'p', '{a}'), queen.queue_metrics_rollup_v1(0);
+select is(pg_temp.history('busy'), '- 0/0 0/0 0/0 - 0/0 0/0 0/0', 'and a new one of its name does not inherit its history');
+
 update queen.backlog_changes set minute = minute - interval '1 hour' where minute < now() - interval '20 minutes';
 update queen.backlog_minutes set minute = minute - interval '1 hour' where minute < now() - interval '20 minutes';
 select queen.queue_metrics_rollup_v1(0);
@@ -68,6 +73,20 @@ insert into queen.queue_usage select id, 0, 0, 0, 0, now() from queen.queues whe
 insert into queen.backlog_changes select q.id, m.minute, 1, 0 from queen.queues q, queen.backlog_minutes m where q.name like 'other%';
 insert into queen.queue_metrics_minute select m.minute, q.id, 60, 1, 0, 1, 1 from queen.queues q, queen.backlog_minutes m where q.name like 'other%';
 select cmp_ok(pg_temp.rows_read('busy'), '<', (select rows + 50 from alone), 'one queue reads no rows of the others');
+
+-- The changes that a list of five minutes reads.
+create function pg_temp.changes_read() returns bigint language plpgsql as $$
+declare
+    c_index constant regclass := 'queen.backlog_changes_pkey';
+    c_before constant bigint := pg_stat_get_xact_tuples_returned(c_index);
+begin
+    perform queen.overview_activity_v1(5);
+    return pg_stat_get_xact_tuples_returned(c_index) - c_before;
+end $$;
+create temp table recent as select pg_temp.changes_read() as rows;
+insert into queen.backlog_changes
+select q.id, date_trunc('minute', now()) - make_interval(mins => n), 1, 0 from queen.queues q, generate_series(10, 19) as n;
+select is(pg_temp.changes_read(), (select rows from recent where rows > 0), 'a short list reads no earlier changes');
 
 select * from finish();
 rollback;

@@ -18,8 +18,8 @@ as $$
     ), changes as (
         select c.minute, sum(c.pending) as pending, sum(c.processing) as processing
         from unnest(p_queue_ids) as q (id)
-        cross join lateral (select * from queen.backlog_changes x where x.queue_id = q.id offset 0) as c
-        where c.minute > p_since
+        cross join lateral (select * from queen.backlog_changes x -- a range that only the primary key can serve
+                            where (x.queue_id, x.minute) > (q.id, p_since) and x.queue_id <= q.id offset 0) as c
         group by c.minute
     )
     select m.minute, l.pending - coalesce(sum(c.pending) over later, 0), l.processing - coalesce(sum(c.processing) over later, 0)
