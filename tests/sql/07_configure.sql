@@ -47,6 +47,10 @@ from (values ('{"mode":"Merge"}', 'mode'), ('{"mode":""}', 'mode'), ('{"mode":1}
              ('{"namespace":5}', 'namespace'), ('{"options":{"retentionSinkHold":"a b"}}', 'retentionSinkHold'),
              ('{"options":{"retentionSinkHold":"' || repeat('x', 65) || '"}}', 'retentionSinkHold'), ('{"options":{"retentionSinkHold":5}}', 'retentionSinkHold'),
              ('{"options":{"retentionSinkHoldMaxSeconds":59}}', 'retentionSinkHoldMaxSeconds'), ('{"options":{"retentionSinkHoldMaxSeconds":31536001}}', 'retentionSinkHoldMaxSeconds')) as v (body, option);
+select is(pg_temp.raises(format($$select queen.configure_v1('bad', %L)$$, body)), '22023 ' || error, 'the text for ' || body)
+from (values ('{"maxDeliveries":"-5"}', 'maxDeliveries must be from 0 to 1000000, found -5'),
+             ('{"retryBackoff":"99999999999"}', 'retryBackoff must be a whole number of 32 bits, found 99999999999'),
+             ('{"retryBackoff":0.5}', 'retryBackoff must be a whole number of 32 bits, found 0.5')) as v (body, error);
 select is((select count(*) from queen.queues where name = 'bad'), 0::bigint, 'no queue was made');
 select lives_ok($$select queen.configure_v1('edge', '{"options":{"retentionSinkHoldMaxSeconds":60,"retentionSinkHold":""}}')$$, 'the lowest value');
 select matches(pg_temp.raises($$select queen.configure_v1('edge', '{"options":{"ttl":9,"retentionSinkHoldMaxSeconds":59}}')$$), 'found.*59', 'the message says what was found');

@@ -8,18 +8,18 @@ returns jsonb
 language plpgsql immutable
 as $$
 declare
-    c_found constant text := left(p_value::text, 64);
     v_number numeric;
 begin
     if jsonb_typeof(p_value) <> 'number' and p_value #>> '{}' ~ '^-?[0-9]{1,18}$' is not true then
-        raise exception '% must be a number, found %', p_name, c_found using errcode = '22023';
+        raise exception '% must be a number, found %', p_name, left(p_value::text, 64) using errcode = '22023';
     end if;
     v_number := p_value #>> '{}';
-    if p_refuse and v_number not between p_low and p_high then
-        raise exception '% must be from % to %, found %', p_name, p_low, p_high, c_found using errcode = '22023';
-    end if;
     if v_number <> trunc(v_number) or v_number not between -2147483648 and 2147483647 then
-        raise exception '% must be a whole number of 32 bits, found %', p_name, c_found using errcode = '22023';
+        raise exception '% must be a whole number of 32 bits, found %', p_name, left(v_number::text, 64)
+            using errcode = '22023';
+    end if;
+    if p_refuse and v_number not between p_low and p_high then
+        raise exception '% must be from % to %, found %', p_name, p_low, p_high, v_number using errcode = '22023';
     end if;
     return to_jsonb(least(greatest(v_number, p_low), p_high)::bigint);
 end

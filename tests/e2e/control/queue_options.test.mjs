@@ -70,7 +70,7 @@ describe('paused, maxConcurrency and rateLimit', { concurrency: true }, () => {
         for (const [options, error] of [
             [{ paused: 'soon' }, /^paused must be a boolean, found "soon"/],
             [{ maxConcurrency: -1 }, /^maxConcurrency must be from 0 to 1000000, found -1/],
-            [{ maxConcurrency: 1e12 }, /^maxConcurrency must be from 0 to 1000000/],
+            [{ maxConcurrency: 1000001 }, /^maxConcurrency must be from 0 to 1000000/],
             [{ maxConcurrency: 1.5 }, /^maxConcurrency must be a whole number/],
             [{ maxConcurrency: [1] }, /^maxConcurrency must be a number/],
             [{ rateLimit: 100 }, /^rateLimit must be null or an object with messages and perSeconds, found 100/],
@@ -79,7 +79,7 @@ describe('paused, maxConcurrency and rateLimit', { concurrency: true }, () => {
             [{ rateLimit: { messages: 1, perSeconds: null } }, /^rateLimit needs perSeconds, a whole number from 1 to 86400/],
             [{ rateLimit: { messages: 1, perSeconds: 1, burst: 5 } }, /^rateLimit has the unknown field "burst"; its fields are messages and perSeconds/],
             [{ rateLimit: { messages: 0, perSeconds: 1 } }, /^rateLimit.messages must be from 1 to 1000000000, found 0/],
-            [{ rateLimit: { messages: 1, perSeconds: 0.5 } }, /^rateLimit.perSeconds must be from 1 to 86400, found 0.5/],
+            [{ rateLimit: { messages: 1, perSeconds: 86401 } }, /^rateLimit.perSeconds must be from 1 to 86400, found 86401/],
             [{ rateLimit: { messages: 'many', perSeconds: 1 } }, /^rateLimit.messages must be a number, found "many"/],
         ]) assertError(await configure(queue, { paused: false, ...options }), 400, error);
         assert.deepEqual(limitsOf(await stored(queue)), LIMITS);
