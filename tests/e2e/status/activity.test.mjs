@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
-const c = useQueen();
+const c = useQueen({ workers: 1 }); // its own: the sums and the moved times cover every queue
 
 it('lists the measured backlog of all queues, or of one', async () => {
     const [first, second] = [unique(), unique()];
