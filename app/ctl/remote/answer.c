@@ -3,6 +3,10 @@
 
 #include "ctl/remote/terminal.h"
 
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
 enum { MINUTE = 60, HOUR = 60 * MINUTE, DAY = 24 * HOUR };
 
 struct json_value answer_get(struct json_value object, const char *path)
@@ -25,6 +29,11 @@ long long answer_int(struct json_value object, const char *path)
 {
     int64_t number;
     return json_int64(answer_get(object, path), &number) ? number : 0;
+}
+
+bool answer_is_true(struct json_value object, const char *path)
+{
+    return answer_get(object, path).type == JSON_TRUE;
 }
 
 struct json_value answer_first(struct json_value object, const char *path)
@@ -74,6 +83,19 @@ const char *answer_duration(struct arena *arena, struct json_value object, const
     else
         buf_printf(&out, "%lldd %lldh", seconds / DAY, seconds % DAY / HOUR);
     return answer_keep(arena, &out);
+}
+
+const char *answer_format(struct arena *arena, const char *format, ...)
+{
+    va_list arguments;
+    char *text;
+    va_start(arguments, format);
+    if (vasprintf(&text, format, arguments) < 0)
+        die("out of memory");
+    va_end(arguments);
+    const char *kept = arena_cstr(arena, slice_of(text));
+    free(text);
+    return kept;
 }
 
 const char *answer_compact(struct arena *arena, struct json_value value)

@@ -4,11 +4,15 @@
 
 #include "wire/json.h"
 
-/* `path` is a member's name, or several joined by dots. A missing member is JSON_ABSENT. */
+/* `path` is a member's name, or several joined by dots. A missing member is JSON_ABSENT.
+ * The empty path is the value itself. */
 struct json_value answer_get(struct json_value object, const char *path);
 
 /* 0 unless the member is a whole number. */
 long long answer_int(struct json_value object, const char *path);
+
+/* False for a member that is missing, as those of a newer release are. */
+bool answer_is_true(struct json_value object, const char *path);
 
 /* The elements of an array member, for json_next(). */
 struct json_iter answer_each(struct json_value object, const char *path);
@@ -21,6 +25,9 @@ const char *answer_text(struct arena *arena, struct json_value object, const cha
 
 /* A number of seconds, such as "3m 20s". */
 const char *answer_duration(struct arena *arena, struct json_value object, const char *path);
+
+/* Formats text into the arena. */
+const char *answer_format(struct arena *arena, const char *format, ...) PRINTF_LIKE(2, 3);
 
 /* The value as JSON without white space. */
 const char *answer_compact(struct arena *arena, struct json_value value);

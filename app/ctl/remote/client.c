@@ -8,8 +8,10 @@
 #include "wire/uri.h"
 
 #include <stdarg.h>
+#include <stdio.h>
 
 enum { CONNECT_TIMEOUT_S = 10, REQUEST_TIMEOUT_S = 300, ANSWER_MAX_BYTES = 1 << 30 };
+enum { NOTICE_MAX_BYTES = 4096 };
 
 static size_t client_receive(const char *bytes, size_t size, size_t count, void *context)
 {
@@ -20,18 +22,26 @@ static size_t client_receive(const char *bytes, size_t size, size_t count, void 
     return size * count;
 }
 
-/* Shows each distinct Queen-Warning once. */
+void client_say_once(struct client *client, const char *format, ...)
+{
+    char text[NOTICE_MAX_BYTES];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    if (json_object_object_get_ex(client->warnings, text, NULL))
+        return;
+    terminal_note("queenctl: %s", text);
+    json_tree_add(client->warnings, text, NULL);
+}
+
 static size_t client_receive_header(const char *line, size_t size, size_t count, void *context)
 {
     const struct slice name = SLICE_LITERAL("Queen-Warning:");
-    struct client *client = context;
     size_t length = size * count;
     if (length > name.n && strncasecmp(line, name.p, name.n) == 0) {
-        const char *text =
-            arena_cstr(&client->arena, slice_trim((struct slice){line + name.n, length - name.n}));
-        if (!json_object_object_get_ex(client->warnings, text, NULL))
-            terminal_note("queenctl: warning: %s", text);
-        json_tree_add(client->warnings, text, NULL);
+        struct slice text = slice_trim((struct slice){line + name.n, length - name.n});
+        client_say_once(context, "warning: %.*s", (int)text.n, text.p);
     }
     return length;
 }
@@ -240,6 +250,13 @@ bool client_call(struct client *client, const char *method, struct json_object *
     bool done = client_send(client, method, buf_slice(&text));
     buf_free(&text);
     return done || terminal_error("%s", client->error.text);
+}
+
+int64_t client_retry_after_s(const struct client *client)
+{
+    curl_off_t seconds = 0;
+    curl_easy_getinfo(client->curl, CURLINFO_RETRY_AFTER, &seconds);
+    return seconds > 0 ? seconds : 1;
 }
 
 bool client_not_found(struct client *client, const char *kind, const char *name)

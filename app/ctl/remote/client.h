@@ -42,6 +42,12 @@ MUST_CHECK bool client_send(struct client *client, const char *method, struct sl
 /* The same, but prints the error. Releases `body`, which may be NULL. */
 MUST_CHECK bool client_call(struct client *client, const char *method, struct json_object *body);
 
+/* The pause that the last answer asked for; 1 if it named none. */
+int64_t client_retry_after_s(const struct client *client);
+
+/* Prints a warning or note on stderr, unless the same text was printed before. */
+void client_say_once(struct client *client, const char *format, ...) PRINTF_LIKE(2, 3);
+
 /* Reports that something does not exist, and returns false. */
 bool client_not_found(struct client *client, const char *kind, const char *name);
 

@@ -7,10 +7,9 @@
 #include <getopt.h>
 #include <stdlib.h>
 
-enum {
-    COMMON_OPTIONS = OPT(URL) | OPT(TOKEN) | OPT(TENANT) | OPT(CACERT) | OPT(JSON),
-    LONG_ONLY = 256, /* getopt's code for an option without a letter is this plus its id */
-};
+#define COMMON_OPTIONS (OPT(URL) | OPT(TOKEN) | OPT(TENANT) | OPT(CACERT) | OPT(JSON))
+
+enum { LONG_ONLY = 256 }; /* getopt's code for an option without a letter is this plus its id */
 
 static const struct {
     const char *name, *parameter;
@@ -41,6 +40,9 @@ static const struct {
     [OPT_FROM_LINE] = {"from-line", .min = 1, .max = INT32_MAX},
     [OPT_DRY_RUN] = {"dry-run", .flag = true},
     [OPT_YES] = {"yes", .flag = true, .letter = 'y'},
+    [OPT_FROM_ITEM] = {"from-item", .min = 1, .max = INT32_MAX},
+    [OPT_NEW_IDS] = {"new-ids", .flag = true},
+    [OPT_MAX_WAIT] = {"max-wait", .max = INT32_MAX},
 };
 
 static bool options_check_value(int id, const char *value)
@@ -60,16 +62,27 @@ static bool options_check_value(int id, const char *value)
     return true;
 }
 
-static bool options_read(int argc, char **argv, struct options *out)
+static bool options_among(uint64_t set, int id)
+{
+    return (set >> id & 1) != 0;
+}
+
+static int options_code(int id)
+{
+    return known[id].letter != 0 ? known[id].letter : LONG_ONLY + id;
+}
+
+static bool options_read(uint64_t taken, int argc, char **argv, struct options *out)
 {
     struct option table[OPT_COUNT + 1] = {0};
-    for (int id = 0; id < OPT_COUNT; id++)
-        table[id] =
-            (struct option){known[id].name, known[id].flag ? no_argument : required_argument, NULL,
-                            known[id].letter != 0 ? known[id].letter : LONG_ONLY + id};
+    for (int id = 0, count = 0; id < OPT_COUNT; id++)
+        if (id < OPT_FROM_ITEM || options_among(taken, id))
+            table[count++] =
+                (struct option){known[id].name, known[id].flag ? no_argument : required_argument,
+                                NULL, options_code(id)};
     for (int code; (code = getopt_long(argc, argv, "fg:n:p:y", table, NULL)) != -1;) {
         int id = 0;
-        while (id < OPT_COUNT && table[id].val != code)
+        while (id < OPT_COUNT && options_code(id) != code)
             id++;
         if (id == OPT_COUNT)
             return false; /* getopt has printed the reason */
@@ -85,24 +98,27 @@ static bool options_read(int argc, char **argv, struct options *out)
 bool options_parse(const struct syntax *syntax, int argc, char **argv, struct options *out)
 {
     *out = (struct options){0};
-    if (!options_read(argc, argv, out))
+    uint64_t taken = COMMON_OPTIONS | syntax->optional | syntax->required;
+    if (!options_read(taken, argc, argv, out))
         return false;
     for (int id = 0; id < OPT_COUNT; id++) {
-        if (out->value[id] == NULL && (syntax->required & 1U << id))
+        if (out->value[id] == NULL && options_among(syntax->required, id))
             return terminal_error("--%s is required", known[id].name);
-        if (out->value[id] != NULL &&
-            !((COMMON_OPTIONS | syntax->optional | syntax->required) & 1U << id))
+        if (out->value[id] != NULL && !options_among(taken, id))
             return terminal_error("%s does not take --%s", argv[0], known[id].name);
     }
     if (out->value[OPT_INTERVAL] != NULL && out->value[OPT_WATCH] == NULL)
         return terminal_error("--interval needs --watch");
+    if (out->value[OPT_FROM_ITEM] != NULL && out->value[OPT_ITEMS] == NULL)
+        return terminal_error("--from-item needs --items");
     int count = argc - optind;
     if (count > syntax->max_arguments)
         return terminal_error("unexpected argument %s", argv[optind + syntax->max_arguments]);
     if (count < syntax->min_arguments || (count > 0 && *argv[optind] == '\0'))
         return terminal_error("a queue name is required");
     out->queue = count > 0 ? argv[optind] : NULL;
-    out->file = count > 1 ? argv[optind + 1] : NULL;
+    out->arguments = argv + optind + (count > 0);
+    out->argument_count = count - (count > 0);
     return count == 0 || utf8_valid(slice_of(out->queue)) ||
            terminal_error("the queue name is not valid UTF-8");
 }

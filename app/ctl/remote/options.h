@@ -30,20 +30,26 @@ enum option_id {
     OPT_FROM_LINE,
     OPT_DRY_RUN,
     OPT_YES,
+    /* Known only to the commands that take them, so that no abbreviation becomes ambiguous. */
+    OPT_FROM_ITEM,
+    OPT_NEW_IDS,
+    OPT_MAX_WAIT,
     OPT_COUNT,
 };
 
 /* An option as a member of a set. */
-#define OPT(name) (1U << OPT_##name)
+#define OPT(name) (UINT64_C(1) << OPT_##name)
 
 struct options {
     const char *value[OPT_COUNT]; /* NULL if not given; "" for a flag */
-    const char *queue, *file;     /* the first and second argument, or NULL */
+    const char *queue;            /* the first argument, or NULL */
+    char *const *arguments;       /* those after it */
+    int argument_count;
 };
 
 struct syntax {
     int min_arguments, max_arguments;
-    unsigned optional, required; /* sets of options, besides those that every command takes */
+    uint64_t optional, required; /* sets of options, besides those that every command takes */
 };
 
 /* Prints the reason on failure. */

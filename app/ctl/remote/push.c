@@ -1,222 +1,253 @@
-/* queenctl push: JSON Lines in, batches out, one batch at a time so that the order is kept.
- * It stops at the first bad line, after pushing every line before it. */
-#include "base/uuid.h"
+/* queenctl push: decides which values of the input are messages, and in which order.
+ * It stops at the first bad one, after pushing all before it. */
 #include "ctl/remote/commands.h"
+#include "ctl/remote/push_input.h"
+#include "ctl/remote/push_item.h"
 #include "ctl/remote/terminal.h"
-#include "wire/json_field.h"
-#include "wire/json_write.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <unistd.h>
 
-enum {
-    BATCH_ITEMS = 1000,
-    READ_BYTES = 1 << 20,
-    LINE_MAX_BYTES = 192 << 20, /* the highest body limit that a broker can have */
-};
-
 struct push {
-    struct client *client;
     const struct options *options;
-    long long line; /* the last line read, from 1 */
-    long long pushed, duplicates, buffered;
-    /* The batch: each item is followed by a comma. */
-    struct buf text;
-    struct {
-        size_t start, end;
-        long long line;
-    } items[BATCH_ITEMS];
-    size_t count;
+    struct push_input input;
+    struct push_batch batch;
+    struct place from, place; /* of the first item to push, and of the current one */
+    bool started;             /* an item at or after `from` was found */
+    /* What the current array or series of values holds. Its first value decides. */
+    enum { HOLDS_UNKNOWN, HOLDS_ITEMS, HOLDS_PAYLOADS } holds;
+    char failed_at[sizeof "\"2000-01-01T00:00:00.000000Z\""]; /* of the previous dead letter */
 };
 
-static bool push_stop_at(long long line, const char *reason)
+static bool push_before_read(void *batch)
 {
-    terminal_error("line %lld: %s", line, reason);
-    return terminal_error("nothing from this line on was pushed; continue with --from-line %lld",
-                          line);
+    return push_batch_flush(batch); /* lines from a slow pipe do not wait for a full batch */
 }
 
-static bool push_send(struct push *push, size_t first, size_t count)
+/* Moves on to an item that begins on `line`. False if it is before --from-line and --from-item. */
+static bool push_advance(struct push *push, long long line)
 {
-    struct buf body = {0};
-    size_t start = push->items[first].start;
-    BUF_PUT_LITERAL(&body, "{\"items\":[");
-    buf_put(&body, push->text.p + start, push->items[first + count - 1].end - start);
-    BUF_PUT_LITERAL(&body, "]}");
-    arena_free(&push->client->arena);
-    client_path(push->client, "push");
-    bool sent = client_send(push->client, "POST", buf_slice(&body));
-    buf_free(&body);
-    return sent;
+    push->place = (struct place){line, line == push->place.line ? push->place.item + 1 : 1};
+    push->started =
+        line > push->from.line || (line == push->from.line && push->place.item >= push->from.item);
+    return push->started;
 }
 
-/* Counts the results of the request just sent, and names every line that failed. */
-static bool push_settle(struct push *push, size_t first, size_t count)
+static bool push_stop(struct push *push, const char *reason)
 {
-    struct client *client = push->client;
-    long long first_line = push->items[first].line, last_line = push->items[first + count - 1].line;
-    if (!client->sent || client->status / 100 == 4)
-        return push_stop_at(first_line, client->error.text);
-    if (client->answer.type != JSON_ARRAY)
-        return terminal_error("lines %lld to %lld may or may not be stored: %s", first_line,
-                              last_line, client->error.text);
-    struct json_iter results = json_iterate(client->answer);
-    struct json_value result;
-    size_t stored = 0;
-    for (size_t i = first; i < first + count && json_next(&results, &result); i++) {
-        struct slice status = slice_of(answer_text(&client->arena, result, "status"));
-        if (slice_is(status, "duplicate")) {
-            push->duplicates++;
-        } else if (slice_is(status, "queued") || slice_is(status, "buffered")) {
-            push->pushed++;
-            push->buffered += slice_is(status, "buffered");
-        } else {
-            terminal_error("line %lld: %s: %s", push->items[i].line, status.p,
-                           answer_text(&client->arena, result, "error"));
-            continue;
-        }
-        stored++;
-    }
-    terminal_progress("Pushed %lld", push->pushed);
-    return stored == count || terminal_error("stopped after line %lld", last_line);
+    return push_batch_stop_at(&push->batch, push->place, reason);
 }
 
-/* A refused request stores nothing, so it is halved until it fits or the bad line is alone. */
-static bool push_flush(struct push *push)
+/* What the user probably meant by a line that is stored as one payload, or NULL. */
+static const char *line_doubt(struct json_value value)
 {
-    size_t step = push->count;
-    for (size_t first = 0; first < push->count;) {
-        size_t count = step < push->count - first ? step : push->count - first;
-        if (!push_send(push, first, count) && count > 1 &&
-            (push->client->status == 400 || push->client->status == 413)) {
-            step = count / 2;
-            continue;
-        }
-        if (!push_settle(push, first, count))
-            return false;
-        first += count;
-    }
-    push->count = 0;
-    buf_clear(&push->text);
-    return true;
+    struct shape shape;
+    if (!shape_read(value, &shape, NULL) || shape.kind == SHAPE_PLAIN)
+        return NULL;
+    if (shape.kind == SHAPE_LIST)
+        return "a list of messages, such as dlq list --json prints, is stored as one message; to "
+               "push each message, use --items";
+    if (shape.kind != SHAPE_ITEM)
+        return "a line of tail --json or dlq list --json is stored whole; to push its payload, "
+               "use --items";
+    if (shape.other_members == 0 && shape.payload.type != JSON_ABSENT)
+        return "a push item is stored whole; to push its payload, use --items";
+    return NULL;
 }
 
-/* Every item gets an id, because libcurl resends a request whose kept connection was closed. */
-static void push_write_id(struct push *push)
+static bool push_line(struct push *push, const struct input_value *line)
 {
-    const char *prefix = push->options->value[OPT_ID_PREFIX];
-    BUF_PUT_LITERAL(&push->text, ",\"transactionId\":");
-    if (prefix == NULL) {
-        struct uuid id = uuid_v7();
-        json_write_uuid(&push->text, &id);
+    struct client *client = push->batch.client;
+    const char *doubt = line_doubt(line->json);
+    if (doubt != NULL)
+        client_say_once(client, "warning: %s", doubt);
+    /* An array of numbers or strings is a common payload. */
+    if (line->json.type == JSON_ARRAY)
+        client_say_once(client,
+                        "%s: an array is stored as one message; to push each element, use --items",
+                        answer_first(line->json, "").type == JSON_OBJECT ? "warning" : "note");
+    const struct shape payload = {.kind = SHAPE_PLAIN, .value = line->json};
+    return !push_advance(push, line->line) ||
+           push_item_add(&push->batch, push->options, &payload, push->place);
+}
+
+/* Dead letters that jq took out of their listing cannot be sorted, because they are a stream. */
+static void push_check_order(struct push *push, const struct shape *letter)
+{
+    struct slice failed_at = answer_get(letter->value, "failedAt").raw;
+    if (failed_at.n != sizeof push->failed_at - 1)
         return;
-    }
-    struct buf id = {0};
-    buf_printf(&id, "%s%lld", prefix, push->line);
-    json_write_string(&push->text, buf_slice(&id));
-    buf_free(&id);
+    if (memcmp(failed_at.p, push->failed_at, failed_at.n) < 0)
+        client_say_once(push->batch.client,
+                        "warning: these dead letters are pushed as they come, newest first; only "
+                        "a whole listing is pushed oldest first");
+    memcpy(push->failed_at, failed_at.p, failed_at.n);
 }
 
-/* Appends the line as a push item. Its bytes are copied, so numbers keep their digits. */
-static bool push_write_item(struct push *push, struct slice line, struct err *err)
+struct entry {
+    struct json_value value;
+    struct slice failed_at; /* empty unless it is a dead letter */
+};
+
+/* Times from the broker have a fixed width, so they sort as text. Ties keep their order. */
+static int entry_oldest_first(const void *left, const void *right)
 {
-    const struct options *options = push->options;
-    struct json_value value, queue = {0}, partition = {0}, id = {0}, payload = {0};
-    const struct json_field fields[] = {{"queue", &queue},
-                                        {"partition", &partition},
-                                        {"transactionId", &id},
-                                        {"payload", &payload}};
-    bool is_item = options->value[OPT_ITEMS];
-    if (!json_field_document(line, &value, err) ||
-        (is_item && !json_field_peek(value, JSON_FIELDS(fields), err)))
-        return false;
-    if (is_item && (payload.type == JSON_ABSENT || queue.type != JSON_ABSENT))
-        return err_set(err, "with --items, a line must have a payload and no queue");
-    BUF_PUT_LITERAL(&push->text, "{\"queue\":");
-    json_write_string(&push->text, slice_of(options->queue));
-    if (partition.type == JSON_ABSENT && options->value[OPT_PARTITION] != NULL) {
-        BUF_PUT_LITERAL(&push->text, ",\"partition\":");
-        json_write_string(&push->text, slice_of(options->value[OPT_PARTITION]));
-    }
-    if (id.type == JSON_ABSENT)
-        push_write_id(push);
-    buf_put_slice(&push->text, slice_of(is_item ? "," : ",\"payload\":"));
-    buf_put_slice(&push->text,
-                  is_item ? (struct slice){value.raw.p + 1, value.raw.n - 2} : value.raw);
-    buf_putc(&push->text, '}');
-    return true;
+    const struct entry *a = left, *b = right;
+    int order = (a->failed_at.n > b->failed_at.n) - (a->failed_at.n < b->failed_at.n);
+    if (order == 0 && a->failed_at.n > 0)
+        order = memcmp(a->failed_at.p, b->failed_at.p, a->failed_at.n);
+    return order != 0 ? order
+                      : (a->value.raw.p > b->value.raw.p) - (a->value.raw.p < b->value.raw.p);
 }
 
-/* The JSON reader saw a single line, so its own line number would mislead. */
-static const char *push_without_line_number(struct err *err)
+static bool push_entry(struct push *push, struct json_value value)
 {
-    static const char words[] = "line 1 ";
-    char *at = strstr(err->text, words);
-    if (at != NULL)
-        memmove(at, at + strlen(words), strlen(at) - strlen(words) + 1);
-    return err->text;
-}
-
-static bool push_line(struct push *push, struct slice line)
-{
+    struct shape shape;
     struct err err;
-    push->line++;
-    if (push->line < options_number(push->options, OPT_FROM_LINE, 1) || slice_trim(line).n == 0)
-        return true;
-    push->items[push->count].start = push->text.n;
-    if (!push_write_item(push, line, &err))
-        return push_flush(push) && push_stop_at(push->line, push_without_line_number(&err));
-    push->items[push->count].end = push->text.n;
-    push->items[push->count++].line = push->line;
-    buf_putc(&push->text, ',');
-    return push->count < BATCH_ITEMS || push_flush(push);
+    if (!shape_read(value, &shape, &err))
+        return push_stop(push, err.text);
+    if (shape.kind == SHAPE_PLAIN || shape.kind == SHAPE_LIST)
+        return push_stop(push, "this element of the list has no payload");
+    return push_item_add(&push->batch, push->options, &shape, push->place);
 }
 
-/* Flushes after every read, so that lines from a slow pipe do not wait for a full batch. */
-static bool push_stream(struct push *push, int fd, struct buf *input)
+/* dlq list prints the newest letter first, so a list is sorted. */
+static bool push_list(struct push *push, const struct shape *shape, long long line)
 {
-    while (input->n <= LINE_MAX_BYTES) {
-        buf_reserve(input, READ_BYTES);
-        ssize_t got = read(fd, input->p + input->n, READ_BYTES);
-        if (got < 0)
-            return push_stop_at(push->line + 1, strerror(errno));
-        if (got == 0)
-            return push_line(push, buf_slice(input)) && push_flush(push);
-        const char *start = input->p, *scan = start + input->n, *end = scan + got;
-        while ((scan = memchr(scan, '\n', (size_t)(end - scan))) != NULL) {
-            if (!push_line(push, (struct slice){start, (size_t)(scan - start)}))
-                return false;
-            start = ++scan;
+    struct buf sorted = {0};
+    struct entry entry;
+    for (struct json_iter it = json_iterate(shape->list); json_next(&it, &entry.value);) {
+        entry.failed_at = answer_get(entry.value, "failedAt").raw;
+        buf_put(&sorted, &entry, sizeof entry);
+    }
+    struct entry *entries = (void *)sorted.p;
+    size_t count = sorted.n / sizeof entry;
+    if (count > 1)
+        qsort(entries, count, sizeof entry, entry_oldest_first);
+    long long total = answer_int(shape->value, "total");
+    if (line >= push->from.line && total > (long long)count)
+        client_say_once(push->batch.client,
+                        "warning: the listing is one page, with %zu of %lld dead letters; for the "
+                        "others, use dlq list --limit and --offset, or dlq replay",
+                        count, total);
+    if (line >= push->from.line && json_present(answer_get(shape->value, "next")))
+        client_say_once(push->batch.client, "warning: the search that made the listing had not "
+                                            "finished, so more messages may match");
+    bool ok = true;
+    for (size_t i = 0; ok && i < count; i++)
+        ok = !push_advance(push, line) || push_entry(push, entries[i].value);
+    buf_free(&sorted);
+    return ok;
+}
+
+/* An array or pretty-printed input may hold bare payloads. A mix with items is refused, because
+ * a misspelled item would be stored as a payload. Returns the reason, or NULL. */
+static const char *push_check_mix(struct push *push, const struct input_value *value, bool plain)
+{
+    bool own_line = value->element == 0 && value->line == value->last_line;
+    if (push->holds == HOLDS_UNKNOWN || value->element == 1 || (own_line && !plain))
+        push->holds = plain && !own_line ? HOLDS_PAYLOADS : HOLDS_ITEMS;
+    if (plain && push->holds == HOLDS_ITEMS)
+        return own_line ? "with --items, a line must have a payload; without --items, each line "
+                          "is one"
+                        : "this value has no payload, but those before it are push items";
+    if (!plain && push->holds == HOLDS_PAYLOADS)
+        return "this value looks like a push item, but those before it are payloads; wrap each "
+               "payload in {\"payload\":...}";
+    return NULL;
+}
+
+static bool push_value(struct push *push, const struct input_value *value)
+{
+    struct shape shape;
+    struct err err;
+    bool readable = shape_read(value->json, &shape, &err);
+    if (shape.kind == SHAPE_LIST && value->line < push->from.line &&
+        value->last_line >= push->from.line) {
+        push->place = (struct place){value->line, 1};
+        return push_stop(push, "--from-line points into this list; use --from-item to skip items");
+    }
+    if (shape.kind == SHAPE_LIST)
+        return push_list(push, &shape, value->line);
+    const char *fault =
+        readable ? push_check_mix(push, value, shape.kind == SHAPE_PLAIN) : err.text;
+    if (!push_advance(push, value->line))
+        return true;
+    if (fault != NULL)
+        return push_stop(push, fault);
+    if (shape.kind == SHAPE_LETTER)
+        push_check_order(push, &shape);
+    if (shape.kind == SHAPE_PLAIN) {
+        shape = (struct shape){.kind = SHAPE_PLAIN, .value = value->json};
+        client_say_once(push->batch.client,
+                        "note: the values have no payload member, so each is pushed as a payload");
+    }
+    return push_item_add(&push->batch, push->options, &shape, push->place);
+}
+
+static bool push_all(struct push *push)
+{
+    bool items = push->options->value[OPT_ITEMS];
+    struct input_value value;
+    struct err err;
+    for (;;) {
+        enum input_status status = items ? push_input_value(&push->input, &value, &err)
+                                         : push_input_line(&push->input, &value, &err);
+        if (status == INPUT_END)
+            return push_batch_flush(&push->batch);
+        if (status == INPUT_FAILED) {
+            push_advance(push, value.line);
+            return push_stop(push, err.text);
         }
-        input->n = (size_t)(end - start);
-        memmove(input->p, start, input->n);
-        if (!push_flush(push))
+        if (!(items ? push_value(push, &value) : push_line(push, &value)))
             return false;
     }
-    return push_stop_at(push->line + 1, "longer than 192 MiB");
+}
+
+static void push_report(const struct push *push)
+{
+    const struct push_batch *batch = &push->batch;
+    if (push->options->value[OPT_JSON])
+        terminal_print("{\"pushed\":%lld,\"duplicates\":%lld,\"buffered\":%lld}", batch->pushed,
+                       batch->duplicates, batch->buffered);
+    else
+        terminal_print("Pushed %lld, skipped %lld as duplicates.", batch->pushed,
+                       batch->duplicates);
+    if (batch->buffered > 0)
+        terminal_note("Waiting in the broker's spool: %lld.", batch->buffered);
+    if (batch->duplicate_copies > 0)
+        terminal_note("queenctl: warning: copies that were not stored, because the queue has their "
+                      "ids in its dedup window: %lld; --new-ids stores every message again",
+                      batch->duplicate_copies);
+    if (!batch->stopped && !push->started && (push->from.line > 1 || push->from.item > 1))
+        terminal_note("queenctl: note: no item begins at or after the place that --from-line and "
+                      "--from-item name");
 }
 
 bool command_push(struct client *client, const struct options *options)
 {
-    bool from_file = options->file != NULL && strcmp(options->file, "-") != 0;
-    int fd = from_file ? open(options->file, O_RDONLY | O_CLOEXEC) : STDIN_FILENO;
+    const char *file = options->argument_count > 0 ? options->arguments[0] : "-";
+    int fd = strcmp(file, "-") != 0 ? open(file, O_RDONLY | O_CLOEXEC) : STDIN_FILENO;
     if (fd < 0)
-        return terminal_error("%s: %s", options->file, strerror(errno));
+        return terminal_error("%s: %s", file, strerror(errno));
     if (isatty(fd))
         terminal_note("Type one JSON value per line; end with Ctrl-D.");
-    struct push push = {.client = client, .options = options};
-    struct buf input = {0};
-    bool done = push_stream(&push, fd, &input);
-    buf_free(&input);
-    buf_free(&push.text);
+    struct push push = {
+        .options = options,
+        .batch = {.client = client, .max_wait_s = options_number(options, OPT_MAX_WAIT, INT64_MAX)},
+        .from = {options_number(options, OPT_FROM_LINE, 1),
+                 options_number(options, OPT_FROM_ITEM, 1)},
+    };
+    push.input = (struct push_input){.fd = fd,
+                                     .from_line = push.from.line,
+                                     .before_read = push_before_read,
+                                     .context = &push.batch};
+    bool done = push_all(&push);
+    push_input_free(&push.input);
+    push_batch_free(&push.batch);
     close(fd);
-    if (options->value[OPT_JSON])
-        terminal_print("{\"pushed\":%lld,\"duplicates\":%lld,\"buffered\":%lld}", push.pushed,
-                       push.duplicates, push.buffered);
-    else
-        terminal_print("Pushed %lld, skipped %lld as duplicates.", push.pushed, push.duplicates);
-    if (push.buffered > 0)
-        terminal_note("Waiting in the broker's spool: %lld.", push.buffered);
+    push_report(&push);
     return done;
 }

@@ -7,13 +7,12 @@
 
 #include <locale.h>
 
-enum {
-    PAGE = OPT(LIMIT) | OPT(OFFSET),
-    LISTING = PAGE | OPT(SEARCH) | OPT(SORT),
-    CURSOR = OPT(GROUP) | OPT(PARTITION),
-    LETTERS = CURSOR | OPT(REASON) | OPT(FROM) | OPT(TO),
-    CHANGE = OPT(DRY_RUN) | OPT(YES),
-};
+#define PAGE    (OPT(LIMIT) | OPT(OFFSET))
+#define LISTING (PAGE | OPT(SEARCH) | OPT(SORT))
+#define CURSOR  (OPT(GROUP) | OPT(PARTITION))
+#define LETTERS (CURSOR | OPT(REASON) | OPT(FROM) | OPT(TO))
+#define CHANGE  (OPT(DRY_RUN) | OPT(YES))
+#define INPUT   (OPT(ITEMS) | OPT(FROM_LINE) | OPT(FROM_ITEM) | OPT(ID_PREFIX) | OPT(NEW_IDS))
 
 static const struct remote {
     const char *name, *action; /* action is the second word, or NULL */
@@ -23,10 +22,7 @@ static const struct remote {
     {"queues", NULL, command_queues, {0, 0, LISTING, 0}},
     {"lag", NULL, command_lag, {0, 1, LISTING | OPT(GROUP) | OPT(WATCH) | OPT(INTERVAL), 0}},
     {"why", NULL, command_why, {1, 1, CURSOR | PAGE, 0}},
-    {"push",
-     NULL,
-     command_push,
-     {1, 2, OPT(PARTITION) | OPT(ITEMS) | OPT(ID_PREFIX) | OPT(FROM_LINE), 0}},
+    {"push", NULL, command_push, {1, 2, INPUT | OPT(PARTITION) | OPT(MAX_WAIT), 0}},
     {"tail", NULL, command_tail, {1, 1, OPT(PARTITION) | OPT(LINES) | OPT(FOLLOW), 0}},
     {"seek", NULL, command_seek, {1, 1, OPT(PARTITION) | CHANGE, OPT(GROUP) | OPT(TO)}},
     {"unsubscribe", NULL, command_unsubscribe, {1, 1, CHANGE, OPT(GROUP)}},

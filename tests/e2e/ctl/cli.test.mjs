@@ -1,6 +1,5 @@
 // The queenctl commands that work over HTTP.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import fs from 'node:fs';
@@ -10,34 +9,11 @@ import os from 'node:os';
 import path from 'node:path';
 import { describe, it } from 'node:test';
 import { deadLetters, manyDeadLetters, upTo } from '../../lib/dead_letters.mjs';
-import { checkout } from '../../lib/instance.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
+import { finish, jsonLines, start } from './program.mjs';
 
-const PATH = `${path.resolve(checkout, process.env.QUEEN_BUILD_DIR ?? 'build', 'bin')}:${process.env.PATH}`;
 const G = { consumerGroup: 'g', subscriptionMode: 'all', batch: 1 };
-
-/* Starts a program. `out` and `err` grow while it runs; `ended` resolves to the same object with `code`. */
-function start(c, args, { program = 'queenctl', env = {} } = {}) {
-    const child = spawn(program, args, { env: { PATH, QUEENCTL_URL: c.instance.url, ...env } });
-    const running = { child, out: '', err: '' };
-    child.stdout.setEncoding('utf8').on('data', (text) => { running.out += text; });
-    child.stderr.setEncoding('utf8').on('data', (text) => { running.err += text; });
-    child.stdin.on('error', (error) => assert.equal(error.code, 'EPIPE'));
-    running.ended = once(child, 'close').then(([code]) => Object.assign(running, { code }));
-    return running;
-}
-
-/* Runs it to its end and checks the exit code. */
-async function finish(c, args, { input = '', code = 0, ...options } = {}) {
-    const running = start(c, args, options);
-    running.child.stdin.end(input);
-    assert.equal((await running.ended).code, code, `${args.join(' ')}\n${running.out}${running.err}`);
-    if (code === 0) assert.doesNotMatch(running.err, /warning/);
-    return running;
-}
-
-const jsonLines = (text) => text.split('\n').slice(0, -1).map((line) => JSON.parse(line));
 
 describe('queenctl over HTTP', { concurrency: 4 }, () => {
     const c = useQueen();

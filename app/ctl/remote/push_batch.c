@@ -1,0 +1,151 @@
+/* A request that is refused with 4xx has stored nothing, so it can be split or sent again. */
+#include "ctl/remote/push_batch.h"
+
+#include "ctl/remote/terminal.h"
+
+#include <signal.h>
+#include <time.h>
+
+static const char *place_text(struct arena *arena, struct place place)
+{
+    return place.item == 1 ? answer_format(arena, "%lld", place.line)
+                           : answer_format(arena, "%lld (item %lld)", place.line, place.item);
+}
+
+static bool batch_report_stop(struct push_batch *batch, struct place place, const char *reason)
+{
+    struct arena *arena = &batch->client->arena;
+    terminal_error("line %s: %s", place_text(arena, place), reason);
+    if (place.item == 1)
+        return terminal_error(
+            "nothing from this line on was pushed; continue with --from-line %lld", place.line);
+    return terminal_error(
+        "nothing from this item on was pushed; continue with --from-line %lld --from-item %lld",
+        place.line, place.item);
+}
+
+static bool batch_send(struct push_batch *batch, const struct batch_item *items, size_t count)
+{
+    struct buf body = {0};
+    BUF_PUT_LITERAL(&body, "{\"items\":[");
+    buf_put(&body, batch->text.p + items[0].start, items[count - 1].end - items[0].start);
+    BUF_PUT_LITERAL(&body, "]}");
+    arena_free(&batch->client->arena);
+    client_path(batch->client, "push");
+    bool sent = client_send(batch->client, "POST", buf_slice(&body));
+    buf_free(&body);
+    return sent;
+}
+
+/* Counts the results of the request just sent, and names every item that failed. */
+static bool batch_settle(struct push_batch *batch, const struct batch_item *items, size_t count)
+{
+    struct client *client = batch->client;
+    struct arena *arena = &client->arena;
+    const char *last = place_text(arena, items[count - 1].place);
+    if (!client->sent || client->status / 100 == 4)
+        return batch_report_stop(batch, items[0].place, client->error.text);
+    if (client->answer.type != JSON_ARRAY)
+        return terminal_error("lines %s to %s may or may not be stored: %s",
+                              place_text(arena, items[0].place), last, client->error.text);
+    struct json_iter results = json_iterate(client->answer);
+    struct json_value result;
+    size_t stored = 0;
+    for (size_t i = 0; i < count && json_next(&results, &result); i++) {
+        struct slice status = slice_of(answer_text(arena, result, "status"));
+        if (slice_is(status, "duplicate")) {
+            batch->duplicates++;
+            batch->duplicate_copies += items[i].copy;
+        } else if (slice_is(status, "queued") || slice_is(status, "buffered")) {
+            batch->pushed++;
+            batch->buffered += slice_is(status, "buffered");
+        } else {
+            terminal_error("line %s: %s: %s", place_text(arena, items[i].place), status.p,
+                           answer_text(arena, result, "error"));
+            continue;
+        }
+        stored++;
+    }
+    terminal_progress("Pushed %lld", batch->pushed);
+    return stored == count || terminal_error("stopped after line %s", last);
+}
+
+/* Waits after a 429 for as long as the broker asks. False: give up. SIGINT and SIGTERM end the wait
+ * and not the process, which can then say where to continue. */
+static bool batch_wait(struct push_batch *batch, struct place place, int64_t *waited_s)
+{
+    struct client *client = batch->client;
+    int64_t seconds = client_retry_after_s(client);
+    if (seconds > batch->max_wait_s - *waited_s)
+        return false;
+    *waited_s += seconds;
+    sigset_t stops, before;
+    sigemptyset(&stops);
+    sigaddset(&stops, SIGINT);
+    sigaddset(&stops, SIGTERM);
+    sigprocmask(SIG_BLOCK, &stops, &before);
+    const char *line = place_text(&client->arena, place);
+    if (!batch->has_waited)
+        terminal_note("queenctl: line %s: %s; waiting until the broker accepts more", line,
+                      client->error.text);
+    batch->has_waited = true;
+    terminal_progress("Pushed %lld, waiting at line %s", batch->pushed, line);
+    bool interrupted = sigtimedwait(&stops, NULL, &(struct timespec){.tv_sec = seconds}) > 0;
+    sigprocmask(SIG_SETMASK, &before, NULL);
+    return !interrupted;
+}
+
+/* A refused request is halved until it fits or the bad item is alone. After a 429 the size grows
+ * again, because the room in a queue changes. */
+static bool batch_send_all(struct push_batch *batch)
+{
+    size_t most = batch->count, step = most;
+    int64_t waited_s = 0;
+    for (size_t first = 0; first < batch->count;) {
+        const struct batch_item *items = &batch->items[first];
+        size_t count = step < batch->count - first ? step : batch->count - first;
+        long status = batch_send(batch, items, count) ? 0 : batch->client->status;
+        if ((status == 400 || status == 413) && count > 1) {
+            step = most = count / 2;
+        } else if (status == 429 && batch_wait(batch, items->place, &waited_s)) {
+            step = (count + 1) / 2;
+        } else if (batch_settle(batch, items, count)) {
+            first += count;
+            step = 2 * step < most ? 2 * step : most;
+            waited_s = 0;
+        } else {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool push_batch_flush(struct push_batch *batch)
+{
+    batch->stopped = batch->stopped || !batch_send_all(batch);
+    batch->count = 0;
+    buf_clear(&batch->text);
+    return !batch->stopped;
+}
+
+bool push_batch_add(struct push_batch *batch, struct slice item, struct place place, bool copy)
+{
+    batch->items[batch->count++] =
+        (struct batch_item){batch->text.n, batch->text.n + item.n, place, copy};
+    buf_put_slice(&batch->text, item);
+    buf_putc(&batch->text, ',');
+    return batch->count < BATCH_ITEMS || push_batch_flush(batch);
+}
+
+bool push_batch_stop_at(struct push_batch *batch, struct place place, const char *reason)
+{
+    if (push_batch_flush(batch))
+        batch_report_stop(batch, place, reason);
+    batch->stopped = true;
+    return false;
+}
+
+void push_batch_free(struct push_batch *batch)
+{
+    buf_free(&batch->text);
+}

@@ -1,0 +1,44 @@
+/* Sends the items of queenctl push, one request at a time so that their order is kept. */
+#ifndef CTL_REMOTE_PUSH_BATCH_H
+#define CTL_REMOTE_PUSH_BATCH_H
+
+#include "ctl/remote/client.h"
+
+enum { BATCH_ITEMS = 1000 };
+
+/* An item's place in the input, as --from-line and --from-item name it. */
+struct place {
+    long long line; /* on which the item, or the list that holds it, begins; from 1 */
+    long long item; /* among the items of that line, from 1 */
+};
+
+struct push_batch {
+    struct client *client;
+    int64_t max_wait_s; /* for one request that the broker keeps refusing with 429 */
+    long long pushed, duplicates, buffered;
+    long long duplicate_copies; /* duplicates that have the id of a stored message */
+    bool stopped;               /* an error was printed, and nothing more may be sent */
+
+    /* Private. */
+    struct buf text; /* each item is followed by a comma */
+    struct batch_item {
+        size_t start, end;
+        struct place place;
+        bool copy;
+    } items[BATCH_ITEMS];
+    size_t count;
+    bool has_waited;
+};
+
+/* Adds an item's JSON, and sends the batch if it is full. `copy`: see duplicate_copies. */
+MUST_CHECK bool push_batch_add(struct push_batch *batch, struct slice item, struct place place,
+                               bool copy);
+
+MUST_CHECK bool push_batch_flush(struct push_batch *batch);
+
+/* Sends the items before a bad one, then says why and where the run stopped. Returns false. */
+bool push_batch_stop_at(struct push_batch *batch, struct place place, const char *reason);
+
+void push_batch_free(struct push_batch *batch);
+
+#endif

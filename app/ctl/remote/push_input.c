@@ -1,0 +1,220 @@
+/* Finds where each value ends, by its brackets and quotes. wire/json.h then validates it. */
+#include "ctl/remote/push_input.h"
+
+#include "wire/json_field.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum {
+    READ_BYTES = 1 << 20,
+    VALUE_MAX_BYTES = 192 << 20, /* the highest body limit that a broker can have */
+};
+
+static void input_read(struct push_input *in)
+{
+    if (in->at > 0) {
+        in->text.n -= in->at;
+        memmove(in->text.p, in->text.p + in->at, in->text.n);
+        in->at = 0;
+    }
+    ssize_t got = -1;
+    buf_reserve(&in->text, READ_BYTES);
+    if (in->text.n > VALUE_MAX_BYTES)
+        (void)err_set(&in->failure, "longer than 192 MiB");
+    else if (in->before_read(in->context) &&
+             (got = read(in->fd, in->text.p + in->text.n, READ_BYTES)) < 0)
+        (void)err_set(&in->failure, "%s", strerror(errno));
+    in->ended = got <= 0;
+    in->failed = got < 0;
+    in->text.n += got > 0 ? (size_t)got : 0;
+}
+
+/* The byte that is `ahead` bytes further on, or EOF. */
+static int input_peek(struct push_input *in, size_t ahead)
+{
+    while (in->at + ahead >= in->text.n && !in->ended)
+        input_read(in);
+    return in->at + ahead < in->text.n ? (unsigned char)in->text.p[in->at + ahead] : EOF;
+}
+
+static void input_consume(struct push_input *in, size_t length)
+{
+    for (; length > 0; length--) {
+        bool newline = in->text.p[in->at++] == '\n';
+        in->line += newline;
+        in->column = newline ? 0 : in->column + 1;
+    }
+}
+
+static bool byte_among(int byte, const char *set)
+{
+    return byte > 0 && strchr(set, byte) != NULL;
+}
+
+/* The length up to the end of the input or the first byte of `stops`. */
+static size_t input_measure_until(struct push_input *in, const char *stops)
+{
+    size_t length = 0;
+    for (int byte; (byte = input_peek(in, length)) != EOF && !byte_among(byte, stops);)
+        length++;
+    return length;
+}
+
+/* Returns the position behind the string that starts at `at`. A line break ends it too. */
+static size_t input_pass_string(struct push_input *in, size_t at)
+{
+    bool escaped = false;
+    for (int byte; (byte = input_peek(in, ++at)) != EOF && byte != '\n';) {
+        if (byte == '"' && !escaped)
+            return at + 1;
+        escaped = byte == '\\' && !escaped;
+    }
+    return at;
+}
+
+/* Stops early at a bracket that cannot open there, so that a cut line does not swallow the rest. */
+static size_t input_measure_value(struct push_input *in)
+{
+    if (!byte_among(input_peek(in, 0), "{[\""))
+        return input_measure_until(in, " \t\r\n,]");
+    size_t length = 0, depth = 0;
+    int previous = ',';
+    for (int byte; (length == 0 || depth > 0) && (byte = input_peek(in, length)) != EOF;) {
+        bool opens = byte == '{' || byte == '[';
+        if (opens && !byte_among(previous, "[,:"))
+            return length + (input_peek(in, length - 1) != '\n');
+        depth += opens;
+        depth -= byte == '}' || byte == ']';
+        previous = byte > ' ' ? byte : previous;
+        length = byte == '"' ? input_pass_string(in, length) : length + 1;
+    }
+    return length;
+}
+
+/* The validator counts lines and columns from the start of the value. */
+static void input_relocate_error(const struct push_input *in, struct err *err)
+{
+    static const char line_words[] = " at line ", column_words[] = " column ";
+    char *place = strstr(err->text, line_words), *rest;
+    if (place == NULL)
+        return;
+    long long line = strtoll(place + strlen(line_words), &rest, 10);
+    long long column = strtoll(rest + strlen(column_words), NULL, 10);
+    size_t room = sizeof err->text - (size_t)(place - err->text);
+    if (line == 1)
+        (void)snprintf(place, room, " at column %lld", in->column + column);
+    else
+        (void)snprintf(place, room, " at line %lld column %lld", in->line + line, column);
+}
+
+/* Validates the next `length` bytes, and consumes them if they are a value. */
+static bool input_take(struct push_input *in, size_t length, struct input_value *out,
+                       struct err *err)
+{
+    *out = (struct input_value){.line = in->line + 1};
+    if (in->failed)
+        return err_set(err, "%s", in->failure.text);
+    struct slice text = {in->text.p + in->at, length};
+    while (text.n > 0 && byte_among(text.p[text.n - 1], "\r\n"))
+        text.n--;
+    if (!json_field_document(text, &out->json, err)) {
+        input_relocate_error(in, err);
+        return false;
+    }
+    input_consume(in, length);
+    out->last_line = in->line + 1;
+    return true;
+}
+
+static enum input_status input_end(const struct push_input *in, struct input_value *out,
+                                   struct err *err)
+{
+    *out = (struct input_value){.line = in->line + 1};
+    if (in->failed)
+        (void)err_set(err, "%s", in->failure.text);
+    else if (in->array_line != 0)
+        (void)err_set(err, "the input ends inside the array that begins on line %lld",
+                      in->array_line);
+    return in->failed || in->array_line != 0 ? INPUT_FAILED : INPUT_END;
+}
+
+/* Files that were joined with cat can have a byte order mark on any line. */
+static void input_skip_blanks(struct push_input *in)
+{
+    for (;;) {
+        if (byte_among(input_peek(in, 0), " \t\r\n"))
+            input_consume(in, 1);
+        else if (input_peek(in, 0) == 0xef && input_peek(in, 1) == 0xbb &&
+                 input_peek(in, 2) == 0xbf)
+            in->at += 3;
+        else
+            return;
+    }
+}
+
+/* Whether the text could be the first line of pretty-printed JSON. */
+static bool line_is_unfinished(struct slice line, const struct err *err)
+{
+    return byte_among(*line.p, "{[") && strstr(err->text, "found the end of the text") != NULL;
+}
+
+enum input_status push_input_line(struct push_input *in, struct input_value *out, struct err *err)
+{
+    for (input_skip_blanks(in); input_peek(in, 0) != EOF; input_skip_blanks(in)) {
+        size_t length = input_measure_until(in, "\n");
+        if (in->line + 1 < in->from_line) {
+            input_consume(in, length);
+            continue;
+        }
+        if (input_take(in, length, out, err))
+            return INPUT_VALUE;
+        if (line_is_unfinished((struct slice){in->text.p + in->at, length}, err)) {
+            const struct err cause = *err;
+            (void)err_set(err, "%s; for pretty-printed JSON, add --items", cause.text);
+        }
+        return INPUT_FAILED;
+    }
+    return input_end(in, out, err);
+}
+
+/* Passes white space, commas and the brackets of the outermost array. False at the end. */
+static bool input_skip_to_value(struct push_input *in)
+{
+    for (;; input_consume(in, 1)) {
+        input_skip_blanks(in);
+        int byte = input_peek(in, 0);
+        if (byte == '[' && in->array_line == 0) {
+            in->array_line = in->line + 1;
+            in->elements = 0;
+        } else if (byte == ']' && in->array_line != 0) {
+            in->array_line = 0;
+        } else if (byte != ',') {
+            return byte != EOF;
+        }
+    }
+}
+
+enum input_status push_input_value(struct push_input *in, struct input_value *out, struct err *err)
+{
+    while (input_skip_to_value(in)) {
+        size_t length = input_measure_value(in);
+        if (input_take(in, length > 0 ? length : 1, out, err)) {
+            out->element = in->array_line != 0 ? ++in->elements : 0;
+            return INPUT_VALUE;
+        }
+        if (in->failed || out->line >= in->from_line)
+            return INPUT_FAILED;
+        if (in->array_line == out->line)
+            in->array_line = 0;
+        input_consume(in, input_measure_until(in, "\n"));
+    }
+    return input_end(in, out, err);
+}
+
+void push_input_free(struct push_input *in)
+{
+    buf_free(&in->text);
+}

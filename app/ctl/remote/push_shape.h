@@ -1,0 +1,30 @@
+/* Tells what a JSON value in the input of queenctl push is. */
+#ifndef CTL_REMOTE_PUSH_SHAPE_H
+#define CTL_REMOTE_PUSH_SHAPE_H
+
+#include "wire/json.h"
+
+enum shape_kind {
+    SHAPE_PLAIN,   /* none of the others */
+    SHAPE_ITEM,    /* a push item, perhaps without its payload */
+    SHAPE_MESSAGE, /* a stored message, as tail and search print it */
+    SHAPE_LETTER,  /* a dead letter, as dlq list prints it */
+    SHAPE_LIST,    /* an answer that lists messages or dead letters, or the body of a push */
+};
+
+/* The members point into the value. Those that it lacks are JSON_ABSENT. */
+struct shape {
+    enum shape_kind kind;
+    struct json_value value;
+    struct json_value payload, queue, partition, transaction_id;
+    struct json_value list; /* the array of a SHAPE_LIST */
+    size_t other_members;   /* those that a push item cannot have */
+};
+
+/* Fails if a member of a push item stands twice. */
+MUST_CHECK bool shape_read(struct json_value value, struct shape *out, struct err *err);
+
+/* Whether a member goes into the push item as it is. The broker warns about unknown ones. */
+bool shape_passes_on(const struct shape *shape, struct json_value key, struct json_value value);
+
+#endif
