@@ -95,9 +95,30 @@ static const struct command commands[] = {
     {"unsubscribe", "QUEUE --group GROUP [--dry-run] [--yes]",
      "Remove a consumer group from a queue. Pops without a group are __QUEUE_MODE__.",
      remote_command},
+    {"end-lease", "QUEUE --group GROUP --partition NAME [--dry-run] [--yes]",
+     "End the lease of a dead consumer, so that its messages are delivered again now.",
+     remote_command},
+    {"pause", "QUEUE [--group GROUP] [--override]",
+     "Stop delivering from a queue, or to one group. Pushes and acks continue.", remote_command},
+    {"resume", "QUEUE [--group GROUP] [--override]", "End the pause of a queue, or of one group.",
+     remote_command},
+    {"configure", "QUEUE [OPTION=VALUE...] [--override]",
+     "Show a queue's options, or set some: maxDeliveries=2 maxConcurrency=4 rateLimit=100/60.\n"
+     "The value null restores the default. --override changes a protected queue.",
+     remote_command},
+    {"search", "[QUEUE] [--transaction-id ID] [--header NAME[:VALUE]] [--text TEXT] [--limit N]",
+     "Find messages, and show each group's state for them.\n"
+     "Filters: --partition, --from TIME, --to TIME.",
+     remote_command},
+    {"schedule", "list [QUEUE] [--limit N] [--after CURSOR] | show|set|delete QUEUE KEY",
+     "Manage recurring messages. delete takes --dry-run and --yes.\n"
+     "set needs --payload JSON, and --cron EXPRESSION [--timezone NAME] or --every SECONDS.\n"
+     "It takes --partition and --headers JSON, and replaces the whole schedule.",
+     remote_command},
     {"dlq", "list|reasons [QUEUE] | replay|purge|add QUEUE [--dry-run] [--yes]",
      "List, count by reason, replay or delete dead letters, or add a group's next message.\n"
      "Filters: --group, --partition, --reason, --from TIME, --to TIME; --limit, --offset.\n"
+     "add takes --end-lease for a message that is leased.\n"
      "Every consumer group of the queue receives a replayed message again.",
      remote_command},
     {"status", "[--json]", "Show processes, counters, the ack registry and the database.",

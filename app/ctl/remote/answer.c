@@ -31,6 +31,11 @@ long long answer_int(struct json_value object, const char *path)
     return json_int64(answer_get(object, path), &number) ? number : 0;
 }
 
+bool answer_has(struct json_value object, const char *path)
+{
+    return json_present(answer_get(object, path));
+}
+
 bool answer_is_true(struct json_value object, const char *path)
 {
     return answer_get(object, path).type == JSON_TRUE;

@@ -11,6 +11,9 @@ struct json_value answer_get(struct json_value object, const char *path);
 /* 0 unless the member is a whole number. */
 long long answer_int(struct json_value object, const char *path);
 
+/* Whether the member is there and not null. */
+bool answer_has(struct json_value object, const char *path);
+
 /* False for a member that is missing, as those of a newer release are. */
 bool answer_is_true(struct json_value object, const char *path);
 

@@ -38,10 +38,13 @@ void client_say_once(struct client *client, const char *format, ...)
 static size_t client_receive_header(const char *line, size_t size, size_t count, void *context)
 {
     const struct slice name = SLICE_LITERAL("Queen-Warning:");
+    const struct slice protection = SLICE_LITERAL("is protected and was not changed");
+    struct client *client = context;
     size_t length = size * count;
     if (length > name.n && strncasecmp(line, name.p, name.n) == 0) {
         struct slice text = slice_trim((struct slice){line + name.n, length - name.n});
-        client_say_once(context, "warning: %.*s", (int)text.n, text.p);
+        client_say_once(client, "warning: %.*s", (int)text.n, text.p);
+        client->warned_protected |= memmem(text.p, text.n, protection.p, protection.n) != NULL;
     }
     return length;
 }
@@ -202,8 +205,8 @@ static bool client_read_answer(struct client *client)
         return true;
     if (client_route_unknown(client))
         return err_set(&client->error, "the broker has no such route; check --url and its version");
-    bool explained = json_present(answer_get(client->answer, "error"));
-    if (client->status == 403 && json_present(answer_get(client->answer, "detail")))
+    bool explained = answer_has(client->answer, "error");
+    if (client->status == 403 && answer_has(client->answer, "detail"))
         return err_set(&client->error, "%s (HTTP 403): %s",
                        answer_text(&client->arena, client->answer, "error"),
                        answer_text(&client->arena, client->answer, "detail"));
@@ -227,6 +230,7 @@ bool client_send(struct client *client, const char *method, struct slice body)
     buf_clear(&client->received);
     client->answer = (struct json_value){0};
     client->status = 0;
+    client->warned_protected = false;
 
     CURLcode result = curl_easy_perform(curl);
     long request_bytes = 0;
@@ -263,6 +267,12 @@ bool client_not_found(struct client *client, const char *kind, const char *name)
 {
     client->exit_code = CTL_NOT_FOUND;
     return terminal_error("%s %s not found", kind, name);
+}
+
+bool client_wrong_usage(struct client *client, const char *reason)
+{
+    client->exit_code = CTL_USAGE;
+    return terminal_error("%s", reason);
 }
 
 bool client_require_queue(struct client *client, const char *queue)

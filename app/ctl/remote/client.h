@@ -13,6 +13,7 @@ struct client {
     struct json_value answer; /* of the last request */
     long status;              /* its HTTP status; 0 if no answer came */
     bool sent;                /* it may have reached the broker */
+    bool warned_protected;    /* it warned that a protected queue was not changed */
     struct err error;         /* why it failed */
     int exit_code;            /* to use if the command fails now */
 
@@ -50,6 +51,9 @@ void client_say_once(struct client *client, const char *format, ...) PRINTF_LIKE
 
 /* Reports that something does not exist, and returns false. */
 bool client_not_found(struct client *client, const char *kind, const char *name);
+
+/* Reports a mistake in the command line, and returns false. */
+bool client_wrong_usage(struct client *client, const char *reason);
 
 /* Fails unless the queue exists. Filters on a misspelled name would look like an empty result. */
 MUST_CHECK bool client_require_queue(struct client *client, const char *queue);

@@ -6,6 +6,19 @@
 
 enum { MAX_COLUMNS = 8, SHORT_WIDTH = 60, GAP = 2 };
 
+static const char *columns_marks(struct arena *arena, struct json_value row)
+{
+    static const char *const marks[][2] = {
+        {"paused", "paused"},       {"queuePaused", "queue paused"},
+        {"idle", "idle"},           {"maxConcurrency", "maxConcurrency"},
+        {"rateLimit", "rateLimit"}, {"overdueSince", "overdue"}};
+    const char *text = "";
+    for (size_t i = 0; i < sizeof marks / sizeof *marks; i++)
+        if (answer_has(row, marks[i][0]) && answer_get(row, marks[i][0]).type != JSON_FALSE)
+            text = answer_format(arena, "%s%s%s", text, *text != '\0' ? ", " : "", marks[i][1]);
+    return text;
+}
+
 /* Replaces `out` by the cell and returns its width. A NULL row gives the title. */
 static int columns_cell(const struct column *column, const struct json_value *row, struct buf *out)
 {
@@ -15,6 +28,10 @@ static int columns_cell(const struct column *column, const struct json_value *ro
         text = column->title;
     else if (column->kind == COLUMN_JSON)
         text = answer_compact(&arena, answer_get(*row, column->path));
+    else if (column->kind == COLUMN_FIRST)
+        text = answer_text(&arena, answer_first(*row, column->path), "");
+    else if (column->kind == COLUMN_MARKS)
+        text = columns_marks(&arena, *row);
     else if (column->kind == COLUMN_SECONDS)
         text = answer_duration(&arena, *row, column->path);
     else
@@ -31,6 +48,8 @@ static void columns_measure(const struct column *columns, const struct json_valu
     struct buf cell = {0};
     for (size_t i = 0; i < MAX_COLUMNS && columns[i].title != NULL; i++) {
         int width = columns_cell(&columns[i], row, &cell);
+        if (columns[i].kind == COLUMN_MARKS && row == NULL)
+            continue;
         if (width > widths[i])
             widths[i] = width;
     }
@@ -44,6 +63,8 @@ static void columns_print_row(const struct column *columns, const struct json_va
     int spaces = 0; /* due before the next cell, so that no line ends in spaces */
     for (size_t i = 0; i < MAX_COLUMNS && columns[i].title != NULL; i++) {
         int padding = widths[i] - columns_cell(&columns[i], row, &cell);
+        if (columns[i].kind == COLUMN_MARKS && (widths[i] == 0 || cell.n == 0))
+            break;
         bool right = columns[i].kind == COLUMN_NUMBER || columns[i].kind == COLUMN_SECONDS;
         buf_printf(&line, "%*s", spaces + (right ? padding : 0), "");
         buf_put_slice(&line, buf_slice(&cell));

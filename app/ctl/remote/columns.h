@@ -8,6 +8,8 @@ enum column_kind {
     COLUMN_NAME,
     COLUMN_PROSE, /* shortened if long */
     COLUMN_JSON,  /* shortened if long */
+    COLUMN_FIRST, /* the first element of an array */
+    COLUMN_MARKS, /* words such as "paused"; left out if no row has one, so it must come last */
     COLUMN_NUMBER,
     COLUMN_SECONDS,
 };

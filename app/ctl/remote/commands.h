@@ -11,6 +11,15 @@ MUST_CHECK bool command_push(struct client *client, const struct options *option
 MUST_CHECK bool command_tail(struct client *client, const struct options *options);
 MUST_CHECK bool command_seek(struct client *client, const struct options *options);
 MUST_CHECK bool command_unsubscribe(struct client *client, const struct options *options);
+MUST_CHECK bool command_end_lease(struct client *client, const struct options *options);
+MUST_CHECK bool command_pause(struct client *client, const struct options *options);
+MUST_CHECK bool command_resume(struct client *client, const struct options *options);
+MUST_CHECK bool command_configure(struct client *client, const struct options *options);
+MUST_CHECK bool command_search(struct client *client, const struct options *options);
+MUST_CHECK bool command_schedule_list(struct client *client, const struct options *options);
+MUST_CHECK bool command_schedule_show(struct client *client, const struct options *options);
+MUST_CHECK bool command_schedule_set(struct client *client, const struct options *options);
+MUST_CHECK bool command_schedule_delete(struct client *client, const struct options *options);
 MUST_CHECK bool command_dlq_list(struct client *client, const struct options *options);
 MUST_CHECK bool command_dlq_reasons(struct client *client, const struct options *options);
 MUST_CHECK bool command_dlq_replay(struct client *client, const struct options *options);

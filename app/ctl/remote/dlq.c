@@ -1,4 +1,4 @@
-/* The commands that change dead letters: dlq replay, purge and add. */
+/* The commands that change dead letters: dlq replay and purge. */
 #include "ctl/remote/commands.h"
 #include "ctl/remote/terminal.h"
 
@@ -46,6 +46,7 @@ bool command_dlq_replay(struct client *client, const struct options *options)
     long long limit = options_number(options, OPT_LIMIT, matching), replayed = 0;
     long long wanted = limit < matching ? limit : matching;
     terminal_note("Dead letters to replay: %lld.", wanted);
+    terminal_note("Messages to skip: 0. To deliver again: up to %lld to each group.", wanted);
     if (unreadable > 0)
         terminal_note("Dead letters that stay because they have no payload: %lld.", unreadable);
     if (wanted > 0)
@@ -97,39 +98,5 @@ bool command_dlq_purge(struct client *client, const struct options *options)
         terminal_print("{\"matched\":%lld,\"deleted\":%lld}", matching, deleted);
     else if (!dry_run)
         terminal_print("Deleted %lld.", deleted);
-    return true;
-}
-
-static bool add_call(struct client *client, const struct options *options, struct json_value cursor)
-{
-    struct json_object *body = json_tree_new();
-    json_tree_add_text(body, "consumerGroup", options->value[OPT_GROUP]);
-    json_tree_add_text(body, "error", options->value[OPT_REASON]);
-    client_path(client, "messages/:/:/dlq", answer_text(&client->arena, cursor, "partitionId"),
-                answer_text(&client->arena, cursor, "head.transactionId"));
-    return client_call(client, "POST", body);
-}
-
-bool command_dlq_add(struct client *client, const struct options *options)
-{
-    const char *group = options->value[OPT_GROUP], *partition = options->value[OPT_PARTITION];
-    client_path(client, "resources/queues/:/why?consumerGroup=:&partition=:", options->queue, group,
-                partition);
-    if (!client_call(client, "GET", NULL))
-        return false;
-    struct json_value cursor = answer_first(client->answer, "partitions");
-    if (!json_present(answer_get(cursor, "head.transactionId")))
-        return client_not_found(client, "the group's next message in partition", partition);
-    terminal_note("Message to dead-letter for %s: offset %lld, transaction %s.", group,
-                  answer_int(cursor, "head.offset"),
-                  answer_text(&client->arena, cursor, "head.transactionId"));
-    bool dry_run = options->value[OPT_DRY_RUN];
-    if (!dry_run &&
-        !(terminal_confirm(options->value[OPT_YES]) && add_call(client, options, cursor)))
-        return false;
-    if (options->value[OPT_JSON])
-        answer_print(dry_run ? cursor : client->answer);
-    else if (!dry_run)
-        terminal_print("Moved it to the dead letters.");
     return true;
 }

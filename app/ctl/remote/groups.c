@@ -1,4 +1,7 @@
 /* The commands that change a consumer group: seek and unsubscribe. */
+#include "ctl/remote/groups.h"
+
+#include "base/exit_code.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/terminal.h"
 
@@ -21,10 +24,7 @@ static bool seek_call(struct client *client, const struct options *options, bool
     return client_call(client, "POST", body);
 }
 
-/* Finds the group on the queue. A seek would create a misspelled group, which then holds back
- * retention. This also fails on a broker too old to know dryRun, whose listing has no `groups`. */
-static bool group_find(struct client *client, const struct options *options,
-                       struct json_value *group)
+bool group_find(struct client *client, const struct options *options, struct json_value *group)
 {
     client_path(client, "consumer-groups?count=true&queue=:&consumerGroup=:", options->queue,
                 options->value[OPT_GROUP]);
@@ -56,14 +56,51 @@ bool command_seek(struct client *client, const struct options *options)
     return true;
 }
 
+/* Says what a removal does to a consumer that pops afterwards. `group` is an entry of why. */
+static void unsubscribe_announce(struct arena *arena, const char *name, struct json_value group)
+{
+    if (answer_has(group, "redeliveredIfRemoved"))
+        terminal_note("Messages to skip: %lld. To deliver again: %s%lld. This applies if a "
+                      "consumer of the group pops afterwards.",
+                      answer_int(group, "skippedIfRemoved"),
+                      answer_is_true(group, "removalExact") ? "" : "up to ",
+                      answer_int(group, "redeliveredIfRemoved"));
+    else
+        terminal_note("If a consumer returns, it may skip those, or receive every stored message "
+                      "again. The broker gives no count for this group.");
+    if (answer_int(group, "leases") > 0)
+        terminal_note("queenctl: warning: %s is not idle; leases that its consumers hold now: %lld",
+                      name, answer_int(group, "leases"));
+    else if (answer_has(group, "idle") && !answer_is_true(group, "idle"))
+        terminal_note("queenctl: warning: %s is not idle and may still be in use; last active: %s",
+                      name, answer_text(arena, group, "lastActiveAt"));
+}
+
+/* The group's entry in the queue's diagnosis. It is JSON_ABSENT if the group has no cursor. */
+static bool group_diagnose(struct client *client, const struct options *options,
+                           struct json_value *group)
+{
+    const char *name = options->value[OPT_GROUP];
+    client_path(client, "resources/queues/:/why?limit=1&consumerGroup=:", options->queue, name);
+    /* A group can subscribe to a queue that does not exist yet. */
+    if (!client_send(client, "GET", (struct slice){0}) && client->exit_code != CTL_NOT_FOUND)
+        return terminal_error("%s", client->error.text);
+    for (struct json_iter it = answer_each(client->answer, "groups"); json_next(&it, group);)
+        if (strcmp(answer_text(&client->arena, *group, "name"), name) == 0)
+            return true;
+    *group = (struct json_value){0};
+    return true;
+}
+
 bool command_unsubscribe(struct client *client, const struct options *options)
 {
     const char *name = options->value[OPT_GROUP];
-    struct json_value group = {0};
-    if (!group_find(client, options, &group))
+    struct json_value group = {0}, diagnosis = {0};
+    if (!group_find(client, options, &group) || !group_diagnose(client, options, &diagnosis))
         return false;
     terminal_note("%s will lose its position on %s. Messages it has not consumed: %lld.", name,
                   options->queue, answer_int(group, "totalLag"));
+    unsubscribe_announce(&client->arena, name, diagnosis);
     bool dry_run = options->value[OPT_DRY_RUN];
     client_path(client, "consumer-groups/:/queues/:", name, options->queue);
     if (!dry_run &&

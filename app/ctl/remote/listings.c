@@ -26,6 +26,7 @@ static const struct column queue_columns[] = {
     {"LEASED", "messages.processing", COLUMN_NUMBER},
     {"DEAD", "messages.deadLetter", COLUMN_NUMBER},
     {"OLDEST", "oldestSeconds", COLUMN_SECONDS},
+    {"STATE", "", COLUMN_MARKS},
     {0},
 };
 
@@ -35,6 +36,7 @@ static const struct column lag_columns[] = {
     {"PENDING", "totalLag", COLUMN_NUMBER},
     {"OLDEST", "maxTimeLag", COLUMN_SECONDS},
     {"PARTITIONS BEHIND", "partitionsWithLag", COLUMN_NUMBER},
+    {"STATE", "", COLUMN_MARKS},
     {0},
 };
 

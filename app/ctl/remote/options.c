@@ -2,6 +2,7 @@
 #include "ctl/remote/options.h"
 
 #include "ctl/remote/terminal.h"
+#include "wire/json.h"
 #include "wire/utf8.h"
 
 #include <getopt.h>
@@ -14,7 +15,7 @@ enum { LONG_ONLY = 256 }; /* getopt's code for an option without a letter is thi
 static const struct {
     const char *name, *parameter;
     int64_t min, max; /* max > 0 marks a number */
-    bool flag;
+    bool flag, json;
     int letter;
 } known[OPT_COUNT] = {
     [OPT_URL] = {.name = "url"},
@@ -43,6 +44,17 @@ static const struct {
     [OPT_FROM_ITEM] = {"from-item", .min = 1, .max = INT32_MAX},
     [OPT_NEW_IDS] = {"new-ids", .flag = true},
     [OPT_MAX_WAIT] = {"max-wait", .max = INT32_MAX},
+    [OPT_END_LEASE] = {"end-lease", .flag = true},
+    [OPT_OVERRIDE] = {"override", .flag = true},
+    [OPT_TRANSACTION_ID] = {"transaction-id", .parameter = "transactionId"},
+    [OPT_HEADER] = {"header", .parameter = "header"},
+    [OPT_TEXT] = {"text", .parameter = "text"},
+    [OPT_CRON] = {.name = "cron"},
+    [OPT_EVERY] = {"every", .min = 1, .max = INT32_MAX},
+    [OPT_TIMEZONE] = {.name = "timezone"},
+    [OPT_PAYLOAD] = {"payload", .json = true},
+    [OPT_HEADERS] = {"headers", .json = true},
+    [OPT_AFTER] = {"after", .parameter = "after"},
 };
 
 static bool options_check_value(int id, const char *value)
@@ -54,6 +66,10 @@ static bool options_check_value(int id, const char *value)
         return terminal_error("--%s is not valid UTF-8", known[id].name);
     if (id == OPT_SORT && strcmp(value, "name") != 0 && strcmp(value, "pending") != 0)
         return terminal_error("--sort must be name or pending");
+    struct json_value json;
+    struct err err;
+    if (known[id].json && !json_validate(slice_of(value), &json, &err))
+        return terminal_error("--%s must be JSON: %s", known[id].name, err.text);
     char *end;
     long long number = strtoll(value, &end, 10);
     if (known[id].max > 0 && (*end != '\0' || number < known[id].min || number > known[id].max))
@@ -114,8 +130,10 @@ bool options_parse(const struct syntax *syntax, int argc, char **argv, struct op
     int count = argc - optind;
     if (count > syntax->max_arguments)
         return terminal_error("unexpected argument %s", argv[optind + syntax->max_arguments]);
-    if (count < syntax->min_arguments || (count > 0 && *argv[optind] == '\0'))
+    if (count == 0 ? syntax->min_arguments > 0 : *argv[optind] == '\0')
         return terminal_error("a queue name is required");
+    if (syntax->min_arguments > 1 && (count == 1 || *argv[optind + 1] == '\0'))
+        return terminal_error("a key is required");
     out->queue = count > 0 ? argv[optind] : NULL;
     out->arguments = argv + optind + (count > 0);
     out->argument_count = count - (count > 0);

@@ -34,6 +34,17 @@ enum option_id {
     OPT_FROM_ITEM,
     OPT_NEW_IDS,
     OPT_MAX_WAIT,
+    OPT_END_LEASE,
+    OPT_OVERRIDE,
+    OPT_TRANSACTION_ID,
+    OPT_HEADER,
+    OPT_TEXT,
+    OPT_CRON,
+    OPT_EVERY,
+    OPT_TIMEZONE,
+    OPT_PAYLOAD,
+    OPT_HEADERS,
+    OPT_AFTER,
     OPT_COUNT,
 };
 

@@ -132,7 +132,7 @@ static bool push_list(struct push *push, const struct shape *shape, long long li
                         "warning: the listing is one page, with %zu of %lld dead letters; for the "
                         "others, use dlq list --limit and --offset, or dlq replay",
                         count, total);
-    if (line >= push->from.line && json_present(answer_get(shape->value, "next")))
+    if (line >= push->from.line && answer_has(shape->value, "next"))
         client_say_once(push->batch.client, "warning: the search that made the listing had not "
                                             "finished, so more messages may match");
     bool ok = true;

@@ -32,9 +32,14 @@ static const char *item_fault(struct arena *arena, const struct options *options
         return NULL;
     if (shape->payload.type == JSON_ABSENT)
         return "with --items, an item must have a payload";
-    if (item_is_copy(shape) && json_present(answer_get(shape->value, "decryptionError")))
+    if (item_is_copy(shape) && answer_has(shape->value, "decryptionError"))
         return answer_format(arena, "the listing lacks this payload: %s",
                              answer_text(arena, shape->value, "decryptionError"));
+    if (item_is_copy(shape) && answer_is_true(shape->value, "dataOmitted"))
+        return "the listing lacks this payload, because it is too large";
+    if (shape->kind == SHAPE_LETTER && shape->payload.type == JSON_NULL &&
+        shape->transaction_id.type == JSON_NULL)
+        return "the listing lacks this payload, because the broker could not read the message";
     if (!item_is_copy(shape) && json_present(shape->queue) &&
         !item_names_queue(shape, options->queue))
         return answer_format(arena, "the item is for the queue %.*s, not for %s",
@@ -51,13 +56,10 @@ static void item_warn_about_copy(struct client *client, const struct options *op
                         SLICE_ARGS(shape->queue.raw), options->queue);
     if (shape->kind == SHAPE_LETTER)
         client_say_once(client, "note: the dead letters stay listed; remove them with dlq purge");
-    if (shape->kind == SHAPE_LETTER && shape->payload.type == JSON_NULL)
-        client_say_once(client, "warning: a dead letter without a payload is pushed as null");
     if (answer_is_true(original, "isEncrypted"))
         client_say_once(client, "note: copies are encrypted only if %s has encryptionEnabled",
                         options->queue);
-    if (json_present(answer_get(original, "producerSub")) ||
-        json_present(answer_get(original, "replayOf")))
+    if (answer_has(original, "producerSub") || answer_has(original, "replayOf"))
         client_say_once(client, "note: only the broker sets producerSub and replayOf, so they "
                                 "are not copied");
     if (options->value[OPT_PARTITION] != NULL && json_present(shape->partition))

@@ -9,9 +9,10 @@ static const char *const item_members[] = {
 
 /* The members that describe where a stored message is and what happened to it. */
 static const char *const history_members[] = {
-    "id",           "partitionId", "offset",   "ts",          "createdAt",
-    "groups",       "producerSub", "replayOf", "isEncrypted", "consumerGroup",
-    "errorMessage", "retryCount",  "failedAt", NULL};
+    "id",          "partitionId",   "offset",       "ts",
+    "createdAt",   "groups",        "producerSub",  "replayOf",
+    "isEncrypted", "consumerGroup", "errorMessage", "retryCount",
+    "failedAt",    "inLog",         "moreGroups",   NULL};
 
 static bool key_among(struct json_value key, const char *const *names)
 {
@@ -31,7 +32,7 @@ static bool shape_find_list(struct shape *shape)
 {
     struct json_value message = answer_first(shape->value, "messages");
     bool listing = json_present(message)
-                       ? json_present(answer_get(message, "partitionId"))
+                       ? answer_has(message, "partitionId")
                        : shape_has(shape, "pagination") || shape_has(shape, "progress");
     if (listing)
         shape->list = answer_get(shape->value, "messages");

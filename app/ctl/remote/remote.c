@@ -5,14 +5,19 @@
 #include "ctl/remote/commands.h"
 #include "ctl/remote/terminal.h"
 
+#include <limits.h>
 #include <locale.h>
 
-#define PAGE    (OPT(LIMIT) | OPT(OFFSET))
-#define LISTING (PAGE | OPT(SEARCH) | OPT(SORT))
-#define CURSOR  (OPT(GROUP) | OPT(PARTITION))
-#define LETTERS (CURSOR | OPT(REASON) | OPT(FROM) | OPT(TO))
-#define CHANGE  (OPT(DRY_RUN) | OPT(YES))
-#define INPUT   (OPT(ITEMS) | OPT(FROM_LINE) | OPT(FROM_ITEM) | OPT(ID_PREFIX) | OPT(NEW_IDS))
+#define PAGE     (OPT(LIMIT) | OPT(OFFSET))
+#define LISTING  (PAGE | OPT(SEARCH) | OPT(SORT))
+#define CURSOR   (OPT(GROUP) | OPT(PARTITION))
+#define LETTERS  (CURSOR | OPT(REASON) | OPT(FROM) | OPT(TO))
+#define CHANGE   (OPT(DRY_RUN) | OPT(YES))
+#define INPUT    (OPT(ITEMS) | OPT(FROM_LINE) | OPT(FROM_ITEM) | OPT(ID_PREFIX) | OPT(NEW_IDS))
+#define CRITERIA (OPT(TRANSACTION_ID) | OPT(HEADER) | OPT(TEXT) | OPT(FROM) | OPT(TO))
+#define TIMING   (OPT(CRON) | OPT(EVERY) | OPT(TIMEZONE))
+/* These commands never ask, but a script may add --yes to whatever why suggests. */
+#define SETTING (OPT(OVERRIDE) | OPT(YES))
 
 static const struct remote {
     const char *name, *action; /* action is the second word, or NULL */
@@ -26,11 +31,23 @@ static const struct remote {
     {"tail", NULL, command_tail, {1, 1, OPT(PARTITION) | OPT(LINES) | OPT(FOLLOW), 0}},
     {"seek", NULL, command_seek, {1, 1, OPT(PARTITION) | CHANGE, OPT(GROUP) | OPT(TO)}},
     {"unsubscribe", NULL, command_unsubscribe, {1, 1, CHANGE, OPT(GROUP)}},
+    {"end-lease", NULL, command_end_lease, {1, 1, CHANGE, CURSOR}},
+    {"pause", NULL, command_pause, {1, 1, SETTING | OPT(GROUP), 0}},
+    {"resume", NULL, command_resume, {1, 1, SETTING | OPT(GROUP), 0}},
+    {"configure", NULL, command_configure, {1, INT_MAX, SETTING, 0}},
+    {"search", NULL, command_search, {0, 1, CRITERIA | OPT(PARTITION) | OPT(LIMIT), 0}},
+    {"schedule", "list", command_schedule_list, {0, 1, OPT(LIMIT) | OPT(AFTER), 0}},
+    {"schedule", "show", command_schedule_show, {2, 2, 0, 0}},
+    {"schedule",
+     "set",
+     command_schedule_set,
+     {2, 2, TIMING | OPT(PARTITION) | OPT(HEADERS), OPT(PAYLOAD)}},
+    {"schedule", "delete", command_schedule_delete, {2, 2, CHANGE, 0}},
     {"dlq", "list", command_dlq_list, {0, 1, LETTERS | PAGE, 0}},
     {"dlq", "reasons", command_dlq_reasons, {0, 1, LETTERS | PAGE, 0}},
     {"dlq", "replay", command_dlq_replay, {1, 1, LETTERS | CHANGE | OPT(LIMIT), 0}},
     {"dlq", "purge", command_dlq_purge, {1, 1, LETTERS | CHANGE, 0}},
-    {"dlq", "add", command_dlq_add, {1, 1, CHANGE | OPT(REASON), CURSOR}},
+    {"dlq", "add", command_dlq_add, {1, 1, CHANGE | OPT(REASON) | OPT(END_LEASE), CURSOR}},
 };
 
 static int remote_run(const struct remote *remote, int argc, char **argv)

@@ -73,12 +73,11 @@ static bool tail_list(struct tail *tail)
         if (!client_call(client, "POST", body))
             return false;
         struct json_value page = answer_first(client->answer, "entries"), row;
-        if (json_present(answer_get(page, "error")))
+        if (answer_has(page, "error"))
             return client_not_found(client, "queue", tail->options->queue);
         for (struct json_iter it = answer_each(page, "partitions"); json_next(&it, &row);)
             tail_add_partition(tail, row);
-        after =
-            json_present(answer_get(page, "next")) ? answer_text(&tail->names, page, "next") : NULL;
+        after = answer_has(page, "next") ? answer_text(&tail->names, page, "next") : NULL;
     } while (after != NULL);
     tail->safe_time = answer_text(&tail->names, client->answer, "safeTime");
     return true;

@@ -1,0 +1,255 @@
+/* queenctl configure: shows or sets a queue's options, by the broker's table of options. */
+#include "ctl/remote/configure.h"
+
+#include "base/exit_code.h"
+#include "ctl/remote/columns.h"
+#include "ctl/remote/commands.h"
+#include "ctl/remote/terminal.h"
+#include "wire/json_field.h"
+#include "wire/json_write.h"
+
+#include <stdlib.h>
+
+static const struct column option_columns[] = {
+    {"OPTION", "name", COLUMN_NAME},
+    {"VALUE", "value", COLUMN_JSON},
+    {"UNIT", "unit", COLUMN_NAME},
+    {0},
+};
+
+/* A queue reports its labels beside its other options. */
+static struct json_value option_stored(struct json_value queue, const char *name)
+{
+    bool label = strcmp(name, "namespace") == 0 || strcmp(name, "task") == 0;
+    return answer_get(label ? queue : answer_get(queue, "options"), name);
+}
+
+/* Whether a list of words has every word of another, or a rate every number of another. */
+static bool value_includes(struct arena *arena, struct json_value whole, struct json_value part)
+{
+    struct json_value key, element;
+    struct json_iter it = json_iterate(part);
+    while (part.type == JSON_ARRAY && json_next(&it, &element))
+        if (memmem(whole.raw.p, whole.raw.n, element.raw.p, element.raw.n) == NULL)
+            return false;
+    while (part.type == JSON_OBJECT && json_next_member(&it, &key, &element)) {
+        int64_t number = 0;
+        if (!json_field_int(element, "", &number, NULL) ||
+            number != answer_int(whole, answer_text(arena, key, "")))
+            return false;
+    }
+    return true;
+}
+
+/* The broker reads numbers and booleans in several spellings, and omits an option that is off. */
+static bool value_is_stored(struct arena *arena, struct json_value sent, struct json_value stored)
+{
+    int64_t number = 0;
+    switch (stored.type) {
+    case JSON_NUMBER:
+        return json_field_int(sent, "", &number, NULL) && number == answer_int(stored, "");
+    case JSON_STRING:
+        return slice_equal(json_prose(sent, arena), json_prose(stored, arena));
+    case JSON_ARRAY:
+    case JSON_OBJECT:
+        return sent.type == stored.type && value_includes(arena, stored, sent) &&
+               value_includes(arena, sent, stored);
+    default:
+        return strcasestr(stored.type == JSON_TRUE ? " true yes on 1 " : " false no off 0 ",
+                          answer_format(arena, " %s ", answer_text(arena, sent, ""))) != NULL;
+    }
+}
+
+/* Null asks for a default that only the broker knows, so it is not compared. */
+static bool configure_check(struct client *client, const struct options *options,
+                            struct json_value wanted)
+{
+    struct arena *arena = &client->arena;
+    bool refused = client->warned_protected, applied = !refused;
+    struct json_value key, sent;
+    for (struct json_iter it = json_iterate(wanted); json_next_member(&it, &key, &sent);) {
+        const char *name = answer_text(arena, key, "");
+        struct json_value stored = option_stored(client->answer, name);
+        if (sent.type == JSON_NULL || value_is_stored(arena, sent, stored))
+            continue;
+        applied = terminal_error("%s is %s, not %s", name,
+                                 json_present(stored) ? answer_compact(arena, stored) : "not set",
+                                 answer_compact(arena, sent));
+    }
+    if (refused && options->value[OPT_OVERRIDE])
+        client->exit_code = CTL_DENIED;
+    if (refused)
+        return terminal_error("%s is protected and was not changed; %s", options->queue,
+                              options->value[OPT_OVERRIDE] ? "--override needs an admin's token"
+                                                           : "an admin can add --override");
+    return applied;
+}
+
+bool configure_apply(struct client *client, const struct options *options, struct slice wanted)
+{
+    struct buf body = {0};
+    BUF_PUT_LITERAL(&body, "{\"queue\":");
+    json_write_string(&body, slice_of(options->queue));
+    if (options->value[OPT_OVERRIDE])
+        BUF_PUT_LITERAL(&body, ",\"override\":true");
+    BUF_PUT_LITERAL(&body, ",\"options\":");
+    buf_put_slice(&body, wanted);
+    buf_putc(&body, '}');
+    client_path(client, "configure");
+    bool sent = client_send(client, "POST", buf_slice(&body));
+    buf_free(&body);
+    if (!sent)
+        return terminal_error("%s", client->error.text);
+    return configure_check(client, options, (struct json_value){JSON_OBJECT, wanted});
+}
+
+/* The table's entry for an option, or JSON_ABSENT. */
+static struct json_value table_find(struct arena *arena, struct json_value table, const char *name)
+{
+    struct json_value entry;
+    for (struct json_iter it = answer_each(table, "options"); json_next(&it, &entry);)
+        if (strcmp(answer_text(arena, entry, "name"), name) == 0)
+            return entry;
+    return (struct json_value){0};
+}
+
+static void setting_write_words(struct buf *out, const char *text)
+{
+    buf_putc(out, '[');
+    while (*text != '\0') {
+        size_t length = strcspn(text, ",");
+        json_write_string(out, slice_trim((struct slice){text, length}));
+        text += length + (text[length] == ',');
+        if (*text != '\0')
+            buf_putc(out, ',');
+    }
+    buf_putc(out, ']');
+}
+
+/* Reads "100/60" or "100/60s". */
+static bool setting_write_rate(struct buf *out, const char *text)
+{
+    static const char digits[] = "0123456789";
+    size_t messages = strspn(text, digits);
+    if (messages == 0 || text[messages] != '/')
+        return false;
+    const char *period = text + messages + 1;
+    size_t seconds = strspn(period, digits);
+    if (seconds == 0 || (period[seconds] != '\0' && strcmp(period + seconds, "s") != 0))
+        return false;
+    buf_printf(out, "{\"messages\":%lld,\"perSeconds\":%lld}", strtoll(text, NULL, 10),
+               strtoll(period, NULL, 10));
+    return true;
+}
+
+/* A value is JSON, or else a short form of its type, or else a string. The broker judges it. */
+static void setting_write_value(struct buf *out, const char *type, const char *text)
+{
+    struct json_value json;
+    bool is_json = json_validate(slice_of(text), &json, NULL);
+    if (is_json &&
+        (strcmp(type, "string") != 0 || json.type == JSON_STRING || json.type == JSON_NULL))
+        buf_put_slice(out, json.raw);
+    else if (strcmp(type, "choices") == 0)
+        setting_write_words(out, text);
+    else if (strcmp(type, "rate") != 0 || !setting_write_rate(out, text))
+        json_write_string(out, slice_of(text));
+}
+
+/* Writes the arguments as a JSON object. Without a table, any name is sent. */
+static bool settings_write(struct arena *arena, const struct options *options,
+                           struct json_value table, struct buf *out)
+{
+    for (int i = 0; i < options->argument_count; i++) {
+        const char *setting = options->arguments[i];
+        size_t length = strcspn(setting, "=");
+        const char *name = arena_cstr(arena, (struct slice){setting, length});
+        struct json_value entry = table_find(arena, table, name);
+        if (length == 0 || setting[length] != '=')
+            return terminal_error("expected OPTION=VALUE, found %s", setting);
+        if (json_present(table) && !json_present(entry))
+            return terminal_error("there is no option %s; configure QUEUE lists the options", name);
+        for (int earlier = 0; earlier < i; earlier++)
+            if (strncmp(options->arguments[earlier], setting, length + 1) == 0)
+                return terminal_error("%s is given twice", name);
+        buf_putc(out, i == 0 ? '{' : ',');
+        json_write_string(out, slice_of(name));
+        buf_putc(out, ':');
+        setting_write_value(out, answer_text(arena, entry, "type"), setting + length + 1);
+    }
+    buf_putc(out, '}');
+    return true;
+}
+
+/* `names` is an object whose keys are the options to show, unless it is JSON_ABSENT: then all are.
+ */
+static void configure_print(struct arena *arena, struct json_value queue, struct json_value table,
+                            struct json_value names)
+{
+    bool by_table = !json_present(names) && json_present(table);
+    struct json_iter it =
+        by_table ? answer_each(table, "options")
+                 : json_iterate(json_present(names) ? names : answer_get(queue, "options"));
+    struct buf rows = {0};
+    struct json_value key, value;
+    while (by_table ? json_next(&it, &key) : json_next_member(&it, &key, &value)) {
+        const char *name = answer_text(arena, key, by_table ? "name" : "");
+        struct json_value entry = table_find(arena, table, name);
+        value = option_stored(queue, name);
+        value = json_present(value) ? value : answer_get(entry, "default");
+        buf_printf(&rows, "%c{\"name\":", rows.n == 0 ? '[' : ',');
+        json_write_string(&rows, slice_of(name));
+        buf_printf(&rows, ",\"value\":%s,\"unit\":",
+                   json_present(value) ? answer_compact(arena, value) : "null");
+        json_write_string(&rows, slice_of(answer_text(arena, entry, "unit")));
+        buf_putc(&rows, '}');
+    }
+    buf_putc(&rows, ']');
+    if (rows.n > 1)
+        columns_print(option_columns,
+                      json_iterate((struct json_value){JSON_ARRAY, buf_slice(&rows)}));
+    buf_free(&rows);
+}
+
+/* `exists`: the queue did before. */
+static bool configure_set(struct client *client, const struct options *options,
+                          struct json_value table, bool exists)
+{
+    struct buf wanted = {0};
+    bool done = settings_write(&client->arena, options, table, &wanted);
+    if (!done)
+        client->exit_code = CTL_USAGE;
+    done = done && configure_apply(client, options, buf_slice(&wanted));
+    if (!exists && answer_is_true(client->answer, "configured"))
+        terminal_note("Created the queue %s.", options->queue);
+    if (done && options->value[OPT_JSON])
+        answer_print(client->answer);
+    else if (done)
+        configure_print(&client->arena, client->answer, table,
+                        (struct json_value){JSON_OBJECT, buf_slice(&wanted)});
+    buf_free(&wanted);
+    return done;
+}
+
+bool command_configure(struct client *client, const struct options *options)
+{
+    /* An older broker has no table. Any other failure shows again at the next request. */
+    client_path(client, "resources/queue-options");
+    struct json_value table =
+        client_send(client, "GET", (struct slice){0}) ? client->answer : (struct json_value){0};
+    client_path(client, "resources/queues/:?limit=1", options->queue);
+    bool exists = client_send(client, "GET", (struct slice){0});
+    if (options->argument_count > 0 && (exists || client->exit_code == CTL_NOT_FOUND))
+        return configure_set(client, options, table, exists);
+    if (!exists)
+        return terminal_error("%s", client->error.text);
+    if (options->value[OPT_JSON])
+        terminal_print("{\"queue\":%s,\"namespace\":%s,\"task\":%s,\"options\":%s}",
+                       answer_compact(&client->arena, answer_get(client->answer, "name")),
+                       answer_compact(&client->arena, answer_get(client->answer, "namespace")),
+                       answer_compact(&client->arena, answer_get(client->answer, "task")),
+                       answer_compact(&client->arena, answer_get(client->answer, "options")));
+    else
+        configure_print(&client->arena, client->answer, table, (struct json_value){0});
+    return true;
+}

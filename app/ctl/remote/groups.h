@@ -1,0 +1,12 @@
+/* Looks up the consumer group that a command is about to change. */
+#ifndef CTL_REMOTE_GROUPS_H
+#define CTL_REMOTE_GROUPS_H
+
+#include "ctl/remote/client.h"
+
+/* Finds --group in the queue's listing, because a seek or a pause would accept a misspelled name.
+ * This also fails on a broker too old to know dryRun, whose listing has no `groups`. */
+MUST_CHECK bool group_find(struct client *client, const struct options *options,
+                           struct json_value *group);
+
+#endif

@@ -1,0 +1,95 @@
+/* The commands that act on a group's next messages in one partition: dlq add and end-lease. */
+#include "ctl/remote/commands.h"
+#include "ctl/remote/terminal.h"
+#include "ctl/remote/why_cursor.h"
+
+static bool add_call(struct client *client, const struct options *options, struct json_value cursor)
+{
+    struct json_object *body = json_tree_new();
+    json_tree_add_text(body, "consumerGroup", options->value[OPT_GROUP]);
+    json_tree_add_text(body, "error", options->value[OPT_REASON]);
+    if (options->value[OPT_END_LEASE])
+        json_tree_add_bool(body, "endLease", true);
+    client_path(client, "messages/:/:/dlq", answer_text(&client->arena, cursor, "partitionId"),
+                answer_text(&client->arena, cursor, "head.transactionId"));
+    return client_call(client, "POST", body);
+}
+
+/* Says what dead-lettering the head will do. False if the broker cannot do it. */
+static bool add_announce(struct arena *arena, const struct options *options,
+                         struct json_value cursor)
+{
+    bool leased = answer_has(cursor, "leasedUntil"), ends_lease = options->value[OPT_END_LEASE];
+    if (leased && ends_lease && !answer_has(cursor, "batchSize"))
+        return terminal_error("the message is leased, and this broker is too old to end a lease");
+    terminal_note("Message to dead-letter for %s: offset %lld, transaction %s.",
+                  options->value[OPT_GROUP], answer_int(cursor, "head.offset"),
+                  answer_text(arena, cursor, "head.transactionId"));
+    long long batch = leased && ends_lease ? answer_int(cursor, "batchSize") : 0;
+    terminal_note("Messages to skip: 1. To deliver again: %lld. Leases to end: %d.",
+                  batch > 0 ? batch - 1 : 0, leased && ends_lease);
+    const char *doubt = why_cursor_doubt(arena, cursor);
+    if (doubt != NULL)
+        terminal_note("This may be the wrong message: %s.", doubt);
+    if (leased && !ends_lease)
+        terminal_note("It is leased until %s. Before then, an admin must add --end-lease.",
+                      answer_text(arena, cursor, "leasedUntil"));
+    return true;
+}
+
+bool command_dlq_add(struct client *client, const struct options *options)
+{
+    const char *group = options->value[OPT_GROUP], *partition = options->value[OPT_PARTITION];
+    client_path(client, "resources/queues/:/why?consumerGroup=:&partition=:", options->queue, group,
+                partition);
+    if (!client_call(client, "GET", NULL))
+        return false;
+    struct json_value cursor = answer_first(client->answer, "partitions");
+    if (!answer_has(cursor, "head.transactionId"))
+        return client_not_found(client, "the group's next message in partition", partition);
+    if (!add_announce(&client->arena, options, cursor))
+        return false;
+    bool dry_run = options->value[OPT_DRY_RUN];
+    if (!dry_run &&
+        !(terminal_confirm(options->value[OPT_YES]) && add_call(client, options, cursor)))
+        return false;
+    if (options->value[OPT_JSON])
+        answer_print(dry_run ? cursor : client->answer);
+    else if (!dry_run)
+        terminal_print("Moved it to the dead letters.");
+    if (answer_is_true(client->answer, "leaseEnded"))
+        terminal_note("Ended a lease. Messages that are delivered again: %lld.",
+                      answer_int(client->answer, "redelivered"));
+    return true;
+}
+
+static bool end_lease_call(struct client *client, const struct options *options, bool dry_run)
+{
+    struct json_object *body = json_tree_new();
+    json_tree_add_bool(body, "dryRun", dry_run);
+    client_path(client, "consumer-groups/:/queues/:/partitions/:/end-lease",
+                options->value[OPT_GROUP], options->queue, options->value[OPT_PARTITION]);
+    return client_call(client, "POST", body);
+}
+
+bool command_end_lease(struct client *client, const struct options *options)
+{
+    if (!end_lease_call(client, options, true))
+        return false;
+    bool leased = answer_is_true(client->answer, "ended"), dry_run = options->value[OPT_DRY_RUN];
+    terminal_note("Messages to skip: 0. To deliver again: %lld. Leases to end: %d.",
+                  answer_int(client->answer, "redelivered"), leased);
+    if (leased)
+        terminal_note("If the consumer is still working on them, they are processed twice.");
+    if (leased && !dry_run &&
+        !(terminal_confirm(options->value[OPT_YES]) && end_lease_call(client, options, false)))
+        return false;
+    if (options->value[OPT_JSON])
+        answer_print(client->answer);
+    else if (!answer_is_true(client->answer, "ended"))
+        terminal_print("The group has no lease in this partition; nothing was changed.");
+    else if (!dry_run)
+        terminal_print("Ended the lease. Messages that are delivered again: %lld.",
+                       answer_int(client->answer, "redelivered"));
+    return true;
+}

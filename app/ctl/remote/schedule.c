@@ -1,0 +1,136 @@
+/* queenctl schedule list, show, set and delete. */
+#include "ctl/remote/columns.h"
+#include "ctl/remote/commands.h"
+#include "ctl/remote/message.h"
+#include "ctl/remote/terminal.h"
+#include "wire/json_write.h"
+
+static const struct column schedule_columns[] = {
+    {"QUEUE", "queue", COLUMN_NAME},
+    {"KEY", "key", COLUMN_NAME},
+    {"CRON", "cron", COLUMN_NAME},
+    {"TIMEZONE", "timezone", COLUMN_NAME},
+    {"EVERY SECONDS", "everySeconds", COLUMN_NUMBER},
+    {"NEXT", "next", COLUMN_FIRST},
+    {"LAST FIRED", "lastFiredAt", COLUMN_NAME},
+    {"STATE", "", COLUMN_MARKS},
+    {0},
+};
+
+bool command_schedule_list(struct client *client, const struct options *options)
+{
+    client_path(client, "schedules");
+    client_parameter(client, "queue", options->queue);
+    client_filters(client, options);
+    if (!client_call(client, "GET", NULL))
+        return false;
+    if (options->value[OPT_JSON])
+        answer_print(client->answer);
+    else if (columns_print(schedule_columns, answer_each(client->answer, "schedules")) == 0)
+        terminal_note("No schedules.");
+    if (answer_is_true(client->answer, "truncated"))
+        terminal_note("There are more; continue with --after %s",
+                      answer_text(&client->arena, client->answer, "nextAfter"));
+    return true;
+}
+
+/* Prints the schedule that the last request answered with. */
+static void schedule_print(struct client *client, const struct options *options)
+{
+    struct arena *arena = &client->arena;
+    struct json_value schedule = client->answer, time;
+    if (options->value[OPT_JSON]) {
+        answer_print(schedule);
+        return;
+    }
+    terminal_print("Schedule %s, queue %s, partition %s", answer_text(arena, schedule, "key"),
+                   answer_text(arena, schedule, "queue"),
+                   answer_text(arena, schedule, "partition"));
+    if (answer_has(schedule, "cron"))
+        terminal_print("  cron:     %s in %s", answer_text(arena, schedule, "cron"),
+                       answer_text(arena, schedule, "timezone"));
+    else
+        terminal_print("  every:    %lld seconds", answer_int(schedule, "everySeconds"));
+    message_print_content(arena, schedule, "payload");
+    terminal_print("  last:     %s", answer_text(arena, schedule, "lastFiredAt"));
+    if (answer_has(schedule, "overdueSince"))
+        terminal_print("  overdue:  since %s", answer_text(arena, schedule, "overdueSince"));
+    if (answer_has(schedule, "lastError"))
+        terminal_print("  error:    %s", answer_text(arena, schedule, "lastError"));
+    for (struct json_iter it = answer_each(schedule, "next"); json_next(&it, &time);)
+        terminal_print("  next:     %s", answer_text(arena, time, ""));
+}
+
+static bool schedule_call(struct client *client, const struct options *options, const char *method,
+                          struct slice body)
+{
+    client_path(client, "schedules/:/:", options->queue, options->arguments[0]);
+    return client_send(client, method, body) || terminal_error("%s", client->error.text);
+}
+
+bool command_schedule_show(struct client *client, const struct options *options)
+{
+    if (!schedule_call(client, options, "GET", (struct slice){0}))
+        return false;
+    schedule_print(client, options);
+    return true;
+}
+
+/* The payload and the headers are copied, so numbers keep their digits. */
+static void schedule_write(const struct options *options, struct buf *body)
+{
+    static const struct {
+        enum option_id id;
+        const char *member;
+    } texts[] = {{OPT_CRON, "cron"}, {OPT_TIMEZONE, "timezone"}, {OPT_PARTITION, "partition"}};
+    buf_printf(body, "{\"payload\":%s", options->value[OPT_PAYLOAD]);
+    if (options->value[OPT_HEADERS] != NULL)
+        buf_printf(body, ",\"headers\":%s", options->value[OPT_HEADERS]);
+    if (options->value[OPT_EVERY] != NULL)
+        buf_printf(body, ",\"everySeconds\":%lld",
+                   (long long)options_number(options, OPT_EVERY, 0));
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        if (options->value[texts[i].id] == NULL)
+            continue;
+        buf_printf(body, ",\"%s\":", texts[i].member);
+        json_write_string(body, slice_of(options->value[texts[i].id]));
+    }
+    buf_putc(body, '}');
+}
+
+bool command_schedule_set(struct client *client, const struct options *options)
+{
+    if ((options->value[OPT_CRON] == NULL) == (options->value[OPT_EVERY] == NULL))
+        return client_wrong_usage(client, "give either --cron or --every");
+    struct buf body = {0};
+    schedule_write(options, &body);
+    bool done = schedule_call(client, options, "PUT", buf_slice(&body));
+    buf_free(&body);
+    if (!done)
+        return false;
+    if (answer_is_true(client->answer, "changed"))
+        terminal_note("%s the schedule.",
+                      answer_is_true(client->answer, "created") ? "Created" : "Replaced");
+    else
+        terminal_note("The schedule is unchanged.");
+    schedule_print(client, options);
+    return true;
+}
+
+bool command_schedule_delete(struct client *client, const struct options *options)
+{
+    const char *key = options->arguments[0];
+    if (!schedule_call(client, options, "GET", (struct slice){0}))
+        return false;
+    terminal_note("Schedule to delete: %s, whose next tick is at %s.", key,
+                  answer_text(&client->arena, answer_first(client->answer, "next"), ""));
+    bool dry_run = options->value[OPT_DRY_RUN];
+    if (!dry_run && !(terminal_confirm(options->value[OPT_YES]) &&
+                      schedule_call(client, options, "DELETE", (struct slice){0})))
+        return false;
+    if (options->value[OPT_JSON])
+        answer_print(client->answer);
+    else if (!dry_run)
+        terminal_print("Deleted %s.", key);
+    return true;
+}

@@ -1,0 +1,29 @@
+/* A suggested command repeats the options that chose the broker, but never the token. */
+#include "ctl/remote/suggest.h"
+
+#include "ctl/remote/terminal.h"
+
+static void suggest_put_option(struct buf *command, const char *name, const char *value)
+{
+    if (value == NULL)
+        return;
+    buf_printf(command, " --%s", name);
+    terminal_quote(command, slice_of(value));
+}
+
+void suggest(const struct options *options, const char *lead, struct suggestion suggestion)
+{
+    struct buf words = {0};
+    suggest_put_option(&words, "url", options->value[OPT_URL]);
+    suggest_put_option(&words, "cacert", options->value[OPT_CACERT]);
+    suggest_put_option(&words, "tenant", options->value[OPT_TENANT]);
+    suggest_put_option(&words, "group", suggestion.group);
+    suggest_put_option(&words, "partition", suggestion.partition);
+    if (*options->queue == '-')
+        BUF_PUT_LITERAL(&words, " --");
+    terminal_quote(&words, slice_of(options->queue));
+    if (suggestion.argument != NULL)
+        buf_printf(&words, " %s", suggestion.argument);
+    terminal_print("%s queenctl %s%.*s", lead, suggestion.command, (int)words.n, words.p);
+    buf_free(&words);
+}

@@ -1,0 +1,96 @@
+/* A command is offered only if the broker's answer shows that it hits the cause. */
+#include "ctl/remote/why_cursor.h"
+
+#include "ctl/remote/message.h"
+#include "ctl/remote/suggest.h"
+#include "ctl/remote/terminal.h"
+
+#include <stdio.h>
+
+static bool cursor_is(struct arena *arena, struct json_value cursor, const char *state)
+{
+    return strcmp(answer_text(arena, cursor, "state"), state) == 0;
+}
+
+const char *why_cursor_doubt(struct arena *arena, struct json_value cursor)
+{
+    if (answer_has(cursor, "suspects")) {
+        if (answer_is_true(cursor, "suspects.headOnly"))
+            return NULL;
+        long long others = answer_int(cursor, "suspects.otherPartitions");
+        return answer_format(
+            arena, "any message from offset %lld to %lld%s may crash the consumer",
+            answer_int(cursor, "suspects.from"), answer_int(cursor, "suspects.to"),
+            others > 0 ? answer_format(arena, ", or in %lld more partitions,", others) : "");
+    }
+    if (answer_int(cursor, "lastError.offset") > answer_int(cursor, "head.offset"))
+        return answer_format(arena, "the message that failed last is at offset %lld",
+                             answer_int(cursor, "lastError.offset"));
+    bool expired = answer_int(cursor, "expiries") > 0 || cursor_is(arena, cursor, "lease_expired");
+    if (expired && !answer_has(cursor, "lastError") && answer_int(cursor, "batchSize") != 1)
+        return "any message of the expired batch may have stopped the consumer";
+    return NULL;
+}
+
+static void cursor_print_facts(struct arena *arena, struct json_value cursor)
+{
+    static const char *const waits[][2] = {{"leased:", "leasedUntil"},
+                                           {"paused:", "pausedUntil"},
+                                           {"delayed:", "delayedUntil"},
+                                           {"limited:", "limitedUntil"}};
+    terminal_print("  pending:  %lld, the oldest for %s", answer_int(cursor, "pending"),
+                   answer_duration(arena, cursor, "oldestSeconds"));
+    terminal_print("  attempts: %lld, with %lld of %lld retries used",
+                   answer_int(cursor, "attempts"), answer_int(cursor, "retriesUsed"),
+                   answer_int(cursor, "retryLimit"));
+    if (answer_int(cursor, "expiries") > 0)
+        terminal_print("  expiries: %lld, with a batch of %lld", answer_int(cursor, "expiries"),
+                       answer_int(cursor, "batchSize"));
+    if (answer_has(cursor, "lastError"))
+        terminal_print(
+            "  error:    %s (offset %lld, at %s)", answer_text(arena, cursor, "lastError.error"),
+            answer_int(cursor, "lastError.offset"), answer_text(arena, cursor, "lastError.at"));
+    for (size_t i = 0; i < sizeof waits / sizeof *waits; i++)
+        if (answer_has(cursor, waits[i][1]))
+            terminal_print("  %-9s until %s", waits[i][0], answer_text(arena, cursor, waits[i][1]));
+}
+
+static void cursor_print_commands(struct arena *arena, const struct options *options,
+                                  struct json_value why, struct json_value cursor)
+{
+    const char *partition = answer_text(arena, cursor, "partition");
+    const char *group = answer_text(arena, cursor, "consumerGroup");
+    bool loops = answer_has(cursor, "suspects"), leased = answer_has(cursor, "leasedUntil");
+    bool head_fails = answer_int(cursor, "attempts") > 0 && why_cursor_doubt(arena, cursor) == NULL;
+    if (loops && !answer_has(why, "maxDeliveries"))
+        suggest(options, "  fix it:  ",
+                (struct suggestion){.command = "configure", .argument = "maxDeliveries=2"});
+    /* In a loop, the consumer may have leased the head again before the command runs. */
+    if (head_fails && (loops || !leased))
+        suggest(
+            options, "  skip it: ",
+            (struct suggestion){loops ? "dlq add --end-lease" : "dlq add", group, partition, NULL});
+    else if (leased && answer_int(cursor, "expiries") > 0)
+        suggest(options, "  If the consumer that holds the lease is dead:",
+                (struct suggestion){"end-lease", group, partition, NULL});
+}
+
+void why_cursor_print(struct arena *arena, const struct options *options, struct json_value why,
+                      struct json_value cursor)
+{
+    struct json_value head = answer_get(cursor, "head");
+    const char *doubt = why_cursor_doubt(arena, cursor);
+    (void)putchar('\n');
+    terminal_print("Partition %s, group %s: %s", answer_text(arena, cursor, "partition"),
+                   answer_text(arena, cursor, "consumerGroup"),
+                   answer_text(arena, cursor, "state"));
+    terminal_print("  %s", answer_text(arena, cursor, "explanation"));
+    cursor_print_facts(arena, cursor);
+    terminal_print("  head:     offset %lld, transaction %s", answer_int(head, "offset"),
+                   answer_text(arena, head, "transactionId"));
+    message_print_content(arena, head, "data");
+    if (doubt != NULL)
+        terminal_print("  suspect:  not only the head: %s", doubt);
+    terminal_print("  remedy:   %s", answer_text(arena, cursor, "remedy"));
+    cursor_print_commands(arena, options, why, cursor);
+}
