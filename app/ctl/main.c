@@ -198,7 +198,7 @@ static void general_help(FILE *out)
     (void)fputs("\nCommands that work on the local instance must run as the instance's user.\n\n"
                 "Exit codes: 0 done; 1 failed, the reason is on stderr; 2 wrong usage;\n"
                 "3 the broker is unavailable, or (status) the database cannot be reached;\n"
-                "4 not authorised; 5 no such queue, partition or group.\n",
+                "4 not authorised; 5 no such queue, partition, group or schedule.\n",
                 out);
 }
 

@@ -1,11 +1,9 @@
 /* queenctl configure: shows or sets a queue's options, by the broker's table of options. */
-#include "ctl/remote/configure.h"
-
 #include "base/exit_code.h"
 #include "ctl/remote/columns.h"
 #include "ctl/remote/commands.h"
+#include "ctl/remote/queue_options.h"
 #include "ctl/remote/terminal.h"
-#include "wire/json_field.h"
 #include "wire/json_write.h"
 
 #include <stdlib.h>
@@ -16,92 +14,6 @@ static const struct column option_columns[] = {
     {"UNIT", "unit", COLUMN_NAME},
     {0},
 };
-
-/* A queue reports its labels beside its other options. */
-static struct json_value option_stored(struct json_value queue, const char *name)
-{
-    bool label = strcmp(name, "namespace") == 0 || strcmp(name, "task") == 0;
-    return answer_get(label ? queue : answer_get(queue, "options"), name);
-}
-
-/* Whether a list of words has every word of another, or a rate every number of another. */
-static bool value_includes(struct arena *arena, struct json_value whole, struct json_value part)
-{
-    struct json_value key, element;
-    struct json_iter it = json_iterate(part);
-    while (part.type == JSON_ARRAY && json_next(&it, &element))
-        if (memmem(whole.raw.p, whole.raw.n, element.raw.p, element.raw.n) == NULL)
-            return false;
-    while (part.type == JSON_OBJECT && json_next_member(&it, &key, &element)) {
-        int64_t number = 0;
-        if (!json_field_int(element, "", &number, NULL) ||
-            number != answer_int(whole, answer_text(arena, key, "")))
-            return false;
-    }
-    return true;
-}
-
-/* The broker reads numbers and booleans in several spellings, and omits an option that is off. */
-static bool value_is_stored(struct arena *arena, struct json_value sent, struct json_value stored)
-{
-    int64_t number = 0;
-    switch (stored.type) {
-    case JSON_NUMBER:
-        return json_field_int(sent, "", &number, NULL) && number == answer_int(stored, "");
-    case JSON_STRING:
-        return slice_equal(json_prose(sent, arena), json_prose(stored, arena));
-    case JSON_ARRAY:
-    case JSON_OBJECT:
-        return sent.type == stored.type && value_includes(arena, stored, sent) &&
-               value_includes(arena, sent, stored);
-    default:
-        return strcasestr(stored.type == JSON_TRUE ? " true yes on 1 " : " false no off 0 ",
-                          answer_format(arena, " %s ", answer_text(arena, sent, ""))) != NULL;
-    }
-}
-
-/* Null asks for a default that only the broker knows, so it is not compared. */
-static bool configure_check(struct client *client, const struct options *options,
-                            struct json_value wanted)
-{
-    struct arena *arena = &client->arena;
-    bool refused = client->warned_protected, applied = !refused;
-    struct json_value key, sent;
-    for (struct json_iter it = json_iterate(wanted); json_next_member(&it, &key, &sent);) {
-        const char *name = answer_text(arena, key, "");
-        struct json_value stored = option_stored(client->answer, name);
-        if (sent.type == JSON_NULL || value_is_stored(arena, sent, stored))
-            continue;
-        applied = terminal_error("%s is %s, not %s", name,
-                                 json_present(stored) ? answer_compact(arena, stored) : "not set",
-                                 answer_compact(arena, sent));
-    }
-    if (refused && options->value[OPT_OVERRIDE])
-        client->exit_code = CTL_DENIED;
-    if (refused)
-        return terminal_error("%s is protected and was not changed; %s", options->queue,
-                              options->value[OPT_OVERRIDE] ? "--override needs an admin's token"
-                                                           : "an admin can add --override");
-    return applied;
-}
-
-bool configure_apply(struct client *client, const struct options *options, struct slice wanted)
-{
-    struct buf body = {0};
-    BUF_PUT_LITERAL(&body, "{\"queue\":");
-    json_write_string(&body, slice_of(options->queue));
-    if (options->value[OPT_OVERRIDE])
-        BUF_PUT_LITERAL(&body, ",\"override\":true");
-    BUF_PUT_LITERAL(&body, ",\"options\":");
-    buf_put_slice(&body, wanted);
-    buf_putc(&body, '}');
-    client_path(client, "configure");
-    bool sent = client_send(client, "POST", buf_slice(&body));
-    buf_free(&body);
-    if (!sent)
-        return terminal_error("%s", client->error.text);
-    return configure_check(client, options, (struct json_value){JSON_OBJECT, wanted});
-}
 
 /* The table's entry for an option, or JSON_ABSENT. */
 static struct json_value table_find(struct arena *arena, struct json_value table, const char *name)
@@ -195,7 +107,7 @@ static void configure_print(struct arena *arena, struct json_value queue, struct
     while (by_table ? json_next(&it, &key) : json_next_member(&it, &key, &value)) {
         const char *name = answer_text(arena, key, by_table ? "name" : "");
         struct json_value entry = table_find(arena, table, name);
-        value = option_stored(queue, name);
+        value = queue_options_get(queue, name);
         value = json_present(value) ? value : answer_get(entry, "default");
         buf_printf(&rows, "%c{\"name\":", rows.n == 0 ? '[' : ',');
         json_write_string(&rows, slice_of(name));
@@ -219,7 +131,7 @@ static bool configure_set(struct client *client, const struct options *options,
     bool done = settings_write(&client->arena, options, table, &wanted);
     if (!done)
         client->exit_code = CTL_USAGE;
-    done = done && configure_apply(client, options, buf_slice(&wanted));
+    done = done && queue_options_set(client, options, buf_slice(&wanted));
     if (!exists && answer_is_true(client->answer, "configured"))
         terminal_note("Created the queue %s.", options->queue);
     if (done && options->value[OPT_JSON])

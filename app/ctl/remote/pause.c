@@ -1,7 +1,7 @@
 /* queenctl pause and resume, for a queue or for one of its groups. */
 #include "ctl/remote/commands.h"
-#include "ctl/remote/configure.h"
 #include "ctl/remote/groups.h"
+#include "ctl/remote/queue_options.h"
 #include "ctl/remote/terminal.h"
 
 static bool pause_group(struct client *client, const struct options *options, bool paused)
@@ -22,8 +22,8 @@ static bool pause_group(struct client *client, const struct options *options, bo
 static bool pause_queue(struct client *client, const struct options *options, bool paused)
 {
     return client_require_queue(client, options->queue) &&
-           configure_apply(client, options,
-                           slice_of(paused ? "{\"paused\":true}" : "{\"paused\":false}"));
+           queue_options_set(client, options,
+                             slice_of(paused ? "{\"paused\":true}" : "{\"paused\":false}"));
 }
 
 static bool pause_set(struct client *client, const struct options *options, bool paused)

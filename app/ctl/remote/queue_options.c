@@ -1,0 +1,93 @@
+/* Compares the options that were sent with those that the broker reports. */
+#include "ctl/remote/queue_options.h"
+
+#include "base/exit_code.h"
+#include "ctl/remote/terminal.h"
+#include "wire/json_field.h"
+#include "wire/json_write.h"
+
+/* A queue reports its labels beside its other options. */
+struct json_value queue_options_get(struct json_value queue, const char *name)
+{
+    bool label = strcmp(name, "namespace") == 0 || strcmp(name, "task") == 0;
+    return answer_get(label ? queue : answer_get(queue, "options"), name);
+}
+
+/* Whether a list of words has every word of another, or a rate every number of another. */
+static bool value_includes(struct arena *arena, struct json_value whole, struct json_value part)
+{
+    struct json_value key, element;
+    struct json_iter it = json_iterate(part);
+    while (part.type == JSON_ARRAY && json_next(&it, &element))
+        if (memmem(whole.raw.p, whole.raw.n, element.raw.p, element.raw.n) == NULL)
+            return false;
+    while (part.type == JSON_OBJECT && json_next_member(&it, &key, &element)) {
+        int64_t number = 0;
+        if (!json_field_int(element, "", &number, NULL) ||
+            number != answer_int(whole, answer_text(arena, key, "")))
+            return false;
+    }
+    return true;
+}
+
+/* The broker reads numbers and booleans in several spellings, and omits an option that is off. */
+static bool value_is_stored(struct arena *arena, struct json_value sent, struct json_value stored)
+{
+    int64_t number = 0;
+    switch (stored.type) {
+    case JSON_NUMBER:
+        return json_field_int(sent, "", &number, NULL) && number == answer_int(stored, "");
+    case JSON_STRING:
+        return slice_equal(json_prose(sent, arena), json_prose(stored, arena));
+    case JSON_ARRAY:
+    case JSON_OBJECT:
+        return sent.type == stored.type && value_includes(arena, stored, sent) &&
+               value_includes(arena, sent, stored);
+    default:
+        return strcasestr(stored.type == JSON_TRUE ? " true yes on 1 " : " false no off 0 ",
+                          answer_format(arena, " %s ", answer_text(arena, sent, ""))) != NULL;
+    }
+}
+
+/* Null asks for a default that only the broker knows, so it is not compared. */
+static bool queue_options_check(struct client *client, const struct options *options,
+                                struct json_value wanted)
+{
+    struct arena *arena = &client->arena;
+    bool refused = client->warned_protected, applied = !refused;
+    struct json_value key, sent;
+    for (struct json_iter it = json_iterate(wanted); json_next_member(&it, &key, &sent);) {
+        const char *name = answer_text(arena, key, "");
+        struct json_value stored = queue_options_get(client->answer, name);
+        if (sent.type == JSON_NULL || value_is_stored(arena, sent, stored))
+            continue;
+        applied = terminal_error("%s is %s, not %s", name,
+                                 json_present(stored) ? answer_compact(arena, stored) : "not set",
+                                 answer_compact(arena, sent));
+    }
+    if (refused && options->value[OPT_OVERRIDE])
+        client->exit_code = CTL_DENIED;
+    if (refused)
+        return terminal_error("%s is protected and was not changed; %s", options->queue,
+                              options->value[OPT_OVERRIDE] ? "--override needs an admin's token"
+                                                           : "an admin can add --override");
+    return applied;
+}
+
+bool queue_options_set(struct client *client, const struct options *options, struct slice wanted)
+{
+    struct buf body = {0};
+    BUF_PUT_LITERAL(&body, "{\"queue\":");
+    json_write_string(&body, slice_of(options->queue));
+    if (options->value[OPT_OVERRIDE])
+        BUF_PUT_LITERAL(&body, ",\"override\":true");
+    BUF_PUT_LITERAL(&body, ",\"options\":");
+    buf_put_slice(&body, wanted);
+    buf_putc(&body, '}');
+    client_path(client, "configure");
+    bool sent = client_send(client, "POST", buf_slice(&body));
+    buf_free(&body);
+    if (!sent)
+        return terminal_error("%s", client->error.text);
+    return queue_options_check(client, options, (struct json_value){JSON_OBJECT, wanted});
+}

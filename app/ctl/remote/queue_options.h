@@ -1,0 +1,15 @@
+/* Reads and changes the options of a queue. */
+#ifndef CTL_REMOTE_QUEUE_OPTIONS_H
+#define CTL_REMOTE_QUEUE_OPTIONS_H
+
+#include "ctl/remote/client.h"
+
+/* An option's value in an answer that describes a queue, or JSON_ABSENT. */
+struct json_value queue_options_get(struct json_value queue, const char *name);
+
+/* Sends `wanted`, a JSON object of options, with --override if it was given. Fails unless the queue
+ * then has these values: the broker answers 200 for a protected queue and for unknown options. */
+MUST_CHECK bool queue_options_set(struct client *client, const struct options *options,
+                                  struct slice wanted);
+
+#endif
