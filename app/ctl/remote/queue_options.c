@@ -61,9 +61,10 @@ static bool queue_options_check(struct client *client, const struct options *opt
         struct json_value stored = queue_options_get(client->answer, name);
         if (sent.type == JSON_NULL || value_is_stored(arena, sent, stored))
             continue;
-        applied = terminal_error("%s is %s, not %s", name,
-                                 json_present(stored) ? answer_compact(arena, stored) : "not set",
-                                 answer_compact(arena, sent));
+        applied =
+            terminal_error("%s was not set to %s; %s%s", name, answer_compact(arena, sent),
+                           json_present(stored) ? "it is " : "the broker reports no value for it",
+                           answer_compact(arena, stored));
     }
     if (refused && options->value[OPT_OVERRIDE])
         client->exit_code = CTL_DENIED;
