@@ -9,6 +9,7 @@ _queenctl() {
     else
         case "$command $previous" in
         'dlq dlq') words='list reasons replay purge add' ;;
+        'schedule schedule') words='list show set delete' ;;
         'tenant tenant') words='list delete id' ;;
         'seek --to') words='start end' ;;
         *' --sort') words='name pending' ;;

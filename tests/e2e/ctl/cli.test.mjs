@@ -64,7 +64,7 @@ describe('queenctl over HTTP', { concurrency: 4 }, () => {
         assert.equal(JSON.parse(listings[1].out).queues[0].name, queue);
         for (const command of out.match(/queenctl .*/g)) await ctl(['-c', command.replace('--group', '--yes --group')], { program: 'bash' });
         const after = JSON.parse((await ctl(['why', '--json', '--', queue])).out);
-        assert.deepEqual([after.deadLetters, after.partitions.map((p) => p.head.transactionId)], [1, ['c']]);
+        assert.deepEqual([after.deadLetters, after.partitions.map((p) => p.head.transactionId)], [1, ['a', 'c']]); // the leased group stays
     });
 
     it('push reads a file in order, and --id-prefix makes it repeatable', async (t) => {

@@ -28,3 +28,7 @@ export async function finish(c, args, { input = '', code = 0, warns = false, ...
 }
 
 export const jsonLines = (text) => text.split('\n').slice(0, -1).map((line) => JSON.parse(line));
+
+/* The consumer of a batch dies, and its lease runs out. */
+export const crash = (c, batch) => c.instance.psql(
+    `update queen.log_consumers set lease_expires_at = now() - interval '1 second' where worker_id = '${batch.leaseId}'`);

@@ -1,0 +1,100 @@
+// queenctl configure, search and schedule.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { deadLetters, upTo } from '../../lib/dead_letters.mjs';
+import { unique, useQueen } from '../../lib/queen.mjs';
+import { answer, startRelay } from '../docs/relay.mjs';
+import { finish, jsonLines } from './program.mjs';
+
+const BIG = '123456789012345678901234567890';
+
+describe('queenctl configure, search and schedule', { concurrency: 4 }, () => {
+    const c = useQueen();
+    const ctl = (args, options) => finish(c, args, options);
+    const json = async (args) => JSON.parse((await ctl([...args, '--json'])).out);
+
+    it('configure sets options of every type, and keeps the others', async () => {
+        const queue = unique();
+        const created = await ctl(['configure', queue, 'maxDeliveries=2', 'rateLimit=100/60s', 'enforce=retryDelay,maxSize',
+            'namespace=007', 'task=12', 'retryScope=message', 'deadLetterQueue=on']);
+        assert.match(created.err + created.out, /^Created[^]*\nmaxDeliveries +2 /);
+        await ctl(['configure', queue, 'maxDeliveries=null', 'maxConcurrency=4']);
+        const { options, namespace, task } = await json(['configure', queue]);
+        assert.deepEqual([options.maxDeliveries, options.maxConcurrency, options.rateLimit, options.enforce.sort(), options.retryScope, namespace, task],
+            [undefined, 4, { messages: 100, perSeconds: 60 }, ['maxSize', 'retryDelay'], 'message', '007', '12']);
+        await ctl(['configure', queue, 'rateLimit={"perSeconds":1,"messages":5}']);
+        assert.match((await ctl(['configure', queue])).out, /\nleaseTime +300 +seconds\n[^]*\npaused +false/);
+    });
+
+    it('configure and pause fail unless the queue has the values afterwards', async () => {
+        const queue = unique();
+        for (const bad of [['maxDelivery=2'], ['paused'], ['ttl=1', 'ttl=2']]) await ctl(['configure', queue, ...bad], { code: 2 });
+        assert.match((await ctl(['configure', queue, 'rateLimit=fast'], { code: 1 })).err, /rateLimit/);
+        assert.match((await ctl(['configure', queue, 'leaseTime=0'], { code: 1 })).err, /leaseTime was not set to 0; it is 1/);
+        await ctl(['configure', queue, 'protected=true']);
+        for (const args of [['configure', queue, 'maxDeliveries=2'], ['configure', queue, 'leaseTime=null'], ['pause', queue]]) {
+            const refused = await ctl(args, { code: 1 });
+            assert.match(refused.out + refused.err, /^queenctl: [^]*protected and was not changed; an admin can add --override\n$/);
+            await ctl([...args, '--override']);
+        }
+        const { options } = await json(['configure', queue]);
+        assert.deepEqual([options.maxDeliveries, options.leaseTime, options.paused], [2, 300, true]);
+    });
+
+    it("search shows each group's state, and push reads its output", async () => {
+        const [queue, copy] = [unique(), unique()];
+        await deadLetters(c.queen, queue, ['order-4711'], { reason: () => 'card declined' });
+        await c.queen.take(queue, ['order-4711'], { consumerGroup: 'mail', subscriptionMode: 'all' });
+        await ctl(['push', queue, '--items'], { input: `{"headers":{"kind":"a&b"},"payload":${BIG}}` });
+        const found = await ctl(['search', queue, '--transaction-id', 'order-4711']);
+        assert.match(found.out, /offset 0, transaction order-4711\n[^]*group g: dead_letter \(card declined\)\n +group mail: processing\n$/);
+        assert.match(found.err, /Searched \d+ of \d+ messages, found 1\.\n$/);
+        const { out } = await ctl(['search', queue, '--header', 'kind:a&b', '--json']);
+        await ctl(['push', copy, '--items'], { input: out });
+        assert.match((await ctl(['search', copy, '--text', '7890'])).out, new RegExp(`payload: +${BIG}\n +headers: +\\{"kind":"a&b"\\}`));
+        await ctl(['search', queue], { code: 2 });
+        await ctl(['search', unique(), '--text', 'x'], { code: 5 });
+    });
+
+    it('search goes on step by step, through a busy moment, up to its limit', async (t) => {
+        const queue = unique();
+        await c.queen.push(queue, upTo(250).map((n) => `order-${n}`));
+        const refusals = [answer(503, { error: 'timeout' })];
+        const url = await startRelay(t, c.instance.url, (request, response) => request.url.includes('cursor=') && refusals.pop()?.(response));
+        const all = await ctl(['search', queue, '--text', 'order', '--limit', '1000', '--json', '--url', url]);
+        assert.deepEqual([jsonLines(all.out).map((hit) => hit.offset + 1).sort((a, b) => a - b), refusals], [upTo(250), []]);
+        const some = await ctl(['search', queue, '--text', 'order', '--limit', '120', '--json']);
+        assert.equal(jsonLines(some.out).length, 120);
+        assert.match(some.err, /found 120; raise --limit/);
+    });
+
+    it('search warns about messages that it could not read', async () => {
+        const queue = unique();
+        await c.queen.push(queue, ['a']);
+        await c.instance.psql(`update queen.log_segments set blob = 'damaged' where partition_id in (
+            select p.id from queen.log_partitions p join queen.queues q on q.id = p.queue_id where q.name = '${queue}')`);
+        assert.match((await ctl(['search', queue, '--text', 'a'], { warns: true })).err, /found 0[^]*may be incomplete.*damaged: 1/);
+    });
+
+    it('schedule sets, shows, lists and deletes', async () => {
+        const queue = unique(), key = 'daily/eu?';
+        const set = ['schedule', 'set', queue, key, '--cron', '30 2 29 2 *', '--timezone', 'Europe/Berlin', '--payload', BIG, '-p', 'eu', '--headers', '{"a":"b"}'];
+        assert.match((await ctl(set)).err, /Created/);
+        assert.match((await ctl(set)).err, /unchanged/);
+        assert.match((await ctl(['schedule', 'show', queue, key])).out,
+            new RegExp(`partition eu\n.*30 2 29 2 \\* in Europe/Berlin\n.*${BIG}\n.*"a":"b"[^]*(  next: +\\d+-02-29T01:30.*\n){3}$`));
+        await ctl(['schedule', 'set', queue, 'tick', '--every', '86400', '--payload', 'null']);
+        const page = await ctl(['schedule', 'list', queue, '--limit', '1']);
+        assert.match(page.out, /daily\/eu\? .*Europe\/Berlin +- +\d+-02-29T/);
+        const after = /--after (\S+)/.exec(page.err)[1];
+        assert.deepEqual((await json(['schedule', 'list', queue, '--after', after])).schedules.map((s) => s.key), ['tick']);
+
+        assert.match((await ctl(['schedule', 'set', queue, key, '--cron', '0 0 30 2 *', '--payload', '1'], { code: 1 })).err, /cron/);
+        for (const bad of [['--payload', '1'], ['--every', '5'], ['--every', '5', '--payload', '1,"key":2']])
+            await ctl(['schedule', 'set', queue, key, ...bad], { code: 2 });
+        await ctl(['schedule', 'show', queue], { code: 2 });
+        await ctl(['schedule', 'delete', queue, key], { code: 1 });
+        await ctl(['schedule', 'delete', queue, key, '--yes']);
+        for (const action of ['show', 'delete']) await ctl(['schedule', action, queue, key], { code: 5 });
+    });
+});

@@ -1,0 +1,55 @@
+// The current queenctl against the broker of the last release, which lacks most of what it asks for.
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { Queen, unique } from '../../lib/queen.mjs';
+import { buildRelease, skipWithout } from '../../lib/release.mjs';
+import { crash, finish } from './program.mjs';
+
+const RELEASE = 'f596b3d';
+const G = { consumerGroup: 'g', subscriptionMode: 'all', batch: 2 };
+
+describe(`queenctl with a broker of ${RELEASE}`, { skip: skipWithout(RELEASE, 'the test of queenctl with a released broker') }, () => {
+    const c = {}, queue = unique();
+    const ctl = (args, options) => finish(c, args, options);
+    let batch;
+
+    before(async () => {
+        const release = await import(path.join(await buildRelease(RELEASE), 'tests/e2e/lib/instance.mjs'));
+        c.instance = await release.startInstance({ workers: 1 });
+        c.queen = new Queen(c.instance);
+        await c.queen.configure(queue, { leaseTime: 3600 });
+        await c.queen.push(queue, ['a', 'b']);
+        await (await c.queen.take(queue, ['a', 'b'], { ...G, consumerGroup: 'fast' })).complete();
+        batch = await c.queen.take(queue, ['a', 'b'], G);
+    });
+    after(async () => {
+        c.queen?.close();
+        await c.instance?.stop();
+    });
+
+    it('claims no success for what that broker cannot do', async () => {
+        const cursor = [queue, '-g', 'g', '-p', 'Default', '--yes'];
+        for (const [args, reason] of [
+            [['pause', queue], /paused was not set/],
+            [['configure', queue, 'maxConcurrency=2'], /maxConcurrency was not set/],
+            [['dlq', 'add', ...cursor, '--end-lease'], /too old/],
+            ...[['pause', queue, '-g', 'g'], ['end-lease', ...cursor], ['search', queue, '--text', 'a'], ['schedule', 'list'],
+                ['schedule', 'set', queue, 'k', '--every', '5', '--payload', '1']].map((words) => [words, /no such route/]),
+        ]) {
+            const { out, err } = await ctl(args, { code: 1 });
+            assert.match(err, reason);
+            assert.equal(out, '');
+        }
+        await ctl(['configure', queue, 'maxDeliveries=5']);
+        assert.match((await ctl(['configure', queue])).out, /\nmaxDeliveries +5/);
+    });
+
+    it('offers neither to remove a group nor to skip a suspect, and makes up no count', async () => {
+        assert.match((await ctl(['unsubscribe', queue, '-g', 'g', '--dry-run'], { warns: true })).err, /no count[^]*g is not idle/);
+        await crash(c, batch);
+        const { out } = await ctl(['why', queue]);
+        assert.match(out, /g holds back[^]*too old to tell[^]*lease_expired/);
+        assert.doesNotMatch(out, /queenctl/);
+    });
+});
