@@ -5,6 +5,7 @@
 #include "ctl/remote/queue_options.h"
 #include "ctl/remote/terminal.h"
 #include "wire/json_write.h"
+#include "wire/utf8.h"
 
 #include <stdlib.h>
 
@@ -79,6 +80,8 @@ static bool settings_write(struct arena *arena, const struct options *options,
         struct json_value entry = table_find(arena, table, name);
         if (length == 0 || setting[length] != '=')
             return terminal_error("expected OPTION=VALUE, found %s", setting);
+        if (!utf8_valid(slice_of(setting)))
+            return terminal_error("%s is not valid UTF-8", name);
         if (json_present(table) && !json_present(entry))
             return terminal_error("there is no option %s; configure QUEUE lists the options", name);
         for (int earlier = 0; earlier < i; earlier++)

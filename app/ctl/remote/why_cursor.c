@@ -90,7 +90,7 @@ void why_cursor_print(struct arena *arena, const struct options *options, struct
                    answer_text(arena, head, "transactionId"));
     message_print_content(arena, head, "data");
     if (doubt != NULL)
-        terminal_print("  suspect:  not only the head: %s", doubt);
+        terminal_print("  suspect:  %s", doubt);
     terminal_print("  remedy:   %s", answer_text(arena, cursor, "remedy"));
     cursor_print_commands(arena, options, why, cursor);
 }

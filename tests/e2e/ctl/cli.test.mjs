@@ -176,6 +176,15 @@ describe('a broker with tokens, tenants, encryption and limited history', () => 
         await finish(c, ['dlq', 'replay', 'q', '-y', ...token], { code: 4 });
     });
 
+    it('gives exit code 4 if --override or --end-lease lacks the admin role', async () => {
+        const queue = unique(), token = ['--token', await sign({ role: 'read-write' })], cursor = [queue, '-g', 'g', '-p', 'Default', '-y'];
+        await ctl(['configure', queue, 'protected=true']);
+        await ctl(['push', queue], { input: '1' });
+        await ctl(['pause', queue, '--override', ...token], { code: 4 });
+        await c.queen.pop(queue, G, await admin());
+        for (const command of [['end-lease'], ['dlq', 'add', '--end-lease']]) await ctl([...command, ...cursor, ...token], { code: 4 });
+    });
+
     it('works in the tenant that --tenant or QUEENCTL_TENANT names', async () => {
         const queue = unique(), tenant = randomUUID();
         const env = { QUEENCTL_TOKEN: await sign({ role: 'admin' }), QUEENCTL_TENANT: tenant };
