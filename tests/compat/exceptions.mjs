@@ -12,6 +12,10 @@ const BOTH = [...FIRST, ...SECOND];
 
 const WRONG_RESULTS = [
     {
+        releases: SECOND, file: 'cli', test: 'why suggests commands that work, and no name can control the terminal or the shell', error: "+     'a'",
+        corrects: 'queenctl why offered to remove a group that held a live lease.',
+    },
+    {
         releases: SECOND, file: 'newer_combinations', test: 'a sink with a link stores a copy and says so', error: 'Received type undefined',
         corrects: "A sink with a link lost its source's transactionId and headers, and only warned about it.",
     },
