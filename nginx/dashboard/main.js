@@ -12,6 +12,8 @@ import { messagesPage } from './pages/messages.js';
 import { overviewPage } from './pages/overview.js';
 import { queuePage } from './pages/queue.js';
 import { queuesPage } from './pages/queues.js';
+import { schedulesPage } from './pages/schedules.js';
+import { searchPage } from './pages/search.js';
 import { systemPage } from './pages/system.js';
 import { timersPage } from './pages/timers.js';
 import { tracePage, tracesPage } from './pages/traces.js';
@@ -30,9 +32,11 @@ const SECTIONS = [
     { title: 'Queues', pages: { queues: queuesPage, queue: queuePage } },
     { title: 'Consumer groups', pages: { groups: groupsPage } },
     { title: 'Messages', pages: { messages: messagesPage, message: messagePage } },
+    { title: 'Search', pages: { search: searchPage } },
     { title: 'Traces', pages: { traces: tracesPage, trace: tracePage }, shown: (caller) => !caller.confined },
     { title: 'Dead letters', pages: { 'dead-letters': deadLettersPage, reason: reasonPage } },
     { title: 'Timers', pages: { timers: timersPage } },
+    { title: 'Schedules', pages: { schedules: schedulesPage } },
     { title: 'Key/value', pages: { kv: kvPage, namespace: namespacePage }, shown: (caller) => !caller.confined },
     { title: 'System', pages: { system: systemPage }, shown: (caller) => caller.operator },
 ];
@@ -40,7 +44,7 @@ const SECTIONS = [
 /** @param {() => Content} render */
 function replacePage(render) {
     dispatchEvent(new Event('queen-leave'));
-    document.querySelector('dialog')?.close();
+    for (const dialog of document.querySelectorAll('dialog')) dialog.close();
     const main = fill(byId('page'), render());
     document.title = `${main.querySelector('h1')?.textContent} · Queen`;
     main.focus();

@@ -8,31 +8,54 @@ declare namespace Api {
     interface Activity {
         timestamp: string; queues: number; partitions: number; pushed: number; consumed: number;
         pending: number; processing: number; deadLetters: number;
-        minutes: { minute: string; pushedPerSecond: number; consumedPerSecond: number }[];
+        minutes: { minute: string; pushedPerSecond: number; consumedPerSecond: number; pending: number | null; processing: number | null }[];
     }
-    interface QueueRow { name: string; partitions: number; retainedBytes: number; messages: Load; oldestSeconds: number | null }
-    interface Queue { totals: Load; retainedBytes: number; options: Record<string, unknown> }
+    interface Rate { messages: number; perSeconds: number }
+    interface Limits { paused?: boolean; maxConcurrency?: number | null; rateLimit?: Rate | null }
+    interface Option {
+        name: string; type: 'integer' | 'boolean' | 'string' | 'choice' | 'choices' | 'rate'; default: unknown; section: string; description: string;
+        min?: number | null; max?: number | null; unit?: string | null; choices?: string[] | null;
+    }
+    interface QueueRow extends Limits { name: string; partitions: number; retainedBytes: number; messages: Load; oldestSeconds: number | null }
+    interface Queue { totals: Load; retainedBytes: number; options: Limits & Record<string, unknown> }
     interface Partition { name: string; lastWriteAt: string | null; messages: Load; oldestSeconds: number | null }
     interface Group {
         name: string; queueName: string; partitionCursors: number; partitionsWithLag: number;
-        totalLag: number | null; maxTimeLag: number | null; subscriptionMode: string | null;
+        totalLag: number | null; maxTimeLag: number | null; subscriptionMode: string | null; paused?: boolean;
     }
     interface Why {
         pending: number; deadLetters: number; maintenance: { push: boolean; pop: boolean };
         heldBackBy: string | null; groups: WhyGroup[]; total: number; partitions: Cursor[];
+        maxDeliveries: number | null; maxSize: number | null; full: boolean;
+        schedules: { count: number; capped: boolean; nextAt: string; overdue: number; lastError: string | null; fireEnabled: boolean };
     }
-    interface WhyGroup { name: string; queueMode: boolean; pending: number; lastActiveAt: string | null; holdsBack: number; holdsRetention: boolean }
+    interface WhyGroup {
+        name: string; queueMode: boolean; pending: number; leases: number; lastActiveAt: string | null; holdsBack: number; holdsRetention: boolean;
+        paused: boolean; idle: boolean; redeliveredIfRemoved: number;
+    }
     interface Cursor {
         partition: string; partitionId: string; consumerGroup: string; state: string; explanation: string; remedy: string;
         pending: number; oldestSeconds: number | null; attempts: number; retriesUsed: number; retryLimit: number;
-        leasedUntil: string | null; pausedUntil: string | null; delayedUntil: string | null;
-        head: { transactionId: string | null; data: unknown } | null;
+        leasedUntil: string | null; pausedUntil: string | null; delayedUntil: string | null; limitedUntil: string | null;
+        expiries: number; batchSize: number; lastError: { error: string; at: string; offset: number } | null;
+        head: { offset: number; transactionId: string | null; data: unknown } | null;
     }
     interface Message {
         id: string; transactionId: string | null; partitionId: string; queue: string; partition: string; status: string;
         createdAt: string; traceId: string | null; producerSub: string | null; errorMessage?: string | null;
         payloadAvailable: boolean; data: unknown; headers?: object; replayOf?: { id: string; transactionId: string };
         consumerGroups?: { name: string; consumed: boolean; leaseExpiresAt: string | null }[];
+    }
+    interface Fetched { offset: number; transactionId: string; payload: unknown }
+    interface Hit {
+        queue: string; partition: string; partitionId: string; transactionId: string | null; createdAt: string; data: unknown;
+        groups: { name: string; state: string }[];
+    }
+    interface SearchStep { messages: Hit[]; progress: { scanned: number; total: number }; next: string | null }
+    interface Schedule {
+        queue: string; key: string; cron: string | null; timezone: string | null; everySeconds: number | null;
+        partition: string; payload: unknown; headers: object | null; next: string[]; lastFiredAt: string | null;
+        overdueSince: string | null; lastError: string | null; decryptionError?: string;
     }
     interface TraceName { trace_name: string; trace_count: number; message_count: number; last_seen: string }
     interface Trace { event_type: string; data: unknown; consumer_group: string | null; created_at: string; trace_names: string[] }
@@ -43,7 +66,8 @@ declare namespace Api {
     }
     interface Reason { queue: string; reason: string; count: number; firstFailedAt: string; lastFailedAt: string }
     interface Replay { replayed: number; remaining: number; unreadable: number; to: string; groups: string[] }
-    interface SeekPlan { partitions: number; skipped: number; redelivered: number; leases: number }
+    interface Effects { skipped: number; redelivered: number }
+    interface SeekPlan extends Effects { partitions: number; leases: number }
     interface Timer { queue: string; timerKey: string; partition: string; deliverAt: string; txn: string; lastError: string | null }
     interface Entry { key: string; value: unknown; version: number; expiresAt: string | null; updatedAt: string; expired: boolean }
     interface Host {

@@ -1,20 +1,15 @@
-// Changes to a consumer group's position in a queue.
+// Changes to a consumer group of a queue: its position, its pause and its removal.
 import { get, path, post, remove } from '../core/api.js';
 import { count, groupName, localTime, number } from '../core/format.js';
 import { ask } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
-import { choice, facts, field } from '../ui/parts.js';
+import { choice, cursorEffects, facts, field, notice } from '../ui/parts.js';
 
 /** @param {string} title @param {string} route @param {object} target @param {Api.SeekPlan} plan */
 function confirmSeek(title, route, target, plan) {
     ask({
         title: `${title}?`,
-        body: facts({
-            'Messages skipped': number(plan.skipped),
-            'Messages delivered again': number(plan.redelivered),
-            'Leases ended': number(plan.leases),
-            'Partitions': number(plan.partitions),
-        }),
+        body: cursorEffects(plan, { 'Leases ended': number(plan.leases), 'Partitions': number(plan.partitions) }),
         confirm: 'Seek',
         danger: true,
         async run() {
@@ -46,6 +41,13 @@ export function seek(queue, group, partition) {
     });
 }
 
+/** @param {Api.WhyGroup} group */
+function inUseWarning({ paused, leases, lastActiveAt, redeliveredIfRemoved }) {
+    const signs = [paused && 'is paused', leases > 0 && `holds ${count(leases, 'lease')}`, lastActiveAt && `was last active at ${localTime(lastActiveAt)}`];
+    return `This group is not idle${signs.some(Boolean) ? `: it ${signs.filter(Boolean).join(' and ')}` : ''}. Removing it does not get rid of a failing message. `
+        + `If one of its consumers pops again, it can process ${count(redeliveredIfRemoved, 'message')} a second time.`;
+}
+
 /** @param {string} queue @param {string} group */
 export async function removeGroup(queue, group) {
     /** @type {Api.Why} */
@@ -54,9 +56,16 @@ export async function removeGroup(queue, group) {
     if (!found) throw new Error('The group no longer consumes this queue.');
     ask({
         title: `Remove ${groupName(group)} from ${queue}?`,
-        body: `The group loses its position, with ${count(found.pending, 'message')} pending. `
-            + 'Retention no longer waits for it. Stop its consumers first, because the next pop creates it again.',
-        confirm: 'Remove',
+        body: [
+            !found.idle && notice('bad', inUseWarning(found)),
+            el('p', '', `The group loses its position, with ${count(found.pending, 'message')} pending. Retention no longer waits for it. `
+                + 'The next pop creates it again, so stop its consumers first.'),
+            facts({
+                'Messages skipped if no consumer returns': number(found.pending),
+                'Messages delivered again if one does': number(found.redeliveredIfRemoved),
+            }),
+        ],
+        confirm: found.idle ? 'Remove' : 'Remove anyway',
         danger: true,
         async run() {
             await remove(path`consumer-groups/${group}/queues/${queue}`);
@@ -65,20 +74,17 @@ export async function removeGroup(queue, group) {
     });
 }
 
-/** @param {Api.Cursor} cursor @param {string} transactionId of its next message */
-export function deadLetterHead({ partitionId, consumerGroup, pending }, transactionId) {
+/** @param {string} queue @param {string} group @param {boolean} paused */
+export function setGroupPaused(queue, group, paused) {
+    const verb = paused ? 'Pause' : 'Resume';
     ask({
-        title: 'Move 1 message to the dead letters?',
-        body: [
-            el('p', '', `${groupName(consumerGroup)} skips ${transactionId} and continues with the ${count(pending - 1, 'message')} behind it. `
-                + 'You can replay it later.'),
-            field('Reason', 'error', { value: 'Moved by an operator', required: true }),
-        ],
-        confirm: 'Move',
-        danger: true,
-        async run({ error }) {
-            await post(path`messages/${partitionId}/${transactionId}/dlq`, { consumerGroup, error });
-            return 'Moved 1 message to the dead letters.';
+        title: `${verb} ${groupName(group)} in ${queue}?`,
+        body: paused ? 'The group receives no messages until you resume it. It keeps its position, and its consumers can finish what they have leased.'
+            : 'The group continues from its position.',
+        confirm: verb,
+        async run() {
+            await post(path`consumer-groups/${group}/queues/${queue}/${verb.toLowerCase()}`, {});
+            return `${verb}d the group.`;
         },
     });
 }

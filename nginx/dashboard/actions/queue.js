@@ -3,10 +3,9 @@ import { address } from '../core/address.js';
 import { get, path, post, remove } from '../core/api.js';
 import { count } from '../core/format.js';
 import { checkJson } from '../core/json.js';
-import { isAdmin } from '../core/session.js';
 import { ask, toast } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
-import { field, notice, textField } from '../ui/parts.js';
+import { cursorEffects, field, textField } from '../ui/parts.js';
 
 /** @param {string} queue @returns {Promise<Api.Queue>} */
 export const loadQueue = (queue) => get(path`resources/queues/${queue}`, { limit: 1 });
@@ -31,36 +30,15 @@ export function pushMessage(toQueue = '') {
     });
 }
 
-/** Sends only what the user changed, so that someone else's change to another option survives. @param {string} queue */
-export async function editOptions(queue) {
-    const { options, totals } = await loadQueue(queue);
-    const override = options.protected === true;
-    if (override && !isAdmin()) throw new Error('This queue is protected. Only an admin can change its options.');
-    ask({
-        title: `Options of ${queue}`,
-        body: [
-            textField('Options (null restores a default)', 'text', JSON.stringify(options, null, 2), 16),
-            notice('warn', `Options that delete messages, such as retention, also apply to the ${count(totals.total, 'message')} already stored.`),
-            override && notice('warn', 'This queue is protected. Saving overrides the protection for this change.'),
-        ],
-        confirm: override ? 'Override and save' : 'Save',
-        async run({ text }) {
-            const edited = JSON.parse(checkJson('The text', text));
-            if (!text.trimStart().startsWith('{')) throw new Error('The options must be a JSON object.');
-            const changes = Object.entries(edited).filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(options[name]));
-            const saved = await post('configure', { queue, options: Object.fromEntries(changes), ...(override && { override }) });
-            if (saved.options.protected && !override && !edited.protected) throw new Error('The queue was protected meanwhile, and nothing was saved.');
-            return 'Saved the options.';
-        },
-    });
-}
-
 /** @param {string} queue */
 export async function clearQueue(queue) {
     const { totals } = await loadQueue(queue);
     ask({
         title: `Clear ${queue}?`,
-        body: `This deletes ${count(totals.total, 'message')} and any that arrive before you confirm. Groups and dead letters stay. It cannot be undone.`,
+        body: [
+            el('p', '', `This deletes ${count(totals.total, 'message')} and any that arrive before you confirm. Groups and dead letters stay. It cannot be undone.`),
+            cursorEffects({ skipped: totals.pending, redelivered: 0 }),
+        ],
         confirm: 'Clear',
         danger: true,
         run: async () => `Deleted ${count((await remove(path`queues/${queue}/clear`)).cleared, 'message')}.`,
@@ -73,7 +51,7 @@ export async function deleteQueue(queue) {
     ask({
         title: `Delete ${queue}?`,
         body: `This deletes the queue with ${count(totals.total, 'message')}, ${count(totals.deadLetter, 'dead letter')}, `
-            + 'its groups and its timers. It cannot be undone.',
+            + 'its groups, timers and schedules. It cannot be undone.',
         confirm: 'Delete',
         danger: true,
         async run() {

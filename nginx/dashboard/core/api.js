@@ -23,14 +23,18 @@ export function path(parts, ...names) {
     return String.raw(parts, ...names.map(encodeURIComponent));
 }
 
-/** @param {string} method @param {string} target @param {string} [body] */
-async function request(method, target, body) {
+/** @param {string} method @param {string} target
+ * @param {object | string} [content] a string is sent as it is
+ * @param {AbortSignal} [stop] */
+async function exchange(method, target, content, stop) {
+    const body = typeof content === 'object' ? JSON.stringify(content) : content;
+    const signal = AbortSignal.any([AbortSignal.timeout(TIMEOUT_MS), ...(stop ? [stop] : [])]);
     const headers = new Headers(body ? { 'Content-Type': 'application/json' } : {});
     if (token.get()) headers.set('Authorization', `Bearer ${token.get()}`);
     if (chosenTenant.get()) headers.set('X-Queen-Tenant', chosenTenant.get());
     let response, answer;
     try {
-        response = await fetch(`api/v1/${target}`, { method, headers, body, cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT_MS) });
+        response = await fetch(`api/v1/${target}`, { method, headers, body, cache: 'no-store', signal });
         answer = parseJson(await response.text());
     } catch {
         const doubt = method === 'GET' ? '' : ' The request may still have taken effect.';
@@ -40,16 +44,32 @@ async function request(method, target, body) {
     if (!response.ok || answer.success === false) {
         throw new ApiError(response.status, [answer.error ?? `HTTP ${response.status}`, answer.detail ?? answer.message].filter(Boolean).join(': '));
     }
-    const warning = response.headers.get('Queen-Warning');
+    return { answer, warning: response.headers.get('Queen-Warning') };
+}
+
+/** Announces the broker's warning to the page. @param {Parameters<typeof exchange>} parameters */
+async function request(...parameters) {
+    const { answer, warning } = await exchange(...parameters);
     if (warning) dispatchEvent(new CustomEvent('queen-warning', { detail: warning }));
     return answer;
 }
 
+/** @param {string} target @param {Query} [query] @param {AbortSignal} [stop] */
+export const get = (target, query = {}, stop) => request('GET', target + queryText(query), undefined, stop);
+
 /** @param {string} target @param {Query} [query] */
-export const get = (target, query = {}) => request('GET', target + queryText(query));
+export function exists(target, query) {
+    return get(target, query).then(() => true, (error) => (error.status === 404 ? false : Promise.reject(error)));
+}
 
 /** @param {string} target @param {Query} [query] */
 export const remove = (target, query = {}) => request('DELETE', target + queryText(query));
 
-/** @param {string} target @param {object | string} body a string is sent as it is */
-export const post = (target, body) => request('POST', target, typeof body === 'string' ? body : JSON.stringify(body));
+/** @param {string} target @param {object | string} body */
+export const post = (target, body) => request('POST', target, body);
+
+/** For a caller that shows the warning itself. @param {string} target @param {object} body */
+export const postWithWarning = (target, body) => exchange('POST', target, body);
+
+/** @param {string} target @param {object | string} body */
+export const put = (target, body) => request('PUT', target, body);

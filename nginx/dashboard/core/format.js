@@ -38,5 +38,13 @@ export const localTime = (time) => new Date(time).toLocaleString('sv-SE');
 /** @param {string | null} name */
 export const groupName = (name) => (name === null || name === '__QUEUE_MODE__' ? '(no group)' : name);
 
+/** The limits on consuming that are set. @param {Api.Limits} limits */
+export function limitTexts({ maxConcurrency, rateLimit }) {
+    return [
+        maxConcurrency ? `${count(maxConcurrency, 'partition')} at once` : '',
+        rateLimit ? `${count(rateLimit.messages, 'message')} per ${number(rateLimit.perSeconds)} s` : '',
+    ].filter(Boolean);
+}
+
 /** @param {unknown} error */
 export const errorText = (error) => (error instanceof Error ? error.message : String(error));

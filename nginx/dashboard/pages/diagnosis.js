@@ -1,69 +1,80 @@
 // A queue's first tab: why its partitions are not moving, and the remedies.
-import { deadLetterHead, removeGroup, seek } from '../actions/group.js';
+import { seek } from '../actions/group.js';
+import { deadLetterHead, endLease, showBatch } from '../actions/head.js';
+import { editMaxDeliveries, mayConfigure } from '../actions/options.js';
 import { get, path } from '../core/api.js';
-import { count, duration, groupName, localTime, number } from '../core/format.js';
+import { count, duration, groupName, number } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { exactFilter, listing } from '../ui/listing.js';
-import { badge, buttons, facts, messageLink, notice, time } from '../ui/parts.js';
-import { payloadPreview } from '../ui/payload.js';
+import { badge, buttons, facts, messageLink, time } from '../ui/parts.js';
+import { payloadPreview, textPreview } from '../ui/payload.js';
+import { queueNotices } from './queue_notices.js';
 
-/** @param {string} queue @param {Api.WhyGroup} group */
-function holdBackNotice(queue, { name, queueMode, holdsBack, holdsRetention, lastActiveAt }) {
-    const text = `${queueMode ? 'Popping without a group' : `The group ${name}`} holds back ${count(holdsBack, 'message')} `
-        + `that all other groups have finished${holdsRetention ? ', and retention waits for it' : ''}.`
-        + (lastActiveAt ? ` Last active: ${localTime(lastActiveAt)}.` : '') + ' Remove it only if it is no longer used.';
-    return notice('warn', text, isAdmin() && action('Remove group', () => removeGroup(queue, name)));
-}
+/** @typedef {{queue: string, why: Api.Why, configurable: boolean}} Context */
 
-/** @param {string} queue @param {Api.Why} why */
-function notices(queue, { maintenance, groups, heldBackBy, pending }) {
-    const slowest = groups.find(({ name, holdsBack }) => name === heldBackBy && holdsBack > 0);
-    return [
-        maintenance.pop && notice('warn', 'Pop maintenance is on. No consumer receives messages.'),
-        maintenance.push && notice('warn', 'Push maintenance is on. New messages wait in the spool.'),
-        groups.length === 0 && pending > 0 && notice('warn', 'No consumer has read this queue yet. Start one, or check the queue name that it uses.'),
-        slowest && holdBackNotice(queue, slowest),
-    ];
+/** A crash does not tell which message of a batch caused it. @param {Api.Cursor} cursor */
+const suspectsBatch = ({ state, batchSize }) => state === 'crash_loop' && batchSize > 1;
+
+/** @param {Context} context @param {Api.Cursor} cursor */
+function remedies({ queue, why, configurable }, cursor) {
+    const id = cursor.head?.transactionId, leased = cursor.leasedUntil !== null;
+    return buttons(
+        configurable && cursor.state === 'crash_loop' && action('Set maxDeliveries', () => editMaxDeliveries(queue, why.maxDeliveries), 'primary'),
+        id && !suspectsBatch(cursor) && (isAdmin() || !leased) && action('Move to dead letters', () => deadLetterHead(cursor, id)),
+        leased && isAdmin() && action('End lease', () => endLease(queue, cursor)),
+        action('Seek', () => seek(queue, cursor.consumerGroup, cursor.partition)));
 }
 
 /** @param {string} queue @param {Api.Cursor} cursor */
 function headMessage(queue, cursor) {
-    const { head } = cursor, id = head?.transactionId;
-    return el('div', 'head-message',
-        id && [el('p', 'muted', 'Head message: ', messageLink(cursor.partitionId, id)), payloadPreview(head, 'data')],
-        mayWrite() && buttons(
-            id && cursor.state !== 'leased' && action('Move to dead letters', () => deadLetterHead(cursor, id)),
-            action('Seek', () => seek(queue, cursor.consumerGroup, cursor.partition))));
+    const { head, partitionId, batchSize } = cursor;
+    if (!head?.transactionId) return false;
+    const first = messageLink(partitionId, head.transactionId);
+    if (!suspectsBatch(cursor)) return [el('p', 'muted', 'Head message: ', first), payloadPreview(head, 'data')];
+    return [
+        el('p', 'muted', `Suspect batch: ${count(batchSize, 'message')} from `, first),
+        el('p', '', 'Any of them may cause the crash. ', action('Show the batch', () => showBatch(queue, cursor, head.offset), 'link')),
+    ];
 }
 
-/** @param {string} queue @param {Api.Cursor} cursor */
-function cursorReport(queue, cursor) {
+/** @param {Context} context @param {Api.Cursor} cursor */
+function cursorReport(context, cursor) {
+    const { lastError } = cursor;
     return el('article', 'cursor',
         el('h2', '', badge(cursor.state), cursor.partition, el('span', 'muted', `for ${groupName(cursor.consumerGroup)}`)),
-        el('div', '', el('p', '', cursor.explanation), el('p', 'muted', cursor.remedy), facts({
-            'Pending': number(cursor.pending),
-            'Oldest': duration(cursor.oldestSeconds),
-            'Attempts': number(cursor.attempts),
-            'Retries used': `${cursor.retriesUsed} of ${cursor.retryLimit}`,
-            'Leased until': time(cursor.leasedUntil),
-            'Paused until': time(cursor.pausedUntil),
-            'Delayed until': time(cursor.delayedUntil),
-        }, 'inline')),
-        headMessage(queue, cursor));
+        el('div', '', el('p', '', cursor.explanation), el('p', 'muted', cursor.remedy),
+            lastError && el('div', 'last-error', el('p', 'muted', 'Last error, at ', time(lastError.at)), textPreview(lastError.error, 'Last error')),
+            facts({
+                'Pending': number(cursor.pending),
+                'Oldest': duration(cursor.oldestSeconds),
+                'Attempts': number(cursor.attempts),
+                'Expired leases': cursor.expiries > 0 && number(cursor.expiries),
+                'Retries used': `${cursor.retriesUsed} of ${cursor.retryLimit}`,
+                'Leased until': time(cursor.leasedUntil),
+                'Paused until': time(cursor.pausedUntil),
+                'Delayed until': time(cursor.delayedUntil),
+                'Limited until': time(cursor.limitedUntil),
+            }, 'inline')),
+        el('div', 'head-message', headMessage(context.queue, cursor), mayWrite() && remedies(context, cursor)));
 }
 
-/** @param {Record<string, string>} query */
-export function diagnosis({ queue, ...query }) {
+/** @param {Record<string, string>} query @param {() => Promise<Api.Queue>} latest the page's last look at the queue */
+export function diagnosis({ queue, ...query }, latest) {
     return listing({
         filters: [exactFilter('Group', 'consumerGroup', query), exactFilter('Partition', 'partition', query)],
         async load(filters, page) {
             /** @type {Api.Why} */
             const why = await get(path`resources/queues/${queue}/why`, { ...filters, ...page });
-            return { rows: why.partitions, total: why.total, above: notices(queue, why) };
+            const configurable = mayConfigure((await latest()).options);
+            return {
+                rows: why.partitions.map((cursor) => cursorReport({ queue, why, configurable }, cursor)),
+                total: why.total,
+                above: queueNotices(queue, why, configurable),
+            };
         },
-        render: (rows) => rows.map((cursor) => cursorReport(queue, cursor)),
+        render: (reports) => reports,
         nothing: 'No group has pending messages here.',
         limit: 10,
         live: true,

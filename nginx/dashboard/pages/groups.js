@@ -1,11 +1,11 @@
 // Consumer groups and their lag, one row for each queue of a group.
-import { removeGroup, seek } from '../actions/group.js';
+import { removeGroup, seek, setGroupPaused } from '../actions/group.js';
 import { get } from '../core/api.js';
 import { duration, groupName, number } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { listing, searchAndSort } from '../ui/listing.js';
-import { buttons, heading, link, queueLink } from '../ui/parts.js';
+import { badge, buttons, heading, link, queueLink } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
 /** @param {Record<string, string>} query */
@@ -17,12 +17,13 @@ export function groupListing(query) {
             return { rows: /** @type {Api.Group[]} */ (groups), total };
         },
         render: (rows) => table(rows, [
-            ['Group', (row) => link(groupName(row.name), 'queue', { queue: row.queueName, consumerGroup: row.name })],
+            ['Group', (row) => [link(groupName(row.name), 'queue', { queue: row.queueName, consumerGroup: row.name }), row.paused && badge('paused')]],
             ['Queue', (row) => queueLink(row.queueName)],
             ['Pending', (row) => number(row.totalLag ?? 0), 'figure'],
             ['Oldest pending', (row) => duration(row.totalLag ? row.maxTimeLag : null), 'figure'],
             ['Partitions behind', (row) => number(row.partitionsWithLag), 'figure'],
             ['', (row) => buttons(
+                mayWrite() && action(row.paused ? 'Resume' : 'Pause', () => setGroupPaused(row.queueName, row.name, !row.paused)),
                 mayWrite() && action('Seek', () => seek(row.queueName, row.name)),
                 isAdmin() && action('Remove', () => removeGroup(row.queueName, row.name), 'danger')), 'actions'],
         ]),

@@ -1,7 +1,8 @@
 // Live rates, the backlog, and the queues that have the most of it.
 import { get } from '../core/api.js';
 import { number } from '../core/format.js';
-import { timeChart } from '../ui/chart.js';
+import { backlogChart } from '../ui/backlog.js';
+import { HISTORY_MINUTES, timeChart } from '../ui/chart.js';
 import { el } from '../ui/dom.js';
 import { panel } from '../ui/panel.js';
 import { card, deadLetterLink, empty, facts, heading, link } from '../ui/parts.js';
@@ -21,7 +22,7 @@ function sinceFirstTraffic(minutes) {
 }
 
 function liveFigures() {
-    const rates = timeChart(['Pushed', 'Consumed']), backlog = timeChart(['Pending', 'Leased']);
+    const rates = timeChart(['Pushed', 'Consumed']), backlog = backlogChart();
     /** @type {Api.Activity | undefined} */
     let previous;
 
@@ -31,7 +32,8 @@ function liveFigures() {
         const current = previous ? ratesBetween(previous, activity) : [];
         if (previous) rates.add(now, current);
         else for (const past of sinceFirstTraffic(activity.minutes)) rates.add(Date.parse(past.minute), [past.pushedPerSecond, past.consumedPerSecond]);
-        backlog.add(now, [activity.pending, activity.processing]);
+        backlog.addHistory(activity.minutes);
+        backlog.add(now, activity);
         previous = activity;
         return facts({
             'Pushed / s': number(current[0]),
@@ -43,7 +45,7 @@ function liveFigures() {
         }, 'tiles');
     }
 
-    const load = () => get('resources/activity', { minutes: previous ? 0 : 13 });
+    const load = () => get('resources/activity', { minutes: previous ? 0 : HISTORY_MINUTES });
     return [
         panel(load, render, { live: true, firstPauseMs: 1000 }), // a rate needs a second answer
         el('div', 'columns', card('Messages per second', rates.element), card('Backlog', backlog.element)),

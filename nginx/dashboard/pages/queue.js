@@ -1,9 +1,10 @@
 // One queue, with a tab for each of its aspects.
-import { clearQueue, deleteQueue, editOptions, loadQueue } from '../actions/queue.js';
+import { editLimits, editOptions, mayConfigure, setQueuePaused } from '../actions/options.js';
+import { clearQueue, deleteQueue, loadQueue } from '../actions/queue.js';
 import { address } from '../core/address.js';
 import { get } from '../core/api.js';
-import { bytes, duration, NONE, number } from '../core/format.js';
-import { isAdmin, mayWrite } from '../core/session.js';
+import { duration, number } from '../core/format.js';
+import { isAdmin } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { listing, searchAndSort } from '../ui/listing.js';
@@ -12,6 +13,7 @@ import { buttons, deadLetterLink, facts, heading, link, navLink, time } from '..
 import { table } from '../ui/table.js';
 import { diagnosis } from './diagnosis.js';
 import { groupListing } from './groups.js';
+import { queueSummary } from './queue_summary.js';
 import { pushButton } from './queues.js';
 
 /** @param {Record<string, string>} query */
@@ -38,11 +40,13 @@ function partitionListing({ queue, ...query }) {
 
 /** @param {Record<string, string>} query */
 function optionList({ queue }) {
-    return el('div', 'card options',
-        panel(() => loadQueue(queue), ({ options }) => facts(Object.fromEntries(
-            Object.entries(options).map(([name, value]) => [name, el('code', '', JSON.stringify(value))])))),
-        mayWrite() && buttons(action('Edit options', () => editOptions(queue))));
+    return el('div', 'card options', panel(() => loadQueue(queue), ({ options }) => [
+        mayConfigure(options) && buttons(action('Edit options', () => editOptions(queue)), action('Edit limits', () => editLimits(queue))),
+        facts(Object.fromEntries(Object.entries(options).map(([name, value]) => [name, el('code', '', JSON.stringify(value))]))),
+    ]));
 }
+
+const LINKS = [['Browse messages', 'messages'], ['Search messages', 'search'], ['Browse timers', 'timers'], ['Browse schedules', 'schedules']];
 
 const TABS = [
     { tab: 'diagnosis', title: 'Diagnosis', render: diagnosis },
@@ -56,19 +60,15 @@ export function queuePage(query) {
     const { queue } = query;
     if (!queue) return heading('Queue', 'The dashboard cannot show a queue without a name.');
     const current = TABS.find(({ tab }) => tab === query.tab) ?? TABS[0];
+    const pause = Object.assign(action('Pause', () => setQueuePaused(queue, true)), { hidden: true });
+    const { element, latest } = queueSummary(queue, pause);
     return [
-        heading(queue, [link('Browse messages', 'messages', { queue }), ' · ', link('Browse timers', 'timers', { queue })],
+        heading(queue, LINKS.flatMap(([text, page]) => [' · ', link(text, page, { queue })]).slice(1),
             isAdmin() && [action('Clear', () => clearQueue(queue), 'danger'), action('Delete', () => deleteQueue(queue), 'danger')],
-            pushButton(queue)),
-        panel(() => loadQueue(queue), ({ totals, retainedBytes }) => facts({
-            'Pending': number(totals.pending),
-            'Leased': number(totals.processing),
-            'Dead letters': deadLetterLink(totals.deadLetter, { queue }),
-            'Stored': number(totals.total),
-            'Size': retainedBytes > 0 ? bytes(retainedBytes) : NONE, // measured once a minute
-        }, 'tiles'), { live: true }),
+            pause, pushButton(queue)),
+        element,
         el('nav', { className: 'tabs', ariaLabel: 'Queue' },
             TABS.map(({ tab, title }) => navLink(title, address('queue', { queue, tab }), tab === current.tab))),
-        current.render(query),
+        current.render(query, latest),
     ];
 }

@@ -3,7 +3,8 @@ import { localTime } from '../core/format.js';
 import { el } from './dom.js';
 import { empty } from './parts.js';
 
-const WINDOW_MS = 15 * 60_000;
+export const HISTORY_MINUTES = 60;
+const WINDOW_MS = HISTORY_MINUTES * 60_000;
 const MIN_WINDOW_MS = 30_000;
 // These are legible in both themes.
 const LINE_COLORS = ['#7c6cf0', '#14a88a'];
@@ -50,7 +51,7 @@ export function timeChart(labels) {
     return {
         element,
         add(time, values) {
-            if (!element.isConnected) return;
+            if (!chart.canvas) return; // destroyed
             datasets.forEach((line, i) => {
                 line.data = [...line.data.filter(({ x }) => x > time - WINDOW_MS), { x: time, y: values[i] }];
             });

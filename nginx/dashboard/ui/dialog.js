@@ -56,7 +56,7 @@ export function show(title, content) {
 export function ask({ title, body, confirm, danger, run }) {
     const status = el('div', { ariaLive: 'polite' });
     const submit = el('button', danger ? 'primary danger' : 'primary', confirm);
-    const form = el('form', 'stack', body, status, buttons(button('Cancel', () => dialog.close()), submit));
+    const form = el('form', 'stack', body, el('footer', 'stack', status, buttons(button('Cancel', () => dialog.close()), submit)));
     const dialog = open(title, form);
 
     /** @param {string} text */

@@ -41,7 +41,7 @@ export const card = (title, ...content) => el('section', { className: 'card', ar
 /** @param {string} text */
 export const empty = (text) => el('p', 'empty', text);
 
-/** @param {'warn' | 'bad'} tone @param {string} text @param {Content} [action] */
+/** @param {'info' | 'warn' | 'bad'} tone @param {string} text @param {Content} [action] */
 export function notice(tone, text, action) {
     return el('div', { className: `notice ${tone}`, role: tone === 'bad' ? 'alert' : 'note' }, el('p', '', text), action);
 }
@@ -49,13 +49,14 @@ export function notice(tone, text, action) {
 /** @type {Record<string, string>} */
 const TONES = {
     completed: 'good', running: 'good', processing: 'info', leased: 'info', maintenance: 'warn', retry_pause: 'warn',
-    retrying: 'bad', lease_expired: 'bad', dead_letter: 'bad', stopped: 'bad',
+    retrying: 'bad', lease_expired: 'bad', dead_letter: 'bad', stopped: 'bad', crash_loop: 'bad', overdue: 'bad',
+    paused: 'warn', group_paused: 'warn', max_concurrency: 'info', rate_limit: 'info',
 };
 
 /** @param {string} state */
 export const badge = (state) => el('span', `badge ${TONES[state] ?? ''}`, state.replaceAll('_', ' '));
 
-/** @param {string | null} value */
+/** @param {string | null | undefined} value */
 export const time = (value) => value && el('time', { dateTime: value, title: value }, localTime(value));
 
 /** Labelled values. Those without a value are left out.
@@ -64,14 +65,19 @@ export function facts(values, layout = 'facts') {
     return el('dl', layout, Object.entries(values).map(([label, value]) => value && el('div', '', el('dt', '', label), el('dd', '', value))));
 }
 
+/** What an action that moves a cursor will do. @param {Api.Effects} effects @param {Record<string, Content>} [more] */
+export function cursorEffects({ skipped, redelivered }, more) {
+    return facts({ 'Messages skipped': number(skipped), 'Messages delivered again': number(redelivered), ...more });
+}
+
 /** @param {string} label @param {string} name @param {Partial<HTMLInputElement>} [properties] */
 export function field(label, name, properties = {}) {
     return el('label', '', label, el('input', { name, autocomplete: 'off', spellcheck: false, ...properties }));
 }
 
 /** @param {string} label @param {string} name @param {string} value */
-export function textField(label, name, value, rows = 8) {
-    return el('label', '', label, el('textarea', { name, value, rows, spellcheck: false, required: true }));
+export function textField(label, name, value, rows = 8, required = true) {
+    return el('label', '', label, el('textarea', { name, value, rows, spellcheck: false, required }));
 }
 
 /** @param {string} label @param {string} name @param {Record<string, string>} options labels by value */

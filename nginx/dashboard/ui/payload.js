@@ -1,4 +1,4 @@
-// Users' JSON, whole or as one line that opens the whole.
+// Users' JSON or text, whole or as one line that opens the whole.
 import { jsonText } from '../core/json.js';
 import { show } from './dialog.js';
 import { el, fill } from './dom.js';
@@ -22,3 +22,6 @@ export function payloadPreview(holder, key, title = 'Payload') {
     const line = jsonText(holder, key, 1).slice(0, PREVIEW_LENGTH).replace(/\n */g, ' ');
     return button(line, () => show(title, payload(holder, key)), 'preview');
 }
+
+/** @param {string} text @param {string} title */
+export const textPreview = (text, title) => button(text.slice(0, PREVIEW_LENGTH), () => show(title, codeBlock(text)), 'preview');

@@ -1,0 +1,127 @@
+// Creates a queue, changes its options, and pauses it.
+import { address } from '../core/address.js';
+import { exists, get, path, postWithWarning } from '../core/api.js';
+import { count } from '../core/format.js';
+import { isAdmin, mayWrite } from '../core/session.js';
+import { ask, show, toast } from '../ui/dialog.js';
+import { el } from '../ui/dom.js';
+import { optionFields } from '../ui/option_fields.js';
+import { refresh } from '../ui/panel.js';
+import { field, notice } from '../ui/parts.js';
+import { loadQueue } from './queue.js';
+
+/** @returns {Promise<Api.Option[]>} */
+const describeOptions = async () => (await get('resources/queue-options')).options;
+
+/** Only an admin changes a protected queue. @param {Api.Queue['options']} options */
+export const mayConfigure = (options) => (options.protected ? isAdmin() : mayWrite());
+
+/** A warning stays until the user has read it. @param {string} result @param {string | null} warning */
+function report(result, warning) {
+    if (warning) show(result, notice('warn', warning));
+    else toast(result);
+}
+
+/** Asks for a change of options. On a protected queue, confirming overrides the protection.
+ * @param {string} queue
+ * @param {Api.Queue['options']} stored
+ * @param {object} question
+ * @param {string} question.title
+ * @param {import('../ui/dom.js').Content} question.body
+ * @param {string} question.confirm
+ * @param {() => Record<string, unknown>} question.changes
+ * @param {string} question.result */
+function askToConfigure(queue, stored, { title, body, confirm, changes, result }) {
+    const override = stored.protected === true;
+    if (!mayConfigure(stored)) throw new Error('This queue is protected. Only an admin can change its options.');
+    ask({
+        title,
+        body: [override && notice('warn', 'This queue is protected. Confirming overrides the protection for this change.'), el('div', 'stack', body)],
+        confirm: override ? `Override and ${confirm.toLowerCase()}` : confirm,
+        async run() {
+            const options = changes();
+            if (Object.keys(options).length === 0) return 'Nothing was changed.';
+            // configure would bring back a deleted queue, and answers 200 for a protected one that it left alone.
+            const current = await loadQueue(queue);
+            if (current.options.protected && !override) throw new Error('The queue was protected meanwhile, and nothing was saved.');
+            const { warning } = await postWithWarning('configure', { queue, options, ...(override && { override }) });
+            return () => {
+                report(result, warning);
+                refresh();
+            };
+        },
+    });
+}
+
+export async function createQueue() {
+    const { element, changes } = optionFields(await describeOptions(), {});
+    ask({
+        title: 'Create a queue',
+        body: [field('Name', 'queue', { required: true }), el('p', 'muted', 'An empty field takes the default.'), element],
+        confirm: 'Create',
+        async run({ queue }) {
+            if (await exists(path`resources/queues/${queue}`, { limit: 1 })) throw new Error(`The queue ${queue} already exists, and was not changed.`);
+            const { warning } = await postWithWarning('configure', { queue, options: changes() });
+            return () => {
+                addEventListener('hashchange', () => report(`Created ${queue}.`, warning), { once: true });
+                location.hash = address('queue', { queue, tab: 'options' });
+            };
+        },
+    });
+}
+
+/** @param {string} queue
+ * @param {object} [part] narrows the form to one task
+ * @param {string} part.title
+ * @param {string} part.purpose
+ * @param {string[]} part.names
+ * @param {Record<string, unknown>} [part.proposed] */
+export async function editOptions(queue, part) {
+    const [described, { options, totals }] = await Promise.all([describeOptions(), loadQueue(queue)]);
+    const { element, changes } = optionFields(described.filter(({ name }) => part?.names.includes(name) ?? true), options, part?.proposed);
+    const purpose = part?.purpose ?? 'An empty number restores the default. '
+        + `Options that delete messages, such as retention, also apply to the ${count(totals.total, 'message')} already stored.`;
+    askToConfigure(queue, options, {
+        title: `${part?.title ?? 'Options'} of ${queue}`,
+        body: [el('p', '', purpose), element],
+        confirm: 'Save',
+        changes,
+        result: 'Saved the options.',
+    });
+}
+
+/** @param {string} queue */
+export const editLimits = (queue) => editOptions(queue, {
+    title: 'Limits',
+    purpose: 'Each group is counted separately. An empty field means no limit.',
+    names: ['maxConcurrency', 'rateLimit'],
+});
+
+/** @param {string} queue */
+export const editMaxSize = (queue) => editOptions(queue, {
+    title: 'Size limit',
+    purpose: 'Producers can push again once fewer messages than this are pending.',
+    names: ['maxSize'],
+});
+
+/** @param {string} queue @param {number | null | undefined} current */
+export const editMaxDeliveries = (queue, current) => editOptions(queue, {
+    title: 'Delivery limit',
+    purpose: 'After this many expired leases, the batch is delivered one message at a time. A message whose own leases expire as often '
+        + 'becomes a dead letter. This applies to every group of the queue, and a slow consumer counts like a crashed one.',
+    names: ['maxDeliveries'],
+    proposed: current ? {} : { maxDeliveries: 3 },
+});
+
+/** @param {string} queue @param {boolean} paused */
+export async function setQueuePaused(queue, paused) {
+    const { options, totals } = await loadQueue(queue), verb = paused ? 'Pause' : 'Resume';
+    askToConfigure(queue, options, {
+        title: `${verb} ${queue}?`,
+        body: paused ? 'No group receives messages until you resume the queue. Pushes continue, and consumers can finish what they have leased.'
+            : `Delivery continues with ${count(totals.pending, 'message')} pending. A group that was paused by itself stays paused.`,
+        confirm: verb,
+        changes: () => ({ paused }),
+        result: `${verb}d ${queue}.`,
+    });
+}

@@ -1,0 +1,97 @@
+// Creates, changes and deletes schedules.
+import { exists, get, path, put, remove } from '../core/api.js';
+import { localTime } from '../core/format.js';
+import { checkJson, jsonText } from '../core/json.js';
+import { ask } from '../ui/dialog.js';
+import { el } from '../ui/dom.js';
+import { choice, field, textField } from '../ui/parts.js';
+
+/** @param {Partial<Api.Schedule>} schedule */
+function timingFields({ cron, timezone, everySeconds }) {
+    const kind = choice('Repeat', 'kind', { cron: 'By a cron expression', interval: 'At an interval' }, everySeconds ? 'interval' : 'cron');
+    const zone = field('Time zone', 'timezone', { value: timezone ?? '', placeholder: 'UTC' });
+    const zones = el('datalist', { id: 'time-zones' }, Intl.supportedValuesOf('timeZone').map((value) => el('option', { value })));
+    zone.querySelector('input')?.setAttribute('list', zones.id);
+    const byCron = el('fieldset', 'pair',
+        field('Minute, hour, day, month, weekday', 'cron', { value: cron ?? '', placeholder: '30 9 * * 1-5', required: true }), zone, zones);
+    const byInterval = el('fieldset', '', field('Seconds', 'everySeconds', { type: 'number', value: String(everySeconds ?? ''), required: true }));
+
+    // A disabled field is neither required nor among the form's values.
+    function showChosen() {
+        byCron.hidden = byCron.disabled = kind.querySelector('select')?.value !== 'cron';
+        byInterval.hidden = byInterval.disabled = !byCron.hidden;
+    }
+
+    kind.onchange = showChosen;
+    showChosen();
+    return [kind, byCron, byInterval];
+}
+
+/** @param {Partial<Api.Schedule>} schedule */
+function scheduleFields(schedule) {
+    return [
+        ...timingFields(schedule),
+        field('Partition', 'partition', { value: schedule.partition ?? '', placeholder: 'Default' }),
+        textField('Payload', 'payload', jsonText(schedule, 'payload', 2), 5),
+        textField('Headers', 'headers', schedule.headers ? jsonText(schedule, 'headers', 2) : '', 2, false),
+    ];
+}
+
+/** Payload and headers go as typed, so that their numbers are not rounded.
+ * @param {string} route @param {Record<string, string>} values */
+async function save(route, { cron, timezone, everySeconds, partition, payload, headers }) {
+    const timing = cron ? { cron, timezone: timezone || undefined } : { everySeconds: Number(everySeconds) };
+    const members = [
+        JSON.stringify({ ...timing, partition: partition || undefined }).slice(1, -1),
+        `"payload":${checkJson('The payload', payload)}`,
+        headers.trim() && `"headers":${checkJson('The text of the headers', headers)}`,
+    ];
+    /** @type {Api.Schedule} */
+    const { next } = await put(route, `{${members.filter(Boolean).join(',')}}`);
+    return `Saved the schedule. It fires next at ${localTime(next[0])}.`;
+}
+
+export function createSchedule(forQueue = '') {
+    ask({
+        title: 'Create a schedule',
+        body: [
+            el('div', 'pair', field('Queue', 'queue', { value: forQueue, required: true }), field('Key', 'key', { required: true })),
+            scheduleFields({ payload: {} }),
+        ],
+        confirm: 'Create',
+        async run({ queue, key, ...values }) {
+            const route = path`schedules/${queue}/${key}`;
+            if (await exists(route)) throw new Error(`${queue} already has the schedule ${key}, which was not changed.`);
+            return save(route, values);
+        },
+    });
+}
+
+/** @param {Api.Schedule} schedule */
+export async function editSchedule({ queue, key }) {
+    const route = path`schedules/${queue}/${key}`;
+    /** @type {Api.Schedule} */
+    const stored = await get(route);
+    if (stored.decryptionError) throw new Error(`This host cannot read the payload, so saving would lose it: ${stored.decryptionError}`);
+    ask({
+        title: `Schedule ${key} of ${queue}`,
+        body: scheduleFields(stored),
+        confirm: 'Save',
+        // The form's indentation is not added to a payload that the user left alone.
+        run: (values) => save(route, values.payload === jsonText(stored, 'payload', 2) ? { ...values, payload: jsonText(stored, 'payload') } : values),
+    });
+}
+
+/** @param {Api.Schedule} schedule */
+export function deleteSchedule({ queue, key }) {
+    ask({
+        title: 'Delete 1 schedule?',
+        body: `${key} no longer pushes to ${queue}. The messages that it has pushed stay.`,
+        confirm: 'Delete',
+        danger: true,
+        async run() {
+            await remove(path`schedules/${queue}/${key}`);
+            return 'Deleted 1 schedule.';
+        },
+    });
+}

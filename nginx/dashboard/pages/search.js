@@ -1,0 +1,118 @@
+// Finds messages. The broker searches in bounded steps, and this page asks for one after the other.
+import { updateAddress } from '../core/address.js';
+import { get } from '../core/api.js';
+import { count, errorText, groupName, number } from '../core/format.js';
+import { el, fill } from '../ui/dom.js';
+import { exactFilter, queueFilter } from '../ui/listing.js';
+import { badge, button, empty, field, formValues, heading, link, messageLink, notice, queueLink, time } from '../ui/parts.js';
+import { payloadPreview } from '../ui/payload.js';
+import { table } from '../ui/table.js';
+
+/** A search waits for the user after this many more messages, so that a common word does not fill the browser. */
+const HITS_PER_RUN = 50;
+
+/** @param {Api.Hit} hit */
+function groupStates({ queue, partition, groups }) {
+    if (groups.length === 0) return el('span', 'muted', 'No group');
+    return groups.map(({ name, state }) => el('div', 'group-state',
+        badge(state), ' ', link(groupName(name), 'queue', { queue, partition, consumerGroup: name })));
+}
+
+/** @param {Api.Hit[]} hits */
+const hitTable = (hits) => table(hits, [
+    ['Message', (row) => messageLink(row.partitionId, row.transactionId)],
+    ['Queue', (row) => [queueLink(row.queue), el('div', 'muted', row.partition)]],
+    ['Groups', groupStates],
+    ['Pushed', (row) => time(row.createdAt)],
+    ['Payload', (row) => payloadPreview(row, 'data')],
+]);
+
+/** Starts a search. A step that fails or is stopped is repeated when the user continues.
+ * @param {import('../core/address.js').Query} criteria */
+function startSearch(criteria) {
+    const bar = el('progress', { ariaLabel: 'Progress', value: 0 }), summary = el('p', '');
+    const toggle = button('Stop', () => (running ? stop() : run()));
+    const problem = el('div', ''), results = el('div', '');
+    const element = el('div', 'card stack', el('div', 'search-progress', summary, bar, toggle), problem, results);
+    /** @type {Api.Hit[]} */
+    const hits = [];
+    /** @type {Api.SearchStep | undefined} */
+    let last;
+    /** @type {AbortController | null} */
+    let running = null;
+
+    function showProgress() {
+        const done = last?.next === null, { scanned = 0, total = 0 } = last?.progress ?? {};
+        const state = done ? 'Finished' : running ? 'Searching' : 'Stopped';
+        fill(summary, el('strong', '', `${state}. `), `Found ${count(hits.length, 'message')}. `,
+            last && el('span', 'muted', `Searched ${number(scanned)} of ${number(total)}.`));
+        bar.value = done ? 1 : scanned / (total || 1);
+        toggle.hidden = done;
+        fill(toggle, running ? 'Stop' : 'Continue');
+        if (done && hits.length === 0) fill(results, empty('No stored message matches. Retention may have deleted it.'));
+    }
+
+    function stop() {
+        running?.abort();
+        running = null;
+        showProgress();
+    }
+
+    async function run() {
+        const { signal } = running = new AbortController(), enough = hits.length + HITS_PER_RUN;
+        fill(problem);
+        try {
+            while (last?.next !== null && hits.length < enough) {
+                showProgress();
+                /** @type {Api.SearchStep} */
+                const step = await get('messages/search', { ...criteria, limit: enough - hits.length, cursor: last?.next }, signal);
+                last = step;
+                hits.push(...step.messages);
+                if (step.messages.length > 0) fill(results, hitTable(hits));
+            }
+        } catch (error) {
+            if (signal.aborted) return;
+            fill(problem, notice('bad', errorText(error)));
+        }
+        stop();
+    }
+
+    run();
+    return { element, stop };
+}
+
+/** @param {Record<string, string>} query */
+export function searchPage(query) {
+    /** @param {string} label @param {string} name @param {Partial<HTMLInputElement>} properties */
+    const input = (label, name, properties) => field(label, name, { type: 'search', value: query[name] ?? '', ...properties });
+    const form = el('form', { className: 'card search', role: 'search' },
+        input('Transaction id', 'transactionId', { placeholder: 'Exact id' }),
+        input('Header', 'header', { placeholder: 'name or name:value' }),
+        input('Payload contains', 'text', {}),
+        queueFilter(query),
+        exactFilter('Partition', 'partition', query),
+        input('Pushed after', 'from', { type: 'datetime-local' }),
+        input('Pushed before', 'to', { type: 'datetime-local' }),
+        el('button', 'primary', 'Search'));
+    const outcome = el('div', 'panel');
+    /** @type {ReturnType<typeof startSearch> | undefined} */
+    let search;
+
+    function restart() {
+        const { from, to, ...criteria } = formValues(form);
+        search?.stop();
+        search = criteria.transactionId || criteria.header || criteria.text
+            ? startSearch({ ...criteria, from: from && new Date(from).toISOString(), to: to && new Date(to).toISOString() }) : undefined;
+        fill(outcome, search?.element ?? empty('Enter a transaction id, a header or some text of the payload.'));
+    }
+
+    form.onsubmit = (event) => {
+        event.preventDefault();
+        updateAddress(formValues(form));
+        restart();
+    };
+    outcome.addEventListener('refresh', restart);
+    addEventListener('queen-leave', () => search?.stop(), { once: true });
+    restart();
+    return [heading('Search', 'A message must match every field that you fill in. Searching does not lease or consume it.'), form, outcome];
+}

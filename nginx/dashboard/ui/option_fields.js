@@ -1,0 +1,98 @@
+// The fields of a queue's options, made from the broker's description of each.
+import { number } from '../core/format.js';
+import { el } from './dom.js';
+
+/** read() gives the value as configure takes it; null restores the default.
+ * @typedef {{element: HTMLElement, read: () => unknown}} Control */
+
+/** @param {string} label @param {unknown} value */
+function numberInput(label, value, placeholder = '') {
+    return el('input', { type: 'number', ariaLabel: label, value: String(value ?? ''), placeholder, autocomplete: 'off' });
+}
+
+/** @param {HTMLInputElement} input */
+const numberIn = (input) => (input.value === '' ? null : input.valueAsNumber);
+
+/** @param {Api.Option} option @param {unknown} value @returns {Control} */
+function integerControl(option, value) {
+    const input = numberInput(option.name, value, String(option.default ?? 'Not set'));
+    return { element: el('div', 'control', input, option.unit), read: () => numberIn(input) };
+}
+
+/** @param {Api.Option} option @param {unknown} value @returns {Control} */
+function booleanControl(option, value) {
+    const box = el('input', { type: 'checkbox', ariaLabel: option.name, checked: (value ?? option.default) === true });
+    return { element: el('div', 'control', box), read: () => box.checked };
+}
+
+/** @param {Api.Option} option @param {unknown} value @returns {Control} */
+function stringControl(option, value) {
+    const input = el('input', { ariaLabel: option.name, value: String(value ?? ''), autocomplete: 'off', spellcheck: false });
+    return { element: el('div', 'control', input), read: () => input.value };
+}
+
+/** @param {Api.Option} option @param {unknown} value @returns {Control} */
+function choiceControl({ name, choices }, value) {
+    const select = el('select', { ariaLabel: name }, el('option', { value: '' }, 'Default'),
+        choices?.map((word) => el('option', { value: word, selected: word === value }, word)));
+    return { element: el('div', 'control', select), read: () => select.value || null };
+}
+
+/** No choice at all differs from the default, which a host's settings may fill.
+ * @param {Api.Option} option @param {unknown} value @returns {Control} */
+function choicesControl({ name, choices }, value) {
+    const chosen = Array.isArray(value) ? value : null;
+    const unset = el('input', { type: 'checkbox', value: 'Default', checked: chosen === null });
+    const boxes = (choices ?? []).map((word) => el('input', { type: 'checkbox', value: word, checked: chosen?.includes(word) ?? false }));
+    for (const box of boxes) box.onchange = () => (unset.checked = false);
+    unset.onchange = () => boxes.forEach((box) => (box.checked = false));
+    return {
+        element: el('div', { className: 'control', role: 'group', ariaLabel: name },
+            [unset, ...boxes].map((box) => el('label', 'tick', box, box.value))),
+        read: () => (unset.checked ? null : boxes.filter((box) => box.checked).map((box) => box.value)),
+    };
+}
+
+/** Half a rate is sent too, so that the broker names the missing part.
+ * @param {Api.Option} option @param {unknown} value @returns {Control} */
+function rateControl({ name }, value) {
+    const rate = /** @type {Api.Rate | null | undefined} */ (value);
+    const messages = numberInput(`${name} messages`, rate?.messages), seconds = numberInput(`${name} seconds`, rate?.perSeconds);
+    return {
+        element: el('div', 'control rate', messages, 'per', seconds, 'seconds'),
+        read: () => (messages.value || seconds.value ? { messages: numberIn(messages), perSeconds: numberIn(seconds) } : null),
+    };
+}
+
+const CONTROLS = {
+    integer: integerControl, boolean: booleanControl, string: stringControl,
+    choice: choiceControl, choices: choicesControl, rate: rateControl,
+};
+
+/** The limits of 32 bits are not worth a mention. @param {Api.Option} option */
+function range({ type, min, max }) {
+    if (type !== 'integer' || min == null || min <= -(2 ** 31)) return '';
+    return max == null || max >= 2 ** 31 - 1 ? `At least ${number(min)}.` : `From ${number(min)} to ${number(max)}.`;
+}
+
+/** The broker checks the values. changes() gives only those that differ from `stored`, so that someone
+ * else's change to another option survives.
+ * @param {Api.Option[]} options
+ * @param {Record<string, unknown>} stored
+ * @param {Record<string, unknown>} [proposed] values that are filled in, and count as changes */
+export function optionFields(options, stored, proposed = {}) {
+    const fields = options.map((option) => {
+        const { name, type } = option, unchanged = CONTROLS[type](option, stored[name]);
+        const control = name in proposed ? CONTROLS[type](option, proposed[name]) : unchanged;
+        return { option, ...control, before: JSON.stringify(unchanged.read()) };
+    });
+    const sections = [...new Set(options.map(({ section }) => section))];
+    return {
+        element: el('div', 'stack', sections.map((section) => el('fieldset', '',
+            sections.length > 1 && el('legend', '', section),
+            fields.filter(({ option }) => option.section === section).map(({ option, element }) => el('div', 'option',
+                el('div', '', el('code', '', option.name), el('p', 'muted', `${option.description} ${range(option)}`)), element))))),
+        changes: () => Object.fromEntries(fields.filter(({ read, before }) => JSON.stringify(read()) !== before)
+            .map(({ option, read }) => [option.name, read()])),
+    };
+}
