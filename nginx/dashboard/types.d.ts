@@ -14,7 +14,7 @@ declare namespace Api {
     interface Limits { paused?: boolean; maxConcurrency?: number | null; rateLimit?: Rate | null }
     interface Option {
         name: string; type: 'integer' | 'boolean' | 'string' | 'choice' | 'choices' | 'rate'; default: unknown; section: string; description: string;
-        min?: number | null; max?: number | null; unit?: string | null; choices?: string[] | null;
+        min?: number; max?: number; unit?: string; choices?: string[]; needsEnforce?: string; needsOption?: string;
     }
     interface QueueRow extends Limits { name: string; partitions: number; retainedBytes: number; messages: Load; oldestSeconds: number | null }
     interface Queue { totals: Load; retainedBytes: number; options: Limits & Record<string, unknown> }
@@ -26,18 +26,19 @@ declare namespace Api {
     interface Why {
         pending: number; deadLetters: number; maintenance: { push: boolean; pop: boolean };
         heldBackBy: string | null; groups: WhyGroup[]; total: number; partitions: Cursor[];
-        maxDeliveries: number | null; maxSize: number | null; full: boolean;
-        schedules: { count: number; capped: boolean; nextAt: string; overdue: number; lastError: string | null; fireEnabled: boolean };
+        maxDeliveries: number | null; findings: { state: string; explanation: string; remedy: string }[];
+        schedules: { count: number; capped: boolean; nextAt: string; overdue: number };
     }
     interface WhyGroup {
         name: string; queueMode: boolean; pending: number; leases: number; lastActiveAt: string | null; holdsBack: number; holdsRetention: boolean;
-        paused: boolean; idle: boolean; redeliveredIfRemoved: number;
+        paused: boolean; idle: boolean; redeliveredIfRemoved: number; skippedIfRemoved: number; removalExact: boolean;
     }
+    interface Suspects { from: number; to: number; otherPartitions: number; headOnly: boolean }
     interface Cursor {
         partition: string; partitionId: string; consumerGroup: string; state: string; explanation: string; remedy: string;
         pending: number; oldestSeconds: number | null; attempts: number; retriesUsed: number; retryLimit: number;
         leasedUntil: string | null; pausedUntil: string | null; delayedUntil: string | null; limitedUntil: string | null;
-        expiries: number; batchSize: number; lastError: { error: string; at: string; offset: number } | null;
+        expiries: number; batchSize: number; suspects: Suspects | null; lastError: { error: string; at: string; offset: number } | null;
         head: { offset: number; transactionId: string | null; data: unknown } | null;
     }
     interface Message {
@@ -45,13 +46,18 @@ declare namespace Api {
         createdAt: string; traceId: string | null; producerSub: string | null; errorMessage?: string | null;
         payloadAvailable: boolean; data: unknown; headers?: object; replayOf?: { id: string; transactionId: string };
         consumerGroups?: { name: string; consumed: boolean; leaseExpiresAt: string | null }[];
+        lastErrors?: { consumerGroup: string; error: string }[];
     }
     interface Fetched { offset: number; transactionId: string; payload: unknown }
     interface Hit {
         queue: string; partition: string; partitionId: string; transactionId: string | null; createdAt: string; data: unknown;
-        groups: { name: string; state: string }[];
+        inLog: boolean; dataOmitted?: boolean; dataBytes?: number; decryptionError?: string;
+        groups: { name: string; state: string; reason?: string | null }[]; moreGroups: boolean;
     }
-    interface SearchStep { messages: Hit[]; progress: { scanned: number; total: number }; next: string | null }
+    interface SearchStep {
+        messages: Hit[]; next: string | null;
+        progress: { scanned: number; total: number; counting: boolean }; unreadable: { encrypted: number; damaged: number };
+    }
     interface Schedule {
         queue: string; key: string; cron: string | null; timezone: string | null; everySeconds: number | null;
         partition: string; payload: unknown; headers: object | null; next: string[]; lastFiredAt: string | null;

@@ -42,10 +42,11 @@ export function seek(queue, group, partition) {
 }
 
 /** @param {Api.WhyGroup} group */
-function inUseWarning({ paused, leases, lastActiveAt, redeliveredIfRemoved }) {
-    const signs = [paused && 'is paused', leases > 0 && `holds ${count(leases, 'lease')}`, lastActiveAt && `was last active at ${localTime(lastActiveAt)}`];
-    return `This group is not idle${signs.some(Boolean) ? `: it ${signs.filter(Boolean).join(' and ')}` : ''}. Removing it does not get rid of a failing message. `
-        + `If one of its consumers pops again, it can process ${count(redeliveredIfRemoved, 'message')} a second time.`;
+function inUseWarning({ paused, leases, lastActiveAt }) {
+    const signs = [paused && 'is paused', leases > 0 && `holds ${count(leases, 'lease')}`, lastActiveAt && `was last active at ${localTime(lastActiveAt)}`]
+        .filter(Boolean).join(' and ');
+    return `This group may be in use${signs && `: it ${signs}`}. `
+        + 'Removing it can make its consumers process messages twice or miss them, and does not get rid of a failing message.';
 }
 
 /** @param {string} queue @param {string} group */
@@ -58,12 +59,9 @@ export async function removeGroup(queue, group) {
         title: `Remove ${groupName(group)} from ${queue}?`,
         body: [
             !found.idle && notice('bad', inUseWarning(found)),
-            el('p', '', `The group loses its position, with ${count(found.pending, 'message')} pending. Retention no longer waits for it. `
-                + 'The next pop creates it again, so stop its consumers first.'),
-            facts({
-                'Messages skipped if no consumer returns': number(found.pending),
-                'Messages delivered again if one does': number(found.redeliveredIfRemoved),
-            }),
+            el('p', '', `The group loses its position, with ${count(found.pending, 'message')} pending. Retention no longer waits for it.`),
+            el('p', '', 'Stop its consumers first. The next pop creates the group again, with this result:'),
+            facts({ 'Messages skipped': number(found.skippedIfRemoved), 'Messages delivered again': `${found.removalExact ? '' : 'up to '}${number(found.redeliveredIfRemoved)}` }),
         ],
         confirm: found.idle ? 'Remove' : 'Remove anyway',
         danger: true,

@@ -1,6 +1,7 @@
 // Remedies for the messages at the head of one partition, for one group.
-import { path, post } from '../core/api.js';
+import { get, path, post } from '../core/api.js';
 import { count, groupName, number } from '../core/format.js';
+import { isAdmin } from '../core/session.js';
 import { ask, show } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { cursorEffects, field, messageLink, notice } from '../ui/parts.js';
@@ -16,7 +17,7 @@ export async function endLease(queue, { consumerGroup, partition }) {
     const plan = await post(route, { dryRun: true });
     ask({
         title: `End the lease of ${groupName(consumerGroup)} on ${partition}?`,
-        body: [cursorEffects(plan), notice('warn', LEASE_WARNING)],
+        body: [cursorEffects(plan), notice('warn', `${LEASE_WARNING} The lease counts as expired, also for maxDeliveries.`)],
         confirm: 'End lease',
         danger: true,
         async run() {
@@ -26,37 +27,40 @@ export async function endLease(queue, { consumerGroup, partition }) {
     });
 }
 
-/** @param {Api.Cursor} cursor @param {string} transactionId of its next message */
-export async function deadLetterHead({ partitionId, consumerGroup, pending, leasedUntil }, transactionId) {
-    const route = path`messages/${partitionId}/${transactionId}/dlq`;
-    const request = { consumerGroup, ...(leasedUntil && { endLease: true }) };
-    const plan = await post(route, { ...request, dryRun: true });
+/** The page may be seconds old, so the counts come from a new look at the cursor.
+ * @param {string} queue @param {Api.Cursor} shown @param {string} transactionId of its next message */
+export async function deadLetterHead(queue, { partition, partitionId, consumerGroup }, transactionId) {
+    /** @type {Api.Why} */
+    const { partitions: [cursor] } = await get(path`resources/queues/${queue}/why`, { consumerGroup, partition });
+    if (cursor?.head?.transactionId !== transactionId) throw new Error('The group has moved past this message.');
+    const { pending, batchSize, leasedUntil } = cursor;
+    if (leasedUntil && !isAdmin()) throw new Error('A consumer has leased this message meanwhile. Only an admin can end its lease.');
     ask({
         title: 'Move 1 message to the dead letters?',
         body: [
             el('p', '', `${groupName(consumerGroup)} skips ${transactionId} and continues with the ${count(pending - 1, 'message')} behind it. `
                 + 'You can replay it later.'),
-            cursorEffects(plan),
+            cursorEffects({ skipped: 1, redelivered: leasedUntil ? Math.max(batchSize - 1, 0) : 0 }),
             leasedUntil && notice('warn', `This ends the lease. ${LEASE_WARNING}`),
             field('Reason', 'error', { value: 'Moved by an operator', required: true }),
         ],
         confirm: leasedUntil ? 'End lease and move' : 'Move',
         danger: true,
         async run({ error }) {
-            await post(route, { ...request, error });
+            await post(path`messages/${partitionId}/${transactionId}/dlq`, { consumerGroup, error, ...(leasedUntil && { endLease: true }) });
             return 'Moved 1 message to the dead letters.';
         },
     });
 }
 
-/** Lists the last delivery without a lease. @param {string} queue @param {Api.Cursor} cursor @param {number} offset of its head */
-export async function showBatch(queue, { partition, partitionId, batchSize }, offset) {
+/** Lists the last delivery without a lease. @param {string} queue @param {Api.Cursor} cursor @param {Api.Suspects} suspects */
+export async function showBatch(queue, { partition, partitionId }, { from, to }) {
     /** @type {{entries: {records: Api.Fetched[]}[]}} */
-    const { entries: [{ records }] } = await post('fetch', { entries: [{ queue, partition, offset }] });
-    const suspects = records.filter((record) => record.offset < offset + batchSize).slice(0, SHOWN_SUSPECTS);
+    const { entries: [{ records }] } = await post('fetch', { entries: [{ queue, partition, offset: from }] });
+    const shown = records.filter(({ offset }) => offset <= to).slice(0, SHOWN_SUSPECTS), size = to - from + 1;
     show(`Suspect batch in ${partition}`, [
-        suspects.length < batchSize && el('p', 'muted', `The first ${number(suspects.length)} of ${count(batchSize, 'message')}.`),
-        table(suspects, [
+        shown.length < size && el('p', 'muted', `The first ${number(shown.length)} of ${count(size, 'message')}.`),
+        table(shown, [
             ['Message', (row) => messageLink(partitionId, row.transactionId)],
             ['Payload', (row) => payloadPreview(row, 'payload')],
         ]),

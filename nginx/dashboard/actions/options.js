@@ -1,6 +1,6 @@
 // Creates a queue, changes its options, and pauses it.
 import { address } from '../core/address.js';
-import { exists, get, path, postWithWarning } from '../core/api.js';
+import { get, postWithWarning } from '../core/api.js';
 import { count } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { ask, show, toast } from '../ui/dialog.js';
@@ -60,8 +60,7 @@ export async function createQueue() {
         body: [field('Name', 'queue', { required: true }), el('p', 'muted', 'An empty field takes the default.'), element],
         confirm: 'Create',
         async run({ queue }) {
-            if (await exists(path`resources/queues/${queue}`, { limit: 1 })) throw new Error(`The queue ${queue} already exists, and was not changed.`);
-            const { warning } = await postWithWarning('configure', { queue, options: changes() });
+            const { warning } = await postWithWarning('configure', { queue, mode: 'create', options: changes() });
             return () => {
                 addEventListener('hashchange', () => report(`Created ${queue}.`, warning), { once: true });
                 location.hash = address('queue', { queue, tab: 'options' });
@@ -104,13 +103,13 @@ export const editMaxSize = (queue) => editOptions(queue, {
     names: ['maxSize'],
 });
 
-/** @param {string} queue @param {number | null | undefined} current */
-export const editMaxDeliveries = (queue, current) => editOptions(queue, {
+/** @param {string} queue */
+export const setMaxDeliveries = (queue) => editOptions(queue, {
     title: 'Delivery limit',
     purpose: 'After this many expired leases, the batch is delivered one message at a time. A message whose own leases expire as often '
         + 'becomes a dead letter. This applies to every group of the queue, and a slow consumer counts like a crashed one.',
     names: ['maxDeliveries'],
-    proposed: current ? {} : { maxDeliveries: 3 },
+    proposed: { maxDeliveries: 2 },
 });
 
 /** @param {string} queue @param {boolean} paused */

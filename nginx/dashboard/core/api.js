@@ -57,10 +57,8 @@ async function request(...parameters) {
 /** @param {string} target @param {Query} [query] @param {AbortSignal} [stop] */
 export const get = (target, query = {}, stop) => request('GET', target + queryText(query), undefined, stop);
 
-/** @param {string} target @param {Query} [query] */
-export function exists(target, query) {
-    return get(target, query).then(() => true, (error) => (error.status === 404 ? false : Promise.reject(error)));
-}
+/** @param {string} target */
+export const exists = (target) => get(target).then(() => true, (error) => (error.status === 404 ? false : Promise.reject(error)));
 
 /** @param {string} target @param {Query} [query] */
 export const remove = (target, query = {}) => request('DELETE', target + queryText(query));

@@ -1,7 +1,7 @@
 // A queue's first tab: why its partitions are not moving, and the remedies.
 import { seek } from '../actions/group.js';
 import { deadLetterHead, endLease, showBatch } from '../actions/head.js';
-import { editMaxDeliveries, mayConfigure } from '../actions/options.js';
+import { mayConfigure, setMaxDeliveries } from '../actions/options.js';
 import { get, path } from '../core/api.js';
 import { count, duration, groupName, number } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
@@ -15,37 +15,40 @@ import { queueNotices } from './queue_notices.js';
 /** @typedef {{queue: string, why: Api.Why, configurable: boolean}} Context */
 
 /** A crash does not tell which message of a batch caused it. @param {Api.Cursor} cursor */
-const suspectsBatch = ({ state, batchSize }) => state === 'crash_loop' && batchSize > 1;
+const suspectBatch = ({ suspects }) => (suspects?.headOnly === false ? suspects : null);
 
 /** @param {Context} context @param {Api.Cursor} cursor */
 function remedies({ queue, why, configurable }, cursor) {
     const id = cursor.head?.transactionId, leased = cursor.leasedUntil !== null;
     return buttons(
-        configurable && cursor.state === 'crash_loop' && action('Set maxDeliveries', () => editMaxDeliveries(queue, why.maxDeliveries), 'primary'),
-        id && !suspectsBatch(cursor) && (isAdmin() || !leased) && action('Move to dead letters', () => deadLetterHead(cursor, id)),
+        configurable && cursor.state === 'crash_loop' && !why.maxDeliveries && action('Set maxDeliveries', () => setMaxDeliveries(queue), 'primary'),
+        id && !suspectBatch(cursor) && (isAdmin() || !leased) && action('Move to dead letters', () => deadLetterHead(queue, cursor, id)),
         leased && isAdmin() && action('End lease', () => endLease(queue, cursor)),
         action('Seek', () => seek(queue, cursor.consumerGroup, cursor.partition)));
 }
 
 /** @param {string} queue @param {Api.Cursor} cursor */
 function headMessage(queue, cursor) {
-    const { head, partitionId, batchSize } = cursor;
+    const { head, partitionId } = cursor, batch = suspectBatch(cursor);
     if (!head?.transactionId) return false;
     const first = messageLink(partitionId, head.transactionId);
-    if (!suspectsBatch(cursor)) return [el('p', 'muted', 'Head message: ', first), payloadPreview(head, 'data')];
+    if (!batch) return [el('p', 'muted', 'Head message: ', first), payloadPreview(head, 'data')];
     return [
-        el('p', 'muted', `Suspect batch: ${count(batchSize, 'message')} from `, first),
-        el('p', '', 'Any of them may cause the crash. ', action('Show the batch', () => showBatch(queue, cursor, head.offset), 'link')),
+        el('p', 'muted', `Suspect batch: ${count(batch.to - batch.from + 1, 'message')} from `, first,
+            batch.otherPartitions > 0 && `, and those of ${count(batch.otherPartitions, 'other partition')}`),
+        el('p', '', 'Any of them may cause the crash. ', action('Show the batch', () => showBatch(queue, cursor, batch), 'link')),
     ];
 }
 
 /** @param {Context} context @param {Api.Cursor} cursor */
 function cursorReport(context, cursor) {
-    const { lastError } = cursor;
+    const { head, lastError } = cursor;
     return el('article', 'cursor',
         el('h2', '', badge(cursor.state), cursor.partition, el('span', 'muted', `for ${groupName(cursor.consumerGroup)}`)),
         el('div', '', el('p', '', cursor.explanation), el('p', 'muted', cursor.remedy),
-            lastError && el('div', 'last-error', el('p', 'muted', 'Last error, at ', time(lastError.at)), textPreview(lastError.error, 'Last error')),
+            lastError && el('div', 'last-error',
+                el('p', 'muted', 'Last error, at ', time(lastError.at), lastError.offset !== head?.offset && ', of a later message of the batch'),
+                textPreview(lastError.error, 'Last error')),
             facts({
                 'Pending': number(cursor.pending),
                 'Oldest': duration(cursor.oldestSeconds),

@@ -10,7 +10,7 @@ import { TRACE_COLUMNS } from './traces.js';
 
 /** @param {Api.Message} message */
 function details(message) {
-    const { queue, partition, consumerGroups = [] } = message;
+    const { queue, partition, consumerGroups = [], lastErrors = [] } = message;
     return el('div', 'stack',
         el('div', 'columns',
             card('Details', facts({
@@ -30,6 +30,7 @@ function details(message) {
             ['Group', (row) => link(groupName(row.name), 'queue', { queue, partition, consumerGroup: row.name })],
             ['Progress', (row) => badge(row.consumed ? 'consumed' : 'pending')],
             ['Leased until', (row) => time(row.leaseExpiresAt)],
+            ['Last error', (row) => lastErrors.find(({ consumerGroup }) => consumerGroup === row.name)?.error],
         ])));
 }
 

@@ -1,7 +1,7 @@
 // The top of a queue's diagnosis: what affects the whole queue or a whole group.
 import { removeGroup, setGroupPaused } from '../actions/group.js';
 import { editMaxSize } from '../actions/options.js';
-import { count, groupName, localTime, number } from '../core/format.js';
+import { count, groupName, localTime } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { link, notice } from '../ui/parts.js';
@@ -23,24 +23,30 @@ function groupPauseNotice(queue, { name, pending }) {
 }
 
 /** @param {string} queue @param {Api.Why['schedules']} schedules */
-function scheduleNotice(queue, { count: amount, capped, nextAt, overdue, lastError, fireEnabled }) {
-    const cause = fireEnabled ? lastError ?? 'Check that a keeper runs and that the disk has room.' : 'The switch timersFireEnabled is off.';
-    const state = overdue > 0 ? `A tick has been due since ${localTime(nextAt)}. ${cause}` : `The next tick is at ${localTime(nextAt)}.`;
-    return notice(overdue > 0 ? 'warn' : 'info', `This queue has ${capped ? 'at least ' : ''}${count(amount, 'schedule')}. ${state}`,
+function scheduleNotice(queue, { count: amount, capped, nextAt }) {
+    return notice('info', `This queue has ${capped ? 'at least ' : ''}${count(amount, 'schedule')}. The next tick is at ${localTime(nextAt)}.`,
         link('Show', 'schedules', { queue }));
 }
 
+/** @param {string} queue @param {Api.Why['findings'][number]} finding @param {boolean} configurable */
+function findingNotice(queue, { state, explanation, remedy }, configurable) {
+    if (state === 'paused') return false; // the page says so above its tabs
+    return notice('warn', `${explanation} ${remedy}`, [
+        state === 'full' && configurable && action('Change maxSize', () => editMaxSize(queue)),
+        state === 'schedules_overdue' && link('Show', 'schedules', { queue }),
+    ]);
+}
+
 /** @param {string} queue @param {Api.Why} why @param {boolean} configurable the user may change the options */
-export function queueNotices(queue, { maintenance, groups, heldBackBy, pending, full, maxSize, schedules }, configurable) {
+export function queueNotices(queue, { maintenance, findings, groups, heldBackBy, pending, schedules }, configurable) {
     const slow = groups.filter(({ name, idle, paused, holdsBack }) => holdsBack > 0 && !paused && (idle || name === heldBackBy));
     return [
         maintenance.pop && notice('warn', 'Pop maintenance is on. No consumer receives messages.'),
         maintenance.push && notice('warn', 'Push maintenance is on. New messages wait in the spool.'),
-        full && notice('bad', `The queue is full, so pushes are refused: ${number(pending)} pending, and maxSize is ${number(maxSize)}.`,
-            configurable && action('Change maxSize', () => editMaxSize(queue))),
+        ...findings.map((finding) => findingNotice(queue, finding, configurable)),
         groups.length === 0 && pending > 0 && notice('warn', 'No consumer has read this queue yet. Start one, or check the queue name that it uses.'),
         ...groups.filter(({ paused }) => paused).map((group) => groupPauseNotice(queue, group)),
         ...slow.map((group) => holdBackNotice(queue, group)),
-        schedules.count > 0 && scheduleNotice(queue, schedules),
+        schedules.count > 0 && schedules.overdue === 0 && scheduleNotice(queue, schedules),
     ];
 }

@@ -1,7 +1,7 @@
 // Finds messages. The broker searches in bounded steps, and this page asks for one after the other.
 import { updateAddress } from '../core/address.js';
 import { get } from '../core/api.js';
-import { count, errorText, groupName, number } from '../core/format.js';
+import { bytes, count, errorText, groupName, NONE, number } from '../core/format.js';
 import { el, fill } from '../ui/dom.js';
 import { exactFilter, queueFilter } from '../ui/listing.js';
 import { badge, button, empty, field, formValues, heading, link, messageLink, notice, queueLink, time } from '../ui/parts.js';
@@ -12,19 +12,36 @@ import { table } from '../ui/table.js';
 const HITS_PER_RUN = 50;
 
 /** @param {Api.Hit} hit */
-function groupStates({ queue, partition, groups }) {
+function groupStates({ queue, partition, groups, moreGroups }) {
     if (groups.length === 0) return el('span', 'muted', 'No group');
-    return groups.map(({ name, state }) => el('div', 'group-state',
-        badge(state), ' ', link(groupName(name), 'queue', { queue, partition, consumerGroup: name })));
+    return [
+        ...groups.map(({ name, state, reason }) => el('div', { className: 'group-state', title: reason ?? '' }, badge(state), ' ',
+            link(groupName(name), state === 'dead_letter' ? 'dead-letters' : 'queue', { queue, partition, consumerGroup: name }))),
+        moreGroups && el('div', 'muted', 'and more groups'),
+    ];
+}
+
+/** Of a message that retention has deleted, only the dead letter is left. @param {Api.Hit} hit */
+function hitLink({ inLog, queue, partition, partitionId, transactionId }) {
+    return inLog ? messageLink(partitionId, transactionId) : link(transactionId ?? NONE, 'dead-letters', { queue, partition });
+}
+
+/** @param {Api.Hit} hit */
+const hitPayload = (hit) => hit.decryptionError ?? (hit.dataOmitted ? `Too large to list: ${bytes(hit.dataBytes ?? 0)}` : payloadPreview(hit, 'data'));
+
+/** @param {Api.SearchStep['unreadable']} unreadable */
+function unreadableNotice({ encrypted, damaged }) {
+    const parts = [encrypted > 0 && `${count(encrypted, 'message')} that this host cannot decrypt`, damaged > 0 && count(damaged, 'damaged message')];
+    return encrypted + damaged > 0 && notice('warn', `The result may be incomplete. The search could not read ${parts.filter(Boolean).join(' and ')}.`);
 }
 
 /** @param {Api.Hit[]} hits */
 const hitTable = (hits) => table(hits, [
-    ['Message', (row) => messageLink(row.partitionId, row.transactionId)],
+    ['Message', hitLink],
     ['Queue', (row) => [queueLink(row.queue), el('div', 'muted', row.partition)]],
     ['Groups', groupStates],
     ['Pushed', (row) => time(row.createdAt)],
-    ['Payload', (row) => payloadPreview(row, 'data')],
+    ['Payload', hitPayload],
 ]);
 
 /** Starts a search. A step that fails or is stopped is repeated when the user continues.
@@ -32,8 +49,8 @@ const hitTable = (hits) => table(hits, [
 function startSearch(criteria) {
     const bar = el('progress', { ariaLabel: 'Progress', value: 0 }), summary = el('p', '');
     const toggle = button('Stop', () => (running ? stop() : run()));
-    const problem = el('div', ''), results = el('div', '');
-    const element = el('div', 'card stack', el('div', 'search-progress', summary, bar, toggle), problem, results);
+    const problem = el('div', ''), doubt = el('div', ''), results = el('div', '');
+    const element = el('div', 'card stack', el('div', 'search-progress', summary, bar, toggle), problem, doubt, results);
     /** @type {Api.Hit[]} */
     const hits = [];
     /** @type {Api.SearchStep | undefined} */
@@ -42,14 +59,15 @@ function startSearch(criteria) {
     let running = null;
 
     function showProgress() {
-        const done = last?.next === null, { scanned = 0, total = 0 } = last?.progress ?? {};
+        const done = last?.next === null, { scanned = 0, total = 0, counting = false } = last?.progress ?? {};
         const state = done ? 'Finished' : running ? 'Searching' : 'Stopped';
         fill(summary, el('strong', '', `${state}. `), `Found ${count(hits.length, 'message')}. `,
-            last && el('span', 'muted', `Searched ${number(scanned)} of ${number(total)}.`));
+            last && el('span', 'muted', `Searched ${number(scanned)} of ${counting ? 'at least ' : ''}${number(total)}.`));
+        fill(doubt, last && unreadableNotice(last.unreadable));
         bar.value = done ? 1 : scanned / (total || 1);
         toggle.hidden = done;
         fill(toggle, running ? 'Stop' : 'Continue');
-        if (done && hits.length === 0) fill(results, empty('No stored message matches. Retention may have deleted it.'));
+        if (done && hits.length === 0) fill(results, empty('No matching message was found.'));
     }
 
     function stop() {

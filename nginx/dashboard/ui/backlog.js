@@ -6,10 +6,13 @@ export function backlogChart() {
     return {
         element: chart.element,
 
-        /** @param {Api.Activity['minutes']} minutes */
+        /** The keeper misses a single minute now and then. Only a longer time without figures is drawn as a gap.
+         * @param {Api.Activity['minutes']} minutes */
         addHistory(minutes) {
-            const first = minutes.findIndex(({ pending }) => pending !== null);
-            for (const past of first < 0 ? [] : minutes.slice(first)) chart.add(Date.parse(past.minute), [past.pending ?? NaN, past.processing ?? NaN]);
+            minutes.forEach(({ minute, pending, processing }, i) => {
+                const gapBegins = minutes[i - 1]?.pending != null && minutes[i + 1]?.pending === null;
+                if (pending !== null || gapBegins) chart.add(Date.parse(minute), [pending ?? NaN, processing ?? NaN]);
+            });
         },
 
         /** @param {number} time @param {{pending: number, processing: number}} load */

@@ -32,20 +32,20 @@ function stringControl(option, value) {
 }
 
 /** @param {Api.Option} option @param {unknown} value @returns {Control} */
-function choiceControl({ name, choices }, value) {
-    const select = el('select', { ariaLabel: name }, el('option', { value: '' }, 'Default'),
+function choiceControl({ name, choices, default: usual }, value) {
+    const select = el('select', { ariaLabel: name }, el('option', { value: '' }, `Default (${usual})`),
         choices?.map((word) => el('option', { value: word, selected: word === value }, word)));
     return { element: el('div', 'control', select), read: () => select.value || null };
 }
 
-/** No choice at all differs from the default, which a host's settings may fill.
+/** Ticking the same words differs from the default, which follows the host's settings.
  * @param {Api.Option} option @param {unknown} value @returns {Control} */
-function choicesControl({ name, choices }, value) {
-    const chosen = Array.isArray(value) ? value : null;
-    const unset = el('input', { type: 'checkbox', value: 'Default', checked: chosen === null });
-    const boxes = (choices ?? []).map((word) => el('input', { type: 'checkbox', value: word, checked: chosen?.includes(word) ?? false }));
-    for (const box of boxes) box.onchange = () => (unset.checked = false);
-    unset.onchange = () => boxes.forEach((box) => (box.checked = false));
+function choicesControl({ name, choices, default: usual }, value) {
+    const unset = el('input', { type: 'checkbox', value: 'Default', checked: value == null });
+    const boxes = (choices ?? []).map((word) => el('input', { type: 'checkbox', value: word, onchange: () => (unset.checked = false) }));
+    const tick = (/** @type {unknown} */ words) => boxes.forEach((box) => (box.checked = Array.isArray(words) && words.includes(box.value)));
+    tick(value ?? usual);
+    unset.onchange = () => tick(usual);
     return {
         element: el('div', { className: 'control', role: 'group', ariaLabel: name },
             [unset, ...boxes].map((box) => el('label', 'tick', box, box.value))),
@@ -69,10 +69,17 @@ const CONTROLS = {
     choice: choiceControl, choices: choicesControl, rate: rateControl,
 };
 
-/** The limits of 32 bits are not worth a mention. @param {Api.Option} option */
-function range({ type, min, max }) {
-    if (type !== 'integer' || min == null || min <= -(2 ** 31)) return '';
-    return max == null || max >= 2 ** 31 - 1 ? `At least ${number(min)}.` : `From ${number(min)} to ${number(max)}.`;
+/** The limits of 32 bits are not worth a mention, nor is a minimum of 0 alone. @param {Api.Option} option */
+function range({ type, min = 0, max = 0 }) {
+    if (type !== 'integer') return '';
+    if (max < 2 ** 31 - 1) return `From ${number(min)} to ${number(max)}.`;
+    return min > 0 ? `At least ${number(min)}.` : '';
+}
+
+/** @param {Api.Option} option */
+function explanation(option) {
+    const { description, needsEnforce, needsOption } = option;
+    return [description, range(option), needsEnforce && `Needs ${needsEnforce} under enforce.`, needsOption && `Needs ${needsOption}.`].filter(Boolean).join(' ');
 }
 
 /** The broker checks the values. changes() gives only those that differ from `stored`, so that someone
@@ -91,7 +98,7 @@ export function optionFields(options, stored, proposed = {}) {
         element: el('div', 'stack', sections.map((section) => el('fieldset', '',
             sections.length > 1 && el('legend', '', section),
             fields.filter(({ option }) => option.section === section).map(({ option, element }) => el('div', 'option',
-                el('div', '', el('code', '', option.name), el('p', 'muted', `${option.description} ${range(option)}`)), element))))),
+                el('div', '', el('code', '', option.name), el('p', 'muted', explanation(option))), element))))),
         changes: () => Object.fromEntries(fields.filter(({ read, before }) => JSON.stringify(read()) !== before)
             .map(({ option, read }) => [option.name, read()])),
     };
