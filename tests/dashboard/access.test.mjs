@@ -19,7 +19,7 @@ async function servePrefix(instance, prefix) {
 }
 
 describe('dashboard access', () => {
-    let instance, browser, ui, page;
+    let instance, browser, queen, north, ui, page;
     const menu = () => page.locator('#pages a').allInnerTexts();
 
     async function signIn(claims) {
@@ -38,21 +38,22 @@ describe('dashboard access', () => {
     async function offered() {
         const queue = 'north.orders', names = [];
         for (const [name, query] of [['overview'], ['queue', { queue }], ['queue', { queue, tab: 'options' }], ['groups'], ['dead-letters'],
-            ['reason', { queue }], ['timers', { queue }], ['namespace', { namespace: 'ns' }]]) {
+            ['reason', { queue }], ['timers', { queue }], ['queues'], ['schedules'], ['namespace', { namespace: 'ns' }]]) {
             await ui.visit(name, query);
             assert.deepEqual(await page.getByRole('alert').allInnerTexts(), []);
-            names.push(...await page.locator('main button:not(.preview)').allInnerTexts());
+            names.push(...await page.locator('main button:not(.preview):visible').allInnerTexts());
         }
         return [...new Set(names)].sort();
     }
 
     before(async () => {
         instance = await startInstance({ workers: 1, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET, JWT_TENANT_CLAIM: 'tenant' } });
-        const queen = new Queen(instance);
+        queen = new Queen(instance);
         for (const [tenant, queue] of [[NORTH, 'north.orders'], [NORTH, 'north.mail'], [SOUTH, 'south.orders']]) {
             await populate(caller(queen, bearer(await sign({ role: 'admin', tenant })).headers), { queue });
         }
-        queen.close();
+        north = caller(queen, bearer(await sign({ role: 'admin', tenant: NORTH })).headers);
+        await north.ok('PUT', '/api/v1/schedules/north.orders/leap-day', { cron: '0 0 29 2 *', payload: 1 });
         await servePrefix(instance, '/mq');
         browser = await launch();
         ui = await Dashboard.open(browser, `${instance.url}/mq`);
@@ -61,6 +62,7 @@ describe('dashboard access', () => {
     afterEach(() => ui.assertClean());
     after(async () => {
         await browser?.close();
+        queen?.close();
         await instance?.stop();
     });
 
@@ -82,13 +84,22 @@ describe('dashboard access', () => {
 
     it("offers a writer none of the admin's actions", async () => {
         await signIn({ role: 'read-write', tenant: NORTH });
-        assert.deepEqual(await offered(), ['Cancel', 'Delete', 'Edit options', 'Payload', 'Push a test message', 'Replay', 'Replay all', 'Seek']);
+        assert.deepEqual(await offered(), ['Cancel', 'Create a queue', 'Create a schedule', 'Delete', 'Edit', 'Edit limits', 'Edit options',
+            'Pause', 'Payload', 'Push a test message', 'Replay', 'Replay all', 'Seek']);
+    });
+
+    it("offers a writer no change to a protected queue's options", async () => {
+        const queue = 'north.mail';
+        await north.ok('POST', '/api/v1/configure', { queue, options: { protected: true, maxConcurrency: 1 } });
+        await ui.visit('queue', { queue, tab: 'options' });
+        await ui.sees('limited to 1 partition');
+        assert.deepEqual(await page.locator('main button:visible').allInnerTexts(), ['Push a test message']);
     });
 
     it('confines a token to its queues', async () => {
         await signIn({ role: 'admin', tenant: NORTH, queues: ['north.mail'] });
         assert.deepEqual(await queues(), ['north.mail']);
-        assert.deepEqual(await menu(), ['Overview', 'Queues', 'Consumer groups', 'Messages', 'Dead letters', 'Timers']);
+        assert.deepEqual(await menu(), ['Overview', 'Queues', 'Consumer groups', 'Messages', 'Search', 'Dead letters', 'Timers', 'Schedules']);
     });
 
     it('lets the operator see the system and switch tenants', async () => {

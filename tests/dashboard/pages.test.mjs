@@ -1,6 +1,7 @@
 // Every page and action of the dashboard, without authentication. The tests share one instance and one tab.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
+import { ageGroup } from '../lib/idle_group.mjs';
 import { startInstance } from '../lib/instance.mjs';
 import { Queen } from '../lib/queen.mjs';
 import { Dashboard, launch } from './lib/browser.mjs';
@@ -44,7 +45,7 @@ describe('dashboard', () => {
     });
 
     it('has an empty state on every list', async () => {
-        for (const name of ['overview', 'queues', 'groups', 'messages', 'traces', 'dead-letters', 'timers', 'kv']) {
+        for (const name of ['overview', 'queues', 'groups', 'messages', 'traces', 'dead-letters', 'timers', 'schedules', 'kv']) {
             await ui.visit(name);
             assert.match(await page.locator('.empty').innerText(), /\bno /i, name);
         }
@@ -90,6 +91,7 @@ describe('dashboard', () => {
         await queen.push('held', ['a', 'b', 'c']);
         await (await queen.take('held', ['a'], { batch: 1 })).complete();
         await (await queen.take('held', ['a', 'b', 'c'], { ...BILLING, batch: 3 })).complete();
+        await ageGroup(instance, 'held', '__QUEUE_MODE__');
         await ui.visit('queue', { queue: 'held' });
         await ui.sees('Popping without a group holds back 2 messages');
         await ui.press('Remove group');
@@ -117,7 +119,7 @@ describe('dashboard', () => {
         await ui.visit('queue', { queue: 'held', tab: 'groups' });
         assert.equal(await seek('start', '0', '3'), 4);
         await ui.press('Remove');
-        await ui.confirm('4 messages pending', 'Remove', 'Removed the group');
+        await ui.confirm('4 messages pending', 'Remove anyway', 'Removed the group');
         await ui.sees('No groups found');
     });
 
@@ -168,14 +170,13 @@ describe('dashboard', () => {
     it('edits options, clears a queue and deletes it', async () => {
         await ui.visit('queue', { queue: 'live', tab: 'options' });
         await ui.press('Edit options');
-        const text = ui.dialog.getByRole('textbox');
-        await text.fill((await text.inputValue()).replace('"retryLimit": 3', '"retryLimit": 9'));
+        await ui.type('retryLimit', '9');
         await queen.configure('live', { leaseTime: 77 });
         await ui.confirm('7 messages', 'Save', 'Saved');
         assert.deepEqual([await ui.figure('retryLimit').innerText(), await ui.figure('leaseTime').innerText()], ['9', '77']);
         await queen.configure('live', { protected: true });
         await ui.press('Edit options');
-        await text.fill((await text.inputValue()).replace('"retryLimit": 9', '"retryLimit": 8'));
+        await ui.type('retryLimit', '8');
         await ui.confirm('is protected', 'Override and save', 'Saved');
         assert.equal((await api('resources/queues/live')).options.retryLimit, 8);
         await ui.press('Clear');
@@ -277,7 +278,7 @@ describe('dashboard', () => {
         await ui.loaded();
         for (const key of ['Tab', 'Tab', 'Enter']) await page.keyboard.press(key);
         await ui.sees('Diagnosis');
-        for (const key of ['Tab', 'Tab', 'Tab', 'Enter']) await page.keyboard.press(key);
+        for (const key of ['Tab', 'Tab', 'Tab', 'Tab', 'Tab', 'Enter']) await page.keyboard.press(key);
         await ui.sees('Clear orders?', ui.dialog);
         await page.keyboard.press('Enter');
         await ui.dialog.waitFor({ state: 'detached' });
