@@ -21,6 +21,7 @@ async function servePrefix(instance, prefix) {
 describe('dashboard access', () => {
     let instance, browser, queen, north, ui, page;
     const menu = () => page.locator('#pages a').allInnerTexts();
+    const actions = () => page.locator('main button:not(.preview):visible', { hasNotText: 'Update now' }).allInnerTexts();
 
     async function signIn(claims) {
         if (await page.getByText('Sign out').count() > 0) await ui.press('Sign out');
@@ -41,7 +42,7 @@ describe('dashboard access', () => {
             ['reason', { queue }], ['timers', { queue }], ['queues'], ['schedules'], ['namespace', { namespace: 'ns' }]]) {
             await ui.visit(name, query);
             assert.deepEqual(await page.getByRole('alert').allInnerTexts(), []);
-            names.push(...await page.locator('main button:not(.preview):visible').allInnerTexts());
+            names.push(...await actions());
         }
         return [...new Set(names)].sort();
     }
@@ -93,7 +94,7 @@ describe('dashboard access', () => {
         await north.ok('POST', '/api/v1/configure', { queue, options: { protected: true, maxConcurrency: 1 } });
         await ui.visit('queue', { queue, tab: 'options' });
         await ui.sees('limited to 1 partition');
-        assert.deepEqual(await page.locator('main button:visible').allInnerTexts(), ['Push a test message']);
+        assert.deepEqual(await actions(), ['Push a test message']);
     });
 
     it('confines a token to its queues', async () => {

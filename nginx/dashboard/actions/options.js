@@ -107,7 +107,8 @@ export const editMaxSize = (queue) => editOptions(queue, {
 export const setMaxDeliveries = (queue) => editOptions(queue, {
     title: 'Delivery limit',
     purpose: 'After this many expired leases, the batch is delivered one message at a time. A message whose own leases expire as often '
-        + 'becomes a dead letter. This applies to every group of the queue, and a slow consumer counts like a crashed one.',
+        + 'becomes a dead letter, or is dropped if dead letters are off. '
+        + 'This applies to every group of the queue, and a slow consumer counts like a crashed one.',
     names: ['maxDeliveries'],
     proposed: { maxDeliveries: 2 },
 });

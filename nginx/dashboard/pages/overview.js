@@ -30,10 +30,9 @@ function liveFigures() {
     function render(activity) {
         const now = Date.parse(activity.timestamp);
         const current = previous ? ratesBetween(previous, activity) : [];
-        if (previous) rates.add(now, current);
-        else for (const past of sinceFirstTraffic(activity.minutes)) rates.add(Date.parse(past.minute), [past.pushedPerSecond, past.consumedPerSecond]);
-        backlog.addHistory(activity.minutes);
-        backlog.add(now, activity);
+        if (previous) rates.add([[now, ...current]]);
+        else rates.add(sinceFirstTraffic(activity.minutes).map((past) => [Date.parse(past.minute), past.pushedPerSecond, past.consumedPerSecond]));
+        backlog.add(activity.minutes, now, activity);
         previous = activity;
         return facts({
             'Pushed / s': number(current[0]),

@@ -49,14 +49,12 @@ export function queueSummary(queue, pause) {
 
     /** @param {[Api.Queue, Api.Activity | false]} loaded */
     function render([found, activity]) {
-        if (activity) {
-            aheadMs = Date.parse(activity.timestamp) - Date.now();
-            backlog.addHistory(activity.minutes);
-        }
-        backlog.add(Date.now() + (aheadMs ?? 0), found.totals);
+        if (activity) aheadMs = Date.parse(activity.timestamp) - Date.now();
+        backlog.add(activity ? activity.minutes : [], Date.now() + (aheadMs ?? 0), found.totals);
         pause.hidden = found.options.paused === true || !mayConfigure(found.options);
         return el('div', 'stack', el('div', 'columns summary', tiles(queue, found), history), restrictions(queue, found.options));
     }
 
-    return { element: panel(load, render, { live: true }), latest: () => latest };
+    // The time that the history took must not lengthen the pause.
+    return { element: panel(load, render, { live: true, firstPauseMs: 5000 }), latest: () => latest };
 }

@@ -1,21 +1,20 @@
 // The backlog over time: the minutes that the broker has measured, then the figures that the page loads.
 import { timeChart } from './chart.js';
 
+/** The keeper misses a single minute now and then. Only a longer time without figures is drawn as a gap.
+ * @param {Api.Activity['minutes']} minutes */
+function pastPoints(minutes) {
+    const gapBegins = (/** @type {number} */ i) => minutes[i - 1]?.pending != null && minutes[i + 1]?.pending === null;
+    return minutes.filter(({ pending }, i) => pending !== null || gapBegins(i))
+        .map(({ minute, pending, processing }) => [Date.parse(minute), pending ?? NaN, processing ?? NaN]);
+}
+
 export function backlogChart() {
-    const chart = timeChart(['Pending', 'Leased']);
+    const { element, add } = timeChart(['Pending', 'Leased']);
     return {
-        element: chart.element,
+        element,
 
-        /** The keeper misses a single minute now and then. Only a longer time without figures is drawn as a gap.
-         * @param {Api.Activity['minutes']} minutes */
-        addHistory(minutes) {
-            minutes.forEach(({ minute, pending, processing }, i) => {
-                const gapBegins = minutes[i - 1]?.pending != null && minutes[i + 1]?.pending === null;
-                if (pending !== null || gapBegins) chart.add(Date.parse(minute), [pending ?? NaN, processing ?? NaN]);
-            });
-        },
-
-        /** @param {number} time @param {{pending: number, processing: number}} load */
-        add: (time, { pending, processing }) => chart.add(time, [pending, processing]),
+        /** @param {Api.Activity['minutes']} minutes @param {number} now @param {{pending: number, processing: number}} load */
+        add: (minutes, now, { pending, processing }) => add([...pastPoints(minutes), [now, pending, processing]]),
     };
 }

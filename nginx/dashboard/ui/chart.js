@@ -36,7 +36,7 @@ const chartOptions = () => ({
 });
 
 /** @param {string[]} labels one for each line
- * @returns {{element: HTMLElement, add: (time: number, values: number[]) => void}} NaN leaves a gap */
+ * @returns {{element: HTMLElement, add: (points: number[][]) => void}} a point is a time and a value for each line; NaN leaves a gap */
 export function timeChart(labels) {
     if (!window.Chart) return { element: empty('Charts need the package libjs-chart.js on the server.'), add() {} };
     const canvas = el('canvas', { role: 'img', ariaLabel: `${labels.join(' and ')} over time` });
@@ -50,12 +50,13 @@ export function timeChart(labels) {
     addEventListener('queen-leave', () => chart.destroy(), { once: true });
     return {
         element,
-        add(time, values) {
-            if (!chart.canvas) return; // destroyed
+        add(points) {
+            if (!chart.canvas || points.length === 0) return; // a destroyed chart has no canvas
+            const [[now]] = points.slice(-1);
             datasets.forEach((line, i) => {
-                line.data = [...line.data.filter(({ x }) => x > time - WINDOW_MS), { x: time, y: values[i] }];
+                line.data = [...line.data, ...points.map(([x, ...values]) => ({ x, y: values[i] }))].filter(({ x }) => x > now - WINDOW_MS);
             });
-            Object.assign(chart.options.scales?.x ?? {}, { min: Math.min(datasets[0].data[0].x, time - MIN_WINDOW_MS), max: time });
+            Object.assign(chart.options.scales?.x ?? {}, { min: Math.min(datasets[0].data[0].x, now - MIN_WINDOW_MS), max: now });
             chart.update();
         },
     };
