@@ -117,7 +117,7 @@ describe('dashboard on call', () => {
         await ui.press('Clear');
         assert.deepEqual(await effects(), ['2', '0']);
         await ui.press('Cancel');
-        await ui.press('Change maxSize', page.getByRole('note').filter({ hasText: 'pushes are refused' }));
+        await ui.press('Change maxSize', page.getByRole('note').filter({ hasText: /^full/ }));
         await ui.type('maxSize', '5');
         await ui.confirm('Size limit', 'Save', 'Saved');
         assert.ok(!await offers('Change maxSize'));

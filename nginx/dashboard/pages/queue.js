@@ -42,7 +42,7 @@ function partitionListing({ queue, ...query }) {
 function optionList({ queue }) {
     return el('div', 'card options', panel(() => loadQueue(queue), ({ options }) => [
         mayConfigure(options) && buttons(action('Edit options', () => editOptions(queue)), action('Edit limits', () => editLimits(queue))),
-        facts(Object.fromEntries(Object.entries(options).map(([name, value]) => [name, el('code', '', JSON.stringify(value))]))),
+        facts(Object.fromEntries(Object.entries(options).map(([name, value]) => [name, el('code', '', JSON.stringify(value, null, 1))]))),
     ]));
 }
 

@@ -4,7 +4,7 @@ import { editMaxSize } from '../actions/options.js';
 import { count, groupName, localTime } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
-import { link, notice } from '../ui/parts.js';
+import { badge, link, notice } from '../ui/parts.js';
 
 /** Removal is offered only for an idle group: the consumers of any other would create it again.
  * @param {string} queue @param {Api.WhyGroup} group */
@@ -31,7 +31,7 @@ function scheduleNotice(queue, { count: amount, capped, nextAt }) {
 /** @param {string} queue @param {Api.Why['findings'][number]} finding @param {boolean} configurable */
 function findingNotice(queue, { state, explanation, remedy }, configurable) {
     if (state === 'paused') return false; // the page says so above its tabs
-    return notice('warn', `${explanation} ${remedy}`, [
+    return notice('warn', [badge(state), ` ${explanation} ${remedy}`], [
         state === 'full' && configurable && action('Change maxSize', () => editMaxSize(queue)),
         state === 'schedules_overdue' && link('Show', 'schedules', { queue }),
     ]);

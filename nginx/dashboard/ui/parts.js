@@ -41,7 +41,7 @@ export const card = (title, ...content) => el('section', { className: 'card', ar
 /** @param {string} text */
 export const empty = (text) => el('p', 'empty', text);
 
-/** @param {'info' | 'warn' | 'bad'} tone @param {string} text @param {Content} [action] */
+/** @param {'info' | 'warn' | 'bad'} tone @param {Content} text @param {Content} [action] */
 export function notice(tone, text, action) {
     return el('div', { className: `notice ${tone}`, role: tone === 'bad' ? 'alert' : 'note' }, el('p', '', text), action);
 }
@@ -49,7 +49,7 @@ export function notice(tone, text, action) {
 /** @type {Record<string, string>} */
 const TONES = {
     completed: 'good', running: 'good', processing: 'info', leased: 'info', maintenance: 'warn', retry_pause: 'warn',
-    retrying: 'bad', lease_expired: 'bad', dead_letter: 'bad', stopped: 'bad', crash_loop: 'bad', overdue: 'bad',
+    retrying: 'bad', lease_expired: 'bad', dead_letter: 'bad', stopped: 'bad', crash_loop: 'bad', overdue: 'bad', schedules_overdue: 'bad', full: 'bad',
     paused: 'warn', group_paused: 'warn', max_concurrency: 'info', rate_limit: 'info',
 };
 
