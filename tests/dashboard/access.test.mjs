@@ -91,7 +91,7 @@ describe('dashboard access', () => {
 
     it("offers a writer no change to a protected queue's options", async () => {
         const queue = 'north.mail';
-        await north.ok('POST', '/api/v1/configure', { queue, options: { protected: true, maxConcurrency: 1 } });
+        await north.ok('POST', '/mq/api/v1/configure', { queue, options: { protected: true, maxConcurrency: 1 } });
         await ui.visit('queue', { queue, tab: 'options' });
         await ui.sees('limited to 1 partition');
         assert.deepEqual(await actions(), ['Push a test message']);

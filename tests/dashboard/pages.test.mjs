@@ -111,8 +111,8 @@ describe('dashboard', () => {
             return (await api('resources/queues/held')).totals.pending;
         }
         await ui.visit('groups', { queue: 'held' });
-        const anHourAgoInTokyo = new Date(Date.now() + 8 * 3600000).toISOString().slice(0, 16);
-        assert.equal(await seek('time', '0', '3', anHourAgoInTokyo), 3);
+        const threeHoursAgoInTokyo = new Date(Date.now() + 6 * 3600000).toISOString().slice(0, 16);
+        assert.equal(await seek('time', '0', '3', threeHoursAgoInTokyo), 3);
         await queen.push('held', ['d'], 'other');
         await ui.visit('queue', { queue: 'held', partition: 'Default' });
         assert.equal(await seek('end', '3', '0'), 1);
