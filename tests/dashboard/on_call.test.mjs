@@ -26,6 +26,13 @@ describe('dashboard on call', () => {
         return request.postDataJSON();
     }
 
+    async function seesWarning(text) {
+        await ui.sees(text, ui.dialog);
+        assert.deepEqual(ui.faults.splice(0).map((warning) => warning.includes(text)), [true]);
+        await ui.press('Close');
+        await ui.loaded();
+    }
+
     before(async () => {
         instance = await startInstance({ workers: 1 });
         queen = new Queen(instance);
@@ -119,7 +126,8 @@ describe('dashboard on call', () => {
         await ui.press('Cancel');
         await ui.press('Change maxSize', page.getByRole('note').filter({ hasText: /^full/ }));
         await ui.type('maxSize', '5');
-        await ui.confirm('Size limit', 'Save', 'Saved');
+        await ui.press('Save');
+        await seesWarning('maxSize was raised from 2 to 5');
         assert.ok(!await offers('Change maxSize'));
         await ui.follow('a');
         await ui.sees(MARKUP, ui.row('billing'));
@@ -198,9 +206,7 @@ describe('dashboard on call', () => {
         await ui.type('leaseTime', '');
         await ui.type('ttl', '60');
         assert.deepEqual((await configureSent(() => ui.press('Save'))).options, { leaseTime: null, ttl: 60 });
-        await ui.sees('ttl is stored but has no effect', ui.dialog);
-        assert.equal(ui.faults.splice(0).length, 1);
-        await ui.press('Close');
+        await seesWarning('ttl is stored but has no effect');
 
         await ui.press('Edit options');
         await ui.type('leaseTime', '9');

@@ -47,6 +47,6 @@ export function queueNotices(queue, { maintenance, findings, groups, heldBackBy,
         groups.length === 0 && pending > 0 && notice('warn', 'No consumer has read this queue yet. Start one, or check the queue name that it uses.'),
         ...groups.filter(({ paused }) => paused).map((group) => groupPauseNotice(queue, group)),
         ...slow.map((group) => holdBackNotice(queue, group)),
-        schedules?.overdue === 0 && schedules.count > 0 && scheduleNotice(queue, schedules),
+        schedules.count > 0 && schedules.overdue === 0 && scheduleNotice(queue, schedules),
     ];
 }
