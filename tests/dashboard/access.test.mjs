@@ -32,7 +32,7 @@ describe('dashboard access', () => {
 
     async function queues() {
         await ui.visit('queues', { sort: 'name' });
-        return page.locator('td:first-child').allInnerTexts();
+        return page.locator('td:first-child a').allInnerTexts();
     }
 
     /* The actions of all pages. No page may show an error. */

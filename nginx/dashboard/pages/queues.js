@@ -16,7 +16,7 @@ export const pushButton = (queue) => mayWrite() && button('Push a test message',
 /** @param {Api.QueueRow[]} queues */
 export function queueTable(queues) {
     return table(queues, [
-        ['Queue', (row) => [queueLink(row.name), row.paused && badge('paused'), limitTexts(row).map((text) => el('span', 'badge', text))]],
+        ['Queue', (row) => [queueLink(row.name), row.paused && [' ', badge('paused')], limitTexts(row).flatMap((text) => [' ', el('span', 'badge', text)])]],
         ['Pending', (row) => number(row.messages.pending), 'figure'],
         ['Oldest pending', (row) => duration(row.messages.pending > 0 ? row.oldestSeconds : null), 'figure'],
         ['Leased', (row) => number(row.messages.processing), 'figure'],
