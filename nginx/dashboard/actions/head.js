@@ -1,0 +1,68 @@
+// Remedies for the messages at the head of one partition, for one group.
+import { get, path, post } from '../core/api.js';
+import { count, groupName, number } from '../core/format.js';
+import { isAdmin } from '../core/session.js';
+import { ask, show } from '../ui/dialog.js';
+import { el } from '../ui/dom.js';
+import { cursorEffects, field, messageLink, notice } from '../ui/parts.js';
+import { payloadPreview } from '../ui/payload.js';
+import { table } from '../ui/table.js';
+
+const SHOWN_SUSPECTS = 100;
+const LEASE_WARNING = 'A consumer may still be working on the leased messages. Its ack will be refused, so they may be processed twice.';
+
+/** @param {string} queue @param {Api.Cursor} cursor */
+export async function endLease(queue, { consumerGroup, partition }) {
+    const route = path`consumer-groups/${consumerGroup}/queues/${queue}/partitions/${partition}/end-lease`;
+    const plan = await post(route, { dryRun: true });
+    ask({
+        title: `End the lease of ${groupName(consumerGroup)} on ${partition}?`,
+        body: [cursorEffects(plan), notice('warn', `${LEASE_WARNING} The lease counts as expired, also for maxDeliveries.`)],
+        confirm: 'End lease',
+        danger: true,
+        async run() {
+            const { ended, redelivered } = await post(route, {});
+            return ended ? `Ended the lease. ${count(redelivered, 'message')} will be delivered again.` : 'The lease had already ended.';
+        },
+    });
+}
+
+/** The page may be seconds old, so the counts come from a new look at the cursor.
+ * @param {string} queue @param {Api.Cursor} shown @param {string} transactionId of its next message */
+export async function deadLetterHead(queue, { partition, partitionId, consumerGroup }, transactionId) {
+    /** @type {Api.Why} */
+    const { partitions: [cursor] } = await get(path`resources/queues/${queue}/why`, { consumerGroup, partition });
+    if (cursor?.head?.transactionId !== transactionId) throw new Error('The group has moved past this message.');
+    const { pending, batchSize, leasedUntil } = cursor;
+    if (leasedUntil && !isAdmin()) throw new Error('A consumer has leased this message meanwhile. Only an admin can end its lease.');
+    ask({
+        title: 'Move 1 message to the dead letters?',
+        body: [
+            el('p', '', `${groupName(consumerGroup)} skips ${transactionId} and continues with the ${count(pending - 1, 'message')} behind it. `
+                + 'You can replay it later.'),
+            cursorEffects({ skipped: 1, redelivered: leasedUntil ? Math.max(batchSize - 1, 0) : 0 }),
+            leasedUntil && notice('warn', `This ends the lease. ${LEASE_WARNING}`),
+            field('Reason', 'error', { value: 'Moved by an operator', required: true }),
+        ],
+        confirm: leasedUntil ? 'End lease and move' : 'Move',
+        danger: true,
+        async run({ error }) {
+            await post(path`messages/${partitionId}/${transactionId}/dlq`, { consumerGroup, error, ...(leasedUntil && { endLease: true }) });
+            return 'Moved 1 message to the dead letters.';
+        },
+    });
+}
+
+/** Lists the last delivery without a lease. @param {string} queue @param {Api.Cursor} cursor @param {Api.Suspects} suspects */
+export async function showBatch(queue, { partition, partitionId }, { from, to }) {
+    /** @type {{entries: {records: Api.Fetched[]}[]}} */
+    const { entries: [{ records }] } = await post('fetch', { entries: [{ queue, partition, offset: from }] });
+    const shown = records.filter(({ offset }) => offset <= to).slice(0, SHOWN_SUSPECTS), size = to - from + 1;
+    show(`Suspect batch in ${partition}`, [
+        shown.length < size && el('p', 'muted', `The first ${number(shown.length)} of ${count(size, 'message')}.`),
+        table(shown, [
+            ['Message', (row) => messageLink(partitionId, row.transactionId)],
+            ['Payload', (row) => payloadPreview(row, 'payload')],
+        ]),
+    ]);
+}

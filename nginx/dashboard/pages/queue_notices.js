@@ -1,0 +1,52 @@
+// The top of a queue's diagnosis: what affects the whole queue or a whole group.
+import { removeGroup, setGroupPaused } from '../actions/group.js';
+import { editMaxSize } from '../actions/options.js';
+import { count, groupName, localTime } from '../core/format.js';
+import { isAdmin, mayWrite } from '../core/session.js';
+import { action } from '../ui/dialog.js';
+import { badge, link, notice } from '../ui/parts.js';
+
+/** Removal is offered only for an idle group: the consumers of any other would create it again.
+ * @param {string} queue @param {Api.WhyGroup} group */
+function holdBackNotice(queue, { name, queueMode, idle, holdsBack, holdsRetention, lastActiveAt }) {
+    const text = `${queueMode ? 'Popping without a group' : `The group ${name}`} holds back ${count(holdsBack, 'message')} `
+        + `that all other groups have finished${holdsRetention ? ', and retention waits for it' : ''}.`;
+    if (!idle) return notice('info', text);
+    return notice('warn', `${text} It is idle${lastActiveAt ? `, and was last active at ${localTime(lastActiveAt)}` : ''}. Remove it only if it is no longer used.`,
+        isAdmin() && action('Remove group', () => removeGroup(queue, name)));
+}
+
+/** @param {string} queue @param {Api.WhyGroup} group */
+function groupPauseNotice(queue, { name, pending }) {
+    return notice('warn', `The group ${groupName(name)} is paused, with ${count(pending, 'message')} pending.`,
+        mayWrite() && action('Resume group', () => setGroupPaused(queue, name, false)));
+}
+
+/** @param {string} queue @param {Api.Why['schedules']} schedules */
+function scheduleNotice(queue, { count: amount, capped, nextAt }) {
+    return notice('info', `This queue has ${capped ? 'at least ' : ''}${count(amount, 'schedule')}. The next tick is at ${localTime(nextAt)}.`,
+        link('Show', 'schedules', { queue }));
+}
+
+/** @param {string} queue @param {Api.Why['findings'][number]} finding @param {boolean} configurable */
+function findingNotice(queue, { state, explanation, remedy }, configurable) {
+    if (state === 'paused') return false; // the page says so above its tabs
+    return notice('warn', [badge(state), ` ${explanation} ${remedy}`], [
+        state === 'full' && configurable && action('Change maxSize', () => editMaxSize(queue)),
+        state === 'schedules_overdue' && link('Show', 'schedules', { queue }),
+    ]);
+}
+
+/** @param {string} queue @param {Api.Why} why @param {boolean} configurable the user may change the options */
+export function queueNotices(queue, { maintenance, findings, groups, heldBackBy, pending, schedules }, configurable) {
+    const slow = groups.filter(({ name, idle, paused, holdsBack }) => holdsBack > 0 && !paused && (idle || name === heldBackBy));
+    return [
+        maintenance.pop && notice('warn', 'Pop maintenance is on. No consumer receives messages.'),
+        maintenance.push && notice('warn', 'Push maintenance is on. New messages wait in the spool.'),
+        ...findings.map((finding) => findingNotice(queue, finding, configurable)),
+        groups.length === 0 && pending > 0 && notice('warn', 'No consumer has read this queue yet. Start one, or check the queue name that it uses.'),
+        ...groups.filter(({ paused }) => paused).map((group) => groupPauseNotice(queue, group)),
+        ...slow.map((group) => holdBackNotice(queue, group)),
+        schedules.count > 0 && schedules.overdue === 0 && scheduleNotice(queue, schedules),
+    ];
+}
