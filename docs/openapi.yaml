@@ -670,6 +670,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/queueInPath'
         - {name: partition, in: query, description: Only this partition., schema: {$ref: '#/components/schemas/Name'}}
+        - $ref: '#/components/parameters/counts'
       responses:
         '200':
           description: OK
@@ -986,6 +987,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/groupInPath'
         - $ref: '#/components/parameters/deleteMetadata'
+        - $ref: '#/components/parameters/counts'
       responses:
         '200':
           description: OK
@@ -1012,6 +1014,7 @@ paths:
         - $ref: '#/components/parameters/groupInPath'
         - $ref: '#/components/parameters/queueInPath'
         - $ref: '#/components/parameters/deleteMetadata'
+        - $ref: '#/components/parameters/counts'
       responses:
         '200':
           description: OK
@@ -1069,6 +1072,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/groupInPath'
         - $ref: '#/components/parameters/queueInPath'
+        - $ref: '#/components/parameters/counts'
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/Seek'}}}
@@ -1105,6 +1109,7 @@ paths:
         - $ref: '#/components/parameters/groupInPath'
         - $ref: '#/components/parameters/queueInPath'
         - $ref: '#/components/parameters/partitionInPath'
+        - $ref: '#/components/parameters/counts'
       requestBody:
         required: false
         content: {application/json: {schema: {$ref: '#/components/schemas/Seek'}}}
@@ -3903,6 +3908,7 @@ components:
     minutes: {name: minutes, in: query, description: Minutes of history., schema: {type: integer, minimum: 0, maximum: 60, default: 0}}
     minLagSeconds: {name: minLagSeconds, in: query, description: Least lag to list., schema: {type: integer, format: int64, default: 3600}}
     groupInPath: {name: group, in: path, required: true, schema: {$ref: '#/components/schemas/Name'}}
+    counts: {name: counts, in: query, description: Add skipped and redelivered to the answer., schema: {type: boolean, default: false}}
     deleteMetadata: {name: deleteMetadata, in: query, description: Also delete the subscription., schema: {type: boolean, default: true}}
     status:
       name: status

@@ -93,11 +93,6 @@ const WRONG_REFUSALS = [
 
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
-    ...['DELETE api/v1/queues/:/clear', 'DELETE api/v1/consumer-groups/:', 'DELETE api/v1/consumer-groups/:/queues/:',
-        'describes optional forms, empty answers and errors'].map((test) => ({
-        releases: SECOND, file: 'openapi', test, error: '"additionalProperty":"skipped"',
-        corrects: 'An action that moves a cursor did not say how many messages it skips or redelivers.',
-    })),
     {
         releases: SECOND, file: 'openapi', test: 'GET api/v1/resources/queues/:/why', error: '"additionalProperty":"paused"',
         corrects: 'The diagnosis said nothing about pauses, limits, idle groups or crash loops.',
@@ -106,18 +101,6 @@ const ADDITIONS = [
         releases: SECOND, file: 'openapi', test: 'GET api/v1/resources/activity', error: '"additionalProperty":"pending"',
         corrects: 'The activity had no history of the backlog.',
     },
-    ...[
-        ['groups', 'seek to the beginning replays; the old lease is gone'],
-        ['groups', 'seek to the end, of a group that never popped: its first pop keeps the place'],
-        ['groups', 'seek of one partition; an empty body is its end'],
-        ['groups', 'subscription: places the cursors of a group deleted without it'],
-        ['groups', 'a deleted group starts over, on one queue or on all'],
-        ['resources', 'clear: messages and leases go, configuration and groups stay'],
-        ['resources', 'the empty queue name is one'],
-    ].map(([file, test]) => ({
-        releases: BOTH, file, test, error: 'redelivered: ',
-        corrects: 'A seek, a clear or the removal of a group did not say how many messages it skips or redelivers.',
-    })),
     {
         releases: BOTH, file: 'long_poll', test: '1,000 polls are parked without database connections, and every one is served',
         error: ' database connections, ', sometimes: true,

@@ -162,7 +162,9 @@ static int seek_render(struct admin_call *call, const PGresult *r, struct buf *b
         BUF_PUT_LITERAL(body, ",\"updated\":true");
     else
         buf_printf(body, ",\"partitionsUpdated\":%lld", (long long)cursors);
-    cursor_move_write(body, pg_get_int8(r, 0, SEEK_SKIPPED), pg_get_int8(r, 0, SEEK_REDELIVERED));
+    if (call->with_counts)
+        cursor_move_write(body, pg_get_int8(r, 0, SEEK_SKIPPED),
+                          pg_get_int8(r, 0, SEEK_REDELIVERED));
     buf_putc(body, '}');
     return 200;
 }
@@ -211,7 +213,8 @@ static void seek_start(struct worker *w, struct request *r, struct slice group, 
     struct report *report = report_new(w, r, dry_run ? &preview_statement : &seek_statement);
     report->call.text[TIMESTAMP] = timestamp;
     report->call.render = dry_run ? preview_render : seek_render;
-    if (!report_name(report, GROUP, "consumerGroup", group) ||
+    if (!cursor_move_read_counts(&report->call) ||
+        !report_name(report, GROUP, "consumerGroup", group) ||
         !report_name(report, QUEUE, "queue", queue) ||
         (partition != NULL && !report_name(report, PARTITION, "partition", *partition)))
         return;
@@ -263,7 +266,8 @@ static int delete_render(struct admin_call *call, const PGresult *r, struct buf 
     buf_printf(body, ",\"deletedPartitions\":%lld,\"metadataDeleted\":%s",
                (long long)call->number[SUM_CURSORS],
                pg_get_int8(r, 0, DELETE_SUBSCRIPTIONS) > 0 ? "true" : "false");
-    cursor_move_write(body, call->number[SUM_SKIPPED], call->number[SUM_REDELIVERED]);
+    if (call->with_counts)
+        cursor_move_write(body, call->number[SUM_SKIPPED], call->number[SUM_REDELIVERED]);
     buf_putc(body, '}');
     return 200;
 }
@@ -283,7 +287,8 @@ static void delete_start(struct worker *w, struct request *r, struct slice group
     struct report *report = report_new(w, r, &delete_statement);
     report->call.number[0] = metadata;
     report->call.render = delete_render;
-    if (!report_name(report, GROUP, "consumerGroup", group) ||
+    if (!cursor_move_read_counts(&report->call) ||
+        !report_name(report, GROUP, "consumerGroup", group) ||
         (queue != NULL && !report_name(report, QUEUE, "queue", *queue)))
         return;
     report->call.audit = AUDIT_BEGIN(&report->call, "group.delete",

@@ -134,7 +134,8 @@ static int clear_render(struct admin_call *call, const PGresult *r, struct buf *
     BUF_PUT_LITERAL(body, "{\"success\":true,\"queue\":");
     json_write_string(body, scope_plain_name(call->text[0]));
     buf_printf(body, ",\"cleared\":%lld", (long long)call->number[0]);
-    cursor_move_write(body, call->number[1], 0);
+    if (call->with_counts)
+        cursor_move_write(body, call->number[1], 0);
     buf_putc(body, '}');
     return 200;
 }
@@ -144,7 +145,8 @@ void queue_handle_clear(const struct route_call *c)
     struct report *report = report_new(c->w, c->r, &clear_statement);
     struct admin_call *call = &report->call;
     call->render = clear_render;
-    if (!report_queue(report, 0, c->names[0]) || !report_query_name(report, "partition", 1))
+    if (!cursor_move_read_counts(call) || !report_queue(report, 0, c->names[0]) ||
+        !report_query_name(report, "partition", 1))
         return;
     call->audit =
         AUDIT_BEGIN(call, "queue.clear", {"queue", call->text[0]}, {"partition", call->text[1]});

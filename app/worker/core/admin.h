@@ -19,6 +19,7 @@ struct admin_call {
     /* Answers a failure in the route's own shape; NULL = the common one. */
     void (*fail)(struct admin_call *call, const struct pg_outcome *outcome);
     bool midway;         /* an earlier step has made a part of the change */
+    bool with_counts;    /* see cursor_move.h */
     struct audit *audit; /* the call's record (audit.h), or NULL */
 };
 

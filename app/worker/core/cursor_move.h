@@ -2,15 +2,13 @@
 #ifndef WORKER_CURSOR_MOVE_H
 #define WORKER_CURSOR_MOVE_H
 
-#include "base/buf.h"
-
-#include <stdint.h>
+#include "worker/core/admin.h"
 
 /* Appends the members "skipped" and "redelivered", each after a comma. */
-static inline void cursor_move_write(struct buf *body, int64_t skipped, int64_t redelivered)
-{
-    buf_printf(body, ",\"skipped\":%lld,\"redelivered\":%lld", (long long)skipped,
-               (long long)redelivered);
-}
+void cursor_move_write(struct buf *body, int64_t skipped, int64_t redelivered);
+
+/* Sets call->with_counts from the parameter `counts`, for the routes whose answers have these
+ * members only on request. False: refused and answered. */
+MUST_CHECK bool cursor_move_read_counts(struct admin_call *call);
 
 #endif

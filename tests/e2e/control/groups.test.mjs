@@ -124,7 +124,7 @@ describe('consumer groups', { concurrency: 4 }, () => {
         const held = await c.queen.take(queue, ['c'], { consumerGroup: 'g' });
         const answer = await seek('g', queue, { timestamp: '1970-01-01T00:00:00Z' });
         assert.equal(answer.status, 200, answer.text);
-        assert.deepEqual(answer.json, { success: true, consumerGroup: 'g', queueName: queue, seekToEnd: false, targetTimestamp: '1970-01-01T00:00:00Z', partitionsUpdated: 1, skipped: 0, redelivered: 2 });
+        assert.deepEqual(answer.json, { success: true, consumerGroup: 'g', queueName: queue, seekToEnd: false, targetTimestamp: '1970-01-01T00:00:00Z', partitionsUpdated: 1 });
         const [late] = await held.ack([['c', 'completed']]);
         assert.deepEqual([late.success, late.error], [false, ERROR_LEASE]);
         await consume(queue, ['a', 'b', 'c'], 'g');
@@ -151,7 +151,7 @@ describe('consumer groups', { concurrency: 4 }, () => {
         await c.queen.push(queue, ['a'], 'p1');
         await c.queen.push(queue, ['b'], 'p2');
         const answer = await seek('g', queue, { toEnd: true, timestamp: '1970-01-01T00:00:00Z' });
-        assert.deepEqual(answer.json, { success: true, consumerGroup: 'g', queueName: queue, seekToEnd: true, targetTimestamp: null, partitionsUpdated: 2, skipped: 2, redelivered: 0 });
+        assert.deepEqual(answer.json, { success: true, consumerGroup: 'g', queueName: queue, seekToEnd: true, targetTimestamp: null, partitionsUpdated: 2 });
         assert.equal((await list(queue))[0].subscriptionMode, null);
         await c.queen.nothing(queue, { consumerGroup: 'g' });
         await c.queen.push(queue, ['c'], 'p1');
@@ -175,7 +175,7 @@ describe('consumer groups', { concurrency: 4 }, () => {
         await c.queen.push(queue, ['b'], 'p2');
         let answer = await c.queen.request('POST', onPartition('g', queue, 'p/1'));
         assert.equal(answer.status, 200, answer.text);
-        assert.deepEqual(answer.json, { success: true, consumerGroup: 'g', queueName: queue, partitionName: 'p/1', seekToEnd: true, targetTimestamp: null, updated: true, skipped: 1, redelivered: 0 });
+        assert.deepEqual(answer.json, { success: true, consumerGroup: 'g', queueName: queue, partitionName: 'p/1', seekToEnd: true, targetTimestamp: null, updated: true });
         await c.queen.take(queue, ['b'], { consumerGroup: 'g', batch: 10, partitions: 10 });
         answer = await c.queen.post(onPartition('g', queue, 'none'), { toEnd: true });
         assert.equal(answer.status, 404);
@@ -213,7 +213,7 @@ describe('consumer groups', { concurrency: 4 }, () => {
         assert.deepEqual((await post({ subscriptionTimestamp: at })).json, { success: true, consumerGroup: name, newTimestamp: at, rowsUpdated: 1 });
         await c.queen.nothing(queue, { consumerGroup: name });
         const removed = await c.queen.request('DELETE', `${group(name)}?deleteMetadata=false`);
-        assert.deepEqual(removed.json, { success: true, consumerGroup: name, deletedPartitions: 1, metadataDeleted: false, skipped: 0, redelivered: 1 });
+        assert.deepEqual(removed.json, { success: true, consumerGroup: name, deletedPartitions: 1, metadataDeleted: false });
         assert.equal((await c.queen.pop(queue, { consumerGroup: name })).status, 200, 'the next pop makes its cursors again');
         const [entry] = await list(queue);
         assert.equal(entry.totalLag, 1);
@@ -249,11 +249,11 @@ describe('consumer groups', { concurrency: 4 }, () => {
             await consume(q, ['a'], name);
         }
         let answer = await c.queen.request('DELETE', onQueue(name, queue));
-        assert.deepEqual([answer.status, answer.json], [200, { success: true, consumerGroup: name, queueName: queue, deletedPartitions: 1, metadataDeleted: true, skipped: 0, redelivered: 1 }]);
+        assert.deepEqual([answer.status, answer.json], [200, { success: true, consumerGroup: name, queueName: queue, deletedPartitions: 1, metadataDeleted: true }]);
         await c.queen.nothing(other, { consumerGroup: name });
         await consume(queue, ['a'], name);
         answer = await c.queen.request('DELETE', `${group(name)}?deleteMetadata=true`);
-        assert.deepEqual(answer.json, { success: true, consumerGroup: name, deletedPartitions: 2, metadataDeleted: true, skipped: 0, redelivered: 2 });
+        assert.deepEqual(answer.json, { success: true, consumerGroup: name, deletedPartitions: 2, metadataDeleted: true });
         assert.deepEqual(await detail(name), {});
         const parked = c.queen.take(queue, ['a'], { consumerGroup: name }, { waitMs: 30000 });
         await parked;
@@ -277,7 +277,7 @@ describe('consumer groups', { concurrency: 4 }, () => {
         for (const who of [name, other]) await consume(small, ['a'], who);
         assert.equal((await seek(name, large, { toEnd: true })).status, 200);
         const answer = await c.queen.request('DELETE', group(name));
-        assert.deepEqual(answer.json, { success: true, consumerGroup: name, deletedPartitions: count + 1, metadataDeleted: true, skipped: 0, redelivered: count + 1 });
+        assert.deepEqual(answer.json, { success: true, consumerGroup: name, deletedPartitions: count + 1, metadataDeleted: true });
         assert.deepEqual(await detail(name), {});
         assert.deepEqual(Object.keys(await detail(other)), [small]);
         assert.equal((await c.queen.popPartition(large, 'p999', { consumerGroup: name })).status, 200, 'it starts over in the last partition too');

@@ -125,7 +125,7 @@ describe('removing groups and moving cursors', { concurrency: 4 }, () => {
                 await rest(queue, 1);
 
                 const [group] = (await why(queue, { deleteMetadata })).groups;
-                const removal = await c.queen.request('DELETE', `/api/v1/consumer-groups/g/queues/${queue}${query({ deleteMetadata })}`);
+                const removal = await c.queen.request('DELETE', `/api/v1/consumer-groups/g/queues/${queue}${query({ deleteMetadata, counts: true })}`);
                 const after = await drain(queue, consumer);
                 const truth = [after.includes('p2') ? 0 : 2, after.filter((id) => seen.includes(id)).length];
                 assert.deepEqual(truth, expected[deleteMetadata ? 0 : 1]);
@@ -138,14 +138,14 @@ describe('removing groups and moving cursors', { concurrency: 4 }, () => {
     it('sums a removal over all queues of the group', async () => {
         const consumer = { ...G, consumerGroup: unique() };
         for (const queue of [await filled(), await filled()]) await drain(queue, consumer);
-        assert.deepEqual(effect(await c.queen.request('DELETE', `/api/v1/consumer-groups/${consumer.consumerGroup}`)), [0, 6]);
+        assert.deepEqual(effect(await c.queen.request('DELETE', `/api/v1/consumer-groups/${consumer.consumerGroup}?counts=true`)), [0, 6]);
     });
 
     it('answers a seek with the numbers of its dry run', async () => {
         const queue = await filled();
         await c.queen.push(queue, ['x', 'y'], 'other');
         const seek = async (path, target) => {
-            const post = (dryRun) => c.queen.post(`/api/v1/consumer-groups/g/queues/${queue}${path}/seek`, { ...target, dryRun });
+            const post = (dryRun) => c.queen.post(`/api/v1/consumer-groups/g/queues/${queue}${path}/seek?counts=true`, { ...target, dryRun });
             const predicted = effect(await post(true));
             assert.deepEqual(effect(await post(false)), predicted);
             return predicted;
@@ -162,7 +162,7 @@ describe('removing groups and moving cursors', { concurrency: 4 }, () => {
         await drain(queue, G);
         await c.queen.pushItems(Array.from({ length: 60 }, (_, i) => ({ queue, partition: `p${i}`, payload: i })));
         assert.equal((await why(queue)).pending, 60);
-        const answer = await c.queen.request('DELETE', `/api/v1/queues/${queue}/clear`);
+        const answer = await c.queen.request('DELETE', `/api/v1/queues/${queue}/clear?counts=true`);
         assert.deepEqual([answer.json.cleared, ...effect(answer)], [63, 60, 0]);
     });
 

@@ -88,7 +88,7 @@ describe('resources', { concurrency: 4 }, () => {
         await c.queen.configure('');
         assert.equal((await get('/api/v1/resources/queues/')).name, '');
         assert.equal((await get('/api/v1/resources/queues//depth')).queue, '');
-        assert.deepEqual((await clear('')).json, { success: true, queue: '', cleared: 0, skipped: 0, redelivered: 0 });
+        assert.deepEqual((await clear('')).json, { success: true, queue: '', cleared: 0 });
     });
 
     it('overview', async () => {
@@ -145,12 +145,12 @@ describe('resources', { concurrency: 4 }, () => {
         const held = new Batch(c.queen, (await c.queen.popPartition(queue, 'p1', { consumerGroup: 'g', batch: 1 })).json);
         assertError(await clear(queue, '?partition='), 400, /partition is empty/);
         let answer = await clear(queue, '?partition=p1');
-        assert.deepEqual([answer.status, answer.json], [200, { success: true, queue, cleared: 2, skipped: 2, redelivered: 0 }]);
+        assert.deepEqual([answer.status, answer.json], [200, { success: true, queue, cleared: 2 }]);
         const [late] = await held.ack([['a', 'completed']]);
         assert.deepEqual([late.success, late.error], [false, ERROR_LEASE]);
         await c.queen.take(queue, ['c'], { consumerGroup: 'g', batch: 10, partitions: 10 });
         answer = await clear(queue);
-        assert.deepEqual(answer.json, { success: true, queue, cleared: 1, skipped: 1, redelivered: 0 });
+        assert.deepEqual(answer.json, { success: true, queue, cleared: 1 });
         await c.queen.nothing(queue, { consumerGroup: 'g' });
         await c.queen.nothing(queue, { consumerGroup: 'new' });
         const json = await get(path(queue));

@@ -30,7 +30,7 @@ async function seekCursors(t, cursors, hours = t.random.pick([0, 2, 30, 200])) {
     const detail = `${cursors.map((cursor) => `${cursor.name}@${offsetOf(cursor)}`)}, ${hours} h ago`;
     const expected = { success: true, ...countMoves(cursors, offsetOf) };
     if (t.random.chance(0.3)) expectCounts(t, 'dry seek', detail, await t.call('POST', path, { ...target, dryRun: true }), expected);
-    expectCounts(t, 'seek', detail, await t.call('POST', path, target), expected);
+    expectCounts(t, 'seek', detail, await t.call('POST', `${path}?counts=true`, target), expected);
     for (const cursor of cursors) cursor.moveTo(offsetOf(cursor));
 }
 
@@ -39,7 +39,7 @@ export const seek = (t) => seekCursors(t, t.random.chance(0.2) ? t.model.cursors
 export async function clear(t) {
     const log = t.random.pick([...t.model.logs, undefined]);
     const expected = t.model.clear(log ? [log] : t.model.logs);
-    expectCounts(t, 'clear', log?.name ?? 'all', await t.call('DELETE', `/queues/${t.queue}/clear${query({ partition: log?.name })}`), expected);
+    expectCounts(t, 'clear', log?.name ?? 'all', await t.call('DELETE', `/queues/${t.queue}/clear${query({ partition: log?.name, counts: true })}`), expected);
 }
 
 /* The group's consumers keep running, and their next pop registers it again. */
@@ -49,7 +49,7 @@ export async function removeGroup(t) {
     const { skippedIfRemoved: skipped, redeliveredIfRemoved: redelivered } = groups.find(({ name }) => name === flow.group);
     const expected = t.model.removeGroup(flow);
     t.expect(`if ${flow.group} were removed`, { skipped, redelivered }, expected);
-    expectCounts(t, 'remove group', flow.group, await t.call('DELETE', `/consumer-groups/${flow.group}/queues/${t.queue}`), expected);
+    expectCounts(t, 'remove group', flow.group, await t.call('DELETE', `/consumer-groups/${flow.group}/queues/${t.queue}?counts=true`), expected);
     await popPartition(t, t.random.pick(t.model.cursorsOf(flow.group)));
 }
 
