@@ -6,6 +6,7 @@
 // startInstance({ shared: true }) returns the instance that QUEEN_TEST_URL and QUEEN_TEST_RUN_DIR name
 // (lib/run_files.mjs starts one for each lane), else one of its own.
 import { execFile } from 'node:child_process';
+import dgram from 'node:dgram';
 import fs from 'node:fs';
 import net from 'node:net';
 import os from 'node:os';
@@ -28,7 +29,7 @@ export function run(program, args, options = {}) {
     });
 }
 
-export function freePort() {
+function unusedPort() {
     return new Promise((resolve, reject) => {
         const server = net.createServer();
         server.once('error', reject);
@@ -37,6 +38,16 @@ export function freePort() {
             server.close(() => resolve(port));
         });
     });
+}
+
+/* Seconds pass before nginx binds the port. Holding its UDP twin keeps other tests from choosing it meanwhile. */
+export async function freePort() {
+    for (;;) {
+        const port = await unusedPort();
+        const twin = dgram.createSocket('udp4').unref();
+        if (await new Promise((resolve) => twin.once('error', () => resolve(false)).bind(port, '127.0.0.1', () => resolve(true)))) return port;
+        twin.close();
+    }
 }
 
 /* Those that have ended meanwhile are passed over. */
