@@ -176,6 +176,10 @@ from unnest(:'small'::bigint[], :'large'::bigint[], '{served,blocked,paused}'::t
 select pg_temp.fill('turns', 210, '{"maxConcurrency": 1}') \g /dev/null
 select is((select count(distinct split_part(pg_temp.pop('turns', 'w' || i, 1, p_auto => true), ':', 1)) from generate_series(1, 260) as i),
           210::bigint, 'no partition of a long list starves');
+select pg_temp.fill('growing', 201, '{"maxConcurrency": 1}'), pg_temp.pop('growing', 'w', 1, p_auto => true) \g /dev/null
+select ok(bool_or(r.popped like '%:b,c,d,e'), 'nor when new partitions arrive as fast as old ones are served')
+from generate_series(1, 201) as i,
+     lateral (select pg_temp.push('growing', 'new' || i, '{a}'), pg_temp.pop('growing', 'w', p_auto => true) as popped) as r;
 
 select pg_temp.fill('plain', 2, '{"namespace": "plain", "maxConcurrency": 0, "paused": false}'), pg_temp.pop('plain', 'w') \g /dev/null
 set local track_functions = 'all';

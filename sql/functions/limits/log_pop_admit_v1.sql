@@ -20,6 +20,7 @@ declare
     v_room record;
     v_rank int;
     v_searched uuid;                    -- the last partition that a search has found
+    v_listed record;                    -- its row in the work list
 begin
     for v_group in
         select (array_agg(q))[1] as queue, u.name, row_number() over (order by min(u.rank)) as nth,
@@ -57,11 +58,15 @@ begin
                 v_searched := p_partition_ids[v_rank];
             end if;
         end loop;
-        v_usage.hand := coalesce((select w.position from queen.log_work w
-                                  where w.partition_id = v_searched
-                                    and w.group_id = (select g.id from queen.log_groups g
-                                                      where g.queue_id = v_usage.queue_id and g.consumer_group = v_group.name)
-                                  order by w.position <= v_usage.hand, w.position limit 1), v_usage.hand);
+        select w.position, w.position > v_usage.hand and w.position <= v_usage.round_end as in_round into v_listed
+        from queen.log_work w
+        where w.partition_id = v_searched
+          and w.group_id = (select g.id from queen.log_groups g where g.queue_id = v_usage.queue_id and g.consumer_group = v_group.name)
+        order by in_round desc, w.position limit 1;
+        v_usage.hand := coalesce(v_listed.position, v_usage.hand);
+        if not v_listed.in_round then
+            v_usage.round_end := (select s.last_value from queen.log_work_position_seq s);
+        end if;
         perform queen.group_usage_put_v1(v_usage);
     end loop;
 

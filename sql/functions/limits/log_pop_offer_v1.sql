@@ -5,7 +5,8 @@
 -- Returns:    as many claimable partitions as there is room for, and the others that were passed on the way.
 --             A partition may occur twice. most: the messages that the rate allows; NULL = any number.
 -- Algorithm:  a limit lets a backlog grow, so no claim may read all of it. A short list is served oldest first, like any
---             other. A long one is served in turns, from the hand that log_pop_admit_v1 moves.
+--             other. A long one is served in rounds, from the hand that log_pop_admit_v1 moves. Rows that are added during
+--             a round wait for the next, or a growing list would never bring the hand back.
 -- Tables:     queues, log_groups, log_catalog, those of group_room_v1, log_listed_v1 and log_pop_state_v1 (read)
 -- Locks:      none
 create or replace function queen.log_pop_offer_v1(p_queue_id uuid, p_partition text, p_group text, p_now timestamptz, p_want int)
@@ -19,7 +20,7 @@ declare
     v_room record;
     v_left int := c_short;
     v_group_id bigint;
-    v_hand bigint;
+    v_usage queen.group_usage;
     v_claimable boolean;
 begin
     select * into v_queue from queen.queues q where q.id = p_queue_id;
@@ -47,12 +48,14 @@ begin
         return;
     end if;
 
-    v_hand := (queen.group_usage_v1(p_queue_id, p_group)).hand;
+    v_usage := queen.group_usage_v1(p_queue_id, p_group);
     for partition_id, v_claimable in
         select l.id, s.claimable_at < p_now
-        from (select x.partition_id as id from queen.log_listed_v1(p_queue_id, v_group_id, v_hand) as x
+        from (select x.partition_id as id from queen.log_listed_v1(p_queue_id, v_group_id, v_usage.hand, v_usage.round_end) as x
               union all
-              select x.partition_id from queen.log_listed_v1(p_queue_id, v_group_id, 0, v_hand) as x) as l
+              select x.partition_id from queen.log_listed_v1(p_queue_id, v_group_id, 0, v_usage.hand) as x
+              union all
+              select x.partition_id from queen.log_listed_v1(p_queue_id, v_group_id, v_usage.round_end) as x) as l
         cross join lateral (select x.claimable_at from queen.log_pop_state_v1(v_queue, l.id, p_group, p_now) as x offset 0) as s
     loop
         return next;
