@@ -36,8 +36,8 @@ PG_STATEMENT(look_statement, "recent_writes",
              "select queue, null::text, not is_new from queen.log_recent_writes_v1("
              "clock_timestamp() - $1 * interval '1 millisecond')"
              " union all select queue, consumer_group, false from queen.log_recent_room_v1("
-             "clock_timestamp() - $1 * interval '1 millisecond')",
-             PG_INT8);
+             "clock_timestamp() - $1 * interval '1 millisecond') where $2",
+             PG_INT8, PG_BOOL);
 enum { LOOK_QUEUE, LOOK_GROUP, LOOK_ONLY_PUSHED };
 
 static bool wake_write(struct hints *h, uint32_t slot, const struct wake_record *records,
@@ -158,6 +158,7 @@ static void look_build(struct pg_job *job, struct pg_params *params)
     /* An age, not a time: the clocks of this host and of the server need not agree. */
     uint64_t age = clock_mono_ms() - h->looked_ms + OVERLAP_MS;
     pg_param_int8(params, (int64_t)age);
+    pg_param_bool(params, slot_polls_are_limited(h->keeper->shm));
 }
 
 static uint64_t look_done(struct pg_job *job, const struct pg_outcome *outcome)

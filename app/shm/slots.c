@@ -284,6 +284,15 @@ uint64_t slot_parked(struct shm *shm, uint32_t index)
     return atomic_load(&cell->kind) == SLOT_FREE ? 0 : atomic_load(&cell->counters.pop_parked);
 }
 
+bool slot_polls_are_limited(struct shm *shm)
+{
+    for (uint32_t i = 0; i < shm->worker_slots; i++)
+        if (atomic_load(&shm->slots->cells[i].kind) != SLOT_FREE &&
+            atomic_load(&shm->slots->cells[i].counters.pop_limited) > 0)
+            return true;
+    return false;
+}
+
 uint64_t slot_flusher_silence_ms(struct shm *shm)
 {
     struct slot_cell *cell = &shm->slots->cells[shm->worker_slots];

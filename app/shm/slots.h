@@ -63,6 +63,9 @@ uint32_t slot_generation(struct shm *shm, uint32_t index);
 /* The pop_parked gauge of one slot; 0 for a free one. */
 uint64_t slot_parked(struct shm *shm, uint32_t index);
 
+/* Whether a pause or a limit holds back a long poll of any worker. */
+bool slot_polls_are_limited(struct shm *shm);
+
 /* The storage_pending gauges of all workers, summed without the lock. */
 uint64_t slot_storage_pending(struct shm *shm);
 

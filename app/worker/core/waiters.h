@@ -12,18 +12,20 @@ struct waiter {
 
     /* Private. */
     struct waiter_list *list;
-    LIST_ENTRY(waiter) link;
+    TAILQ_ENTRY(waiter) link;
 };
 
 /* With queue 0, the waiter hears of every queue. */
 void waiter_add(struct worker *w, struct waiter *waiter, uint64_t queue);
 void waiter_remove(struct worker *w, struct waiter *waiter);
+/* Makes it the last of its queue, as if it were added now. */
+void waiter_yield(struct waiter *waiter);
 
-/* The waiters that were added with this hash; NULL after the last. */
+/* The waiters that were added with this hash, oldest first; NULL after the last. */
 struct waiter *waiter_first(const struct worker *w, uint64_t queue);
 static inline struct waiter *waiter_next(const struct waiter *waiter)
 {
-    return LIST_NEXT(waiter, link);
+    return TAILQ_NEXT(waiter, link);
 }
 
 /* Takes hashes, or 0 for any. Other processes are told by wake.h. */

@@ -43,6 +43,7 @@ struct pop_set {
     unsigned probing;             /* claims of members on their way */
     bool again;                   /* a wake-up came that no later claim has looked at yet */
     bool again_for_room;          /* the same, not counting pushes */
+    bool limited;                 /* the last empty claim lacked room: counted in pop_limited */
     bool blocked;                 /* the last claim lacked room, so pushes do not wake it */
     bool known_empty;             /* the last claim came back empty, no wake-up since */
     struct loop_timer look_timer; /* SQL said when something may become claimable */

@@ -95,9 +95,20 @@ static struct pop_set *pop_set_new(struct pop_engine *engine, const struct pop_c
     return set;
 }
 
+/* The keeper looks for room under limits only while some set is limited. */
+static void pop_set_limit(struct pop_set *set, bool limited)
+{
+    if (limited && !set->limited)
+        atomic_fetch_add(&set->engine->w->slot.counters->pop_limited, 1);
+    else if (!limited && set->limited)
+        atomic_fetch_sub(&set->engine->w->slot.counters->pop_limited, 1);
+    set->limited = limited;
+}
+
 static void pop_set_free(struct pop_set *set)
 {
     struct pop_engine *engine = set->engine;
+    pop_set_limit(set, false);
     loop_timer_cancel(engine->w->loop, &set->look_timer);
     waiter_remove(engine->w, &set->waiter);
     table_remove(&engine->sets, &set->node);
@@ -199,6 +210,8 @@ void pop_park_served(struct pop_set *set)
 {
     set->probing--;
     set->known_empty = false;
+    if (set->pinned) /* under a limit, the other partitions get the next place first */
+        waiter_yield(&set->waiter);
     if (pop_set_probe(set))
         (void)pop_set_probe(set);
 }
@@ -242,6 +255,7 @@ void pop_park_probed(struct pop_set *set, int64_t retry_after_ms, enum pop_lack 
     /* A push may bring a discovery pop another queue. */
     bool blocked = lack == POP_LACKS_ROOM && !set->discovery;
     set->probing--;
+    pop_set_limit(set, lack == POP_LACKS_ROOM);
     if (loop_now_ms(w->loop) < set->refused_until_ms) {
         set->again = true;
         loop_timer_set(w->loop, &set->look_timer, set->refused_until_ms);

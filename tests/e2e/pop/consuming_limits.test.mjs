@@ -11,6 +11,17 @@ const HOURLY = (messages) => ({ rateLimit: { messages, perSeconds: 3600 } });
 const ids = (answer) => (answer.status === 200 ? answer.json.messages.map((m) => m.transactionId) : []);
 const setGroup = (queen, action, queue, group = 'g') => queen.post(`/api/v1/consumer-groups/${group}/queues/${queue}/${action}`, '');
 
+/* Starts a poll, and waits until a claim has come back empty for it. */
+async function parkOn(queen, start) {
+    const before = await queen.counters();
+    const poll = start();
+    await until(async () => {
+        const now = await queen.counters();
+        return now.pop_parked > before.pop_parked && now.pop_commits > before.pop_commits;
+    }, 'the poll is parked');
+    return { poll };
+}
+
 describe('pauses and limits on consuming', () => {
     const near = useQueen({ workers: 2, env: { QUEEN_FALLBACK_POLL_MS: '100' } });
     const far = useFarHost(near, { workers: 2, env: { QUEEN_FALLBACK_POLL_MS: '60000' } });
@@ -23,16 +34,11 @@ describe('pauses and limits on consuming', () => {
         return queue;
     }
 
-    /* Starts a poll, and waits until a claim has come back empty for it. */
+    /* parkOn(), and waits until the near host knows of a poll on the far one. */
     async function park(queen, start) {
-        const before = await queen.counters();
-        const poll = start();
-        await until(async () => {
-            const now = await queen.counters();
-            return now.pop_parked > before.pop_parked && now.pop_commits > before.pop_commits;
-        }, 'the poll is parked');
+        const parked = await parkOn(queen, start);
         if (queen === far.queen) await until(async () => (await near.queen.counters()).hosts_waiting === 1, 'the near host knows of it');
-        return { poll };
+        return parked;
     }
 
     it('pause and resume of a group answer, and show in the listings', async () => {
@@ -147,6 +153,21 @@ describe('pauses and limits on consuming', () => {
         assert.deepEqual(ids(await poll), ['a']);
     });
 
+    it('the keeper reads no limits while only polls of other queues wait', async () => {
+        await near.queen.take(await filled({ maxConcurrency: 1 }), ['a'], NOW);
+        const queue = unique();
+        const { poll } = await park(near.queen, () => near.queen.pop(queue, LONG));
+        await near.instance.psql('alter table queen.group_usage rename to unreadable');
+        try {
+            const { keeper_looks: looks } = await near.queen.counters();
+            await until(async () => (await near.queen.counters()).keeper_looks > looks + 2, 'the keeper has looked');
+        } finally {
+            await near.instance.psql('alter table queen.unreadable rename to group_usage');
+            await near.queen.push(queue, ['a']);
+            await poll;
+        }
+    });
+
     it('a poll of a paused queue is served by the queue that replaces it', async () => {
         const queue = await filled({ paused: true });
         const { poll } = await park(near.queen, () => near.queen.pop(queue, LONG));
@@ -208,5 +229,25 @@ describe('pauses and limits on consuming', () => {
             await Promise.all(consumers);
         }
         assert.equal(delivered, 101);
+    });
+});
+
+describe('polls of named partitions under maxConcurrency', () => {
+    const t = useQueen({ workers: 1, env: { QUEEN_FALLBACK_POLL_MS: '60000' } });
+
+    it('get a free place in the order of their waiting', async () => {
+        const queue = unique();
+        await t.queen.configure(queue, { maxConcurrency: 1 });
+        for (const name of ['a', 'b', 'c']) await t.queen.push(queue, [`${name}1`, `${name}2`], name);
+        const held = await t.queen.take(queue, ['a1'], NOW);
+        const served = [];
+        const polls = [];
+        for (const name of ['b', 'c', 'a']) polls.push((await parkOn(t.queen, () => t.queen.popPartition(queue, name, LONG).then((a) => served.push(a)))).poll);
+        await held.complete();
+        await Promise.race(polls);
+        const first = ids(served[0]);
+        await t.queen.configure(queue, { maxConcurrency: 0 });
+        await Promise.all(polls);
+        assert.deepEqual(first, ['b1']);
     });
 });
