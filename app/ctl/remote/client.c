@@ -4,6 +4,7 @@
 #include "base/exit_code.h"
 #include "base/settings_file.h"
 #include "base/version.h"
+#include "ctl/remote/interrupt.h"
 #include "ctl/remote/terminal.h"
 #include "wire/uri.h"
 
@@ -20,6 +21,14 @@ static size_t client_receive(const char *bytes, size_t size, size_t count, void 
         return 0;
     buf_put(&client->received, bytes, size * count);
     return size * count;
+}
+
+/* libcurl calls this about once a second, and gives up the request unless it returns 0. */
+static int client_progress(void *context, curl_off_t to_receive, curl_off_t received,
+                           curl_off_t to_send, curl_off_t sent)
+{
+    (void)context, (void)to_receive, (void)received, (void)to_send, (void)sent;
+    return interrupt_overdue();
 }
 
 void client_say_once(struct client *client, const char *format, ...)
@@ -117,6 +126,8 @@ bool client_open(struct client *client, const struct options *options)
     curl_easy_setopt(client->curl, CURLOPT_WRITEDATA, client);
     curl_easy_setopt(client->curl, CURLOPT_HEADERFUNCTION, client_receive_header);
     curl_easy_setopt(client->curl, CURLOPT_HEADERDATA, client);
+    curl_easy_setopt(client->curl, CURLOPT_XFERINFOFUNCTION, client_progress);
+    curl_easy_setopt(client->curl, CURLOPT_NOPROGRESS, 0L);
     return true;
 }
 

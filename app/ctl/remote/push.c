@@ -1,6 +1,7 @@
 /* queenctl push: decides which values of the input are messages, and in which order.
  * It stops at the first bad one, after pushing all before it. */
 #include "ctl/remote/commands.h"
+#include "ctl/remote/interrupt.h"
 #include "ctl/remote/push_input.h"
 #include "ctl/remote/push_item.h"
 #include "ctl/remote/terminal.h"
@@ -18,7 +19,7 @@ struct push {
     bool started;             /* an item at or after `from` was found */
     /* What the current array or series of values holds. Its first value decides. */
     enum { HOLDS_UNKNOWN, HOLDS_ITEMS, HOLDS_PAYLOADS } holds;
-    char failed_at[sizeof "\"2000-01-01T00:00:00.000000Z\""]; /* of the previous dead letter */
+    struct json_object *ages; /* partitionId -> listed_age() of its previous dead letter or hit */
 };
 
 static bool push_before_read(void *batch)
@@ -73,31 +74,43 @@ static bool push_line(struct push *push, const struct input_value *line)
            push_item_add(&push->batch, push->options, &payload, push->place);
 }
 
-/* Dead letters that jq took out of their listing cannot be sorted, because they are a stream. */
-static void push_check_order(struct push *push, const struct shape *letter)
+/* Sorts as text, by when a dead letter failed or a message was pushed. Empty for a push item. */
+static const char *listed_age(struct arena *arena, struct json_value value)
 {
-    struct slice failed_at = answer_get(letter->value, "failedAt").raw;
-    if (failed_at.n != sizeof push->failed_at - 1)
-        return;
-    if (memcmp(failed_at.p, push->failed_at, failed_at.n) < 0)
+    if (!answer_has(value, "partitionId"))
+        return "";
+    const char *time = answer_has(value, "failedAt") ? "failedAt" : "createdAt";
+    return answer_format(arena, "%s %019lld", answer_text(arena, value, time),
+                         answer_int(value, "offset"));
+}
+
+/* The hits of a search, and dead letters that jq took out of their listing, come newest first.
+ * They cannot be sorted, because they are a stream. */
+static void push_check_order(struct push *push, const struct shape *copy)
+{
+    struct arena arena = {0};
+    const char *partition = answer_text(&arena, copy->value, "partitionId");
+    const char *age = listed_age(&arena, copy->value);
+    const char *previous = json_object_get_string(json_object_object_get(push->ages, partition));
+    if (previous != NULL && strcmp(age, previous) < 0)
         client_say_once(push->batch.client,
-                        "warning: these dead letters are pushed as they come, newest first; only "
-                        "a whole listing is pushed oldest first");
-    memcpy(push->failed_at, failed_at.p, failed_at.n);
+                        "warning: these messages are pushed as they come, newest first; %s",
+                        copy->kind == SHAPE_LETTER ? "only a whole listing is pushed oldest first"
+                                                   : "tac reverses the output of search");
+    json_tree_add_text(push->ages, partition, age);
+    arena_free(&arena);
 }
 
 struct entry {
     struct json_value value;
-    struct slice failed_at; /* empty unless it is a dead letter */
+    const char *age;
 };
 
-/* Times from the broker have a fixed width, so they sort as text. Ties keep their order. */
+/* Ties keep their order. */
 static int entry_oldest_first(const void *left, const void *right)
 {
     const struct entry *a = left, *b = right;
-    int order = (a->failed_at.n > b->failed_at.n) - (a->failed_at.n < b->failed_at.n);
-    if (order == 0 && a->failed_at.n > 0)
-        order = memcmp(a->failed_at.p, b->failed_at.p, a->failed_at.n);
+    int order = strcmp(a->age, b->age);
     return order != 0 ? order
                       : (a->value.raw.p > b->value.raw.p) - (a->value.raw.p < b->value.raw.p);
 }
@@ -113,19 +126,21 @@ static bool push_entry(struct push *push, struct json_value value)
     return push_item_add(&push->batch, push->options, &shape, push->place);
 }
 
-/* dlq list prints the newest letter first, so a list is sorted. */
+/* A listing has the newest message first, so it is sorted. Push items keep their order. */
 static bool push_list(struct push *push, const struct shape *shape, long long line)
 {
     struct buf sorted = {0};
+    struct arena ages = {0};
     struct entry entry;
     for (struct json_iter it = json_iterate(shape->list); json_next(&it, &entry.value);) {
-        entry.failed_at = answer_get(entry.value, "failedAt").raw;
+        entry.age = listed_age(&ages, entry.value);
         buf_put(&sorted, &entry, sizeof entry);
     }
     struct entry *entries = (void *)sorted.p;
     size_t count = sorted.n / sizeof entry;
     if (count > 1)
         qsort(entries, count, sizeof entry, entry_oldest_first);
+    arena_free(&ages);
     long long total = answer_int(shape->value, "total");
     if (line >= push->from.line && total > (long long)count)
         client_say_once(push->batch.client,
@@ -177,7 +192,8 @@ static bool push_value(struct push *push, const struct input_value *value)
         return true;
     if (fault != NULL)
         return push_stop(push, fault);
-    if (shape.kind == SHAPE_LETTER)
+    if (shape.kind == SHAPE_LETTER ||
+        (shape.kind == SHAPE_MESSAGE && answer_has(shape.value, "partitionId")))
         push_check_order(push, &shape);
     if (shape.kind == SHAPE_PLAIN) {
         shape = (struct shape){.kind = SHAPE_PLAIN, .value = value->json};
@@ -198,7 +214,8 @@ static bool push_all(struct push *push)
         if (status == INPUT_END)
             return push_batch_flush(&push->batch);
         if (status == INPUT_FAILED) {
-            push_advance(push, value.line);
+            if (!push_advance(push, value.line))
+                push->place = push->from; /* an earlier run has pushed what is before */
             return push_stop(push, err.text);
         }
         if (!(items ? push_value(push, &value) : push_line(push, &value)))
@@ -236,6 +253,7 @@ bool command_push(struct client *client, const struct options *options)
         terminal_note("Type one JSON value per line; end with Ctrl-D.");
     struct push push = {
         .options = options,
+        .ages = json_tree_new(),
         .batch = {.client = client, .max_wait_s = options_number(options, OPT_MAX_WAIT, INT64_MAX)},
         .from = {options_number(options, OPT_FROM_LINE, 1),
                  options_number(options, OPT_FROM_ITEM, 1)},
@@ -244,10 +262,13 @@ bool command_push(struct client *client, const struct options *options)
                                      .from_line = push.from.line,
                                      .before_read = push_before_read,
                                      .context = &push.batch};
+    interrupt_defer();
     bool done = push_all(&push);
     push_input_free(&push.input);
     push_batch_free(&push.batch);
+    json_object_put(push.ages);
     close(fd);
     push_report(&push);
+    interrupt_deliver();
     return done;
 }

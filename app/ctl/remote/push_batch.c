@@ -1,10 +1,8 @@
 /* A request that is refused with 4xx has stored nothing, so it can be split or sent again. */
 #include "ctl/remote/push_batch.h"
 
+#include "ctl/remote/interrupt.h"
 #include "ctl/remote/terminal.h"
-
-#include <signal.h>
-#include <time.h>
 
 static const char *place_text(struct arena *arena, struct place place)
 {
@@ -70,8 +68,7 @@ static bool batch_settle(struct push_batch *batch, const struct batch_item *item
     return stored == count || terminal_error("stopped after line %s", last);
 }
 
-/* Waits after a 429 for as long as the broker asks. False: give up. SIGINT and SIGTERM end the wait
- * and not the process, which can then say where to continue. */
+/* Waits after a 429 for as long as the broker asks. False: give up. */
 static bool batch_wait(struct push_batch *batch, struct place place, int64_t *waited_s)
 {
     struct client *client = batch->client;
@@ -79,20 +76,14 @@ static bool batch_wait(struct push_batch *batch, struct place place, int64_t *wa
     if (seconds > batch->max_wait_s - *waited_s)
         return false;
     *waited_s += seconds;
-    sigset_t stops, before;
-    sigemptyset(&stops);
-    sigaddset(&stops, SIGINT);
-    sigaddset(&stops, SIGTERM);
-    sigprocmask(SIG_BLOCK, &stops, &before);
     const char *line = place_text(&client->arena, place);
     if (!batch->has_waited)
         terminal_note("queenctl: line %s: %s; waiting until the broker accepts more", line,
                       client->error.text);
     batch->has_waited = true;
     terminal_progress("Pushed %lld, waiting at line %s", batch->pushed, line);
-    bool interrupted = sigtimedwait(&stops, NULL, &(struct timespec){.tv_sec = seconds}) > 0;
-    sigprocmask(SIG_SETMASK, &before, NULL);
-    return !interrupted;
+    interrupt_wait(-1, seconds);
+    return true;
 }
 
 /* A refused request is halved until it fits or the bad item is alone. After a 429 the size grows
@@ -103,6 +94,8 @@ static bool batch_send_all(struct push_batch *batch)
     int64_t waited_s = 0;
     for (size_t first = 0; first < batch->count;) {
         const struct batch_item *items = &batch->items[first];
+        if (interrupt_pending())
+            return batch_report_stop(batch, items->place, "interrupted");
         size_t count = step < batch->count - first ? step : batch->count - first;
         long status = batch_send(batch, items, count) ? 0 : batch->client->status;
         if ((status == 400 || status == 413) && count > 1) {

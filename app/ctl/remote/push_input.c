@@ -1,6 +1,7 @@
 /* Finds where each value ends, by its brackets and quotes. wire/json.h then validates it. */
 #include "ctl/remote/push_input.h"
 
+#include "ctl/remote/interrupt.h"
 #include "wire/json_field.h"
 
 #include <errno.h>
@@ -24,8 +25,9 @@ static void input_read(struct push_input *in)
     buf_reserve(&in->text, READ_BYTES);
     if (in->text.n > VALUE_MAX_BYTES)
         (void)err_set(&in->failure, "longer than 192 MiB");
-    else if (in->before_read(in->context) &&
-             (got = read(in->fd, in->text.p + in->text.n, READ_BYTES)) < 0)
+    else if (!in->before_read(in->context) || !interrupt_wait(in->fd, -1))
+        (void)err_set(&in->failure, "interrupted");
+    else if ((got = read(in->fd, in->text.p + in->text.n, READ_BYTES)) < 0)
         (void)err_set(&in->failure, "%s", strerror(errno));
     in->ended = got <= 0;
     in->failed = got < 0;
@@ -54,10 +56,9 @@ static bool byte_among(int byte, const char *set)
     return byte > 0 && strchr(set, byte) != NULL;
 }
 
-/* The length up to the end of the input or the first byte of `stops`. */
-static size_t input_measure_until(struct push_input *in, const char *stops)
+/* The length up to the end of the input or the first byte of `stops`, and at least `length`. */
+static size_t input_measure_until(struct push_input *in, size_t length, const char *stops)
 {
-    size_t length = 0;
     for (int byte; (byte = input_peek(in, length)) != EOF && !byte_among(byte, stops);)
         length++;
     return length;
@@ -78,8 +79,10 @@ static size_t input_pass_string(struct push_input *in, size_t at)
 /* Stops early at a bracket that cannot open there, so that a cut line does not swallow the rest. */
 static size_t input_measure_value(struct push_input *in)
 {
-    if (!byte_among(input_peek(in, 0), "{[\""))
-        return input_measure_until(in, " \t\r\n,]");
+    int first = input_peek(in, 0);
+    /* What clings to a string makes it invalid, so the key of a damaged object is no payload. */
+    if (!byte_among(first, "{["))
+        return input_measure_until(in, first == '"' ? input_pass_string(in, 0) : 0, " \t\r\n,]");
     size_t length = 0, depth = 0;
     int previous = ',';
     for (int byte; (length == 0 || depth > 0) && (byte = input_peek(in, length)) != EOF;) {
@@ -164,7 +167,7 @@ static bool line_is_unfinished(struct slice line, const struct err *err)
 enum input_status push_input_line(struct push_input *in, struct input_value *out, struct err *err)
 {
     for (input_skip_blanks(in); input_peek(in, 0) != EOF; input_skip_blanks(in)) {
-        size_t length = input_measure_until(in, "\n");
+        size_t length = input_measure_until(in, 0, "\n");
         if (in->line + 1 < in->from_line) {
             input_consume(in, length);
             continue;
@@ -180,36 +183,48 @@ enum input_status push_input_line(struct push_input *in, struct input_value *out
     return input_end(in, out, err);
 }
 
-/* Passes white space, commas and the brackets of the outermost array. False at the end. */
-static bool input_skip_to_value(struct push_input *in)
+/* Passes white space and the punctuation of the outermost array. Returns the next byte, which is
+ * a comma or a bracket only if it is out of place. Outside of an array, commas are optional. */
+static int input_skip_to_value(struct push_input *in)
 {
     for (;; input_consume(in, 1)) {
         input_skip_blanks(in);
         int byte = input_peek(in, 0);
-        if (byte == '[' && in->array_line == 0) {
+        bool inside = in->array_line != 0;
+        if (byte == '[' && !inside) {
             in->array_line = in->line + 1;
             in->elements = 0;
-        } else if (byte == ']' && in->array_line != 0) {
+            in->after = AFTER_BRACKET;
+        } else if (byte == ']' && inside && in->after != AFTER_COMMA) {
             in->array_line = 0;
-        } else if (byte != ',') {
-            return byte != EOF;
+        } else if (byte == ',' && (!inside || in->after == AFTER_VALUE)) {
+            in->after = AFTER_COMMA;
+        } else {
+            return byte;
         }
     }
 }
 
 enum input_status push_input_value(struct push_input *in, struct input_value *out, struct err *err)
 {
-    while (input_skip_to_value(in)) {
+    while (input_skip_to_value(in) != EOF) {
+        if (in->array_line != 0 && in->after == AFTER_VALUE && in->line + 1 >= in->from_line) {
+            *out = (struct input_value){.line = in->line + 1};
+            (void)err_set(err, "expected ',' or ']' at column %lld", in->column + 1);
+            return INPUT_FAILED;
+        }
         size_t length = input_measure_value(in);
         if (input_take(in, length > 0 ? length : 1, out, err)) {
             out->element = in->array_line != 0 ? ++in->elements : 0;
+            in->after = AFTER_VALUE;
             return INPUT_VALUE;
         }
         if (in->failed || out->line >= in->from_line)
             return INPUT_FAILED;
         if (in->array_line == out->line)
             in->array_line = 0;
-        input_consume(in, input_measure_until(in, "\n"));
+        in->after = AFTER_BRACKET;
+        input_consume(in, input_measure_until(in, 0, "\n"));
     }
     return input_end(in, out, err);
 }

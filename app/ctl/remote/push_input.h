@@ -18,6 +18,7 @@ struct push_input {
     long long line, column; /* of that byte, from 0 */
     long long array_line;   /* where the open array began, from 1; 0 = none is open */
     long long elements;     /* of that array so far */
+    enum { AFTER_BRACKET, AFTER_VALUE, AFTER_COMMA } after; /* what came last in that array */
     bool ended, failed;
     struct err failure;
 };

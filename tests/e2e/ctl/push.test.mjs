@@ -60,6 +60,10 @@ describe('queenctl push', { concurrency: 4 }, () => {
             ['[1,{"payload":2}]', /item 2\): this value looks like a push item/],
             ['{"payload":1}\n{"order":2}', /line 2: .*must have a payload/],
             ['{"payload":1}\n{"payload":2,"queue":"other"}', /line 2: .*queue "other"/],
+            ['[1 2]', /item 2\): expected ',' or '\]' at column 4/],
+            ['[1,,2]', /item 2\): .* at column 4/],
+            ['[1,]', /item 2\): .* at column 4/],
+            ['[1,\n"order": 2}]', /line 2: .* at column 8/],
             ['[{"payload":1},\n', /ends inside the array that begins on line 1/],
             ['[{"payload":1},{"payload":tru}]', /line 1 \(item 2\): .* at column 30/],
             ['{"payload":1}\n{\n"payload": 2,\n}', /line 2: .* at line 4 column 1/],
@@ -127,6 +131,19 @@ describe('queenctl push', { concurrency: 4 }, () => {
         assert.match(refused.out + refused.err, /Pushed 1,[^]*item 2\): .*no key/);
     });
 
+    it('keeps the order of the hits of a search, or says how to', async () => {
+        const source = unique(), ids = ['a', 'b', 'c'];
+        for (const partition of ['Default', 'later']) await c.queen.push(source, ids, partition);
+        const { out } = await ctl(['search', source, '--text', 't', '--json']);
+        assert.match((await pushItems(unique(), out, [], { warns: true })).err, /warning: .*newest first; tac/);
+        const step = await c.queen.get(`/api/v1/messages/search?queue=${source}&text=t`);
+        for (const input of [out.split('\n').reverse().join('\n'), step.text]) {
+            const target = unique();
+            await pushItems(target, input);
+            assert.deepEqual(await stored(target, 'transactionId'), ids);
+        }
+    });
+
     it('streams an array that is far larger than its memory', async (t) => {
         const queue = unique(), skipped = 64 * 1024;
         const push = start(c, ['push', queue, '--items', '--from-item', `${skipped + 1}`]);
@@ -171,7 +188,33 @@ describe('queenctl push', { concurrency: 4 }, () => {
         push.child.stdin.end('3\n');
         await until(() => push.err.includes('waiting'), 'the note', 60000);
         push.child.kill('SIGINT');
-        assert.equal((await push.ended).code, 3);
-        assert.match(push.err, /--from-line 1/);
+        await push.ended;
+        assert.match(`${push.child.signalCode} ${push.err}`, /^SIGINT [^]*interrupted[^]*--from-line 1\n/);
+    });
+
+    it('resumes exactly after an interrupt during a request', async (t) => {
+        const queue = unique(), input = JSON.stringify(upTo(1500));
+        const url = await startRelay(t, c.instance.url, () => !push.child.kill('SIGTERM'));
+        const push = start(c, ['push', queue, '--items', '--url', url]);
+        push.child.stdin.end(input);
+        await push.ended;
+        assert.equal(push.child.signalCode, 'SIGTERM');
+        const resume = /continue with (.*)|may or may not/.exec(push.err);
+        assert.ok(resume, push.err);
+        if (!resume[1]) return t.skip('the broker took longer than push waits');
+        await pushItems(queue, input, resume[1].split(' '));
+        assert.deepEqual(await stored(queue), upTo(1500));
+    });
+
+    it('stores no half line after an interrupt, and never resumes before --from-line', async (t) => {
+        for (const [from, input, expected] of [[1, '1\n2', 2], [900000, '1\n'.repeat(500000), 900000]]) {
+            const queue = unique(), push = start(c, ['push', queue, '--from-line', `${from}`]);
+            t.after(() => push.child.kill('SIGKILL'));
+            await new Promise((resolve) => push.child.stdin.write(input, resolve));
+            if (from === 1) await until(async () => (await popAll(queue)).status === 200, 'the first line', 60000);
+            push.child.kill('SIGINT');
+            assert.match((await push.ended).err, new RegExp(`--from-line ${expected}\n`));
+            if (from === 1) assert.deepEqual(await stored(queue), [1]);
+        }
     });
 });
