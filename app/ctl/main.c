@@ -98,7 +98,7 @@ static const struct command commands[] = {
     {"end-lease", "QUEUE --group GROUP --partition NAME [--dry-run] [--yes]",
      "End the lease of a dead consumer, so that its messages are delivered again now.",
      remote_command},
-    {"pause", "QUEUE [--group GROUP] [--override]",
+    {"pause", "QUEUE [--group GROUP] [--override] [--yes]",
      "Stop delivering from a queue, or to one group. Pushes and acks continue.", remote_command},
     {"resume", "QUEUE [--group GROUP] [--override]", "End the pause of a queue, or of one group.",
      remote_command},

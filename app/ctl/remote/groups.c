@@ -24,15 +24,21 @@ static bool seek_call(struct client *client, const struct options *options, bool
     return client_call(client, "POST", body);
 }
 
-bool group_find(struct client *client, const struct options *options, struct json_value *group)
+bool group_look_up(struct client *client, const struct options *options, struct json_value *group)
 {
     client_path(client, "consumer-groups?count=true&queue=:&consumerGroup=:", options->queue,
                 options->value[OPT_GROUP]);
     if (!client_call(client, "GET", NULL))
         return false;
     *group = answer_first(client->answer, "groups");
-    return json_present(*group) ||
-           (client_require_queue(client, options->queue) &&
+    return json_present(*group) || client_require_queue(client, options->queue);
+}
+
+static bool group_find(struct client *client, const struct options *options,
+                       struct json_value *group)
+{
+    return group_look_up(client, options, group) &&
+           (json_present(*group) ||
             client_not_found(client, "consumer group", options->value[OPT_GROUP]));
 }
 

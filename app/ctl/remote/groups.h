@@ -5,8 +5,9 @@
 #include "ctl/remote/client.h"
 
 /* Finds --group in the queue's listing, because a seek or a pause would accept a misspelled name.
- * This also fails on a broker too old to know dryRun, whose listing has no `groups`. */
-MUST_CHECK bool group_find(struct client *client, const struct options *options,
-                           struct json_value *group);
+ * `group` is JSON_ABSENT for an unknown one, and on a broker too old to know dryRun, whose listing
+ * has no `groups`. An unknown queue is an error. */
+MUST_CHECK bool group_look_up(struct client *client, const struct options *options,
+                              struct json_value *group);
 
 #endif

@@ -29,6 +29,10 @@ static bool add_announce(struct arena *arena, const struct options *options,
     terminal_note("Messages to skip: 1. To deliver again: %lld. Leases to end: %d.",
                   batch > 0 ? batch - 1 : 0, leased && ends_lease);
     const char *doubt = why_cursor_doubt(arena, cursor);
+    /* The group may have moved on since why suggested the command. */
+    if (doubt == NULL && answer_int(cursor, "attempts") <= leased &&
+        answer_int(cursor, "expiries") == 0 && !answer_has(cursor, "lastError"))
+        doubt = "it has not failed yet";
     if (doubt != NULL)
         terminal_note("This may be the wrong message: %s.", doubt);
     if (leased && !ends_lease)

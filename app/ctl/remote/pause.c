@@ -1,13 +1,27 @@
 /* queenctl pause and resume, for a queue or for one of its groups. */
+#include "base/exit_code.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/groups.h"
 #include "ctl/remote/queue_options.h"
 #include "ctl/remote/terminal.h"
 
+/* A group can be paused before its first pop, but the name is more likely to be misspelled. */
+static bool pause_unknown_group(struct client *client, const struct options *options, bool paused)
+{
+    const char *name = options->value[OPT_GROUP];
+    if (!paused)
+        return client_not_found(client, "consumer group", name);
+    terminal_note("%s has no group %s. The pause would hold a group of that name once it starts.",
+                  options->queue, name);
+    client->exit_code = CTL_NOT_FOUND;
+    return terminal_confirm(options->value[OPT_YES]);
+}
+
 static bool pause_group(struct client *client, const struct options *options, bool paused)
 {
     struct json_value group;
-    if (!group_find(client, options, &group))
+    if (!group_look_up(client, options, &group) ||
+        (!json_present(group) && !pause_unknown_group(client, options, paused)))
         return false;
     client_path(client, "consumer-groups/:/queues/:/:", options->value[OPT_GROUP], options->queue,
                 paused ? "pause" : "resume");

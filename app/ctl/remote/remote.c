@@ -16,7 +16,7 @@
 #define INPUT    (OPT(ITEMS) | OPT(FROM_LINE) | OPT(FROM_ITEM) | OPT(ID_PREFIX) | OPT(NEW_IDS))
 #define CRITERIA (OPT(TRANSACTION_ID) | OPT(HEADER) | OPT(TEXT) | OPT(FROM) | OPT(TO))
 #define TIMING   (OPT(CRON) | OPT(EVERY) | OPT(TIMEZONE))
-/* These commands never ask, but a script may add --yes to whatever why suggests. */
+/* Only pause can ask, but a script may add --yes to whatever why suggests. */
 #define SETTING (OPT(OVERRIDE) | OPT(YES))
 
 static const struct remote {

@@ -69,8 +69,9 @@ describe('queenctl remedies', { concurrency: 4 }, () => {
         const between = await why(queue, ['configure', 'dlq add']);
         await take('poison');
         assert.match((await ctl(['dlq', 'add', queue, '-g', 'g', '-p', 'Default', '-y'], { code: 1 })).err, /--end-lease[^]*409/);
-        assert.match((await between.paste(1, '--yes')).err, /Ended a lease/);
+        assert.match((await between.paste(1, '--yes')).err, /Leases to end: 1\.\nEnded a lease/);
         await take('b');
+        assert.match((await between.paste(1, '--dry-run')).err, /transaction b[^]*wrong message: it has not failed/);
     });
 
     it('shows the last error, and offers to skip only the message that failed', async () => {
@@ -114,5 +115,16 @@ describe('queenctl remedies', { concurrency: 4 }, () => {
         await paste(1);
         await c.queen.take(queue, ['b'], G);
         for (const args of [['pause', name], ['pause', '-g', 'misspelled', '--', queue], ['configure', name]]) await ctl(args, { code: 5 });
+    });
+
+    it('pauses a group before its first pop only if that is confirmed', async () => {
+        const queue = await queueOf(['a']);
+        assert.match((await ctl(['pause', queue, '-g', 'g'], { code: 5 })).err, /has no group g[^]*--yes/);
+        await ctl(['resume', queue, '-g', 'g', '--yes'], { code: 5 });
+        await ctl(['pause', queue, '-g', 'g', '--yes']);
+        const { paste } = await why(queue, ['resume']);
+        await c.queen.nothing(queue, G);
+        await paste(0);
+        await c.queen.take(queue, ['a'], G);
     });
 });
