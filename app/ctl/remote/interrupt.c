@@ -18,8 +18,8 @@ static void interrupt_note(int number)
 
 static void interrupt_catch(int number)
 {
-    struct sigaction before, action = {.sa_handler = interrupt_note,
-                                       .sa_flags = (int)(SA_RESTART | SA_RESETHAND)};
+    struct sigaction before,
+        action = {.sa_handler = interrupt_note, .sa_flags = (int)(SA_RESTART | SA_RESETHAND)};
     if (sigaction(number, NULL, &before) == 0 && before.sa_handler != SIG_IGN)
         sigaction(number, &action, NULL);
 }

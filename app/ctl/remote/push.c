@@ -179,8 +179,9 @@ static bool push_value(struct push *push, const struct input_value *value)
     struct shape shape;
     struct err err;
     bool readable = shape_read(value->json, &shape, &err);
+    /* Its last line is where a run resumes that was interrupted behind a list. */
     if (shape.kind == SHAPE_LIST && value->line < push->from.line &&
-        value->last_line >= push->from.line) {
+        value->last_line > push->from.line) {
         push->place = (struct place){value->line, 1};
         return push_stop(push, "--from-line points into this list; use --from-item to skip items");
     }

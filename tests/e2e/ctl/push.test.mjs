@@ -206,6 +206,16 @@ describe('queenctl push', { concurrency: 4 }, () => {
         assert.deepEqual(await stored(queue), upTo(1500));
     });
 
+    it('resumes behind a pretty-printed list that was pushed whole', async (t) => {
+        const queue = unique(), input = pretty({ items: [{ payload: 1 }] }), push = start(c, ['push', queue, '--items']);
+        t.after(() => push.child.kill('SIGKILL'));
+        push.child.stdin.write(input);
+        await until(async () => (await popAll(queue)).status === 200, 'the item', 60000);
+        push.child.kill('SIGINT');
+        await pushItems(queue, `${input}\n{"payload":2}`, /continue with (.*)/.exec((await push.ended).err)[1].split(' '));
+        assert.deepEqual(await stored(queue), [1, 2]);
+    });
+
     it('stores no half line after an interrupt, and never resumes before --from-line', async (t) => {
         for (const [from, input, expected] of [[1, '1\n2', 2], [900000, '1\n'.repeat(500000), 900000]]) {
             const queue = unique(), push = start(c, ['push', queue, '--from-line', `${from}`]);
