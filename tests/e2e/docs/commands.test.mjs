@@ -19,7 +19,7 @@ const PAGES = {
     'README.md': { sh: 4, text: 2, python: 1 },
     'docs/concepts.md': { '': 1, sh: 2, text: 2 },
     'docs/transactions.md': { sh: 9, text: 8, sql: 2 },
-    'docs/queues.md': { sh: 3, text: 3 },
+    'docs/queues.md': { sh: 5, text: 5 },
 };
 
 /* The sh blocks, each with the output that the page shows for it. */
@@ -160,7 +160,7 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
         assert.deepEqual(json.messages.map((m) => [m.transactionId, m.data]), [['order-42', { id: 42 }]]);
     });
 
-    it('docs/queues.md: options and an ephemeral queue', async (t) => {
+    it('docs/queues.md: options, pauses, limits and an ephemeral queue', async (t) => {
         await assertOutputs(t, commandsOf('docs/queues.md'), instance.url);
     });
 
