@@ -1,5 +1,4 @@
 // The steps that pause and limit groups, and the pops that wait or compete for room.
-import { sleep } from '../queen.mjs';
 import { someLimits } from './options.mjs';
 import { claim, expectClaims, partitionPath, popTarget, push, queuePath, receive, WAIT } from './steps_deliver.mjs';
 import { expectBacklogs } from './steps_operate.mjs';
@@ -75,7 +74,7 @@ async function pushToPoll(t, cursor, meanwhile) {
     const target = popTarget(isOnlyChoice ? queuePath(t) : partitionPath(t, log), group, { ...parameters, ...WAIT });
     const poll = receive(t, target);
     poll.catch(() => {}); // reported below, unless another request fails first
-    await sleep(10); // the result is the same if the poll is not parked yet
+    await expectBacklogs(t); // gives the poll time to park, but the result is the same if it has not
     if (meanwhile) await onSomeHost(t, meanwhile);
     await push(t, [{ log, id: `m${++t.lastBody}`, body: `${t.name}${t.lastBody}` }]);
     t.model.saw(`waiting poll: ${flow.hold ?? 'not held'}`);
