@@ -19,7 +19,7 @@ as $$
         cross join lateral queen.log_partition_v1(k.id) as p
         left join lateral queen.log_cursors_v1(row(p.*)) as c on c.consumer_group = p_group
         cross join lateral (select queen.group_seek_target_v1(row(p.*), p_moment) as target offset 0) as t
-        cross join lateral queen.group_move_v1(row(p.*), c.committed, t.target) as m
+        cross join lateral queen.group_move_v1(row(p.*), coalesce(c.committed, -1), t.target) as m
         where q.name = p_queue
     )
     select json_build_object('success', true, 'dryRun', true, 'partitions', count(*),

@@ -23,10 +23,10 @@ create function pg_temp.remove(p_group text, p_metadata boolean) returns text la
 -- 600 partitions have a message from before the groups subscribed, and 100 of them one from after.
 select pg_temp.push_all('old', 600);
 select pg_temp.upkeep();
-select pg_temp.pop('big', 'w', p_group => g, p_mode => 'new') from unnest('{moved,kept,gone}'::text[]) as g;
+select pg_temp.pop('big', 'w', p_group => g, p_mode => 'new') from unnest('{moved,kept,gone,back}'::text[]) as g;
 select pg_temp.upkeep();
 select pg_temp.push_all('new', 100);
-select pg_temp.pop('big', 'w', 100, 30, g, p_auto => true) from unnest('{moved,kept,gone}'::text[]) as g \g /dev/null
+select pg_temp.pop('big', 'w', 100, 30, g, p_auto => true) from unnest('{moved,kept,gone,back}'::text[]) as g \g /dev/null
 select pg_temp.upkeep();
 select cmp_ok((select count(*) from queen.log_consumers where consumer_group = 'moved'), '<', 600::bigint, 'some cursors are not made');
 
@@ -34,9 +34,13 @@ select is(pg_temp.predicted('gone', true), '70 0 true', 'a group in mode new wou
 select matches(pg_temp.predicted('kept', false), '^0 [3-9]\d false$', 'beyond 500 resting partitions with older messages, why gives an upper bound');
 select is(pg_temp.remove('gone', true), '70 0 in 4', 'the steps of a removal add up');
 select is(pg_temp.remove('kept', false), '0 30 in 4', 'and are exact where why is not');
+update queen.consumer_groups_metadata set subscription_timestamp = 'epoch' where consumer_group = 'back';
+select is(pg_temp.predicted('back', false), '0 630 true', 'an earlier subscription also moves the cursors that are not made');
+select is(pg_temp.remove('back', false), '0 630 in 4', 'in every step');
 
 select is(queen.group_seek_preview_v1('moved', 'big', '', 'epoch')::json ->> 'redelivered', '630', 'the preview of a seek counts cursors that are not made');
 select is(queen.group_seek_v2('moved', 'big', null, false, '1970-01-01Z')::text, '(600,0,630)', 'and so does the seek');
+select is(queen.group_seek_preview_v1('unknown', 'big', '', 'epoch')::json ->> 'redelivered', '0', 'a new group has consumed nothing');
 
 update queen.log_consumers set committed = 99 where consumer_group = 'moved' and partition_id = pg_temp.pid('big', 'p1');
 select is(queen.group_seek_v2('moved', 'big', 'p1', false, '1970-01-01Z')::text, '(1,0,2)', 'a position beyond the end redelivers only what is stored');
