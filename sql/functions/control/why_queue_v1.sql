@@ -10,10 +10,11 @@
 -- Algorithm:  a group holds back the messages that every other group has consumed: in each partition, its
 --             distance to the second slowest cursor.
 --             The database knows nothing of polls, but a running consumer takes what is ready. So a group is idle
---             only if it has left a ready message alone for an hour, and has done nothing else in that time.
+--             only if it has left a ready message alone for an hour, and has done nothing else in that time,
+--             here or on a queue that comes first.
 --             The hour starts again when maintenance, a pause or the window of a rate ends.
--- Tables:     those of why_cursors_v2, why_summary_v1, why_removals_v1, groups_idle_v1 and queue_load_v1;
---             consumer_groups_metadata, system_state (read)
+-- Tables:     those of why_cursors_v2, why_summary_v1, why_removals_v1, why_outranked_v1, groups_idle_v1 and
+--             queue_load_v1; consumer_groups_metadata, system_state (read)
 -- Locks:      none
 drop function if exists queen.why_queue_v1(text, text, text, int, int);
 create or replace function queen.why_queue_v1(p_queue text, p_group text, p_partition text, p_limit int, p_offset int,
@@ -70,7 +71,8 @@ begin
                    min(c.ready_at), max(c.active_at), max(c.lease_expires_at), v_delivering_since, v_queue.reopened_at,
                    max(c.active_at) + queen.rate_window_v1(v_queue),
                    (select m.created_at from queen.consumer_groups_metadata m
-                    where m.queue_id = v_queue.id and m.consumer_group = c.consumer_group)) as idle
+                    where m.queue_id = v_queue.id and m.consumer_group = c.consumer_group))
+                   and not queen.why_outranked_v1(v_queue, c.consumer_group, c_quiet_since) as idle
         from counted c
         group by c.consumer_group
         having sum(c.cursors) > 0

@@ -102,6 +102,22 @@ describe('removing groups and moving cursors', { concurrency: 4 }, () => {
         assert.equal(await offersRemoval(queue), false);
     });
 
+    it('does not offer it while a queue of higher priority keeps the consumer busy', async () => {
+        const namespace = unique();
+        const [low, high] = [await filled({ namespace }), await filled({ namespace, priority: 9, enforce: ['priority'] })];
+        const pop = async (parameters) => assert.equal((await c.queen.get(`/api/v1/pop${query({ ...G, namespace, ...parameters })}`)).status, 200);
+        const age = async () => { for (const queue of [low, high]) await ageGroup(c.instance, queue, 'g'); };
+        await pop({ leaseSeconds: 10000 });
+        await age();
+        assert.equal(await offersRemoval(low), false);
+        await age();
+        assert.equal(await offersRemoval(low), true);
+        await pop({ batch: 3, autoAck: true });
+        assert.equal(await offersRemoval(low), false);
+        await rest(high, 0);
+        assert.equal(await offersRemoval(low), false);
+    });
+
     const subscriptions = {
         all: [() => ({ subscriptionMode: 'all' }), [0, 8], [0, 8]],
         new: [() => ({ subscriptionMode: 'new' }), [2, 0], [0, 5]],
