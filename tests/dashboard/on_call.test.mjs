@@ -155,12 +155,12 @@ describe('dashboard on call', () => {
         await queen.push('haystack', Array.from({ length: 120 }, (_, i) => `needle-${i}`));
         const search = { queue: 'haystack', text: 'needle' }, isStep = (request) => request.url().includes('messages/search');
 
-        /* The next step is held back on its way, so that only the page can end it. */
+        /* The next step is held back on its way, so that only the page can end it. The wait is shorter than the page's own timeout. */
         async function abandonStep(abandon) {
             await page.route('**/messages/search*', () => {}, { times: 1 });
             await Promise.all([page.waitForRequest(isStep), ui.press('Continue')]);
             await ui.sees('Searching.');
-            await Promise.all([page.waitForEvent('requestfailed', isStep), abandon()]);
+            await Promise.all([page.waitForEvent('requestfailed', { predicate: isStep, timeout: 50000 }), abandon()]);
         }
 
         await ui.visit('search', search);
