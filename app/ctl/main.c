@@ -82,8 +82,11 @@ static const struct command commands[] = {
      "Explain why messages are not moving, show the blocking ones, and suggest a remedy.",
      remote_command},
     {"push", "QUEUE [FILE] [--partition NAME] [--items] [--id-prefix TEXT] [--from-line N]",
-     "Push JSON Lines from FILE or stdin. Each line is a payload, or with --items a push item.\n"
-     "--id-prefix makes ids from line numbers, so that a repeated run is deduplicated.",
+     "Push JSON Lines from FILE or stdin. Each line is a payload.\n"
+     "--items reads push items, arrays, pretty-printed JSON and the --json output of\n"
+     "dlq list, tail and search. --from-item N starts at the Nth item of the first line.\n"
+     "--id-prefix makes ids from line numbers, so that a repeated run is deduplicated.\n"
+     "--new-ids ignores the ids in the input. A full queue is waited for, up to --max-wait SECONDS.",
      remote_command},
     {"tail", "QUEUE [--partition NAME] [-n|--lines N] [-f|--follow]",
      "Show the last N messages (10), and optionally new ones. Takes no lease.", remote_command},
@@ -92,9 +95,30 @@ static const struct command commands[] = {
     {"unsubscribe", "QUEUE --group GROUP [--dry-run] [--yes]",
      "Remove a consumer group from a queue. Pops without a group are __QUEUE_MODE__.",
      remote_command},
+    {"end-lease", "QUEUE --group GROUP --partition NAME [--dry-run] [--yes]",
+     "End the lease of a dead consumer, so that its messages are delivered again now.",
+     remote_command},
+    {"pause", "QUEUE [--group GROUP] [--override]",
+     "Stop delivering from a queue, or to one group. Pushes and acks continue.", remote_command},
+    {"resume", "QUEUE [--group GROUP] [--override]", "End the pause of a queue, or of one group.",
+     remote_command},
+    {"configure", "QUEUE [OPTION=VALUE...] [--override]",
+     "Show a queue's options, or set some: maxDeliveries=2 maxConcurrency=4 rateLimit=100/60.\n"
+     "The value null restores the default. --override changes a protected queue.",
+     remote_command},
+    {"search", "[QUEUE] [--transaction-id ID] [--header NAME[:VALUE]] [--text TEXT] [--limit N]",
+     "Find messages, and show each group's state for them.\n"
+     "Filters: --partition, --from TIME, --to TIME.",
+     remote_command},
+    {"schedule", "list [QUEUE] [--limit N] [--after CURSOR] | show|set|delete QUEUE KEY",
+     "Manage recurring messages. delete takes --dry-run and --yes.\n"
+     "set needs --payload JSON, and --cron EXPRESSION [--timezone NAME] or --every SECONDS.\n"
+     "It takes --partition and --headers JSON, and replaces the whole schedule.",
+     remote_command},
     {"dlq", "list|reasons [QUEUE] | replay|purge|add QUEUE [--dry-run] [--yes]",
      "List, count by reason, replay or delete dead letters, or add a group's next message.\n"
      "Filters: --group, --partition, --reason, --from TIME, --to TIME; --limit, --offset.\n"
+     "add takes --end-lease for a message that is leased.\n"
      "Every consumer group of the queue receives a replayed message again.",
      remote_command},
     {"status", "[--json]", "Show processes, counters, the ack registry and the database.",
@@ -174,7 +198,7 @@ static void general_help(FILE *out)
     (void)fputs("\nCommands that work on the local instance must run as the instance's user.\n\n"
                 "Exit codes: 0 done; 1 failed, the reason is on stderr; 2 wrong usage;\n"
                 "3 the broker is unavailable, or (status) the database cannot be reached;\n"
-                "4 not authorised; 5 no such queue, partition or group.\n",
+                "4 not authorised; 5 no such queue, partition, group or schedule.\n",
                 out);
 }
 

@@ -8,8 +8,10 @@
 #include "wire/uri.h"
 
 #include <stdarg.h>
+#include <stdio.h>
 
 enum { CONNECT_TIMEOUT_S = 10, REQUEST_TIMEOUT_S = 300, ANSWER_MAX_BYTES = 1 << 30 };
+enum { NOTICE_MAX_BYTES = 4096 };
 
 static size_t client_receive(const char *bytes, size_t size, size_t count, void *context)
 {
@@ -20,18 +22,29 @@ static size_t client_receive(const char *bytes, size_t size, size_t count, void 
     return size * count;
 }
 
-/* Shows each distinct Queen-Warning once. */
+void client_say_once(struct client *client, const char *format, ...)
+{
+    char text[NOTICE_MAX_BYTES];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    if (json_object_object_get_ex(client->warnings, text, NULL))
+        return;
+    terminal_note("queenctl: %s", text);
+    json_tree_add(client->warnings, text, NULL);
+}
+
 static size_t client_receive_header(const char *line, size_t size, size_t count, void *context)
 {
     const struct slice name = SLICE_LITERAL("Queen-Warning:");
+    const struct slice protection = SLICE_LITERAL("is protected and was not changed");
     struct client *client = context;
     size_t length = size * count;
     if (length > name.n && strncasecmp(line, name.p, name.n) == 0) {
-        const char *text =
-            arena_cstr(&client->arena, slice_trim((struct slice){line + name.n, length - name.n}));
-        if (!json_object_object_get_ex(client->warnings, text, NULL))
-            terminal_note("queenctl: warning: %s", text);
-        json_tree_add(client->warnings, text, NULL);
+        struct slice text = slice_trim((struct slice){line + name.n, length - name.n});
+        client_say_once(client, "warning: %.*s", (int)text.n, text.p);
+        client->warned_protected |= memmem(text.p, text.n, protection.p, protection.n) != NULL;
     }
     return length;
 }
@@ -192,8 +205,8 @@ static bool client_read_answer(struct client *client)
         return true;
     if (client_route_unknown(client))
         return err_set(&client->error, "the broker has no such route; check --url and its version");
-    bool explained = json_present(answer_get(client->answer, "error"));
-    if (client->status == 403 && json_present(answer_get(client->answer, "detail")))
+    bool explained = answer_has(client->answer, "error");
+    if (client->status == 403 && answer_has(client->answer, "detail"))
         return err_set(&client->error, "%s (HTTP 403): %s",
                        answer_text(&client->arena, client->answer, "error"),
                        answer_text(&client->arena, client->answer, "detail"));
@@ -217,6 +230,7 @@ bool client_send(struct client *client, const char *method, struct slice body)
     buf_clear(&client->received);
     client->answer = (struct json_value){0};
     client->status = 0;
+    client->warned_protected = false;
 
     CURLcode result = curl_easy_perform(curl);
     long request_bytes = 0;
@@ -242,10 +256,23 @@ bool client_call(struct client *client, const char *method, struct json_object *
     return done || terminal_error("%s", client->error.text);
 }
 
+int64_t client_retry_after_s(const struct client *client)
+{
+    curl_off_t seconds = 0;
+    curl_easy_getinfo(client->curl, CURLINFO_RETRY_AFTER, &seconds);
+    return seconds > 0 ? seconds : 1;
+}
+
 bool client_not_found(struct client *client, const char *kind, const char *name)
 {
     client->exit_code = CTL_NOT_FOUND;
     return terminal_error("%s %s not found", kind, name);
+}
+
+bool client_wrong_usage(struct client *client, const char *reason)
+{
+    client->exit_code = CTL_USAGE;
+    return terminal_error("%s", reason);
 }
 
 bool client_require_queue(struct client *client, const char *queue)

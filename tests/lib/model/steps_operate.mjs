@@ -7,7 +7,6 @@ import { GROUPS } from './tenant.mjs';
 
 const READY_STATES = ['lease_expired', 'retrying', 'waiting', 'crash_loop'];
 
-const stateOf = ({ state, leasedUntil }) => (leasedUntil ? 'leased' : READY_STATES.includes(state) ? 'ready' : state);
 const messagePath = (t, log, id) => `/messages/${t.partitionIds.get(log)}/${encodeURIComponent(id)}`;
 const letterText = ({ cursor, message, body }) => `${cursor.name} ${message.id} ${body}`;
 const listedText = ({ consumerGroup, partition, transactionId, data }) => `${consumerGroup}/${partition} ${transactionId} ${data}`;
@@ -31,7 +30,7 @@ async function seekCursors(t, cursors, hours = t.random.pick([0, 2, 30, 200])) {
     const detail = `${cursors.map((cursor) => `${cursor.name}@${offsetOf(cursor)}`)}, ${hours} h ago`;
     const expected = { success: true, ...countMoves(cursors, offsetOf) };
     if (t.random.chance(0.3)) expectCounts(t, 'dry seek', detail, await t.call('POST', path, { ...target, dryRun: true }), expected);
-    expectCounts(t, 'seek', detail, await t.call('POST', path, target), expected);
+    expectCounts(t, 'seek', detail, await t.call('POST', `${path}?counts=true`, target), expected);
     for (const cursor of cursors) cursor.moveTo(offsetOf(cursor));
 }
 
@@ -40,7 +39,7 @@ export const seek = (t) => seekCursors(t, t.random.chance(0.2) ? t.model.cursors
 export async function clear(t) {
     const log = t.random.pick([...t.model.logs, undefined]);
     const expected = t.model.clear(log ? [log] : t.model.logs);
-    expectCounts(t, 'clear', log?.name ?? 'all', await t.call('DELETE', `/queues/${t.queue}/clear${query({ partition: log?.name })}`), expected);
+    expectCounts(t, 'clear', log?.name ?? 'all', await t.call('DELETE', `/queues/${t.queue}/clear${query({ partition: log?.name, counts: true })}`), expected);
 }
 
 /* The group's consumers keep running, and their next pop registers it again. */
@@ -50,7 +49,7 @@ export async function removeGroup(t) {
     const { skippedIfRemoved: skipped, redeliveredIfRemoved: redelivered } = groups.find(({ name }) => name === flow.group);
     const expected = t.model.removeGroup(flow);
     t.expect(`if ${flow.group} were removed`, { skipped, redelivered }, expected);
-    expectCounts(t, 'remove group', flow.group, await t.call('DELETE', `/consumer-groups/${flow.group}/queues/${t.queue}`), expected);
+    expectCounts(t, 'remove group', flow.group, await t.call('DELETE', `/consumer-groups/${flow.group}/queues/${t.queue}?counts=true`), expected);
     await popPartition(t, t.random.pick(t.model.cursorsOf(flow.group)));
 }
 
@@ -123,10 +122,18 @@ async function expectDeadLetters(t) {
     return messages;
 }
 
+/* The model does not predict the diagnosis crash_loop, which outranks a limit after an expired lease. */
+function stateOf(t, { consumerGroup, partition, state, leasedUntil }) {
+    if (leasedUntil) return 'leased';
+    const { batch, heldState } = t.model.cursorsOf(consumerGroup).find(({ log }) => log.name === partition);
+    if (state === 'crash_loop' && batch && ['max_concurrency', 'rate_limit'].includes(heldState)) return heldState;
+    return READY_STATES.includes(state) ? 'ready' : state;
+}
+
 export async function expectBacklogs(t) {
     const { partitions } = await t.call('GET', `/resources/queues/${t.queue}/why`);
     const behind = t.model.cursors.filter(({ head, log }) => head < log.end);
-    t.expect('backlogs', partitions.map((p) => `${p.consumerGroup}/${p.partition}@${p.head.offset} ${stateOf(p)}`).sort(),
+    t.expect('backlogs', partitions.map((p) => `${p.consumerGroup}/${p.partition}@${p.head.offset} ${stateOf(t, p)}`).sort(),
         behind.map(({ name, head, heldState }) => `${name}@${head} ${heldState}`).sort());
     for (const { heldState } of behind) t.model.saw(`why: ${heldState}`);
 }
