@@ -132,12 +132,17 @@ select pg_temp.fill('often', 0, pg_temp.rate(1000)), pg_temp.push('often', 'p', 
 select pg_temp.pop('often', 'w', 1, p_auto => true), pg_temp.pass('20 seconds') from generate_series(1, 170) \g /dev/null
 select ok((select cardinality(u.spent) <= 61 from queen.queues q, queen.group_usage_v1(q.id, 'g') as u where q.name = 'often')
           and pg_temp.room('often') = 'messages 830', 'many deliveries share few entries');
+select pg_temp.pop('often', 'w', 1, p_auto => true) \g /dev/null
+select clock_timestamp() as between, pg_temp.pop('often', 'w', 1, p_auto => true) \gset
+select cmp_ok((select u.spent_at[cardinality(u.spent_at)] from queen.queues q, queen.group_usage_v1(q.id, 'g') as u where q.name = 'often'),
+              '>=', :'between'::timestamptz, 'and none leaves the window early with an older one');
 
 -- Discovery. The restricted queues have the oldest messages.
 select pg_temp.fill('paused', 40, '{"namespace": "n", "paused": true}'), pg_temp.fill('capped', 40, '{"namespace": "n", "maxConcurrency": 1}'),
        pg_temp.fill('slow', 1, '{"namespace": "n"}' || pg_temp.rate(2)), pg_temp.fill('free', 3, '{"namespace": "n"}') \g /dev/null
 select is(pg_temp.discover('n', 12, 4), 'capped/p1:5 slow/p1:2 free/p1:5', 'each queue gives what it has room for');
 select is(pg_temp.discover('n', 1, 1), 'free/p2:1', 'and those without room are passed over');
+select is(pg_temp.room('slow'), 'rate_limit messages 0', 'a discovery pop uses up the rate');
 
 -- Cost
 create function pg_temp.reads(p_sql text) returns bigint language plpgsql as $$
