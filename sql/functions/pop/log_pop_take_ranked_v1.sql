@@ -15,7 +15,7 @@ declare
 begin
     for v_tier in
         select array_agg(r.id)
-        from (select q.id, case when queen.queue_enforces_v1(q.enforce, 'priority') then q.priority else 0 end as priority
+        from (select q.id, queen.queue_rank_v1(row(q.*)) as priority
               from queen.queues q where q.id = any (p_queue_ids)) as r
         group by r.priority order by r.priority desc
     loop
