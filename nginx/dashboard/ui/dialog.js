@@ -65,6 +65,10 @@ export function ask({ title, body, confirm, danger, run }) {
         return dialog.open;
     }
 
+    // Over a number that has the focus, the wheel would change it instead of scrolling.
+    form.onwheel = ({ target }) => {
+        if (target instanceof HTMLInputElement && target.type === 'number') target.blur();
+    };
     form.onsubmit = async (event) => {
         event.preventDefault();
         submit.disabled = true;
