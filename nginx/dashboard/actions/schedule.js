@@ -1,10 +1,10 @@
 // Creates, changes and deletes schedules.
-import { exists, get, path, put, remove } from '../core/api.js';
+import { exists, getWithText, path, put, remove } from '../core/api.js';
 import { localTime } from '../core/format.js';
-import { checkJson, jsonText } from '../core/json.js';
+import { checkJson, jsonText, memberSource } from '../core/json.js';
 import { ask } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
-import { choice, field, textField } from '../ui/parts.js';
+import { choice, field, formValues, textField } from '../ui/parts.js';
 
 /** @param {Partial<Api.Schedule>} schedule */
 function timingFields({ cron, timezone, everySeconds }) {
@@ -70,15 +70,17 @@ export function createSchedule(forQueue = '') {
 /** @param {Api.Schedule} schedule */
 export async function editSchedule({ queue, key }) {
     const route = path`schedules/${queue}/${key}`;
-    /** @type {Api.Schedule} */
-    const stored = await get(route);
+    /** @type {{answer: Api.Schedule, text: string}} */
+    const { answer: stored, text } = await getWithText(route);
     if (stored.decryptionError) throw new Error(`This host cannot read the payload, so saving would lose it: ${stored.decryptionError}`);
+    // The form indents JSON and drops a name's line breaks, so a field that the user left alone is sent as it is stored.
+    const exact = { partition: stored.partition, payload: memberSource(text, 'payload'), headers: stored.headers ? memberSource(text, 'headers') : '' };
+    const shown = formValues(el('form', '', scheduleFields(stored)));
     ask({
         title: `Schedule ${key} of ${queue}`,
         body: scheduleFields(stored),
         confirm: 'Save',
-        // The form's indentation is not added to a payload that the user left alone.
-        run: (values) => save(route, values.payload === jsonText(stored, 'payload', 2) ? { ...values, payload: jsonText(stored, 'payload') } : values),
+        run: (values) => save(route, { ...values, ...Object.fromEntries(Object.entries(exact).filter(([name]) => values[name] === shown[name])) }),
     });
 }
 

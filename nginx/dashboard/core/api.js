@@ -32,10 +32,11 @@ async function exchange(method, target, content, stop) {
     const headers = new Headers(body ? { 'Content-Type': 'application/json' } : {});
     if (token.get()) headers.set('Authorization', `Bearer ${token.get()}`);
     if (chosenTenant.get()) headers.set('X-Queen-Tenant', chosenTenant.get());
-    let response, answer;
+    let response, text, answer;
     try {
         response = await fetch(`api/v1/${target}`, { method, headers, body, cache: 'no-store', signal });
-        answer = parseJson(await response.text());
+        text = await response.text();
+        answer = parseJson(text);
     } catch {
         const doubt = method === 'GET' ? '' : ' The request may still have taken effect.';
         throw new ApiError(0, `The broker did not answer${response ? ` (HTTP ${response.status})` : ''}.${doubt}`);
@@ -44,7 +45,7 @@ async function exchange(method, target, content, stop) {
     if (!response.ok || answer.success === false) {
         throw new ApiError(response.status, [answer.error ?? `HTTP ${response.status}`, answer.detail ?? answer.message].filter(Boolean).join(': '));
     }
-    return { answer, warning: response.headers.get('Queen-Warning') };
+    return { answer, text, warning: response.headers.get('Queen-Warning') };
 }
 
 /** Announces the broker's warning to the page. @param {Parameters<typeof exchange>} parameters */
@@ -56,6 +57,9 @@ async function request(...parameters) {
 
 /** @param {string} target @param {Query} [query] @param {AbortSignal} [stop] */
 export const get = (target, query = {}, stop) => request('GET', target + queryText(query), undefined, stop);
+
+/** For a caller that sends a part of the answer back. @param {string} target */
+export const getWithText = (target) => exchange('GET', target);
 
 /** @param {string} target */
 export const exists = (target) => get(target).then(() => true, (error) => (error.status === 404 ? false : Promise.reject(error)));

@@ -25,6 +25,20 @@ export function jsonText(holder, key, indent = 0) {
     return JSON.stringify(withSource.call(holder, key, holder[key] ?? null), withSource, indent);
 }
 
+/** A member of a JSON object, exactly as it is written. Parsing would reorder keys and drop repeated ones.
+ * @param {string} text a valid object @param {string} key */
+export function memberSource(text, key) {
+    let depth = 0, start = -1, previous = '';
+    for (const { 0: token, index } of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\]:,]/g)) {
+        if (depth === 1 && start >= 0 && (token === ',' || token === '}')) return text.slice(start, index);
+        if (depth === 1 && token === ':' && previous === JSON.stringify(key)) start = index + 1;
+        if (token === '{' || token === '[') depth++;
+        if (token === '}' || token === ']') depth--;
+        previous = token;
+    }
+    throw new Error(`The answer has no ${key}.`);
+}
+
 /** Throws unless the user's text is one JSON value. @param {string} label @param {string} text */
 export function checkJson(label, text) {
     try {
