@@ -1,5 +1,5 @@
 // Remedies for the messages at the head of one partition, for one group.
-import { get, path, post } from '../core/api.js';
+import { ApiError, get, path, post } from '../core/api.js';
 import { count, groupName, number } from '../core/format.js';
 import { isAdmin } from '../core/session.js';
 import { ask, show } from '../ui/dialog.js';
@@ -15,6 +15,7 @@ const LEASE_WARNING = 'A consumer may still be working on the leased messages. I
 export async function endLease(queue, { consumerGroup, partition }) {
     const route = path`consumer-groups/${consumerGroup}/queues/${queue}/partitions/${partition}/end-lease`;
     const plan = await post(route, { dryRun: true });
+    if (!plan.ended) throw new Error('The lease has already ended.');
     ask({
         title: `End the lease of ${groupName(consumerGroup)} on ${partition}?`,
         body: [cursorEffects(plan), notice('warn', `${LEASE_WARNING} The lease counts as expired, also for maxDeliveries.`)],
@@ -29,7 +30,7 @@ export async function endLease(queue, { consumerGroup, partition }) {
 
 /** The page may be seconds old, so the counts come from a new look at the cursor.
  * @param {string} queue @param {Api.Cursor} shown @param {string} transactionId of its next message */
-export async function deadLetterHead(queue, { partition, partitionId, consumerGroup }, transactionId) {
+export async function deadLetterHead(queue, { partition, partitionId, consumerGroup }, transactionId, reason = 'Moved by an operator') {
     /** @type {Api.Why} */
     const { partitions: [cursor] } = await get(path`resources/queues/${queue}/why`, { consumerGroup, partition });
     if (cursor?.head?.transactionId !== transactionId) throw new Error('The group has moved past this message.');
@@ -42,13 +43,20 @@ export async function deadLetterHead(queue, { partition, partitionId, consumerGr
                 + 'You can replay it later.'),
             cursorEffects({ skipped: 1, redelivered: leasedUntil ? Math.max(batchSize - 1, 0) : 0 }),
             leasedUntil && notice('warn', `This ends the lease. ${LEASE_WARNING}`),
-            field('Reason', 'error', { value: 'Moved by an operator', required: true }),
+            field('Reason', 'error', { value: reason, required: true }),
         ],
         confirm: leasedUntil ? 'End lease and move' : 'Move',
         danger: true,
         async run({ error }) {
-            await post(path`messages/${partitionId}/${transactionId}/dlq`, { consumerGroup, error, ...(leasedUntil && { endLease: true }) });
-            return 'Moved 1 message to the dead letters.';
+            try {
+                await post(path`messages/${partitionId}/${transactionId}/dlq`, { consumerGroup, error, ...(leasedUntil && { endLease: true }) });
+                return 'Moved 1 message to the dead letters.';
+            } catch (refusal) {
+                if (leasedUntil || !(refusal instanceof ApiError && refusal.status === 409)) throw refusal;
+                // A consumer came first, so a new question replaces this one.
+                await deadLetterHead(queue, cursor, transactionId, error);
+                return () => {};
+            }
         },
     });
 }
