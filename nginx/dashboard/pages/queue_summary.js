@@ -32,6 +32,11 @@ function tiles(queue, { totals, retainedBytes }) {
     }, 'tiles');
 }
 
+/** The list of schedules links to queues that do not exist yet. @param {import('../core/api.js').ApiError} error @returns {never} */
+function explainAbsence(error) {
+    throw error.status === 404 ? new Error('Queue not found. Its first message creates it, also one from a schedule or a timer.') : error;
+}
+
 /** latest() gives the last look at the queue, which saves the tabs a request.
  * @param {string} queue @param {HTMLElement} pause a button to show while the user can pause the queue */
 export function queueSummary(queue, pause) {
@@ -43,7 +48,7 @@ export function queueSummary(queue, pause) {
 
     /** @returns {Promise<[Api.Queue, Api.Activity | false]>} */
     async function load() {
-        latest = loadQueue(queue);
+        latest = loadQueue(queue).catch(explainAbsence);
         return [await latest, aheadMs === undefined && await get('resources/activity', { queue, minutes: HISTORY_MINUTES })];
     }
 

@@ -19,7 +19,7 @@ function timing({ cron, timezone, everySeconds }) {
 /** @param {Api.Schedule} schedule */
 function nextTimes({ overdueSince, lastError, next }) {
     return [
-        overdueSince && el('div', '', badge('overdue'), ' since ', time(overdueSince)),
+        overdueSince && el('div', 'alarming', badge('overdue'), ' since ', time(overdueSince)),
         lastError && el('div', 'alarming', lastError),
         ...next.map((moment, i) => el('div', i > 0 ? 'muted' : '', time(moment))),
     ];
@@ -39,11 +39,12 @@ export function schedulesPage(query) {
             render: (rows) => table(rows, [
                 ['Key', (row) => row.key],
                 ['Queue', (row) => [queueLink(row.queue), el('div', 'muted', row.partition)]],
-                ['Repeats', timing],
+                ['Repeats', (row) => [el('div', '', timing(row)), row.lastFiredAt && el('div', 'muted', 'Last at ', time(row.lastFiredAt))]],
                 ['Next', nextTimes],
-                ['Last', (row) => time(row.lastFiredAt)],
-                ['Payload', (row) => row.decryptionError ?? payloadPreview(row, 'payload')],
-                ['', (row) => mayWrite() && buttons(action('Edit', () => editSchedule(row)), action('Delete', () => deleteSchedule(row), 'danger')), 'actions'],
+                ['Payload', (row) => payloadPreview(row, 'payload')],
+                ['', (row) => mayWrite() && buttons(
+                    !row.decryptionError && action('Edit', () => editSchedule(row)),
+                    action('Delete', () => deleteSchedule(row), 'danger')), 'actions'],
             ]),
             nothing: 'No schedules found.',
             live: true,

@@ -21,13 +21,14 @@ function groupStates({ queue, partition, groups, moreGroups }) {
     ];
 }
 
-/** Of a message that retention has deleted, only the dead letter is left. @param {Api.Hit} hit */
+/** @param {Api.Hit} hit */
 function hitLink({ inLog, queue, partition, partitionId, transactionId }) {
-    return inLog ? messageLink(partitionId, transactionId) : link(transactionId ?? NONE, 'dead-letters', { queue, partition });
+    if (inLog) return messageLink(partitionId, transactionId);
+    return [link(transactionId ?? NONE, 'dead-letters', { queue, partition }), el('div', 'muted', 'Only the dead letter is left')];
 }
 
 /** @param {Api.Hit} hit */
-const hitPayload = (hit) => hit.decryptionError ?? (hit.dataOmitted ? `Too large to list: ${bytes(hit.dataBytes ?? 0)}` : payloadPreview(hit, 'data'));
+const hitPayload = (hit) => (hit.dataOmitted ? `Too large to list: ${bytes(hit.dataBytes ?? 0)}` : payloadPreview(hit, 'data'));
 
 /** @param {Api.SearchStep['unreadable']} unreadable */
 function unreadableNotice({ encrypted, damaged }) {

@@ -7,6 +7,13 @@ import { button } from './parts.js';
 const PREVIEW_LENGTH = 400;
 const BLOCK_LENGTH = 100_000; // more takes a browser seconds to lay out
 
+/** The broker sends null for a payload that it cannot decrypt.
+ * @template {object} T @param {T} holder @param {keyof T & string} key @param {number} indent */
+function readable(holder, key, indent) {
+    const sealed = 'decryptionError' in holder && (key === 'data' || key === 'payload');
+    return sealed ? `Cannot be decrypted: ${holder.decryptionError}` : jsonText(holder, key, indent);
+}
+
 /** @param {string} text */
 export function codeBlock(text) {
     const block = el('pre', '', text.slice(0, BLOCK_LENGTH));
@@ -15,11 +22,11 @@ export function codeBlock(text) {
 }
 
 /** @template {object} T @param {T} holder @param {keyof T & string} key */
-export const payload = (holder, key) => codeBlock(jsonText(holder, key, 2));
+export const payload = (holder, key) => codeBlock(readable(holder, key, 2));
 
 /** @template {object} T @param {T} holder @param {keyof T & string} key */
 export function payloadPreview(holder, key, title = 'Payload') {
-    const line = jsonText(holder, key, 1).slice(0, PREVIEW_LENGTH).replace(/\n */g, ' ');
+    const line = readable(holder, key, 1).slice(0, PREVIEW_LENGTH).replace(/\n */g, ' ');
     return button(line, () => show(title, payload(holder, key)), 'preview');
 }
 
