@@ -101,6 +101,10 @@ describe('dashboard access', () => {
         await signIn({ role: 'admin', tenant: NORTH, queues: ['north.mail'] });
         assert.deepEqual(await queues(), ['north.mail']);
         assert.deepEqual(await menu(), ['Overview', 'Queues', 'Consumer groups', 'Messages', 'Search', 'Dead letters', 'Timers', 'Schedules']);
+        await ui.visit('queue', { queue: 'north.mail', tab: 'options' });
+        await ui.press('Edit options');
+        await ui.type('retryLimit', '9');
+        await ui.confirm('is protected', 'Override and save', 'Saved');
     });
 
     it('lets the operator see the system and switch tenants', async () => {

@@ -4,6 +4,7 @@ import { after, afterEach, before, describe, it } from 'node:test';
 import { ageGroup } from '../lib/idle_group.mjs';
 import { startInstance } from '../lib/instance.mjs';
 import { Queen, until } from '../lib/queen.mjs';
+import { makeDue, NEVER, put } from '../lib/schedules.mjs';
 import { Dashboard, launch } from './lib/browser.mjs';
 
 const BILLING = { consumerGroup: 'billing', subscriptionMode: 'all', batch: 1, leaseSeconds: 900 };
@@ -16,7 +17,7 @@ describe('dashboard on call', () => {
     const api = async (target) => (await queen.get(`/api/v1/${target}`)).json;
     const options = async (queue) => (await api(`resources/queues/${encodeURIComponent(queue)}`)).options;
     const offers = async (name) => await page.getByRole('button', { name, exact: true }).count() > 0;
-    const effects = async () => [await ui.figure('Messages skipped').innerText(), await ui.figure('Messages delivered again').innerText()];
+    const effects = () => Promise.all(['Messages skipped', 'Messages delivered again'].map((label) => ui.figure(label, ui.dialog).innerText()));
     const expire = (batch) => instance.psql(`update queen.log_consumers set lease_expires_at = now() - interval '1 second' where worker_id = '${batch.leaseId}'`);
     const takeSoon = (queue, ids, parameters) => queen.take(queue, ids, parameters, { waitMs: 60000 });
 
@@ -34,12 +35,11 @@ describe('dashboard on call', () => {
     }
 
     before(async () => {
-        instance = await startInstance({ workers: 1 });
+        instance = await startInstance({ workers: 1, env: { QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32) } });
         queen = new Queen(instance);
         browser = await launch();
         ui = await Dashboard.open(browser, instance.url);
         page = ui.page;
-        page.setDefaultTimeout(60000);
     });
     afterEach(async () => {
         assert.equal(await page.locator('b').count(), 0, 'text was taken for markup');
@@ -113,6 +113,26 @@ describe('dashboard on call', () => {
         assert.equal((await api('resources/queues/stuck')).totals.deadLetter, 0);
         await ui.confirm('This ends the lease', 'End lease and move', 'Moved 1 message');
         await takeSoon('stuck', ['b', 'c'], { ...BILLING, batch: 3 });
+    });
+
+    it('asks again if the head is leased while the dialog is open, and not about a lease that has ended', async () => {
+        await queen.push('racing', ['a', 'b']);
+        await expire(await queen.take('racing', ['a'], BILLING));
+        await ui.visit('queue', { queue: 'racing' });
+        await ui.press('Move to dead letters');
+        assert.deepEqual(await effects(), ['1', '0']);
+        await takeSoon('racing', ['a', 'b'], { ...BILLING, batch: 2 });
+        await ui.press('Move');
+        await page.getByRole('button', { name: 'Move', exact: true }).waitFor({ state: 'detached' });
+        assert.deepEqual(await effects(), ['1', '1']);
+        await ui.confirm('This ends the lease', 'End lease and move', 'Moved 1 message');
+
+        const last = await takeSoon('racing', ['b'], BILLING);
+        await page.route('**/end-lease', (route) => last.complete().then(() => route.continue()), { times: 1 });
+        await ui.press('Refresh');
+        await ui.press('End lease');
+        await ui.isTold('already ended');
+        assert.equal(await ui.dialog.count(), 0);
     });
 
     it('shows the last error and a full queue, and what a clear skips', async () => {
@@ -216,6 +236,15 @@ describe('dashboard on call', () => {
         assert.equal((await options(MARKUP)).leaseTime, 300);
     });
 
+    it('changes no number when the user scrolls the form', async () => {
+        await ui.visit('queue', { queue: 'busy', tab: 'options' });
+        await ui.press('Edit options');
+        await page.getByLabel('leaseTime').click();
+        await page.mouse.wheel(0, 100);
+        await until(async () => await ui.dialog.evaluate((dialog) => dialog.scrollTop > 0), 'the form scrolls', 60000);
+        await ui.confirm('Options of busy', 'Save', 'Nothing was changed');
+    });
+
     it("draws the backlog's history after a reload, for all queues and for one", async () => {
         await queen.push('history', ['a', 'b', 'c']);
         await until(async () => (await queen.post('/api/v1/stats/refresh', {})).json.queuesUpdated > 0, 'the backlog is measured');
@@ -313,12 +342,70 @@ describe('dashboard on call', () => {
         assert.ok(saved.text.includes(payload), saved.text);
         assert.deepEqual([saved.json.cron, saved.json.headers], [null, { a: 'b' }]);
 
-        await queen.configure('reports');
         await ui.follow('reports');
+        await ui.sees('first message creates it');
+        await queen.configure('reports');
+        await ui.press('Refresh');
         await ui.sees('This queue has 1 schedule.');
         await ui.follow('Show');
         await ui.press('Delete', ui.row(MARKUP));
         await ui.confirm('Delete 1 schedule?', 'Delete', 'Deleted 1 schedule');
         assert.equal((await queen.get(route)).status, 404);
+    });
+
+    it('keeps the bytes of what the user did not edit in a schedule, and pages the schedules', async () => {
+        const message = String.raw`"partition":"a\nb","payload":{"z": "\u00e9\"}","2":[{"payload":1}],"d":1,"d":2}`;
+        await Promise.all(Array.from({ length: 25 }, (_, i) => put(queen, 'many', `early-${i}`)));
+        await put(queen, 'many', 'last', `{"everySeconds":${NEVER},${message}}`);
+        await ui.visit('schedules', { queue: 'many' });
+        await ui.press('Next');
+        await ui.sees('26–26');
+        await ui.press('Edit');
+        await ui.type('Seconds', '86400');
+        await ui.confirm('Schedule last', 'Save', 'Saved the schedule');
+        const { text } = await queen.get('/api/v1/schedules/many/last');
+        assert.ok(text.includes(`"everySeconds":86400,${message}`), text);
+    });
+
+    describe('on a host that lacks a key', () => {
+        before(async () => {
+            await queen.configure('secret', { encryptionEnabled: true });
+            await queen.push('secret', ['rare-1']);
+            await put(queen, 'secret', 'sealed');
+            await instance.down();
+            delete instance.env.QUEEN_ENCRYPTION_KEY;
+            await instance.up();
+            queen.close();
+            queen = new Queen(instance);
+        });
+
+        it('shows an overdue schedule, and offers no edit that would lose its payload', async () => {
+            await queen.post('/api/v1/system/kv-timers', { timersFire: false });
+            await makeDue(instance, 'secret', 0);
+            await ui.visit('queue', { queue: 'secret' });
+            await ui.sees('schedules overdue');
+            await ui.follow('Show');
+            await ui.sees(/overdue since/, ui.row('sealed'));
+            await ui.sees('Cannot be decrypted', ui.row('sealed'));
+            assert.deepEqual(await ui.row('sealed').locator('.actions button').allInnerTexts(), ['Delete']);
+        });
+
+        it('says what a search could not read or list', async () => {
+            await queen.post('/api/v1/push', { items: [{ queue: 'large', transactionId: 'rare-2', payload: 'rare-'.repeat(60000) }] });
+            await queen.push('cleared', ['rare-3']);
+            await (await queen.take('cleared', ['rare-3'], BILLING)).ack([['rare-3', 'dlq', MARKUP]]);
+            await queen.request('DELETE', '/api/v1/queues/cleared/clear');
+            await ui.visit('search', { text: 'rare-' });
+            await ui.sees('Finished. Found 2 messages.');
+            await ui.sees('could not read 1 message that this host cannot decrypt');
+            await ui.sees('Too large to list: 293 KiB', ui.row('rare-2'));
+            await ui.sees('Only the dead letter is left', ui.row('rare-3'));
+            await ui.follow('rare-3');
+            await ui.sees('Dead letters', page.locator('h1'));
+            await ui.row('cleared').waitFor();
+            await ui.visit('search', { transactionId: 'rare-1' });
+            await ui.follow('rare-1');
+            await ui.sees('Cannot be decrypted', page.locator('pre'));
+        });
     });
 });

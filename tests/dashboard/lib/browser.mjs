@@ -11,6 +11,14 @@ export function launch() {
     });
 }
 
+/* Runs in the page. A toast goes after some seconds, which a stalled test would miss. */
+function recordToasts() {
+    window.toasts = [];
+    addEventListener('DOMContentLoaded', () => new window.MutationObserver((changes) => {
+        for (const { addedNodes } of changes) window.toasts.push(...[...addedNodes].map((node) => node.textContent));
+    }).observe(document.getElementById('toast'), { childList: true }));
+}
+
 /* One browser tab. It records script errors, CSP violations, API warnings and requests outside its URL. */
 export class Dashboard {
     faults = [];
@@ -18,6 +26,8 @@ export class Dashboard {
     static async open(browser, url) {
         const page = await browser.newPage({ timezoneId: 'Asia/Tokyo' });
         const dashboard = new Dashboard(page, url);
+        page.setDefaultTimeout(60000);
+        await page.addInitScript(recordToasts);
         await page.goto(url);
         await page.locator('h1').waitFor();
         return dashboard;
@@ -75,12 +85,17 @@ export class Dashboard {
         return within.locator(`dt:text-is("${label}") + dd`).first();
     }
 
+    /* Waits for a toast with the text, and forgets all toasts so far. */
+    async isTold(text) {
+        await this.page.waitForFunction((wanted) => window.toasts.splice(0).some((toast) => toast.includes(wanted)), text);
+    }
+
     /* Confirms the dialog that asks `question`, and waits for the report of the result. */
     async confirm(question, button, result) {
         await this.sees(question, this.dialog);
         await this.press(button, this.dialog);
         await this.dialog.waitFor({ state: 'detached' });
-        await this.sees(result, this.page.getByRole('status'));
+        await this.isTold(result);
         await this.loaded();
     }
 }
