@@ -1482,6 +1482,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/partitionIdInPath'
         - $ref: '#/components/parameters/transactionIdInPath'
+        - $ref: '#/components/parameters/counts'
       requestBody:
         required: false
         content:

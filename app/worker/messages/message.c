@@ -201,9 +201,11 @@ static int dead_letter_render(struct admin_call *admin, const PGresult *r, struc
         dead_letter_filed(&call->letter, 1, admin->w, admin->r);
         BUF_PUT_LITERAL(body, ",\"dlqId\":");
         json_write_uuid(body, &call->letter_id);
-        cursor_move_write(body, 1, lease_ended ? pg_get_int8(r, 0, FILING_REDELIVERED) : 0);
-        BUF_PUT_LITERAL(body, ",\"leaseEnded\":");
-        json_write_bool(body, lease_ended);
+        if (admin->with_counts || call->end_lease) {
+            cursor_move_write(body, 1, lease_ended ? pg_get_int8(r, 0, FILING_REDELIVERED) : 0);
+            BUF_PUT_LITERAL(body, ",\"leaseEnded\":");
+            json_write_bool(body, lease_ended);
+        }
         BUF_PUT_LITERAL(body, ",\"message\":\"Message moved to the dead-letter queue\"}");
         return 200;
     }
@@ -436,7 +438,7 @@ void message_handle_dead_letter(const struct route_call *c)
         return;
     }
     struct message_call *call = message_call_new(c->w, c->r, c->names[0], c->names[1]);
-    if (call == NULL)
+    if (call == NULL || !cursor_move_read_counts(&call->admin))
         return;
     call->dead_letter = true;
     call->end_lease = end_lease;

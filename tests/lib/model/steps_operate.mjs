@@ -78,7 +78,7 @@ export async function deadLetterHead(t) {
     const { id } = cursor.log.messages[cursor.head];
     const endLease = t.random.chance(0.6) || undefined;
     const leaseEnded = cursor.liveLease !== null;
-    const { status, json } = await t.request('POST', `${messagePath(t, cursor.log, id)}/dlq`, { consumerGroup: cursor.group, endLease });
+    const { status, json } = await t.request('POST', `${messagePath(t, cursor.log, id)}/dlq?counts=true`, { consumerGroup: cursor.group, endLease });
     const expected = leaseEnded && !endLease ? { status: 409 } : { status: 200, leaseEnded, skipped: 1, redelivered: Math.max(cursor.leasedCount - 1, 0) };
     expectCounts(t, 'dead letter by request', `${id} of ${cursor.name}${endLease ? ' with endLease' : ''}`, { ...json, status }, expected);
     if (expected.status === 200) cursor.deadLetterHead();
