@@ -238,9 +238,10 @@ describe('maintenance', () => {
     }
 
     async function restartKeeper() {
-        signal(c.instance.pids().keeper, 'SIGKILL'); // it has read the file ahead
+        const old = c.instance.pids().keeper;
+        signal(old, 'SIGKILL'); // it has read the file ahead
         const log = path.join(c.instance.runDir, 'log', 'keeper.log');
-        await until(() => c.instance.pids().keeper.some((pid) => fs.readFileSync(log, 'utf8').includes(`queen-keeper[${pid}] keeper: ready`)), 'a keeper');
+        await until(() => c.instance.pids().keeper.some((pid) => !old.includes(pid) && fs.readFileSync(log, 'utf8').includes(`queen-keeper[${pid}] keeper: ready`)), 'a keeper');
     }
 
     it('damage in the middle and what PostgreSQL refuses hold nothing up', { timeout: 60000 }, async () => {
@@ -291,11 +292,14 @@ describe('maintenance', () => {
         const fifo = path.join(directory(), '0.spool');
         fs.chmodSync(file, 0);
         await run('mkfifo', [fifo]);
-        await restartKeeper();
-        await set(false);
-        assert.deepEqual(statuses(await c.queen.pushItems([item(queue, 'a', 1)])), ['queued']);
-        fs.chmodSync(file, 0o600);
-        fs.unlinkSync(fifo);
+        try {
+            await restartKeeper();
+            await set(false);
+            assert.deepEqual(statuses(await c.queen.pushItems([item(queue, 'a', 1)])), ['queued']);
+        } finally { // a later test that read the FIFO would never end
+            fs.chmodSync(file, 0o600);
+            fs.unlinkSync(fifo);
+        }
         await restartKeeper();
         assert.deepEqual((await takeAll(queue, 2)).a.map((m) => m.transactionId), ['a-1', 'a-0']);
     });
