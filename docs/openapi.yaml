@@ -3971,7 +3971,7 @@ components:
       content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
     Error:
       description: >-
-        400 or 413 for bad input, 401 or 403 for a token that is missing or insufficient,
+        400, 413 or 414 for bad input, 401 or 403 for a token that is missing or insufficient,
         403 for a timer beyond the horizon, 429 or 503 for overload, maintenance or an outage.
       headers:
         X-Request-Id: {$ref: '#/components/headers/RequestId'}

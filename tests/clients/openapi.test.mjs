@@ -33,6 +33,8 @@ const BEYOND_SCHEMA = [
     '"cron', '"timezone', 'its name is empty', 'cursor is damaged', 'after is not the nextAfter',
     // NUL at any depth of an unknown queue option
     'unsupported Unicode escape sequence',
+    // The bytes of all query parameters together
+    'uri_too_long',
     // One query parameter depends on another
     'more than ten years apart', 'points between from and to', 'namespace or task is required', 'header or text is required',
     'conflation requires', 'conflation cannot be combined', 'timers_count_page_parameters', 'timers_count_prefix_required',
