@@ -241,7 +241,7 @@ describe('consumer groups', { concurrency: 4 }, () => {
             }
             return seen;
         }));
-        assert.deepEqual(statuses.flat().filter((status) => status !== 200), []);
+        assert.deepEqual([...new Set(statuses.flat())], [200]);
     });
 
     it('a deleted group starts over, on one queue or on all', async () => {
