@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { UPKEEP_TASKS = 15, FULL_DISK_INTERVAL_MS = 1000 };
+enum { UPKEEP_TASKS = 16, FULL_DISK_INTERVAL_MS = 1000 };
 
 struct upkeep_task {
     const char *what;              /* for the log: "purged 7 hash rows" */
@@ -128,6 +128,13 @@ struct upkeep *upkeep_new(struct keeper *keeper)
                                               .sql = "select queen.log_passed_purge_v1($1, $2)"},
                                 .arguments = {1000, 3600},
                                 .interval_ms = 10000});
+    upkeep_add(
+        u, (struct upkeep_task){.what = "records of ended leases purged",
+                                .statement = {.name = "lease_partitions_purge",
+                                              .sql = "select queen.lease_partitions_purge_v1($1)"},
+                                .arguments = {200},
+                                .interval_ms = 10000,
+                                .routine = true});
     upkeep_add(u, (struct upkeep_task){
                       .what = "segments past their retention deleted",
                       .statement = {.name = "retention_expired",

@@ -107,9 +107,9 @@ select is(pg_temp.rows($$select distinct auto_partitions, auto_batch from queen.
           '(1,100)', 'little is ready: one partition, the smallest batch');
 select pg_temp.age('auto', 'p' || i, case i when 4 then '-1 hour' else '1 hour 1 second' end::interval) from generate_series(1, 4) i;
 select is(pg_temp.rows($$select count(*), sum(take), min(auto_partitions), min(auto_batch) from queen.log_pop_multi_v1('{auto}', '{null}', '{g}', '{0}', '{0}', '{0}', '{w}', '{f}', '{all}', '{""}')$$),
-          '(3,180,3,180)', 'three wait for longer than they should: all three, and what they hold');
+          '(1,60,1,100)', 'three are ready: a new group starts with one');
 select is(pg_temp.rows($$select count(*), sum(take), min(auto_partitions), min(auto_batch) from queen.log_pop_multi_v1('{auto}', '{null}', '{h}', '{70}', '{0}', '{0}', '{w}', '{f}', '{all}', '{""}')$$),
-          '(2,70,3,)', 'what is sent is not overridden: the batch');
+          '(1,60,1,)', 'what is sent is not overridden: the batch');
 select is(pg_temp.rows($$select count(*), sum(take), min(auto_partitions), min(auto_batch) from queen.log_pop_multi_v1('{auto}', '{null}', '{i}', '{0}', '{2}', '{0}', '{w}', '{f}', '{all}', '{""}')$$),
           '(2,120,,120)', 'the partitions');
 select is(pg_temp.rows($$select partition_id, auto_partitions, auto_batch from queen.log_pop_multi_v1('{empty}', '{null}', '{g}', '{0}', '{0}', '{0}', '{w}', '{f}', '{all}', '{""}')$$), '(,1,100)', 'nothing there');

@@ -28,6 +28,17 @@ struct slice pop_call_lease(const struct pop_call *call)
     return (struct slice){call->lease_text, UUID_TEXT_SIZE};
 }
 
+void pop_bind_chosen(struct pg_params *params, struct pop_call *const *calls, size_t count)
+{
+    bool any = false;
+    for (size_t i = 0; i < count; i++)
+        any |= calls[i]->default_batch;
+    if (any)
+        PG_ARRAY_IF(params, PG_TEXT, count, calls[i]->default_batch, SLICE_LITERAL("batch"));
+    else
+        pg_param_null(params);
+}
+
 void pop_call_move(struct pop_call *call, enum pop_state state, struct pop_calls *list, bool first)
 {
     if (call->state == POP_QUEUED)

@@ -73,6 +73,7 @@ struct pop_call {
     bool wait, auto_ack, discovery, pinned;
     bool commits_late;         /* autoAck by way of a lease, so auto_ack is false: pop_settle.h */
     int32_t batch, partitions; /* 0: SQL chooses (autopilot) */
+    bool default_batch;        /* autopilot, but batch is the default: SQL may deliver less */
     int32_t lease_seconds;
     int32_t width; /* partitions, when the group conflates */
     enum pop_wish conflation;
@@ -171,6 +172,8 @@ enum {
 enum { POP_MORE = POP_BLOCKED + 1 };
 
 struct slice pop_call_lease(const struct pop_call *call);
+/* Binds p_chosen of log_pop_serve_v1. */
+void pop_bind_chosen(struct pg_params *params, struct pop_call *const *calls, size_t count);
 
 /* How long a statement that no client waits for is retried. */
 enum { POP_CLEANUP_MS = 180000 };

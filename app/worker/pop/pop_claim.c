@@ -16,17 +16,17 @@ enum { CLAIM_MAX = 64 }; /* calls in one statement */
 PG_STATEMENT(claim_statement, "claim",
              "select " POP_COLUMNS
              " from queen.log_pop_multi_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13,"
-             " $14, $15)",
+             " $14, $15, $16)",
              PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
              PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
-             PG_BOOL_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_INT4, PG_INT4);
+             PG_BOOL_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_INT4, PG_INT4, PG_TEXT_ARRAY);
 
 PG_STATEMENT(discover_statement, "discover",
              "select " POP_COLUMNS
              " from queen.log_pop_discover_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12,"
-             " $13, $14)",
+             " $13, $14, $15[1])",
              PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_TEXT, PG_BOOL, PG_TEXT,
-             PG_TEXT, PG_BOOL, PG_INT4, PG_INT4, PG_INT4);
+             PG_TEXT, PG_BOOL, PG_INT4, PG_INT4, PG_INT4, PG_TEXT_ARRAY);
 
 struct pop_claim {
     struct pg_job job;
@@ -61,6 +61,7 @@ static void pop_claim_bind_sizes(const struct pop_claim *claim, struct pg_params
         pg_param_int4(params, pop_size_most(claim->w, claim->count));
         pg_param_null(params);
     }
+    pop_bind_chosen(params, claim->calls, claim->count);
 }
 
 static void pop_claim_build(struct pg_job *job, struct pg_params *params)

@@ -171,9 +171,10 @@ struct pop_call *pop_park_offer(struct pop_engine *engine, struct slice queue,
     for (; set != NULL; set = pop_set_from(waiter_next(&set->waiter))) {
         struct pop_call *call = TAILQ_FIRST(&set->parked);
         struct board_key key = {set->queue_hash, set->group_hash};
-        /* With autoAck the message would be lost with the connection. */
+        /* With autoAck the message would be lost with the connection. Only a claim applies the
+         * rules of autopilot. */
         if (call == NULL || set->probing > 0 || now >= call->claim_until_ms || call->auto_ack ||
-            !slice_equal(call->queue, queue) || !pop_ready_serves(call) ||
+            call->default_batch || !slice_equal(call->queue, queue) || !pop_ready_serves(call) ||
             !board_is_drained(w->shm, key, partition))
             continue;
         pop_call_move(call, POP_CLAIMING, NULL, false);

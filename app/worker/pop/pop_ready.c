@@ -23,10 +23,10 @@ enum {
 
 PG_STATEMENT(ready_statement, "ready",
              "select claim, " POP_SERVED_COLUMNS ", rank"
-             " from queen.log_pop_serve_v1($1, $2, $3, $4, $5, $6, $7, $8, $9)"
+             " from queen.log_pop_serve_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, p_chosen => $10)"
              " order by claim, rank, base_offset",
              PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
-             PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_INT4);
+             PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_INT4, PG_TEXT_ARRAY);
 PG_STATEMENT(one_statement, "ready_one",
              "select claim, " POP_SERVED_COLUMNS ", rank"
              " from queen.log_pop_one_v1($1, $2, $3, $4, $5, $6, $7, $8, $9)"
@@ -251,6 +251,8 @@ static void claim_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_BOOL, claim->count, claim->calls[i]->auto_ack);
     PG_ARRAY(params, PG_TEXT, claim->count, claim->calls[i]->queue);
     pg_param_int4(params, pop_size_most(claim->engine->w, claim->count));
+    if (job->statement == &ready_statement)
+        pop_bind_chosen(params, claim->calls, claim->count);
 }
 
 void pop_ready_leased(const struct pop_call *call, const PGresult *r, int row, bool more)

@@ -159,6 +159,7 @@ static void pop_set_size(struct pop_call *call, const struct pop_params *p)
     int64_t batch = p->batch == POP_LEFT_OUT ? POP_DEFAULT_BATCH : p->batch;
     int64_t partitions = p->partitions == POP_LEFT_OUT ? POP_DEFAULT_PARTITIONS : p->partitions;
     call->batch = (int32_t)input_clamp("batch", batch, 1, POP_MAX_BATCH);
+    call->default_batch = p->autopilot && p->batch == POP_LEFT_OUT;
     call->partitions = partitions <= 0
                            ? POP_MAX_PARTITIONS
                            : (int32_t)input_clamp("partitions", partitions, 1, POP_MAX_PARTITIONS);

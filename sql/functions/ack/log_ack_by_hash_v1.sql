@@ -19,7 +19,8 @@
 --             of that time; if it comes to the same signal and position it is answered as the first
 --             time and changes nothing, else it is one with a stale lease.
 -- Tables:     log_consumers (update), log_failures (insert), log_partitions, queues, those of log_ack_resolve_v1 (read)
--- Locks:      the log_consumers row FOR UPDATE; before it those of log_cursors_ensure_v1, if it is not made yet
+-- Locks:      the log_consumers row FOR UPDATE; before it those of log_cursors_ensure_v1, if it is not made yet;
+--             after it those of log_renew_acked_v1
 drop function if exists queen.log_ack_by_hash_v1(uuid, text, text, bytea[], text[]);
 drop function if exists queen.log_ack_by_hash_v1(uuid, text, text, bytea[], text[], boolean);
 create or replace function queen.log_ack_by_hash_v1(p_partition_id uuid, p_group text, p_worker text,
@@ -74,6 +75,7 @@ begin
     if p_worker <> '' and not queen.lease_is_held_v1(v_row, p_worker, v_now) then
         v_repeat := v_row.released_worker = p_worker;
         if v_repeat is not true then
+            perform queen.log_late_ack_v1(p_partition_id, p_group, p_worker);
             return jsonb_build_object('ok', false, 'error', 'invalid or expired lease');
         end if;
         v_cursor := v_row.released_from - 1;
@@ -116,6 +118,9 @@ begin
                 || v_lists;
     if v_signal is not null and (v_row.batch_end is null or v_off > v_row.batch_end) then
         v_signal := null;    -- nothing is leased there: it changes nothing
+    end if;
+    if (v_row.sizing).renew_at < v_now and (v_signal is not null or v_new > v_row.committed) then
+        perform queen.log_renew_acked_v1(array[p_partition_id], array[p_group], array[v_row.worker_id]);
     end if;
     if v_signal in ('failed', 'dlq') then
         select * into v_queue from queen.log_queue_of_v1(p_partition_id);

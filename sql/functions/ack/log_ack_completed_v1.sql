@@ -15,7 +15,7 @@
 --             is purged, and no completed message of the batch has one of its ids.
 -- Tables:     log_consumers (update), log_partitions, queues, those of log_hashes_v1 (read)
 -- Locks, in order: log_consumers FOR NO KEY UPDATE ascending by (partition_id, consumer_group). Fails with 55P03
---             instead of waiting long, as log_ack_multi_v1 does.
+--             instead of waiting long, as log_ack_multi_v1 does. Then those of log_renew_acked_v1.
 create or replace function queen.log_ack_completed_v1(p_pids uuid[], p_groups text[], p_workers text[],
                                                       p_hashes bytea[], p_scopes text[])
 returns table (ordinal int, released boolean, queue text)
@@ -119,10 +119,12 @@ begin
         where c.ctid = a.row_place
           and c.committed = a.committed and c.batch_end = a.batch_end
           and queen.lease_is_held_v1(c, a.worker, clock_timestamp()) and not c.lease_conflated
-        returning a.ords, a.last, a.open, a.queue_id
+        returning a.ords, a.last, a.open, a.queue_id, a.pid, a.consumer_group, a.worker, (c.sizing).renew_at
     )
     select o.ord::int, not a.open and o.ord = a.last,
            case when not a.open then (select q.name from queen.queues q where q.id = a.queue_id) end
-    from advanced a cross join unnest(a.ords) as o (ord);
+    from advanced a cross join unnest(a.ords) as o (ord)
+    where (select queen.log_renew_acked_v1(array_agg(d.pid), array_agg(d.consumer_group), array_agg(d.worker))
+           from advanced d where d.renew_at < v_now) is not false;
 end
 $$;

@@ -15,7 +15,7 @@
 -- Tables:     log_consumers (update)
 -- Locks, in order: log_consumers FOR NO KEY UPDATE ascending by (partition_id, consumer_group). (The plan is a
 --             nested loop over the sorted inputs.) Fails with 55P03 where one would be waited for long: the
---             others must not wait with it.
+--             others must not wait with it. Then those of log_renew_acked_v1.
 drop function if exists queen.log_ack_multi_v1(uuid[], text[], bigint[], text[], int[]);
 create or replace function queen.log_ack_multi_v1(p_pids uuid[], p_groups text[], p_ends bigint[],
                                                   p_workers text[], p_counts int[], p_whole boolean default false)
@@ -35,6 +35,7 @@ declare
     v_count constant int := coalesce(cardinality(p_pids), 0);
     v_now constant timestamptz := clock_timestamp();
     v_advanced int[];
+    v_due int[];        -- those whose lease is to be renewed
 begin
     if v_count is distinct from coalesce(cardinality(p_groups), 0)
        or v_count is distinct from coalesce(cardinality(p_ends), 0)
@@ -59,14 +60,19 @@ begin
             cross join lateral queen.log_cursor_row_v1(i.pid, i.consumer_group) as r
             where c.ctid = r.place and i.upto <= c.batch_end and (p_whole and c.committed >= c.attempt_offset) is not true
               and (i.worker = '' or queen.lease_is_held_v1(c, i.worker, clock_timestamp()))
-            returning i.ord
+            returning i.ord, (c.sizing).renew_at
         )
-        select v_advanced || array_agg(a.ord) into v_advanced from advanced a;
-        if coalesce(cardinality(v_advanced), 0) = v_count then
-            return query select g.i, true, null::text from generate_series(1, v_count) as g (i);
-            return;
-        end if;
+        select v_advanced || array_agg(a.ord), v_due || array_agg(a.ord) filter (where a.renew_at < v_now)
+        into v_advanced, v_due from advanced a;
+        exit when coalesce(cardinality(v_advanced), 0) = v_count;
     end loop;
+    if v_due is not null then
+        perform queen.log_renew_acked_v1(array_agg(p_pids[d]), array_agg(p_groups[d]), array_agg(p_workers[d])) from unnest(v_due) as d;
+    end if;
+    if coalesce(cardinality(v_advanced), 0) = v_count then
+        return query select g.i, true, null::text from generate_series(1, v_count) as g (i);
+        return;
+    end if;
 
     perform queen.await_standby_v1();
     return query

@@ -10,6 +10,9 @@ as $$
          'Turn pop maintenance off.'),
         ('leased', 'A consumer holds the head message and has not acknowledged it.',
          'Wait for the ack or for the lease to expire. If the consumer is gone or hangs, an admin can end the lease.'),
+        ('slow_consumer', 'The consumer is alive, but needs longer than its lease. Its acks arrive too late and are refused, '
+                          'so the work is done again.',
+         'Raise leaseTime, renew the lease while the handler runs, or pop a smaller batch.'),
         ('crash_loop/head', 'Leases of the head message keep expiring: it crashes its consumer, or takes longer than leaseTime.',
          'Set maxDeliveries, for example to 2, or dead-letter the head message. If the consumer is only slow, raise leaseTime.'),
         ('crash_loop/batch', 'Leases of this batch keep expiring: one of its messages crashes the consumer, or the batch '

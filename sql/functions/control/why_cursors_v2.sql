@@ -3,7 +3,8 @@
 -- Parameters: p_queue_id; p_now  the moment at which leases and delays are judged
 -- Returns:    a row per cursor. head: its first pending offset; oldest: when that message was pushed;
 --             attempts: deliveries of the head; expiries: its expired leases, counted as the next claim will;
---             isolating: maxDeliveries delivers it alone; lease_id, batch_end: of the last lease, unless an ack ended it;
+--             isolating: maxDeliveries delivers it alone; expiries_since_late_ack: see log_late_ack_v1;
+--             lease_id, batch_end: of the last lease, unless an ack ended it;
 --             ready_at: since when the head can be claimed. The last columns are those of claim_hold_v1,
 --             and of group_room_v1 where nothing else holds the cursor.
 -- Algorithm:  a conflating cursor has no record of expiries, so they are the deliveries that no failure explains.
@@ -13,7 +14,8 @@ drop function if exists queen.why_cursors_v2(uuid, timestamptz);
 create function queen.why_cursors_v2(p_queue_id uuid, p_now timestamptz)
 returns table (partition_id uuid, partition text, consumer_group text, head bigint, pending bigint,
                oldest timestamptz, active_at timestamptz, attempts int, retries_used int, lease_expired boolean,
-               expiries int, isolating boolean, conflated boolean, lease_id text, batch_end bigint, batch_size bigint,
+               expiries int, isolating boolean, expiries_since_late_ack int, conflated boolean,
+               lease_id text, batch_end bigint, batch_size bigint,
                lease_expires_at timestamptz, last_error queen.nack_error, ready_at timestamptz,
                reason text, leased_until timestamptz, paused_until timestamptz, delayed_until timestamptz,
                limited_until timestamptz)
@@ -34,7 +36,7 @@ as $$
            case when c.lease_conflated and c.batch_end is not null
                 then greatest(c.attempt_count - c.batch_retry_count - (x.expired_end is null)::int, 0)
                 else coalesce((e.expiries).total, 0) end,
-           (e.expiries).single_upto is not null, c.lease_conflated, c.worker_id, c.batch_end,
+           (e.expiries).single_upto is not null, c.expiries_since_late_ack, c.lease_conflated, c.worker_id, c.batch_end,
            queen.delivery_size_v1(l.cursor, l.head), c.lease_expires_at, queen.nack_error_v1(c.last_error, l.head - 1),
            case when l.lag > 0 and coalesce(hold.reason, r.reason) is null then hold.ends_at end,
            coalesce(hold.reason, r.reason), hold.leased_until, hold.paused_until, hold.delayed_until, r.limited_until

@@ -84,6 +84,7 @@ begin
         select b.*, row_number() over (order by b.failing desc, b.oldest, b.partition, b.consumer_group) as place,
                case when v_maintenance.pop then 'maintenance'
                     when b.reason in ('paused', 'group_paused') then b.reason
+                    when b.batch_end is not null and b.expiries_since_late_ack < c_loop_expiries then 'slow_consumer'
                     when b.batch_end is not null and b.expiries >= case when b.isolating then 1 else c_loop_expiries end
                         then 'crash_loop'
                     when b.reason is not null then b.reason

@@ -17,7 +17,7 @@ create or replace function queen.log_pop_discover_v1(p_namespace text, p_task te
                                                      p_auto_ack boolean, p_sub_mode text, p_sub_from text,
                                                      p_conflate boolean default null,
                                                      p_width int default null, p_most_bytes int default null,
-                                                     p_cut_bytes int default null)
+                                                     p_cut_bytes int default null, p_chosen text default null)
 returns table (claim int, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
                created_at timestamptz, blob bytea, retry_after_ms int, conflation boolean, conflated int,
@@ -104,7 +104,8 @@ begin
             from queen.log_pop_serve_v1(array(select 1 from unnest(v_partitions)), v_partitions,
                                         array(select p_group from unnest(v_partitions)), array[p_budget],
                                         array[p_lease_seconds], array[p_worker], array[p_auto_ack],
-                                        null, p_most_bytes, p_cut_bytes, v_caps) as x
+                                        null, p_most_bytes, p_cut_bytes, v_caps,
+                                        case when p_chosen is not null then array[p_chosen] end) as x
             union all
             select x.*
             from queen.log_pop_serve_newest_v1(array(select 1 from unnest(v_newest)), v_newest,

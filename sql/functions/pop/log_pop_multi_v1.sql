@@ -12,6 +12,7 @@
 --             p_hold_ms   how long the claim may be held for more to come (minPopWaitTime); 0 = not at all
 --             p_widths    partitions at most, when the group conflates
 --             p_most_bytes, p_cut_bytes  for all claims: see log_pop_serve_v1
+--             p_chosen    as of log_pop_serve_v1, for a claim whose budget is a default instead of 0
 -- Returns:    per served segment one row, ordered by claim, partition in claim order, base_offset; a claim
 --             that got nothing one row with partition_id NULL and retry_after_ms: how long until something
 --             may become claimable, 0 = now: cursor rows are being made, NULL = nothing pending. On every row: conflation: the policy that
@@ -39,7 +40,7 @@ create or replace function queen.log_pop_multi_v1(p_queues text[], p_partitions 
                                                   p_sub_froms text[], p_conflate boolean[] default null,
                                                   p_hold_ms int[] default null,
                                                   p_widths int[] default null, p_most_bytes int default null,
-                                                  p_cut_bytes int default null)
+                                                  p_cut_bytes int default null, p_chosen text[] default null)
 returns table (claim int, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
                created_at timestamptz, blob bytea, retry_after_ms int, conflation boolean, conflated int,
@@ -98,6 +99,9 @@ begin
     if 0 = any (v_budgets) or 0 = any (v_max_partitions) then
         select a.budgets, a.max_partitions into v_budgets, v_max_partitions
         from queen.log_pop_autopilot_v1(v_ids, p_partitions, p_groups, v_budgets, v_max_partitions) as a;
+        p_chosen := array(select case when u.budget = 0 then 'batch' when u.max_partitions = 0 then 'partitions' else u.chosen end
+                          from unnest(p_budgets, p_max_partitions, p_chosen) with ordinality as u (budget, max_partitions, chosen, ord)
+                          order by u.ord);
     end if;
     if 0 < any (v_waits) and 0 < any (p_hold_ms) then
         v_holds := queen.log_pop_hold_v1(v_ids, p_partitions, p_groups, v_budgets, v_waits,
@@ -153,7 +157,8 @@ begin
         select s.claim, s.rank, s.queue, s.partition_id, s.partition, s.batch_end, s.lease_seconds, s.attempt,
                s.base_offset, s.start_idx, s.take, s.created_at, s.blob, null::int as conflated
         from queen.log_pop_serve_v1(v_claims, v_partitions, array(select p_groups[c] from unnest(v_claims) as c),
-                                    v_budgets, p_lease_seconds, p_workers, p_auto_ack, null, p_most_bytes, p_cut_bytes, v_caps) as s
+                                    v_budgets, p_lease_seconds, p_workers, p_auto_ack, null, p_most_bytes, p_cut_bytes, v_caps,
+                                    p_chosen) as s
         union all
         select s.*
         from queen.log_pop_serve_newest_v1(v_newest_claims, v_newest_partitions,

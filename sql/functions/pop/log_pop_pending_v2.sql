@@ -11,18 +11,21 @@
 --             missing       the group has no cursor row there
 --             behind        the cursor is not at the end
 --             finished      log_settle_v1 would remove it from the list
+--             holder        the id of its live lease
+--             sizing, ended_at, released  of its last lease: when it ended or will expire, and whether an ack ended it
 -- Tables:     queues, log_groups, log_catalog, those of log_listed_v1, log_pop_offer_v1 and log_pop_state_v1 (read)
 -- Locks:      none
 drop function if exists queen.log_pop_pending_v2(uuid[], text, text, timestamptz, bigint, bigint);
-create or replace function queen.log_pop_pending_v2(p_queue_ids uuid[], p_partition text, p_group text, p_now timestamptz,
+drop function if exists queen.log_pop_pending_v2(uuid[], text, text, timestamptz, bigint, bigint, int);
+create function queen.log_pop_pending_v2(p_queue_ids uuid[], p_partition text, p_group text, p_now timestamptz,
                                                     p_after bigint default 0, p_upto bigint default 9223372036854775807,
                                                     p_want int default null)
 returns table (partition_id uuid, queue_id uuid, claimable_at timestamptz, sure bigint, missing boolean, behind boolean,
-               finished boolean)
+               finished boolean, holder text, sizing queen.lease_sizing, ended_at timestamptz, released boolean)
 language sql stable
 as $$
     select s.partition_id, s.queue_id, s.claimable_at, case when s.sure > listed.most then listed.most else s.sure end,
-           s.missing, s.behind, s.finished
+           s.missing, s.behind, s.finished, s.holder, s.sizing, s.ended_at, s.released
     from unnest(p_queue_ids) as u (queue_id)
     cross join lateral (select x.* from queen.queues x where x.id = u.queue_id limit 1) as q
     cross join lateral (select queen.claim_is_restricted_v1(row(q.*), p_group) as restricted) as r

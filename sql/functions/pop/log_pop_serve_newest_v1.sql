@@ -59,7 +59,7 @@ begin
     ), claimed as (
         update queen.log_consumers c
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
-             batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated)
+             batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated, sizing, expiries_since_late_ack)
             = (select * from queen.cursor_leased_v1(c, v_now, s.worker, s.lease_seconds, s.wanted, s.end_offset, true,
                                                     case when s.auto_ack then s.end_offset - c.committed end)),
             generation = greatest(c.generation, c.total_consumed / 32)

@@ -8,6 +8,7 @@
 --             p_most_bytes  the largest answer that a claim may have; NULL = any
 --             p_cut_bytes   a claim ends once it has so many bytes of messages; NULL = only the limit below
 --             p_caps  aligned with the rows: messages at most (log_pop_admit_v1); NULL = the budget
+--             p_chosen  by claim number, what the client left to the broker: 'batch', or only 'partitions'; NULL = nothing
 -- Returns:    per segment served one row; rank orders the partitions of a claim; more: messages are left
 --             behind the batch. A row that another call holds or has leased, or with nothing pending, gives none.
 --             A claim above p_most_bytes changes nothing, and gives one row without a blob. Its take is minus the
@@ -17,21 +18,23 @@
 --             together; the first segment always fits), partition after partition; claim_hold_v1
 --             is asked again, for the cursor may have moved before it was locked. Then, in the same
 --             statement: autoAck commits what is delivered, else the batch is leased.
---             A message that maxDeliveries isolates (lease_expiries_v1) counts as the whole budget, and is served
---             only as the first of its claim. An exhausted one is leased with take = 0, for log_dlq_exhausted_v1.
+--             A partition that maxDeliveries (lease_expiries_v1) or autopilot (lease_sizing_v1) isolates is served only
+--             as the first of its claim, and uses up its budget. It gives one message, unless autopilot isolates it
+--             and the client has set the batch. An exhausted message is leased with take = 0, for log_dlq_exhausted_v1.
 --             A cursor that changed after the statement began is skipped like a locked one, and
 --             what was pushed in between is not in the batch, nor counted by `more`.
 -- Raises:     QE001, see log_auto_ack_check_v1
--- Tables:     queues, log_partitions, log_segments (read), log_consumers (update)
+-- Tables:     queues, log_partitions, log_segments (read), log_consumers (update), those of lease_partitions_put_v1
 -- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED: never waits.
 drop function if exists queen.log_pop_serve_v1(int[], uuid[], text[], int[], int[], text[], boolean[]);
 drop function if exists queen.log_pop_serve_v1(int[], uuid[], text[], int[], int[], text[], boolean[], text[]);
 drop function if exists queen.log_pop_serve_v1(int[], uuid[], text[], int[], int[], text[], boolean[], text[], int, int);
+drop function if exists queen.log_pop_serve_v1(int[], uuid[], text[], int[], int[], text[], boolean[], text[], int, int, int[]);
 create or replace function queen.log_pop_serve_v1(p_claims int[], p_partition_ids uuid[], p_groups text[],
                                                   p_budgets int[], p_lease_seconds int[], p_workers text[],
                                                   p_auto_ack boolean[], p_queues text[] default null,
                                                   p_most_bytes int default null, p_cut_bytes int default null,
-                                                  p_caps int[] default null)
+                                                  p_caps int[] default null, p_chosen text[] default null)
 returns table (claim int, rank bigint, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
                created_at timestamptz, blob bytea, more boolean)
@@ -51,6 +54,9 @@ declare
     c_bytes constant bigint := least(p_cut_bytes, (256 << 20) / greatest(cardinality(p_budgets), 4));
     c_most constant int := coalesce(p_most_bytes, 2147483647);
 begin
+    if p_chosen is not null and cardinality(p_claims) > 1 then
+        perform queen.lease_partitions_put_v1(p_claims, p_partition_ids, p_groups, p_workers, p_auto_ack, p_chosen);
+    end if;
     return query
     with cursors as materialized (
         select u.claim, u.rank, q.name as queue, p.id, p.name, p.last_offset, u.consumer_group,
@@ -61,7 +67,11 @@ begin
                seen.place, queen.cursor_attempt_v1(locked.cursor, greatest(c.committed + 1, h.base_offset)) as attempt,
                case when coalesce(c.batch_end, (c.expiries).head) is not null and not p_auto_ack[u.claim]
                     then queen.lease_expiries_v1(c.expiries, q.max_deliveries, greatest(c.committed + 1, h.base_offset),
-                                                 c.attempt_offset, c.batch_end, p_budgets[u.claim]) end as expiries
+                                                 c.attempt_offset, c.batch_end,
+                                                 case when (c.sizing).alone_upto is null then p_budgets[u.claim] else 1 end) end as expiries,
+               case when p_chosen[u.claim] is not null
+                    then queen.lease_sizing_v1(locked.cursor, v_now, u.claim, greatest(c.committed + 1, h.base_offset),
+                                               queen.lease_seconds_v1(q, p_lease_seconds[u.claim])) end as sizing
         from (
             select t.*, row_number() over (partition by t.partition_id, t.consumer_group order by t.rank) as nth
             from unnest(p_claims, p_partition_ids, p_groups) with ordinality
@@ -85,18 +95,25 @@ begin
                           where m.queue_id = q.id and m.consumer_group = u.consumer_group and queen.claim_is_plain_v1(row(q.*), m)))
     ), offered as (
         select k.*, s.base_offset, s.created_at, s.blob, s.size, greatest(s.base_offset, k.wanted) as low,
-               (k.expiries).single_upto is not null as single,
-               least(s.end_offset + 1, k.wanted + k.cap) - greatest(s.base_offset, k.wanted) as frames
+               i.alone, s.end_offset >= least(k.wanted + i.cap - 1, k.last_offset) as last,
+               least(s.end_offset + 1, k.wanted + i.cap) - greatest(s.base_offset, k.wanted) as frames
         from cursors k
+        cross join lateral (
+            select coalesce((k.expiries).single_upto, (k.sizing).alone_upto) is not null as alone,
+                   case when (k.expiries).single_upto is not null then 1
+                        when p_chosen[k.claim] is distinct from 'batch' then k.cap
+                        when (k.sizing).alone_upto is not null then 1
+                        else least(k.cap, (k.sizing).batch_limit) end as cap
+            offset 0) as i
         cross join lateral ( -- limit: a range of the index, not a join that reads the whole partition
             select x.base_offset, x.end_offset, x.created_at, x.blob, queen.log_segment_size_v1(x.blob) as size
             from queen.log_segments x
-            where x.partition_id = k.id and x.base_offset >= k.head and x.base_offset < k.wanted + k.cap
+            where x.partition_id = k.id and x.base_offset >= k.head and x.base_offset < k.wanted + i.cap
             order by x.base_offset
-            limit k.cap) as s
+            limit i.cap) as s
         where s.created_at <= k.due_upto
     ), counted as (
-        select o.*, coalesce(sum(case when o.single then o.budget else o.frames end) over w, 0)::bigint as before,
+        select o.*, coalesce(sum(case when o.alone and o.last then o.budget else o.frames end) over w, 0)::bigint as before,
                coalesce(sum(o.size) over w, 0) as bytes
         from offered o
         window w as (partition by o.claim order by o.rank, o.base_offset rows between unbounded preceding and 1 preceding)
@@ -104,21 +121,21 @@ begin
         select c.*, t.take, max(c.low + t.take - 1) over (partition by c.claim, c.rank) as batch_end,
                sum(queen.log_answer_size_v1(c.size, t.take)) over (partition by c.claim) as answer
         from counted c
-        cross join lateral (select case when c.single then 1 else least(c.frames, c.budget - c.before) end as take) as t
-        where c.before < c.budget and c.bytes < c_bytes and (c.before = 0 or not c.single)
+        cross join lateral (select least(c.frames, c.budget - c.before) as take) as t
+        where c.before < c.budget and c.bytes < c_bytes and (not c.alone or c.before <= c.low - c.wanted)
     ), claimed as (
         update queen.log_consumers c
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
-             batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated)
+             batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated, sizing, expiries_since_late_ack)
             = (select * from queen.cursor_leased_v1(row(c.*), v_now, b.worker, b.lease_seconds, b.wanted, b.batch_end, false,
-                                                    case when b.auto_ack then b.messages end)),
+                                                    case when b.auto_ack then b.messages end, b.sizing)),
             expiries = b.expiries, generation = greatest(c.generation, c.total_consumed / 32)
         from (select s.place, s.auto_ack, s.worker, s.lease_seconds, s.wanted, s.batch_end,
-                     s.expiries, sum(s.take)::bigint as messages
+                     s.expiries, s.sizing, sum(s.take)::bigint as messages
               from served s
               where s.answer <= c_most
               group by s.place, s.auto_ack, s.worker, s.lease_seconds, s.wanted, s.batch_end,
-                       s.expiries) as b
+                       s.expiries, s.sizing) as b
         where c.ctid = b.place
     )
     select s.claim, s.rank, s.queue, s.id, s.name, s.batch_end, s.lease_seconds,

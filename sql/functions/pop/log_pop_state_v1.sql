@@ -2,16 +2,18 @@
 --
 -- Tables:     log_partitions, log_consumers, log_segments (read)
 -- Locks:      none
-create or replace function queen.log_pop_state_v1(p_queue queen.queues, p_partition_id uuid, p_group text, p_now timestamptz)
+drop function if exists queen.log_pop_state_v1(queen.queues, uuid, text, timestamptz);
+create function queen.log_pop_state_v1(p_queue queen.queues, p_partition_id uuid, p_group text, p_now timestamptz)
 returns table (partition_id uuid, queue_id uuid, claimable_at timestamptz, sure bigint, missing boolean, behind boolean,
-               finished boolean)
+               finished boolean, holder text, sizing queen.lease_sizing, ended_at timestamptz, released boolean)
 language sql stable
 as $$
     select p.id, p.queue_id,
            case when w.behind and (w.leased or h.created_at is not null) then hold.ends_at end,
            case when p_queue.delayed_processing = 0 then p.last_offset else h.end_offset end - w.wanted + 1,
            c.partition_id is null, w.behind,
-           c.partition_id is not null and p.last_offset < w.wanted and not w.leased and queen.log_is_quiet_v1(p.last_write_at)
+           c.partition_id is not null and p.last_offset < w.wanted and not w.leased and queen.log_is_quiet_v1(p.last_write_at),
+           case when w.leased then c.worker_id end, c.sizing, coalesce(c.lease_expires_at, least(c.released_at, p_now)), c.batch_end is null
     from queen.log_partition_v1(p_partition_id) as p
     left join lateral queen.log_cursor_v1(p.id, p_group) as c on true
     cross join lateral (select greatest(c.committed + 1, p.log_start) as wanted, queen.lease_is_live_v1(row(c.*), p_now) as leased,

@@ -57,7 +57,7 @@ begin
     ), leased as (
         update queen.log_consumers c
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
-             batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated)
+             batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated, sizing, expiries_since_late_ack)
             = (select * from queen.cursor_leased_v1(row(c.*), v_now, p_workers[f.ordinal], f.lease_seconds, f.base_offset,
                                                     f.base_offset + f.take - 1)),
             generation = greatest(c.generation, c.total_consumed / 32)

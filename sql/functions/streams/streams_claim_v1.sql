@@ -44,7 +44,7 @@ begin
         end;
         update queen.log_consumers c
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
-             batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated)
+             batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated, sizing, expiries_since_late_ack)
             = (select * from queen.cursor_leased_v1(c, v_now, p_lease, p_seconds, null, c.committed))
         where v_status = 'claimed' and c.partition_id = v_asked.own_id and c.consumer_group = p_group
           and c.generation = v_cursor.generation;

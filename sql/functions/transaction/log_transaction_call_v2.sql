@@ -71,6 +71,12 @@ begin
     exception when check_violation or sqlstate 'QT001' or sqlstate 'QT002' or sqlstate 'QT003' or sqlstate 'QT004'
                    or sqlstate 'QT005' or sqlstate 'QT006' or sqlstate 'QT007' then
         get stacked diagnostics state = returned_sqlstate, error = message_text, detail = pg_exception_detail;
+        if state = 'QT002' then
+            perform queen.log_late_ack_v1(queen.scope_partition_v1(a.id), a.consumer_group, l.id)
+            from unnest(p_ack_pids, p_ack_groups, p_ack_workers) with ordinality as a (id, consumer_group, worker, ord),
+                 unnest(case when a.worker = '' then p_leases else array[a.worker] end) as l (id)
+            where a.ord = (detail::jsonb ->> 'ack')::int + 1;
+        end if;
         if p_retry and state not in ('QT003', 'QT006') then
             insert into queen.request_outcomes (request_id, outcome)
             values (p_request_id, jsonb_build_object('state', state, 'error', error, 'detail', detail));

@@ -97,6 +97,40 @@ describe('crash loops and last errors', { concurrency: 4 }, () => {
         assert.doesNotMatch(found.remedy, /maxDeliveries/);
     });
 
+    const lateAcks = {
+        ack: (batch) => batch.ack([['m1', 'completed']]),
+        transaction: ({ partitionId, leaseId }) => c.queen.post('/api/v1/transaction', {
+            operations: [{ type: 'ack', consumerGroup: 'g', transactionId: 'm1', partitionId, leaseId }],
+        }),
+    };
+    for (const [route, ackLate] of Object.entries(lateAcks)) {
+        it(`tells a slow consumer by its late ${route}, until two more leases expire in silence`, async () => {
+            const queue = await filled();
+            const take = () => c.queen.take(queue, ['m1', 'm2'], { ...G, batch: 2 });
+            const states = [];
+            const after = async (step) => {
+                const result = await step;
+                states.push((await cursor(queue)).state);
+                return result;
+            };
+            const first = await take();
+            await after(ackLate(new Batch(c.queen, { ...first.json, leaseId: '0198f2c1-9a7b-7d20-8e31-4c5d6e7f8a90' })));
+            await expireLeases(c.instance, queue);
+            const second = await take();
+            await after(ackLate(first));
+            await after(expireLeases(c.instance, queue));
+            assert.match((await cursor(queue)).remedy, /^Raise leaseTime/);
+            await ackLate(second);
+            await after(take());
+            await expireLeases(c.instance, queue);
+            const last = await after(take());
+            await ackLate(second);
+            await last.complete();
+            await after(c.queen.take(queue, ['m3'], { ...G, batch: 1 }));
+            assert.deepEqual(states, ['leased', 'slow_consumer', 'slow_consumer', 'slow_consumer', 'crash_loop', 'leased']);
+        });
+    }
+
     it('does not take nacks for crashes', async () => {
         const queue = await filled();
         for (const status of ['retry', 'failed', 'retry']) await (await c.queen.take(queue, ['m1'], { ...G, batch: 1 })).ack([['m1', status]]);
