@@ -101,6 +101,7 @@ paths:
         - $ref: '#/components/parameters/subscriptionMode'
         - $ref: '#/components/parameters/subscriptionFrom'
         - $ref: '#/components/parameters/conflation'
+        - $ref: '#/components/parameters/autopilot'
       responses:
         '200':
           description: OK
@@ -129,6 +130,7 @@ paths:
         - $ref: '#/components/parameters/subscriptionMode'
         - $ref: '#/components/parameters/subscriptionFrom'
         - $ref: '#/components/parameters/conflation'
+        - $ref: '#/components/parameters/autopilot'
       responses:
         '200':
           description: OK
@@ -3870,7 +3872,7 @@ components:
   parameters:
     queueInPath: {name: queue, in: path, required: true, schema: {$ref: '#/components/schemas/Name'}}
     consumerGroup: {name: consumerGroup, in: query, description: A consumer group., schema: {$ref: '#/components/schemas/Name'}}
-    batch: {name: batch, in: query, description: 'Most messages, up to 10,000.', schema: {type: integer, format: int64}}
+    batch: {name: batch, in: query, description: 'Most messages, up to 10,000. The default is 200.', schema: {type: integer, format: int64}}
     partitions: {name: partitions, in: query, description: Most partitions to claim., schema: {type: integer, format: int64, default: 1}}
     leaseSeconds: {name: leaseSeconds, in: query, description: Overrides the leaseTime of the queue., schema: {type: integer, format: int64}}
     wait: {name: wait, in: query, description: Wait for messages., schema: {type: boolean, default: false}}
@@ -3892,7 +3894,7 @@ components:
     autopilot:
       name: autopilot
       in: query
-      description: Let the broker choose batch and partitions.
+      description: Let the broker choose batch and partitions if they are left out. Acks then renew the lease, and batches shrink after a failure or an expiry.
       schema: {type: boolean, default: false}
     partitionInPath: {name: partition, in: path, required: true, schema: {$ref: '#/components/schemas/Name'}}
     namespace: {name: namespace, in: query, description: Only queues of this namespace., schema: {$ref: '#/components/schemas/NameOrEmpty'}}

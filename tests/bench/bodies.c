@@ -73,8 +73,12 @@ bool bench_pushed(struct bench *b, int status, struct slice answer)
 
 void bench_pop_target(struct bench *b, struct buf *out, int queue, bool wait)
 {
-    buf_printf(out, "/api/v1/pop/queue/%s-%d?consumerGroup=bench&batch=%d%s", b->prefix, queue,
-               b->batch, wait ? "&wait=true&timeout=30000" : "");
+    buf_printf(out, "/api/v1/pop/queue/%s-%d?consumerGroup=bench%s", b->prefix, queue,
+               wait ? "&wait=true&timeout=30000" : "");
+    if (b->batch == 0)
+        BUF_PUT_LITERAL(out, "&autopilot=true");
+    else
+        buf_printf(out, "&batch=%d", b->batch);
 }
 
 /* The text from behind `key` to the next quote; *answer moves behind it. */

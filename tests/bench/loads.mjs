@@ -29,6 +29,12 @@ export function reportLoad(broker, load, { rate, cores, mib, walBytes }) {
 
 const total = (parts) => Object.values(parts).reduce((a, b) => a + b);
 
+/** The rate of a measurement's step, and its CPU time and WAL per message. */
+export function perMessage(step, m) {
+  const messages = step === 'push' ? m.load.loadgen.pushed : m.load.loadgen.acked;
+  return { rate: m.load[step].msgs_per_s, microseconds: (1e6 * total(m.cpu) * m.seconds) / messages, walBytes: m.walBytes / messages };
+}
+
 /** `instance` has the database; the load goes to `second` if there is one.
  * @returns {Promise<Record<string, {rate: number, microseconds: number, walBytes: number}>>} by load; CPU time and WAL are per message */
 export async function runLoads(broker, seconds, instance, second) {
@@ -39,10 +45,8 @@ export async function runLoads(broker, seconds, instance, second) {
     pushed[options.prefix] = m.load.loadgen.pushed;
     if (!name) continue;
     const step = { push: 'push', cycle: 'delivery' }[options.scenario] ?? 'ack';
-    const messages = step === 'push' ? m.load.loadgen.pushed : m.load.loadgen.acked;
-    const cores = total(m.cpu);
-    results[name] = { rate: m.load[step].msgs_per_s, microseconds: (1e6 * cores * m.seconds) / messages, walBytes: m.walBytes / messages };
-    reportLoad(broker, name, { ...results[name], cores, mib: total(m.memory) });
+    results[name] = perMessage(step, m);
+    reportLoad(broker, name, { ...results[name], cores: total(m.cpu), mib: total(m.memory) });
   }
   return results;
 }

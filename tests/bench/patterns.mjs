@@ -110,6 +110,7 @@ async function cycleUnderSnapshot(plain, held) {
 const ROWS = {
   each: ['pop 20, ack each message in turn', 'pop 1 + ack', '>= 1.3', (i) => compare(consume(i, 'each', 20), consume(i, 'drain', 1))],
   last: ['pop 10, ack only the last', 'pop 10 + whole ack', '>= 0.85', (i) => compare(consume(i, 'last', 10), consume(i, 'drain', 10))],
+  autopilot: ['pop with autopilot + ack', 'pop 100 + ack', '>= 0.9', (i) => compare(consume(i, 'drain', 0), consume(i, 'drain', 100))],
   step: ['pop 1, transaction of ack + push', 'pop 1 + ack', '>= 0.55', (i) => compare(consume(i, 'step', 1), consume(i, 'drain', 1))],
   'step-kv': ['pop 1, transaction of ack + push + KV put', 'pop 1 + ack', '>= 0.4',
     (i) => compare(consume(i, 'step-kv', 1), consume(i, 'drain', 1))],

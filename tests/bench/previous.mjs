@@ -1,7 +1,8 @@
-// The standard loads on the current build against another one: QUEEN_BENCH_PREVIOUS (a build directory), or the last release.
+// The standard loads and those of autopilot on the current build against another one: QUEEN_BENCH_PREVIOUS (a build directory), or the last release.
 import path from 'node:path';
 import { buildRelease, RELEASES, skipWithout } from '../lib/release.mjs';
-import { runLoads } from './loads.mjs';
+import { autopilotLoads } from './autopilot.mjs';
+import { perMessage, runLoads } from './loads.mjs';
 import { onInstance } from './measure.mjs';
 import { RUNS } from './patterns.mjs';
 import { line, median, round } from './report.mjs';
@@ -16,15 +17,21 @@ async function previousBuild() {
   return path.join(await buildRelease(RELEASES.at(-1)), 'build');
 }
 
+/** @param {string} name @param {number} seconds @param {Record<string, string>} env */
+async function runBuild(name, seconds, env) {
+  const results = await onInstance({ env }, (instance) => runLoads(name, seconds, instance));
+  await onInstance({ env }, async (instance) => {
+    for await (const [load, step, measured] of autopilotLoads(instance, seconds)) results[load] = perMessage(step, measured);
+  });
+  return results;
+}
+
 /** @param {{seconds: number}} context */
 export async function previous({ seconds }) {
   const env = { QUEEN_BUILD_DIR: await previousBuild() };
   const pairs = [];
   for (let i = 0; i < RUNS; i++) {
-    pairs.push({
-      before: await onInstance({ env }, (instance) => runLoads('previous', seconds, instance)),
-      now: await onInstance({}, (instance) => runLoads('current', seconds, instance)),
-    });
+    pairs.push({ before: await runBuild('previous', seconds, env), now: await runBuild('current', seconds, {}) });
   }
   for (const load of Object.keys(pairs[0].now)) {
     const cells = Object.keys(FIGURES).flatMap((figure) => {
