@@ -636,6 +636,7 @@ paths:
                         retryLimit: {type: integer}
                         expiries: {type: integer, description: Leases that expired at this head.}
                         batchSize: {type: integer, description: Unsettled messages of the last delivery.}
+                        slowConsumer: {type: boolean, description: Present if an ack arrived after its lease had expired.}
                         suspects:
                           type: [object, 'null']
                           description: 'In a crash loop, the offsets of the messages that may be its cause.'

@@ -23,6 +23,8 @@ const char *why_cursor_doubt(struct arena *arena, struct json_value cursor)
             answer_int(cursor, "suspects.from"), answer_int(cursor, "suspects.to"),
             others > 0 ? answer_format(arena, ", or in %lld more partitions,", others) : "");
     }
+    if (answer_is_true(cursor, "slowConsumer"))
+        return "its consumer is only slower than the lease";
     if (answer_int(cursor, "lastError.offset") > answer_int(cursor, "head.offset"))
         return answer_format(arena, "the message that failed last is at offset %lld",
                              answer_int(cursor, "lastError.offset"));
@@ -61,6 +63,7 @@ static void cursor_print_commands(struct arena *arena, const struct options *opt
     const char *partition = answer_text(arena, cursor, "partition");
     const char *group = answer_text(arena, cursor, "consumerGroup");
     bool loops = answer_has(cursor, "suspects"), leased = answer_has(cursor, "leasedUntil");
+    bool slow = answer_is_true(cursor, "slowConsumer");
     bool head_fails = answer_int(cursor, "attempts") > 0 && why_cursor_doubt(arena, cursor) == NULL;
     if (loops && !answer_has(why, "maxDeliveries"))
         suggest(options, "  fix it:  ",
@@ -70,7 +73,7 @@ static void cursor_print_commands(struct arena *arena, const struct options *opt
         suggest(
             options, "  skip it: ",
             (struct suggestion){loops ? "dlq add --end-lease" : "dlq add", group, partition, NULL});
-    else if (leased && answer_int(cursor, "expiries") > 0)
+    else if (leased && answer_int(cursor, "expiries") > 0 && !slow)
         suggest(options, "  If the consumer that holds the lease is dead:",
                 (struct suggestion){"end-lease", group, partition, NULL});
 }
@@ -89,7 +92,7 @@ void why_cursor_print(struct arena *arena, const struct options *options, struct
     terminal_print("  head:     offset %lld, transaction %s", answer_int(head, "offset"),
                    answer_text(arena, head, "transactionId"));
     message_print_content(arena, head, "data");
-    if (doubt != NULL)
+    if (doubt != NULL && !answer_is_true(cursor, "slowConsumer"))
         terminal_print("  suspect:  %s", doubt);
     terminal_print("  remedy:   %s", answer_text(arena, cursor, "remedy"));
     cursor_print_commands(arena, options, why, cursor);

@@ -10,8 +10,7 @@ as $$
          'Turn pop maintenance off.'),
         ('leased', 'A consumer holds the head message and has not acknowledged it.',
          'Wait for the ack or for the lease to expire. If the consumer is gone or hangs, an admin can end the lease.'),
-        ('slow_consumer', 'The consumer is alive, but needs longer than its lease. Its acks arrive too late and are refused, '
-                          'so the work is done again.',
+        ('leased/slow', 'The batch is being done again, because a consumer needed longer than its lease and its ack was refused.',
          'Raise leaseTime, renew the lease while the handler runs, or pop a smaller batch.'),
         ('crash_loop/head', 'Leases of the head message keep expiring: it crashes its consumer, or takes longer than leaseTime.',
          'Set maxDeliveries, for example to 2, or dead-letter the head message. If the consumer is only slow, raise leaseTime.'),
@@ -41,6 +40,8 @@ as $$
          'Wait, or lower windowBuffer.'),
         ('lease_expired', 'The last lease expired without an ack: the consumer crashed or was too slow.',
          'Restart the consumer or raise leaseTime. Set maxDeliveries to dead-letter a message that keeps crashing it.'),
+        ('lease_expired/slow', 'The consumer is alive, but needs longer than its lease. Its acks arrive too late and are refused.',
+         'Raise leaseTime, renew the lease while the handler runs, or pop a smaller batch.'),
         ('retrying', 'The head message was delivered but not completed, and is ready for another attempt.',
          'Fix the cause of the failure and check that a consumer is running, or dead-letter the message.'),
         ('waiting', 'Messages are ready, but no consumer of this group has taken them.',

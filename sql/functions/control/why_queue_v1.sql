@@ -77,15 +77,15 @@ begin
         group by c.consumer_group
         having sum(c.cursors) > 0
     ), behind as not materialized (
-        select c.*, c.attempts > 1 or c.retries_used > 0 or c.lease_expired or c.expiries > 0 as failing
+        select c.*, c.attempts > 1 or c.retries_used > 0 or c.lease_expired or c.expiries > 0 as failing,
+               (c.batch_end is not null and c.expiries_since_late_ack < c_loop_expiries) is true as slow
         from cursors c
         where c.pending > 0 and p_group in ('', c.consumer_group) and p_partition in ('', c.partition)
     ), page as (
         select b.*, row_number() over (order by b.failing desc, b.oldest, b.partition, b.consumer_group) as place,
                case when v_maintenance.pop then 'maintenance'
                     when b.reason in ('paused', 'group_paused') then b.reason
-                    when b.batch_end is not null and b.expiries_since_late_ack < c_loop_expiries then 'slow_consumer'
-                    when b.batch_end is not null and b.expiries >= case when b.isolating then 1 else c_loop_expiries end
+                    when b.batch_end is not null and not b.slow and b.expiries >= case when b.isolating then 1 else c_loop_expiries end
                         then 'crash_loop'
                     when b.reason is not null then b.reason
                     when b.lease_expired then 'lease_expired'
@@ -118,7 +118,7 @@ begin
                 from by_group g left join queen.why_removals_v1(v_queue.id, p_metadata) as r using (consumer_group)),
             'total', (select count(*) from behind)), null, null, null, null
         union all
-        select g.place, json_build_object(
+        select g.place, queen.json_extend_v1(json_build_object(
             'partition', g.partition, 'partitionId', g.partition_id, 'consumerGroup', g.consumer_group,
             'state', g.state, 'explanation', a.explanation, 'remedy', a.remedy,
             'pending', g.pending, 'oldestSeconds', queen.seconds_since_v1(g.oldest),
@@ -130,6 +130,7 @@ begin
             'expiries', g.expiries, 'batchSize', g.batch_size, 'lastError', queen.nack_error_json_v1(g.last_error),
             'suspects', case when g.state = 'crash_loop' then json_build_object(
                 'from', g.batch_end - g.batch_size + 1, 'to', g.batch_end, 'otherPartitions', l.others, 'headOnly', l.head_only) end),
+            case when g.slow then json_build_object('slowConsumer', true) end),
             g.head, g.oldest, s.base_offset,
             case when sum(length(s.blob)) over (order by g.place) - length(s.blob) < c_blob_bytes then s.blob end
         from page g
@@ -138,6 +139,7 @@ begin
             where g.state = 'crash_loop' and o.lease_id = g.lease_id and o.partition_id <> g.partition_id) as l
         left join queen.why_advice_v1() as a on a.state = g.state || case
             when g.state = 'waiting' and (select y.idle from by_group y where y.consumer_group = g.consumer_group) then '/idle'
+            when g.slow and g.state in ('leased', 'lease_expired') then '/slow'
             when g.state <> 'crash_loop' then ''
             when g.conflated then '/conflated'
             when v_summary.max_deliveries is not null then '/limited'

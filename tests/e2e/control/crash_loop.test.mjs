@@ -110,7 +110,9 @@ describe('crash loops and last errors', { concurrency: 4 }, () => {
             const states = [];
             const after = async (step) => {
                 const result = await step;
-                states.push((await cursor(queue)).state);
+                const { state, slowConsumer, remedy } = await cursor(queue);
+                assert.equal(/^Raise leaseTime/.test(remedy), slowConsumer === true, remedy);
+                states.push(slowConsumer ? `${state}, slow` : state);
                 return result;
             };
             const first = await take();
@@ -119,7 +121,6 @@ describe('crash loops and last errors', { concurrency: 4 }, () => {
             const second = await take();
             await after(ackLate(first));
             await after(expireLeases(c.instance, queue));
-            assert.match((await cursor(queue)).remedy, /^Raise leaseTime/);
             await ackLate(second);
             await after(take());
             await expireLeases(c.instance, queue);
@@ -127,7 +128,7 @@ describe('crash loops and last errors', { concurrency: 4 }, () => {
             await ackLate(second);
             await last.complete();
             await after(c.queen.take(queue, ['m3'], { ...G, batch: 1 }));
-            assert.deepEqual(states, ['leased', 'slow_consumer', 'slow_consumer', 'slow_consumer', 'crash_loop', 'leased']);
+            assert.deepEqual(states, ['leased', 'leased, slow', 'lease_expired, slow', 'leased, slow', 'crash_loop', 'leased']);
         });
     }
 

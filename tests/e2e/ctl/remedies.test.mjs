@@ -42,6 +42,18 @@ describe('queenctl remedies', { concurrency: 4 }, () => {
         assert.match((await idle.paste(0, '--yes')).out, /Removed g/);
     });
 
+    it('offers neither a dead letter nor maxDeliveries for a consumer that is only slow', async () => {
+        const queue = await queueOf(['a']);
+        for (let i = 0; i < 3; i++) {
+            const batch = await c.queen.take(queue, ['a'], G);
+            await crash(c, batch);
+            await batch.ack([['a']]);
+        }
+        assert.match((await why(queue, [])).out, /longer than its lease[^]*Raise leaseTime/);
+        await c.queen.take(queue, ['a'], G);
+        await why(queue, []);
+    });
+
     it('shows the suspect batch of a crash loop, and its commands end the loop', async () => {
         const ids = ['a', 'poison', 'c'], queue = await queueOf(ids), take = (expected) => c.queen.take(queue, expected, { ...G, batch: 3 });
         for (let i = 0; i < 2; i++) await crash(c, await take(ids));
