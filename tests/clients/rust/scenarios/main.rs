@@ -4,6 +4,7 @@ mod binary;
 mod broker;
 mod consume;
 mod ephemeral;
+mod first_programs;
 mod groups;
 mod kv;
 mod locks;
