@@ -18,7 +18,7 @@
 --             A repeat of the call that released the lease is decided against the span and the cursor
 --             of that time; if it comes to the same signal and position it is answered as the first
 --             time and changes nothing, else it is one with a stale lease.
--- Tables:     log_consumers (update), log_failures (insert), log_partitions, queues, those of log_ack_resolve_v1 (read)
+-- Tables:     log_consumers (update), log_failures, log_passed_ranges (insert), log_partitions, queues, those of log_ack_resolve_v1 (read)
 -- Locks:      the log_consumers row FOR UPDATE; before it those of log_cursors_ensure_v1, if it is not made yet
 drop function if exists queen.log_ack_by_hash_v1(uuid, text, text, bytea[], text[]);
 drop function if exists queen.log_ack_by_hash_v1(uuid, text, text, bytea[], text[], boolean);
@@ -44,6 +44,8 @@ declare
     v_signal text;
     v_off bigint;            -- of the signal
     v_max_ok bigint;
+    v_named bigint;
+    v_passed bigint;         -- the last offset that this call completes
     v_new bigint;
     v_lists jsonb;
     v_dead jsonb;
@@ -80,7 +82,8 @@ begin
     end if;
 
     v_high := case when v_repeat then v_row.released_end when queen.lease_is_live_v1(v_row, v_now) then v_row.batch_end end;
-    select r.signal, r.signal_offset, r.upto, r.lists, r.dead, r.gap into v_signal, v_off, v_max_ok, v_lists, v_dead, v_gap
+    select r.signal, r.signal_offset, r.upto, r.lists, r.dead, r.gap, r.named
+    into v_signal, v_off, v_max_ok, v_lists, v_dead, v_gap, v_named
     from queen.log_ack_resolve_v1(v_row, v_cursor + 1, v_high, p_worker <> '', p_hashes, p_statuses) as r;
     if v_gap is not null and p_restores then
         return jsonb_build_object('ok', false, 'gaps', jsonb_build_array(v_gap));
@@ -123,6 +126,12 @@ begin
         v_dlq_on := v_queue.dead_letter_queue or v_queue.dlq_after_max_retries;
         v_row.batch_retry_count := queen.retry_budget_used_v1(v_queue, v_row, v_off);
         v_row.failed_offset := v_off;
+    end if;
+
+    v_passed := case when v_signal = 'failed' and v_row.batch_retry_count >= v_limit and not v_dlq_on then v_off - 1 else v_new end;
+    if v_passed - v_cursor > v_named and not v_row.lease_conflated and queen.lease_is_live_v1(v_row, v_now) then
+        perform queen.log_passed_range_add_v1(p_partition_id, p_group, v_row.worker_id, v_row.lease_expires_at, v_cursor + 1,
+                                              v_passed, (select string_agg(h, '') from unnest(p_hashes) as h));
     end if;
 
     if v_signal = 'dlq' or (v_signal = 'failed' and v_row.batch_retry_count >= v_limit and v_dlq_on) then

@@ -13,7 +13,7 @@
 --             lies wholly behind the earlier ones. The update skips a cursor that changed after it was read.
 --             An ack that passes other messages advances only if it cannot be a repeat: no hash of the batch
 --             is purged, and no completed message of the batch has one of its ids.
--- Tables:     log_consumers (update), log_partitions, queues, those of log_hashes_v1 (read)
+-- Tables:     log_consumers (update), log_passed_ranges (insert), log_partitions, queues, those of log_hashes_v1 (read)
 -- Locks, in order: log_consumers FOR NO KEY UPDATE ascending by (partition_id, consumer_group). Fails with 55P03
 --             instead of waiting long, as log_ack_multi_v1 does.
 create or replace function queen.log_ack_completed_v1(p_pids uuid[], p_groups text[], p_workers text[],
@@ -36,14 +36,16 @@ declare
 begin
     return query
     with leased as (
-        select u.*, c.place as row_place, c.committed, c.batch_end, c.attempt_offset, p.queue_id, p.txns_start, p.low,
+        select u.*, c.place as row_place, c.committed, c.batch_end, c.attempt_offset, c.lease_expires_at,
+               p.queue_id, p.txns_start, p.low,
                coalesce((select t.base_offset from queen.log_hashes_v1() t
                          where t.partition_id = u.pid and t.base_offset <= p.low
                          order by t.base_offset desc limit 1), p.low) as head
         from unnest(p_pids, p_groups, p_workers, p_hashes, p_scopes) with ordinality
              as u (pid, consumer_group, worker, hashes, scope, ord)
         cross join lateral (
-            select x.ctid as place, x.worker_id, x.committed, x.batch_end, x.attempt_offset from queen.log_consumers x
+            select x.ctid as place, x.worker_id, x.committed, x.batch_end, x.attempt_offset, x.lease_expires_at
+            from queen.log_consumers x
             where x.partition_id = u.pid and x.consumer_group = u.consumer_group
             order by x.generation desc
             limit 1) as c
@@ -111,6 +113,7 @@ begin
         from (select r.pid, r.consumer_group, r.worker, r.row_place, r.committed, r.batch_end, r.queue_id,
                      max(r.highest) as upto, max(r.highest) < r.batch_end as open,
                      coalesce((array_agg(r.highest order by r.ord desc))[2], min(r.low) - 1) as before,
+                     min(r.low) as low, string_agg(r.hashes, '') as named, min(r.lease_expires_at) as expires_at,
                      array_agg(r.ord) as ords, max(r.ord) as last
               from resolved r
               where r.lowest > r.before
@@ -119,7 +122,9 @@ begin
         where c.ctid = a.row_place
           and c.committed = a.committed and c.batch_end = a.batch_end
           and queen.lease_is_held_v1(c, a.worker, clock_timestamp()) and not c.lease_conflated
-        returning a.ords, a.last, a.open, a.queue_id
+        returning a.ords, a.last, a.open, a.queue_id,
+                  case when a.upto - a.low + 1 > length(a.named) / 16
+                       then queen.log_passed_range_add_v1(a.pid, a.consumer_group, a.worker, a.expires_at, a.low, a.upto, a.named) end
     )
     select o.ord::int, not a.open and o.ord = a.last,
            case when not a.open then (select q.name from queen.queues q where q.id = a.queue_id) end

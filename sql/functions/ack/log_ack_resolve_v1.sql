@@ -6,6 +6,7 @@
 --             p_hashes, p_statuses  aligned
 -- Returns:    signal, signal_offset: the lowest failed, retry or dlq; at one offset dlq > failed > retry
 --             upto: the highest completed offset below the signal
+--             named: how many messages up to there the call is sure to name
 --             lists: noopHashes, staleHashes and unresolvedHashes; and doubted, if an id that is open in the
 --                    batch was taken for a repeat
 --             dead: the signal's hash, as a list
@@ -15,10 +16,11 @@
 --             Only ids without an open message are looked for below p_low.
 -- Tables:     log_partitions and those of log_hashes_v1 and log_hash_gap_v1 (read)
 -- Locks:      none. The function is stable, so that no purge comes between the search and the check for gaps.
+drop function if exists queen.log_ack_resolve_v1(queen.log_consumers, bigint, bigint, boolean, bytea[], text[]);
 create or replace function queen.log_ack_resolve_v1(p_cursor queen.log_consumers, p_low bigint, p_high bigint,
                                                     p_leased boolean, p_hashes bytea[], p_statuses text[],
                                                     out signal text, out signal_offset bigint, out upto bigint,
-                                                    out lists jsonb, out dead jsonb, out gap jsonb)
+                                                    out lists jsonb, out dead jsonb, out gap jsonb, out named bigint)
 language plpgsql stable
 as $$
 declare
@@ -87,8 +89,9 @@ begin
     order by u.off, case u.status when 'dlq' then 1 when 'retry' then 3 else 2 end
     limit 1;
     select max(u.off) filter (where u.status = 'completed' and (u.off < signal_offset) is not false),
-           array_agg(u.hash) filter (where u.status = 'completed'), array_agg(u.hash) filter (where u.off is null)
-    into upto, v_completed, v_missing
+           array_agg(u.hash) filter (where u.status = 'completed'), array_agg(u.hash) filter (where u.off is null),
+           case when count(u.off) > v_distinct then 0 else count(u.off) filter (where (u.off < signal_offset) is not false) end
+    into upto, v_completed, v_missing, named
     from unnest(p_hashes, p_statuses, v_offsets) as u (hash, status, off);
     if v_distinct < cardinality(p_hashes) and upto is not null and not p_cursor.lease_conflated then
         upto := queen.log_ack_run_v1(c_id, v_completed, p_low, least(c_end, v_reach, signal_offset - 1), upto);

@@ -9,7 +9,7 @@
 -- Algorithm:  files the row with the retry budget consumed, moves the cursor past the one frame (never
 --             backwards), resets retry and attempt state, releases the lease. A second call finds no
 --             lease and does nothing.
--- Tables:     log_consumers (update), log_dlq, log_failures (insert), log_segments (read)
+-- Tables:     log_consumers (update), log_dlq, log_failures, log_passed_ranges (insert), log_segments (read)
 -- Locks:      the log_consumers row FOR UPDATE
 create or replace function queen.log_dlq_head_v1(p_partition_id uuid, p_group text, p_worker text,
                                                  p_off bigint, p_message_id uuid, p_txn bytea,
@@ -24,6 +24,7 @@ declare
     v_row queen.log_consumers;
     v_id uuid;
     v_now timestamptz;
+    v_first bigint;          -- the first open offset of the batch
 begin
     select * into v_row from queen.log_consumers c
     where c.partition_id = p_partition_id and c.consumer_group = p_group
@@ -37,6 +38,10 @@ begin
         return jsonb_build_object('ok', false, 'error', 'invalid or expired lease',
                                   'filed', coalesce(v_row.released_signal = 'dlq' and v_row.released_offset = p_off
                                                     and coalesce(v_row.released_worker, '') = p_worker, false));
+    end if;
+    v_first := greatest(v_row.committed + 1, v_row.attempt_offset);
+    if p_off > v_first and not v_row.lease_conflated and queen.lease_is_live_v1(v_row, v_now) then
+        perform queen.log_passed_range_add_v1(p_partition_id, p_group, v_row.worker_id, v_row.lease_expires_at, v_first, p_off - 1, '');
     end if;
     v_id := queen.dlq_insert_v1(v_row, p_off, p_error, v_row.batch_retry_count, p_message_id, p_txn, p_payload);
     update queen.log_consumers c
