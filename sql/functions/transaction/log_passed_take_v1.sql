@@ -1,4 +1,4 @@
--- log_passed_take_v1: accepts the completed acks of messages that an earlier step of the same lease has passed.
+-- log_passed_take_v1: accepts the completed acks of messages that an earlier ack under the same lease has passed.
 --
 -- Parameters: p_hashes, p_statuses  one cursor's acks, packed as for log_transaction_acks_v1
 -- Returns:    the other acks

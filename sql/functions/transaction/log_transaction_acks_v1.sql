@@ -23,7 +23,8 @@
 --             of them holds only for settled messages (of an autoAck pop), and only if it has lost no lease.
 --             Recognised batches go through log_ack_multi_v1 at once, the rest
 --             through log_ack_by_hash_v1 one by one; log_dlq_head_v1 files what that hands over.
--- Tables:     log_consumers (update), log_dlq, log_failures (insert), log_passed, queues, log_partitions, log_txns, log_segments (read)
+-- Tables:     log_consumers (update), log_dlq, log_failures (insert), log_passed, log_passed_ranges,
+--             queues, log_partitions, log_txns, log_segments (read)
 -- Locks, in order: log_consumers FOR UPDATE ascending by (partition_id, consumer_group).
 drop function if exists queen.log_transaction_acks_v1(text[], uuid[], text[], text[], bigint[], int[], bytea[], text[],
                                                       int[], bigint[], uuid[], bytea[], bytea[], text[]);
@@ -63,7 +64,7 @@ declare
     v_rest record;
     v_bytes bytea;
     v_hashes bytea[];
-    v_first bigint;         -- the first open offset of a batch
+    v_passes boolean;       -- an ack may have passed messages that it does not name
     v_answer jsonb;
     v_refused int;
     v_released boolean[];
@@ -110,6 +111,7 @@ begin
             using errcode = 'QT002', detail = jsonb_build_object('ack', v_refused - 1)::text;
     end if;
 
+    perform queen.log_passed_collect_v1(p_leases || p_workers, p_pids, p_groups, p_restores);
     for v_passed in
         select u.ord::int as place, k as passed
         from queen.log_passed k
@@ -196,12 +198,7 @@ begin
         if v_workers[i] = '' and cardinality(p_leases) > 0 and jsonb_array_length(v_settled) < length(v_bytes) / 16 then
             raise exception '%', c_lease using errcode = 'QT002', detail = jsonb_build_object('ack', i - 1)::text;
         end if;
-        v_cursor := v_cursors[i];
-        v_first := greatest(v_cursor.committed + 1, v_cursor.attempt_offset);
-        if v_workers[i] <> '' and not v_cursor.lease_conflated and (v_answer ->> 'off')::bigint > v_first then
-            perform queen.log_passed_add_v1(p_pids[i], p_groups[i], v_workers[i], v_cursor.lease_expires_at, v_first,
-                                            (v_answer ->> 'off')::bigint, v_hashes);
-        end if;
+        v_passes := v_passes or (v_answer ->> 'off')::bigint > (v_cursors[i]).committed + 1;
         v_released[i] := v_answer -> 'leaseReleased' = 'true' or v_answer -> 'dlq' = 'true';
         if v_answer -> 'dlq' = 'true' then
             v_dead[i] := v_answer -> 'dlqHashes';
@@ -223,6 +220,9 @@ begin
     end if;
     if v_missing <> '[]' then
         raise exception 'dead letters without a snapshot' using errcode = 'QT003', detail = v_missing::text;
+    end if;
+    if v_passes then    -- now, because retention may delete the messages before their steps arrive
+        perform queen.log_passed_collect_v1(v_workers, p_pids, p_groups, false);
     end if;
 
     select jsonb_agg(jsonb_build_object('queue', coalesce(q.name, ''), 'released', v_released[u.ord], 'dlq', v_dead[u.ord])

@@ -243,7 +243,7 @@ describe('transaction', () => {
             const b = await batch(unique(), ['a', 'b', 'c']);
             await b.ack([['b', 'completed']]);
             const operations = [ackOp(b.messages[0]), ackOp(b.messages[1], { status: 'failed' })];
-            await refused({ operations, requiredLeases: [b.leaseId] }, 'ack_rejected', /^operation 0: already committed/);
+            await refused({ operations, requiredLeases: [b.leaseId] }, 'ack_rejected', /^operation 1: already committed/);
             const r = await committed({ operations });
             assert.deepEqual(r.map((x) => [x.success, x.dlq]), [[true, false], [true, false]]);
             await b.ack([['c', 'completed']]);

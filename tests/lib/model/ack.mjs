@@ -1,6 +1,7 @@
 // The model of an ack on one cursor: which lease it needs, what it changes and what it answers.
 import { isDeepStrictEqual } from 'node:util';
 import { ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE } from '../queen.mjs';
+import { HOUR } from './options.mjs';
 import { resolve } from './resolve.mjs';
 
 /* Thrown for a request that has more than one right answer. The walk does not send it. */
@@ -21,9 +22,24 @@ export function ack(cursor, lease, marks) {
 
     cursor.completeBefore(plan.next);
     const dlq = plan.nack?.offset < batch?.end && cursor.nack(plan.nack.offset, plan.nack.status);
+    if (liveLease) {
+        const dropped = !dlq && cursor.next > plan.next;
+        addPassed(cursor, batch, next, dropped ? plan.nack.offset : plan.next, marks);
+        if (dlq) addPassed(cursor, batch, plan.next, plan.nack.offset, []);
+    }
     const leaseReleased = batch !== null && cursor.batch === null;
     if (leaseReleased) cursor.released = { ...cursor.released, lease, view, plan, dlq };
     return results(plan, leaseReleased, dlq);
+}
+
+/* The messages that no mark names may still get their steps. */
+function addPassed(cursor, { lease, expiresAt }, from, end, marks) {
+    const passed = cursor.log.messages.slice(from, end);
+    for (const mark of marks) {
+        const index = passed.findIndex(({ id }) => id === mark.id);
+        if (index >= 0) passed.splice(index, 1);
+    }
+    cursor.passed = [...cursor.passed, ...passed.map(({ id, offset }) => ({ lease, id, offset, until: expiresAt + HOUR, taken: false }))];
 }
 
 /* An ended lease changes nothing. A repeat of the cursor's last release is answered like the original. */

@@ -18,7 +18,7 @@ export class Cursor {
     released = null; // the last release: {end, next}, and what ack.mjs needs to answer a repeat
     failures = NO_FAILURES;
     expiries = NO_EXPIRIES;
-    passed = []; // [{lease, id, until}]: messages that a transaction completed without naming them
+    passed = []; // [{lease, id, offset, until, taken}]: messages that an ack completed without naming them
     lastPauseEnd = 0;
     changedAt = 0; // the queue's event number of the last lease, release or move
 

@@ -1,7 +1,6 @@
 // The model of a transaction: a consumer that has lost its lease, or repeats a step, commits nothing.
 import { ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE } from '../queen.mjs';
 import { ack, Unspecified } from './ack.mjs';
-import { HOUR } from './options.mjs';
 
 const isSettled = ({ noop, error }) => noop || error === ERROR_COMMITTED;
 
@@ -59,22 +58,23 @@ function liveInGroup(queue, leases, { group }) {
     return leases.filter((lease) => queue.heldBy(lease).some((cursor) => cursor.group === group));
 }
 
-/* Steps may arrive in any order: a message that a later one's step has passed still gets its own. Returns the other marks. */
+/* Steps may arrive in any order: a message that a later one's ack has passed still gets its own. Returns the other marks. */
 function takePassed(queue, leases, { cursor, marks }) {
     return marks.filter(({ id, status }) => {
-        const entry = status === 'completed' && cursor.passed.find((one) => one.id === id && leases.includes(one.lease) && one.until > queue.now);
-        if (entry) queue.saw('transaction: step of a passed message');
-        cursor.passed = cursor.passed.filter((one) => one !== entry);
-        return !entry;
+        const entry = status === 'completed' && cursor.passed.find((one) => one.id === id && !one.taken && leases.includes(one.lease) && isKept(cursor, one));
+        if (!entry) return true;
+        queue.saw('transaction: step of a passed message');
+        cursor.passed = cursor.passed.map((one) => (one === entry ? { ...one, taken: true } : one));
+        return false;
     });
 }
 
-function addPassed(cursor, { lease, expiresAt }, from, marks) {
-    const ids = cursor.log.messages.slice(from, cursor.next).map(({ id }) => id);
-    for (const { id } of marks) if (ids.includes(id)) ids.splice(ids.indexOf(id), 1);
-    if (ids.length === 0) return;
-    cursor.passed = [...cursor.passed.filter(({ until }) => until > cursor.queue.now), ...ids.map((id) => ({ lease, id }))]
-        .map((one) => (one.lease === lease ? { ...one, until: expiresAt + HOUR } : one));
+function isKept({ passed, log, queue }, { lease, id }) {
+    const entries = passed.filter((one) => one.lease === lease);
+    if (entries.every(({ until }) => until <= queue.now)) return false;
+    if (entries.some(({ until }) => until <= queue.now)) throw new Unspecified('messages passed before and after a renewal');
+    if (entries.some((one) => one.id === id && log.isForgotten(one.offset))) throw new Unspecified('a forgotten id');
+    return true;
 }
 
 /* Returns why the acks roll the transaction back, or null. A transaction that only acks may be repeated like a plain ack. */
@@ -99,7 +99,6 @@ function applyAcks(queue, named, sent, onlyAcks) {
         const doubted = batch && marks.some(({ id }, i) => isSettled(results[i]) && cursor.log.copies(id, next, batch.end).length > 0);
         if ((lease || doubted) && results.some(({ success, noop }) => !success || (noop && (repeats || !onlyAcks)))) return 'settled message under a live lease';
         if (!lease && named.length > 0 && !results.every(isSettled)) return 'open message outside the named leases';
-        if (lease && !repeats) addPassed(cursor, batch, next, marks);
     }
     return null;
 }
