@@ -10,8 +10,9 @@
 -- Algorithm:  merge: an absent key keeps its value, null restores the default, a value sets it; replace:
 --             everything from the defaults, but for the options that queue_options_v1 marks as kept; create: a
 --             queue that exists is refused with SQLSTATE 42710. A new queue is always made from the defaults.
---             Beside an options object, namespace and task count only as texts that are not empty, and not when
---             the object has them too: clients always send them, as null when nobody set them. A value of
+--             Beside an options object, namespace and task count only as texts, and not when the object has
+--             them too: clients always send them, also when nobody set them. So in a merge an empty one
+--             removes only the label that the name gives. A value of
 --             the wrong type or range is refused with SQLSTATE 22023; nothing is written.
 --             A protected queue keeps its options, unless an admin sends override. That may stand among the
 --             options too, because the client libraries can send nothing beside them.
@@ -54,8 +55,9 @@ begin
     v_new := v_old;
     for v_spec in select * from queen.queue_options_v1() loop
         v_value := v_options -> v_spec.option;
-        if v_value is null and v_spec.is_label
-           and jsonb_typeof(p_body -> v_spec.option) = 'string' and p_body ->> v_spec.option <> '' then
+        if v_value is null and v_spec.is_label and jsonb_typeof(p_body -> v_spec.option) = 'string'
+           and (p_body ->> v_spec.option <> '' or v_mode <> 'merge'
+                or v_old ->> v_spec.col = queen.queue_default_label_v1(p_queue, v_spec.option)) then
             v_value := p_body -> v_spec.option;
         end if;
         continue when v_value is null and (v_mode = 'merge' or v_spec.is_kept);

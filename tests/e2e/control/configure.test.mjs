@@ -97,6 +97,18 @@ describe('configure', { concurrency: 8 }, () => {
         assert.deepEqual(await labels({}, { mode: 'replace' }), [namespace, 'urgent']);
     });
 
+    it('an empty label at the top removes the one that a dotted name gives', async () => {
+        const namespace = unique(), queue = `${namespace}.urgent`;
+        const labels = (rest) => c.queen.configure(queue, {}, rest).then((answer) => [answer.namespace, answer.task]);
+        assert.deepEqual(await labels({ namespace: '' }), ['', 'urgent']);
+        await c.queen.push(queue, ['a']);
+        assert.equal((await c.queen.popDiscover({ namespace })).status, 204);
+        assert.deepEqual(await labels({ task: '' }), ['', '']);
+        await labels({ namespace: 'own' });
+        assert.deepEqual(await labels({ namespace: '' }), ['own', '']);
+        assert.deepEqual(await labels({ namespace: '', mode: 'replace' }), ['', 'urgent']);
+    });
+
     it('a queue may have the empty name', async () => {
         const answer = await c.queen.post('/api/v1/configure', { queue: '', options: { ttl: 5 } });
         assert.equal(answer.status, 200, answer.text);
