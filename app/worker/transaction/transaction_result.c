@@ -27,6 +27,18 @@ void transaction_answer_timeout(struct transaction *t)
     answer_unavailable(t, "timeout", "the database is not available; nothing was done");
 }
 
+/* Clients know a rollback, which has the status 200, by how its error starts. */
+static void write_error(const struct txn_refusal *refusal, struct buf *body)
+{
+    struct buf text = {0};
+    if (refusal->status == 200)
+        buf_printf(&text, "%s transaction rolled back: ",
+                   strcmp(refusal->reason, "duplicate") == 0 ? "QDUP" : "QTXN");
+    buf_put_slice(&text, slice_of(refusal->text.text));
+    json_write_string(body, buf_slice(&text));
+    buf_free(&text);
+}
+
 static void write_failure(const struct transaction *t, const struct txn_refusal *refusal,
                           struct buf *body)
 {
@@ -35,7 +47,7 @@ static void write_failure(const struct transaction *t, const struct txn_refusal 
     BUF_PUT_LITERAL(body, ",\"success\":false,\"reason\":");
     json_write_string(body, slice_of(refusal->reason));
     BUF_PUT_LITERAL(body, ",\"error\":");
-    json_write_string(body, slice_of(refusal->text.text));
+    write_error(refusal, body);
     BUF_PUT_LITERAL(body, ",\"results\":[]");
 }
 

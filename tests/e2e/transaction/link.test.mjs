@@ -41,7 +41,7 @@ describe('links', () => {
         await commit([link(target, a), link(target, d)]);
         const pushOf = (transactionId) => ({ type: 'push', queue: target, transactionId, payload: 0 });
         const refused = await commit([link(target, a), link(target, b), pushOf('t2')]);
-        assert.deepEqual([refused.json.reason, refused.json.error.slice(0, 12)], ['duplicate', 'operation 2:']);
+        assert.deepEqual([refused.json.reason, refused.json.error.split(': ')[1]], ['duplicate', 'operation 2']);
         assert.equal((await commit([link(target, a), pushOf('t0')])).json.reason, 'duplicate');
         const { json } = await commit([link(target, a), link(target, b), link(target, d), link(target, b), pushOf('new')]);
         assert.deepEqual(json.results.map((r) => r.duplicate ?? false), [true, false, true, true, false]);
@@ -81,7 +81,7 @@ describe('links', () => {
             [a, 'source_gone', TENANT],
         ]) {
             const { status, json } = await commit([{ type: 'push', queue: target, payload: 1 }, link(target, from)], options);
-            assert.deepEqual([status, json.success, json.reason, json.error.slice(0, 12)], [200, false, reason, 'operation 1:']);
+            assert.deepEqual([status, json.success, json.reason, json.error.split(': ')[1]], [200, false, reason, 'operation 1']);
         }
         assert.equal((await commit([{ type: 'link', queue: target, from: { queue, offset: 0 } }], TENANT)).json.reason, 'source_gone');
         assertError(await c.queen.get(`/api/v1/resources/queues/${target}`), 404);

@@ -30,6 +30,7 @@ describe('transaction', () => {
         assert.deepEqual([answer.json.success, answer.json.reason, answer.json.results], [false, reason, []], answer.text);
         assert.match(answer.json.transactionId, UUID_V7);
         assert.equal(typeof answer.json.error, 'string');
+        if (status === 200) assert.ok(answer.json.error.startsWith(`${reason === 'duplicate' ? 'QDUP' : 'QTXN'} transaction rolled back: `), answer.text);
         if (error instanceof RegExp) assert.match(answer.json.error, error);
         else if (error) assert.ok(answer.json.error.includes(error), answer.json.error);
         return answer.json;
@@ -243,7 +244,7 @@ describe('transaction', () => {
             const b = await batch(unique(), ['a', 'b', 'c']);
             await b.ack([['b', 'completed']]);
             const operations = [ackOp(b.messages[0]), ackOp(b.messages[1], { status: 'failed' })];
-            await refused({ operations, requiredLeases: [b.leaseId] }, 'ack_rejected', /^operation 1: already committed/);
+            await refused({ operations, requiredLeases: [b.leaseId] }, 'ack_rejected', /back: operation 1: already committed/);
             const r = await committed({ operations });
             assert.deepEqual(r.map((x) => [x.success, x.dlq]), [[true, false], [true, false]]);
             await b.ack([['c', 'completed']]);
@@ -262,8 +263,8 @@ describe('transaction', () => {
         it('acks that resolve nowhere roll back', async () => {
             const b = await batch(unique(), ['a']);
             for (const [transactionId, partitionId] of [['never', b.partitionId], [undefined, b.partitionId], ['a', '0198f2c1-9a7b-7d20-8e31-4c5d6e7f8a90'], ['a', 'no uuid'], ['a', undefined], ['a', null]])
-                await refused({ operations: [ackOp(b.messages[0]), { type: 'ack', transactionId, partitionId }] }, 'ack_rejected', /^operation 1: unresolvable/);
-            await refused({ operations: [ackOp(b.messages[0], { consumerGroup: 'nobody' })] }, 'ack_rejected', /^operation 0: unresolvable/);
+                await refused({ operations: [ackOp(b.messages[0]), { type: 'ack', transactionId, partitionId }] }, 'ack_rejected', /back: operation 1: unresolvable/);
+            await refused({ operations: [ackOp(b.messages[0], { consumerGroup: 'nobody' })] }, 'ack_rejected', /back: operation 0: unresolvable/);
             await b.complete();
         });
     });
