@@ -42,14 +42,16 @@ begin
         from queen.lock_permits_v1(c_ns, c_name, c_now) as p
         cross join lateral queen.kv_row_v1(c_ns, c_name || '#' || p.slot) as k
         where p.slot = coalesce(v_slot, p.slot) and v_owner in ('null', p.owner)
-          and c_token in (k.version, k.renewed_from);
+          and (c_token in (k.version, k.renewed_from)
+               or (select c_token = any (x.renewed_via) from queen.kv x where x.ctid = k.place));
         v_slot := coalesce(v_slot, v_permit.slot, 0);
         if found and c_op = 'renew' then
             v_token := queen.lock_renew_v1(c_ns, v_permit.key, v_permit.owner, c_token, (p_op -> 'ttlSeconds')::bigint,
                                            queen.lock_owner_wait_v1(c_ns, c_name, v_permit.owner));
         elsif found then
             select w.version into v_token
-            from queen.kv_write_v1(jsonb_build_object('op', 'delete', 'ns', c_ns, 'key', v_permit.key, 'expect', c_token),
+            from queen.lock_permit_of_v1(c_ns, v_permit.key, c_token, false) as k,
+                 queen.kv_write_v1(jsonb_build_object('op', 'delete', 'ns', c_ns, 'key', k.key, 'expect', k.version),
                                    null, c_now) as w
             where w.applied;
         end if;

@@ -81,16 +81,21 @@ describe('locks', () => {
         assert.ok(a.token < b.token && b.token < d.token && d.token < e.token);
     });
 
-    it('answers a repeated renewal like the first, until the permit changes again', async () => {
+    it('gives a repeated renewal a higher token, until the permit changes again', async () => {
         for (const owner of ['a', undefined]) {
             const name = unique();
             const renew = ({ token }, more) => lock('renew', name, { token, owner, ttlSeconds: 600, ...more });
             const first = await acquire(name, { owner });
-            const [second, ...repeats] = await times(6, () => renew(first));
-            for (const repeat of [...repeats, await renew(first, { ttlSeconds: 9000 })]) assert.deepEqual(repeat, { ...second, renewed: true });
+            const tokens = (await times(6, () => renew(first))).map(({ token }) => token);
+            assert.equal(new Set(tokens.filter((token) => token > first.token)).size, 6);
+            await renew(first, { ttlSeconds: 9000 });
+            const second = await renew(first);
             const [holder] = (await lock('get', name)).holders;
+            assert.ok(second.token > Math.max(...tokens));
+            assert.deepEqual([holder.token, second.guard.expect], [second.token, second.token]);
             assert.ok(Date.parse(holder.expiresAt) - Date.parse(holder.since) >= 9000_000);
-            assert.equal((await renew(first, { owner: 'b' })).reason, 'lost');
+            const stranger = await renew(first, { owner: 'b' });
+            assert.deepEqual([stranger.reason, stranger.holders], ['lost', [{ slot: 0, owner: owner ?? null }]]);
             assert.equal((await renew(second)).renewed, true);
             assert.equal((await renew(first)).reason, 'lost');
             await c.instance.psql(`update queen.kv set expires_at = now() where key = '${name}#0'`);
@@ -100,13 +105,29 @@ describe('locks', () => {
         }
     });
 
+    it('stays with its holder when a delayed copy of a renewal raises the token', async () => {
+        const name = unique();
+        const renew = ({ token }) => lock('renew', name, { token, owner: 'a', ttlSeconds: 600 });
+        const first = await acquire(name, { owner: 'a' });
+        const second = await renew(first);
+        const unheard = await renew(first);
+        const third = await renew(second);
+        assert.ok(third.token > unheard.token);
+        assert.equal((await renew(unheard)).reason, 'lost');
+        await renew(second);
+        assert.equal((await lock('release', name, { token: second.token })).reason, 'lost');
+        assert.equal((await lock('release', name, { token: third.token })).released, true);
+        await acquire(name, { owner: 'a' });
+        assert.equal((await renew(third)).reason, 'lost');
+    });
+
     it('finds the permit of a semaphore by its token when slot is absent', async () => {
         const name = unique();
         await acquire(name, { limit: 2, owner: 'a' });
         const renewal = { token: (await acquire(name, { limit: 2, owner: 'b' })).token, ttlSeconds: 600 };
+        assert.equal((await lock('renew', name, renewal)).slot, 1);
         const { slot, token } = await lock('renew', name, renewal);
         assert.equal(slot, 1);
-        assert.equal((await lock('renew', name, renewal)).token, token);
         assert.equal((await lock('release', name, { token, slot: 0 })).reason, 'lost');
         assert.deepEqual(await lock('release', name, { token }), { index: 0, op: 'release', name, released: true, slot: 1 });
         assert.deepEqual((await lock('get', name)).holders.map((holder) => holder.owner), ['a']);
