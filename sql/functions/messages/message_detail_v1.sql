@@ -33,8 +33,7 @@ as $$
                          'leaseExpiresAt', case when queen.lease_is_live_v1(c.cursor, clock_timestamp())
                                                 then queen.time_text_v1((c.cursor).lease_expires_at)::json end)
                          order by c.consumer_group)
-                     from queen.log_cursors_v1(p) as c
-                     where c.consumer_group <> '__QUEUE_MODE__')::text, '[]'),
+                     from queen.log_cursors_v1(p) as c)::text, '[]'),
            (select json_agg(jsonb_build_object('consumerGroup', c.consumer_group)
                             || queen.nack_error_json_v1((c.cursor).last_error) order by c.consumer_group)::text
             from queen.log_cursors_v1(p) as c

@@ -143,6 +143,17 @@ describe('messages', { concurrency: 4 }, () => {
         for (const [p, t] of [[pid, 'none'], [NOBODY, 'a'], ['no-uuid', 'a']]) assertError(await c.queen.get(path(p, t)), 404, /^Message not found$/);
     });
 
+    it('lists the consumers without a group among the groups of a message', async () => {
+        const queue = unique();
+        await c.queen.push(queue, ['a']);
+        const batch = await c.queen.take(queue, ['a']);
+        const groups = async () => (await c.queen.get(path(batch.partitionId, 'a'))).json.consumerGroups;
+        const [leased] = await groups();
+        assert.match(leased.leaseExpiresAt, TIME);
+        await batch.complete();
+        assert.deepEqual(await groups(), [{ name: '__QUEUE_MODE__', group: '__QUEUE_MODE__', consumed: true, leaseExpiresAt: null }]);
+    });
+
     it('finds a message whose hash is purged, and none whose segment is', async () => {
         const queue = unique();
         for (let i = 0; i < 80; i++) await c.queen.push(queue, [`m${i}`, `n${i}`]);
