@@ -7,7 +7,7 @@
 --             p_count   adds the total, and each partition's message counts and oldest pending message
 -- Returns:    the answer of GET /api/v1/resources/partitions, as text
 -- Algorithm:  one pass through the index of names finds the first matches, and counts them if there is a search.
--- Tables:     queues, log_catalog, those of partitions_pending_v1 (read)
+-- Tables:     queues, log_catalog, those of partitions_pending_v1 and partition_load_v2 (read)
 -- Locks:      none
 create or replace function queen.partitions_list_v2(p_queue text, p_search text, p_sort text,
                                                     p_limit int, p_offset int, p_count boolean)
@@ -47,19 +47,20 @@ begin
     return (
         select queen.json_extend_v1(json_build_object('partitions', coalesce(json_agg(queen.json_extend_v1(
             json_build_object(
-                'id', p.id, 'name', p.name, 'queue', queen.name_plain_v1(q.name), 'lastOffset', p.last_offset,
-                'logStart', p.log_start, 'lastWriteAt', queen.time_text_v1(nullif(p.last_write_at, '-infinity'))::json),
-            (select json_build_object(
+                'id', p.id, 'name', p.name, 'partition', p.name, 'queue', queen.name_plain_v1(q.name),
+                'pending', l.pending, 'processing', l.processing, 'lagSeconds', queen.seconds_since_v1(l.oldest),
+                'lastOffset', p.last_offset, 'logStart', p.log_start,
+                'lastWriteAt', queen.time_text_v1(nullif(p.last_write_at, '-infinity'))::json),
+            case when p_count then json_build_object(
                  'messages', json_build_object('total', l.total, 'pending', l.pending, 'processing', l.processing,
                                                'deadLetter', l.dead),
-                 'oldestSeconds', queen.seconds_since_v1(l.oldest))
-             from queen.partition_load_v2(p.id) as l
-             where p_count)) order by g.place), '[]')),
+                 'oldestSeconds', queen.seconds_since_v1(l.oldest)) end) order by g.place), '[]')),
             case when p_count then json_build_object('total', case
                 when p_search = '' then (select coalesce(sum(l.partitions), 0) from queen.queue_load_v1(v_queues) as l)
                 else v_matches end) end)::text
         from unnest(v_page) with ordinality as g (id, place)
         cross join lateral queen.log_partition_v1(g.id) as p
+        cross join lateral queen.partition_load_v2(g.id, null, p_count) as l
         join queen.queues q on q.id = p.queue_id);
 end
 $$;

@@ -1,6 +1,7 @@
 // Queues, partitions, depth, overview, namespaces, tasks, clear (control plane, section 1).
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { makeOld } from '../../lib/old_queue.mjs';
 import { assertError, Batch, ERROR_LEASE, TIME, unique, useQueen, UUID } from '../../lib/queen.mjs';
 
 const STATS = ['total', 'pending', 'processing', 'completed', 'failed', 'deadLetter'];
@@ -124,12 +125,23 @@ describe('resources', { concurrency: 4 }, () => {
         assert.ok(!tasks.some((t) => t.task === ''));
     });
 
+    it('partitions show their backlog, in the order of their names', async () => {
+        const queue = unique();
+        await c.queen.push(queue, ['x'], 'done');
+        await (await c.queen.take(queue, ['x'])).complete();
+        await c.queen.push(queue, ['a', 'b', 'c'], 'late');
+        await c.queen.take(queue, ['a', 'b'], { batch: 2 });
+        await makeOld(c.instance, queue);
+        const { partitions } = await get(`/api/v1/resources/partitions?queue=${queue}`);
+        assert.deepEqual(partitions.map((p) => [p.partition, p.pending, p.processing, Math.round(p.lagSeconds / 86400)]), [['done', 0, 0, 0], ['late', 3, 2, 7]]);
+    });
+
     it('partitions', async () => {
         const queue = unique();
         await c.queen.push(queue, ['a', 'b'], 'p2');
         await c.queen.push(queue, ['c'], 'p1');
         const { partitions } = await get(`/api/v1/resources/partitions?queue=${queue}`);
-        assert.deepEqual(Object.keys(partitions[0]), ['id', 'name', 'queue', 'lastOffset', 'logStart', 'lastWriteAt']);
+        assert.deepEqual(Object.keys(partitions[0]), ['id', 'name', 'partition', 'queue', 'pending', 'processing', 'lagSeconds', 'lastOffset', 'logStart', 'lastWriteAt']);
         assert.deepEqual(partitions.map((p) => [p.name, p.queue, p.lastOffset, p.logStart]), [['p1', queue, 0, 0], ['p2', queue, 1, 0]]);
         assert.match(partitions[0].lastWriteAt, TIME);
         assert.deepEqual((await get(`/api/v1/resources/partitions?queue=${queue}&limit=1&offset=1`)).partitions.map((p) => p.name), ['p2']);
