@@ -46,6 +46,8 @@ static void pop_render_tail(struct pop_rendering *p, int row)
     json_write_string(tail, call->group);
     BUF_PUT_LITERAL(tail, ",\"deliveryAttempt\":");
     buf_put_int(tail, pg_get_int4(p->r, row, POP_ATTEMPT));
+    BUF_PUT_LITERAL(tail, ",\"queue\":");
+    json_write_string(tail, scope_plain_name(pg_get_bytes(p->r, row, POP_QUEUE)));
     buf_putc(tail, '}');
 }
 

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { assertError, Batch, QUEUE_MODE, TIME, unique, until, useQueen, UUID, UUID_V7 } from '../../lib/queen.mjs';
 
 const TOP = ['success', 'queue', 'partition', 'partitionId', 'leaseId', 'consumerGroup', 'messages', 'partitionsClaimed'];
-const MESSAGE = ['id', 'transactionId', 'traceId', 'data', 'producerSub', 'createdAt', 'offset', 'partitionId', 'partition', 'leaseId', 'consumerGroup', 'deliveryAttempt'];
+const MESSAGE = ['id', 'transactionId', 'traceId', 'data', 'producerSub', 'createdAt', 'offset', 'partitionId', 'partition', 'leaseId', 'consumerGroup', 'deliveryAttempt', 'queue'];
 const ids = (answer) => answer.json.messages.map((m) => m.transactionId);
 
 describe('pop', { concurrency: 4 }, () => {
@@ -221,7 +221,7 @@ describe('pop', { concurrency: 4 }, () => {
             const answer = await c.queen.popDiscover({ namespace });
             assert.deepEqual(Object.keys(answer.json), TOP);
             assert.deepEqual([answer.json.queue, answer.json.partition, answer.json.partitionsClaimed], ['', 'p', 1]);
-            assert.deepEqual(Object.keys(answer.json.messages[0]).filter((k) => k !== 'queue'), MESSAGE);
+            assert.deepEqual(Object.keys(answer.json.messages[0]), MESSAGE);
             assert.ok((await new Batch(c.queen, answer.json).complete()).every((r) => r.leaseReleased));
             assert.equal((await c.queen.popDiscover({ namespace })).status, 204);
         });
@@ -284,6 +284,18 @@ describe('pop', { concurrency: 4 }, () => {
             await batch.complete();
             await c.queen.take(queue, ['b'], { autoAck: true });
         });
+    });
+
+    it('names the queue of every message, also in a pop of several queues', async () => {
+        const namespace = unique();
+        const queues = [`${namespace}.a`, `${namespace}.b "é"`];
+        for (const queue of queues) await c.queen.push(queue, [queue]);
+        const { json } = await c.queen.popDiscover({ namespace, partitions: 2, batch: 10, consumerGroup: 'g' });
+        assert.deepEqual(json.messages.map((m) => [m.transactionId, m.queue]).sort(), queues.map((queue) => [queue, queue]));
+        assert.equal((await c.queen.take(queues[0], [queues[0]])).messages[0].queue, queues[0]);
+        const waiting = c.queen.pop(`${namespace}.c`, { wait: true });
+        await c.queen.push(`${namespace}.c`, ['late']);
+        assert.equal((await waiting).json.messages[0].queue, `${namespace}.c`);
     });
 
     describe('deliveryAttempt', { concurrency: 4 }, () => {
