@@ -40,6 +40,10 @@ PG_STATEMENT(queue_ops_statement, "analytics_queue_ops",
              "select queen.analytics_queue_ops_v1($1, $2, $3, $4, $5)", PG_TEXT, PG_TEXT, PG_TEXT,
              PG_INT4, PG_INT4);
 
+PG_STATEMENT(parked_statement, "analytics_parked",
+             "select queen.analytics_parked_v1($1, $2, $3, $4, $5)", PG_TEXT, PG_TEXT, PG_TEXT,
+             PG_INT4, PG_INT4);
+
 PG_STATEMENT(retention_statement, "analytics_retention",
              "select queen.analytics_retention_v1($1, $2, $3)", PG_TEXT, PG_TEXT, PG_TEXT);
 
@@ -134,6 +138,11 @@ void analytics_handle_queue_lag(const struct route_call *c)
 void analytics_handle_queue_ops(const struct route_call *c)
 {
     STATUS_PAGE(c->w, c->r, &queue_ops_statement, REPORT_ROWS, "from", "to", "queue");
+}
+
+void analytics_handle_parked(const struct route_call *c)
+{
+    STATUS_PAGE(c->w, c->r, &parked_statement, REPORT_ROWS, "from", "to", "queue");
 }
 
 void analytics_handle_retention(const struct route_call *c)

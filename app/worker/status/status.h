@@ -16,6 +16,7 @@ void analytics_handle_workers(const struct route_call *c);
 void analytics_handle_postgres(const struct route_call *c);
 void analytics_handle_queue_lag(const struct route_call *c);
 void analytics_handle_queue_ops(const struct route_call *c);
+void analytics_handle_parked(const struct route_call *c);
 void analytics_handle_retention(const struct route_call *c);
 
 #endif

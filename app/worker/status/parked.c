@@ -1,0 +1,73 @@
+/* Sends the number of long polls on each queue to PostgreSQL, while there are any. */
+#include "worker/status/parked.h"
+
+#include "pg/periodic.h"
+#include "worker/pop/pop.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <unistd.h>
+
+enum { IDLE_MS = 1000, INTERVAL_MS = 5000 };
+
+struct parked {
+    struct pg_periodic periodic;
+    struct worker *w;
+    char host[HOST_NAME_MAX + 1];
+};
+
+PG_STATEMENT(add_statement, "parked_add", "select queen.parked_add_v1($1, $2, $3, $4)", PG_TEXT,
+             PG_INT4, PG_TEXT_ARRAY, PG_INT4_ARRAY);
+
+/* One element for each set of polls that names a queue: that name, or the size of the set. */
+static void parked_array(const struct table *sets, enum pg_oid element, struct pg_params *params)
+{
+    pg_array_begin(params, element);
+    for (size_t i = 0; i < sets->bucket_count; i++) {
+        for (struct table_node *node = sets->buckets[i]; node != NULL; node = node->next) {
+            const struct pop_set *set = TABLE_OWNER(node, struct pop_set, node);
+            if (set->discovery || TAILQ_EMPTY(&set->parked))
+                continue;
+            if (element == PG_TEXT)
+                pg_array_bytes(params, TAILQ_FIRST(&set->parked)->queue);
+            else
+                pg_array_int4(params, (int32_t)set->members);
+        }
+    }
+    pg_array_end(params);
+}
+
+static void parked_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct parked *p = TABLE_OWNER(job, struct parked, periodic.job);
+    pg_param_text(params, slice_of(p->host));
+    pg_param_int4(params, getpid());
+    parked_array(&p->w->pop->sets, PG_TEXT, params);
+    parked_array(&p->w->pop->sets, PG_INT4, params);
+}
+
+static uint64_t parked_skip(struct pg_job *job)
+{
+    return TABLE_OWNER(job, struct parked, periodic.job)->w->pop->waiting == 0 ? IDLE_MS : 0;
+}
+
+static uint64_t parked_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    (void)job;
+    (void)outcome;
+    return INTERVAL_MS;
+}
+
+static const struct pg_step parked_step = {&add_statement, parked_build, parked_done,
+                                           "long polls were not recorded"};
+
+void parked_start(struct worker *w)
+{
+    struct parked *p = mem_zalloc(sizeof *p);
+    p->w = w;
+    if (gethostname(p->host, sizeof p->host - 1) != 0)
+        (void)snprintf(p->host, sizeof p->host, "unknown");
+    p->periodic =
+        (struct pg_periodic){.first = &parked_step, .component = "metrics", .skip = parked_skip};
+    pg_periodic_start(&p->periodic, w->loop, w->admin_lane);
+}
