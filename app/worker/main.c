@@ -20,6 +20,7 @@
 #include "worker/push/push_spool.h"
 #include "worker/push/push_whole.h"
 #include "worker/routes.h"
+#include "worker/status/parked.h"
 #include "worker/transaction/transaction.h"
 
 #include <errno.h>
@@ -183,6 +184,7 @@ static bool worker_start(struct worker_process *p, struct err *err)
     w->report_lane = worker_lane(w, "report", s->report_connections, 0, NULL);
     w->timers_fifo = -1;
     queue_lists_start(w);
+    parked_start(w);
     admission_start(w);
     push_whole_start(w);
     transaction_limiter_start(w);
