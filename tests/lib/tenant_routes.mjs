@@ -55,9 +55,11 @@ export async function populate(who, { queue = 'shop.orders', kv = true } = {}) {
 
 /* The keeper writes time series once a minute. This writes one point for every queue now. */
 export const measure = (instance) => instance.psql(`
-    delete from queen.queue_metrics_minute; delete from queen.retention_history;
+    delete from queen.queue_metrics_minute; delete from queen.retention_history; delete from queen.parked_minute;
     insert into queen.queue_metrics_minute (minute, queue_id, seconds, pushed, consumed, pending, partitions)
     select date_trunc('minute', now()) - interval '20 minutes', id, 60, 7, 7, 0, 1 from queen.queues;
+    insert into queen.parked_minute (minute, host, worker, polls)
+    select date_trunc('minute', now()) - interval '20 minutes', 'host', 1, jsonb_object_agg(id, 7) from queen.queues;
     insert into queen.retention_history (queue_id, retention_type, segments, messages) select id, 'retention', 1, 7 from queen.queues`);
 
 /* What a populated caller sees of its data, without the figures that change by themselves. */
@@ -162,6 +164,7 @@ export const byQueue = {
     'GET api/v1/status/analytics': () => [[`${V1}/status/analytics?interval=minute`, (r) => r.dataPoints.some((p) => p.messages === 7)]],
     'GET api/v1/analytics/queue-lag': () => [[`${V1}/analytics/queue-lag`, (r) => r.filter((p) => p.popCount === 7).length === 1]],
     'GET api/v1/analytics/queue-ops': () => [[`${V1}/analytics/queue-ops`, (r) => r.series.filter((p) => p.pushMessages === 7).length === 1]],
+    'GET api/v1/analytics/queue-parked-replicas': () => [[`${V1}/analytics/queue-parked-replicas`, (r) => r.series.filter((p) => p.parkedCount === 7).length === 1]],
     'GET api/v1/analytics/retention': () => [[`${V1}/analytics/retention`, (r) => r.totals.totalMsgs === 7]],
 };
 

@@ -75,6 +75,8 @@ static bool field_is_harmless(const struct guard *g, struct slice name, struct s
 {
     const char *filter = find_filter(g, name);
     struct slice applied = {0};
+    if (g->rule->body_field != NULL && slice_is_any_case(name, g->rule->body_field))
+        return true;
     if (matches_any(name, confirmations))
         return !matches_any(value, words_for_no);
     /* Another value may select a part, as in purge=completed. */
@@ -129,7 +131,7 @@ static bool check_body(const struct guard *g, struct err *err)
     enum { MAX_BYTES = 16384 }; /* bounds the work: each field may search the query */
     struct slice text = request_body(g->call->r), name = slice_trim(text);
     struct json_value body;
-    bool harmless;
+    bool harmless, is_read = false;
     if (text.n > MAX_BYTES)
         return err_set(err, "the body of a DELETE has %zu bytes, the limit is %d", text.n,
                        MAX_BYTES);
@@ -139,14 +141,17 @@ static bool check_body(const struct guard *g, struct err *err)
         harmless = slice_is(body.raw, "\"\"");
     else if (slice_is(body.raw, "{}"))
         return true;
-    else
+    else {
         harmless = members_are_harmless(g, body, &name);
+        is_read = g->rule->body_field != NULL;
+    }
     if (!harmless)
         return err_set(err,
                        "%.*s might narrow the deletion, but this route reads no body; send filters "
                        "as query parameters",
                        INPUT_QUOTE(name));
-    input_warn("the body is not used here and was ignored");
+    if (!is_read)
+        input_warn("the body is not used here and was ignored");
     return true;
 }
 

@@ -10,6 +10,7 @@ struct delete_rule {
     const char *const
         *filters; /* the query parameters of the route, NULL-terminated; may be NULL */
     const char *path_fields[ROUTE_MAX_NAMES]; /* field names of the path's variable parts */
+    const char *body_field;                   /* the handler reads an object for it; may be NULL */
 };
 
 /* False: refused and answered. */

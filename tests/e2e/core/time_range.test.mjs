@@ -11,7 +11,8 @@ const REWRITTEN = [
     ['0001-01-01T00:00:00+14:00', FIRST],
     ['2026-03-01T24:00:00Z', '2026-03-02T00:00:00.000000Z'],
 ];
-const SERIES = ['status', 'status/analytics', 'analytics/system-metrics', 'analytics/worker-metrics', 'analytics/queue-ops', 'analytics/retention'];
+const SERIES = ['status', 'status/analytics', 'analytics/system-metrics', 'analytics/worker-metrics', 'analytics/queue-ops',
+    'analytics/queue-parked-replicas', 'analytics/retention'];
 
 describe('the range of times', () => {
     const c = useQueen();
