@@ -184,6 +184,21 @@ static bool timers_refuse_path(struct request *r, struct slice *queue, const str
     return true;
 }
 
+/* The txn of a body that is an object, unless the query has one. */
+static struct slice cancel_txn(struct request *r, struct slice in_query)
+{
+    struct json_value body, txn;
+    if (!json_field_optional_document(request_body(r), &body, NULL) || body.type != JSON_OBJECT ||
+        !json_field_pick(body, &(struct json_field){"txn", &txn}, 1, NULL) || !json_present(txn))
+        return in_query;
+    struct slice in_body = json_prose(txn, request_arena(r));
+    if (in_query.p == NULL)
+        return in_body;
+    if (!slice_equal(in_query, in_body))
+        input_warn("txn in the body was ignored: the query has another one");
+    return in_query;
+}
+
 void timers_handle_cancel(const struct route_call *c)
 {
     struct request *r = c->r;
@@ -198,6 +213,7 @@ void timers_handle_cancel(const struct route_call *c)
         timers_refuse(r, "timers_bad_op", err.text);
         return;
     }
+    txn = cancel_txn(r, txn);
     struct timers_call *call =
         timers_call_new(c->w, r, &apply_statement, apply_build, apply_render);
     call->ops.count = 1;

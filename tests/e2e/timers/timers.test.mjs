@@ -91,6 +91,22 @@ describe('timers', () => {
         assert.equal((await one('DELETE', queue, '%C3%A9/100%25')).json.status, 'cancelled');
     });
 
+    it('DELETE reads txn from its body too', async () => {
+        const queue = unique('t');
+        const cancel = (body, query = '') => c.queen.request('DELETE', `/api/v1/timers/${queue}/k${query}`, { body: JSON.stringify(body) });
+        await run(c, [timer(queue, 'k')]);
+        assert.equal((await cancel({ txn: 'x', dryRun: true })).status, 400);
+        assert.deepEqual((await cancel({ txn: 'x' })).json, { ok: true, status: 'cancelled', queue, timerKey: 'k', txn: 'txn-k' });
+        for (const [body, query, txn, warning] of [
+            [{ txn: 'x' }, '', 'x', /^$/], [{ txn: 7 }, '', '7', /^$/], [{ txn: null }, '', null, /^$/], [{ txn: 'x' }, '?txn=x', 'x', /^$/],
+            [{ txn: 'x' }, '?txn=y', 'y', /txn in the body/], [{ txn: 'x', comment: 'old' }, '', 'x', /comment/],
+        ]) {
+            const answer = await cancel(body, query);
+            assert.deepEqual([answer.status, answer.json.status, answer.json.txn], [200, 'absent', txn]);
+            assert.match(answer.headers['queen-warning'] ?? '', warning);
+        }
+    });
+
     it('lists and counts the timers of a queue', async () => {
         const queue = unique('t');
         await run(c, ['b', 'a1', 'a2', 'B', 'a3'].map((key) => timer(queue, key)));
