@@ -716,7 +716,11 @@ paths:
                       properties:
                         id: {type: string}
                         name: {type: string}
+                        partition: {type: string, description: The same as name}
                         queue: {type: string}
+                        pending: {type: integer}
+                        processing: {type: integer}
+                        lagSeconds: {type: integer, description: The age of the oldest pending message}
                         lastOffset: {type: integer}
                         logStart: {type: integer}
                         lastWriteAt: {type: string, format: date-time}
@@ -2126,6 +2130,14 @@ paths:
         - $ref: '#/components/parameters/queueInPath'
         - $ref: '#/components/parameters/keyInPath'
         - $ref: '#/components/parameters/txn'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                txn: {type: string, description: As in the query}
       responses:
         '200':
           description: OK
@@ -3604,6 +3616,47 @@ paths:
                         parkedCount: {type: [number, 'null']}
                   queues: {type: array, items: {type: string}}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/analytics/queue-parked-replicas:
+    get:
+      operationId: getParkedPolls
+      summary: Show the long polls per queue and worker over time
+      tags: [Status]
+      x-access: read
+      parameters:
+        - $ref: '#/components/parameters/from'
+        - $ref: '#/components/parameters/to'
+        - $ref: '#/components/parameters/queue'
+        - $ref: '#/components/parameters/limit'
+        - $ref: '#/components/parameters/offset'
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [timeRange, bucketMinutes, series, replicas]
+                properties:
+                  timeRange: {$ref: '#/components/schemas/TimeRange'}
+                  bucketMinutes: {type: number}
+                  series:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        bucket: {type: string, format: date-time}
+                        queueName: {type: string}
+                        hostname: {type: string}
+                        workerId: {type: integer, description: The worker's process id}
+                        parkedCount: {type: integer, description: The most polls that were counted at once}
+                  replicas:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        hostname: {type: string}
+                        workerId: {type: integer}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/analytics/retention:
     get:
       operationId: getRetentionSeries
@@ -4062,7 +4115,7 @@ components:
         error: {type: string}
     Message:
       type: object
-      required: [id, transactionId, offset, data, traceId, producerSub, createdAt, partitionId, partition, leaseId, consumerGroup, deliveryAttempt]
+      required: [id, transactionId, offset, data, traceId, producerSub, createdAt, partitionId, partition, leaseId, consumerGroup, deliveryAttempt, queue]
       properties:
         id: {type: string, format: uuid}
         transactionId: {type: string}
@@ -4078,6 +4131,7 @@ components:
         leaseId: {type: string}
         consumerGroup: {type: string}
         deliveryAttempt: {type: integer}
+        queue: {type: string}
     Batch:
       type: object
       required: [success, messages]
