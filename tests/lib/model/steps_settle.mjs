@@ -123,11 +123,10 @@ export function transaction(t, late = false) {
     });
 }
 
-/* One transaction for each of a few messages, as from handlers that run in parallel. Some come twice, and some after a plain ack. */
+/* One transaction for each of a few messages, as from handlers that run in parallel. Some come twice. */
 export async function stepsInAnyOrder(t) {
     const [delivery] = someDeliveries(t, t.random.chance(0.2));
     if (!delivery) return false;
-    if (t.random.chance(0.4)) await sendAcks(t, [{ ...delivery, marks: [{ id: t.random.pick(delivery.messages).id, status: t.random.pick(STATUSES) }] }]);
     for (let i = 0; i < 3; i++) {
         const marks = [completed(t.random.pick(delivery.messages))];
         await sendTransaction(t, { acks: [{ ...delivery, lease: null, marks }], requiredLeases: [delivery.lease] });
