@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
 import { expireLeases, makeOld, partitionsOf } from '../../lib/old_queue.mjs';
-import { Batch, unique, useQueen } from '../../lib/queen.mjs';
+import { Batch, unique, until, useQueen } from '../../lib/queen.mjs';
 
 describe('a step after a plain ack', { concurrency: 4 }, () => {
     const c = useQueen({ workers: 1 });
@@ -110,6 +110,15 @@ describe('a step after a plain ack', { concurrency: 4 }, () => {
         await batch.ack([['c']]);
         await makeOld(c.instance, batch.json.queue);
         await assertSteps(batch, 'ab');
+    });
+
+    it('is refused an hour after its lease, when the keeper has purged the record', async () => {
+        const [kept, purged] = [await lease('ab'), await lease('ab')];
+        for (const batch of [kept, purged]) await batch.ack([['b']]);
+        await c.instance.psql(`update queen.log_passed_ranges set lease_expires_at = now() - interval '61 minutes' where worker_id = '${purged.leaseId}'`);
+        await until(async () => await c.instance.psql(`do 'begin perform queen.log_passed_purge_v1(1000, 3600); end';
+            select count(*) from queen.log_passed_ranges where worker_id = '${purged.leaseId}'`) === '0', 'the purge');
+        assert.deepEqual([await step(kept, 'a'), await step(purged, 'a')], [true, 'ack_rejected']);
     });
 
     it('is refused if its lease went to another consumer', async () => {
