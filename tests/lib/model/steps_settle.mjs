@@ -133,6 +133,16 @@ export async function stepsInAnyOrder(t) {
     }
 }
 
+/* A plain ack of a later message overtakes the step of the first open one, which then comes twice. */
+export async function overtakenStep(t) {
+    const [delivery] = someDeliveries(t, false);
+    const [first, ...later] = delivery?.messages.filter(({ offset }) => offset >= delivery.cursor.next) ?? [];
+    if (later.length === 0) return false;
+    await sendAcks(t, [{ ...delivery, marks: [{ id: t.random.pick(later).id, status: t.random.pick(STATUSES) }] }]);
+    await sendTransaction(t, { acks: [{ ...delivery, lease: null, marks: [completed(first)] }], requiredLeases: [delivery.lease] });
+    await repeatLast(t);
+}
+
 export function positions(t) {
     const deliveries = t.random.chance(0.7) ? someDeliveries(t, t.random.chance(0.5)) : [];
     const cursors = deliveries.length > 0 ? deliveries.map(({ cursor }) => cursor) : [t.random.pick(t.model.cursors)];

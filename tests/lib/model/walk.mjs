@@ -14,12 +14,12 @@ import { GROUPS, Tenant } from './tenant.mjs';
 export const WEIGHTS = {
     push: 60, popPartition: 50, popQueue: 50, popSeveral: 20, abandon: 1,
     ack: 100, ackInTurn: 15, failHead: 20, lateAck: 30, transaction: 40, stepsInAnyOrder: 8, lateTransaction: 25, positions: 15,
-    repeatLast: 30, repeatEarlier: 20, extend: 10, wrongTenant: 5,
+    overtakenStep: 12, repeatLast: 30, repeatEarlier: 20, extend: 10, wrongTenant: 5,
     seek: 10, clear: 3, lookUp: 5, deadLetterHead: 10, replayMany: 8, replayOne: 6, inspect: 10, endLease: 5, removeGroup: 2,
     serveWaitingPoll: 5, setTiming: 4, putAgain: 8, unschedule: 4,
 };
 // Pauses and limits turn the fast paths off and leave fewer leases to settle, so only some tenants have them.
-export const FLOW_WEIGHTS = { pauseQueue: 8, pauseGroup: 12, resume: 30, limit: 35, create: 8, serveWaitingPoll: 30, holdWaitingPoll: 20, contend: 90 };
+export const FLOW_WEIGHTS = { pauseQueue: 8, pauseGroup: 12, resume: 30, limit: 35, create: 8, serveWaitingPoll: 30, holdWaitingPoll: 20, contend: 120 };
 const SHARE_WITH_FLOW = 1 / 3;
 const STEPS = { ...deliver, ...settle, ...operate, ...flow, ...schedule };
 const LEFT_OUT = process.env.QUEEN_TEST_WITHOUT?.split(',') ?? [];
