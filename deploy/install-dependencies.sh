@@ -37,6 +37,7 @@ test_packages=(
     chromium
     clang-format
     clang-tidy
+    faketime
     flake8
     git
     jq

@@ -86,7 +86,7 @@ static const struct command commands[] = {
      "--items reads push items, arrays, pretty-printed JSON and the --json output of\n"
      "dlq list, tail and search. --from-item N starts at the Nth item of the first line.\n"
      "--id-prefix makes ids from line numbers, so that a repeated run is deduplicated.\n"
-     "--new-ids ignores the ids in the input. It waits for a full queue, up to --max-wait SECONDS.",
+     "--new-ids ignores the ids in the input. It waits 30 s for a full queue, or --max-wait SECONDS.",
      remote_command},
     {"tail", "QUEUE [--partition NAME] [-n|--lines N] [-f|--follow]",
      "Show the last N messages (10), and optionally new ones. Takes no lease.", remote_command},

@@ -255,7 +255,7 @@ bool command_push(struct client *client, const struct options *options)
     struct push push = {
         .options = options,
         .ages = json_tree_new(),
-        .batch = {.client = client, .max_wait_s = options_number(options, OPT_MAX_WAIT, INT64_MAX)},
+        .batch = {.client = client, .max_wait_s = options_number(options, OPT_MAX_WAIT, -1)},
         .from = {options_number(options, OPT_FROM_LINE, 1),
                  options_number(options, OPT_FROM_ITEM, 1)},
     };

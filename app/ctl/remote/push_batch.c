@@ -4,6 +4,8 @@
 #include "ctl/remote/interrupt.h"
 #include "ctl/remote/terminal.h"
 
+enum { DEFAULT_MAX_WAIT_S = 30 };
+
 static const char *place_text(struct arena *arena, struct place place)
 {
     return place.item == 1 ? answer_format(arena, "%lld", place.line)
@@ -73,7 +75,11 @@ static bool batch_wait(struct push_batch *batch, struct place place, int64_t *wa
 {
     struct client *client = batch->client;
     int64_t seconds = client_retry_after_s(client);
-    if (seconds > batch->max_wait_s - *waited_s)
+    bool by_default = batch->max_wait_s < 0;
+    int64_t left_s = (by_default ? DEFAULT_MAX_WAIT_S : batch->max_wait_s) - *waited_s;
+    if (by_default && left_s > 0 && seconds > left_s)
+        seconds = left_s;
+    if (seconds > left_s)
         return false;
     *waited_s += seconds;
     const char *line = place_text(&client->arena, place);

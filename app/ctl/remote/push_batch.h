@@ -14,7 +14,7 @@ struct place {
 
 struct push_batch {
     struct client *client;
-    int64_t max_wait_s; /* for one request that the broker keeps refusing with 429 */
+    int64_t max_wait_s; /* for one request that the broker keeps refusing with 429; -1 = default */
     long long pushed, duplicates, buffered;
     long long duplicate_copies; /* duplicates that have the id of a stored message */
     bool stopped;               /* an error was printed, and nothing more may be sent */

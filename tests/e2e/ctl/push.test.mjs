@@ -178,6 +178,16 @@ describe('queenctl push', { concurrency: 4 }, () => {
         assert.deepEqual([(await push.ended).code, push.out, received], [0, 'Pushed 21, skipped 0 as duplicates.\n', upTo(21)]);
     });
 
+    it('gives up on a full queue after 30 s', async (t) => {
+        const queue = await limited(2);
+        const push = start(c, ['push', queue], { env: { LD_PRELOAD: '/usr/$LIB/faketime/libfaketime.so.1', FAKETIME: '+0 x15' } });
+        t.after(() => push.child.kill('SIGKILL'));
+        push.child.stdin.end('1\n2\n3\n');
+        await until(() => push.child.exitCode !== null, 'it gives up', 15000);
+        assert.equal((await push.ended).code, 3);
+        assert.match(push.err, /waiting[^]*full[^]*--from-line 3/);
+    });
+
     it('says where to continue after --max-wait or an interrupt', async (t) => {
         const queue = await limited(2);
         assert.match((await ctl(['push', queue, '--max-wait', '0'], { input: '1\n2\n3\n4\n', code: 3 })).err, /full[^]*--from-line 3/);
