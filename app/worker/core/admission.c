@@ -125,6 +125,13 @@ static bool place_may_start(struct line_place *place)
     return ticket_may_start(TABLE_OWNER(place, struct ticket, place));
 }
 
+static bool place_stalled(struct line_place *place)
+{
+    const struct ticket *t = TABLE_OWNER(place, struct ticket, place);
+    return work_rules(t->work)->kind == CLASS_PRODUCING &&
+           running_is_stalled(&t->entrance->running, t->tenant, loop_now_ms(t->w->loop));
+}
+
 static void place_start(struct line_place *place)
 {
     ticket_start(ticket_from_line(place));
@@ -357,6 +364,7 @@ void admission_start(struct worker *w)
                        .period_ms = (uint64_t)period_ms,
                        .patience_ms = {(uint64_t)patience_ms, (uint64_t)s->request_timeout_ms},
                        .may_start = place_may_start,
+                       .stalled = place_stalled,
                        .start = place_start,
                        .refuse = place_refuse};
     lines_open(&a->lines);

@@ -15,6 +15,7 @@ struct line {
     size_t started;      /* in the current period */
     unsigned full_parts; /* a bit for each part of that period in which it refused an arrival */
     bool flooded;        /* it did so in most parts of the last period */
+    unsigned stalls;     /* the periods in a row that ended in a stall */
     bool patient;
     struct loop_timer period;
 };
@@ -62,13 +63,23 @@ static struct line_place *line_surplus(const struct line *line, uint64_t now)
     return line->length > line->room ? TAILQ_LAST(&line->places, line_places) : NULL;
 }
 
+/* Also true for the period in which a stall ended. */
+static bool line_note_stall(struct line *line)
+{
+    struct line_place *first = TAILQ_FIRST(&line->places);
+    bool stalled = first != NULL && line->lines->stalled != NULL && line->lines->stalled(first);
+    unsigned before = line->stalls;
+    line->stalls = stalled ? before + 1 : 0;
+    return (stalled || before > 0) && before < LINE_STALL_PERIODS;
+}
+
 static void line_end_period(struct loop_timer *timer)
 {
     struct line *line = TABLE_OWNER(timer, struct line, period);
     struct lines *lines = line->lines;
     uint64_t now = loop_now_ms(lines->loop);
     line->flooded = __builtin_popcount(line->full_parts) > PERIOD_PARTS / 2;
-    line->room = line_room(line);
+    line->room = line_note_stall(line) ? LINE_MAX_PLACES : line_room(line);
     line->started = line->full_parts = 0;
     for (struct line_place *place; (place = line_surplus(line, now)) != NULL;) {
         line_remove(line, place);

@@ -6,6 +6,9 @@
  *
  * If arrivals find it full for most of a period, the overload lasts and a long line would only add
  * delay. It is then flooded: it keeps a fraction of that number, and does not end when it is empty.
+ *
+ * A period in which the work stalls says nothing about its speed. For LINE_STALL_PERIODS of those,
+ * only the line's memory and its patience limit it.
  */
 #ifndef WORKER_LINES_H
 #define WORKER_LINES_H
@@ -18,6 +21,7 @@ enum {
     LINE_MIN_PLACES = 4,
     LINE_SHORT_DIVISOR = 4,
     LINE_MAX_PLACES = 8192,
+    LINE_STALL_PERIODS = 15, /* the default patience */
 };
 
 /* Embedded in a request. Private. */
@@ -32,6 +36,8 @@ struct lines {
     uint64_t period_ms;
     uint64_t patience_ms[2]; /* the longest wait, in other lines and in patient ones */
     bool (*may_start)(struct line_place *place);
+    /* The work of the place does not move at all. May be NULL. */
+    bool (*stalled)(struct line_place *place);
     /* The place has left its line. Neither may make another place leave. */
     void (*start)(struct line_place *place);
     void (*refuse)(struct line_place *place);

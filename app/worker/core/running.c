@@ -34,6 +34,11 @@ bool running_is_stuck(const struct running *running, uint64_t tenant)
     return running->overdue[tenant % RUNNING_TENANTS] >= RUNNING_MAX_OVERDUE;
 }
 
+bool running_is_stalled(const struct running *running, uint64_t tenant, uint64_t now_ms)
+{
+    return now_ms > running->finished_ms[tenant % RUNNING_TENANTS] + running->window_ms;
+}
+
 void running_add(struct running *running, struct runner *runner, uint64_t tenant,
                  uint64_t body_bytes, uint64_t now_ms)
 {
@@ -69,6 +74,7 @@ void runner_finished(struct runner *runner, uint64_t now_ms)
         return;
     running_advance(running, now_ms);
     running->finished[0] += runner->units;
+    running->finished_ms[runner->tenant % RUNNING_TENANTS] = now_ms;
     if (runner->overdue)
         running->overdue[runner->tenant % RUNNING_TENANTS] -= runner->units;
     else

@@ -36,15 +36,18 @@ struct running {
 
     /* Private. */
     TAILQ_HEAD(, runner) runners;
-    uint64_t window_ms, window;      /* its length; the number of the current one */
-    size_t overdue[RUNNING_TENANTS]; /* units that are not in `units` any more */
-    size_t finished[2];              /* units, in the current window and the one before */
+    uint64_t window_ms, window;            /* its length; the number of the current one */
+    size_t overdue[RUNNING_TENANTS];       /* units that are not in `units` any more */
+    size_t finished[2];                    /* units, in the current window and the one before */
+    uint64_t finished_ms[RUNNING_TENANTS]; /* when the tenant's last request finished */
 };
 
 void running_init(struct running *running, uint64_t window_ms);
 bool running_has_room(struct running *running, uint64_t now_ms);
 /* The tenant has so much overdue work that it may start no more. */
 bool running_is_stuck(const struct running *running, uint64_t tenant);
+/* No request of the tenant has finished for a window. Under overload, some finish all the time. */
+bool running_is_stalled(const struct running *running, uint64_t tenant, uint64_t now_ms);
 
 void running_add(struct running *running, struct runner *runner, uint64_t tenant,
                  uint64_t body_bytes, uint64_t now_ms);

@@ -17,8 +17,9 @@ enum {
     LOOK_PAUSE_MS = 5,            /* before the next look at a flood that was refused whole */
     TIGHT_MS = 1000,              /* a queue counts as short of room for so long */
     JAM_MS = 1000,                /* blocked or short of room for so long, a line is cut short */
-    JAM_KEEP = 32,                /* requests that it keeps then */
-    JAM_KEEP_BYTES = 16 * 1024 * 1024,
+    JAM_KEEP_BYTES = 16 * 1024 * 1024, /* that it keeps then */
+    REQUEST_BYTES = 16 * 1024,         /* counted for a waiting request besides its body */
+    FULL_KEEP = 32,                    /* requests that a full queue keeps at most */
     LAST_TRY_MS = 250, /* before the deadline: the outcome of a later try might stay unknown */
 };
 
@@ -157,14 +158,14 @@ struct kept {
 };
 
 /* The requests of a line must come one after the other. */
-static bool kept_add(struct kept *kept, const struct push_limit *limit)
+static bool kept_add(struct kept *kept, const struct push_limit *limit, size_t most)
 {
     if (kept->line != limit->line)
         *kept = (struct kept){.line = limit->line};
-    if (kept->count == JAM_KEEP || kept->bytes >= JAM_KEEP_BYTES)
+    if (kept->count == most || kept->bytes >= JAM_KEEP_BYTES)
         return false;
     kept->count++;
-    kept->bytes += request_reserved(limit->r);
+    kept->bytes += REQUEST_BYTES + request_reserved(limit->r);
     return true;
 }
 
@@ -196,7 +197,7 @@ static void look_verdicts(struct push_limiter *limiter, const PGresult *r)
         limit->cleared = false;
         line_tighten(limit->line, now);
         if (refusal.behind &&
-            (now < limit->line->tight_since_ms + JAM_MS || kept_add(&kept, limit)))
+            (now < limit->line->tight_since_ms + JAM_MS || kept_add(&kept, limit, FULL_KEEP)))
             continue;
         if (none_cleared)
             line_unblock(limit->line); /* nobody waits for its lock */
@@ -360,7 +361,7 @@ static void line_expire(struct push_limiter *limiter, struct limit_line *line)
             refusal.why = PUSH_LEFT;
         else if (limit_is_late(limiter, limit))
             refusal.why = PUSH_LATE;
-        else if (jammed && !kept_add(&kept, limit))
+        else if (jammed && !kept_add(&kept, limit, SIZE_MAX))
             refusal.why = PUSH_JAMMED;
         if (refusal.why != PUSH_NOT_REFUSED) {
             line_remove(line, limit);

@@ -9,7 +9,7 @@
  *   waiting requests. It begins after they have arrived, so it sees every earlier ack.
  * - A blocked queue is tried with one request at a time, after growing pauses.
  * - The requests of a full or blocked queue leave their room in admission to other queues. So the
- *   line limits them itself: after a second it keeps only a few that cannot be served. */
+ *   line limits them itself: after a second it limits the memory of those that wait. */
 #ifndef WORKER_PUSH_LIMIT_H
 #define WORKER_PUSH_LIMIT_H
 

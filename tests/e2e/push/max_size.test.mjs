@@ -166,7 +166,7 @@ describe('maxSize', () => {
         assert.ok(commits <= 50, `${commits} commits`);
     });
 
-    it('a blocked queue admits nothing unchecked, and keeps only a few requests waiting', async () => {
+    it('a blocked queue admits nothing unchecked, and keeps 16 MiB of requests waiting', async () => {
         const [queue, large] = await Promise.all([limited(51), limited(10)]);
         await Promise.all([queue, large].map((name) => near.queen.push(name, ['a'])));
         await learnt(far, queue, large);
@@ -178,14 +178,14 @@ describe('maxSize', () => {
             ...times(8, async () => big.push(await push(far.queen, large, { payload: 'x'.repeat(4 << 20) }))),
         ];
         try {
-            await until(() => small.length === 100 - 2 * 32 && big.length === 8 - 4, () => `refusals: ${small.length}, ${big.length}`);
-            assert.deepEqual(tally([...small, ...big]), { overloaded: 40 });
-            assert.equal(await refusals(far, 'producing', 'backlog'), before + 40);
+            await until(() => big.length === 8 - 4, () => `refusals: ${small.length}, ${big.length}`);
+            assert.deepEqual(tally([...small, ...big]), { overloaded: 4 });
+            assert.equal(await refusals(far, 'producing', 'backlog'), before + 4);
         } finally {
             await release();
         }
         await Promise.all(sent);
-        assert.deepEqual([tally(small), tally(big)], [{ overloaded: 36, stored: 50, queue_full: 14 }, { overloaded: 4, stored: 4 }]);
+        assert.deepEqual([tally(small), tally(big)], [{ stored: 50, queue_full: 50 }, { overloaded: 4, stored: 4 }]);
         assert.equal(await stored(queue), 51);
     });
 
