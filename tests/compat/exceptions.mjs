@@ -8,9 +8,18 @@
 //   sometimes true if the test may also pass
 const FIRST = ['14fe627'];
 const SECOND = ['f596b3d'];
+const THIRD = ['6ce9280'];
 const BOTH = [...FIRST, ...SECOND];
 
 const WRONG_RESULTS = [
+    {
+        releases: THIRD, file: 'status/version', test: 'is reported by /health and by each program', error: "- '0.3.0'",
+        corrects: 'The test expects the version of its own release.',
+    },
+    {
+        releases: THIRD, file: 'push/max_size', test: 'a blocked queue admits nothing unchecked, and keeps only a few requests waiting', error: 'refusals: 0, 4',
+        corrects: 'A queue with maxSize that was locked for a second refused all but 32 small requests.',
+    },
     {
         releases: SECOND, file: 'cli', test: 'why suggests commands that work, and no name can control the terminal or the shell', error: "+     'a'",
         corrects: 'queenctl why offered to remove a group that held a live lease.',

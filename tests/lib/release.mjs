@@ -6,7 +6,7 @@ import path from 'node:path';
 import { checkout, run } from './instance.mjs';
 
 /* Oldest first. */
-export const RELEASES = ['14fe627', 'f596b3d'];
+export const RELEASES = ['14fe627', 'f596b3d', '6ce9280'];
 
 /* For a test's `skip`: why the release is not available, or false. With QUEEN_TEST_RELEASES_REQUIRED=1 it throws instead.
  * The reason is also appended to the file QUEEN_TEST_SKIPPED, which ends the output of make test. */
@@ -27,6 +27,12 @@ export async function extractRelease(commit, directory) {
     const archive = path.join(directory, 'source.tar');
     await run('git', ['-C', checkout, 'archive', '-o', archive, commit]);
     await run('tar', ['-xf', archive, '-C', directory]);
+}
+
+/* Resolves to the release's own instance.mjs, which starts its build. */
+export async function importRelease(commit) {
+    const tree = await buildRelease(commit);
+    return import(['tests/lib/instance.mjs', 'tests/e2e/lib/instance.mjs'].map((file) => path.join(tree, file)).find(fs.existsSync));
 }
 
 /* Resolves to the directory of the built source tree. */

@@ -1,14 +1,14 @@
 // A host of the last release keeps running while the current build migrates its database, and then serves the new schema.
 // It obeys the pauses and limits that a current host sets. upgrade.test.mjs covers the stored data, and work that passes between both versions.
 import assert from 'node:assert/strict';
-import path from 'node:path';
+import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { deadLetters } from '../../lib/dead_letters.mjs';
 import { hold } from '../../lib/hold.mjs';
 import { startInstance } from '../../lib/instance.mjs';
 import { Batch, Queen, sleep, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
-import { buildRelease, RELEASES, skipWithout } from '../../lib/release.mjs';
+import { importRelease, RELEASES, skipWithout } from '../../lib/release.mjs';
 import * as schedules from '../../lib/schedules.mjs';
 
 const RELEASE = RELEASES.at(-1);
@@ -182,7 +182,7 @@ async function writeAfter(queue) {
 
 describe(`a host of ${RELEASE} in a rolling upgrade`, { skip: skipWithout(RELEASE, 'the rolling upgrade test') }, () => {
     before(async () => {
-        const release = await import(path.join(await buildRelease(RELEASE), 'tests/e2e/lib/instance.mjs'));
+        const release = await importRelease(RELEASE);
         old = new Queen(await release.startInstance({ env: { QUEEN_BUILD_DIR: '' } }));
         await Promise.all([...WALKS.map(writeBefore), old.configure('limited', { enforce: ['maxSize'], maxSize: 3 })]);
         await old.push('limited', ['a']);
@@ -199,14 +199,13 @@ describe(`a host of ${RELEASE} in a rolling upgrade`, { skip: skipWithout(RELEAS
         await call('POST', 'push', { items: idle });
         for (const group of ['billing', 'audit']) await drain('orders', group, { batch: 200, partitions: 50 });
         const migrations = async () => Number(await old.instance.psql('select count(*) from queen.schema_migrations'));
-        const applied = await migrations();
 
         const load = new Load();
         t.after(() => load.stop());
         await load.advance(20);
         const { code, output } = await migrateSlowly();
         assert.equal(code, 0, output);
-        assert.ok(await migrations() > applied, output);
+        assert.equal(await migrations(), fs.readdirSync(new URL('../../../sql/migrations', import.meta.url)).filter((name) => name.endsWith('.sql')).length, output);
         await load.advance(40);
         await load.stopProducers();
 
@@ -294,7 +293,7 @@ describe(`a host of ${RELEASE} in a rolling upgrade`, { skip: skipWithout(RELEAS
 
     it('cannot change a protected queue', async () => {
         await old.configure('guarded', { leaseTime: 7, protected: true });
-        const answer = await old.post('/api/v1/configure', { queue: 'guarded', mode: 'replace', options: { protected: false, override: true } });
+        const answer = await old.post('/api/v1/configure', { queue: 'guarded', mode: 'replace', options: { protected: false } });
         assert.deepEqual([answer.status, answer.json.options.leaseTime, answer.json.options.protected], [200, 7, true]);
         assert.match(answer.headers['queen-warning'], /is protected and was not changed/);
     });

@@ -1,12 +1,11 @@
 // Each release writes data. The current build stops it, starts on its run directory and must find all the data.
 import assert from 'node:assert/strict';
-import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { ephemeral } from '../../lib/ephemeral.mjs';
 import { Instance } from '../../lib/instance.mjs';
 import { makeOld } from '../../lib/old_queue.mjs';
 import { Batch, Queen, query, until } from '../../lib/queen.mjs';
-import { buildRelease, RELEASES, skipWithout } from '../../lib/release.mjs';
+import { importRelease, RELEASES, skipWithout } from '../../lib/release.mjs';
 import * as schedules from '../../lib/schedules.mjs';
 
 const SETTINGS = { QUEEN_BUILD_DIR: '' };
@@ -261,6 +260,47 @@ const SECOND_RELEASE_DATA = {
     },
 };
 
+const THIRD_RELEASE_DATA = {
+    async 'the pause of a queue and of a group'() {
+        const group = { consumerGroup: 'g', subscriptionMode: 'all' };
+        for (const queue of ['halted', 'halted-group']) await queen.push(queue, IDS);
+        await queen.configure('halted', { paused: true });
+        await post('/api/v1/consumer-groups/g/queues/halted-group/pause', {});
+        return async () => {
+            for (const queue of ['halted', 'halted-group']) await queen.nothing(queue, group);
+            await queen.configure('halted', { paused: false });
+            await post('/api/v1/consumer-groups/g/queues/halted-group/resume', {});
+            for (const queue of ['halted', 'halted-group']) await take(queue, IDS, group);
+        };
+    },
+
+    async 'what maxConcurrency and rateLimit have counted, and the work list'() {
+        await queen.configure('capped', { maxConcurrency: 1, leaseTime: 3600 });
+        await queen.configure('throttled', { rateLimit: { messages: 1, perSeconds: 86400 } });
+        for (const queue of ['capped', 'throttled']) await queen.push(queue, ['a'], 'a');
+        const batch = await take('capped', ['a']);
+        await (await take('throttled', ['a'])).complete();
+        for (const queue of ['capped', 'throttled']) await queen.push(queue, ['b'], 'b');
+        return async () => {
+            for (const queue of ['capped', 'throttled']) await queen.nothing(queue);
+            await batch.complete();
+            await take('capped', ['b']);
+        };
+    },
+
+    // The timers above have switched firing off until their check.
+    async 'a schedule and its due tick'() {
+        await schedules.put(queen, 'ticking', 'k');
+        await schedules.makeDue(queen.instance, 'ticking', 1);
+        return async () => {
+            await schedules.fired(queen, 'ticking', 'k', 1);
+            await schedules.makeDue(queen.instance, 'ticking', 2);
+            await schedules.fired(queen, 'ticking', 'k', 2);
+            await take('ticking', [1, 2].map((second) => `k@${schedules.past(second)}`));
+        };
+    },
+};
+
 // Written during push maintenance, which keeps it out of the log.
 const UNDRAINED = {
     async 'an undrained spool'() {
@@ -322,13 +362,13 @@ for (const commit of RELEASES) {
     describe(`an upgrade from ${commit} keeps`, { skip: skipWithout(commit, 'the upgrade test') }, () => {
         const isFirst = commit === RELEASES[0];
         const settings = isFirst ? SETTINGS : SECOND_RELEASE_SETTINGS;
-        const stored = isFirst ? DATA : { ...DATA, ...SECOND_RELEASE_DATA };
+        const stored = isFirst ? DATA : { ...DATA, ...SECOND_RELEASE_DATA, ...(commit !== RELEASES[1] && THIRD_RELEASE_DATA) };
         const undrained = isFirst ? UNDRAINED : { ...UNDRAINED, ...SECOND_RELEASE_UNDRAINED };
         const checks = {};
         let release;
 
         before(async () => {
-            release = await import(path.join(await buildRelease(commit), 'tests/e2e/lib/instance.mjs'));
+            release = await importRelease(commit);
             queen = new Queen(await release.startInstance({ env: settings }));
             for (const [name, write] of Object.entries(stored)) checks[name] = await write();
             await post('/api/v1/system/maintenance', { enabled: true });
