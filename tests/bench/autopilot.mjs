@@ -16,6 +16,7 @@ export async function* autopilotLoads(instance, seconds) {
     const prefix = `auto${i}`;
     await fetch(`${instance.url}/api/v1/pop/queue/${prefix}-0?consumerGroup=bench`);
     await fill(instance, messages, { prefix, ...pushes });
+    await instance.psql("update queen.log_partitions set last_write_at = last_write_at - interval '1 minute'"); // finished ones then leave the work list
     yield [name, 'ack', await measure(instance, { scenario: 'drain', prefix, batch: 0, connections: consumers, expect: messages, seconds: 120, warmup: 0 })];
   }
   yield ['autopilot, thin cycle', 'delivery', await measure(instance, { scenario: 'cycle', prefix: 'auto', queues: 10, partitions: 20, batch: 0, seconds })];

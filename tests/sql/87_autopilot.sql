@@ -68,6 +68,12 @@ select pg_temp.claim('between', 'j' || i) from generate_series(1, 8) as i;
 select pg_temp.finish(variadic array(select 'j' || i from generate_series(1, 8) as i));
 select is(pg_temp.claim('between', 'k'), '1', 'and so do those that have acked and not popped again');
 
+select pg_temp.fill('old', 1, 100), pg_temp.pass('old', '1 day');
+select pg_temp.rounds('old', 4), pg_temp.upkeep();
+select is(pg_temp.claim('old', 'l'), '16', 'the sweep leaves the last batch in the list');
+select pg_temp.finish('l'), pg_temp.pass('old', '1 hour'), pg_temp.upkeep();
+select is(cardinality(string_to_array(pg_temp.listed('old'), ' ')), 2 * 69, 'but only for a while');
+
 -- Renewal
 create function pg_temp.fetched() returns bigint language sql as $$
     select sum(seq_tup_read + coalesce(idx_tup_fetch, 0)) from pg_stat_xact_user_tables where schemaname = 'queen' $$;
@@ -86,6 +92,11 @@ end $$;
 select matches(pg_temp.renewal('few', 10, '1 hour'), '^3 renewed', 'an ack renews the other partitions of its lease');
 select is(pg_temp.renewal('many', 200, '1 hour'), pg_temp.renewal('some', 10, '1 hour'), 'and reads no others');
 select matches(pg_temp.renewal('early', 10, '-1 hour'), '^0 renewed', 'an ack soon after the last renewal renews nothing');
+
+insert into queen.lease_partitions values ('again', 'g', array[gen_random_uuid(), gen_random_uuid()]);
+select pg_temp.fill('again', 1, 1), pg_temp.push('again', 'p1', '{m2}'), pg_temp.claim('again', 'again'), pg_temp.pass('again', '9 hours');
+select pg_temp.ack('again', 'again', 'm1:completed', 'g', 'p1'), pg_temp.pass('again', '9 hours');
+select is(pg_temp.claim('again', 'rival'), '0', 'a claim that first got nothing is renewed too');
 
 select ok(queen.lease_partitions_purge_v1(1000) > 0, 'the records of ended leases are purged');
 select is(pg_temp.rows('select worker_id from queen.lease_partitions order by 1'), '(early) (few) (g) (h) (i) (many) (next) (some)', 'those of live leases stay');

@@ -77,7 +77,7 @@ begin
     if p_worker <> '' and not queen.lease_is_held_v1(v_row, p_worker, v_now) then
         v_repeat := v_row.released_worker = p_worker;
         if v_repeat is not true then
-            perform queen.log_late_ack_v1(p_partition_id, p_group, p_worker);
+            perform queen.log_late_ack_v1(p_partition_id, p_group, array[p_worker]);
             return jsonb_build_object('ok', false, 'error', 'invalid or expired lease');
         end if;
         v_cursor := v_row.released_from - 1;

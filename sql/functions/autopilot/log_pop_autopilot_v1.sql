@@ -39,7 +39,8 @@ begin
                 from queen.log_pop_pending_v2(array[t.queue_id], t.partition, t.consumer_group, v_now, p_want => c_widest) as x
             ), leases as materialized (
                 select (l.sizing).leased_at, max(l.ended_at) as ended_at, count(*) filter (where l.released) as finished,
-                       queen.batch_seconds_v1((l.sizing).seconds) as quick, bool_or((l.sizing).alone_upto is not null) as alone
+                       queen.batch_seconds_v1((l.sizing).seconds) as quick,
+                       bool_or(coalesce((l.sizing).alone_upto, (l.sizing).batch_limit) is not null) as alone
                 from listed l
                 where (l.sizing).leased_at is not null
                 group by (l.sizing).leased_at, (l.sizing).claim, (l.sizing).seconds

@@ -28,7 +28,7 @@ begin
           from unnest(p_partition_ids, p_groups, p_workers) as a (id, consumer_group, worker)
           group by a.consumer_group, a.worker) as u
     left join queen.lease_partitions l on l.worker_id = u.worker
-    cross join lateral unnest(coalesce(l.partition_ids, u.ids)) as p (id)
+    cross join lateral (select distinct unnest(l.partition_ids || u.ids)) as p (id)
     cross join lateral (
         select x.ctid as place, queen.lease_renew_at_v1(v_now, (x.sizing).seconds) as renew_at
         from queen.log_consumers x

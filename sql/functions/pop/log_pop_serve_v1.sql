@@ -19,8 +19,8 @@
 --             is asked again, for the cursor may have moved before it was locked. Then, in the same
 --             statement: autoAck commits what is delivered, else the batch is leased.
 --             A partition that maxDeliveries (lease_expiries_v1) or autopilot (lease_sizing_v1) isolates is served only
---             as the first of its claim, and uses up its budget. It gives one message, unless autopilot isolates it
---             and the client has set the batch. An exhausted message is leased with take = 0, for log_dlq_exhausted_v1.
+--             as the first of its claim, and uses up its budget. Autopilot shortens no batch that the client has
+--             set. An exhausted message is leased with take = 0, for log_dlq_exhausted_v1.
 --             A cursor that changed after the statement began is skipped like a locked one, and
 --             what was pushed in between is not in the batch, nor counted by `more`.
 -- Raises:     QE001, see log_auto_ack_check_v1
@@ -99,7 +99,7 @@ begin
                least(s.end_offset + 1, k.wanted + i.cap) - greatest(s.base_offset, k.wanted) as frames
         from cursors k
         cross join lateral (
-            select coalesce((k.expiries).single_upto, (k.sizing).alone_upto) is not null as alone,
+            select coalesce((k.expiries).single_upto, (k.sizing).alone_upto, (k.sizing).batch_limit) is not null as alone,
                    case when (k.expiries).single_upto is not null then 1
                         when p_chosen[k.claim] is distinct from 'batch' then k.cap
                         when (k.sizing).alone_upto is not null then 1

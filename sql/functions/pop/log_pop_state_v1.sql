@@ -12,7 +12,8 @@ as $$
            case when w.behind and (w.leased or h.created_at is not null) then hold.ends_at end,
            case when p_queue.delayed_processing = 0 then p.last_offset else h.end_offset end - w.wanted + 1,
            c.partition_id is null, w.behind,
-           c.partition_id is not null and p.last_offset < w.wanted and not w.leased and queen.log_is_quiet_v1(p.last_write_at),
+           c.partition_id is not null and p.last_offset < w.wanted and not w.leased and queen.log_is_quiet_v1(p.last_write_at)
+               and not queen.cursor_shows_pace_v1(row(c.*), p_now),
            case when w.leased then c.worker_id end, c.sizing, coalesce(c.lease_expires_at, least(c.released_at, p_now)), c.batch_end is null
     from queen.log_partition_v1(p_partition_id) as p
     left join lateral queen.log_cursor_v1(p.id, p_group) as c on true

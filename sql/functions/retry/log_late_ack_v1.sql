@@ -2,10 +2,10 @@
 --
 -- Such a consumer is alive, which lets why tell a slow one from one that crashes. The cursor may have another
 -- lease by now, so any refused lease id counts while the expiry is on record.
--- Parameters: p_worker  the ack's lease id
+-- Parameters: p_workers  the lease ids that the ack names
 -- Tables:     log_consumers (update)
 -- Locks:      the log_consumers row FOR NO KEY UPDATE SKIP LOCKED: never waits.
-create or replace function queen.log_late_ack_v1(p_partition_id uuid, p_group text, p_worker text)
+create or replace function queen.log_late_ack_v1(p_partition_id uuid, p_group text, p_workers text[])
 returns void
 language plpgsql
 set enable_seqscan = off
@@ -18,8 +18,8 @@ begin
         select x.ctid from queen.log_consumers x
         where x.ctid = (select r.place from queen.log_cursor_row_v1(p_partition_id, p_group) as r)
           and x.batch_end is not null and x.expiries_since_late_ack is distinct from 0
-          and not queen.lease_is_held_v1(x, p_worker, clock_timestamp())
-          and (x.worker_id = p_worker or (x.expiries).total > 0 or (x.lease_conflated and x.attempt_count > 1))
+          and case when x.worker_id = any (p_workers) then not queen.lease_is_live_v1(x, clock_timestamp())
+                   else (x.expiries).total > 0 or (x.lease_conflated and x.attempt_count > 1) end
         for no key update skip locked);
 end
 $$;

@@ -72,10 +72,10 @@ begin
                    or sqlstate 'QT005' or sqlstate 'QT006' or sqlstate 'QT007' then
         get stacked diagnostics state = returned_sqlstate, error = message_text, detail = pg_exception_detail;
         if state = 'QT002' then
-            perform queen.log_late_ack_v1(queen.scope_partition_v1(a.id), a.consumer_group, l.id)
-            from unnest(p_ack_pids, p_ack_groups, p_ack_workers) with ordinality as a (id, consumer_group, worker, ord),
-                 unnest(case when a.worker = '' then p_leases else array[a.worker] end) as l (id)
-            where a.ord = (detail::jsonb ->> 'ack')::int + 1;
+            perform queen.log_late_ack_v1(queen.scope_partition_v1(a.id), a.consumer_group,
+                                          case when a.worker = '' then p_leases else array[a.worker] end)
+            from unnest(p_ack_pids, p_ack_groups, p_ack_workers) as a (id, consumer_group, worker)
+            where a.worker <> '' or p_leases <> '{}';
         end if;
         if p_retry and state not in ('QT003', 'QT006') then
             insert into queen.request_outcomes (request_id, outcome)

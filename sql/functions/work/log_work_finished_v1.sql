@@ -15,7 +15,8 @@ as $$
         select array_agg(c.group_id) as group_ids
         from queen.log_cursors_v1(row(p.*)) as c
         where p.last_offset >= greatest(c.committed + 1, p.log_start)
-           or queen.lease_is_live_v1(c.cursor, statement_timestamp())) as busy
+           or queen.lease_is_live_v1(c.cursor, statement_timestamp())
+           or queen.cursor_shows_pace_v1(c.cursor, statement_timestamp())) as busy
     cross join lateral (
         select x.ctid as place from queen.log_work x
         where x.partition_id = u.id and (busy.group_ids is null or x.group_id <> all (0::bigint || busy.group_ids))

@@ -132,6 +132,17 @@ describe('crash loops and last errors', { concurrency: 4 }, () => {
         });
     }
 
+    it('takes a late transaction for all its partitions', async () => {
+        const queue = unique();
+        for (const id of ['a', 'b']) await c.queen.push(queue, [id], id);
+        const { messages } = await c.queen.take(queue, ['a', 'b'], { ...G, partitions: 2 });
+        await expireLeases(c.instance, queue);
+        await c.queen.post('/api/v1/transaction', {
+            operations: messages.map(({ transactionId, partitionId, leaseId }) => ({ type: 'ack', consumerGroup: 'g', transactionId, partitionId, leaseId })),
+        });
+        assert.deepEqual((await why(queue)).partitions.map((p) => p.slowConsumer), [true, true]);
+    });
+
     it('does not take nacks for crashes', async () => {
         const queue = await filled();
         for (const status of ['retry', 'failed', 'retry']) await (await c.queen.take(queue, ['m1'], { ...G, batch: 1 })).ack([['m1', status]]);

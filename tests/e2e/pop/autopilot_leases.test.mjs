@@ -140,7 +140,16 @@ describe('leases of autopilot', { concurrency: 4 }, () => {
             await pass(queue, batch.messages.length / 10);
             await batch.ack(ids(batch).map((id) => [id]));
         });
-        assert.deepEqual(batches.map((batch) => batch.length), [40, 1, 2, ...Array(9).fill(4), 1]);
+        assert.deepEqual(batches.map((batch) => batch.length), [40, 1, 2, 4, 6, 6, 6, 6, 6, 3]);
+    });
+
+    it('and so does one that sets partitions', async () => {
+        const queue = await filled(Object.fromEntries(names(4, 'p').map((partition) => [partition, names(5, partition)])));
+        const batches = await drain(() => c.queen.pop(queue, { ...AUTO, partitions: 4 }), async (batch) => {
+            await pass(queue, batch.messages.length / 7);
+            await batch.ack(ids(batch).map((id) => [id]));
+        });
+        assert.equal(batches.flat().length, 2 * 20);
     });
 
     it('maxDeliveries gives up only the message that crashes its consumer', async () => {
