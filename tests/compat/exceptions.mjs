@@ -11,7 +11,25 @@ const SECOND = ['f596b3d'];
 const THIRD = ['6ce9280'];
 const BOTH = [...FIRST, ...SECOND];
 
+/* The same exception for every release. The third moved the files into folders. */
+const inAll = (folder, file, exception, earlier = BOTH) =>
+    [{ releases: earlier, file, ...exception }, { releases: THIRD, file: `${folder}/${file}`, ...exception }];
+
 const WRONG_RESULTS = [
+    ...[['chooses both, and says so', '-   partitions: 5'], ['never overrides what is sent', '-     partitions: 5'],
+        ['is bounded: 64 partitions, 1000 messages', '-     partitions: 64']].flatMap(([test, error]) => inAll('pop', 'autopilot', {
+        test, error, corrects: "A new group's first pop took every ready partition, so its other consumers got nothing.",
+    })),
+    ...[['answers a repeated renewal like the first, until the permit changes again', '-   token: '],
+        ['finds the permit of a semaphore by its token when slot is absent', ' !== ']].map(([test, error]) => ({
+        releases: THIRD, file: 'kv/locks', test, error, corrects: 'A repeated renewal returned the same token, and clients expect a higher one.',
+    })),
+    ...[
+        ...inAll('transaction', 'transaction', { test: 'acks that resolve nowhere roll back' }),
+        { releases: THIRD, file: 'transaction/transaction', test: 'what is at or below the cursor is tolerated only without a lease' },
+        ...['commits although the target has the id, which a push does not', 'rolls back when the source is gone, foreign or another message']
+            .map((test) => ({ releases: THIRD, file: 'transaction/link', test })),
+    ].map((exception) => ({ ...exception, error: ' transac', corrects: 'The error of a rollback did not start with QTXN or QDUP, by which clients recognise it.' })),
     {
         releases: THIRD, file: 'status/version', test: 'is reported by /health and by each program', error: "- '0.3.0'",
         corrects: 'The test expects the version of its own release.',
@@ -102,6 +120,15 @@ const WRONG_REFUSALS = [
 
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
+    ...inAll('control', 'resources', { test: 'partitions', error: "+   'lagSeconds'", corrects: 'The list of partitions lacked their backlog.' }),
+    ...inAll('pop', 'pop', {
+        test: 'answers 200 with the keys of the contract, in its order', error: "+   'queue'", corrects: 'A popped message did not name its queue.',
+    }, SECOND),
+    {
+        releases: THIRD, file: 'control/audit', test: 'gets the count of a large queue from the keeper, even if the worker is killed',
+        error: 'timed out', sometimes: true,
+        corrects: "A call waited for a lock without a limit, and held up other calls. The test needs a killed worker's call to do that.",
+    },
     {
         releases: BOTH, file: 'long_poll', test: '1,000 polls are parked without database connections, and every one is served',
         error: ' database connections, ', sometimes: true,
