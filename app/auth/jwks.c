@@ -22,8 +22,8 @@ struct jwks {
     struct loop *loop;
     struct loop_timer refresh;
     struct loop_io done; /* an eventfd that the thread writes as its last step */
-    uint64_t next_demand_ms;
-    bool running, loaded;
+    uint64_t next_demand_ms[JWKS_REASONS];
+    bool running, current;
     pthread_t thread;
     /* The thread owns these while it runs. */
     struct buf document;
@@ -102,7 +102,7 @@ static void jwks_done(struct loop_io *io, uint32_t events)
     bool replaced =
         jwks->downloaded && key_set_update(keys, buf_slice(&jwks->document), &jwks->err);
     buf_free(&jwks->document);
-    jwks->loaded = jwks->loaded || replaced;
+    jwks->current = replaced;
     if (!replaced)
         logger_warn("auth", "cannot load JWT_JWKS_URL, keeping %zu keys: %s",
                     keys->count - keys->configured, jwks->err.text);
@@ -140,17 +140,17 @@ void jwks_await(struct jwks *jwks, int timeout_ms)
         jwks_done(&jwks->done, EPOLLIN);
 }
 
-bool jwks_demand(struct jwks *jwks)
+bool jwks_demand(struct jwks *jwks, enum jwks_reason reason)
 {
     uint64_t now = loop_now_ms(jwks->loop);
-    if (!jwks->running && now >= jwks->next_demand_ms) {
-        jwks->next_demand_ms = now + JWKS_PAUSE_MS;
+    if (!jwks->running && now >= jwks->next_demand_ms[reason]) {
+        jwks->next_demand_ms[reason] = now + JWKS_PAUSE_MS;
         jwks_refresh(&jwks->refresh);
     }
     return jwks->running;
 }
 
-bool jwks_loaded(const struct jwks *jwks)
+bool jwks_is_current(const struct jwks *jwks)
 {
-    return jwks->loaded;
+    return jwks->current;
 }

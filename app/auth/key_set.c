@@ -1,6 +1,7 @@
 /* Turns secrets, PEM text and JSON Web Keys into OpenSSL keys. */
 #include "auth/key_set.h"
 
+#include "auth/accepted.h"
 #include "auth/jose.h"
 
 #include <errno.h>
@@ -131,7 +132,7 @@ bool key_set_load(struct key_set *set, const struct settings *settings, struct e
     if (algorithm == NULL && strcmp(name, "auto") != 0)
         return err_set(err,
                        "JWT_ALGORITHM=\"%s\" is not one of HS256, HS384, HS512, RS256, RS384, "
-                       "RS512, PS256, PS384, PS512, ES256, ES384, ES512, EdDSA and auto",
+                       "RS512, PS256, PS384, PS512, ES256, ES384, ES512, EdDSA, Ed25519 and auto",
                        name);
     bool takes_secret = algorithm == NULL || algorithm->key_type == KEY_SECRET;
     bool takes_public = algorithm == NULL || algorithm->key_type != KEY_SECRET;
@@ -231,11 +232,19 @@ static EVP_PKEY *jwk_material(json_object *jwk)
     return NULL;
 }
 
+static bool jwk_may_verify(json_object *jwk)
+{
+    struct slice use = jose_member(jwk, "use");
+    json_object *operations = json_object_object_get(jwk, "key_ops");
+    return (use.n == 0 || slice_is(use, "sig")) &&
+           (operations == NULL || accepted_in_claim("verify", operations));
+}
+
 static void key_set_add_jwk(struct key_set *set, json_object *jwk)
 {
-    struct slice use = jose_member(jwk, "use"), name = jose_member(jwk, "alg");
+    struct slice name = jose_member(jwk, "alg");
     const struct algorithm *algorithm = signature_algorithm(name);
-    if ((use.n > 0 && !slice_is(use, "sig")) || (name.n > 0 && algorithm == NULL))
+    if (!jwk_may_verify(jwk) || (name.n > 0 && algorithm == NULL))
         return;
     struct token_key *key = key_set_add(set, jwk_material(jwk));
     if (key == NULL)

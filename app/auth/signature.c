@@ -20,6 +20,8 @@ static const struct algorithm algorithms[] = {
 
 const struct algorithm *signature_algorithm(struct slice name)
 {
+    if (slice_is(name, "Ed25519")) /* RFC 9864's name for EdDSA on the only curve supported here */
+        name = SLICE_LITERAL("EdDSA");
     for (size_t i = 0; i < sizeof algorithms / sizeof *algorithms; i++)
         if (slice_is(name, algorithms[i].name))
             return &algorithms[i];

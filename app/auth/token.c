@@ -21,6 +21,7 @@ const char *token_verdict_text(enum token_verdict verdict)
         [TOKEN_BAD_ALGORITHM] = "Unsupported token algorithm",
         [TOKEN_UNKNOWN_KEY] = "Unknown key ID",
         [TOKEN_BAD_SIGNATURE] = "Invalid token signature",
+        [TOKEN_OTHER_KEY] = "Invalid token signature",
         [TOKEN_BAD_CLAIMS] = "Invalid token claims: expected an object with numeric exp, nbf, iat",
         [TOKEN_EXPIRED] = "Token has expired",
         [TOKEN_NOT_YET_VALID] = "Token not yet valid",
@@ -50,7 +51,7 @@ static bool token_algorithm_allowed(const struct settings *settings, const struc
     const char *allowed = settings->jwt_algorithm;
     if (used == NULL || (used->key_type == KEY_SECRET && *settings->jwt_secret == '\0'))
         return false;
-    return strcmp(allowed, "auto") == 0 || strcmp(allowed, used->name) == 0 ||
+    return strcmp(allowed, "auto") == 0 || signature_algorithm(slice_of(allowed)) == used ||
            (strcmp(allowed, "RS256") == 0 && used->key_type == KEY_RSA && !used->pss);
 }
 
@@ -75,12 +76,14 @@ static enum token_verdict token_check_signature(const struct settings *settings,
     struct buf signature = {0};
     bool decoded = jose_decode(encoded, &signature);
     enum token_verdict verdict = decoded ? TOKEN_UNKNOWN_KEY : TOKEN_BAD_SIGNATURE;
+    enum token_verdict mismatch =
+        algorithm->key_type == KEY_SECRET ? TOKEN_BAD_SIGNATURE : TOKEN_OTHER_KEY;
     for (size_t i = 0; decoded && i < keys->count && verdict != TOKEN_VALID; i++) {
         const struct token_key *key = &keys->keys[i];
         if (!token_key_matches(key, algorithm, jose_member(header, "kid")))
             continue;
         bool valid = signature_verify(algorithm, key->material, signed_text, buf_slice(&signature));
-        verdict = valid ? TOKEN_VALID : TOKEN_BAD_SIGNATURE;
+        verdict = valid ? TOKEN_VALID : mismatch;
     }
     buf_free(&signature);
     return verdict;

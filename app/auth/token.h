@@ -18,6 +18,7 @@ enum token_verdict {
     TOKEN_BAD_ALGORITHM,
     TOKEN_UNKNOWN_KEY,
     TOKEN_BAD_SIGNATURE,
+    TOKEN_OTHER_KEY, /* a matching public key rejects the signature: it may have been replaced */
     TOKEN_BAD_CLAIMS,
     TOKEN_EXPIRED,
     TOKEN_NOT_YET_VALID,

@@ -83,6 +83,12 @@ bool gate_allows(const struct gate *gate, const struct request *r, enum access a
     return gate == NULL || caller_may(gate_caller(r), access) || gate_skips(gate, r);
 }
 
+/* A newer key set could change the verdict. */
+static bool gate_wants_keys(const struct gate *gate, enum token_verdict verdict)
+{
+    return gate->jwks != NULL && (verdict == TOKEN_UNKNOWN_KEY || verdict == TOKEN_OTHER_KEY);
+}
+
 static void gate_decide(const struct gate *gate, struct request *r, enum access access,
                         enum token_verdict verdict)
 {
@@ -91,7 +97,7 @@ static void gate_decide(const struct gate *gate, struct request *r, enum access 
     } else if (verdict == TOKEN_VALID) {
         request_refuse_in_detail(r, 403, GATE_FORBIDDEN,
                                  roles_needed(gate->settings, access, request_arena(r)));
-    } else if (verdict == TOKEN_UNKNOWN_KEY && gate->jwks != NULL && !jwks_loaded(gate->jwks)) {
+    } else if (gate_wants_keys(gate, verdict) && !jwks_is_current(gate->jwks)) {
         request_refuse(r, 503, GATE_NO_KEYS);
     } else {
         const char *challenge =
@@ -104,8 +110,9 @@ static void gate_decide(const struct gate *gate, struct request *r, enum access 
 void gate_screen(struct gate *gate, struct request *r, enum access access)
 {
     enum token_verdict verdict = gate_identify(gate, r);
-    bool wants_keys = verdict == TOKEN_UNKNOWN_KEY && gate->jwks != NULL && access != ACCESS_PUBLIC;
-    if (!wants_keys || !jwks_demand(gate->jwks))
+    enum jwks_reason reason = verdict == TOKEN_UNKNOWN_KEY ? JWKS_UNKNOWN_KEY : JWKS_OTHER_KEY;
+    bool wants_keys = gate_wants_keys(gate, verdict) && access != ACCESS_PUBLIC;
+    if (!wants_keys || !jwks_demand(gate->jwks, reason))
         gate_decide(gate, r, access, verdict);
     else if (gate->waiting_count == GATE_MAX_WAITING)
         request_refuse(r, 503, GATE_NO_KEYS);

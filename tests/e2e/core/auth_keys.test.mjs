@@ -1,6 +1,6 @@
 // Authentication with public keys: every algorithm, a static key, and a JWKS that rotates and fails.
 import assert from 'node:assert/strict';
-import { constants, generateKeyPairSync, publicDecrypt } from 'node:crypto';
+import { constants, generateKeyPairSync, publicDecrypt, sign as signBytes } from 'node:crypto';
 import { once } from 'node:events';
 import http from 'node:http';
 import { after, before, test } from 'node:test';
@@ -96,6 +96,51 @@ test('a failing provider gives 503 at start and leaves the last good keys later'
     serve = (response) => response.end('<html>');
     await until(() => instance.log('worker').includes('keeping 1 keys'), 'a refresh fails');
     assert.equal(await verdict(token('ES256', 'ec')), 'accepted');
+});
+
+test('a token that no known key verifies gets 503 while the provider fails, and 401 once it answers', async () => {
+    const status = async (text) => (await queen.get('/status', bearer(await text))).status;
+    const unverified = [token('EdDSA', 'next'), token('ES256', 'ec', generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey)];
+    for (const text of unverified) assert.equal(await status(text), 503);
+    assert.equal(await status(token('HS256', undefined, Buffer.from(`${SECRET}?`))), 401);
+    assert.equal(await status(sign({ exp: 1 }, { alg: 'ES256', kid: 'ec' }, pairs.ec.privateKey)), 401);
+    publish(jwk('ec'));
+    for (const text of unverified) await until(async () => await status(text) === 401, 'the key set is current');
+});
+
+for (const [name, kid] of [['keeps', 'same'], ['omits', undefined]]) {
+    test(`a rotation that ${name} the kid is noticed on first use`, async () => {
+        const [old, next] = await Promise.all(['ed', 'next'].map((pair) => token('EdDSA', kid, pairs[pair].privateKey)));
+        publish(jwk('ed', { kid }));
+        await restart({ JWT_JWKS_REFRESH_INTERVAL: '3600' });
+        assert.equal(await verdict(old), 'accepted');
+        publish(jwk('next', { kid }));
+        assert.equal(await verdict(next), 'accepted');
+        const earlier = downloads;
+        for (let i = 0; i < 30; i++) assert.equal(await verdict(old), 'Invalid token signature');
+        assert.ok(downloads - earlier < 15, `${downloads - earlier} downloads`);
+    });
+}
+
+test('a key with key_ops verifies only if they include verify', async () => {
+    publish(jwk('rsa', { key_ops: ['encrypt', 'wrapKey'] }), jwk('p384', { key_ops: [] }), jwk('ec', { key_ops: ['sign', 'verify'] }),
+        jwk('ed', { alg: 'Ed25519' }), jwk('next', { alg: 'EdDSA' }));
+    await restart();
+    assert.equal(await verdict(token('ES256', 'ec')), 'accepted');
+    assert.equal(await verdict(token('RS256', 'rsa')), 'Unknown key ID');
+    assert.equal(await verdict(token('ES384', 'p384')), 'Unknown key ID');
+});
+
+test('Ed25519 is another name for EdDSA, in a token, a key and JWT_ALGORITHM', async () => {
+    const encode = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
+    for (const setting of ['EdDSA', 'Ed25519']) {
+        await restart({ JWT_ALGORITHM: setting });
+        for (const [alg, kid] of [['Ed25519', 'ed'], ['Ed25519', 'next'], ['EdDSA', 'ed']]) {
+            const text = `${encode({ alg, kid })}.${encode({ groups: ['viewers'] })}`;
+            assert.equal(await verdict(`${text}.${signBytes(null, Buffer.from(text), pairs[kid].privateKey).toString('base64url')}`), 'accepted', `${setting} ${alg} ${kid}`);
+        }
+    }
+    instance.env.JWT_ALGORITHM = 'auto';
 });
 
 // With that exponent, the padded digest is a valid signature, and anyone can compute it.
