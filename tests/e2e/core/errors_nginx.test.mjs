@@ -92,6 +92,23 @@ describe('http and errors', { concurrency: 4 }, () => {
         }
     });
 
+    it('headers for the workers over 64 KiB: JSON 431; other headers do not count', async () => {
+        const send = async (names, bytes) => {
+            const connection = await raw();
+            connection.write(`GET /status HTTP/1.1\r\nHost: ${host()}\r\n${names.map((name) => `${name}: ${'x'.repeat(bytes)}\r\n`).join('')}\r\n`);
+            return connection.response().finally(() => connection.close());
+        };
+        const passed = ['Authorization', 'Origin', 'Content-Type', 'If-Match', 'Access-Control-Request-Headers'];
+        for (const bytes of [13100, 16000]) {
+            const answer = await send(passed, bytes);
+            isJsonError(answer, [431]);
+            assert.equal(json(answer).code, 'headers_too_large');
+            assert.equal(answer.headers['cache-control'], 'no-store');
+        }
+        assert.equal((await send(passed, 13000)).status, 200);
+        assert.equal((await send(['A', 'B', 'C', 'D', 'E'], 16000)).status, 200);
+    });
+
     it('a body over the limit: JSON 413, from its announced length, before it is sent', async () => {
         const connection = await raw();
         connection.write(`POST /api/v1/push HTTP/1.1\r\nHost: ${host()}\r\nContent-Type: application/json\r\nContent-Length: ${MAX_BODY + 1}\r\n\r\n{"items":[`);
