@@ -16,7 +16,8 @@ static void call_tried(struct pg_job *job, const struct pg_outcome *outcome)
     bool unknown = outcome->status == PG_UNKNOWN;
     call->unsettled |= unknown && !call->reads;
     call->begun = true;
-    if (call->patient_lane != NULL && pg_outcome_may_pass(outcome)) {
+    job->blocked = pg_outcome_is_blocked(outcome) && !job->impatient;
+    if (call->patient_lane != NULL && pg_outcome_may_pass(outcome) && !job->blocked) {
         call->lane = call->patient_lane;
         job->impatient = job->brief = false;
     }
@@ -24,13 +25,16 @@ static void call_tried(struct pg_job *job, const struct pg_outcome *outcome)
         (call->once && unknown) || (job->impatient && !call->unsettled) || job->withdrawn;
     gives_up |= pg_outcome_is_disk_full(outcome) && !call->unsettled && !call->frees;
     if (pg_outcome_may_pass(outcome) && !gives_up) {
-        uint64_t again_ms = loop_now_ms(call->loop) + pg_retry_ms(&call->tries);
+        uint64_t again_ms =
+            loop_now_ms(call->loop) + (job->blocked ? 0 : pg_retry_ms(&call->tries));
         if (again_ms < job->deadline_ms) {
             loop_timer_set(call->loop, &call->timer, again_ms);
             return;
         }
     }
-    call->done(job, outcome);
+    const struct pg_outcome locked = {.status = PG_NOT_SENT,
+                                      .text = "a row was still locked at the deadline"};
+    call->done(job, job->blocked ? &locked : outcome);
 }
 
 void pg_call_init(struct pg_call *call, struct loop *loop, struct pg_lane *lane,

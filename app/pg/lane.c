@@ -7,6 +7,7 @@
 #include "pg/connection.h"
 #include "pg/limit.h"
 #include "pg/primary.h"
+#include "pg/retry.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -42,6 +43,9 @@ struct pg_lane {
     void *owner;
     TAILQ_HEAD(lane_queue, pg_job) queue;
     size_t queued, expected;
+    struct lane_queue deferred; /* blocked jobs that wait for their turn to be queued */
+    struct pg_job *retrying;    /* the blocked job that is queued or runs */
+    struct loop_timer retry_timer;
     struct loop_task dispatch_task;
     size_t freed; /* connections that have become free since the owner was last told */
     size_t up;
@@ -66,6 +70,7 @@ static bool yielding; /* see pg_lanes_trim() */
 static void job_timer(struct loop_timer *timer);
 static void lane_grow(struct loop_timer *timer);
 static void lane_dispatch(struct loop_task *task);
+static void lane_retry(struct loop_timer *timer);
 
 struct pg_lane *pg_lane_new(struct loop *loop, const struct pg_lane_config *config)
 {
@@ -81,6 +86,8 @@ struct pg_lane *pg_lane_new(struct loop *loop, const struct pg_lane_config *conf
     lane->connection_count = config->connections;
     lane->dispatch_task.run = lane_dispatch;
     TAILQ_INIT(&lane->queue);
+    TAILQ_INIT(&lane->deferred);
+    lane->retry_timer.fire = lane_retry;
     lane->kind = config->kind;
     lane->grow_timer.fire = lane_grow;
     LIST_INSERT_HEAD(&lanes, lane, link);
@@ -98,9 +105,34 @@ static void job_leave(struct pg_lane *lane, struct pg_job *job)
     if (job->state == PG_JOB_QUEUED) {
         TAILQ_REMOVE(&lane->queue, job, link);
         lane->queued--;
+    } else if (job->state == PG_JOB_DEFERRED) {
+        TAILQ_REMOVE(&lane->deferred, job, link);
+    }
+    if (job == lane->retrying) {
+        lane->retrying = NULL;
+        loop_timer_set(lane->loop, &lane->retry_timer, loop_now_ms(lane->loop));
     }
     loop_timer_cancel(lane->loop, &job->timer);
     job->state = PG_JOB_IDLE;
+}
+
+static void job_queue(struct pg_lane *lane, struct pg_job *job)
+{
+    job->state = PG_JOB_QUEUED;
+    TAILQ_INSERT_TAIL(&lane->queue, job, link);
+    lane->queued++;
+    loop_task_queue(lane->loop, &lane->dispatch_task);
+}
+
+static void lane_retry(struct loop_timer *timer)
+{
+    struct pg_lane *lane = TABLE_OWNER(timer, struct pg_lane, retry_timer);
+    struct pg_job *job = TAILQ_FIRST(&lane->deferred);
+    if (job == NULL || lane->retrying != NULL || loop_timer_armed(timer))
+        return;
+    TAILQ_REMOVE(&lane->deferred, job, link);
+    lane->retrying = job;
+    job_queue(lane, job);
 }
 
 static void job_finish(struct pg_lane *lane, struct pg_job *job, enum pg_status status,
@@ -197,7 +229,7 @@ static void job_timer(struct loop_timer *timer)
                    "the client has left");
         return;
     }
-    if (job->state == PG_JOB_QUEUED) {
+    if (job->state == PG_JOB_QUEUED || job->state == PG_JOB_DEFERRED) {
         job_finish(lane, job, PG_NOT_SENT,
                    lane->up == 0 ? "the database cannot be reached"
                                  : "no database connection was free within the deadline");
@@ -219,14 +251,17 @@ void pg_lane_submit(struct pg_lane *lane, struct pg_job *job)
     }
     job->lane = lane;
     job->replanned = false;
-    job->state = PG_JOB_QUEUED;
     job->timer.fire = job_timer;
     job->until_ms = job->deadline_ms != 0 ? job->deadline_ms
                                           : loop_now_ms(lane->loop) + lane->statement_timeout_ms;
     loop_timer_set(lane->loop, &job->timer, job->until_ms);
-    TAILQ_INSERT_TAIL(&lane->queue, job, link);
-    lane->queued++;
-    loop_task_queue(lane->loop, &lane->dispatch_task);
+    if (job->blocked) {
+        job->state = PG_JOB_DEFERRED;
+        TAILQ_INSERT_TAIL(&lane->deferred, job, link);
+        lane_retry(&lane->retry_timer);
+    } else {
+        job_queue(lane, job);
+    }
     if (job->withdrawn)
         pg_job_withdraw(job);
 }
@@ -235,7 +270,7 @@ void pg_job_withdraw(struct pg_job *job)
 {
     struct pg_lane *lane = job->lane;
     job->withdrawn = true;
-    if (job->state == PG_JOB_QUEUED) {
+    if (job->state == PG_JOB_QUEUED || job->state == PG_JOB_DEFERRED) {
         job_leave(lane, job);
         job->state = PG_JOB_DROPPED;
         loop_timer_set(lane->loop, &job->timer, loop_now_ms(lane->loop));
@@ -341,6 +376,10 @@ void lane_job_over(struct pg_lane *lane, struct pg_job *job, const struct pg_out
         took_ms = 2 * BACKLOG_MS;
     lane->mean_ms += (took_ms - lane->mean_ms) / (double)MEAN_OF_JOBS;
     job_leave(lane, job);
+    if (job->blocked && pg_outcome_is_blocked(outcome) && lane->queued > 0) {
+        uint64_t now = loop_now_ms(lane->loop);
+        loop_timer_set(lane->loop, &lane->retry_timer, now + 2 * (now - job->started_ms));
+    }
     lane_freed(lane);
     job->done(job, outcome);
 }
@@ -370,8 +409,10 @@ void pg_lane_free(struct pg_lane *lane)
             job_finish(lane, job, may_happen ? PG_UNKNOWN : PG_NOT_SENT, "shutting down");
     }
     struct pg_job *job;
-    while ((job = TAILQ_FIRST(&lane->queue)) != NULL)
+    while ((job = TAILQ_FIRST(&lane->queue)) != NULL ||
+           (job = TAILQ_FIRST(&lane->deferred)) != NULL)
         job_finish(lane, job, PG_NOT_SENT, "shutting down");
+    loop_timer_cancel(lane->loop, &lane->retry_timer);
     loop_task_cancel(lane->loop, &lane->dispatch_task);
     loop_timer_cancel(lane->loop, &lane->grow_timer);
     LIST_REMOVE(lane, link);

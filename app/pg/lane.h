@@ -58,14 +58,17 @@ struct pg_job {
     bool impatient;
     /* Refused with 57014 after running for 500 ms. */
     bool brief;
+    /* Its last try ran into the lock timeout. Such jobs run one at a time. If one is refused again
+     * and has kept other jobs waiting, they leave the lane alone for twice as long as it took. */
+    bool blocked;
     bool withdrawn; /* see pg_job_withdraw() */
 
     /* Private; all zero at first. */
     TAILQ_ENTRY(pg_job) link;
-    enum { PG_JOB_IDLE, PG_JOB_QUEUED, PG_JOB_RUNNING, PG_JOB_DROPPED } state;
+    enum { PG_JOB_IDLE, PG_JOB_DEFERRED, PG_JOB_QUEUED, PG_JOB_RUNNING, PG_JOB_DROPPED } state;
     bool replanned; /* it has been prepared anew once already */
     struct pg_lane *lane;
-    struct loop_timer timer; /* while queued or running */
+    struct loop_timer timer; /* while deferred, queued or running */
     uint64_t until_ms;       /* the deadline that applies */
     uint64_t started_ms;
 };

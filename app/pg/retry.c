@@ -29,6 +29,11 @@ bool pg_outcome_is_disk_full(const struct pg_outcome *outcome)
     return outcome->status == PG_REFUSED && strcmp(outcome->sqlstate, "53100") == 0;
 }
 
+bool pg_outcome_is_blocked(const struct pg_outcome *outcome)
+{
+    return outcome->status == PG_REFUSED && strcmp(outcome->sqlstate, "55P03") == 0;
+}
+
 uint64_t pg_retry_ms(unsigned *tries)
 {
     enum { FIRST_MS = 50, MOST_MS = 1000, DOUBLINGS = 5 };

@@ -17,6 +17,9 @@ bool pg_outcome_blames_data(const struct pg_outcome *outcome);
 /* 53100. It may pass, but not soon enough for a client to wait. */
 bool pg_outcome_is_disk_full(const struct pg_outcome *outcome);
 
+/* The statement ran into its lock timeout. */
+bool pg_outcome_is_blocked(const struct pg_outcome *outcome);
+
 /* Pause before the next try, after so many (counted here): 50 ms at first, up to a second, so that
  * a refusal that lasts, by a full disk for instance, does not become a load. */
 uint64_t pg_retry_ms(unsigned *tries);
