@@ -35,7 +35,7 @@ struct pg_lane *work_lane(const struct worker *w, enum work work)
     return *(struct pg_lane *const *)(const void *)((const char *)w + works[work].lane);
 }
 
-/* Two kinds borrow a lane that is rarely busy, and go to their own if they would block it. */
+/* Three kinds start on a lane that is rarely busy, and go to another if they would block it. */
 void work_call_init(const struct worker *w, enum work work, struct pg_call *call,
                     uint64_t deadline_ms)
 {
@@ -45,7 +45,7 @@ void work_call_init(const struct worker *w, enum work work, struct pg_call *call
         call->patient_lane = w->kv_lane;
     } else if (work == WORK_GLANCE && pg_lane_has_idle(w->report_lane)) {
         call->lane = w->report_lane;
-    } else if (work == WORK_GLANCE) {
+    } else if (work == WORK_GLANCE || work == WORK_CONTROL) {
         call->job.brief = true;
         call->patient_lane = w->report_lane;
     }
