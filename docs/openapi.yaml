@@ -2908,6 +2908,7 @@ paths:
                   version: {type: string}
                   schema: {type: string}
                   tokenKeys: {type: string, enum: [ready, missing]}
+                  workers: {type: string}
                   flusher: {type: string}
                   keeper: {type: string}
                   storage: {type: string, enum: [ok, full, unknown, unwatched]}
@@ -3971,7 +3972,7 @@ components:
       content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
     Error:
       description: >-
-        400, 413 or 414 for bad input, 401 or 403 for a token that is missing or insufficient,
+        400, 413, 414 or 431 for bad input, 401 or 403 for a token that is missing or insufficient,
         403 for a timer beyond the horizon, 429 or 503 for overload, maintenance or an outage.
       headers:
         X-Request-Id: {$ref: '#/components/headers/RequestId'}

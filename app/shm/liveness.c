@@ -1,7 +1,7 @@
 /* Whether the processes of an instance are at work. */
 #include "shm/liveness.h"
 
-enum { STALLED_AFTER_MS = 3 * SLOT_HEARTBEAT_MS };
+enum { STALLED_AFTER_MS = 3 * SLOT_HEARTBEAT_MS, LEAST_LIMIT_MS = 5000, MOST_LIMIT_MS = 30000 };
 
 enum liveness liveness_of_slot(const struct slot_info *slot)
 {
@@ -13,11 +13,19 @@ enum liveness liveness_of_slot(const struct slot_info *slot)
 enum liveness liveness_of(struct shm *shm, enum slot_kind kind)
 {
     struct slot_info slot;
-    /* These two have the last two slots. */
-    for (uint32_t i = slot_keeper(shm) - 1; slot_read(shm, i, &slot); i++)
-        if (slot.kind == kind)
-            return liveness_of_slot(&slot);
-    return LIVENESS_STOPPED;
+    enum liveness liveness = LIVENESS_STOPPED;
+    /* The flusher and the keeper have the last two slots. */
+    uint32_t i = kind == SLOT_WORKER ? 0 : slot_keeper(shm) - 1;
+    for (; liveness != LIVENESS_STALLED && slot_read(shm, i, &slot); i++)
+        if (slot.kind == kind && slot.alive)
+            liveness = liveness_of_slot(&slot);
+    return liveness;
+}
+
+uint64_t liveness_limit_ms(const struct settings *settings)
+{
+    int64_t ms = settings->statement_timeout_ms;
+    return ms < LEAST_LIMIT_MS ? LEAST_LIMIT_MS : ms > MOST_LIMIT_MS ? MOST_LIMIT_MS : (uint64_t)ms;
 }
 
 const char *liveness_name(enum liveness liveness)

@@ -12,8 +12,12 @@ enum liveness {
 
 enum liveness liveness_of_slot(const struct slot_info *slot);
 
-/* Of the flusher or the keeper. */
+/* The workers are stalled if one of them is. */
 enum liveness liveness_of(struct shm *shm, enum slot_kind kind);
+
+/* How long a process may be frozen before it is killed or loses its database sessions:
+ * QUEEN_STMT_TIMEOUT_MS, but between 5 and 30 s. */
+uint64_t liveness_limit_ms(const struct settings *settings);
 
 const char *liveness_name(enum liveness liveness);
 

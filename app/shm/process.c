@@ -13,7 +13,8 @@
 
 enum process_state { PROCESS_GONE, PROCESS_RUNS, PROCESS_UNKNOWN };
 
-static enum process_state process_read(pid_t pid, uint64_t *start_time)
+static enum process_state process_read(pid_t pid, uint64_t *start_time,
+                                       struct process_activity *activity)
 {
     char path[48], text[1024];
     /* Not /proc/PID/stat: qemu-user imitates a process's own, with another start time. */
@@ -30,19 +31,21 @@ static enum process_state process_read(pid_t pid, uint64_t *start_time)
     /* The command name, in parentheses, may hold spaces and parentheses itself. */
     const char *rest = strrchr(text, ')');
     char state;
-    if (rest == NULL ||
-        sscanf(rest + 1,
-               " %c %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s"
-               " %" SCNu64,
-               &state, start_time) != 2)
+    uint64_t faults, user, system;
+    if (rest == NULL || sscanf(rest + 1,
+                               " %c %*s %*s %*s %*s %*s %*s %*s %*s %" SCNu64 " %*s %" SCNu64
+                               " %" SCNu64 " %*s %*s %*s %*s %*s %*s %" SCNu64,
+                               &state, &faults, &user, &system, start_time) != 5)
         return PROCESS_UNKNOWN;
+    if (activity != NULL)
+        *activity = (struct process_activity){state == 'R', faults + user + system};
     return state == 'Z' || state == 'X' ? PROCESS_GONE : PROCESS_RUNS;
 }
 
 uint64_t process_start_time(void)
 {
     uint64_t start_time;
-    if (process_read(getpid(), &start_time) != PROCESS_RUNS)
+    if (process_read(getpid(), &start_time, NULL) != PROCESS_RUNS)
         die("cannot read /proc/%d/stat", (int)getpid());
     return start_time;
 }
@@ -58,10 +61,18 @@ uint64_t process_age_ms(uint64_t start_time)
     return now_ms > start_ms ? now_ms - start_ms : 0;
 }
 
+struct process_activity process_activity(pid_t pid)
+{
+    uint64_t start_time;
+    struct process_activity activity = {0};
+    (void)process_read(pid, &start_time, &activity);
+    return activity;
+}
+
 bool process_alive(pid_t pid, uint64_t start_time)
 {
     uint64_t now;
-    switch (process_read(pid, &now)) {
+    switch (process_read(pid, &now, NULL)) {
     case PROCESS_RUNS:
         return now == start_time;
     case PROCESS_UNKNOWN:

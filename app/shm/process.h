@@ -18,4 +18,11 @@ uint64_t process_age_ms(uint64_t start_time);
  * descriptor left, say) the answer is true: a slot kept too long harms less than one taken away. */
 bool process_alive(pid_t pid, uint64_t start_time);
 
+/* Of the main thread; zero when it cannot be read. */
+struct process_activity {
+    bool runnable;
+    uint64_t work; /* rises with processor time and with pages read from disk or swap */
+};
+struct process_activity process_activity(pid_t pid);
+
 #endif

@@ -216,14 +216,16 @@ bool slot_read(struct shm *shm, uint32_t index, struct slot_info *out)
 {
     if (index >= slot_count_all(shm))
         return false;
-    struct slot_table *t = slots_enter(shm);
-    const struct slot_cell *cell = &t->cells[index];
-    uint64_t beat = atomic_load(&cell->heartbeat_ms), start_time = atomic_load(&cell->start_time);
-    *out = (struct slot_info){.kind = (enum slot_kind)atomic_load(&cell->kind),
-                              .index = index,
-                              .generation = atomic_load(&cell->generation),
-                              .pid = atomic_load(&cell->pid)};
-    shm_unlock(&t->lock);
+    const struct slot_cell *cell = &shm->slots->cells[index];
+    uint64_t beat, start_time;
+    /* A claim stores the generation first and the kind last, so this order reads one owner. */
+    do {
+        *out = (struct slot_info){.index = index, .generation = atomic_load(&cell->generation)};
+        out->kind = (enum slot_kind)atomic_load(&cell->kind);
+        out->pid = atomic_load(&cell->pid);
+        start_time = atomic_load(&cell->start_time);
+        out->heartbeat_ms = beat = atomic_load(&cell->heartbeat_ms);
+    } while (out->generation != atomic_load(&cell->generation));
     uint64_t now = clock_mono_ms();
     if (out->kind == SLOT_FREE)
         return true;

@@ -44,11 +44,11 @@ struct slot_info {
     enum slot_kind kind;
     uint32_t index, generation;
     int32_t pid;
-    uint64_t heartbeat_age_ms;
+    uint64_t heartbeat_ms, heartbeat_age_ms;
     uint64_t age_ms; /* of the process; 0 when it is not alive */
     bool alive;
 };
-/* Copies the state of slot `index`; false behind the last. */
+/* Copies the state of slot `index`; false behind the last. No lock: its holder may be frozen. */
 MUST_CHECK bool slot_read(struct shm *shm, uint32_t index, struct slot_info *out);
 
 enum { SLOT_MOST_WORKERS = 1024 }; /* the limit of QUEEN_WORKER_SLOTS */

@@ -53,8 +53,9 @@ static bool lanes_are_connected(struct shm *shm, struct json_object *answer)
     return false;
 }
 
-/* Push, pop and ack work without the flusher and the keeper, so they do not decide the status.
- * Nor does a full disk: a balancer that removed the host would stop the consumers that free it. */
+/* Push, pop and ack work without the flusher, the keeper and other workers, so they do not decide
+ * the status. Nor does a full disk: a balancer that removed the host would stop the consumers that
+ * free it. */
 static void health_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     const struct health_check *check = TABLE_OWNER(job, struct health_check, job);
@@ -70,10 +71,23 @@ static void health_done(struct pg_job *job, const struct pg_outcome *outcome)
     json_tree_add_text(answer, "schema", schema != NULL ? schema : "unknown");
     if (check->gate != NULL)
         json_tree_add_text(answer, "tokenKeys", gate_lacks_keys(check->gate) ? "missing" : "ready");
+    json_tree_add_text(answer, "workers", liveness_name(liveness_of(check->shm, SLOT_WORKER)));
     json_tree_add_text(answer, "flusher", liveness_name(liveness_of(check->shm, SLOT_FLUSHER)));
     json_tree_add_text(answer, "keeper", liveness_name(liveness_of(check->shm, SLOT_KEEPER)));
     json_tree_add_text(answer, "storage", check->storage);
     request_answer_json(check->r, healthy ? 200 : 503, answer);
+}
+
+/* A busy connection says nothing about the database, so any idle one will do. If there is none,
+ * pops have the shortest queue, and they wait for no row. */
+static struct pg_lane *health_lane(const struct worker *w)
+{
+    struct pg_lane *lanes[] = {w->admin_lane,       w->report_lane, w->streams_lane, w->kv_lane,
+                               w->transaction_lane, w->ack_lane,    w->push_lane};
+    for (size_t i = 0; i < sizeof lanes / sizeof *lanes; i++)
+        if (pg_lane_idle(lanes[i]) > pg_lane_queued(lanes[i]))
+            return lanes[i];
+    return w->pop_lane;
 }
 
 void health_handle(const struct route_call *c)
@@ -88,7 +102,7 @@ void health_handle(const struct route_call *c)
     check->job.build = health_build;
     check->job.done = health_done;
     check->job.deadline_ms = loop_now_ms(c->w->loop) + HEALTH_DEADLINE_MS;
-    pg_lane_submit(c->w->admin_lane, &check->job);
+    pg_lane_submit(health_lane(c->w), &check->job);
 }
 
 void status_handle(const struct route_call *c)

@@ -87,6 +87,7 @@ const exempt = {
 
 describe('the audit log', () => {
     const c = useQueen({ workers: 1, env: {
+        QUEEN_ADMIT_WAIT_MS: '50000', // the statement of a killed worker must outlast a lock
         QUEEN_LOG_FORMAT: 'json', QUEEN_LOG_LEVEL: 'error',
         JWT_ENABLED: 'true', JWT_ALGORITHM: 'HS256', JWT_SECRET: SECRET, JWT_TENANT_CLAIM: 'tenant',
     } });
