@@ -184,12 +184,27 @@ static void pool_read_notifications(struct pool *pool)
     }
 }
 
+/* Returns the time until the next look. */
+static int pool_watch(struct pool *pool)
+{
+    uint64_t now = clock_mono_ms();
+    if (now >= pool->look_at_ms) {
+        if (pool->current.size > 0 && !pool->stopping)
+            watchdog_look(&pool->watchdog, &pool->current.settings);
+        pool->look_at_ms = now + WATCHDOG_LOOK_MS;
+    }
+    return (int)(pool->look_at_ms - now);
+}
+
 bool pool_step(struct pool *pool, int fd, int timeout_ms)
 {
     struct pollfd fds[] = {{.fd = fd, .events = POLLIN},
                            {.fd = pool->signals, .events = POLLIN},
                            {.fd = pool->notifications, .events = POLLIN}};
     bool incomplete = pool_count(pool, CHILD_SERVING) < pool->current.size;
+    int look_ms = pool_watch(pool);
+    if (timeout_ms < 0)
+        timeout_ms = look_ms;
     (void)poll(fds, sizeof fds / sizeof *fds, incomplete ? TICK_MS : timeout_ms);
     pool_read_signals(pool);
     pool_read_notifications(pool);

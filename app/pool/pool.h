@@ -1,10 +1,11 @@
 /* The worker processes of queen-pool. All inherit its descriptor 0, the listening socket.
  *
- * The functions that wait keep replacing crashed workers meanwhile. */
+ * The functions that wait keep replacing crashed and frozen workers meanwhile. */
 #ifndef POOL_POOL_H
 #define POOL_POOL_H
 
 #include "pool/generation.h"
+#include "pool/watchdog.h"
 
 #include <sys/types.h>
 #include <sys/un.h>
@@ -30,13 +31,16 @@ struct pool {
     uint64_t respawn_at_ms; /* no crashed worker is replaced before this time */
     pid_t command;          /* what pool_run() waits for; 0 once it has ended */
     int command_status;
+    struct watchdog watchdog;
+    uint64_t look_at_ms; /* of the watchdog */
     bool stopping;
 };
 
 /* Takes over the signals and makes the sockets in the run directory. */
 MUST_CHECK bool pool_open(struct pool *pool, const char *run_dir, struct err *err);
 
-/* Handles one round of events. True when fd (-1 for none) is readable. */
+/* Handles one round of events. True when fd (-1 for none) is readable. A timeout of -1 waits
+ * until the watchdog's next look. */
 bool pool_step(struct pool *pool, int fd, int timeout_ms);
 
 /* Starts the workers of next and, once all are ready, retires the current ones and swaps the two
