@@ -217,6 +217,11 @@ struct hosts *hosts_new(struct keeper *keeper, hosts_heard *heard, void *owner, 
     return h;
 }
 
+struct pg_lane *hosts_lane(const struct hosts *hosts)
+{
+    return hosts->lane;
+}
+
 void hosts_free(struct hosts *hosts)
 {
     pg_lane_free(hosts->lane);

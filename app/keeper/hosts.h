@@ -23,6 +23,8 @@ struct hosts *hosts_new(struct keeper *keeper, hosts_heard *heard, void *owner, 
 /* Tells the other hosts soon, in one statement with what else there is; nothing when no polls wait
  * there. */
 void hosts_tell(struct hosts *hosts, const struct wake_record *records, size_t count);
+/* Its statements wait for no row. hosts_free() frees it. */
+struct pg_lane *hosts_lane(const struct hosts *hosts);
 void hosts_free(struct hosts *hosts);
 
 #endif
