@@ -229,6 +229,11 @@ struct hints *hints_new(struct keeper *keeper, struct err *err)
     return h;
 }
 
+struct pg_lane *hints_hosts_lane(const struct hints *hints)
+{
+    return hosts_lane(hints->hosts);
+}
+
 void hints_free(struct hints *hints)
 {
     hosts_free(hints->hosts);

@@ -16,6 +16,8 @@ struct hints *hints_new(struct keeper *keeper, struct err *err);
 void hints_wake(struct hints *hints, const struct wake_record *records, size_t count);
 /* The same for the partitions of a batch that was stored. */
 void hints_wake_batch(struct hints *hints, const struct spool_batch *batch);
+/* See hosts_lane(). */
+struct pg_lane *hints_hosts_lane(const struct hints *hints);
 /* After the lane is gone. */
 void hints_free(struct hints *hints);
 

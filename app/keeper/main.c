@@ -15,6 +15,7 @@
 #include "keeper/outbox.h"
 #include "keeper/reclaim.h"
 #include "keeper/spool.h"
+#include "keeper/stuck.h"
 #include "keeper/timers.h"
 #include "keeper/upkeep.h"
 #include "pg/supply.h"
@@ -131,6 +132,7 @@ int main(int argc, char **argv)
     k.outbox = outbox_new(&k, hints);
     k.upkeep = upkeep_new(&k);
     struct deletions *deletions = deletions_new(&k);
+    struct stuck *stuck = stuck_new(&k, hints_hosts_lane(hints));
     struct headroom *headroom = headroom_new(&k);
     struct reclaim *reclaim = reclaim_new(&k);
     struct metrics *metrics = metrics_new(&k);
@@ -160,6 +162,7 @@ int main(int argc, char **argv)
     reclaim_free(reclaim);
     headroom_free(headroom);
     hints_free(hints);
+    stuck_free(stuck);
     segment_packer_free(k.store.packer);
     cipher_free(k.cipher);
     buf_free(&k.hashes);
