@@ -4,6 +4,8 @@
 #include "base/table.h"
 #include "pg/retry.h"
 
+#include <string.h>
+
 static void call_again(struct loop_timer *timer)
 {
     struct pg_call *call = TABLE_OWNER(timer, struct pg_call, timer);
@@ -17,7 +19,9 @@ static void call_tried(struct pg_job *job, const struct pg_outcome *outcome)
     call->unsettled |= unknown && !call->reads;
     call->begun = true;
     job->blocked = pg_outcome_is_blocked(outcome) && !job->impatient;
-    if (call->patient_lane != NULL && pg_outcome_may_pass(outcome) && !job->blocked) {
+    bool too_slow = job->brief && strcmp(outcome->sqlstate, "57014") == 0;
+    if (call->patient_lane != NULL && pg_outcome_may_pass(outcome) &&
+        (job->impatient || too_slow)) {
         call->lane = call->patient_lane;
         job->impatient = job->brief = false;
     }

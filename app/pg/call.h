@@ -13,8 +13,8 @@ struct pg_call {
     bool reads;     /* changes nothing: an unknown outcome does not set `unsettled` */
     bool frees;     /* helps to free space, so it is retried on a full disk too */
     bool unsettled; /* some try may have committed; stays set until the owner clears it */
-    /* If set, a try that may be repeated is repeated there, and neither impatient nor brief.
-     * One that ran into its lane's own lock timeout stays on that lane. */
+    /* If set, an impatient try that may be repeated, or a brief one that took too long, is repeated
+     * there, and neither impatient nor brief. */
     struct pg_lane *patient_lane;
     struct pg_call *merged; /* another call that carries this one's work for now, or NULL */
 
