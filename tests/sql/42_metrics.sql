@@ -191,6 +191,7 @@ select is((select count(*) from queen.metrics_minute) || ' ' || (select count(*)
 set local client_min_messages = error; -- the server warns that its wal_level cannot publish
 create publication everything for all tables;
 select lives_ok('select queen.queue_metrics_rollup_v1(0)', 'the roll-up runs in a database that publishes all its tables');
+select lives_ok('select queen.metrics_purge_v1(90, 2)', 'and so does the purge');
 
 select * from finish();
 rollback;
