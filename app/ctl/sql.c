@@ -27,7 +27,10 @@ bool sql_run(PGconn *pg, const char *sql, int count, const char *const *params, 
 bool sql_begin(PGconn *pg, struct err *err)
 {
     return sql_run(pg,
-                   "begin isolation level read committed;"
+                   "begin isolation level read committed; set local statement_timeout = 0;"
+                   " set local idle_in_transaction_session_timeout = 0;"
+                   " select set_config('transaction_timeout', '0', true)" /* PostgreSQL 17 */
+                   " where current_setting('transaction_timeout', true) is not null;"
                    " select set_config('synchronous_commit', 'on', true)"
                    " where current_setting('synchronous_commit') = 'off'",
                    0, NULL, err);

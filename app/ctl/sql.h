@@ -14,8 +14,8 @@ bool sql_run(PGconn *pg, const char *sql, int count, const char *const *params, 
 MUST_CHECK PGresult *sql_rows(PGconn *pg, const char *sql, int count, const char *const *params,
                               struct err *err);
 
-/* Begins a transaction that is READ COMMITTED and durable, whatever the database's defaults are.
- * Every write of queenctl belongs in one. */
+/* Begins a transaction that is READ COMMITTED, durable and free to take long, whatever the
+ * database's defaults are. Every write of queenctl belongs in one. */
 MUST_CHECK bool sql_begin(PGconn *pg, struct err *err);
 
 /* Runs a query for one integer. NULL or no row gives 0. */
