@@ -22,5 +22,7 @@ int shm_remove_run(const struct settings *settings, bool force);
 
 /* NULL with err, which holds no secret. */
 MUST_CHECK PGconn *ctl_connect(const struct settings *settings, struct err *err);
+/* The same, but it waits its turn in a full pooler. */
+MUST_CHECK PGconn *ctl_connect_patiently(const struct settings *settings, struct err *err);
 
 #endif

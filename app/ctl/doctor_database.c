@@ -10,6 +10,7 @@
 #include "schema_version.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 /* A check that is one query. Each row is the text of a problem. */
 struct query_check {
@@ -226,6 +227,11 @@ void doctor_database(struct findings *f, const struct settings *s, int workers,
     struct err err;
     f->check = "database";
     PGconn *pg = ctl_connect(s, &err);
+    if (pg == NULL && strstr(err.text, PG_POOL_IS_FULL) != NULL) {
+        f->check = "pooler";
+        finding(f, SEVERITY_ERROR, PG_POOL_IS_FULL ". Enlarge the pool, or run fewer workers.");
+        return;
+    }
     if (pg == NULL && pg_limit_refuses(s->database_url)) {
         f->check = "connections";
         finding(f, SEVERITY_ERROR, "PostgreSQL has no connection left. " MORE_CONNECTIONS " %s",

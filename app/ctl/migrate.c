@@ -342,7 +342,7 @@ static bool migrate_all(PGconn *pg, bool allow_newer, struct err *err)
 int migrate_run(const struct settings *settings, bool allow_newer)
 {
     struct err err;
-    PGconn *pg = ctl_connect(settings, &err);
+    PGconn *pg = ctl_connect_patiently(settings, &err);
     bool done = pg != NULL && encoding_check(pg, &err) && migrate_all(pg, allow_newer, &err);
     if (done)
         doctor_warn_at_start(pg, settings);

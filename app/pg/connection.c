@@ -4,11 +4,14 @@
 #include "base/clock.h"
 #include "base/logger.h"
 #include "base/table.h"
+#include "pg/backlog.h"
 #include "pg/cancel.h"
 #include "pg/conninfo.h"
+#include "pg/limit.h"
 #include "pg/primary.h"
 #include "pg/statement.h"
 
+#include <openssl/ssl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -52,7 +55,11 @@ static bool connection_is_up(const struct connection *c)
 static void connection_shut(struct connection *c)
 {
     loop_unwatch(c->loop, &c->io);
-    PQfinish(c->pg);
+    if (c->state == CONN_SESSION && PQtransactionStatus(c->pg) == PQTRANS_ACTIVE)
+        backlog_keep(c->loop, c->application_name, c->host % c->host_count,
+                     (struct attempt){c->pg, c->login_ms});
+    else
+        PQfinish(c->pg);
     c->pg = NULL;
     c->state = CONN_DOWN;
     c->job = NULL;
@@ -77,9 +84,10 @@ static void connection_restart(struct connection *c)
     }
     if (connection_is_up(c) && now - c->up_since_ms >= SETTLED_MS)
         c->failures = 0;
-    if (!connection_is_up(c))
-        c->host++;
+    bool was_up = connection_is_up(c);
     connection_shut(c);
+    if (!was_up)
+        c->host++;
     /* The hosts of a list are tried without a pause; the backoff lies between rounds. */
     unsigned rounds = c->failures % c->host_count == 0 ? c->failures / c->host_count : 0;
     loop_timer_set(c->loop, &c->timer, now + backoff_ms(rounds));
@@ -106,7 +114,7 @@ void connection_lost(struct connection *c, const char *why)
     connection_restart(c);
     if (c->lane != NULL && was_up)
         lane_connection_lost(c->lane, text);
-    else if (c->lane != NULL)
+    else if (c->lane != NULL && (c->extra || c->failures >= c->host_count)) /* all were tried */
         lane_connection_failed(c->lane, c->extra, text);
     if (job == NULL)
         return;
@@ -160,6 +168,7 @@ static void session_begin(struct connection *c)
     }
     (void)PQsetErrorVerbosity(c->pg, PQERRORS_DEFAULT);
     c->state = CONN_SESSION;
+    c->login_ms = loop_now_ms(c->loop);
     connection_watch(c, EPOLLIN);
     connection_sent(c,
                     session_send(c->pg, c->lock_timeout_ms, c->channel, c->extra && !c->renewing));
@@ -223,26 +232,58 @@ static void connection_notice(void *owner, const PGresult *r)
      * may lose this commit. There is no code for it, and the text is translated. */
     if (function != NULL && strcmp(function, "SyncRepWaitForLSN") == 0)
         c->uncertain = true;
+    /* The last word to an idle session. libpq's own message would suggest a crash. */
+    const char *severity = PQresultErrorField(r, PG_DIAG_SEVERITY_NONLOCALIZED);
+    if (text != NULL && severity != NULL && strcmp(severity, "FATAL") == 0)
+        statement_text_copy(c->text, text);
     logger_debug(c->application_name, "server: %s", text != NULL ? text : "(no text)");
 }
 
-static void opening_begin(struct connection *c)
+static uint64_t opening_timeout_ms(const struct connection *c)
+{
+    return c->lane != NULL ? OPEN_TIMEOUT_MS : PROBE_TIMEOUT_MS;
+}
+
+static void opening_start(struct connection *c)
 {
     struct err err;
-    c->pg = pg_connect_start(c->conninfo, c->application_name, c->host, &err);
-    c->state = CONN_OPENING;
+    bool resolving;
+    c->state = CONN_RESOLVING;
+    c->pg = pg_connect_start(c->conninfo, c->application_name, c->host, false, &resolving, &err);
+    uint64_t now = loop_now_ms(c->loop), waited_ms = now - c->begun_ms;
+    if (resolving && waited_ms < opening_timeout_ms(c)) {
+        loop_timer_set(c->loop, &c->timer, now + PG_RESOLVE_TICK_MS + waited_ms / 8);
+        return;
+    }
+    c->host_count = pg_host_count(c->conninfo);
     if (c->pg == NULL) {
         connection_lost(c, err.text);
         return;
     }
+    c->state = CONN_OPENING;
     PQsetNoticeReceiver(c->pg, connection_notice, c);
     if (PQstatus(c->pg) == CONNECTION_BAD) {
         connection_lost(c, PQerrorMessage(c->pg));
         return;
     }
-    uint64_t timeout_ms = c->lane != NULL ? OPEN_TIMEOUT_MS : PROBE_TIMEOUT_MS;
-    loop_timer_set(c->loop, &c->timer, loop_now_ms(c->loop) + timeout_ms);
+    loop_timer_set(c->loop, &c->timer, now + opening_timeout_ms(c));
     connection_watch(c, EPOLLOUT);
+}
+
+static void opening_begin(struct connection *c)
+{
+    struct attempt earlier = backlog_take(c->application_name, c->host % c->host_count);
+    if (earlier.pg == NULL) {
+        c->begun_ms = loop_now_ms(c->loop);
+        opening_start(c);
+        return;
+    }
+    c->pg = earlier.pg;
+    c->login_ms = earlier.since_ms;
+    c->state = CONN_SESSION;
+    PQsetNoticeReceiver(c->pg, connection_notice, c);
+    loop_timer_set(c->loop, &c->timer, loop_now_ms(c->loop) + opening_timeout_ms(c));
+    connection_watch(c, EPOLLIN);
 }
 
 void connection_note_size(struct connection *c, size_t bytes)
@@ -268,10 +309,12 @@ static void connection_timer(struct loop_timer *timer)
     struct connection *c = TABLE_OWNER(timer, struct connection, timer);
     if (c->state == CONN_DOWN)
         opening_begin(c);
+    else if (c->state == CONN_RESOLVING)
+        opening_start(c);
     else if (connection_is_up(c))
         connection_renew_if_due(c);
     else
-        connection_lost(c, "no session within 5 s");
+        connection_lost(c, c->state == CONN_SESSION ? PG_POOL_IS_FULL : "no session within 5 s");
 }
 
 void connection_run(struct connection *c, struct pg_job *job)
@@ -298,6 +341,16 @@ static void connection_hear(struct connection *c)
     }
 }
 
+/* libpq may read only a part of a TLS record. The rest then waits in OpenSSL, where epoll does not
+ * see it. Sending reads too. */
+static void connection_drain(struct connection *c)
+{
+    const SSL *ssl;
+    while ((ssl = PQsslStruct(c->pg, "OpenSSL")) != NULL && SSL_pending(ssl) > 0)
+        if (PQconsumeInput(c->pg) != 1)
+            return;
+}
+
 static void connection_ready(struct loop_io *io, uint32_t events)
 {
     struct connection *c = TABLE_OWNER(io, struct connection, io);
@@ -309,8 +362,10 @@ static void connection_ready(struct loop_io *io, uint32_t events)
     /* When reading fails, what was read before may still hold the answer, or a last word. */
     if (events & ~(uint32_t)EPOLLOUT)
         (void)PQconsumeInput(c->pg);
+    bool flushed = PQstatus(c->pg) == CONNECTION_BAD || connection_flush(c);
+    connection_drain(c);
     connection_hear(c);
-    if (PQstatus(c->pg) != CONNECTION_BAD && !connection_flush(c)) {
+    if (!flushed) {
         connection_lost(c, PQerrorMessage(c->pg));
         return;
     }

@@ -9,6 +9,7 @@
 enum conn_state {
     CONN_UNUSED,    /* closed until its lane needs it */
     CONN_DOWN,      /* timer: when to try again */
+    CONN_RESOLVING, /* the host's name is looked up; timer: when to ask again */
     CONN_OPENING,   /* libpq connects; timer: when to give up */
     CONN_SESSION,   /* the session is set up and checked; timer as before */
     CONN_IDLE,      /* up and free */
@@ -31,11 +32,12 @@ struct connection {
     enum conn_state state;
     struct loop_io io;
     struct loop_timer timer;
-    unsigned failures;         /* attempts since it last was up for a second */
-    unsigned host, host_count; /* see pg_connect_start() */
-    struct session session;    /* as last reported */
-    bool bloated;              /* a large message has grown the buffers of libpq */
-    bool renewing;             /* being reopened to free them; its lane still counts it as up */
+    unsigned failures;           /* attempts since it last was up for a second */
+    unsigned host, host_count;   /* see pg_connect_start() */
+    struct session session;      /* as last reported */
+    bool bloated;                /* a large message has grown the buffers of libpq */
+    bool renewing;               /* being reopened to free them; its lane still counts it as up */
+    uint64_t begun_ms, login_ms; /* of the current attempt */
     uint64_t up_since_ms;
     uint64_t heard_ms; /* the server said something */
     uint64_t asked_ms; /* it was told something */

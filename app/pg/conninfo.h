@@ -6,15 +6,21 @@
 
 #include <libpq-fe.h>
 
-/* How many hosts the string lists; at least 1. */
+enum { PG_RESOLVE_TICK_MS = 2 };
+
+/* Whether libpq can parse the string. err never quotes it, because it may hold a password. */
+MUST_CHECK bool pg_conninfo_check(const char *conninfo, struct err *err);
+
+/* The numbers below this reach every server: each host of the string, of its service or of the
+ * environment, at each of its addresses. At least 1. It changes when a name's addresses do. */
 unsigned pg_host_count(const char *conninfo);
 
-/* Begins connecting (PQconnectPoll continues) to one host of the list: number `host`, modulo their
- * count. libpq would walk the list itself, but without a time limit for a host that hangs.
- * Returns NULL with err, which never quotes the string (it may hold a password).
+/* Begins connecting (PQconnectPoll continues) to server number `host`, modulo their count. libpq
+ * would walk the servers itself, but without a time limit for one that hangs, and it would block
+ * for names. `writable` overrides the string's target_session_attrs.
  *
- * Host names are resolved by libpq, synchronously: use addresses (hostaddr) or a local resolver. */
+ * Returns NULL with err. If *resolving is then set, call again after PG_RESOLVE_TICK_MS. */
 MUST_CHECK PGconn *pg_connect_start(const char *conninfo, const char *application_name,
-                                    unsigned host, struct err *err);
+                                    unsigned host, bool writable, bool *resolving, struct err *err);
 
 #endif

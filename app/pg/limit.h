@@ -20,12 +20,15 @@
     " where coalesce(backend_type = 'client backend', datname is not null and usename is not "     \
     "null))"
 
+/* Why an attempt has failed that logged in and then got no answer. */
+#define PG_POOL_IS_FULL "no answer after the login: a pooler may have no free session"
+
 /* Whether an attempt by pg_connect_start() failed because the server or a pooler has no connection
  * left. message is libpq's. */
 bool pg_limit_reached(const char *message);
 
-/* Makes such an attempt at each host, and blocks meanwhile. It explains a failure of libpq's
- * blocking functions, whose message has no SQLSTATE and may be in any language. */
+/* Makes such an attempt at each host, and blocks meanwhile. It explains a failure of
+ * ctl_connect(), whose message has no SQLSTATE and may be in any language. */
 bool pg_limit_refuses(const char *conninfo);
 
 #endif

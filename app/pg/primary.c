@@ -1,6 +1,7 @@
 /* Notices that the primary was replaced, and moves this process's connections to the new one. */
 #include "pg/primary.h"
 
+#include "pg/backlog.h"
 #include "pg/connection.h"
 
 enum {
@@ -113,6 +114,7 @@ void primary_unfollow(struct connection *c)
     if (!LIST_EMPTY(&primary.followers))
         return;
     probe_stop();
+    backlog_clear();
     loop_timer_cancel(primary.loop, &primary.timer);
     primary.server = 0;
     primary.host = 0;

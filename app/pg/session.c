@@ -2,6 +2,7 @@
 #include "pg/session.h"
 
 #include "base/buf.h"
+#include "base/err.h"
 #include "base/sizing.h"
 #include "pg/limit.h"
 
@@ -10,7 +11,21 @@
 
 enum { COLUMN_SERVER, COLUMN_POOLED, COLUMN_READ_ONLY, COLUMN_CROWDED };
 
+enum { CHANNELS_MAX = 8 };
+
 static const struct settings *queue_defaults;
+static const char *channels[CHANNELS_MAX]; /* on which this process has listened */
+static size_t channel_count;
+
+static void channel_note(const char *channel)
+{
+    for (size_t i = 0; i < channel_count; i++)
+        if (strcmp(channels[i], channel) == 0)
+            return;
+    if (channel_count == CHANNELS_MAX)
+        die("more than %d channels in one process", CHANNELS_MAX);
+    channels[channel_count++] = channel;
+}
 
 void session_use_queue_defaults(const struct settings *settings)
 {
@@ -39,6 +54,7 @@ bool session_commit_level_is_explicit(const PGconn *pg)
  *
  * pooled: a pooler gives its clients process ids of its own.
  * client_min_messages: the warning about a cancelled wait for standbys must get through.
+ * idle_session_timeout: a lane keeps its first connection, however quiet it is.
  * jit: compiling costs more than any of our statements takes.
  * synchronous_commit: `on` is set again so that a reload of the server cannot turn it off. */
 static void session_sql(struct buf *sql, const PGconn *pg, unsigned lock_timeout_ms, bool extra)
@@ -50,6 +66,7 @@ static void session_sql(struct buf *sql, const PGconn *pg, unsigned lock_timeout
                " set_config('TimeZone', 'UTC', pooled), set_config('jit', 'off', pooled),"
                " set_config('client_min_messages', 'warning', pooled),"
                " set_config('default_transaction_isolation', 'read committed', pooled),"
+               " set_config('idle_session_timeout', '0', pooled),"
                " set_config('lock_timeout', '%u', pooled)",
                extra ? PG_FREE_CONNECTIONS_SQL : "null::int", SIZING_SPARE_CONNECTIONS,
                lock_timeout_ms);
@@ -65,8 +82,10 @@ static void session_sql(struct buf *sql, const PGconn *pg, unsigned lock_timeout
 int session_send(PGconn *pg, unsigned lock_timeout_ms, const char *channel, bool extra)
 {
     struct buf sql = {0};
-    if (channel != NULL)
+    if (channel != NULL) {
+        channel_note(channel);
         buf_printf(&sql, "listen %s; ", channel);
+    }
     session_sql(&sql, pg, lock_timeout_ms, extra);
     int accepted = PQsendQuery(pg, sql.p);
     buf_free(&sql);
@@ -78,15 +97,30 @@ static bool pipeline_add(PGconn *pg, const char *sql)
     return PQsendQueryParams(pg, sql, 0, NULL, NULL, NULL, NULL, 0) == 1;
 }
 
+static bool pipeline_unlisten(PGconn *pg, const char *own_channel)
+{
+    bool accepted = true;
+    for (size_t i = 0; i < channel_count && accepted; i++) {
+        if (own_channel != NULL && strcmp(channels[i], own_channel) == 0)
+            continue;
+        struct buf sql = {0};
+        buf_printf(&sql, "unlisten %s", channels[i]);
+        buf_putc(&sql, '\0');
+        accepted = pipeline_add(pg, sql.p);
+        buf_free(&sql);
+    }
+    return accepted;
+}
+
 /* Everything before a pipeline's sync is one implicit transaction. SET TRANSACTION would log a
  * warning there; assigning the variable does the same without one. */
-bool session_send_pooled(PGconn *pg, unsigned lock_timeout_ms)
+bool session_send_pooled(PGconn *pg, unsigned lock_timeout_ms, const char *channel)
 {
     struct buf sql = {0};
     session_sql(&sql, pg, lock_timeout_ms, false);
     bool accepted = PQenterPipelineMode(pg) == 1 &&
                     pipeline_add(pg, "set transaction_isolation = 'read committed'") &&
-                    pipeline_add(pg, sql.p);
+                    pipeline_unlisten(pg, channel) && pipeline_add(pg, sql.p);
     buf_free(&sql);
     return accepted;
 }

@@ -29,8 +29,11 @@ void session_use_queue_defaults(const struct settings *settings);
 int session_send(PGconn *pg, unsigned lock_timeout_ms, const char *channel, bool extra);
 
 /* Starts a pipeline with the set-up of one transaction. The caller adds its statement and a sync.
- * The first result with rows is for session_read(). */
-bool session_send_pooled(PGconn *pg, unsigned lock_timeout_ms);
+ * The first result with rows is for session_read().
+ *
+ * A client cannot tell a pooler's mode, so it listens in any case. A server session that listens on
+ * another channel of this process than `channel` has changed hands, and is told to stop. */
+bool session_send_pooled(PGconn *pg, unsigned lock_timeout_ms, const char *channel);
 
 struct session session_read(const PGresult *rows);
 

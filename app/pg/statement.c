@@ -91,7 +91,7 @@ static bool statement_send(struct connection *c, const char *const *values, cons
     statement_types(s, types);
     c->setup_pending = pooled;
     c->scope_pending = false;
-    if ((pooled && !session_send_pooled(c->pg, c->lock_timeout_ms)) ||
+    if ((pooled && !session_send_pooled(c->pg, c->lock_timeout_ms, c->channel)) ||
         (scoped && !statement_send_scope(c)))
         return false;
     int accepted =
@@ -241,6 +241,11 @@ static bool pipeline_note(struct connection *c, const PGresult *r)
     return of_scope || status == PGRES_PIPELINE_ABORTED;
 }
 
+static const char *loss_reason(const struct connection *c)
+{
+    return c->text[0] != '\0' ? c->text : PQerrorMessage(c->pg);
+}
+
 bool statement_read(struct connection *c)
 {
     bool over = false;
@@ -259,7 +264,7 @@ bool statement_read(struct connection *c)
     }
     bool settled = over && !c->broken;
     if (!settled && (c->broken || PQstatus(c->pg) == CONNECTION_BAD)) {
-        connection_lost(c, PQerrorMessage(c->pg));
+        connection_lost(c, loss_reason(c));
         return false;
     }
     if (!settled)
@@ -271,6 +276,6 @@ bool statement_read(struct connection *c)
     else if (c->state == CONN_EXECUTING)
         statement_over(c);
     else if (PQstatus(c->pg) == CONNECTION_BAD)
-        connection_lost(c, PQerrorMessage(c->pg));
+        connection_lost(c, loss_reason(c));
     return false;
 }

@@ -111,8 +111,8 @@ export async function startPostgres(settings = {}) {
     return server;
 }
 
-/* Round robin makes consecutive transactions of a client use different server sessions. */
-export async function startPgBouncer(server, mode) {
+/* Round robin makes consecutive transactions of a client use different server sessions. settings: additions to pgbouncer.ini. */
+export async function startPgBouncer(server, mode, settings = {}) {
     const [dir, port] = [serverDirectory(), await freePort()];
     fs.writeFileSync(path.join(dir, 'pgbouncer.ini'), `[databases]
 * = host=127.0.0.1 port=${server.port} user=queen
@@ -124,7 +124,7 @@ auth_type = any
 pool_mode = ${mode}
 default_pool_size = ${mode === 'session' ? 40 : 5}
 server_round_robin = 1
-`);
+${Object.entries(settings).map(([name, value]) => `${name} = ${value}\n`).join('')}`);
     const child = spawnServer('pgbouncer', [path.join(dir, 'pgbouncer.ini')], path.join(dir, 'log'));
     await until(() => psql(databaseUrl([{ port }]), 'select 1').catch(() => false), 'PgBouncer');
     return {

@@ -1,0 +1,133 @@
+/* Tries the servers in turn, and waits for each. */
+#include "pg/blocking.h"
+
+#include "base/clock.h"
+#include "pg/conninfo.h"
+#include "pg/limit.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+enum {
+    CONNECT_MS = 5000,  /* unless connect_timeout is set */
+    RESOLVE_MS = 15000, /* lets the resolver pass over two silent name servers */
+    QUEUED_MAX = 16,    /* servers */
+};
+
+/* By server: an attempt that was given up, but that a pooler still counts (see backlog.h). No other
+ * is made until the pooler has closed it. */
+static PGconn *queued[QUEUED_MAX];
+
+static bool socket_wait(const PGconn *pg, short events, uint64_t deadline_ms)
+{
+    struct pollfd fd = {.fd = PQsocket(pg), .events = events};
+    int ready;
+    do {
+        uint64_t now = clock_mono_ms(), left = deadline_ms > now ? deadline_ms - now : 0;
+        ready = poll(&fd, 1, left > INT32_MAX ? -1 : (int)left);
+    } while (ready < 0 && errno == EINTR);
+    return ready > 0;
+}
+
+static uint64_t deadline_of(PGconn *pg)
+{
+    uint64_t now = clock_mono_ms(), deadline_ms = now + CONNECT_MS;
+    PQconninfoOption *options = PQconninfo(pg);
+    for (const PQconninfoOption *o = options; o != NULL && o->keyword != NULL; o++) {
+        if (o->val == NULL || strcmp(o->keyword, "connect_timeout") != 0)
+            continue;
+        long seconds = strtol(o->val, NULL, 10);
+        deadline_ms = seconds > 0 ? now + (uint64_t)seconds * 1000 : UINT64_MAX;
+    }
+    PQconninfoFree(options);
+    return deadline_ms;
+}
+
+static PGconn *attempt_start(const char *conninfo, unsigned host, struct err *err)
+{
+    uint64_t deadline_ms = clock_mono_ms() + RESOLVE_MS;
+    for (;;) {
+        bool resolving;
+        PGconn *pg = pg_connect_start(conninfo, "queenctl", host, true, &resolving, err);
+        if (!resolving || clock_mono_ms() >= deadline_ms)
+            return pg;
+        (void)poll(NULL, 0, PG_RESOLVE_TICK_MS);
+    }
+}
+
+static bool attempt_log_in(PGconn *pg, struct err *err)
+{
+    uint64_t deadline_ms = deadline_of(pg);
+    PostgresPollingStatusType step = PGRES_POLLING_WRITING;
+    while (PQstatus(pg) != CONNECTION_BAD && step != PGRES_POLLING_OK) {
+        if (!socket_wait(pg, step == PGRES_POLLING_READING ? POLLIN : POLLOUT, deadline_ms))
+            return err_set(err, "connection to server at \"%s\", port %s failed: timeout expired\n",
+                           PQhost(pg), PQport(pg));
+        step = PQconnectPoll(pg);
+    }
+    return PQstatus(pg) == CONNECTION_OK || err_set(err, "%s", PQerrorMessage(pg));
+}
+
+/* A pooler logs its clients in even when it has no session for them. */
+static bool attempt_ask(PGconn *pg, bool patient, struct err *err)
+{
+    if (PQsendQuery(pg, "select") != 1)
+        return err_set(err, "%s", PQerrorMessage(pg));
+    if (!socket_wait(pg, POLLIN, patient ? UINT64_MAX : deadline_of(pg)))
+        return err_set(err, PG_POOL_IS_FULL "\n");
+    bool answered = true;
+    PGresult *r;
+    while ((r = PQgetResult(pg)) != NULL) {
+        if (answered && PQresultStatus(r) != PGRES_TUPLES_OK)
+            answered = err_set(err, "%s", PQresultErrorMessage(r));
+        PQclear(r);
+    }
+    return answered;
+}
+
+static PGconn *attempt_run(const char *conninfo, unsigned host, PGVerbosity verbosity, bool patient,
+                           struct err *err)
+{
+    PGconn **earlier = &queued[host % QUEUED_MAX];
+    if (*earlier != NULL && !socket_wait(*earlier, POLLIN, 0)) {
+        (void)err_set(err, PG_POOL_IS_FULL "\n");
+        return NULL;
+    }
+    PQfinish(*earlier);
+    *earlier = NULL;
+    PGconn *pg = attempt_start(conninfo, host, err);
+    if (pg == NULL)
+        return NULL;
+    (void)PQsetErrorVerbosity(pg, verbosity);
+    if (attempt_log_in(pg, err) && attempt_ask(pg, patient, err))
+        return pg;
+    if (PQtransactionStatus(pg) == PQTRANS_ACTIVE && shutdown(PQsocket(pg), SHUT_WR) == 0)
+        *earlier = pg;
+    else
+        PQfinish(pg);
+    return NULL;
+}
+
+PGconn *pg_connect_blocking(const char *conninfo, PGVerbosity verbosity, bool patient,
+                            struct err *err)
+{
+    struct err all = {""};
+    for (unsigned host = 0; host < pg_host_count(conninfo); host++) {
+        struct err one, before = all;
+        PGconn *pg = attempt_run(conninfo, host, verbosity, patient, &one);
+        if (pg != NULL)
+            return pg;
+        /* The text may be cut, and a lack of connections must survive that. */
+        bool leads = host == 0 || pg_limit_reached(one.text);
+        const char *first = leads ? one.text : before.text;
+        const char *second = leads ? before.text : one.text;
+        size_t length = strlen(first);
+        bool joined = *second != '\0' && length > 0 && first[length - 1] != '\n';
+        (void)err_set(&all, "%s%s%s", first, joined ? "\n" : "", second);
+    }
+    (void)err_set(err, "%s", all.text);
+    return NULL;
+}

@@ -1,0 +1,15 @@
+/* Connecting for the programs without an event loop. */
+#ifndef PG_BLOCKING_H
+#define PG_BLOCKING_H
+
+#include "base/err.h"
+
+#include <libpq-fe.h>
+
+/* Connects to the first server that accepts writes and answers a statement. Otherwise NULL, and err
+ * has the reason of each server. With `patient`, it waits for a session for as long as a pooler
+ * lets it. */
+MUST_CHECK PGconn *pg_connect_blocking(const char *conninfo, PGVerbosity verbosity, bool patient,
+                                       struct err *err);
+
+#endif
