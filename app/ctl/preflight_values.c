@@ -3,6 +3,7 @@
 
 #include "base/logger.h"
 #include "base/settings_file.h"
+#include "pg/conninfo.h"
 
 #include <libpq-fe.h>
 #include <stdlib.h>
@@ -97,7 +98,7 @@ static bool check_database_url(const struct settings *s, struct err *err)
         return true;
     PQconninfoOption *options = PQconninfoParse(url, NULL);
     if (options == NULL)
-        return err_set(err, "QUEEN_DATABASE_URL cannot be parsed");
+        return pg_conninfo_check(url, err);
     bool valid = options_are_valid(options);
     PQconninfoFree(options);
     return valid || err_set(err, "QUEEN_DATABASE_URL: libpq refuses the value of an option, such "
