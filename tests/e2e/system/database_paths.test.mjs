@@ -104,6 +104,11 @@ describe('paths to the database', { concurrency: true }, () => {
         const doctor = await soon(queenctl(`${url}?connect_timeout=7`, ['doctor'], { QUEEN_RUN_DIR: dir }), 'end of doctor');
         assert.match(doctor.output, /error: +pooler: .*no free session/);
         assert.equal(await waiting('queen-push'), 1);
+
+        // queen-pool asks the database before each change.
+        const earlier = await waiting('queenctl');
+        for (let i = 0; i < 2; i++) await assert.rejects(soon(queen.instance.queenctl('scale', '2'), 'end of scale'), /not scaled.*database connections/);
+        assert.equal(await waiting('queenctl'), earlier + 1);
         leave();
         assert.equal((await migrate).code, 0);
         await until(async () => (await queen.get('/health')).status === 200, 'recovery');
