@@ -101,6 +101,7 @@ paths:
         - $ref: '#/components/parameters/subscriptionMode'
         - $ref: '#/components/parameters/subscriptionFrom'
         - $ref: '#/components/parameters/conflation'
+        - $ref: '#/components/parameters/autopilot'
       responses:
         '200':
           description: OK
@@ -129,6 +130,7 @@ paths:
         - $ref: '#/components/parameters/subscriptionMode'
         - $ref: '#/components/parameters/subscriptionFrom'
         - $ref: '#/components/parameters/conflation'
+        - $ref: '#/components/parameters/autopilot'
       responses:
         '200':
           description: OK
@@ -634,6 +636,7 @@ paths:
                         retryLimit: {type: integer}
                         expiries: {type: integer, description: Leases that expired at this head.}
                         batchSize: {type: integer, description: Unsettled messages of the last delivery.}
+                        slowConsumer: {type: boolean, description: Present if an ack arrived after its lease had expired.}
                         suspects:
                           type: [object, 'null']
                           description: 'In a crash loop, the offsets of the messages that may be its cause.'
@@ -716,7 +719,11 @@ paths:
                       properties:
                         id: {type: string}
                         name: {type: string}
+                        partition: {type: string, description: The same as name}
                         queue: {type: string}
+                        pending: {type: integer}
+                        processing: {type: integer}
+                        lagSeconds: {type: integer, description: The age of the oldest pending message}
                         lastOffset: {type: integer}
                         logStart: {type: integer}
                         lastWriteAt: {type: string, format: date-time}
@@ -2126,6 +2133,14 @@ paths:
         - $ref: '#/components/parameters/queueInPath'
         - $ref: '#/components/parameters/keyInPath'
         - $ref: '#/components/parameters/txn'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                txn: {type: string, description: As in the query}
       responses:
         '200':
           description: OK
@@ -3605,6 +3620,47 @@ paths:
                         parkedCount: {type: [number, 'null']}
                   queues: {type: array, items: {type: string}}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/analytics/queue-parked-replicas:
+    get:
+      operationId: getParkedPolls
+      summary: Show the long polls per queue and worker over time
+      tags: [Status]
+      x-access: read
+      parameters:
+        - $ref: '#/components/parameters/from'
+        - $ref: '#/components/parameters/to'
+        - $ref: '#/components/parameters/queue'
+        - $ref: '#/components/parameters/limit'
+        - $ref: '#/components/parameters/offset'
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [timeRange, bucketMinutes, series, replicas]
+                properties:
+                  timeRange: {$ref: '#/components/schemas/TimeRange'}
+                  bucketMinutes: {type: number}
+                  series:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        bucket: {type: string, format: date-time}
+                        queueName: {type: string}
+                        hostname: {type: string}
+                        workerId: {type: integer, description: The worker's process id}
+                        parkedCount: {type: integer, description: The most polls that were counted at once}
+                  replicas:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        hostname: {type: string}
+                        workerId: {type: integer}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/analytics/retention:
     get:
       operationId: getRetentionSeries
@@ -3871,7 +3927,7 @@ components:
   parameters:
     queueInPath: {name: queue, in: path, required: true, schema: {$ref: '#/components/schemas/Name'}}
     consumerGroup: {name: consumerGroup, in: query, description: A consumer group., schema: {$ref: '#/components/schemas/Name'}}
-    batch: {name: batch, in: query, description: 'Most messages, up to 10,000.', schema: {type: integer, format: int64}}
+    batch: {name: batch, in: query, description: 'Most messages, up to 10,000. The default is 200.', schema: {type: integer, format: int64}}
     partitions: {name: partitions, in: query, description: Most partitions to claim., schema: {type: integer, format: int64, default: 1}}
     leaseSeconds: {name: leaseSeconds, in: query, description: Overrides the leaseTime of the queue., schema: {type: integer, format: int64}}
     wait: {name: wait, in: query, description: Wait for messages., schema: {type: boolean, default: false}}
@@ -3893,7 +3949,7 @@ components:
     autopilot:
       name: autopilot
       in: query
-      description: Let the broker choose batch and partitions.
+      description: Let the broker choose batch and partitions if they are left out. Acks then renew the lease, and batches shrink after a failure or an expiry.
       schema: {type: boolean, default: false}
     partitionInPath: {name: partition, in: path, required: true, schema: {$ref: '#/components/schemas/Name'}}
     namespace: {name: namespace, in: query, description: Only queues of this namespace., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
@@ -4063,7 +4119,7 @@ components:
         error: {type: string}
     Message:
       type: object
-      required: [id, transactionId, offset, data, traceId, producerSub, createdAt, partitionId, partition, leaseId, consumerGroup, deliveryAttempt]
+      required: [id, transactionId, offset, data, traceId, producerSub, createdAt, partitionId, partition, leaseId, consumerGroup, deliveryAttempt, queue]
       properties:
         id: {type: string, format: uuid}
         transactionId: {type: string}
@@ -4079,6 +4135,7 @@ components:
         leaseId: {type: string}
         consumerGroup: {type: string}
         deliveryAttempt: {type: integer}
+        queue: {type: string}
     Batch:
       type: object
       required: [success, messages]
