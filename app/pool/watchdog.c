@@ -26,7 +26,7 @@ static bool watched_has_progressed(struct watched *watched, const struct slot_in
 {
     struct process_activity activity = process_activity(slot->pid);
     uint64_t progress = slot->heartbeat_ms + activity.work; /* both only rise */
-    bool progressed = activity.runnable || progress != watched->progress ||
+    bool progressed = activity.held_up || progress != watched->progress ||
                       slot->generation != watched->generation;
     watched->progress = progress;
     watched->generation = slot->generation;

@@ -2,6 +2,8 @@
  *
  * A process makes progress while it writes its heartbeat, or while its event loop's thread computes
  * or waits for a processor. loop_limit_rounds() ends one that computes for ever.
+ * One that waits for a disk is spared, because its successor would wait too. So is one that a
+ * debugger has stopped.
  * The watchdog counts its own looks, not time, so a suspended machine loses no process. */
 #ifndef POOL_WATCHDOG_H
 #define POOL_WATCHDOG_H

@@ -38,7 +38,8 @@ static enum process_state process_read(pid_t pid, uint64_t *start_time,
                                &state, &faults, &user, &system, start_time) != 5)
         return PROCESS_UNKNOWN;
     if (activity != NULL)
-        *activity = (struct process_activity){state == 'R', faults + user + system};
+        *activity = (struct process_activity){state == 'R' || state == 'D' || state == 't',
+                                              faults + user + system};
     return state == 'Z' || state == 'X' ? PROCESS_GONE : PROCESS_RUNS;
 }
 

@@ -20,7 +20,7 @@ bool process_alive(pid_t pid, uint64_t start_time);
 
 /* Of the main thread; zero when it cannot be read. */
 struct process_activity {
-    bool runnable;
+    bool held_up;  /* by the processors, a disk or a debugger */
     uint64_t work; /* rises with processor time and with pages read from disk or swap */
 };
 struct process_activity process_activity(pid_t pid);

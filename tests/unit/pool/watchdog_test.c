@@ -10,15 +10,19 @@
 
 #include <cmocka.h>
 
+#include <linux/sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/prctl.h>
+#include <sys/ptrace.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 enum { LIMIT_LOOKS = 5 };
-enum behaviour { WAITS, COMPUTES, HOLDS_THE_SLOTS };
+enum behaviour { WAITS, COMPUTES, HOLDS_THE_SLOTS, WAITS_FOR_A_DISK };
 
 static char run_dir[] = "/tmp/queen-watchdog-test-XXXXXX";
 static struct settings settings;
@@ -50,6 +54,26 @@ static int tear_down(void **state)
     return rmdir(run_dir);
 }
 
+static void await_state(pid_t pid, char state)
+{
+    char path[32], text[256];
+    (void)snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
+    do {
+        FILE *file = fopen(path, "re");
+        assert_non_null(file);
+        assert_non_null(fgets(text, sizeof text, file));
+        (void)fclose(file);
+        (void)usleep(1000);
+    } while (strrchr(text, ')')[2] != state);
+}
+
+/* Leaves the caller in state D, as a long fsync would, and returns in a child. */
+static bool sleep_in_the_kernel(void)
+{
+    return syscall(SYS_clone, CLONE_VFORK | SIGCHLD, 0, 0, 0, 0) == 0 &&
+           prctl(PR_SET_PDEATHSIG, SIGKILL) == 0;
+}
+
 /* A worker that writes no heartbeat. */
 static pid_t worker_start(enum behaviour behaviour)
 {
@@ -61,6 +85,7 @@ static pid_t worker_start(enum behaviour behaviour)
         struct slot slot;
         if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || !slot_claim(shm, SLOT_WORKER, &slot, &err) ||
             (behaviour == HOLDS_THE_SLOTS && shm_lock(&shm->slots->lock) != SHM_LOCKED) ||
+            (behaviour == WAITS_FOR_A_DISK && !sleep_in_the_kernel()) ||
             write(ready[1], &byte, 1) != 1)
             _exit(EXIT_FAILURE);
         for (;;)
@@ -70,8 +95,8 @@ static pid_t worker_start(enum behaviour behaviour)
     (void)close(ready[1]);
     assert_int_equal(read(ready[0], &byte, 1), 1);
     (void)close(ready[0]);
-    while (behaviour != COMPUTES && process_activity(pid).runnable)
-        (void)usleep(1000);
+    if (behaviour != COMPUTES)
+        await_state(pid, behaviour == WAITS_FOR_A_DISK ? 'D' : 'S');
     return pid;
 }
 
@@ -109,6 +134,29 @@ static void a_slow_process_is_spared(void **state)
     assert_int_equal(worker_end(pid), SIGTERM);
 }
 
+static void a_process_that_waits_for_a_disk_is_spared(void **state)
+{
+    (void)state;
+    pid_t pid = worker_start(WAITS_FOR_A_DISK);
+    look(10 * LIMIT_LOOKS);
+    assert_int_equal(worker_end(pid), SIGTERM);
+}
+
+static void a_process_in_a_debugger_is_spared(void **state)
+{
+    (void)state;
+    pid_t pid = worker_start(WAITS);
+    if (ptrace(PTRACE_SEIZE, pid, NULL, NULL) != 0) {
+        (void)worker_end(pid);
+        skip();
+    }
+    assert_int_equal(ptrace(PTRACE_INTERRUPT, pid, NULL, NULL), 0);
+    assert_int_equal(waitpid(pid, NULL, 0), pid);
+    look(10 * LIMIT_LOOKS);
+    assert_int_equal(ptrace(PTRACE_DETACH, pid, NULL, NULL), 0);
+    assert_int_equal(worker_end(pid), SIGTERM);
+}
+
 static void the_lock_of_a_frozen_process_does_not_stop_the_watchdog(void **state)
 {
     (void)state;
@@ -122,6 +170,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_waiting_process_is_killed_at_the_limit),
         cmocka_unit_test(a_slow_process_is_spared),
+        cmocka_unit_test(a_process_that_waits_for_a_disk_is_spared),
+        cmocka_unit_test(a_process_in_a_debugger_is_spared),
         cmocka_unit_test(the_lock_of_a_frozen_process_does_not_stop_the_watchdog),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
