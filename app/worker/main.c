@@ -142,8 +142,8 @@ static struct pg_lane *worker_lane(struct worker *w, const char *name, int64_t c
     return pg_lane_new(w->loop, &config);
 }
 
-/* On a lane with one connection, a statement that waits for a lock holds up all the others. So it
- * gives way well before they would be refused, and is repeated until its deadline (pg/call.h). */
+/* A lane has few connections, so statements that wait for locks hold up all the others. They give
+ * way well before those would be refused, and are repeated until their deadline (pg/call.h). */
 static unsigned worker_lock_timeout_ms(const struct settings *s)
 {
     return s->admit_wait_ms / 4 > LEAST_LOCK_MS ? (unsigned)s->admit_wait_ms / 4 : LEAST_LOCK_MS;
@@ -185,10 +185,10 @@ static bool worker_start(struct worker_process *p, struct err *err)
     unsigned lock_ms = worker_lock_timeout_ms(s);
     w->push_lane = worker_lane(w, "push", s->push_connections, PUSH_LOCK_MS, push_fusion_lane_idle);
     w->pop_lane = worker_lane(w, "pop", s->pop_connections, 0, pop_lane_idle);
-    w->ack_lane = worker_lane(w, "ack", s->ack_connections, 0, NULL);
+    w->ack_lane = worker_lane(w, "ack", s->ack_connections, lock_ms, NULL);
     w->admin_lane = worker_lane(w, "admin", s->admin_connections, lock_ms, NULL);
     w->kv_lane = worker_lane(w, "kv", s->kv_connections, lock_ms, NULL);
-    w->transaction_lane = worker_lane(w, "transaction", s->transaction_connections, 0, NULL);
+    w->transaction_lane = worker_lane(w, "transaction", s->transaction_connections, lock_ms, NULL);
     w->streams_lane = worker_lane(w, "streams", s->streams_connections, lock_ms, NULL);
     w->report_lane = worker_lane(w, "report", s->report_connections, lock_ms, NULL);
     w->timers_fifo = -1;

@@ -81,6 +81,30 @@ describe('calls that share a connection', () => {
         assert.equal((await send('GET', `/api/v1/kv/space/${key}`)).json.value, 2);
     });
 
+    /* Without a lease id, an ack goes by hash. Each call has its own queue, so that none is merged or waits for another. */
+    const settlers = {
+        acks: ({ batch }) => send('POST', '/api/v1/ack', { transactionId: 'a', partitionId: batch.partitionId, consumerGroup: 'g', status: 'completed' }),
+        transactions: ({ queue, batch }) => send('POST', '/api/v1/transaction', { operations: [
+            { type: 'ack', transactionId: 'a', partitionId: batch.partitionId, leaseId: batch.leaseId, consumerGroup: 'g', status: 'completed' },
+            { type: 'push', items: [{ queue: `${queue}-out`, payload: 1 }] },
+        ] }),
+    };
+    for (const [name, settle] of Object.entries(settlers)) {
+        it(`${name} behind locked cursors hold up no others`, { timeout: 30000 }, async (t) => {
+            const [free, ...held] = await Promise.all([leased(), leased(), leased(), leased()]);
+            const release = await hold(c.instance, held.map(({ lock }) => lock).join('; '));
+            t.after(release);
+            const calls = held.map(settle);
+            await blocked(c.instance, 2);
+            const succeeded = ({ json, text }) => assert.equal([json].flat()[0].success, true, text);
+            succeeded(await settle(free));
+            await release();
+            (await Promise.all(calls)).forEach(succeeded);
+            for (const { queue } of name === 'transactions' ? held : [])
+                assert.equal((await send('GET', `/api/v1/pop/queue/${queue}-out?batch=10`)).json.messages.length, 1);
+        });
+    }
+
     it('a row that stays locked gives 503', { timeout: 30000 }, async (t) => {
         const [{ queue, lock }, key] = [await leased(), unique()];
         await put(key);
