@@ -190,7 +190,8 @@ static bool worker_start(struct worker_process *p, struct err *err)
     w->kv_lane = worker_lane(w, "kv", s->kv_connections, lock_ms, NULL);
     w->transaction_lane = worker_lane(w, "transaction", s->transaction_connections, lock_ms, NULL);
     w->streams_lane = worker_lane(w, "streams", s->streams_connections, lock_ms, NULL);
-    w->report_lane = worker_lane(w, "report", s->report_connections, lock_ms, NULL);
+    /* A bulk change needs many locks in one try, and this lane's calls expect slow ones ahead. */
+    w->report_lane = worker_lane(w, "report", s->report_connections, 4 * lock_ms, NULL);
     w->timers_fifo = -1;
     queue_lists_start(w);
     parked_start(w);

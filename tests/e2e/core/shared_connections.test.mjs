@@ -65,6 +65,19 @@ describe('calls that share a connection', () => {
         await whileLocked(t, lock, () => [send('POST', `/api/v1/consumer-groups/g/queues/${queue}/seek`, { toEnd: true })]);
     });
 
+    it('a seek gets through many cursors that slow transactions keep locking', { timeout: 30000 }, async (t) => {
+        const [queue, partitions] = [unique(), Array.from({ length: 16 }, (_, i) => `p${i}`)];
+        await send('POST', '/api/v1/push', { items: partitions.map((partition) => ({ queue, partition, payload: 1 })) });
+        const pops = await Promise.all(partitions.map((name) => send('GET', `/api/v1/pop/queue/${queue}/partition/${name}?consumerGroup=g&subscriptionMode=all&autoAck=true`)));
+        await c.instance.psql('create table public.enough ()');
+        const holders = pops.map(({ json }, i) => c.instance.psql(`do $$ begin while not exists (select from public.enough) loop
+            perform from queen.log_consumers where partition_id = '${json.partitionId}' for update;
+            perform pg_sleep(${0.3 + (i * 7 % 16) / 40}); commit; perform pg_sleep(0.02); end loop; end $$`));
+        t.after(() => Promise.all([c.instance.psql('insert into public.enough default values'), ...holders]));
+        await until(async () => Number(await c.instance.psql("select count(*) from pg_stat_activity where wait_event = 'PgSleep'")) === partitions.length, 'all hold');
+        assert.equal((await send('POST', `/api/v1/consumer-groups/g/queues/${queue}/seek`, { toEnd: true })).status, 200);
+    });
+
     it('a stream cycle behind a locked cursor', { timeout: 30000 }, async (t) => {
         const { queue, batch, lock } = await leased();
         const { json: query } = await send('POST', '/streams/v1/queries', { name: unique(), source_queue: queue, config_hash: 'h' });
