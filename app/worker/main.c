@@ -34,6 +34,7 @@
 
 enum {
     DRAIN_MS = 8000, /* a stopping worker waits so long for what is on its way */
+    LEAST_LOCK_MS = 250,
 };
 
 struct worker_process {
@@ -141,6 +142,13 @@ static struct pg_lane *worker_lane(struct worker *w, const char *name, int64_t c
     return pg_lane_new(w->loop, &config);
 }
 
+/* A lane has few connections, so statements that wait for locks hold up all the others. They give
+ * way well before those would be refused, and are repeated until their deadline (pg/call.h). */
+static unsigned worker_lock_timeout_ms(const struct settings *s)
+{
+    return s->admit_wait_ms / 4 > LEAST_LOCK_MS ? (unsigned)s->admit_wait_ms / 4 : LEAST_LOCK_MS;
+}
+
 /* Client connections that the open-file limit leaves room for. */
 static size_t worker_max_connections(const struct worker *w)
 {
@@ -174,14 +182,16 @@ static bool worker_start(struct worker_process *p, struct err *err)
     if (!ack_pipe_start(w, err) || !wake_start(w, on_wake, err) || !push_spool_start(w, err))
         return false;
     session_use_queue_defaults(s);
+    unsigned lock_ms = worker_lock_timeout_ms(s);
     w->push_lane = worker_lane(w, "push", s->push_connections, PUSH_LOCK_MS, push_fusion_lane_idle);
     w->pop_lane = worker_lane(w, "pop", s->pop_connections, 0, pop_lane_idle);
-    w->ack_lane = worker_lane(w, "ack", s->ack_connections, 0, NULL);
-    w->admin_lane = worker_lane(w, "admin", s->admin_connections, 0, NULL);
-    w->kv_lane = worker_lane(w, "kv", s->kv_connections, 0, NULL);
-    w->transaction_lane = worker_lane(w, "transaction", s->transaction_connections, 0, NULL);
-    w->streams_lane = worker_lane(w, "streams", s->streams_connections, 0, NULL);
-    w->report_lane = worker_lane(w, "report", s->report_connections, 0, NULL);
+    w->ack_lane = worker_lane(w, "ack", s->ack_connections, lock_ms, NULL);
+    w->admin_lane = worker_lane(w, "admin", s->admin_connections, lock_ms, NULL);
+    w->kv_lane = worker_lane(w, "kv", s->kv_connections, lock_ms, NULL);
+    w->transaction_lane = worker_lane(w, "transaction", s->transaction_connections, lock_ms, NULL);
+    w->streams_lane = worker_lane(w, "streams", s->streams_connections, lock_ms, NULL);
+    /* A bulk change needs many locks in one try, and this lane's calls expect slow ones ahead. */
+    w->report_lane = worker_lane(w, "report", s->report_connections, 4 * lock_ms, NULL);
     w->timers_fifo = -1;
     queue_lists_start(w);
     parked_start(w);
