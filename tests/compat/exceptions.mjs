@@ -126,7 +126,7 @@ const ADDITIONS = [
     }, SECOND),
     {
         releases: THIRD, file: 'control/audit', test: 'gets the count of a large queue from the keeper, even if the worker is killed',
-        error: 'timed out', sometimes: true,
+        error: 'ms: the deletion commits', sometimes: true,
         corrects: "A call waited for a lock without a limit, and held up other calls. The test needs a killed worker's call to do that.",
     },
     {
