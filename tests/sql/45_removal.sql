@@ -13,12 +13,8 @@ create function pg_temp.predicted(p_group text, p_metadata boolean) returns text
     select concat_ws(' ', g ->> 'skippedIfRemoved', g ->> 'redeliveredIfRemoved', g ->> 'removalExact')
     from queen.why_queue_v1('big', '', '', 0, 0, p_metadata) as w, json_array_elements(w.entry::json -> 'groups') as g
     where g ->> 'name' = p_group $$;
-create function pg_temp.remove(p_group text, p_metadata boolean) returns text language sql as $$
-    with recursive steps as (
-        select * from queen.group_delete_v2(p_group, 'big', p_metadata, '', 250)
-        union all
-        select d.* from steps s, queen.group_delete_v2(p_group, 'big', p_metadata, s.next, 250) as d where s.next is not null)
-    select sum(skipped) || ' ' || sum(redelivered) || ' in ' || count(*) from steps $$;
+create function pg_temp.remove(p_group text, p_metadata boolean, p_small int default 250) returns text language sql as $$
+    select skipped || ' ' || redelivered from queen.group_delete_v3(p_group, 'big', p_metadata, true, p_small) $$;
 
 -- 600 partitions have a message from before the groups subscribed, and 100 of them one from after.
 select pg_temp.push_all('old', 600);
@@ -32,11 +28,11 @@ select cmp_ok((select count(*) from queen.log_consumers where consumer_group = '
 
 select is(pg_temp.predicted('gone', true), '70 0 true', 'a group in mode new would skip its backlog');
 select matches(pg_temp.predicted('kept', false), '^0 [3-9]\d false$', 'beyond 500 resting partitions with older messages, why gives an upper bound');
-select is(pg_temp.remove('gone', true), '70 0 in 4', 'the steps of a removal add up');
-select is(pg_temp.remove('kept', false), '0 30 in 4', 'and are exact where why is not');
-update queen.consumer_groups_metadata set subscription_timestamp = 'epoch' where consumer_group = 'back';
+select is(pg_temp.remove('gone', true), '70 0', 'a removal from a large queue reports the same');
+select is(pg_temp.remove('kept', false, 600), '0 30', 'one from a small queue is exact where why is not');
+update queen.consumer_groups_metadata set subscription_timestamp = 'epoch', epoch = null where consumer_group = 'back';
 select is(pg_temp.predicted('back', false), '0 630 true', 'an earlier subscription also moves the cursors that are not made');
-select is(pg_temp.remove('back', false), '0 630 in 4', 'in every step');
+select is(pg_temp.remove('back', false), '0 630', 'also in the removal');
 
 select is(queen.group_seek_preview_v1('moved', 'big', '', 'epoch')::json ->> 'redelivered', '630', 'the preview of a seek counts cursors that are not made');
 select is(queen.group_seek_v2('moved', 'big', null, false, '1970-01-01Z')::text, '(600,0,630)', 'and so does the seek');

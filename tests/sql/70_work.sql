@@ -31,10 +31,6 @@ select queen.streams_claim_v1(id, 'g', to_jsonb(array[pg_temp.pid('q', 'a')]), '
 select is((select renewed from queen.log_renew_lease_v2('claim', 60)), 1, 'a stream claim in a resting partition can be renewed');
 
 -- A queue that takes several steps to seed.
-create function pg_temp.fill(p_queue text, p_count int) returns void language sql as $$
-    select from queen.log_push_multi_v1(array_fill(p_queue, array[p_count]), array(select 'p' || n from generate_series(1001, 1000 + p_count) as n),
-        array_fill(1, array[p_count]), array_fill(pg_temp.hash('old'), array[p_count]), array_fill(-1::bigint, array[p_count]),
-        array_fill('old'::bytea, array[p_count]), null, false) $$;
 create function pg_temp.depth(p_group text) returns int language sql as $$
     select (queen.queue_depth_v1('big', p_group, 1, 0)::json ->> 'pending')::int $$;
 create function pg_temp.made(p_group text) returns bigint language sql as $$
@@ -91,42 +87,7 @@ select is(pg_temp.listed('big') ~ 'p2000:unregistered', false, 'finished cursors
 select is(pg_temp.depth('unregistered'), 0, 'and count at once');
 select is(queen.group_delete_v1('new', 'big', true)::text, '(1600,1)', 'a deletion counts the cursors that were not made');
 
--- Clear and delete take bounded steps.
-select queen.group_seek_v1('stepwise', 'big', null, true, null), pg_temp.pop('big', 'w', p_group => 'stepwise') \g /dev/null
-select next as step from queen.group_delete_v2('stepwise', null, true, '', 700) \gset
-select is(pg_temp.made('stepwise'), 900::bigint, 'a step of the deletion of a group');
-select is((with recursive steps (cursors, subscriptions, next) as (
-               select 700::bigint, 0::bigint, :'step'
-               union all
-               select d.cursors, d.subscriptions, d.next from steps s, queen.group_delete_v2('stepwise', null, true, s.next, 700) as d where s.next is not null)
-           select array[sum(cursors), sum(subscriptions), count(*)] from steps), '{1600,1,4}', 'its steps add up');
-select is(pg_temp.made('stepwise') + (select count(*) from queen.log_groups where consumer_group = 'stepwise'), 0::bigint, 'and leave nothing');
-
--- Returns the rows and index entries of cursors that the last step reads. p_between runs after the first step.
-create function pg_temp.delete_in_steps(p_between text) returns bigint language plpgsql as $$
-declare
-    c_read constant text := $q$select sum(pg_stat_get_xact_tuples_returned(oid)) + pg_stat_get_xact_tuples_returned('queen.log_catalog'::regclass)
-                                        + pg_stat_get_xact_blocks_fetched('queen.log_consumers'::regclass)
-                               from pg_class where relname in ('log_consumers', 'log_consumers_pkey')$q$;
-    v_next text;
-    v_before bigint;
-    v_after bigint;
-begin
-    perform queen.group_seek_v1('stepwise', 'big', null, true, null), pg_temp.pop('big', 'w', p_group => 'stepwise'), pg_temp.upkeep();
-    v_next := (queen.group_delete_v2('stepwise', null, true, '', 700)).next;
-    execute p_between;
-    while v_next is not null loop
-        execute c_read into v_before;
-        v_next := (queen.group_delete_v2('stepwise', null, true, v_next, 700)).next;
-    end loop;
-    execute c_read into v_after;
-    assert pg_temp.made('stepwise') = 0, 'a cursor is left after: ' || p_between;
-    return v_after - v_before;
-end $$;
-select cmp_ok(pg_temp.delete_in_steps('select 1'), '<', 100::bigint, 'the last step does not read the queue again');
-select lives_ok($$select pg_temp.delete_in_steps('select queen.group_seek_v1(''stepwise'', ''big'', ''p1001'', true, null)')$$, 'a cursor that is made behind the steps goes too');
-select lives_ok($$select pg_temp.delete_in_steps('select pg_temp.pop(''big'', ''w'', p_group => ''stepwise'')')$$, 'and so do those of a group that comes back');
-
+-- A clear takes bounded steps.
 select pg_temp.push('big', 'p1002', array['m' || n]) from generate_series(1, 150) as n \g /dev/null
 select is(queen.queue_clear_v2('big', '', '', 10)::text ~ '^\(100,p100\d,\d+\)$', true, 'a step of a clear stops within a partition that has many segments');
 select is((with recursive steps (cleared, next) as (
@@ -151,9 +112,6 @@ select is(pg_temp.rows($$select (select count(*) from queen.log_partitions), (se
                                 (select count(*) from queen.log_consumers), (select count(*) from queen.log_deleted_queues),
                                 (select count(*) from queen.log_totals t join last using (queue_id)),
                                 (select count(*) from queen.log_work w join last using (queue_id))$$), '(3,3,0,4,0,0,0)', 'the keeper removes the rest');
-
-select pg_temp.fill('big', 1600), pg_temp.upkeep();
-select cmp_ok(pg_temp.delete_in_steps($$select pg_temp.push('big', 'born', '{x}')$$), '<', 100::bigint, 'a new partition gets no cursor of a group that is being deleted');
 
 select * from finish();
 rollback;

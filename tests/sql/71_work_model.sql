@@ -7,7 +7,8 @@ select pg_temp.hurry();
 create view pg_temp.cursors as
 select p.id, c.consumer_group, c.total_consumed, greatest(p.last_offset - greatest(c.committed, p.log_start - 1), 0) as lag,
        c.lease_expires_at > now() as leased
-from queen.log_partitions p join queen.log_consumers c on c.partition_id = p.id;
+from queen.log_partitions p join queen.log_consumers c on c.partition_id = p.id
+where c.epoch >= queen.log_group_id_v1(p.queue_id, c.consumer_group);
 create view pg_temp.partitions as
 select p.id, p.last_offset - p.log_start + 1 as total, p.last_offset + 1 as pushed,
        coalesce((select max(c.lag) from pg_temp.cursors c where c.id = p.id), p.last_offset - p.log_start + 1) as pending,
@@ -33,7 +34,7 @@ begin
     when c_dice < 61 then perform queen.group_seek_v1(c_group, 'q', case when random() < 0.5 then c_partition end, random() < 0.5, '1970-01-01Z');
     when c_dice < 63 and v_cursor.committed >= 0 then
         perform queen.positions_apply_v1(jsonb_build_array(jsonb_build_object('queue', 'q', 'partition', c_partition, 'group', c_group, 'offset', v_cursor.committed)));
-    when c_dice < 65 then perform queen.group_delete_v2(c_group, null, true, '', 2); -- is interrupted
+    when c_dice < 65 then perform queen.group_delete_v3(c_group, null, random() < 0.7, true, 2); -- as from a large queue
     when c_dice < 67 then perform queen.group_delete_v1(c_group, null, random() < 0.7);
     when c_dice < 70 then perform queen.log_retention_cut_v1(c_id, 'infinity', null, 1);
     when c_dice < 72 then perform queen.queue_clear_v1('q', case when random() < 0.8 then c_partition else '' end);
@@ -60,7 +61,10 @@ begin
                                   or c.id not in (select id from queen.log_active_v1(c_queue)))), 'work is not listed: ' || v_where;
         select (partitions, total, pending, dead, consumed, pushed)::text into v_have from queen.queue_load_v1(array[c_queue]);
         select (count(*), sum(total), sum(pending), sum(dead), sum(consumed), sum(pushed))::text into v_want from pg_temp.partitions having count(*) > 0;
-        assert v_have is not distinct from v_want, format('queue: %s, not %s: %s', v_have, v_want, v_where);
+        -- Until the cleanup has ended, `consumed` includes removed groups, and `pending` may be too high.
+        assert v_have is not distinct from v_want
+               or (exists (select from queen.log_walks where group_id = 0)
+                   and (select pending from queen.queue_load_v1(array[c_queue])) >= (select sum(pending) from pg_temp.partitions)), format('queue: %s, not %s: %s', v_have, v_want, v_where);
 
         select string_agg(concat_ws(' ', e ->> 'name', e ->> 'members', e ->> 'partitionsWithLag', e ->> 'totalLag', e ->> 'state' = 'Dead'), ', ')
         into v_have from json_array_elements(queen.groups_list_v2('', '', '', '', 9, 0, false)::json) as e;

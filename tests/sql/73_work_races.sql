@@ -50,9 +50,12 @@ select pg_temp.on('b', $$select queen.log_provision_v1(array_agg('wide'::text), 
 select pg_temp.on('b', $$select pg_temp.pop('wide', 'w', p_group => 'first')$$), pg_temp.sweep();
 select pg_temp.do('b', 'begin'), pg_temp.on('b', $$select pg_temp.push('wide', 'p1600', '{unseen}')$$);
 select pg_temp.on('c', $$select pg_temp.pop('wide', 'w')$$), pg_temp.sweep();
-select is((select count(*) from queen.log_walks), 0::bigint, 'the seeding has passed it');
-select pg_temp.do('b', 'commit'), pg_temp.on('b', $$select pg_temp.pop('wide', 'w', p_group => 'first', p_auto => true)$$), pg_temp.sweep();
-select is(pg_temp.pop('wide', 'w', p_auto => true), 'p1600:unseen', 'the sweep lists it for that group');
+select is(pg_temp.pop('wide', 'w'), 'wait 100', 'a poll of the new group looks again while that push is open');
+select pg_temp.do('b', 'commit'), pg_temp.on('b', $$select pg_temp.pop('wide', 'w', p_group => 'first', p_auto => true)$$);
+select pg_temp.pop('wide', 'w', p_auto => true) as first \gset
+select is(:'first' || ', ' || pg_temp.pop('wide', 'w', p_auto => true), 'wait 0, p1600:unseen', 'and finds it without a sweep');
+select is(pg_temp.pop('wide', 'w'), 'nothing', 'which ends the seeding');
+select pg_temp.sweep();
 
 select pg_temp.do('c', 'begin'), pg_temp.on('c', $$select pg_temp.pop('wide', 'w', p_group => 'slow', p_mode => 'new')$$);
 select pg_temp.send('b', $$select pg_temp.push('wide', 'born', '{born}') || pg_temp.push('wide', 'p1001', '{meanwhile}')$$);

@@ -38,9 +38,9 @@ PG_STATEMENT(
     PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
 
 PG_STATEMENT(delete_statement, "group_delete",
-             "select * from queen.group_delete_v2($1, nullif($2, ''), $3 <> 0, $4, 5000)", PG_TEXT,
-             PG_TEXT, PG_INT4, PG_TEXT);
-enum { DELETE_CURSORS, DELETE_SUBSCRIPTIONS, DELETE_NEXT, DELETE_SKIPPED, DELETE_REDELIVERED };
+             "select * from queen.group_delete_v3($1, nullif($2, ''), $3 <> 0, $4 <> 0)", PG_TEXT,
+             PG_TEXT, PG_INT4, PG_INT4);
+enum { DELETE_CURSORS, DELETE_SUBSCRIPTIONS, DELETE_SKIPPED, DELETE_REDELIVERED };
 
 /* The call's names by place in call.text. */
 enum { GROUP, QUEUE, PARTITION, TIMESTAMP };
@@ -236,22 +236,9 @@ void group_handle_seek_partition(const struct route_call *c)
     seek_start(c->w, c->r, c->names[0], c->names[1], &c->names[2]);
 }
 
-/* The sums over the steps of a deletion, by place in call.number. */
-enum { SUM_CURSORS = 1, SUM_SKIPPED, SUM_REDELIVERED };
-
-/* text[PARTITION] is where the next step begins. */
 static int delete_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     const struct slice none = {0};
-    call->number[SUM_CURSORS] += pg_get_int8(r, 0, DELETE_CURSORS);
-    call->number[SUM_SKIPPED] += pg_get_int8(r, 0, DELETE_SKIPPED);
-    call->number[SUM_REDELIVERED] += pg_get_int8(r, 0, DELETE_REDELIVERED);
-    if (!pg_is_null(r, 0, DELETE_NEXT)) {
-        audit_step(call->audit, pg_get_int8(r, 0, DELETE_CURSORS));
-        call->text[PARTITION] = arena_copy(request_arena(call->r), pg_get_bytes(r, 0, DELETE_NEXT));
-        admin_call_step(call);
-        return 0;
-    }
     audit_number(call->audit, "subscriptions", pg_get_int8(r, 0, DELETE_SUBSCRIPTIONS));
     audit_done(call->audit, pg_get_int8(r, 0, DELETE_CURSORS));
     /* Its parked pops are first contacts now. */
@@ -264,10 +251,11 @@ static int delete_render(struct admin_call *call, const PGresult *r, struct buf 
         json_write_string(body, scope_plain_name(call->text[QUEUE]));
     }
     buf_printf(body, ",\"deletedPartitions\":%lld,\"metadataDeleted\":%s",
-               (long long)call->number[SUM_CURSORS],
+               (long long)pg_get_int8(r, 0, DELETE_CURSORS),
                pg_get_int8(r, 0, DELETE_SUBSCRIPTIONS) > 0 ? "true" : "false");
     if (call->with_counts)
-        cursor_move_write(body, call->number[SUM_SKIPPED], call->number[SUM_REDELIVERED]);
+        cursor_move_write(body, pg_get_int8(r, 0, DELETE_SKIPPED),
+                          pg_get_int8(r, 0, DELETE_REDELIVERED));
     buf_putc(body, '}');
     return 200;
 }
@@ -291,6 +279,7 @@ static void delete_start(struct worker *w, struct request *r, struct slice group
         !report_name(report, GROUP, "consumerGroup", group) ||
         (queue != NULL && !report_name(report, QUEUE, "queue", *queue)))
         return;
+    report->call.number[1] = report->call.with_counts;
     report->call.audit = AUDIT_BEGIN(&report->call, "group.delete",
                                      {"queue", report->call.text[QUEUE]}, {"group", group});
     report_start(report);

@@ -7,9 +7,9 @@ create or replace function queen.log_cursors_v1(p_partition queen.log_partitions
 returns table (group_id bigint, consumer_group text, committed bigint, cursor queen.log_consumers)
 language sql stable
 as $$
-    select g.id, g.consumer_group, coalesce(c.committed, queen.log_cursor_start_v1(p_partition, g.cursors_from)),
+    select g.id, g.consumer_group, coalesce(c.committed, queen.log_cursor_start_v1(p_partition, g.cursors_from, g.cursors_epoch)),
            row(c.*)::queen.log_consumers
     from queen.log_groups g
-    left join lateral queen.log_cursor_v1(p_partition.id, g.consumer_group) as c on true
+    left join lateral queen.log_cursor_v1(p_partition.id, g.consumer_group) as c on c.epoch >= g.id
     where g.queue_id = p_partition.queue_id and (c.partition_id is not null or g.cursors_from is not null);
 $$;

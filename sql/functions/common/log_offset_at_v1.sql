@@ -2,14 +2,16 @@
 --
 -- Parameters: p_partition_id  the partition
 --             p_at            the moment
--- Returns:    the offset just before the first segment with created_at >= p_at; the partition's
+--             p_epoch         segments from this epoch on are wanted too, whatever their time
+-- Returns:    the offset just before the first segment that is wanted; the partition's
 --             last_offset when there is none; NULL when the partition does not exist
--- Algorithm:  created_at never goes back within a partition, so the first such segment is found by
+-- Algorithm:  created_at and epoch never go back within a partition, so the first such segment is found by
 --             halving the offset range: each step reads the last segment that starts at or below the
 --             middle.
 -- Tables:     log_partitions, log_segments (read)
 -- Locks:      none
-create or replace function queen.log_offset_at_v1(p_partition_id uuid, p_at timestamptz)
+drop function if exists queen.log_offset_at_v1(uuid, timestamptz);
+create or replace function queen.log_offset_at_v1(p_partition_id uuid, p_at timestamptz, p_epoch bigint default null)
 returns bigint
 language plpgsql stable
 set enable_seqscan = off
@@ -18,13 +20,13 @@ set jit = off
 as $$
 declare
     v_last bigint;
-    v_low bigint;       -- every segment that starts below is older than p_at
-    v_high bigint;      -- every segment that starts at or above is not
+    v_low bigint;       -- every segment that starts below is not wanted
+    v_high bigint;      -- every segment that starts at or above is wanted
     v_middle bigint;
     v_segment record;
 begin
     select p.last_offset, p.log_start,
-           case when p.last_created_at < p_at then p.log_start else p.last_offset + 1 end
+           case when p.last_created_at < p_at and (p.epoch >= p_epoch) is not true then p.log_start else p.last_offset + 1 end
     into v_last, v_low, v_high
     from queen.log_partition_v1(p_partition_id) as p;
     if v_low >= v_high then
@@ -32,14 +34,14 @@ begin
     end if;
     while v_low < v_high loop
         v_middle := v_high - 1 - (v_high - 1 - v_low) / 2;
-        select s.base_offset, s.end_offset, s.created_at into v_segment
+        select s.base_offset, s.end_offset, s.created_at >= p_at or s.epoch >= p_epoch as wanted into v_segment
         from queen.log_segments s
         where s.partition_id = p_partition_id and s.base_offset >= v_low and s.base_offset <= v_middle
         order by s.base_offset desc
         limit 1;
         if not found then
             v_low := v_middle + 1;
-        elsif v_segment.created_at >= p_at then
+        elsif v_segment.wanted then
             v_high := v_segment.base_offset;
         else
             v_low := greatest(v_segment.end_offset, v_middle) + 1;

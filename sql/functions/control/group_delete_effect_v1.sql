@@ -23,8 +23,8 @@ begin
     into skipped, redelivered
     from unnest(p_partition_ids) as u (id)
     cross join lateral queen.log_partition_v1(u.id) as p
-    left join lateral queen.log_cursor_v1(u.id, p_group.consumer_group) as c on true
-    cross join lateral (select coalesce(c.committed, queen.log_cursor_start_v1(row(p.*), p_group.cursors_from)) as committed
+    left join lateral queen.log_cursor_v1(u.id, p_group.consumer_group) as c on c.epoch >= p_group.id
+    cross join lateral (select coalesce(c.committed, queen.log_cursor_start_v1(row(p.*), p_group.cursors_from, p_group.cursors_epoch)) as committed
                         offset 0) as s
     cross join lateral queen.group_move_v1(row(p.*), s.committed, queen.log_cursor_start_v1(row(p.*), p_restart)) as m
     where c.partition_id is not null or p_group.cursors_from is not null;

@@ -30,7 +30,6 @@ declare
     v_group queen.log_groups;
     v_ids uuid[];
     v_back uuid[];
-    v_is_new boolean;
     v_now timestamptz;
 begin
     select q.id into v_queue from queen.queues q where q.name = p_queue for key share;
@@ -41,7 +40,6 @@ begin
     end if;
     while v_group.id is null loop
         insert into queen.log_groups (queue_id, consumer_group) values (v_queue, p_group) on conflict do nothing;
-        v_is_new := found;
         select * into v_group from queen.log_groups g where g.queue_id = v_queue and g.consumer_group = p_group for no key update;
     end loop;
     -- Missing cursors are made at the target, so their moves are counted first.
@@ -53,11 +51,12 @@ begin
         select x.*
         from queen.log_partition_v1(u.id) as p,
              lateral (select queen.group_seek_target_v1(row(p.*), v_moment) as target offset 0) as t,
-             queen.group_move_v1(row(p.*), queen.log_cursor_start_v1(row(p.*), v_group.cursors_from), t.target) as x
-        where (select true from queen.log_cursor_row_v1(u.id, p_group)) is null
+             queen.group_move_v1(row(p.*), queen.log_cursor_start_v1(row(p.*), v_group.cursors_from, v_group.cursors_epoch), t.target) as x
+        where (select true from queen.log_cursor_v1(u.id, p_group) as c where c.epoch >= v_group.id) is null
         offset 0) as m on true;
     v_group.cursors_from := coalesce(v_moment, 'infinity'); -- new cursors start at the target
-    perform queen.log_cursors_make_v1(v_group, v_ids, false);
+    v_group.cursors_epoch := null;
+    perform queen.log_cursors_make_v1(v_group, v_ids, false, true);
 
     perform from queen.log_cursors_lock_v1(v_ids, array_fill(p_group, array[cardinality(v_ids)]));
     v_now := clock_timestamp();
@@ -78,10 +77,6 @@ begin
            group_seek_v2.skipped + coalesce(sum(x.skipped), 0), group_seek_v2.redelivered + coalesce(sum(x.redelivered), 0)
     into v_back, skipped, redelivered
     from moved m, queen.group_move_v1(m.partition, m.before, m.after) as x;
-    -- Pushes have not seen a new group meanwhile.
-    v_back := v_back || array(select distinct p.id from queen.log_partitions p
-                              where v_is_new and p.queue_id = v_queue and p.last_write_at > now() - interval '2 seconds'
-                                and (p_partition is null or p.id = v_ids[1]));
     perform queen.log_work_add_v1(v_queue, v_group.id, v_back);
 end
 $$;

@@ -19,7 +19,7 @@ declare
 begin
     perform 1 from queen.consumer_groups_metadata m where m.consumer_group = p_group and m.queue_id = any (v_queues)
     order by m.queue_id for update;
-    update queen.consumer_groups_metadata m set subscription_timestamp = v_moment
+    update queen.consumer_groups_metadata m set subscription_timestamp = v_moment, epoch = null
     where m.consumer_group = p_group and m.queue_id = any (v_queues);
     get diagnostics v_rows = row_count;
     return json_build_object('success', true, 'consumerGroup', p_group, 'newTimestamp', p_timestamp,

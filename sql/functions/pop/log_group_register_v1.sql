@@ -10,7 +10,7 @@
 --             pops from queueing up behind each other; the queue rows are locked FOR UPDATE, which
 --             waits for pushes that are creating partitions and holds off new ones: a partition is either
 --             seeded, or its creator sees the group. Then records, then the first step of seeding.
---             No push waits in a large queue: later steps, or else the sweep, find a partition that is being created.
+--             No push waits in a large queue: later steps find a partition that is being created.
 --             A record that positions_prepare_v1 wrote has no policy yet, and only gets that. One whose cursors
 --             were deleted is only seeded again, and waits for no lock.
 -- Tables:     consumer_groups_metadata (insert, update), queues (read), those of log_consumers_seed_v1
@@ -62,16 +62,17 @@ begin
     end loop;
 
     insert into queen.consumer_groups_metadata (queue_id, consumer_group, subscription_mode,
-                                                subscription_timestamp, conflation)
+                                                subscription_timestamp, epoch, conflation)
     select distinct on (u.queue_id, u.consumer_group) u.queue_id, u.consumer_group, s.mode,
-           -- A poll has waited for all that comes into a queue that is younger than itself.
-           case when s.mode = 'new' and q.created_at < s.moment then clock_timestamp() else s.moment end,
+           case when n.from_now then clock_timestamp() else s.moment end, case when n.from_now then queen.log_epoch_begin_v1() end,
            coalesce(u.conflate, false) and u.consumer_group <> '__QUEUE_MODE__'
     from unnest(p_queue_ids, p_groups, p_sub_modes, p_sub_froms, p_conflate) with ordinality
         as u (queue_id, consumer_group, sub_mode, sub_from, conflate, ord)
-    join unnest(v_queue_ids, v_groups) as n (queue_id, consumer_group) using (queue_id, consumer_group)
+    join unnest(v_queue_ids, v_groups) as t (queue_id, consumer_group) using (queue_id, consumer_group)
     join queen.queues q on q.id = u.queue_id
     cross join lateral queen.log_subscription_v1(u.consumer_group, u.sub_mode, u.sub_from) as s
+    -- A poll has waited for all that comes into a queue that is younger than itself.
+    cross join lateral (select s.mode = 'new' and q.created_at not between s.moment and clock_timestamp() as from_now) as n
     where u.queue_id = any (v_alive)
     order by u.queue_id, u.consumer_group, u.ord
     on conflict (queue_id, consumer_group) do update set conflation = excluded.conflation

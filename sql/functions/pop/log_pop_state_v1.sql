@@ -13,7 +13,8 @@ as $$
            c.partition_id is null, w.behind,
            c.partition_id is not null and p.last_offset < w.wanted and not w.leased and queen.log_is_quiet_v1(p.last_write_at)
     from queen.log_partition_v1(p_partition_id) as p
-    left join lateral queen.log_cursor_v1(p.id, p_group) as c on true
+    left join lateral queen.log_cursor_v1(p.id, p_group) as c
+        on case when p_group = any (p_queue.removed_groups) then c.epoch >= queen.log_group_id_v1(p.queue_id, p_group) else true end
     cross join lateral (select greatest(c.committed + 1, p.log_start) as wanted, queen.lease_is_live_v1(row(c.*), p_now) as leased,
                                (p.last_offset > c.committed) is true as behind) as w
     left join lateral (

@@ -64,12 +64,15 @@ begin
     end if;
 
     -- A group in mode `new` expects nothing old, so its pops are answered without waiting for the last step.
-    select g.id, m.subscription_mode = 'new' as is_new into v_seeding
+    select g.id, m.subscription_mode <> 'new' and exists (select from queen.log_walks w
+                                                          where w.queue_id = g.queue_id and w.group_id = g.id
+                                                            and w.next_id is not null) as expects_more
+    into v_seeding
     from queen.log_groups g join queen.consumer_groups_metadata m using (queue_id, consumer_group)
     where p_partition is null and g.queue_id = any (p_queue_ids) and g.consumer_group = p_group and g.seeding
-    order by is_new limit 1;
+    order by expects_more desc limit 1;
     if found and (v_at < v_now) is not true then
-        if queen.log_group_seed_v1(v_seeding.id) > 0 or not v_seeding.is_new then
+        if queen.log_group_seed_v1(v_seeding.id) > 0 or v_seeding.expects_more then
             return 0;
         end if;
         v_at := least(v_at, v_now + c_seeding * interval '1 millisecond');

@@ -11,7 +11,7 @@
 --             vouched for, is not stored. Nor is one whose queue has maxSize in effect, and nor need it be if its
 --             partition changed while this call waited for it.
 -- Algorithm:  one statement: advance last_offset, insert the segment and its hash row. created_at is
---             the clock, and never earlier than the partition's last one.
+--             the clock, and never earlier than the partition's last one. The same holds for the epoch.
 --             A blob that its writer has split becomes several segments with the same created_at.
 --             last_write_at is indexed, so it moves at most once a second.
 --             The update lists a dormant partition (log_partition_changed_v1).
@@ -39,12 +39,13 @@ as $$
 #variable_conflict use_column
 declare
     v_now timestamptz := clock_timestamp();
+    v_epoch bigint := queen.log_epoch_v1();
 begin
     return query
     with allocated as (
         update queen.log_partitions p
         set last_offset = p.last_offset + u.count,
-            last_created_at = greatest(p.last_created_at, v_now),
+            last_created_at = greatest(p.last_created_at, v_now), epoch = greatest(p.epoch, v_epoch),
             last_write_at = case when p.last_write_at <= v_now - interval '1 second' then v_now
                                  else p.last_write_at end,
             oldest_live_at = coalesce(p.oldest_live_at, v_now),
@@ -60,10 +61,10 @@ begin
                         from queen.queues q
                         where q.id = p.queue_id and not queen.queue_is_limited_v1(q.max_size, q.enforce))))
         returning u.ord, p.id, p.last_offset - u.count + 1 as base, p.last_offset as last,
-                  p.last_created_at as created, queen.log_is_split_v1(p_blobs[u.ord]) as split
+                  p.last_created_at as created, p.epoch, queen.log_is_split_v1(p_blobs[u.ord]) as split
     ), segments as (
-        insert into queen.log_segments (partition_id, base_offset, end_offset, created_at, blob)
-        select a.id, a.base, a.last, a.created, p_blobs[a.ord]
+        insert into queen.log_segments (partition_id, base_offset, end_offset, created_at, blob, epoch)
+        select a.id, a.base, a.last, a.created, p_blobs[a.ord], a.epoch
         from allocated a
         where not a.split
     ), txns as (
@@ -75,7 +76,7 @@ begin
     select a.ord::int, a.base, a.created
     from allocated a
     where case when a.split
-               then queen.log_store_pieces_v1(a.id, a.base, a.created, p_request_id, p_hashes[a.ord], p_blobs[a.ord])
+               then queen.log_store_pieces_v1(a.id, a.base, a.created, p_request_id, p_hashes[a.ord], p_blobs[a.ord], a.epoch)
                else true end;
 end
 $$;

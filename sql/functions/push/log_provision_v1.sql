@@ -40,7 +40,7 @@ begin
         select u.id, t.consumer_group
         from (select g.consumer_group
               from queen.log_groups g join queen.consumer_groups_metadata m using (queue_id, consumer_group)
-              where g.queue_id = v_new.queue_id and g.emptying is null
+              where g.queue_id = v_new.queue_id
               for key share of g skip locked) as t,
              unnest(v_new.ids) as u (id);
         perform queen.log_work_add_v1(v_new.queue_id, 0, v_new.ids);

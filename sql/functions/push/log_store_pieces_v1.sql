@@ -1,14 +1,15 @@
 -- log_store_pieces_v1: stores each piece of a split blob as a segment, so that a small pop reads little.
 --
--- Parameters: p_base, p_created_at  as allocated for the whole blob
+-- Parameters: p_base, p_created_at, p_epoch  as allocated for the whole blob
 --             p_request_id          goes into the first hash row only, whose base a retry reports
 --             p_hashes, p_blob      as of log_allocate_v1; app/log/segment.h describes the pieces
 -- Returns:    true
 -- Raises:     22023 if the pieces do not add up to the blob and its hashes
 -- Tables:     log_segments, log_txns (insert)
 -- Locks:      none; the caller holds the partition
+drop function if exists queen.log_store_pieces_v1(uuid, bigint, timestamptz, uuid, bytea, bytea);
 create or replace function queen.log_store_pieces_v1(p_partition_id uuid, p_base bigint, p_created_at timestamptz,
-                                                     p_request_id uuid, p_hashes bytea, p_blob bytea)
+                                                     p_request_id uuid, p_hashes bytea, p_blob bytea, p_epoch bigint default 0)
 returns boolean
 language plpgsql
 set plan_cache_mode = force_generic_plan
@@ -28,9 +29,9 @@ begin
         from pieces p
         where p.bytes >= 0 and queen.log_is_split_v1(substr(p_blob, p.start + p.bytes, 4))
     ), segments as (
-        insert into queen.log_segments (partition_id, base_offset, end_offset, created_at, blob)
+        insert into queen.log_segments (partition_id, base_offset, end_offset, created_at, blob, epoch)
         select p_partition_id, p_base + p.first, p_base + p.first + p.frames - 1, p_created_at,
-               substr(p_blob, p.start, p.bytes)
+               substr(p_blob, p.start, p.bytes), p_epoch
         from pieces p
         where p.frames > 0
     ), txns as (

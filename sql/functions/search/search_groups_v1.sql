@@ -30,7 +30,9 @@ begin
         select c.consumer_group,
                queen.search_group_state_v1(
                    p_offset, c.committed, c.cursor, c_now, p_offset < v_part.log_start,
-                   (select p_created_at < g.cursors_from from queen.log_groups g where g.id = c.group_id)) as state
+                   (select p_created_at < coalesce(nullif(g.cursors_from, 'infinity'), m.subscription_timestamp)
+                    from queen.log_groups g left join queen.consumer_groups_metadata m using (queue_id, consumer_group)
+                    where g.id = c.group_id and g.cursors_from is not null)) as state
         from (select * from queen.log_cursors_v1(v_part) as x order by x.consumer_group limit p_limit + 1) as c
     ), states as (
         select row_number() over (order by l.id is null, consumer_group) as n,

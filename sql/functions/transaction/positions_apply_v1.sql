@@ -20,11 +20,12 @@ begin
             set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
                  batch_retry_count, attempt_offset, attempt_count, expiries)
                 = (select * from queen.cursor_reset_v1(v_now, coalesce(r.next_offset - 1,
-                                                       queen.log_offset_at_v1(r.partition_id, m.subscription_timestamp)))),
+                                                       queen.log_offset_at_v1(r.partition_id, s.moment, s.epoch)))),
                 position_metadata = case when r.next_offset is not null then r.metadata end,
                 last_error = null, skips = null, generation = c.generation + 1
             from queen.positions_rows_v1(p_positions) as r
             join queen.consumer_groups_metadata m using (queue_id, consumer_group)
+            cross join lateral queen.log_subscription_start_v1(m) as s
             cross join lateral queen.log_cursor_v1(r.partition_id, r.consumer_group) as earlier
             cross join lateral queen.log_cursor_row_v1(r.partition_id, r.consumer_group) as seen
             where c.ctid = seen.place

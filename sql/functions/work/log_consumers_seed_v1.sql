@@ -20,11 +20,13 @@ begin
 
     with placed as (
         update queen.log_groups g
-        set cursors_from = least(t.subscription_timestamp, clock_timestamp()), seeding = true, emptying = null
-        from (select x.id, m.subscription_timestamp
+        set cursors_from = case when t.moment <= clock_timestamp() then t.moment else 'infinity' end,
+            cursors_epoch = coalesce(t.epoch, queen.log_epoch_begin_v1()), seeding = true
+        from (select x.id, s.moment, s.epoch
               from unnest(p_queue_ids, p_groups) as u (queue_id, consumer_group)
               join queen.consumer_groups_metadata m using (queue_id, consumer_group)
               join queen.log_groups x using (queue_id, consumer_group)
+              cross join lateral queen.log_subscription_start_v1(m) as s
               where x.cursors_from is null
               for no key update of x skip locked) as t
         where g.id = t.id

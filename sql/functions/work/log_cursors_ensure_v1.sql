@@ -19,16 +19,16 @@ begin
     for v_missing in
         select g.queue_id, g.consumer_group, array_agg(u.id) as ids
         from unnest(p_partition_ids, p_groups) as u (id, name)
-        left join lateral queen.log_cursor_row_v1(u.id, u.name) as c on true
+        left join lateral queen.log_cursor_v1(u.id, u.name) as c on true
         cross join lateral queen.log_catalog_v1(u.id) as k
         join queen.log_groups g on g.queue_id = k.queue_id and g.consumer_group = u.name
-        where c.place is null and (p_always or g.cursors_from is not null)
+        where (c.epoch >= g.id) is not true and (p_always or g.cursors_from is not null)
         group by g.queue_id, g.consumer_group
         order by g.id
     loop
         select * into v_group from queen.log_groups g
         where g.queue_id = v_missing.queue_id and g.consumer_group = v_missing.consumer_group for no key update;
-        perform queen.log_cursors_make_v1(v_group, v_missing.ids) where p_always or v_group.cursors_from is not null;
+        perform queen.log_cursors_make_v1(v_group, v_missing.ids, p_all => true) where p_always or v_group.cursors_from is not null;
     end loop;
 end
 $$;

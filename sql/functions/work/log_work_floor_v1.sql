@@ -17,10 +17,7 @@ begin
     if v_drawn = p_floor then
         return p_floor;
     end if;
-    select min(l.objid::bigint) << 14 into v_held
-    from pg_locks l
-    where l.locktype = 'advisory' and l.classid = x'71776b66'::int and l.objsubid = 2
-      and l.database = (select d.oid from pg_database d where d.datname = current_database());
+    select min(h.position) into v_held from queen.log_work_holders_v1() as h;
     return greatest(p_floor, least(v_drawn, v_held, (select w.position from queen.log_work w
                                                      where w.position > 0 and w.position >= p_floor
                                                      order by w.position limit 1)));

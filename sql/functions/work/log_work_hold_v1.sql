@@ -1,6 +1,6 @@
 -- log_work_hold_v1: keeps the floor of log_work below the rows that this transaction is about to insert.
 --
--- Call it before every insert. log_work_floor_v1 reads the lock's key, which is a rounded position.
+-- Call it before every insert. log_work_holders_v1 reads the lock's key, which is a rounded position.
 -- Tables:     none
 -- Locks:      advisory (shared); nobody takes it exclusively
 create or replace function queen.log_work_hold_v1()

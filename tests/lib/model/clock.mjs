@@ -1,4 +1,4 @@
-// Lets hours pass by moving the stored times back, and runs the keeper's purges.
+// Lets hours pass by moving the stored times back, and runs the keeper's purges. Sets the clock back by moving them forward.
 // No other file of the model test knows the database.
 
 const PURGES = [
@@ -14,25 +14,42 @@ const STATISTICS_TABLES = 'metrics|stats|queue_usage|backlog'; // the keeper wri
 /* With these settings, the keeper deletes no messages between two calls of passHours(). */
 export const CLOCK_SETTINGS = { RETENTION_INTERVAL: '86400000', QUEEN_PARTITION_CLEANUP_ENABLED: 'false', QUEEN_REQUEST_ID_WINDOW_S: '3600' };
 
-/* No request may be under way. The advisory lock is the hash purge's, which does nothing while a keeper holds it. */
-export function passHours(instance, hours) {
-    return instance.psql(`do $$
+// A step must change no answer. The hours that pass between two steps get twice its length added, so that it undoes no wait that has ended.
+const STEP_SECONDS = 20;
+// These follow the clock by design. A lease that an admin has ended would be live again, and ticks would get other ids.
+const NOT_STEPPED = '^schedules\\.|\\.lease_expires_at$';
+
+/* A block that makes the stored times older, except in the columns whose `table.column` matches `except`. */
+const age = (interval, except = '^$') => `
         declare
             v_shift text;
         begin
-            perform pg_advisory_xact_lock(hashtextextended('queen.log_txns_purge', 42));
             for v_shift in
                 select format('update %s set %s', c.oid::regclass,
                               string_agg(format(case when a.attndims = 0 then '%1$I = %1$I - %2$s'
                                                      else '%1$I = array(select t - %2$s from unnest(%1$I) as t)' end,
-                                                a.attname, 'interval ''${hours} hours'''), ', '))
+                                                a.attname, 'interval ''${interval}'''), ', '))
                 from pg_class c join pg_attribute a on a.attrelid = c.oid
                 where c.relnamespace = 'queen'::regnamespace and c.relkind = 'r' and c.relname !~ '${STATISTICS_TABLES}'
                   and a.atttypid in ('timestamptz'::regtype, 'timestamptz[]'::regtype) and a.attgenerated = ''
+                  and c.relname || '.' || a.attname !~ '${except}'
                 group by c.oid
             loop
                 execute v_shift;
             end loop;
-            ${PURGES.map((purge) => `while queen.${purge} > 0 loop end loop;`).join('\n')}
+        end;`;
+
+/* No request may be under way. The advisory lock is the hash purge's, which does nothing while a keeper holds it. */
+const alone = (instance, statements) => instance.psql(`do $$
+        begin
+            perform pg_advisory_xact_lock(hashtextextended('queen.log_txns_purge', 42));
+            ${statements.join('\n')}
         end $$`);
+
+/* withSteps: the clock was set back in the round before, or will be in the next. */
+export function passHours(instance, hours, withSteps) {
+    return alone(instance, [age(`${hours} hours`), ...withSteps ? [age(`${2 * STEP_SECONDS} seconds`, NOT_STEPPED)] : [],
+        ...PURGES.map((purge) => `while queen.${purge} > 0 loop end loop;`)]);
 }
+
+export const setClockBack = (instance) => alone(instance, [age(`-${STEP_SECONDS} seconds`, NOT_STEPPED)]);

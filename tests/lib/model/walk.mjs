@@ -2,7 +2,7 @@
 // The steps depend on the seed alone, whichever walks run beside it.
 import { random } from '../random.mjs';
 import { Unspecified } from './ack.mjs';
-import { passHours } from './clock.mjs';
+import { passHours, setClockBack } from './clock.mjs';
 import { HOUR, someOptions } from './options.mjs';
 import * as deliver from './steps_deliver.mjs';
 import * as flow from './steps_flow.mjs';
@@ -29,6 +29,7 @@ const TENANT_HEADERS = { a: {}, b: { 'x-queen-tenant': '00000000-0000-4000-8000-
 // The walks share the database's clock, so all follow this schedule. The lengths have no common factor.
 const STEPS_IN_ROUND = [50, 20, 10, 40, 20];
 const HOURS_AFTER_ROUND = [1, 1, 2, 1, 1, 26, 1, 1, 3, 1, 1, 1, 7 * 24];
+const ROUNDS_WITH_CLOCK_STEP = 30; // each adds to the age of all messages, which must stay within half an hour of the model's
 
 class Walk {
     steps = 0;
@@ -58,6 +59,10 @@ class Walk {
             const t = this.random.pick(this.tenants);
             await takeStep(t, this.random.pick(this.stepNames.get(t)));
         }
+    }
+
+    async endRound(steps) {
+        await this.continueTo(steps);
         for (const t of this.tenants) await schedule.endSchedules(t);
     }
 
@@ -94,10 +99,16 @@ export async function runWalks(hosts, seeds, steps) {
     })));
     await together((walk) => walk.start());
     for (let round = 0, done = 0; done < steps; round++) {
-        done = Math.min(done + STEPS_IN_ROUND[round % STEPS_IN_ROUND.length], steps);
-        await together((walk) => walk.continueTo(done));
+        const length = Math.min(STEPS_IN_ROUND[round % STEPS_IN_ROUND.length], steps - done);
+        const middle = done + Math.floor(length / 2);
+        done += length;
+        if (round < ROUNDS_WITH_CLOCK_STEP) {
+            await together((walk) => walk.continueTo(middle));
+            await setClockBack(hosts[0].instance);
+        }
+        await together((walk) => walk.endRound(done));
         const hours = HOURS_AFTER_ROUND[round % HOURS_AFTER_ROUND.length];
-        await passHours(hosts[0].instance, hours);
+        await passHours(hosts[0].instance, hours, round < ROUNDS_WITH_CLOCK_STEP);
         await together((walk) => walk.pass(hours));
     }
     await together((walk) => walk.finish());

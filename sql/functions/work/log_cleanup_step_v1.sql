@@ -1,0 +1,43 @@
+-- log_cleanup_step_v1: one bounded step of a queue's cleanup: it deletes the cursors of removed groups, and counts the
+-- partitions again.
+--
+-- Returns:    whether it got any further
+-- Algorithm:  the walk stays on its page until nothing is left there.
+-- Tables:     queues (update), log_walks (update, delete), those of log_cursors_drop_v1 and log_settle_v1
+-- Locks, in order: that of log_sweep_turn_v1; the queue FOR NO KEY UPDATE SKIP LOCKED, which covers its log_walks row;
+--             those of log_cursors_drop_v1 and log_settle_v1: never waits
+create or replace function queen.log_cleanup_step_v1(p_queue_id uuid)
+returns boolean
+language plpgsql
+as $$
+declare
+    c_step constant int := 150;
+    v_queue queen.queues;
+    v_page record;
+    v_finished boolean;
+begin
+    if not queen.log_sweep_turn_v1() then
+        return false;
+    end if;
+    select * into v_queue from queen.queues q where q.id = p_queue_id for no key update skip locked;
+    select p.* into v_page from queen.log_walks w, queen.log_walk_page_v1(w.queue_id, w.next_id, c_step) as p
+    where w.queue_id = v_queue.id and w.group_id = 0;
+    if not found then
+        return false;
+    end if;
+    select bool_and(d.held = '{}') is not false into v_finished
+    from unnest(v_queue.removed_groups) as g (name), queen.log_cursors_drop_v1(p_queue_id, g.name, v_page.ids, false) as d;
+    if not v_finished then
+        return false;
+    end if;
+    perform queen.log_work_add_v1(p_queue_id, 0, v_page.ids);
+    perform queen.log_settle_v1(v_page.ids);
+    if v_page.next_id is null then
+        delete from queen.log_walks w where w.queue_id = p_queue_id and w.group_id = 0;
+        update queen.queues q set removed_groups = '{}' where q.id = p_queue_id;
+    else
+        update queen.log_walks w set next_id = v_page.next_id, passed = w.passed + c_step where w.queue_id = p_queue_id and w.group_id = 0;
+    end if;
+    return true;
+end
+$$;
