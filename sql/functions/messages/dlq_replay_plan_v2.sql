@@ -26,8 +26,10 @@ as $$
 #variable_conflict use_column
 declare
     c_step_bytes constant bigint := 4 << 20;
-    v_upto constant timestamptz := least(p_to, clock_timestamp());
     v_queue constant uuid := (select q.id from queen.queues q where q.name = p_queue and queen.scope_has_v1(q.name));
+    -- Dead letters lie in the future after the clock was set back.
+    v_upto constant timestamptz := least(p_to, greatest(clock_timestamp(), (
+        select d.failed_at from queen.log_dlq d where d.queue_id = any (array[v_queue]) order by d.queue_id, d.failed_at desc limit 1)));
     v_partition constant uuid := (select q.partition_id from queen.dlq_queues_v1(p_queue, p_partition) as q);
 begin
     if v_queue is null then
