@@ -89,7 +89,7 @@ static void upkeep_add_history(struct upkeep *u, const struct settings *s)
                           .interval_ms = (uint64_t)s->retention_interval_ms});
 }
 
-/* The work list is kept short, and new or deleted groups reach all partitions (sql/README.md). */
+/* The work list is kept short, and changed groups and clears reach all partitions. */
 static void upkeep_add_work(struct upkeep *u)
 {
     upkeep_add(u, (struct upkeep_task){
@@ -99,7 +99,7 @@ static void upkeep_add_work(struct upkeep *u)
                       .interval_ms = 1000,
                       .routine = true});
     upkeep_add(u, (struct upkeep_task){
-                      .what = "steps through the partitions of changed groups",
+                      .what = "steps through the partitions of changed groups and cleared queues",
                       .statement = {.name = "walks", .sql = "select queen.log_walks_v1($1, $2)"},
                       .arguments = {10, 20},
                       .interval_ms = 1000});

@@ -76,7 +76,7 @@ select ok((select expiries is null from queen.log_consumers where partition_id =
 do $$ begin
     execute replace(replace(pg_get_functiondef('queen.claim_hold_v1'::regproc),
         'when h.leased then ''leased''', 'when p_queue.name like ''shut-%'' then ''shut'' when h.leased then ''leased'''),
-        'greatest(p_oldest,', 'greatest(case when p_queue.name like ''shut-%'' then p_now + interval ''1 hour'' end, p_oldest,');
+        'else greatest(', 'else greatest(case when p_queue.name like ''shut-%'' then p_now + interval ''1 hour'' end, ');
     execute replace(pg_get_functiondef('queen.claim_is_plain_v1'::regproc), 'select ', 'select p_queue.name not like ''shut-%'' and ');
 end $$;
 select is(pg_temp.delivering('shut-'), '', 'no path delivers from a closed queue');

@@ -33,8 +33,8 @@ PG_STATEMENT(partitions_statement, "partitions_list",
              PG_TEXT, PG_INT4, PG_INT4, PG_INT4);
 
 PG_STATEMENT(clear_statement, "queue_clear",
-             "select cleared, next, skipped from queen.queue_clear_v2($1, $2, $3, 50)", PG_TEXT,
-             PG_TEXT, PG_TEXT);
+             "select cleared, next, skipped from queen.queue_clear_v2($1, $2, $3, 50, $4 <> 0)",
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4);
 
 static void resources_page(struct report *report)
 {
@@ -112,8 +112,9 @@ void resources_handle_partitions(const struct route_call *c)
         report_start(report);
 }
 
-/* A large queue takes many steps. text[2] is where the next one begins,
- * number[0] what was cleared so far, and number[1] how much of that was pending. */
+/* By place in call.number. The sums are over the steps so far; text[2] is where the next begins. */
+enum { CLEAR_WITH_COUNTS, CLEAR_SUM, CLEAR_SUM_PENDING };
+
 static int clear_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     if (pg_is_null(r, 0, 0)) {
@@ -121,8 +122,8 @@ static int clear_render(struct admin_call *call, const PGresult *r, struct buf *
                    call->text[1].n > 0 ? "Queue or partition not found" : queue_not_found);
         return 404;
     }
-    call->number[0] += pg_get_int8(r, 0, 0);
-    call->number[1] += pg_get_int8(r, 0, 2);
+    call->number[CLEAR_SUM] += pg_get_int8(r, 0, 0);
+    call->number[CLEAR_SUM_PENDING] += pg_get_int8(r, 0, 2);
     if (!pg_is_null(r, 0, 1)) {
         audit_step(call->audit, pg_get_int8(r, 0, 0));
         call->text[2] = arena_copy(request_arena(call->r), pg_get_bytes(r, 0, 1));
@@ -133,9 +134,9 @@ static int clear_render(struct admin_call *call, const PGresult *r, struct buf *
     wake_send(call->w, table_hash(call->text[0], (struct slice){0}), 0, 0); /* leases have ended */
     BUF_PUT_LITERAL(body, "{\"success\":true,\"queue\":");
     json_write_string(body, scope_plain_name(call->text[0]));
-    buf_printf(body, ",\"cleared\":%lld", (long long)call->number[0]);
+    buf_printf(body, ",\"cleared\":%lld", (long long)call->number[CLEAR_SUM]);
     if (call->with_counts)
-        cursor_move_write(body, call->number[1], 0);
+        cursor_move_write(body, call->number[CLEAR_SUM_PENDING], 0);
     buf_putc(body, '}');
     return 200;
 }
@@ -148,6 +149,7 @@ void queue_handle_clear(const struct route_call *c)
     if (!cursor_move_read_counts(call) || !report_queue(report, 0, c->names[0]) ||
         !report_query_name(report, "partition", 1))
         return;
+    call->number[CLEAR_WITH_COUNTS] = call->with_counts;
     call->audit =
         AUDIT_BEGIN(call, "queue.clear", {"queue", call->text[0]}, {"partition", call->text[1]});
     report_start(report);

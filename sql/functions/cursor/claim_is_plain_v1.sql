@@ -8,5 +8,5 @@ language sql immutable
 as $$
     select p_queue.delayed_processing = 0 and p_queue.window_buffer = 0 and p_queue.min_pop_wait_time = 0
            and not p_subscription.conflation and not queen.claim_is_restricted_v1(p_queue, p_subscription.consumer_group)
-           and p_subscription.consumer_group <> all (p_queue.removed_groups);
+           and p_subscription.consumer_group <> all (p_queue.removed_groups) and p_queue.cleared_before is null;
 $$;

@@ -19,6 +19,6 @@ as $$
     cross join lateral queen.fetch_bounds_v1(e.entry ->> 'queue', e.entry ->> 'partition') as b
     cross join lateral queen.log_offset_at_v1(b.partition_id, (e.entry ->> 'timestamp')::timestamptz) as o (before)
     left join lateral (select x.base_offset, x.created_at from queen.log_segments x
-                       where x.partition_id = b.partition_id and x.base_offset > o.before
+                       where x.partition_id = b.partition_id and x.base_offset > o.before and x.base_offset >= b.log_start
                        order by x.base_offset limit 1) as s on true;
 $$;

@@ -16,16 +16,17 @@ returns table (queue_id uuid, partition_id uuid, partition text, created_at time
 language sql stable
 as $$
     select p.queue_id, p.id, p.name, p.created_at, p.last_write_at,
-           case when p.oldest_live_at is not null then p.last_created_at end, p.last_offset, p.log_start,
-           t.wanted, greatest(p.last_offset - p.log_start + 1, 0), n.pending, least(t.leased, n.pending), t.consumed,
+           case when p.oldest_live_at is not null then p.last_created_at end, p.last_offset, s.log_start,
+           t.wanted, greatest(p.last_offset - s.log_start + 1, 0), n.pending, least(t.leased, n.pending), t.consumed,
            case when p_has_dead
                 then (select k.dead + (select coalesce(sum(w.dead), 0) from queen.log_work w where w.partition_id = p.id)::bigint
                       from queen.log_catalog_v1(p.id) as k)
                 else 0 end,
            case when n.pending > 0 then (select h.created_at from queen.log_head_v1(p.id, t.wanted) as h) end
     from queen.log_partition_v1(p_partition_id) as p
+    cross join lateral (select coalesce(k.upto + 1, p.log_start) as log_start from queen.log_cleared_v1(p.queue_id, p.id) as k offset 0) as s
     cross join lateral (
-        select greatest(min(c.committed) + 1, p.log_start) as wanted,
+        select greatest(min(c.committed) + 1, s.log_start) as wanted,
                coalesce(sum(greatest((c.cursor).batch_end - greatest(c.committed, p.log_start - 1), 0))
                             filter (where queen.lease_is_live_v1(c.cursor, statement_timestamp())), 0)::bigint as leased,
                coalesce(sum((c.cursor).total_consumed), 0)::bigint as consumed

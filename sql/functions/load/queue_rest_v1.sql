@@ -5,7 +5,8 @@
 --             pending, partitions_pending  where it has no cursor, unless such a cursor would be at the end
 -- Algorithm:  every cursor in a resting partition is at the end. So messages are pending only for a group that is not
 --             subscribed, or that wants everything and is still being seeded.
--- Tables:     log_totals, log_groups, log_catalog, those of log_active_v1 (read)
+--             While the queue is being cleared, resting partitions hold only cleared messages (log_work_finished_v1).
+-- Tables:     queues, log_totals, log_groups, log_catalog, those of log_active_v1 (read)
 -- Locks:      none
 create or replace function queen.queue_rest_v1(p_queue_id uuid)
 returns table (consumer_group text, follows boolean, partitions bigint, all_partitions bigint, pending bigint,
@@ -30,15 +31,16 @@ as $$
           select x.id, x.consumer_group, x.cursors_from is not null, x.cursors_from is null or (x.seeding and x.cursors_from <= 'epoch')
           from queen.log_groups x where x.queue_id = p_queue_id) as g (id, name, follows, lacks)
     left join lateral queen.log_totals_v1(p_queue_id, g.id) as t on true
+    cross join (select count(*) as kept from queen.queues q where q.id = p_queue_id and q.cleared_before is null) as k
     cross join lateral (
         select (coalesce(t.partitions, 0) + coalesce(sum(a.partitions), 0))::bigint as partitions,
-               (coalesce(t.filled, 0) + coalesce(sum(a.filled), 0))::bigint as filled,
-               (coalesce(t.total, 0) + coalesce(sum(a.total), 0))::bigint as total,
+               k.kept * (coalesce(t.filled, 0) + coalesce(sum(a.filled), 0))::bigint as filled,
+               k.kept * (coalesce(t.total, 0) + coalesce(sum(a.total), 0))::bigint as total,
                (coalesce(t.pushed, 0) + coalesce(sum(a.pushed), 0))::bigint as pushed,
                (coalesce(t.consumed, 0) + coalesce(sum(a.consumed), 0))::bigint as consumed,
                (coalesce(t.dead, 0) + coalesce(sum(a.dead), 0))::bigint as dead,
-               (coalesce(t.settled, 0) + coalesce(sum(a.settled), 0))::bigint as settled,
-               (coalesce(t.unread, 0) + coalesce(sum(a.unread), 0))::bigint as unread,
-               (coalesce(t.unread_filled, 0) + coalesce(sum(a.unread_filled), 0))::bigint as unread_filled
+               k.kept * (coalesce(t.settled, 0) + coalesce(sum(a.settled), 0))::bigint as settled,
+               k.kept * (coalesce(t.unread, 0) + coalesce(sum(a.unread), 0))::bigint as unread,
+               k.kept * (coalesce(t.unread_filled, 0) + coalesce(sum(a.unread_filled), 0))::bigint as unread_filled
         from active a where g.id = 0 or g.id = any (a.group_ids)) as r;
 $$;

@@ -1,5 +1,7 @@
 -- log_pop_state_v1: the row of log_pop_pending_v2 for one partition.
 --
+-- Returns:    no row if all its messages are cleared
+-- Algorithm:  a cursor that the cleanup has yet to delete or move counts as missing, so log_pop_wait_v1 mends it first.
 -- Tables:     log_partitions, log_consumers, log_segments (read)
 -- Locks:      none
 create or replace function queen.log_pop_state_v1(p_queue queen.queues, p_partition_id uuid, p_group text, p_now timestamptz)
@@ -15,11 +17,13 @@ as $$
     from queen.log_partition_v1(p_partition_id) as p
     left join lateral queen.log_cursor_v1(p.id, p_group) as c
         on case when p_group = any (p_queue.removed_groups) then c.epoch >= queen.log_group_id_v1(p.queue_id, p_group) else true end
+           and (p_queue.cleared_before is null or (c.committed < queen.log_cleared_upto_v1(p.id)) is not true)
     cross join lateral (select greatest(c.committed + 1, p.log_start) as wanted, queen.lease_is_live_v1(row(c.*), p_now) as leased,
                                (p.last_offset > c.committed) is true as behind) as w
     left join lateral (
         select x.created_at, x.end_offset from queen.log_head_v1(p.id, w.wanted) as x
         where w.behind and not w.leased
         offset 0) as h on true
-    cross join lateral queen.claim_hold_v1(row(c.*), p_now, p_queue, p.last_offset - w.wanted + 1, h.created_at) as hold;
+    cross join lateral queen.claim_hold_v1(row(c.*), p_now, p_queue, p.last_offset - w.wanted + 1, h.created_at) as hold
+    where (p.epoch < p_queue.cleared_before) is not true;
 $$;

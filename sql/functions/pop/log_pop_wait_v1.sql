@@ -56,10 +56,13 @@ begin
         perform queen.log_settle_v1(v_finished[1 : c_most]);
     end if;
     if v_missing is not null then
-        perform queen.log_cursors_make_v1(t.locked, v_missing[1 : 4 * c_most])
+        v_missing := v_missing[1 : 4 * c_most];
+        perform queen.log_cursors_make_v1(t.locked, v_missing)
         from (select g as locked from queen.log_groups g
               where g.queue_id = any (v_missing_queues) and g.consumer_group = p_group and g.cursors_from is not null
               for no key update skip locked) as t;
+        perform queen.log_cursors_clear_v1(v_missing, array_fill(p_group, array[cardinality(v_missing)]), false)
+        where exists (select from queen.queues q where q.id = any (v_missing_queues) and q.cleared_before is not null);
         return 0;
     end if;
 

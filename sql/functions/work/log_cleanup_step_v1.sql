@@ -1,19 +1,25 @@
--- log_cleanup_step_v1: one bounded step of a queue's cleanup: it deletes the cursors of removed groups, and counts the
--- partitions again.
+-- log_cleanup_step_v1: one bounded step of a queue's cleanup: it deletes cleared messages and the cursors of removed
+-- groups, and counts the partitions again.
 --
 -- Returns:    whether it got any further
 -- Algorithm:  the walk stays on its page until nothing is left there.
--- Tables:     queues (update), log_walks (update, delete), those of log_cursors_drop_v1 and log_settle_v1
+-- Tables:     queues (update), log_walks (update, delete), those of log_clear_v1, log_cursors_drop_v1 and log_settle_v1
 -- Locks, in order: that of log_sweep_turn_v1; the queue FOR NO KEY UPDATE SKIP LOCKED, which covers its log_walks row;
---             those of log_cursors_drop_v1 and log_settle_v1: never waits
+--             to clear, log_partitions FOR NO KEY UPDATE ascending by id and those of log_clear_v1, waiting at most 1 s for each;
+--             those of log_cursors_drop_v1 and log_settle_v1, which never wait
 create or replace function queen.log_cleanup_step_v1(p_queue_id uuid)
 returns boolean
 language plpgsql
+set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
+set lock_timeout = '1s'
 as $$
 declare
     c_step constant int := 150;
     v_queue queen.queues;
     v_page record;
+    v_ids uuid[];
     v_finished boolean;
 begin
     if not queen.log_sweep_turn_v1() then
@@ -25,6 +31,13 @@ begin
     if not found then
         return false;
     end if;
+    if v_queue.cleared_before is not null then
+        v_ids := queen.log_partitions_lock_v1(array(select u.id from unnest(v_page.ids) as u (id)
+                                                    where queen.log_cleared_upto_v1(u.id) is not null), true);
+        if (queen.log_clear_v1(v_ids, false, c_step)).unfinished <> '{}' then
+            return true;
+        end if;
+    end if;
     select bool_and(d.held = '{}') is not false into v_finished
     from unnest(v_queue.removed_groups) as g (name), queen.log_cursors_drop_v1(p_queue_id, g.name, v_page.ids, false) as d;
     if not v_finished then
@@ -34,7 +47,7 @@ begin
     perform queen.log_settle_v1(v_page.ids);
     if v_page.next_id is null then
         delete from queen.log_walks w where w.queue_id = p_queue_id and w.group_id = 0;
-        update queen.queues q set removed_groups = '{}' where q.id = p_queue_id;
+        update queen.queues q set removed_groups = '{}', cleared_before = null where q.id = p_queue_id;
     else
         update queen.log_walks w set next_id = v_page.next_id, passed = w.passed + c_step where w.queue_id = p_queue_id and w.group_id = 0;
     end if;

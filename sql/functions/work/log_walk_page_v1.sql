@@ -8,6 +8,7 @@ create or replace function queen.log_walk_page_v1(p_queue_id uuid, p_from uuid, 
 language plpgsql stable
 set enable_seqscan = off
 set enable_sort = off
+set enable_incremental_sort = off
 set plan_cache_mode = force_generic_plan
 as $$
 begin

@@ -2,7 +2,8 @@
 --
 -- Returns:    in a quiet partition, the rows of groups with nothing to read and no lease, and the partition's own
 --             rows if that is true of all groups. All rows of a deleted partition, with NULL as queue_id.
--- Tables:     log_work, log_partitions, those of log_cursors_v1 (read)
+--             While a queue is being cleared, a partition with newer messages keeps its own rows.
+-- Tables:     queues, log_work, log_partitions, those of log_cursors_v1 (read)
 -- Locks:      none
 create or replace function queen.log_work_finished_v1(p_partition_ids uuid[])
 returns table (place tid, partition_id uuid, queue_id uuid)
@@ -12,7 +13,8 @@ as $$
     from unnest(p_partition_ids) as u (id)
     left join lateral queen.log_partition_v1(u.id) as p on true
     cross join lateral (
-        select array_agg(c.group_id) as group_ids
+        select coalesce(array_agg(c.group_id),
+                        (select '{}'::bigint[] from queen.queues q where q.id = p.queue_id and p.epoch >= q.cleared_before)) as group_ids
         from queen.log_cursors_v1(row(p.*)) as c
         where p.last_offset >= greatest(c.committed + 1, p.log_start)
            or queen.lease_is_live_v1(c.cursor, statement_timestamp())) as busy

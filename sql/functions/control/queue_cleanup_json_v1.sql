@@ -1,0 +1,14 @@
+-- queue_cleanup_json_v1: how far a queue's cleanup has come.
+--
+-- Parameters: p_partitions  of the queue
+-- Returns:    NULL = none is under way
+-- Tables:     log_walks (read)
+-- Locks:      none
+create or replace function queen.queue_cleanup_json_v1(p_queue queen.queues, p_partitions bigint)
+returns json
+language sql stable
+as $$
+    select json_build_object('clearing', p_queue.cleared_before is not null, 'removedGroups', p_queue.removed_groups,
+                             'partitionsDone', least(w.passed, p_partitions), 'partitions', p_partitions)
+    from queen.log_walks w where w.queue_id = p_queue.id and w.group_id = 0;
+$$;

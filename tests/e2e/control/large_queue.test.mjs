@@ -1,0 +1,41 @@
+// In a queue with more than 5,000 partitions, the keeper finishes a clear and the removal of a group.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { unique, until, useQueen } from '../../lib/queen.mjs';
+
+const PARTITIONS = 5001;
+
+describe('a large queue', () => {
+    const c = useQueen();
+
+    it('is cleared and loses a group at once, and shows its cleanup', async () => {
+        const queue = unique();
+        const shown = async () => (await c.queen.get(`/api/v1/resources/queues/${queue}?limit=1`)).json;
+        const G = { consumerGroup: 'g', subscriptionMode: 'all', batch: 10 };
+        await c.instance.psql(`select queen.log_provision_v1(array_agg('${queue}'::text), array_agg('p' || n)) from generate_series(1, ${PARTITIONS}) as n`);
+        await c.queen.push(queue, ['a', 'b'], 'p1');
+        const leased = await c.queen.take(queue, ['a', 'b'], G, { waitMs: 30000 });
+        // The keeper's steps stand still until the function is back.
+        await c.instance.psql(`alter function queen.log_cleanup_step_v1 rename to held_step;
+            create function queen.log_cleanup_step_v1(uuid) returns boolean language sql as 'select false'`);
+
+        const removed = await c.queen.request('DELETE', `/api/v1/consumer-groups/g/queues/${queue}`);
+        assert.deepEqual([removed.json.deletedPartitions, removed.json.metadataDeleted], [PARTITIONS, true]);
+        assert.equal((await leased.ack([['a', 'completed']]))[0].success, false, 'its lease has ended');
+        await c.queen.take(queue, ['a', 'b'], G, { waitMs: 30000 });
+
+        const cleared = await c.queen.request('DELETE', `/api/v1/queues/${queue}/clear?counts=true`);
+        assert.deepEqual(cleared.json, { success: true, queue, cleared: 2, skipped: 2, redelivered: 0 });
+        const { totals, cleanup } = await shown();
+        assert.deepEqual([totals.total, totals.pending], [0, 0]);
+        assert.deepEqual(cleanup, { clearing: true, removedGroups: ['g'], partitionsDone: 0, partitions: PARTITIONS });
+        await c.queen.push(queue, ['c'], 'p1');
+        await (await c.queen.take(queue, ['c'], G, { waitMs: 30000 })).complete();
+
+        await c.instance.psql('drop function queen.log_cleanup_step_v1; alter function queen.held_step rename to log_cleanup_step_v1');
+        await until(async () => (await shown()).cleanup === undefined, 'the cleanup ends', 60000);
+        assert.equal(await c.instance.psql('select count(*) from queen.log_segments'), '1');
+        await c.queen.push(queue, ['d'], 'p2');
+        await c.queen.take(queue, ['d'], G, { waitMs: 30000 });
+    });
+});
