@@ -472,6 +472,14 @@ paths:
                   totals: {$ref: '#/components/schemas/MessageCounts'}
                   retainedBytes: {type: integer}
                   segments: {$ref: '#/components/schemas/SegmentCounts'}
+                  cleanup:
+                    description: Present while the keeper finishes a clear or the deletion of a group.
+                    type: object
+                    properties:
+                      clearing: {type: boolean}
+                      removedGroups: {type: array, items: {type: string}}
+                      partitionsDone: {type: integer}
+                      partitions: {type: integer}
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
     delete:

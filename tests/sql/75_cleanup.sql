@@ -24,7 +24,7 @@ end $$;
 select pg_temp.pop(q, 'w'), pg_temp.fill(q, n), pg_temp.pop(q, 'w', n, n, p_auto => true)
 from (values ('small', 200), ('large', 800)) as t (q, n) \g /dev/null
 select pg_temp.upkeep();
-vacuum queen.log_work;
+vacuum;
 create temp table costs as
 select q, pg_temp.rows_read(format($$select queen.group_delete_v3('g', %L, true, true, 100)$$, q)) as removal,
        pg_temp.rows_read(format('select pg_temp.clear(%L)', q)) as clear
