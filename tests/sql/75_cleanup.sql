@@ -60,4 +60,8 @@ select is((select count(*) from queen.log_segments), 3::bigint, 'only the later 
 select is(pg_temp.ack('q', 'w', 'a:completed', 'g', 'p1001'), 'done released acked=1', 'and their leases');
 select is(pg_temp.figures('q'), '2 1');
 
+-- A long list is not looked up row by row, and gives the same count.
+select queen.log_work_add_v1(id, 0, array_fill(pg_temp.pid('q', 'p1001'), '{10001}')) from queen.queues where name = 'q';
+select is(pg_temp.clear('q'), '(2,,1)', 'a queue with a long work list');
+
 select * from finish();

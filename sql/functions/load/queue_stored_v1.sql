@@ -5,6 +5,7 @@
 -- Locks:      none
 create or replace function queen.queue_stored_v1(p_queue_id uuid, out partitions bigint, out messages bigint)
 language plpgsql stable
+set enable_seqscan = on
 set plan_cache_mode = force_custom_plan
 set jit = off
 as $$
