@@ -35,7 +35,7 @@ create function pg_temp.depth(p_group text) returns int language sql as $$
     select (queen.queue_depth_v1('big', p_group, 1, 0)::json ->> 'pending')::int $$;
 create function pg_temp.made(p_group text) returns bigint language sql as $$
     select count(*) from queen.log_consumers where consumer_group = p_group $$;
-select pg_temp.fill('big', 1600), pg_temp.upkeep();
+select pg_temp.push_wide('big', 1600), pg_temp.upkeep();
 update queen.log_partitions set last_write_at = now() - interval '1 minute';
 select is(pg_temp.depth(''), 1600, 'without a group, resting messages are pending');
 

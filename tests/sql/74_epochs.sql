@@ -35,7 +35,7 @@ begin
     end loop;
 end $$;
 
-select pg_temp.fill('big', 600), pg_temp.upkeep() \g /dev/null
+select pg_temp.push_wide('big', 600), pg_temp.upkeep() \g /dev/null
 update queen.log_partitions set last_write_at = now() - interval '1 minute';
 update queen.queues set created_at = now() - interval '1 minute';
 select pg_temp.pop('big', 'w', p_group => g, p_mode => 'new') from unnest('{g,kept}'::text[]) as g \g /dev/null
@@ -59,7 +59,7 @@ select is(pg_temp.pop('q', 'w', 1, 1, 'g', 'acked'), 'acked:b', 'none behind an 
 select is(pg_temp.pop('q', 'w', 1, 1, 'g', 'failed'), 'failed:f', 'and no retry');
 
 -- Removal while the consumers poll.
-select pg_temp.pop('gone', 'w', p_mode => 'new'), pg_temp.pop('gone', 'w', p_group => 'all'), pg_temp.fill('gone', 600) \g /dev/null
+select pg_temp.pop('gone', 'w', p_mode => 'new'), pg_temp.pop('gone', 'w', p_group => 'all'), pg_temp.push_wide('gone', 600) \g /dev/null
 select is(cardinality(pg_temp.drain('gone', 'g') || pg_temp.drain('gone', 'all', 'all')), 1200);
 select pg_temp.upkeep();
 create temp table received (messages text[]);

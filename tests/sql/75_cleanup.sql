@@ -21,7 +21,7 @@ begin
     return v_after - v_before;
 end $$;
 
-select pg_temp.pop(q, 'w'), pg_temp.fill(q, n), pg_temp.pop(q, 'w', n, n, p_auto => true)
+select pg_temp.pop(q, 'w'), pg_temp.push_wide(q, n), pg_temp.pop(q, 'w', n, n, p_auto => true)
 from (values ('small', 200), ('large', 800)) as t (q, n) \g /dev/null
 select pg_temp.upkeep();
 vacuum;
@@ -38,7 +38,7 @@ select is(pg_temp.figures('small'), '1 1', 'and counts later messages');
 select pg_temp.upkeep();
 select is(pg_temp.figures('small') || ', ' || pg_temp.figures('large'), '1 1, 0 0', 'also after the cleanup');
 
-select pg_temp.pop('q', 'w'), pg_temp.fill('q', 400), pg_temp.pop('q', 'w', 1, 1, 'g', 'p1001') \g /dev/null
+select pg_temp.pop('q', 'w'), pg_temp.push_wide('q', 400), pg_temp.pop('q', 'w', 1, 1, 'g', 'p1001') \g /dev/null
 select pg_temp.push('q', 'p1400', array['m' || n]) from generate_series(1, 1600) as n \g /dev/null
 select is(pg_temp.clear('q'), '(2000,,2000)', 'a clear counts all messages in its only step');
 select is(pg_temp.figures('q'), '0 0', 'none is pending');
