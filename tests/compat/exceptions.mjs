@@ -94,14 +94,6 @@ const WRONG_REFUSALS = [
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
     {
-        releases: SECOND, file: 'openapi', test: 'GET api/v1/resources/queues/:/why', error: '"additionalProperty":"paused"',
-        corrects: 'The diagnosis said nothing about pauses, limits, idle groups or crash loops.',
-    },
-    {
-        releases: SECOND, file: 'openapi', test: 'GET api/v1/resources/activity', error: '"additionalProperty":"pending"',
-        corrects: 'The activity had no history of the backlog.',
-    },
-    {
         releases: BOTH, file: 'long_poll', test: '1,000 polls are parked without database connections, and every one is served',
         error: ' database connections, ', sometimes: true,
         corrects: 'Every connection was opened at the start. The test allows two more, and lanes now open theirs on demand.',
@@ -109,18 +101,6 @@ const ADDITIONS = [
     {
         releases: SECOND, file: 'auth', test: 'each role reaches exactly its routes, with every method and spelling', error: 'needs the role',
         corrects: 'A 403 did not say which role was needed.',
-    },
-    {
-        releases: SECOND, file: 'openapi', test: 'GET health', error: '"additionalProperty":"storage"',
-        corrects: 'The health check said nothing about a full disk.',
-    },
-    {
-        releases: SECOND, file: 'openapi', test: 'POST api/v1/partitions/changed', error: '"additionalProperty":"id"',
-        corrects: 'A changed partition lacked the id that the clients read.',
-    },
-    {
-        releases: SECOND, file: 'openapi', test: 'POST api/v1/dlq/replay', error: '"additionalProperty":"copies"',
-        corrects: 'A bulk replay pushed one copy for each dead letter, so its answer had no separate count of copies.',
     },
     ...[
         'answers 200 with the keys of the contract, in its order',
