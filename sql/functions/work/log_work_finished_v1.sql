@@ -2,7 +2,8 @@
 --
 -- Returns:    in a quiet partition, the rows of groups with nothing to read and no lease, and the partition's own
 --             rows if that is true of all groups. All rows of a deleted partition, with NULL as queue_id.
---             While a queue is being cleared, a partition with newer messages keeps its own rows.
+--             While a queue is being cleared, a partition with newer messages keeps its own rows. One that still
+--             stores cleared messages keeps all: if they were committed behind the cleanup, they count again when it ends.
 -- Tables:     queues, log_work, log_partitions, those of log_cursors_v1 (read)
 -- Locks:      none
 create or replace function queen.log_work_finished_v1(p_partition_ids uuid[])
@@ -22,5 +23,6 @@ as $$
         select x.ctid as place from queen.log_work x
         where x.partition_id = u.id and (busy.group_ids is null or x.group_id <> all (0::bigint || busy.group_ids))
         offset 0) as w
-    where p.id is null or queen.log_is_quiet_v1(p.last_write_at);
+    where p.id is null
+       or (queen.log_is_quiet_v1(p.last_write_at) and (select k.upto from queen.log_cleared_v1(p.queue_id, p.id) as k) is null);
 $$;
