@@ -36,6 +36,9 @@ end
 $$;
 alter table queen.log_consumers alter column epoch set default pg_sequence_last_value('queen.log_groups_id_seq');
 
+-- Whether the last failed ack began a retry pause. If not, only a clock that was set back puts released_at in the future.
+alter table queen.log_consumers add column released_pauses boolean not null default true;
+
 -- A missing cursor stands before the first segment that has at least this epoch, or at least the time cursors_from.
 alter table queen.log_groups add column cursors_epoch bigint;
 update queen.log_groups set cursors_epoch = pg_sequence_last_value('queen.log_groups_id_seq') where cursors_from is not null;

@@ -58,6 +58,13 @@ select is(pg_temp.pop('q', 'w', 1, 1, 'g', 'stored'), 'stored:s', 'the step with
 select is(pg_temp.pop('q', 'w', 1, 1, 'g', 'acked'), 'acked:b', 'none behind an ack');
 select is(pg_temp.pop('q', 'w', 1, 1, 'g', 'failed'), 'failed:f', 'and no retry');
 
+-- The ack decides whether a retry pauses.
+select set_config('queen.enforce', 'retryDelay', true), pg_temp.configure('paused', '{"retryDelay": 3600000}') \g /dev/null
+select pg_temp.push('paused', 'p', '{a}'), pg_temp.pop('paused', 'w', p_partition => 'p') \g /dev/null
+select pg_temp.ack('paused', 'w', 'a:failed') \g /dev/null
+select set_config('queen.enforce', '', true) \g /dev/null
+select matches(pg_temp.pop('paused', 'w', p_partition => 'p'), '^wait', 'a pause also holds on a host that enforces no retryDelay');
+
 -- Removal while the consumers poll.
 select pg_temp.pop('gone', 'w', p_mode => 'new'), pg_temp.pop('gone', 'w', p_group => 'all'), pg_temp.push_wide('gone', 600) \g /dev/null
 select is(cardinality(pg_temp.drain('gone', 'g') || pg_temp.drain('gone', 'all', 'all')), 1200);
