@@ -56,20 +56,26 @@ begin
         perform queen.log_settle_v1(v_finished[1 : c_most]);
     end if;
     if v_missing is not null then
-        perform queen.log_cursors_make_v1(t.locked, v_missing[1 : 4 * c_most])
+        v_missing := v_missing[1 : 4 * c_most];
+        perform queen.log_cursors_make_v1(t.locked, v_missing)
         from (select g as locked from queen.log_groups g
               where g.queue_id = any (v_missing_queues) and g.consumer_group = p_group and g.cursors_from is not null
               for no key update skip locked) as t;
+        perform queen.log_cursors_clear_v1(v_missing, array_fill(p_group, array[cardinality(v_missing)]), false)
+        where exists (select from queen.queues q where q.id = any (v_missing_queues) and q.cleared_before is not null);
         return 0;
     end if;
 
     -- A group in mode `new` expects nothing old, so its pops are answered without waiting for the last step.
-    select g.id, m.subscription_mode = 'new' as is_new into v_seeding
+    select g.id, m.subscription_mode <> 'new' and exists (select from queen.log_walks w
+                                                          where w.queue_id = g.queue_id and w.group_id = g.id
+                                                            and w.next_id is not null) as expects_more
+    into v_seeding
     from queen.log_groups g join queen.consumer_groups_metadata m using (queue_id, consumer_group)
     where p_partition is null and g.queue_id = any (p_queue_ids) and g.consumer_group = p_group and g.seeding
-    order by is_new limit 1;
+    order by expects_more desc limit 1;
     if found and (v_at < v_now) is not true then
-        if queen.log_group_seed_v1(v_seeding.id) > 0 or not v_seeding.is_new then
+        if queen.log_group_seed_v1(v_seeding.id) > 0 or v_seeding.expects_more then
             return 0;
         end if;
         v_at := least(v_at, v_now + c_seeding * interval '1 millisecond');
