@@ -14,7 +14,7 @@ async function previousBuild() {
   if (process.env.QUEEN_BENCH_PREVIOUS) return path.resolve(process.env.QUEEN_BENCH_PREVIOUS);
   const reason = skipWithout(RELEASES.at(-1), 'without QUEEN_BENCH_PREVIOUS, the comparison');
   if (reason) throw new Error(reason);
-  return path.join(await buildRelease(RELEASES.at(-1)), 'build');
+  return path.join(await buildRelease(RELEASES.at(-1), '-O2'), 'build');
 }
 
 /** @param {string} name @param {number} seconds @param {Record<string, string>} env */

@@ -35,16 +35,16 @@ export async function importRelease(commit) {
     return import(['tests/lib/instance.mjs', 'tests/e2e/lib/instance.mjs'].map((file) => path.join(tree, file)).find(fs.existsSync));
 }
 
-/* Resolves to the directory of the built source tree. */
-export async function buildRelease(commit) {
-    const tree = path.join(checkout, 'build', `release-${commit}`);
+/* Resolves to the directory of the built source tree. Tests build it quickly, and a benchmark passes '-O2'. */
+export async function buildRelease(commit, optimisation = '') {
+    const tree = path.join(checkout, 'build', `release-${commit}${optimisation}`);
     if (fs.existsSync(tree)) return tree;
     fs.mkdirSync(path.dirname(tree), { recursive: true });
     const partial = fs.mkdtempSync(`${tree}.`);
     try {
         await extractRelease(commit, partial);
         // No dependency files: the checkout's Makefile includes every one below build/.
-        await run('make', ['-C', partial, `-j${os.cpus().length}`, 'all', 'BUILD=build', 'ALL_CFLAGS=-std=c17 -pthread'],
+        await run('make', ['-C', partial, `-j${os.cpus().length}`, 'all', 'BUILD=build', `ALL_CFLAGS=-std=c17 -pthread ${optimisation}`],
             { env: { ...process.env, MAKEFLAGS: '' } });
         fs.renameSync(partial, tree);
     } finally {
