@@ -152,7 +152,7 @@ export async function measure(instance, options, second) {
     const count = (name) => hosts.reduce((sum, _, i) => sum + after.counters[i][name] - before.counters[i][name], 0);
     const { connections = 64, messages = 1, queues = 1, batch = 100 } = options;
     compare('pushed', load.loadgen.pushed, db('stored'), connections * messages);
-    compare('acknowledged', load.loadgen.acked, db('consumed'), (connections + queues) * batch);
+    compare('acknowledged', load.loadgen.acked, db('consumed'), (connections + queues) * (batch || 1000)); // 0 = autopilot
     return {
         load,
         seconds,
