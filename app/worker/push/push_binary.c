@@ -9,6 +9,38 @@
  */
 enum { ITEM_BYTES = 256 };
 
+/* A result in the answer, without its queue's name and with a generated transactionId. */
+enum { RESULT_BYTES = 192 };
+
+/* At least the bytes of `text` inside a JSON string. */
+static size_t escaped_bytes(struct slice text)
+{
+    size_t bytes = text.n;
+    for (size_t i = 0; i < text.n; i++) {
+        unsigned char c = (unsigned char)text.p[i];
+        if (c < 0x20)
+            bytes += 5;
+        else if (c == '"' || c == '\\')
+            bytes++;
+    }
+    return bytes;
+}
+
+/* The body names a queue once for a group of messages, but the answer repeats it for each. */
+static size_t answer_bytes(const struct binary_body *body)
+{
+    const struct binary_message *messages = (const void *)body->messages.p;
+    size_t bytes = 0, queue_bytes = 0;
+    if (body->counts_only)
+        return 0;
+    for (size_t i = 0; i < body->count; i++) {
+        if (i == 0 || messages[i].queue.p != messages[i - 1].queue.p)
+            queue_bytes = escaped_bytes(messages[i].queue);
+        bytes += RESULT_BYTES + queue_bytes + escaped_bytes(messages[i].transaction_id);
+    }
+    return bytes;
+}
+
 static int item_fill(struct worker *w, struct request *r, const struct binary_message *m,
                      struct push_item *item, struct err *err)
 {
@@ -56,7 +88,7 @@ int push_binary_read(struct worker *w, struct request *r, struct push_binary *ou
     size_t item_bytes = ITEM_BYTES + gate_caller(r)->subject_json.n;
     if (!binary_body_read(request_body(r), limits, request_arena(r), &body, err)) {
         status = body.too_large ? 413 : 400;
-    } else if (!request_reserve(r, body.unpacked + body.count * item_bytes)) {
+    } else if (!request_reserve(r, body.unpacked + body.count * item_bytes + answer_bytes(&body))) {
         (void)err_set(err, "overloaded");
         status = 429;
     } else {

@@ -130,11 +130,15 @@ describe('binary bodies', () => {
     });
 
     // Each has a little less than an eighth of the worker's memory.
-    for (const [what, messages] of [['bytes', [{ payload: text(LIMIT - 5000) }]], ['messages', Array(31000).fill(one)]]) {
+    for (const [what, messages, flags = ZSTD | COUNTS, nameLength = 0] of [
+        ['bytes', [{ payload: text(LIMIT - 5000) }]],
+        ['messages', Array(31000).fill(one)],
+        ['messages and their answer', Array(12000).fill(one), ZSTD, 200],
+    ]) {
         it(`unpacked ${what} count against the worker's memory for bodies`, async () => {
-            const queue = unique();
+            const queue = unique().padEnd(nameLength, 'q');
             await c.queen.push(queue, ['first'], 'p');
-            const body = binaryPush(ZSTD | COUNTS, [queue, 'p', messages]);
+            const body = binaryPush(flags, [queue, 'p', messages]);
             const release = await hold(c.instance, 'lock table queen.log_partitions in exclusive mode');
             const answers = [];
             const sent = Array.from({ length: 9 }, async () => answers.push(await push(body)));
