@@ -25,7 +25,7 @@
 --             What only few claims need (a conflating group, autopilot, minPopWaitTime, a pause or limit) costs the
 --             others a comparison.
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments, log_consumers
--- Locks, in order: new queues rows (log_queue_create_v1), those of log_group_register_v1, then
+-- Locks, in order: new queues rows (log_queue_create_v1), those of log_group_register_v1 and log_pop_autopilot_v1, then
 --             log_consumers FOR UPDATE SKIP LOCKED, and those of log_pop_admit_v1.
 drop function if exists queen.log_pop_multi_v1(text[], text[], text[], int[], int[], int[], text[], boolean[],
                                               text[], text[]);
@@ -68,6 +68,8 @@ declare
     v_target_ids uuid[];            -- by target
     v_target_partitions text[];
     v_target_groups text[];
+    v_known_claims int[];
+    v_known_ids uuid[];
     v_claims int[];
     v_partitions uuid[];
     v_caps int[];
@@ -97,7 +99,7 @@ begin
             as u (conflates, budget, max_partitions, width, ord);
     end if;
     if 0 = any (v_budgets) or 0 = any (v_max_partitions) then
-        select a.budgets, a.max_partitions into v_budgets, v_max_partitions
+        select * into v_budgets, v_max_partitions, v_known_claims, v_known_ids
         from queen.log_pop_autopilot_v1(v_ids, p_partitions, p_groups, v_budgets, v_max_partitions) as a;
         p_chosen := array(select case when u.budget = 0 then 'batch' when u.max_partitions = 0 then 'partitions' else u.chosen end
                           from unnest(p_budgets, p_max_partitions, p_chosen) with ordinality as u (budget, max_partitions, chosen, ord)
@@ -121,7 +123,7 @@ begin
     select array_agg(t.claim), array_agg(t.partition_id) into v_claims, v_partitions
     from queen.log_pop_take_v1(array(select generate_series(1, cardinality(v_target_ids))), v_target_ids,
                                v_target_partitions, v_target_groups, v_claim_targets, v_budgets,
-                               v_max_partitions) as t;
+                               v_max_partitions, v_known_claims, v_known_ids) as t;
     if v_holds is not null and v_claims is not null then
         -- What was pushed since the look above is held too, and not served alone.
         select array_agg(coalesce(u.hold, u.later) order by u.ord) into v_holds

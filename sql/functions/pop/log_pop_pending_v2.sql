@@ -4,6 +4,7 @@
 --             p_now  the moment that leases are judged at
 --             p_after, p_upto  a range of positions in the list
 --             p_want  for a paused or limited group, log_pop_offer_v1 chooses the partitions, and this is its parameter
+--             p_only  partitions that stand in for the list; NULL = it is read
 -- Returns:    per partition:
 --             claimable_at  since when it is claimable, or when it will be (claim_hold_v1); NULL when nothing
 --                           stored is behind the cursor, or when missing
@@ -17,9 +18,9 @@
 -- Locks:      none
 drop function if exists queen.log_pop_pending_v2(uuid[], text, text, timestamptz, bigint, bigint);
 drop function if exists queen.log_pop_pending_v2(uuid[], text, text, timestamptz, bigint, bigint, int);
-create function queen.log_pop_pending_v2(p_queue_ids uuid[], p_partition text, p_group text, p_now timestamptz,
+create or replace function queen.log_pop_pending_v2(p_queue_ids uuid[], p_partition text, p_group text, p_now timestamptz,
                                                     p_after bigint default 0, p_upto bigint default 9223372036854775807,
-                                                    p_want int default null)
+                                                    p_want int default null, p_only uuid[] default null)
 returns table (partition_id uuid, queue_id uuid, claimable_at timestamptz, sure bigint, missing boolean, behind boolean,
                finished boolean, holder text, sizing queen.lease_sizing, ended_at timestamptz, released boolean)
 language sql stable
@@ -32,7 +33,9 @@ as $$
     cross join lateral (
         select distinct l.partition_id as id, null::int as most
         from queen.log_groups g, queen.log_listed_v1(g.queue_id, g.id, p_after, p_upto) as l
-        where p_partition is null and not r.restricted and g.queue_id = q.id and g.consumer_group = p_group
+        where p_partition is null and not r.restricted and p_only is null and g.queue_id = q.id and g.consumer_group = p_group
+        union all
+        select o.id, null from unnest(p_only) as o (id) where p_partition is null and not r.restricted and p_only is not null
         union all
         select k.id, null from queen.log_catalog_named_v1(q.id, p_partition) as k where p_partition is not null and not r.restricted
         union all

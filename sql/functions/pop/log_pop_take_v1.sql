@@ -4,6 +4,7 @@
 --             p_targets, p_queue_ids       aligned: the queues of each target
 --             p_partitions, p_groups       by target: partition name (NULL = any), group
 --             by claim: p_claim_targets, p_budgets (messages), p_max_partitions
+--             p_known_claims, p_known_ids  of log_pop_autopilot_v1: the only candidates of these claims' targets
 -- Returns:    (claim, partition), for each claim in the order of serving
 -- Algorithm:  one statement lists the candidates of all targets, oldest claimable first. They are dealt
 --             out in memory: to the first claim of a target until its budget or its partitions are spent,
@@ -13,9 +14,11 @@
 --             A work list that turns out to be untidy is mended first, and read again.
 -- Tables:     those of log_pop_pending_v2 (read) and log_pop_wait_v1
 -- Locks, in order: those of log_pop_wait_v1, log_consumers FOR UPDATE SKIP LOCKED: never waits.
+drop function if exists queen.log_pop_take_v1(int[], uuid[], text[], text[], int[], int[], int[]);
 create or replace function queen.log_pop_take_v1(p_targets int[], p_queue_ids uuid[], p_partitions text[],
                                                  p_groups text[], p_claim_targets int[], p_budgets int[],
-                                                 p_max_partitions int[])
+                                                 p_max_partitions int[], p_known_claims int[] default null,
+                                                 p_known_ids uuid[] default null)
 returns table (claim int, partition_id uuid)
 language plpgsql
 as $$
@@ -54,7 +57,9 @@ begin
                array_agg(k.target) filter (where k.sure is null)
         into v_targets, v_ids, v_sure, v_untidy
         from (select t.target, k.*
-              from (select s.target, array_agg(s.queue_id) as queue_ids
+              from (select s.target, array_agg(s.queue_id) as queue_ids,
+                           (select array_agg(o.id) from unnest(p_known_claims, p_known_ids) as o (claim, id)
+                            where p_claim_targets[o.claim] = s.target) as known
                     from unnest(p_targets, p_queue_ids) as s (target, queue_id)
                     group by s.target) as t
               join (select c.target, sum(c.max_partitions) as want
@@ -64,7 +69,7 @@ begin
                   with listed as materialized (
                       select x.partition_id, x.sure, x.claimable_at, x.missing, x.finished
                       from queen.log_pop_pending_v2(t.queue_ids, p_partitions[t.target], p_groups[t.target], v_now,
-                                                    p_want => least(n.want + c_spare, 2147483647)::int) as x
+                                                    p_want => least(n.want + c_spare, 2147483647)::int, p_only => t.known) as x
                   )
                   (select l.partition_id, l.sure, l.claimable_at from listed l
                    where l.claimable_at < v_now
