@@ -6,7 +6,7 @@ import { unique, until, useQueen } from '../../lib/queen.mjs';
 const PARTITIONS = 5001;
 
 describe('a large queue', () => {
-    const c = useQueen();
+    const c = useQueen({ workers: 1 }); // its own, because the test replaces a function
 
     it('is cleared and loses a group at once, and shows its cleanup', async () => {
         const queue = unique();
