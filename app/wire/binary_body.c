@@ -150,14 +150,23 @@ static bool take_message(struct reader *r, struct slice *in, struct binary_messa
     return true;
 }
 
-static bool take_frames(struct reader *r, struct slice *in, struct slice *frames)
+static bool take_frames(struct reader *r, struct slice *in, struct slice *frames,
+                        unsigned long long *size)
 {
     if (!take_sized(r, in, 4, "the zstd frame", frames))
         return false;
-    unsigned long long size = ZSTD_getFrameContentSize(frames->p, frames->n);
-    if (size == ZSTD_CONTENTSIZE_UNKNOWN || size == ZSTD_CONTENTSIZE_ERROR)
+    *size = ZSTD_getFrameContentSize(frames->p, frames->n);
+    if (*size == ZSTD_CONTENTSIZE_UNKNOWN || *size == ZSTD_CONTENTSIZE_ERROR)
         return err_set(r->err, "the messages must be a zstd frame that states its size");
-    return reader_unpack(r, frames, size);
+    return true;
+}
+
+static bool take_group_start(struct reader *r, struct slice *in, struct binary_message *common,
+                             uint32_t *count)
+{
+    return take_sized(r, in, 2, "queue", &common->queue) &&
+           take_sized(r, in, 2, "partition", &common->partition) &&
+           take_number(r, in, 4, "the number of messages", count);
 }
 
 static bool take_group(struct reader *r, struct slice *in)
@@ -166,10 +175,9 @@ static bool take_group(struct reader *r, struct slice *in)
     struct slice frames = {0};
     uint32_t count;
     bool framed = r->flags & BODY_FRAMES;
-    if (!take_sized(r, in, 2, "queue", &common.queue) ||
-        !take_sized(r, in, 2, "partition", &common.partition) ||
-        !take_number(r, in, 4, "the number of messages", &count) ||
-        (framed && !take_frames(r, in, &frames)))
+    unsigned long long size = 0;
+    if (!take_group_start(r, in, &common, &count) ||
+        (framed && !(take_frames(r, in, &frames, &size) && reader_unpack(r, &frames, size))))
         return false;
     for (uint32_t i = 0; i < count; i++)
         if (!take_message(r, framed ? &frames : in, common))
@@ -177,12 +185,11 @@ static bool take_group(struct reader *r, struct slice *in)
     return reader_ends(r, frames, "the last message");
 }
 
-/* Everything before the number of groups. */
-static bool take_start(struct reader *r, struct slice *in)
+/* Everything before the number of groups, or before the zstd frame of *size bytes that has it. */
+static bool take_start(struct reader *r, struct slice *in, uint32_t *size)
 {
     bool transaction = binary_body_kind(*in) == BINARY_TRANSACTION;
     uint32_t known = transaction ? BODY_COUNTS : BODY_ZSTD | BODY_COUNTS | BODY_IDS | BODY_FRAMES;
-    uint32_t size;
     *in = (struct slice){in->p + MAGIC_BYTES, in->n - MAGIC_BYTES};
     if (!take_number(r, in, 1, "the flag byte", &r->flags))
         return false;
@@ -196,8 +203,7 @@ static bool take_start(struct reader *r, struct slice *in)
         return take_sized(r, in, 4, "the JSON head", &r->body->head) &&
                reader_charge(r, r->body->head.n);
     }
-    return !(r->flags & BODY_ZSTD) ||
-           (take_number(r, in, 4, "the unpacked size", &size) && reader_unpack(r, in, size));
+    return !(r->flags & BODY_ZSTD) || take_number(r, in, 4, "the unpacked size", size);
 }
 
 static bool take_groups(struct reader *r, struct slice *in)
@@ -222,12 +228,33 @@ enum binary_kind binary_body_kind(struct slice body)
     return slice_is(magic, "QTB1") ? BINARY_TRANSACTION : BINARY_NONE;
 }
 
+/* A fault ends the sum where it would end the unpacking. */
+size_t binary_body_stated_bytes(struct slice body)
+{
+    struct binary_body sum = {0};
+    struct err err;
+    struct reader r = {.limits.unpacked = SIZE_MAX, .body = &sum, .err = &err};
+    struct binary_message common;
+    struct slice in = body, frames;
+    uint32_t whole = 0, groups, count;
+    unsigned long long size = 0;
+    bool more = take_start(&r, &in, &whole) && r.flags & BODY_FRAMES &&
+                take_number(&r, &in, 4, "the number of groups", &groups);
+    while (more)
+        more = take_group_start(&r, &in, &common, &count) && take_frames(&r, &in, &frames, &size) &&
+               reader_charge(&r, size);
+    size_t stated = whole > 0 ? whole : sum.unpacked;
+    return stated > body.n ? stated : body.n;
+}
+
 bool binary_body_read(struct slice body, struct binary_limits limits, struct arena *arena,
                       struct binary_body *out, struct err *err)
 {
     struct reader r = {.limits = limits, .arena = arena, .body = out, .err = err};
     *out = (struct binary_body){0};
-    bool ok = take_start(&r, &body) && take_groups(&r, &body);
+    uint32_t size = 0;
+    bool ok = take_start(&r, &body, &size) &&
+              (!(r.flags & BODY_ZSTD) || reader_unpack(&r, &body, size)) && take_groups(&r, &body);
     (void)ZSTD_freeDCtx(r.zstd);
     return ok;
 }

@@ -34,6 +34,10 @@ struct binary_limits {
 
 enum binary_kind binary_body_kind(struct slice body);
 
+/* What the body says that it unpacks to, or its own size if that is more. Unpacks nothing. Its kind
+ * must not be BINARY_NONE. */
+size_t binary_body_stated_bytes(struct slice body);
+
 /* The body's kind must not be BINARY_NONE. Nothing is unpacked beyond the limits. */
 MUST_CHECK bool binary_body_read(struct slice body, struct binary_limits limits,
                                  struct arena *arena, struct binary_body *out, struct err *err);

@@ -195,7 +195,7 @@ static bool worker_start(struct worker_process *p, struct err *err)
     w->timers_fifo = -1;
     queue_lists_start(w);
     parked_start(w);
-    admission_start(w);
+    admission_start(w, routes_dispatch);
     push_whole_start(w);
     transaction_limiter_start(w);
     struct fcgi_server_config config = {

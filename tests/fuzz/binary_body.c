@@ -24,6 +24,7 @@ static void body_read(struct slice start, struct slice rest)
     bool ok = binary_body_read((struct slice){exact, text.n}, limits, &arena, &body, &err);
     assert(body.unpacked <= limits.unpacked && body.count <= limits.messages);
     assert(!ok || !body.too_large);
+    assert(binary_body_stated_bytes((struct slice){exact, text.n}) >= text.n);
     const struct binary_message *m = (const void *)body.messages.p;
     for (size_t i = 0; i < body.count; i++) {
         buf_clear(&text);

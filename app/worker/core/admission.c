@@ -20,6 +20,7 @@ struct admission {
     struct shedding *shedding;
     struct entrance entrances[WORK_KINDS][2];
     uint64_t large_fetch_ms; /* when the last one started */
+    void (*dispatch)(struct request *r);
 };
 
 /* In the request's arena. */
@@ -28,6 +29,7 @@ struct ticket {
     struct request *r;
     enum work work;
     uint64_t tenant; /* a hash */
+    uint64_t bytes;  /* of the body, or of what it expands to */
     struct entrance *entrance;
     void (*start)(struct request *r);
     struct line_place place; /* while waiting */
@@ -37,6 +39,7 @@ struct ticket {
     bool waiting, refused, left;
     bool charged, polls; /* against the limits of its tenant */
     bool resumed;        /* it was admitted once, so it is never refused */
+    bool sent_back;      /* to a line, when its body turned out to expand */
 };
 
 static struct ticket *ticket_of(const struct request *r)
@@ -49,14 +52,23 @@ static bool ticket_settles(const struct ticket *t)
     return work_rules(t->work)->kind == CLASS_SETTLING;
 }
 
-static void ticket_start(struct ticket *t)
+static struct entrance *ticket_entrance(const struct ticket *t)
 {
-    running_add(&t->entrance->running, &t->runner, t->tenant, request_head(t->r)->content_length,
-                loop_now_ms(t->w->loop));
+    return &t->w->admission->entrances[t->work][t->bytes >= RUNNING_UNIT_BYTES];
+}
+
+static void ticket_run(struct ticket *t)
+{
+    running_add(&t->entrance->running, &t->runner, t->tenant, t->bytes, loop_now_ms(t->w->loop));
     if (t->work == WORK_LARGE_FETCH)
         t->w->admission->large_fetch_ms = loop_now_ms(t->w->loop);
     if (t->start != request_admit)
         runner_arrived(&t->runner);
+}
+
+static void ticket_start(struct ticket *t)
+{
+    ticket_run(t);
     t->start(t->r);
 }
 
@@ -170,7 +182,7 @@ static uint64_t ticket_line(const struct ticket *t)
 static size_t ticket_most_places(const struct ticket *t)
 {
     uint64_t bytes = ((uint64_t)t->w->settings.max_memory_mb << 20) / 4;
-    uint64_t places = bytes / (request_head(t->r)->content_length + 1);
+    uint64_t places = bytes / (t->bytes + 1);
     return places > LINES_SPARE_PLACES ? (size_t)places : LINES_SPARE_PLACES;
 }
 
@@ -178,7 +190,8 @@ static void ticket_wait(struct ticket *t)
 {
     if (!lines_join(&t->w->admission->lines, &t->place, ticket_line(t),
                     t->resumed || work_rules(t->work)->patient, ticket_most_places(t))) {
-        shedding_note(t->w->admission->shedding, t->r);
+        if (!t->sent_back) /* nginx would take the tenant's small bodies for this line's */
+            shedding_note(t->w->admission->shedding, t->r);
         ticket_refuse(t, REFUSED_BACKLOG);
         return;
     }
@@ -209,10 +222,9 @@ static bool ticket_charge(struct ticket *t)
 
 static void ticket_enter(struct ticket *t, enum work work, void (*start)(struct request *r))
 {
-    bool large = request_head(t->r)->content_length >= RUNNING_UNIT_BYTES;
     t->work = work;
     t->start = start;
-    t->entrance = &t->w->admission->entrances[work][large];
+    t->entrance = ticket_entrance(t);
     if (!ticket_charge(t))
         ticket_refuse(t, REFUSED_TENANT_RATE);
     else if (work_rules(work)->pace == PACE_FREE)
@@ -226,6 +238,7 @@ void admission_enter(struct worker *w, struct request *r, enum work work, const 
     struct ticket *t = arena_alloc(request_arena(r), sizeof *t);
     struct slice id = {(const char *)tenant->bytes, sizeof tenant->bytes};
     *t = (struct ticket){.w = w, .r = r, .tenant = table_hash(id, (struct slice){0})};
+    t->bytes = request_head(r)->content_length;
     request_set_ticket(r, t);
     ticket_enter(t, work, request_admit);
 }
@@ -242,6 +255,47 @@ void admission_change(struct request *r, enum work work, void (*start)(struct re
     admission_rest(r);
     ticket_of(r)->resumed = false;
     ticket_enter(ticket_of(r), work, start);
+}
+
+/* True: the ticket needs more units than it had, and has stopped running. */
+static bool ticket_outgrows(struct ticket *t, uint64_t bytes)
+{
+    if (running_units(bytes) <= running_units(t->bytes))
+        return false;
+    runner_cancel(&t->runner);
+    t->bytes = bytes;
+    t->entrance = ticket_entrance(t);
+    t->start = t->w->admission->dispatch;
+    return true;
+}
+
+bool admission_expand(struct request *r, uint64_t bytes)
+{
+    struct ticket *t = ticket_of(r);
+    const struct entrance *passed = t->entrance;
+    if (!ticket_outgrows(t, bytes))
+        return true;
+    bool had_turn = t->entrance == passed;
+    if (!(had_turn || t->entrance->waiting == 0) || !ticket_may_start(t)) {
+        t->sent_back = true;
+        ticket_wait(t);
+        return false;
+    }
+    if (!had_turn)
+        lines_pass(&t->w->admission->lines, ticket_line(t));
+    ticket_run(t);
+    return true;
+}
+
+void admission_recount(struct request *r, uint64_t bytes)
+{
+    if (ticket_outgrows(ticket_of(r), bytes))
+        ticket_run(ticket_of(r));
+}
+
+bool admission_dispatched_before(const struct request *r)
+{
+    return ticket_of(r)->sent_back;
 }
 
 void admission_refuse(struct request *r)
@@ -352,7 +406,7 @@ void admission_ended(struct request *r, void *worker)
         ticket_release(ticket_of(r));
 }
 
-void admission_start(struct worker *w)
+void admission_start(struct worker *w, void (*dispatch)(struct request *r))
 {
     const struct settings *s = &w->settings;
     struct admission *a = w->admission = mem_zalloc(sizeof *a);
@@ -368,6 +422,7 @@ void admission_start(struct worker *w)
                        .start = place_start,
                        .refuse = place_refuse};
     lines_open(&a->lines);
+    a->dispatch = dispatch;
     a->shedding = shedding_new(w);
     for (size_t work = 0; work < WORK_KINDS; work++)
         for (size_t large = 0; large < 2; large++)

@@ -8,8 +8,8 @@
 /* Recorded for a request that was dropped because its client left. */
 enum { STATUS_CLIENT_LEFT = 499 };
 
-/* After the lanes were made. */
-void admission_start(struct worker *w);
+/* After the lanes were made. dispatch() calls the handler of a request whose body has been read. */
+void admission_start(struct worker *w, void (*dispatch)(struct request *r));
 
 /* Ends, at once or later, in request_admit() or a 429. All calls below need a request that has
  * entered, unless they say otherwise. */
@@ -20,6 +20,14 @@ void admission_arrived(struct request *r);
 
 /* The body shows that the request is another kind of work. Ends in start() or a 429. */
 void admission_change(struct request *r, enum work work, void (*start)(struct request *r));
+
+/* The body expands to `bytes`, and from now on counts as a body of that size. False: the handler
+ * must return at once. The request was refused, or waits and is dispatched again in its turn. */
+MUST_CHECK bool admission_expand(struct request *r, uint64_t bytes);
+/* The same without a wait, for a request that has had its turn among the large bodies. */
+void admission_recount(struct request *r, uint64_t bytes);
+/* Whether admission_expand() has ended an earlier call of the handler. */
+bool admission_dispatched_before(const struct request *r);
 
 /* Answers 429 to a request that has waited too long in a line outside admission. */
 void admission_refuse(struct request *r);

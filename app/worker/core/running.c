@@ -4,6 +4,12 @@
 /* Two of the largest bodies may run, so that one is read while the other commits. */
 enum { RUNNER_MAX_UNITS = RUNNING_MIN_LIMIT / 2 };
 
+size_t running_units(uint64_t body_bytes)
+{
+    uint64_t units = 1 + body_bytes / RUNNING_UNIT_BYTES;
+    return units < RUNNER_MAX_UNITS ? (size_t)units : RUNNER_MAX_UNITS;
+}
+
 void running_init(struct running *running, uint64_t window_ms)
 {
     *running = (struct running){.window_ms = window_ms};
@@ -42,10 +48,9 @@ bool running_is_stalled(const struct running *running, uint64_t tenant, uint64_t
 void running_add(struct running *running, struct runner *runner, uint64_t tenant,
                  uint64_t body_bytes, uint64_t now_ms)
 {
-    uint64_t units = 1 + body_bytes / RUNNING_UNIT_BYTES;
     *runner = (struct runner){.running = running,
                               .tenant = tenant,
-                              .units = units < RUNNER_MAX_UNITS ? (size_t)units : RUNNER_MAX_UNITS,
+                              .units = running_units(body_bytes),
                               .since_ms = now_ms,
                               .arriving = true};
     TAILQ_INSERT_TAIL(&running->runners, runner, link);
@@ -75,6 +80,14 @@ void runner_finished(struct runner *runner, uint64_t now_ms)
     running_advance(running, now_ms);
     running->finished[0] += runner->units;
     running->finished_ms[runner->tenant % RUNNING_TENANTS] = now_ms;
+    runner_cancel(runner);
+}
+
+void runner_cancel(struct runner *runner)
+{
+    struct running *running = runner->running;
+    if (running == NULL)
+        return;
     if (runner->overdue)
         running->overdue[runner->tenant % RUNNING_TENANTS] -= runner->units;
     else

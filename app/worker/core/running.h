@@ -42,6 +42,8 @@ struct running {
     uint64_t finished_ms[RUNNING_TENANTS]; /* when the tenant's last request finished */
 };
 
+size_t running_units(uint64_t body_bytes);
+
 void running_init(struct running *running, uint64_t window_ms);
 bool running_has_room(struct running *running, uint64_t now_ms);
 /* The tenant has so much overdue work that it may start no more. */
@@ -51,9 +53,11 @@ bool running_is_stalled(const struct running *running, uint64_t tenant, uint64_t
 
 void running_add(struct running *running, struct runner *runner, uint64_t tenant,
                  uint64_t body_bytes, uint64_t now_ms);
-/* Both do nothing to a runner that has not started or has finished. */
+/* These do nothing to a runner that has not started or has finished. */
 void runner_arrived(struct runner *runner);
 void runner_finished(struct runner *runner, uint64_t now_ms);
+/* Ends it without counting its units as finished work. */
+void runner_cancel(struct runner *runner);
 
 /* Requests that have run for longer than a window become overdue: they then count only against
  * their own tenant. */

@@ -67,12 +67,14 @@ static bool push_read_json(struct push_request *push)
     return status == 0;
 }
 
-/* False: the request was answered. */
+/* False: the request was answered, or waits for its turn. */
 static bool push_read_binary(struct push_request *push)
 {
     struct push_binary binary;
     struct err err;
     int status = push_binary_read(push->w, push->r, &binary, &err);
+    if (status == PUSH_BINARY_WAITS)
+        return false;
     if (status == 429) {
         request_answer_overloaded(push->r);
         return false;
@@ -149,7 +151,8 @@ void push_handle(const struct route_call *c)
     push->w = w;
     push->r = r;
     push->deadline_ms = admission_deadline_ms(r);
-    WORKER_COUNT(w, push_requests, 1);
+    if (!admission_dispatched_before(r))
+        WORKER_COUNT(w, push_requests, 1);
     if (storage_refuses(w, r))
         return;
     bool binary = binary_body_kind(request_body(r)) == BINARY_PUSH;

@@ -13,8 +13,11 @@ struct push_binary {
     size_t count;
 };
 
-/* Reads the request's body, which must be a binary one. Returns 0 or the HTTP status; for 429, the
- * caller uses request_answer_overloaded(). */
+/* Admission has taken the request back; see admission_expand(). The request may have ended. */
+enum { PUSH_BINARY_WAITS = -1 };
+
+/* Reads the request's body, which must be a binary one. Returns 0, PUSH_BINARY_WAITS or the HTTP
+ * status; for 429, the caller uses request_answer_overloaded(). */
 MUST_CHECK int push_binary_read(struct worker *w, struct request *r, struct push_binary *out,
                                 struct err *err);
 

@@ -10,6 +10,7 @@
 #include "worker/ack/ack_restore.h"
 #include "worker/core/admission.h"
 #include "worker/kv/kv_audit.h"
+#include "worker/push/push_binary.h"
 
 #include <stdio.h>
 
@@ -387,11 +388,12 @@ void transaction_handle(const struct route_call *c)
     t->r = c->r;
     t->id = uuid_v7();
     admission_call_init(t->r, &t->pg);
-    WORKER_COUNT(w, transactions, 1);
+    if (!admission_dispatched_before(t->r))
+        WORKER_COUNT(w, transactions, 1);
     if (!transaction_parse(t, &refusal)) {
         if (refusal.status == 429)
             request_answer_overloaded(c->r);
-        else
+        else if (refusal.status != PUSH_BINARY_WAITS)
             transaction_refuse(t, &refusal, (struct slice){0});
     } else if (t->hopeless.text.p != NULL) {
         refusal = (struct txn_refusal){.status = 200, .reason = "ack_rejected"};

@@ -408,6 +408,8 @@ static bool parse_envelope(struct txn_parse *p, struct slice *json)
         return true;
     struct txn_refusal *refusal = p->refusal;
     refusal->status = push_binary_read(t->w, t->r, &p->binary, &refusal->text);
+    if (refusal->status == PUSH_BINARY_WAITS)
+        return false;
     (void)snprintf(refusal->reason, sizeof refusal->reason, "%s",
                    refusal->status == 400 ? "bad_body" : "bad_request");
     t->counts_only = p->binary.counts_only;
