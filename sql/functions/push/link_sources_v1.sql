@@ -4,7 +4,9 @@
 -- Returns:    a row for each link, in order, until about 16 MiB are unpacked; always at least one.
 --             base_offset  NULL if there is no such message, or the caller may not see it
 --             blob         NULL if it is the segment that was returned last
--- Tables:     queues, log_partitions, log_segments (read)
+-- Algorithm:  one statement finds each distinct partition, and one the segments: a statement or a call of
+--             scope_partition_v1 for each link would cost many times its index scans
+-- Tables:     queues, log_catalog, log_partitions, log_segments (read)
 -- Locks:      none
 create or replace function queen.link_sources_v1(p_partition_ids uuid[], p_queues text[], p_partitions text[], p_offsets bigint[])
 returns table (base_offset bigint, blob bytea)
@@ -12,24 +14,40 @@ language plpgsql stable
 set enable_seqscan = off
 set enable_bitmapscan = off
 set plan_cache_mode = force_generic_plan
+set jit = off
 as $$
 declare
-    v_id uuid;
+    v_ids uuid[];
+    v_link record;
     v_last_id uuid;
     v_last_base bigint;
     v_bytes bigint := 0;
 begin
-    for i in 1 .. cardinality(p_offsets) loop
-        v_id := queen.scope_partition_v1(case when p_queues[i] is null then p_partition_ids[i] else (
-            select p.id from queen.queues q, queen.log_partition_named_v1(q.id, p_partitions[i]) as p
-            where q.name = p_queues[i]) end);
-        select s.base_offset, case when (v_id, s.base_offset) is distinct from (v_last_id, v_last_base) then s.blob end
-        into base_offset, blob
-        from queen.log_segments_at_v1(array[v_id], array[p_offsets[i]]) as s;
-        if blob is not null then
+    with places as materialized (
+        select array_agg(u.ord) as links,
+               (select p.id
+                from (select case when u.queue is null then u.id else (
+                          select k.id from queen.queues q, queen.log_catalog_named_v1(q.id, u.name) as k
+                          where q.name = u.queue) end as id offset 0) as p,
+                     queen.log_queue_of_v1(p.id) as q
+                where queen.scope_has_v1(q.name)) as id
+        from unnest(p_partition_ids, p_queues, p_partitions) with ordinality as u (id, queue, name, ord)
+        group by u.id, u.queue, u.name)
+    select array_agg(p.id order by l.ord) into v_ids from places p, unnest(p.links) as l (ord);
+
+    for v_link in
+        select u.id, s.base_offset, s.blob
+        from unnest(v_ids, p_offsets) with ordinality as u (id, off, ord)
+        left join queen.log_segments_at_v1(array[u.id], array[u.off]) as s on true
+        order by u.ord
+    loop
+        base_offset := v_link.base_offset;
+        blob := null;
+        if base_offset is not null and (v_link.id, base_offset) is distinct from (v_last_id, v_last_base) then
             exit when v_bytes >= 16 << 20;
+            blob := v_link.blob;
             v_bytes := v_bytes + greatest(queen.log_segment_size_v1(blob), length(blob));
-            v_last_id := v_id;
+            v_last_id := v_link.id;
             v_last_base := base_offset;
         end if;
         return next;
