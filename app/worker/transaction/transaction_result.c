@@ -28,26 +28,24 @@ void transaction_answer_timeout(struct transaction *t)
 }
 
 /* Clients know a rollback, which has the status 200, by how its error starts. */
-static void write_error(const struct txn_refusal *refusal, struct buf *body)
+static struct err refusal_error(const struct txn_refusal *refusal)
 {
-    struct buf text = {0};
+    struct err error = refusal->text;
     if (refusal->status == 200)
-        buf_printf(&text, "%s transaction rolled back: ",
-                   strcmp(refusal->reason, "duplicate") == 0 ? "QDUP" : "QTXN");
-    buf_put_slice(&text, slice_of(refusal->text.text));
-    json_write_string(body, buf_slice(&text));
-    buf_free(&text);
+        (void)err_prefix(&error, "%s transaction rolled back",
+                         strcmp(refusal->reason, "duplicate") == 0 ? "QDUP" : "QTXN");
+    return error;
 }
 
 static void write_failure(const struct transaction *t, const struct txn_refusal *refusal,
-                          struct buf *body)
+                          struct slice error, struct buf *body)
 {
     BUF_PUT_LITERAL(body, "{\"transactionId\":");
     json_write_uuid(body, &t->id);
     BUF_PUT_LITERAL(body, ",\"success\":false,\"reason\":");
     json_write_string(body, slice_of(refusal->reason));
     BUF_PUT_LITERAL(body, ",\"error\":");
-    write_error(refusal, body);
+    json_write_string(body, error);
     BUF_PUT_LITERAL(body, ",\"results\":[]");
 }
 
@@ -77,8 +75,9 @@ void transaction_refuse(struct transaction *t, const struct txn_refusal *refusal
 {
     struct buf body = {0};
     WORKER_COUNT(t->w, transactions_rolled_back, 1);
-    observe_failure(t->r, refusal->status, slice_of(refusal->text.text));
-    write_failure(t, refusal, &body);
+    struct err error = refusal_error(refusal);
+    observe_failure(t->r, refusal->status, slice_of(error.text));
+    write_failure(t, refusal, slice_of(error.text), &body);
     if (detail.n > 0)
         write_precondition(t, detail, &body);
     buf_putc(&body, '}');
