@@ -3,7 +3,6 @@
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import YAML from 'yaml';
 import { checkout, run } from '../lib/instance.mjs';
 import { runInLanes } from '../lib/lanes.mjs';
 import { extractRelease, RELEASES, skipWithout } from '../lib/release.mjs';
@@ -55,9 +54,10 @@ function judgeFile(release, { file, code, output, seconds }) {
 }
 
 /* The released test of the OpenAPI file refuses any field that the file does not name, but an answer may gain fields. */
-function allowNewFields(tree) {
+async function allowNewFields(tree) {
     const file = path.join(tree, 'docs/openapi.yaml');
     if (!fs.existsSync(file)) return;
+    const { default: YAML } = await import('yaml'); // not installed where the run is skipped
     const open = (key, node) => (node?.properties && key !== 'properties' ? { additionalProperties: true, ...node } : node);
     fs.writeFileSync(file, JSON.stringify(YAML.parse(fs.readFileSync(file, 'utf8')), open));
 }
@@ -66,7 +66,7 @@ async function runRelease(release, names) {
     const tree = fs.mkdtempSync(path.join(os.tmpdir(), `queen-${release}-`));
     try {
         await extractRelease(release, tree);
-        allowNewFields(tree);
+        await allowNewFields(tree);
         for (const folder of CURRENT_FOLDERS) {
             fs.rmSync(path.join(tree, folder), { recursive: true, force: true });
             fs.symlinkSync(path.join(checkout, folder), path.join(tree, folder));
