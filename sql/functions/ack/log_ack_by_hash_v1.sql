@@ -185,7 +185,8 @@ begin
          released_upto, released_signal, released_offset)
         = (select * from queen.cursor_released_v1(v_row, v_now + v_pause, p_worker, v_cursor + 1, v_new,
                                                   v_new - v_row.committed, v_signal, v_off)),
-        released_pauses = v_pause > interval '0', failed_offset = v_row.failed_offset, last_error = queen.nack_error_v1(v_row.last_error, v_new)
+        released_pauses = case when v_signal = 'failed' then v_pause > interval '0' else c.released_pauses end,
+        failed_offset = v_row.failed_offset, last_error = queen.nack_error_v1(v_row.last_error, v_new)
     where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;
     return v_result || jsonb_build_object('leaseReleased', true);
 end
