@@ -177,19 +177,24 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
     });
 
     it('holds timers back in the last quarter of the reserve', async () => {
-        disk.release();
-        await becomes('ok');
-        const timer = { op: 'schedule', queue: 'later', timerKey: 'k', txn: 't', delayMs: 3600000, payload: 'e30=' };
-        assert.equal((await queen.post('/api/v1/timers', { operations: [timer] })).status, 200);
-        await instance.psql('checkpoint');
-        disk.leave(10 * MIB);
-        // A new keeper measures the disk before it fires anything.
-        const starts = () => instance.log('keeper').split('keeper: ready').length;
-        const earlier = starts();
-        await instance.killAll('keeper');
-        await until(() => starts() > earlier, 'a new keeper');
-        await instance.psql('update queen.log_timers set deliver_at = now(), visible_at = now()');
-        await queen.nothing('later', { wait: true, timeout: 1500 });
+        // PostgreSQL may free a WAL segment meanwhile. The timer then fires rightly, and the test starts again.
+        await until(async () => {
+            disk.release();
+            await becomes('ok');
+            const timer = { op: 'schedule', queue: 'later', timerKey: 'k', txn: 't', delayMs: 3600000, payload: 'e30=' };
+            assert.equal((await queen.post('/api/v1/timers', { operations: [timer] })).status, 200);
+            await instance.psql('checkpoint');
+            disk.leave(10 * MIB);
+            // A new keeper measures the disk before it fires anything.
+            const starts = () => instance.log('keeper').split('keeper: ready').length;
+            const earlier = starts();
+            await instance.killAll('keeper');
+            await until(() => starts() > earlier, 'a new keeper');
+            await instance.psql('update queen.log_timers set deliver_at = now(), visible_at = now()');
+            const { status } = await queen.pop('later', { wait: true, timeout: 1500, autoAck: true });
+            assert.ok(status === 204 || disk.free() >= RESERVE / 4, `the timer fired with ${disk.free()} bytes free`);
+            return status === 204;
+        }, 'the disk stays nearly full');
         disk.release();
         await queen.take('later', ['t'], {}, { waitMs: 25000 });
     });
