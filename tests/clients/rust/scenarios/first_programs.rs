@@ -108,11 +108,11 @@ async fn a_batch_handler_loses_only_the_mail_that_always_fails() -> Outcome {
 
 #[tokio::test]
 async fn jobs_that_each_fail_once_all_succeed() -> Outcome {
-    connect().queue("once").push_many(0..10).await?;
+    connect().queue("flaky").push_many(0..10).await?;
     let runs = Runs::default();
     let log = runs.clone();
     let handle = move |message: Message| std::future::ready(if log.add(&message) == 1 { Err("try again") } else { Ok(()) });
-    assert_eq!(drain("once", 2, async |queue| queue.consume(handle).await).await?, [0u64; 0]);
+    assert_eq!(drain("flaky", 2, async |queue| queue.consume(handle).await).await?, [0u64; 0]);
     assert_eq!(runs.list(), Vec::from_iter((0..10).flat_map(|job| [job, job])));
     Ok(())
 }
