@@ -17,10 +17,10 @@ const wanted = process.argv.slice(2).map(shortName);
 const problems = [];
 const totals = { passed: 0, excepted: 0 };
 
-/* The upgrade tests are left out, because the current ones cover the releases. */
+/* The tests that build an old release need the git history. Their current versions cover the releases. */
 async function listFiles(release) {
     const names = await run('git', ['-C', checkout, 'ls-tree', '-r', '--name-only', release, 'tests/e2e']);
-    return names.split('\n').filter((name) => name.endsWith('.test.mjs')).map(shortName).filter((name) => !/(^|\/|_)upgrade$/.test(name));
+    return names.split('\n').filter((name) => name.endsWith('.test.mjs')).map(shortName).filter((name) => !/(upgrade|released_broker)$/.test(name));
 }
 
 const covers = (exception, failure) =>
