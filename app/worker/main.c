@@ -7,13 +7,14 @@
 #include "pg/session.h"
 #include "pg/supply.h"
 #include "worker/ack/ack.h"
-#include "worker/core/admission.h"
-#include "worker/core/gate.h"
+#include "worker/admission/admission.h"
+#include "worker/access/audit.h"
+#include "worker/access/gate.h"
 #include "worker/core/memory.h"
 #include "worker/core/observe.h"
 #include "worker/core/queue_list.h"
-#include "worker/core/waiters.h"
-#include "worker/core/wake.h"
+#include "worker/wait/waiters.h"
+#include "worker/wait/wake.h"
 #include "worker/pop/pop.h"
 #include "worker/push/push.h"
 #include "worker/push/push_fusion.h"
@@ -52,6 +53,13 @@ static void worker_request(struct request *r, void *owner)
 {
     (void)owner;
     routes_dispatch(r);
+}
+
+static void worker_answered(struct request *r, int status, struct slice body, void *worker)
+{
+    status = admission_answered(r, status, body);
+    audit_answered(r, status);
+    observe_answer(worker, r, status, body);
 }
 
 static void worker_drained(void *owner)
@@ -207,7 +215,7 @@ static bool worker_start(struct worker_process *p, struct err *err)
         .body_patience_ms = (uint64_t)s->admit_hold_ms,
         .screen = worker_screen,
         .handle = worker_request,
-        .answered = observe_answer,
+        .answered = worker_answered,
         .ended = admission_ended,
         .drained = worker_drained,
         .owner = w,

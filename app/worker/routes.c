@@ -15,11 +15,11 @@
 #include "worker/control/resources.h"
 #include "worker/control/switches.h"
 #include "worker/control/why.h"
-#include "worker/core/admission.h"
-#include "worker/core/cors.h"
-#include "worker/core/delete_guard.h"
-#include "worker/core/gate.h"
-#include "worker/core/tenancy.h"
+#include "worker/admission/admission.h"
+#include "worker/access/cors.h"
+#include "worker/access/delete_guard.h"
+#include "worker/access/gate.h"
+#include "worker/access/tenancy.h"
 #include "worker/ephemeral/ephemeral.h"
 #include "worker/fetch/fetch.h"
 #include "worker/kv/kv.h"
@@ -264,7 +264,7 @@ static bool route_check_delete(const struct route *route, const struct route_cal
 static void route_call(const struct route *route, struct worker *w, struct request *r,
                        const struct slice encoded[ROUTE_MAX_NAMES])
 {
-    struct route_call c = {.w = w, .r = r, .caller = gate_caller(r)};
+    struct route_call c = {.w = w, .r = r, .caller = scope_caller(r)};
     for (int i = 0; i < ROUTE_MAX_NAMES; i++) {
         if (encoded[i].p != NULL && !uri_decode(encoded[i], false, request_arena(r), &c.names[i])) {
             request_answer_error(r, 400, "bad path: malformed percent escape");
@@ -352,7 +352,7 @@ void routes_screen(struct worker *w, struct request *r)
 void routes_admit(struct request *r)
 {
     const struct route_match *match = request_state(r);
-    struct route_call c = {.w = match->w, .r = r, .caller = gate_caller(r)};
+    struct route_call c = {.w = match->w, .r = r, .caller = scope_caller(r)};
     struct uuid tenant = tenancy_tenant(&c);
     admission_enter(match->w, r, match->route != NULL ? match->route->work : WORK_WATCH, &tenant);
 }

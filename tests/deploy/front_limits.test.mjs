@@ -154,7 +154,7 @@ describe("an operator's nginx with a path prefix", () => {
 
     it('gives every route the class that the workers give it', async (t) => {
         const source = (file) => fs.readFileSync(`${checkout}/app/worker/${file}`, 'utf8');
-        const classes = Object.fromEntries([...source('core/work.c').matchAll(/\[(WORK_\w+)\] =[^[]*?CLASS_(\w+)/g)].map(([, work, name]) => [work, name.toLowerCase()]));
+        const classes = Object.fromEntries([...source('admission/work.c').matchAll(/\[(WORK_\w+)\] =[^[]*?CLASS_(\w+)/g)].map(([, work, name]) => [work, name.toLowerCase()]));
         const routes = [...source('routes.c').matchAll(/\{"[A-Z]+",\s*"([^"]*)",\s*ACCESS_\w+,\s*(WORK_\w+)/g)];
         assert.equal(routes.length, source('routes.c').match(/\{"[A-Z]+",/g).length);
         const url = await startOwn(t, current('queen-http.conf'), '', 'return 200 $queen_class;');

@@ -2,7 +2,7 @@
 #include "worker/ack/ack_group.h"
 
 #include "base/logger.h"
-#include "worker/core/wake.h"
+#include "worker/wait/wake.h"
 
 void ack_group_done(struct ack_group *g)
 {

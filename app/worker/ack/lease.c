@@ -2,7 +2,7 @@
  */
 #include "worker/ack/lease.h"
 
-#include "worker/core/admin.h"
+#include "worker/call/admin.h"
 
 #include "base/clock.h"
 #include "shm/lease_index.h"

@@ -2,9 +2,9 @@
 #include "worker/control/group_pause.h"
 
 #include "wire/json_write.h"
-#include "worker/core/audit.h"
-#include "worker/core/report.h"
-#include "worker/core/wake.h"
+#include "worker/access/audit.h"
+#include "worker/call/report.h"
+#include "worker/wait/wake.h"
 
 PG_STATEMENT(pause_statement, "group_pause", "select queen.group_pause_v1($1, $2, $3 <> 0)",
              PG_TEXT, PG_TEXT, PG_INT4);

@@ -4,10 +4,10 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
-#include "worker/core/audit.h"
-#include "worker/core/cursor_move.h"
-#include "worker/core/report.h"
-#include "worker/core/wake.h"
+#include "worker/access/audit.h"
+#include "worker/call/cursor_move.h"
+#include "worker/call/report.h"
+#include "worker/wait/wake.h"
 
 enum { LAGGING_DEFAULT_SECONDS = 3600 };
 

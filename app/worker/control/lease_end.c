@@ -3,10 +3,10 @@
 
 #include "wire/json_field.h"
 #include "wire/json_write.h"
-#include "worker/core/audit.h"
-#include "worker/core/cursor_move.h"
-#include "worker/core/report.h"
-#include "worker/core/wake.h"
+#include "worker/access/audit.h"
+#include "worker/call/cursor_move.h"
+#include "worker/call/report.h"
+#include "worker/wait/wake.h"
 
 PG_STATEMENT(end_statement, "lease_end",
              "select ended, redelivered from queen.lease_end_v1($1, $2, $3, $4 <> 0)", PG_TEXT,

@@ -3,9 +3,9 @@
 
 #include "wire/json_field.h"
 #include "wire/json_tree.h"
-#include "worker/core/admin.h"
-#include "worker/core/audit.h"
-#include "worker/core/wake.h"
+#include "worker/call/admin.h"
+#include "worker/access/audit.h"
+#include "worker/wait/wake.h"
 #include "worker/pop/pop.h"
 
 PG_STATEMENT(get_statement, "maintenance_get", "select push, pop from queen.maintenance_get_v1()");

@@ -2,16 +2,16 @@
  * 1). SQL validates and merges the options. */
 #include "worker/control/queue_admin.h"
 
-#include "worker/core/admin.h"
+#include "worker/call/admin.h"
 
 #include "fcgi/request_input.h"
 #include "shm/board.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
-#include "worker/core/audit.h"
-#include "worker/core/gate.h"
+#include "worker/access/audit.h"
+#include "worker/access/gate.h"
 #include "worker/core/queue_list.h"
-#include "worker/core/wake.h"
+#include "worker/wait/wake.h"
 
 PG_STATEMENT(configure_statement, "configure",
              "select answer::text, warnings::text, cardinality(changed)"
@@ -42,7 +42,7 @@ static void configure_build(struct pg_job *job, struct pg_params *params)
     const struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
     pg_param_text(params, call->text[0]);
     pg_param_text(params, call->text[1]);
-    pg_param_bool(params, caller_may(gate_caller(call->r), ACCESS_ADMIN));
+    pg_param_bool(params, caller_may(scope_caller(call->r), ACCESS_ADMIN));
 }
 
 static void configure_warn(struct request *r, struct slice warnings)

@@ -1,7 +1,7 @@
 /* The table of queue options, for forms. SQL holds it and renders it. */
 #include "worker/control/queue_options.h"
 
-#include "worker/core/report.h"
+#include "worker/call/report.h"
 
 PG_STATEMENT(options_statement, "queue_options", "select queen.queue_options_list_v1()");
 

@@ -3,10 +3,10 @@
 
 #include "wire/json_write.h"
 #include "wire/uri.h"
-#include "worker/core/audit.h"
-#include "worker/core/cursor_move.h"
-#include "worker/core/report.h"
-#include "worker/core/wake.h"
+#include "worker/access/audit.h"
+#include "worker/call/cursor_move.h"
+#include "worker/call/report.h"
+#include "worker/wait/wake.h"
 
 static const char queue_not_found[] = "Queue not found";
 

@@ -4,8 +4,8 @@
 
 #include "wire/json_field.h"
 #include "wire/json_tree.h"
-#include "worker/core/admin.h"
-#include "worker/core/audit.h"
+#include "worker/call/admin.h"
+#include "worker/access/audit.h"
 
 /* A GET is a POST that touches nothing. */
 PG_STATEMENT(set_statement, "switches_set",

@@ -4,9 +4,9 @@
 #include "wire/input.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
+#include "worker/call/report.h"
 #include "worker/core/listing.h"
 #include "worker/core/payload.h"
-#include "worker/core/report.h"
 
 enum {
     WHY_DEFAULT_LIMIT = 20,

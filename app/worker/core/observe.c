@@ -8,8 +8,6 @@
 #include "shm/route_stats.h"
 #include "wire/json.h"
 #include "wire/uri.h"
-#include "worker/core/admission.h"
-#include "worker/core/audit.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -121,12 +119,9 @@ void observe_failure(struct request *r, int status, struct slice reason)
         failure_log(r, status, reason, (struct slice){0});
 }
 
-void observe_answer(struct request *r, int status, struct slice body, void *worker)
+void observe_answer(struct worker *w, struct request *r, int status, struct slice body)
 {
-    struct worker *w = worker;
     struct route_stats_key key = route_key(r);
-    status = admission_answered(r, status, body);
-    audit_answered(r, status);
     route_stats_add(w->shm, &key, status, clock_mono_us() - request_head(r)->received_us);
     WORKER_COUNT(w, requests, 1);
     if (status < 400)

@@ -5,8 +5,8 @@
 
 #include "worker/core/worker.h"
 
-/* Counts every answer, and logs one with a status of 400 or above. The server calls this. */
-void observe_answer(struct request *r, int status, struct slice body, void *worker);
+/* Counts every answer, and logs one with a status of 400 or above. */
+void observe_answer(struct worker *w, struct request *r, int status, struct slice body);
 
 /* Logs a failure that the answer's status does not show. Call it before answering. */
 void observe_failure(struct request *r, int status, struct slice reason);

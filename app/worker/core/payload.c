@@ -4,7 +4,6 @@
 #include "log/cipher.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
-#include "worker/core/gate.h"
 #include "worker/core/queue_list.h"
 
 #include <ctype.h>
@@ -152,7 +151,7 @@ struct attributes payload_read_attributes(struct request *r, struct json_value t
 {
     struct arena *arena = request_arena(r);
     struct uuid id;
-    struct attributes attributes = {.producer = gate_caller(r)->subject_json};
+    struct attributes attributes = {.producer = scope_caller(r)->subject_json};
     if (payload_read_id(arena, "traceId", trace_id, &id))
         attributes.trace_id = payload_quote_id(&id, arena_alloc(arena, UUID_TEXT_SIZE + 2));
     if (json_present(headers))

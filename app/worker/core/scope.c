@@ -145,3 +145,10 @@ struct uuid scope_registry_key(struct slice text, const struct uuid *partition_i
         key.bytes[i] ^= digest.bytes[i];
     return key;
 }
+
+const struct caller *scope_caller(const struct request *r)
+{
+    static const struct caller without_authentication = {.roles = ROLE_ADMIN | ROLE_OPERATOR};
+    const struct caller *caller = request_identity(r);
+    return caller != NULL ? caller : &without_authentication;
+}

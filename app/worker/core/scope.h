@@ -1,6 +1,6 @@
-/* What a request may see: one tenant, and optionally only some of its queues. README.md explains
- * stored names and what a route must do. Every function accepts NULL for a request without a scope
- * (tenancy off and no queues claim). */
+/* What a request may see: one tenant, and optionally only some of its queues. ../access/README.md
+ * explains stored names and what a route must do. Every function accepts NULL for a request without
+ * a scope (tenancy off and no queues claim). */
 #ifndef WORKER_SCOPE_H
 #define WORKER_SCOPE_H
 
@@ -16,6 +16,9 @@ extern const struct uuid scope_default_tenant;
 void scope_attach(struct request *r, const struct uuid *tenant, const struct caller *caller);
 
 struct scope *scope_of(const struct request *r);
+
+/* The caller of an admitted request. It lives as long as the request. */
+const struct caller *scope_caller(const struct request *r);
 
 const struct uuid *scope_tenant(const struct scope *scope);
 

@@ -84,6 +84,9 @@ static inline bool worker_has_key(const struct worker *w)
 /* Contract 1, section 1.5. */
 enum { NAME_MAX_BYTES = 512, TRANSACTION_ID_MAX_BYTES = 1024 };
 
+/* Recorded for a request that was dropped because its client left. */
+enum { STATUS_CLIENT_LEFT = 499 };
+
 #define QUEUE_MODE_GROUP "__QUEUE_MODE__"
 
 /* Checks a queue, partition or group name: 1 to 512 bytes, UTF-8, no NUL. Returns 0, or the HTTP

@@ -3,12 +3,12 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
-#include "worker/core/key_guard.h"
-#include "worker/core/long_poll.h"
+#include "worker/access/key_guard.h"
 #include "worker/core/payload.h"
-#include "worker/core/wake.h"
 #include "worker/ephemeral/ephemeral.h"
 #include "worker/ephemeral/ephemeral_request.h"
+#include "worker/wait/long_poll.h"
+#include "worker/wait/wake.h"
 
 enum { EPHEMERAL_MAX_BATCH = 10000 };
 

@@ -2,8 +2,8 @@
 #include "wire/json_field.h"
 #include "wire/json_tree.h"
 #include "wire/uri.h"
-#include "worker/core/audit.h"
-#include "worker/core/report.h"
+#include "worker/access/audit.h"
+#include "worker/call/report.h"
 #include "worker/ephemeral/ephemeral.h"
 #include "worker/ephemeral/ephemeral_request.h"
 

@@ -2,10 +2,10 @@
 #include "worker/fetch/fetch.h"
 
 #include "wire/json_write.h"
-#include "worker/core/admission.h"
-#include "worker/core/answer_room.h"
-#include "worker/core/long_poll.h"
+#include "worker/admission/admission.h"
+#include "worker/admission/answer_room.h"
 #include "worker/core/payload.h"
+#include "worker/wait/long_poll.h"
 
 #include <inttypes.h>
 

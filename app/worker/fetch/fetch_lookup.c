@@ -1,6 +1,6 @@
 /* What a reader asks before it fetches: which partitions changed, and the offset at a time. */
 #include "wire/json_write.h"
-#include "worker/core/report.h"
+#include "worker/call/report.h"
 #include "worker/fetch/fetch.h"
 
 enum { CHANGED_MAX_PAGE = 1000 };

@@ -4,8 +4,8 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
-#include "worker/core/admin.h"
-#include "worker/core/group_commit.h"
+#include "worker/call/admin.h"
+#include "worker/batch/group_commit.h"
 #include "worker/kv/kv_audit.h"
 #include "worker/kv/kv_condition.h"
 

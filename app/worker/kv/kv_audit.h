@@ -2,7 +2,7 @@
 #ifndef WORKER_KV_AUDIT_H
 #define WORKER_KV_AUDIT_H
 
-#include "worker/core/audit.h"
+#include "worker/access/audit.h"
 #include "worker/kv/kv_ops.h"
 
 /* Opens a record for each of ops->deletions. `pg` is the call that will run them. */

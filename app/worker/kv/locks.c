@@ -3,9 +3,9 @@
 
 #include "wire/json_field.h"
 #include "wire/json_write.h"
-#include "worker/core/admission.h"
+#include "worker/admission/admission.h"
+#include "worker/call/report.h"
 #include "worker/core/refusal.h"
-#include "worker/core/report.h"
 
 #include <inttypes.h>
 

@@ -5,11 +5,11 @@
 #include "wire/input.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
-#include "worker/core/admin.h"
-#include "worker/core/audit.h"
+#include "worker/call/admin.h"
+#include "worker/access/audit.h"
 #include "worker/core/listing.h"
 #include "worker/core/payload.h"
-#include "worker/core/report.h"
+#include "worker/call/report.h"
 
 enum { DLQ_DEFAULT_LIMIT = 100 };
 

@@ -4,7 +4,7 @@
 #define WORKER_DLQ_H
 
 #include "store/store.h"
-#include "worker/core/admin.h"
+#include "worker/call/admin.h"
 #include "worker/core/route_call.h"
 
 /* The query parameters that select dead letters for listing, purge and replay; NULL-terminated. */

@@ -6,10 +6,10 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
-#include "worker/core/audit.h"
-#include "worker/core/key_guard.h"
-#include "worker/core/wake.h"
+#include "worker/access/audit.h"
+#include "worker/access/key_guard.h"
 #include "worker/push/push.h"
+#include "worker/wait/wake.h"
 
 enum { BULK_DEFAULT_LIMIT = 500, BULK_MAX_LIMIT = 1000 };
 

@@ -8,12 +8,12 @@
 #include "log/txn_hash.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
-#include "worker/core/admin.h"
-#include "worker/core/audit.h"
-#include "worker/core/cursor_move.h"
+#include "worker/call/admin.h"
+#include "worker/access/audit.h"
+#include "worker/call/cursor_move.h"
 #include "worker/core/dead_letter.h"
-#include "worker/core/gate.h"
-#include "worker/core/wake.h"
+#include "worker/access/gate.h"
+#include "worker/wait/wake.h"
 
 enum {
     SCAN_SEGMENTS = 5000, /* most segments that a search opens */

@@ -6,7 +6,7 @@
 #include "log/txn_hash.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
-#include "worker/core/admin.h"
+#include "worker/call/admin.h"
 #include "worker/core/listing.h"
 #include "worker/core/payload.h"
 

@@ -7,7 +7,7 @@
 #include "wire/input.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
-#include "worker/core/admin.h"
+#include "worker/call/admin.h"
 #include "worker/core/listing.h"
 #include "worker/messages/search_scan.h"
 

@@ -4,7 +4,7 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
-#include "worker/core/admin.h"
+#include "worker/call/admin.h"
 #include "worker/core/listing.h"
 
 enum {

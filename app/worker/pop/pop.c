@@ -2,8 +2,8 @@
 #include "worker/pop/pop.h"
 
 #include "shm/maintenance.h"
-#include "worker/core/admission.h"
-#include "worker/core/answer_room.h"
+#include "worker/admission/admission.h"
+#include "worker/admission/answer_room.h"
 #include "worker/pop/pop_exhausted.h"
 #include "worker/pop/pop_settle.h"
 

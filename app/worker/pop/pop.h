@@ -5,7 +5,7 @@
 
 #include "pg/result.h"
 #include "worker/core/route_call.h"
-#include "worker/core/waiters.h"
+#include "worker/wait/waiters.h"
 #include "worker/pop/pop_line.h"
 
 enum pop_state {

@@ -3,7 +3,7 @@
 #ifndef WORKER_POP_LINE_H
 #define WORKER_POP_LINE_H
 
-#include "worker/core/fuse.h"
+#include "worker/batch/fuse.h"
 
 struct pop_engine;
 TAILQ_HEAD(pop_calls, pop_call);

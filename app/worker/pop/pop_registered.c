@@ -2,7 +2,7 @@
 #include "worker/pop/pop_registered.h"
 
 #include "fcgi/request_input.h"
-#include "worker/core/admin.h"
+#include "worker/call/admin.h"
 
 #include <stdlib.h>
 

@@ -7,7 +7,7 @@
 #include "wire/json_write.h"
 #include "wire/timestamp.h"
 #include "wire/uri.h"
-#include "worker/core/admission.h"
+#include "worker/admission/admission.h"
 #include "worker/core/subscription.h"
 #include "worker/pop/pop_registered.h"
 

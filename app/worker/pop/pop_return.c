@@ -2,7 +2,7 @@
  * PostgreSQL was lost. Without this they would have to run out. */
 #include "worker/pop/pop.h"
 
-#include "worker/core/wake.h"
+#include "worker/wait/wake.h"
 
 #include <stdlib.h>
 

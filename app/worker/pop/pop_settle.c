@@ -3,7 +3,7 @@
 
 #include "base/logger.h"
 #include "wire/json_write.h"
-#include "worker/core/wake.h"
+#include "worker/wait/wake.h"
 
 /* Parameters: partitions, group, lease, and each batch's last offset and size. */
 PG_STATEMENT(return_statement, "settle_return", "select queen.log_pop_return_v1($1, $2, $3)",

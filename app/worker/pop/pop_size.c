@@ -1,7 +1,7 @@
 /* The limits on the bytes of pops. docs/operations.md states the memory that follows from them. */
 #include "worker/pop/pop_size.h"
 
-#include "worker/core/answer_room.h"
+#include "worker/admission/answer_room.h"
 
 enum {
     SIZE_STATEMENT = 16 << 20, /* of all answers of a statement, except in the large line */

@@ -3,7 +3,7 @@
 #include "worker/pop/pop.h"
 
 #include "worker/core/dead_letter.h"
-#include "worker/core/wake.h"
+#include "worker/wait/wake.h"
 
 #include <stdlib.h>
 

@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "wire/json_field.h"
 #include "wire/json_tree.h"
-#include "worker/core/admission.h"
+#include "worker/admission/admission.h"
 #include "worker/push/push_binary.h"
 #include "worker/push/push_spool.h"
 #include "worker/push/push_whole.h"

@@ -2,10 +2,10 @@
 #include "worker/push/push_binary.h"
 
 #include "wire/utf8.h"
-#include "worker/core/admission.h"
-#include "worker/core/gate.h"
+#include "worker/access/gate.h"
+#include "worker/admission/admission.h"
+#include "worker/admission/running.h"
 #include "worker/core/payload.h"
-#include "worker/core/running.h"
 
 /* What an item holds besides its payload and producer. A few bytes can unpack to very many items.
  */
@@ -122,7 +122,7 @@ static int body_admit(struct worker *w, struct request *r, const struct binary_b
     else if (!admission_expand(r, expansion.json))
         return PUSH_BINARY_WAITS;
     size_t item_bytes =
-        ITEM_BYTES + gate_caller(r)->subject_json.n + (body->counts_only ? 0 : RESULT_BYTES);
+        ITEM_BYTES + scope_caller(r)->subject_json.n + (body->counts_only ? 0 : RESULT_BYTES);
     return request_reserve(r, body->count * item_bytes + expansion.echoed) ? 0 : overloaded(err);
 }
 

@@ -4,7 +4,7 @@
 #include "base/logger.h"
 #include "pg/result.h"
 #include "pg/retry.h"
-#include "worker/core/wake.h"
+#include "worker/wait/wake.h"
 #include "worker/pop/pop.h"
 #include "worker/pop/pop_handover.h"
 #include "worker/push/push_originals.h"

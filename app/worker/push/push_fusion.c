@@ -4,8 +4,8 @@
 #include "worker/push/push_fusion.h"
 
 #include "shm/turn.h"
-#include "worker/core/fuse.h"
-#include "worker/core/wake.h"
+#include "worker/batch/fuse.h"
+#include "worker/wait/wake.h"
 #include "worker/push/push_spool.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #ifndef WORKER_PUSH_FUSION_H
 #define WORKER_PUSH_FUSION_H
 
-#include "worker/core/fuse.h"
+#include "worker/batch/fuse.h"
 #include "worker/push/push.h"
 
 /* A segment to be: the items that will be one log_segments row. */

@@ -3,8 +3,8 @@
 
 #include "shm/maintenance.h"
 #include "shm/spool_order.h"
-#include "worker/core/admission.h"
-#include "worker/core/key_guard.h"
+#include "worker/access/key_guard.h"
+#include "worker/admission/admission.h"
 
 enum { GATE_POLL_MS = 20 };
 

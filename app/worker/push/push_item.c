@@ -3,7 +3,7 @@
 #include "worker/push/push.h"
 
 #include "wire/json_field.h"
-#include "worker/core/key_guard.h"
+#include "worker/access/key_guard.h"
 #include "worker/core/payload.h"
 #include "worker/push/push_link.h"
 

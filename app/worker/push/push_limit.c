@@ -3,8 +3,8 @@
 
 #include "base/logger.h"
 #include "pg/retry.h"
-#include "worker/core/admission.h"
-#include "worker/core/running.h"
+#include "worker/admission/admission.h"
+#include "worker/admission/running.h"
 #include "worker/push/push.h"
 
 #include <stdlib.h>

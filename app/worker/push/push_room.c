@@ -3,7 +3,7 @@
 
 #include "pg/result.h"
 #include "wire/json_write.h"
-#include "worker/core/admission.h"
+#include "worker/admission/admission.h"
 #include "worker/core/queue_list.h"
 #include "worker/push/push.h"
 

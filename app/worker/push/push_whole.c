@@ -3,11 +3,11 @@
 
 #include "base/logger.h"
 #include "pg/result.h"
-#include "worker/core/wake.h"
 #include "worker/push/push_fusion.h"
 #include "worker/push/push_originals.h"
 #include "worker/push/push_spool.h"
 #include "worker/push/push_spool_limit.h"
+#include "worker/wait/wake.h"
 
 #include <stdio.h>
 #include <stdlib.h>

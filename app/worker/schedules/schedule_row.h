@@ -3,7 +3,7 @@
 #ifndef WORKER_SCHEDULE_ROW_H
 #define WORKER_SCHEDULE_ROW_H
 
-#include "worker/core/admin.h"
+#include "worker/call/admin.h"
 #include "worker/core/route_call.h"
 
 /* The columns that a statement selects from a function that returns rows of queen.schedules. */

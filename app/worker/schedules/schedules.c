@@ -6,7 +6,7 @@
 #include "wire/json_write.h"
 #include "wire/time_zone.h"
 #include "wire/uri.h"
-#include "worker/core/audit.h"
+#include "worker/access/audit.h"
 #include "worker/core/listing.h"
 #include "worker/schedules/schedule_row.h"
 

@@ -1,8 +1,8 @@
 /* GET /health and /status (contract 1, section 8). */
 #include "worker/status/health.h"
 
-#include "worker/core/admin.h"
-#include "worker/core/gate.h"
+#include "worker/call/admin.h"
+#include "worker/access/gate.h"
 
 #include "base/version.h"
 #include "pg/result.h"

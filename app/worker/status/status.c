@@ -3,7 +3,7 @@
 
 #include "wire/json_tree.h"
 #include "worker/control/maintenance.h"
-#include "worker/core/report.h"
+#include "worker/call/report.h"
 
 enum { STATUS_QUEUES_DEFAULT_LIMIT = 100 };
 

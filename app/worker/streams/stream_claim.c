@@ -1,5 +1,5 @@
 /* Lets a runner close the windows of quiet partitions: lists those with state, and leases them. */
-#include "worker/core/report.h"
+#include "worker/call/report.h"
 #include "worker/streams/streams.h"
 
 enum { PARTITIONS_PER_CALL = 1000, CLAIM_DEFAULT_S = 30, CLAIM_MAX_S = 86400 };

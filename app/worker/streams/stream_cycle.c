@@ -1,6 +1,6 @@
 /* POST /streams/v1/cycle: state, sink messages and the ack of a batch, all of it or nothing. */
-#include "worker/core/admission.h"
-#include "worker/core/key_guard.h"
+#include "worker/admission/admission.h"
+#include "worker/access/key_guard.h"
 #include "worker/streams/streams.h"
 
 #include "base/logger.h"
@@ -9,7 +9,7 @@
 #include "wire/json_write.h"
 #include "worker/ack/ack.h"
 #include "worker/core/observe.h"
-#include "worker/core/wake.h"
+#include "worker/wait/wake.h"
 #include "worker/streams/stream_sinks.h"
 
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 
 #include "pg/result.h"
 #include "wire/json_write.h"
-#include "worker/core/wake.h"
+#include "worker/wait/wake.h"
 #include "worker/streams/streams.h"
 
 int stream_sinks_parse(struct worker *w, struct json_value array, struct request *r,

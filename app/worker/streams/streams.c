@@ -2,8 +2,8 @@
 #include "worker/streams/streams.h"
 
 #include "wire/json_write.h"
-#include "worker/core/admin.h"
-#include "worker/core/audit.h"
+#include "worker/call/admin.h"
+#include "worker/access/audit.h"
 
 #include <stdlib.h>
 

@@ -7,9 +7,9 @@
 #include "wire/base64.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
-#include "worker/core/audit.h"
-#include "worker/core/gate.h"
-#include "worker/core/key_guard.h"
+#include "worker/access/audit.h"
+#include "worker/access/gate.h"
+#include "worker/access/key_guard.h"
 #include "worker/core/payload.h"
 
 #include <limits.h>

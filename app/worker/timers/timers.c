@@ -6,9 +6,9 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
-#include "worker/core/admin.h"
-#include "worker/core/admission.h"
-#include "worker/core/key_guard.h"
+#include "worker/call/admin.h"
+#include "worker/admission/admission.h"
+#include "worker/access/key_guard.h"
 #include "worker/core/payload.h"
 #include "worker/timers/timer_ops.h"
 

@@ -8,7 +8,7 @@
 #include "pg/result.h"
 #include "wire/hex.h"
 #include "worker/ack/ack_restore.h"
-#include "worker/core/admission.h"
+#include "worker/admission/admission.h"
 #include "worker/kv/kv_audit.h"
 #include "worker/push/push_binary.h"
 

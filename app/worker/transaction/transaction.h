@@ -4,7 +4,7 @@
 
 #include "shm/registry.h"
 #include "worker/ack/ack.h"
-#include "worker/core/group_commit.h"
+#include "worker/batch/group_commit.h"
 #include "worker/core/route_call.h"
 #include "worker/kv/kv_ops.h"
 #include "worker/push/push_link.h"

@@ -3,7 +3,7 @@
 
 #include "wire/json_field.h"
 #include "wire/json_write.h"
-#include "worker/core/audit.h"
+#include "worker/access/audit.h"
 #include "worker/core/subscription.h"
 
 enum { POSITIONS_MAX = 16384, METADATA_MAX_BYTES = 4096 };

@@ -4,7 +4,7 @@
 #include "wire/hex.h"
 #include "wire/json_write.h"
 #include "worker/core/observe.h"
-#include "worker/core/wake.h"
+#include "worker/wait/wake.h"
 #include "worker/kv/kv_audit.h"
 
 #include <stdio.h>

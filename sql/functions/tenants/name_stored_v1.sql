@@ -1,4 +1,4 @@
--- name_stored_v1: a tenant's name as stored. app/worker/core/README.md describes stored names.
+-- name_stored_v1: a tenant's name as stored. app/worker/access/README.md describes stored names.
 create or replace function queen.name_stored_v1(p_tenant text, p_name text)
 returns text
 language sql immutable

@@ -1,4 +1,4 @@
--- name_tenant_v1: the tenant of a stored name. app/worker/core/README.md describes stored names.
+-- name_tenant_v1: the tenant of a stored name. app/worker/access/README.md describes stored names.
 create or replace function queen.name_tenant_v1(p_stored text)
 returns text
 language sql immutable

@@ -1,7 +1,7 @@
 /* When a worker waits for more requests before it commits.
- * objects: worker/core/fuse */
+ * objects: worker/batch/fuse */
 #include "shm/layout.h"
-#include "worker/core/fuse.h"
+#include "worker/batch/fuse.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

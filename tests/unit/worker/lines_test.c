@@ -1,7 +1,7 @@
 /* Turns among lines, their length, and the number of requests that may run.
- * objects: worker/core/running */
-#include "worker/core/lines.c" /* NOLINT(bugprone-suspicious-include): a period ends without a clock */
-#include "worker/core/running.h"
+ * objects: worker/admission/running */
+#include "worker/admission/lines.c" /* NOLINT(bugprone-suspicious-include): a period ends without a clock */
+#include "worker/admission/running.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

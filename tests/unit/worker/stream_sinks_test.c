@@ -1,8 +1,8 @@
 /* What a committed stream cycle reports and tells the dedup index.
  * objects: worker/streams/stream_sinks worker/push/push_group */
-#include "worker/core/wake.h"
 #include "worker/streams/stream_sinks.h"
 #include "worker/streams/streams.h"
+#include "worker/wait/wake.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* CORS headers and preflight answers. */
-#include "worker/core/cors.h"
+#include "worker/access/cors.h"
 
 /* The entry of the list that allows the origin, or an empty slice. */
 static struct slice cors_match(const char *list, struct slice origin)

@@ -1,5 +1,5 @@
 /* Limits new answers by the bytes of those that the worker holds. */
-#include "worker/core/answer_room.h"
+#include "worker/admission/answer_room.h"
 
 enum {
     ANSWER_SMALL_BYTES = 64 << 10, /* written to nginx at once, so the worker does not hold it */

@@ -1,7 +1,7 @@
 /* Keeps the records of a request and writes their lines. */
-#include "worker/core/audit.h"
+#include "worker/access/audit.h"
 
-#include "worker/core/gate.h"
+#include "worker/access/gate.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -41,7 +41,7 @@ static void audit_write(const struct audit *audit, const char *outcome, int stat
         {"address", request_head(r)->address},
         /* Not "request_id": a search for that field finds the line that explains a failure. */
         {"request", request_head(r)->id},
-        {"subject", gate_caller(r)->subject},
+        {"subject", scope_caller(r)->subject},
     };
     enum { COMMON = sizeof common / sizeof *common };
     struct logger_field fields[COMMON + AUDIT_MAX_FIELDS];

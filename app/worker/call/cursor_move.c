@@ -1,5 +1,5 @@
 /* The counts in the answer of an action that moves a cursor. */
-#include "worker/core/cursor_move.h"
+#include "worker/call/cursor_move.h"
 
 #include "wire/uri.h"
 

@@ -1,5 +1,5 @@
 /* Decides which waiting requests form a group, and when it starts. */
-#include "worker/core/group_commit.h"
+#include "worker/batch/group_commit.h"
 
 #include "base/table.h"
 

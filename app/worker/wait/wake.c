@@ -1,12 +1,12 @@
 /* Wake-ups between workers, over one FIFO per worker; and one for the keeper, while other hosts
  * want to hear them. */
-#include "worker/core/wake.h"
+#include "worker/wait/wake.h"
 
 #include "base/clock.h"
 #include "shm/board.h"
 #include "shm/fifo.h"
 #include "shm/maintenance.h"
-#include "worker/core/waiters.h"
+#include "worker/wait/waiters.h"
 
 #include <errno.h>
 #include <limits.h>

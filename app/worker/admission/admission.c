@@ -1,12 +1,12 @@
 /* The life of a request's ticket: tenant limits, the line, running, the end. */
-#include "worker/core/admission.h"
+#include "worker/admission/admission.h"
 
 #include "base/clock.h"
 #include "shm/tenant_limits.h"
-#include "worker/core/answer_room.h"
-#include "worker/core/lines.h"
-#include "worker/core/running.h"
-#include "worker/core/shedding.h"
+#include "worker/admission/answer_room.h"
+#include "worker/admission/lines.h"
+#include "worker/admission/running.h"
+#include "worker/admission/shedding.h"
 
 /* Where the requests of one kind and size start. Large bodies have an entrance of their own, so
  * that small ones pass them. */

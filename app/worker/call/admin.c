@@ -1,9 +1,9 @@
 /* Calls that are one statement. */
-#include "worker/core/admin.h"
+#include "worker/call/admin.h"
 
 #include "base/logger.h"
 #include "wire/json_write.h"
-#include "worker/core/admission.h"
+#include "worker/admission/admission.h"
 
 void admin_call_init(struct admin_call *call, struct worker *w, struct request *r,
                      const struct pg_statement *statement,

@@ -1,5 +1,5 @@
 /* Refuses plain text for encrypted queues, and holds requests back until that can be decided. */
-#include "worker/core/key_guard.h"
+#include "worker/access/key_guard.h"
 
 #include "base/logger.h"
 #include "log/cipher.h"

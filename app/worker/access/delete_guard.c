@@ -1,5 +1,5 @@
 /* Tells the harmless parameters and body fields of a DELETE from possible filters. */
-#include "worker/core/delete_guard.h"
+#include "worker/access/delete_guard.h"
 
 #include "wire/json_field.h"
 #include "wire/uri.h"

@@ -1,5 +1,5 @@
 /* Whose turn it is, and how long a line may grow. */
-#include "worker/core/lines.h"
+#include "worker/admission/lines.h"
 
 #include <stdlib.h>
 

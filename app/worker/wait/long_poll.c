@@ -1,10 +1,10 @@
 /* Long polls wait in lines. Wake-ups reach the first poll of a line, and the next one runs when it
  * leaves. Every poll runs once more at its deadline. */
-#include "worker/core/long_poll.h"
+#include "worker/wait/long_poll.h"
 
 #include "shm/fifo.h"
-#include "worker/core/admission.h"
-#include "worker/core/waiters.h"
+#include "worker/admission/admission.h"
+#include "worker/wait/waiters.h"
 
 #include <stdlib.h>
 

@@ -3,7 +3,7 @@
 #ifndef WORKER_REPORT_H
 #define WORKER_REPORT_H
 
-#include "worker/core/admin.h"
+#include "worker/call/admin.h"
 
 enum { REPORT_ROWS = 10000 }; /* rows of a listing: the default where clients send no limit */
 

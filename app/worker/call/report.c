@@ -1,5 +1,5 @@
 /* Calls that PostgreSQL answers. */
-#include "worker/core/report.h"
+#include "worker/call/report.h"
 
 #include "wire/input.h"
 #include "wire/uri.h"

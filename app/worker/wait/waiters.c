@@ -1,5 +1,5 @@
 /* The index of waiters: a list for each queue that has any. */
-#include "worker/core/waiters.h"
+#include "worker/wait/waiters.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* Which tenant a request acts for, and which routes it may then call. */
-#include "worker/core/tenancy.h"
+#include "worker/access/tenancy.h"
 
 #include "auth/roles.h"
 #include "wire/json_tree.h"

@@ -1,5 +1,5 @@
 /* Joins the token cache, the keys and the JWKS into a decision about one request. */
-#include "worker/core/gate.h"
+#include "worker/access/gate.h"
 
 #include "auth/jwks.h"
 #include "auth/roles.h"
@@ -80,7 +80,7 @@ static bool gate_skips(const struct gate *gate, const struct request *r)
 
 bool gate_allows(const struct gate *gate, const struct request *r, enum access access)
 {
-    return gate == NULL || caller_may(gate_caller(r), access) || gate_skips(gate, r);
+    return gate == NULL || caller_may(scope_caller(r), access) || gate_skips(gate, r);
 }
 
 /* A newer key set could change the verdict. */
@@ -155,11 +155,4 @@ bool gate_start(struct worker *w, void (*passed)(struct request *r), struct err 
 bool gate_lacks_keys(const struct gate *gate)
 {
     return gate != NULL && gate->keys.count == 0;
-}
-
-const struct caller *gate_caller(const struct request *r)
-{
-    static const struct caller without_authentication = {.roles = ROLE_ADMIN | ROLE_OPERATOR};
-    const struct caller *caller = request_identity(r);
-    return caller != NULL ? caller : &without_authentication;
 }

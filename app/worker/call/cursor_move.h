@@ -2,7 +2,7 @@
 #ifndef WORKER_CURSOR_MOVE_H
 #define WORKER_CURSOR_MOVE_H
 
-#include "worker/core/admin.h"
+#include "worker/call/admin.h"
 
 /* Appends the members "skipped" and "redelivered", each after a comma. */
 void cursor_move_write(struct buf *body, int64_t skipped, int64_t redelivered);

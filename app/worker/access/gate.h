@@ -20,7 +20,4 @@ bool gate_allows(const struct gate *gate, const struct request *r, enum access a
 /* Whether tokens are required and this worker has no key to verify one. The gate may be NULL. */
 bool gate_lacks_keys(const struct gate *gate);
 
-/* The caller of an admitted request. It lives as long as the request. */
-const struct caller *gate_caller(const struct request *r);
-
 #endif

@@ -1,5 +1,5 @@
 /* Counts running requests against a limit that follows the throughput. */
-#include "worker/core/running.h"
+#include "worker/admission/running.h"
 
 /* Two of the largest bodies may run, so that one is read while the other commits. */
 enum { RUNNER_MAX_UNITS = RUNNING_MIN_LIMIT / 2 };

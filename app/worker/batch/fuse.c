@@ -1,5 +1,5 @@
 /* When a fused statement may start. */
-#include "worker/core/fuse.h"
+#include "worker/batch/fuse.h"
 
 #include "base/clock.h"
 #include "shm/turn.h"

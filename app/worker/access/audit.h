@@ -14,7 +14,7 @@
 #define WORKER_AUDIT_H
 
 #include "base/logger.h"
-#include "worker/core/admin.h"
+#include "worker/call/admin.h"
 
 /* One operation. It lives as long as its request, which may have several. */
 struct audit;
@@ -54,7 +54,7 @@ void audit_done(struct audit *audit, int64_t count);
 /* The change has committed, and a keeper will finish it and log its count. */
 void audit_continued(struct audit *audit);
 
-/* Logs the request's open records. The server calls this through observe_answer(). */
+/* Logs the request's open records. The server calls this with the answer. */
 void audit_answered(struct request *r, int status);
 
 #endif

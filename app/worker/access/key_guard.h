@@ -7,7 +7,7 @@
 #ifndef WORKER_KEY_GUARD_H
 #define WORKER_KEY_GUARD_H
 
-#include "worker/core/admin.h"
+#include "worker/call/admin.h"
 
 #define KEY_GUARD_TIMEOUT_TEXT "the database is not available"
 

@@ -3,7 +3,7 @@
 #ifndef WORKER_LONG_POLL_H
 #define WORKER_LONG_POLL_H
 
-#include "worker/core/admin.h"
+#include "worker/call/admin.h"
 
 /* Wake-ups can be lost, and an expiring lease sends none. */
 enum { LONG_POLL_FALLBACK_MS = 1000 };

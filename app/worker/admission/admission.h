@@ -3,10 +3,7 @@
 #ifndef WORKER_ADMISSION_H
 #define WORKER_ADMISSION_H
 
-#include "worker/core/work.h"
-
-/* Recorded for a request that was dropped because its client left. */
-enum { STATUS_CLIENT_LEFT = 499 };
+#include "worker/admission/work.h"
 
 /* After the lanes were made. dispatch() calls the handler of a request whose body has been read. */
 void admission_start(struct worker *w, void (*dispatch)(struct request *r));

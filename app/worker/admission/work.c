@@ -1,5 +1,5 @@
 /* The table of the kinds of work. */
-#include "worker/core/work.h"
+#include "worker/admission/work.h"
 
 #define LANE(name) offsetof(struct worker, name##_lane)
 

@@ -1,5 +1,5 @@
 /* The files by which workers tell nginx that a line is full. */
-#include "worker/core/shedding.h"
+#include "worker/admission/shedding.h"
 
 #include "base/clock.h"
 #include "base/table.h"
