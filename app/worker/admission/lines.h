@@ -13,8 +13,8 @@
 #ifndef WORKER_LINES_H
 #define WORKER_LINES_H
 
+#include "base/fair_queue.h"
 #include "base/loop.h"
-#include "base/table.h"
 
 enum {
     LINES_SPARE_PLACES = 64, /* shared among the lines: kept even if nothing starts */
@@ -26,9 +26,8 @@ enum {
 
 /* Embedded in a request. Private. */
 struct line_place {
-    struct line *line;
+    struct fair_entry entry;
     uint64_t since_ms;
-    TAILQ_ENTRY(line_place) link;
 };
 
 struct lines {
@@ -43,8 +42,7 @@ struct lines {
     void (*refuse)(struct line_place *place);
 
     /* Private. */
-    struct table by_key;
-    TAILQ_HEAD(, line) turns;
+    struct fair_queue queue;
     struct loop_task serve;
     struct loop_timer tick;
 };

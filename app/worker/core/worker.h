@@ -2,6 +2,7 @@
 #ifndef WORKER_WORKER_H
 #define WORKER_WORKER_H
 
+#include "base/fair_queue.h"
 #include "base/loop.h"
 #include "base/settings.h"
 #include "base/table.h"
@@ -52,8 +53,8 @@ struct worker {
     struct push_limiter *push_limiter, *transaction_limiter; /* for queues with maxSize */
     struct push_spool *spool;
     struct pop_engine *pop;
-    struct table waiters;    /* waiters.h */
-    struct table poll_lines; /* long_poll.c */
+    struct fair_queue waiters;    /* waiters.h */
+    struct fair_queue long_polls; /* long_poll.c */
     struct ack_pipe *ack;
     struct wake_out *wake;
     struct segment_packer *packer;

@@ -1,4 +1,4 @@
-/* Long polls wait in lines. Wake-ups reach the first poll of a line, and the next one runs when it
+/* Long polls wait in lists. Wake-ups reach the first poll of a list, and the next one runs when it
  * leaves. Every poll runs once more at its deadline. */
 #include "worker/wait/long_poll.h"
 
@@ -6,56 +6,50 @@
 #include "worker/admission/admission.h"
 #include "worker/wait/waiters.h"
 
-#include <stdlib.h>
-
 struct poll_watch {
     struct waiter waiter;
-    struct poll_line *line;
+    struct fair_list *list;
 };
 
-struct poll_line {
-    struct table_node node;
-    TAILQ_HEAD(, long_poll) polls; /* never empty */
+/* The polls with one key; never empty. */
+struct poll_list {
+    struct fair_list list;
     size_t watch_count;
     struct poll_watch watches[];
 };
 
 static void poll_wake(struct long_poll *poll);
 
-static void line_wake(struct waiter *waiter, uint64_t partition, uint64_t group)
+static void list_wake(struct waiter *waiter, uint64_t partition, uint64_t group)
 {
     struct long_poll *first =
-        TAILQ_FIRST(&TABLE_OWNER(waiter, struct poll_watch, waiter)->line->polls);
+        FAIR_FIRST(TABLE_OWNER(waiter, struct poll_watch, waiter)->list, struct long_poll);
     /* The end of a group's lease concerns only pops. */
     if (group == 0 && (first->partition == 0 || wake_covers(partition, first->partition)))
         poll_wake(first);
 }
 
-static struct poll_line *line_get(struct worker *w, uint64_t key, const uint64_t *queues,
-                                  size_t count)
+static struct fair_list *list_open(struct worker *w, uint64_t key, const uint64_t *queues,
+                                   size_t count)
 {
-    struct table_node *node = table_find(&w->poll_lines, key, NULL);
-    if (node != NULL)
-        return TABLE_OWNER(node, struct poll_line, node);
-    struct poll_line *line = mem_zalloc(sizeof *line + count * sizeof *line->watches);
-    TAILQ_INIT(&line->polls);
-    table_insert(&w->poll_lines, &line->node, key);
-    for (size_t i = 0; i < count; i++) {
+    struct poll_list *polls = (struct poll_list *)fair_open(
+        &w->long_polls, key, sizeof *polls + count * sizeof *polls->watches);
+    for (size_t i = 0; i < count && polls->list.length == 0; i++) {
         if (i > 0 && queues[i] == queues[i - 1])
             continue;
-        struct poll_watch *watch = &line->watches[line->watch_count++];
-        *watch = (struct poll_watch){.waiter.wake = line_wake, .line = line};
+        struct poll_watch *watch = &polls->watches[polls->watch_count++];
+        *watch = (struct poll_watch){.waiter.wake = list_wake, .list = &polls->list};
         waiter_add(w, &watch->waiter, queues[i]);
     }
-    return line;
+    return &polls->list;
 }
 
-static void line_free(struct worker *w, struct poll_line *line)
+static void list_close(struct worker *w, struct fair_list *list)
 {
-    for (size_t i = 0; i < line->watch_count; i++)
-        waiter_remove(w, &line->watches[i].waiter);
-    table_remove(&w->poll_lines, &line->node);
-    free(line);
+    struct poll_list *polls = (struct poll_list *)list;
+    for (size_t i = 0; i < polls->watch_count; i++)
+        waiter_remove(w, &polls->watches[i].waiter);
+    fair_close(&w->long_polls, list);
 }
 
 static void poll_schedule(struct long_poll *poll, uint64_t at_ms)
@@ -74,18 +68,18 @@ static void poll_wake(struct long_poll *poll)
 static void poll_leave(struct long_poll *poll)
 {
     struct worker *w = poll->call.w;
-    struct poll_line *line = poll->line;
-    if (line == NULL)
+    struct fair_list *list = poll->entry.list;
+    if (list == NULL)
         return;
-    poll->line = NULL;
-    bool was_first = TAILQ_FIRST(&line->polls) == poll;
+    bool was_first = FAIR_FIRST(list, struct long_poll) == poll;
     loop_timer_cancel(w->loop, &poll->timer);
     atomic_fetch_sub(&w->slot.counters->pop_parked, 1);
-    TAILQ_REMOVE(&line->polls, poll, link);
-    if (TAILQ_EMPTY(&line->polls))
-        line_free(w, line);
+    fair_remove(&poll->entry);
+    poll->entry.list = NULL;
+    if (list->length == 0)
+        list_close(w, list);
     else if (was_first)
-        poll_wake(TAILQ_FIRST(&line->polls));
+        poll_wake(FAIR_FIRST(list, struct long_poll));
 }
 
 static void poll_gone(struct request *r)
@@ -164,10 +158,9 @@ void long_poll_run(struct long_poll *poll, int64_t wait_ms, const uint64_t *queu
         request_set_state(poll->call.r, poll);
         /* Counted before the first run: other processes wake only workers with parked polls. */
         atomic_fetch_add(&w->slot.counters->pop_parked, 1);
-        poll->line = line_get(w, poll->key, queues, count);
-        TAILQ_INSERT_TAIL(&poll->line->polls, poll, link);
+        fair_append(list_open(w, poll->key, queues, count), &poll->entry);
     }
-    if (poll->line == NULL || TAILQ_FIRST(&poll->line->polls) == poll)
+    if (poll->entry.list == NULL || FAIR_FIRST(poll->entry.list, struct long_poll) == poll)
         poll_submit(poll);
     else
         poll_park(poll, poll->until_ms);

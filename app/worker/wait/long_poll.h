@@ -26,8 +26,7 @@ struct long_poll {
     bool last;          /* this run must answer */
 
     /* Private. */
-    struct poll_line *line;
-    TAILQ_ENTRY(long_poll) link;
+    struct fair_entry entry; /* its list is NULL unless it waits */
     struct loop_timer timer;
     uint64_t until_ms, ran_ms;
     bool running, woken;

@@ -11,8 +11,7 @@ struct waiter {
     void (*wake)(struct waiter *waiter, uint64_t partition, uint64_t group);
 
     /* Private. */
-    struct waiter_list *list;
-    TAILQ_ENTRY(waiter) link;
+    struct fair_entry entry;
 };
 
 /* With queue 0, the waiter hears of every queue. */
@@ -25,7 +24,7 @@ void waiter_yield(struct waiter *waiter);
 struct waiter *waiter_first(const struct worker *w, uint64_t queue);
 static inline struct waiter *waiter_next(const struct waiter *waiter)
 {
-    return TAILQ_NEXT(waiter, link);
+    return FAIR_NEXT(waiter, struct waiter);
 }
 
 /* Takes hashes, or 0 for any. Other processes are told by wake.h. */

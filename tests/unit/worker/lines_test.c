@@ -73,8 +73,8 @@ static int close_lines(void **state)
     lines_stir(&lines);
     if (lines.serve.queued)
         lines.serve.run(&lines.serve);
-    assert_int_equal(lines.by_key.count, 0);
-    table_free(&lines.by_key);
+    assert_int_equal(lines.queue.by_key.count, 0);
+    table_free(&lines.queue.by_key);
     loop_free(lines.loop);
     return 0;
 }
@@ -144,7 +144,7 @@ static void a_line_keeps_what_it_started_in_a_period(void **state)
 /* Ends the period of the only line. Arrivals find it full in so many eighths of that period. */
 static void end_period(unsigned eighths)
 {
-    struct line *line = TAILQ_FIRST(&lines.turns);
+    struct line *line = FAIR_FIRST_LIST(&lines.queue, struct line);
     line->full_parts = (1u << eighths) - 1;
     loop_timer_cancel(lines.loop, &line->period);
     line->period.fire(&line->period);
