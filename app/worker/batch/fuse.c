@@ -35,6 +35,14 @@ void fuse_ask(struct fuse *f)
         loop_timer_set(f->w->loop, &f->overlap_timer, next > soon ? next : soon);
 }
 
+bool fuse_is_due(struct fuse *f)
+{
+    if (f->in_flight == 0 || loop_now_ms(f->w->loop) >= f->fired_at_ms + FUSE_OVERLAP_MS)
+        return true;
+    fuse_ask(f);
+    return false;
+}
+
 bool fuse_may_fire(struct fuse *f)
 {
     if (!pg_lane_has_idle(*f->lane))
@@ -43,10 +51,7 @@ bool fuse_may_fire(struct fuse *f)
         loop_timer_set(f->w->loop, &f->overlap_timer, f->gather_until_us / 1000 + 1);
         return false;
     }
-    if (f->in_flight == 0 || loop_now_ms(f->w->loop) >= f->fired_at_ms + FUSE_OVERLAP_MS)
-        return true;
-    fuse_ask(f);
-    return false;
+    return fuse_is_due(f);
 }
 
 void fuse_fired(struct fuse *f)

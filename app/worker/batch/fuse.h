@@ -25,6 +25,8 @@ void fuse_init(struct fuse *f, struct worker *w, struct pg_lane **lane, struct l
 
 /* False: not now; the task is queued again when it may. */
 MUST_CHECK bool fuse_may_fire(struct fuse *f);
+/* The same for a statement that may wait in its lane. It needs no `lane`. */
+MUST_CHECK bool fuse_is_due(struct fuse *f);
 /* Something is left to be sent: the task is queued when the next statement may start. */
 void fuse_ask(struct fuse *f);
 void fuse_fired(struct fuse *f);

@@ -5,7 +5,7 @@
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/call/admin.h"
-#include "worker/batch/group_commit.h"
+#include "worker/batch/batcher.h"
 #include "worker/kv/kv_audit.h"
 #include "worker/kv/kv_condition.h"
 
@@ -29,23 +29,23 @@ enum { LIST_ROWS, LIST_TRUNCATED, LIST_LAST_KEY, LIST_BYTES };
 struct kv_call {
     struct admin_call admin;
     struct kv_ops ops;
-    struct group_member member;
+    struct batch_member member;
     bool single;   /* one key in the path: the answer is the result itself */
     int64_t limit; /* of a listing, as are these: */
     bool keys_only, include_expired;
 };
 
-/* Calls that write, merged into one for a shared commit. In the group's arena. */
+/* Calls that write, merged into one for a shared commit. In the batch's arena. */
 struct kv_merged {
     struct pg_call pg;
-    struct group *group;
+    struct batch *batch;
     struct kv_ops ops;
 };
 
-static void kv_run_alone(struct group_member *member);
-static void kv_run_group(struct group *group);
-static struct group_commit kv_commits = {
-    .run_alone = kv_run_alone, .run_group = kv_run_group, .max_kv_count = KV_MAX_OPS};
+static void kv_run_alone(struct batch_member *member);
+static void kv_run_batch(struct batch *batch);
+static struct batcher kv_batcher = {
+    .run = kv_run_batch, .run_alone = kv_run_alone, .max_kv_count = KV_MAX_OPS};
 
 static struct kv_call *kv_call_of(struct admin_call *call)
 {
@@ -55,7 +55,7 @@ static struct kv_call *kv_call_of(struct admin_call *call)
 static void kv_fail(struct admin_call *call, const struct pg_outcome *outcome)
 {
     struct refusal refusal;
-    group_commit_ended(&kv_commits, &kv_call_of(call)->member);
+    batch_member_end(&kv_call_of(call)->member, BATCH_DONE);
     if (storage_failed(call->w, call->r, &call->pg, outcome))
         return;
     refusal_from_outcome(&refusal, "kv", outcome, call->pg.unsettled);
@@ -207,14 +207,14 @@ static bool kv_is_lost(const PGresult *r)
 
 static int kv_call_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
-    group_commit_ended(&kv_commits, &kv_call_of(call)->member);
+    batch_member_end(&kv_call_of(call)->member, BATCH_DONE);
     if (kv_is_lost(r))
         return kv_render_lost(call, r, body);
     kv_render_results(kv_call_of(call), r, 0, body);
     return 200;
 }
 
-static void kv_run_alone(struct group_member *member)
+static void kv_run_alone(struct batch_member *member)
 {
     admin_call_start(&TABLE_OWNER(member, struct kv_call, member)->admin);
 }
@@ -225,7 +225,7 @@ static void kv_merged_build(struct pg_job *job, struct pg_params *params)
 }
 
 /* The member whose precondition was lost. */
-static const struct group_member *kv_culprit(const struct group *group, const PGresult *r)
+static const struct batch_member *kv_culprit(const struct batch *batch, const PGresult *r)
 {
     struct json_value lost, index;
     const struct json_field fields[] = {{"index", &index}};
@@ -233,20 +233,20 @@ static const struct group_member *kv_culprit(const struct group *group, const PG
     int64_t at;
     bool named = json_validate(pg_get_bytes(r, 0, CALL_RESULT), &lost, &err) &&
                  json_pick(lost, fields, 1, &err) && json_int64(index, &at);
-    return named ? group_member_of_kv(group, (size_t)at) : NULL;
+    return named ? batch_member_of_kv(batch, (size_t)at) : NULL;
 }
 
 static void kv_merged_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     const struct kv_merged *merged = TABLE_OWNER(job, struct kv_merged, pg.job);
-    struct group *group = merged->group;
+    struct batch *batch = merged->batch;
     bool done = outcome->status == PG_DONE;
     if (done ? kv_is_lost(outcome->result) : !merged->pg.unsettled) {
-        group_dissolve(group, done ? kv_culprit(group, outcome->result) : NULL);
+        batch_end(batch, BATCH_SPLIT, done ? kv_culprit(batch, outcome->result) : NULL);
         return;
     }
-    for (size_t i = 0, row = 0; i < group->count; i++) {
-        struct kv_call *call = TABLE_OWNER(group->members[i], struct kv_call, member);
+    for (size_t i = 0, row = 0; i < batch->count; i++) {
+        struct kv_call *call = TABLE_OWNER(batch->members[i], struct kv_call, member);
         if (done) {
             struct buf body = {0};
             kv_render_results(call, outcome->result, (int)row, &body);
@@ -257,18 +257,18 @@ static void kv_merged_done(struct pg_job *job, const struct pg_outcome *outcome)
             kv_fail(&call->admin, outcome);
         }
     }
-    group_free(group);
+    batch_end(batch, BATCH_DONE, NULL);
 }
 
-static void kv_run_group(struct group *group)
+static void kv_run_batch(struct batch *batch)
 {
-    const struct kv_ops *parts[GROUP_MAX_MEMBERS];
-    for (size_t i = 0; i < group->count; i++)
-        parts[i] = &TABLE_OWNER(group->members[i], struct kv_call, member)->ops;
-    struct kv_merged *merged = arena_alloc(&group->arena, sizeof *merged);
-    merged->group = group;
-    merged->ops = kv_ops_merge(parts, group->count, &group->arena);
-    group_call_init(group, &merged->pg);
+    const struct kv_ops *parts[BATCH_MAX_MEMBERS];
+    for (size_t i = 0; i < batch->count; i++)
+        parts[i] = &TABLE_OWNER(batch->members[i], struct kv_call, member)->ops;
+    struct kv_merged *merged = arena_alloc(&batch->arena, sizeof *merged);
+    merged->batch = batch;
+    merged->ops = kv_ops_merge(parts, batch->count, &batch->arena);
+    batch_call_init(batch, &merged->pg);
     pg_call_run(&merged->pg, &call_statement, kv_merged_build, kv_merged_done);
 }
 
@@ -288,13 +288,13 @@ static void kv_call_start(struct worker *w, struct request *r, struct json_value
     call->single = single;
     call->admin.pg.once = call->ops.writes;
     WORKER_COUNT(w, kv_operations, call->ops.count);
-    call->member = (struct group_member){.call = &call->admin.pg,
+    call->member = (struct batch_member){.call = &call->admin.pg,
                                          .marks = call->ops.marks,
                                          .mark_count = call->ops.count,
                                          .bytes = request_body(r).n,
                                          .kv_count = call->ops.count};
     if (call->ops.writes && !call->ops.unmarked)
-        group_commit_add(&kv_commits, w->loop, &call->member);
+        batcher_add(&kv_batcher, w, &call->member);
     else
         admin_call_start(&call->admin);
 }

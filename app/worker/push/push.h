@@ -6,7 +6,7 @@
 #include "wire/json.h"
 #include "worker/core/route_call.h"
 #include "worker/push/push_gate.h"
-#include "worker/push/push_limit.h"
+#include "worker/push/push_room.h"
 
 enum push_status {
     PUSH_PENDING,
@@ -39,7 +39,6 @@ struct push_request {
     struct push_group *groups;
     size_t group_count;
     struct push_gate gate;
-    struct push_limit limit;
     struct push_refusal refusal; /* the answer, unless a part of the request is stored */
     bool turned_back; /* SQL has told the fusion that a queue has a limit: items are left pending */
     bool spools;      /* its items go to the spool */
@@ -83,6 +82,12 @@ MUST_CHECK bool push_items_lack_key(struct worker *w, struct request *r,
 
 /* Answers a request whose items are all settled, or that has none. */
 void push_answer(struct push_request *push);
+
+/* The same hash for items with the same id and partition: a mark for the batcher. */
+static inline uint64_t push_item_mark(const struct push_item *item)
+{
+    return table_hash(item->partition, item->message.transaction_id);
+}
 
 /* Sets the leader of every item that repeats an earlier one's id and partition. */
 void push_items_mark_repeats(struct arena *arena, struct push_item *items, size_t count);

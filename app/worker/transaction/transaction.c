@@ -25,22 +25,14 @@ enum { READ_MAX = 16 }; /* dead letters at a time: each brings its segment */
 static void run(struct transaction *t);
 static void read_dead_letters(struct transaction *t);
 
-static void run_alone(struct group_member *member)
+static void run_alone(struct batch_member *member)
 {
     run(transaction_of_member(member));
 }
 
-static struct group_commit commits = {
-    .run_alone = run_alone, .run_group = transaction_group_run, .max_kv_count = TXN_MAX_KV_OPS};
-
-/* A full or blocked queue must not dissolve the groups of transactions that have no limit. */
-static struct group_commit limited_commits = {
-    .run_alone = run_alone, .run_group = transaction_group_run, .max_kv_count = TXN_MAX_KV_OPS};
-
-static struct group_commit *commits_of(const struct transaction *t)
-{
-    return t->limited ? &limited_commits : &commits;
-}
+/* Transactions with a limit have their own, so that a full queue does not split these batches. */
+static struct batcher batcher = {
+    .run = transaction_batch_run, .run_alone = run_alone, .max_kv_count = TXN_MAX_KV_OPS};
 
 /* An acked whole batch that this host delivered: SQL may take it by position. */
 static void recognise(struct transaction *t, struct txn_cursor *c)
@@ -199,8 +191,7 @@ static void group_pushes(struct transaction *t)
     t->limit.demand.group_count = t->group_count;
 }
 
-/* The refusal may be recorded under the request id, so the next try needs a new one. */
-static void renew_id(struct transaction *t)
+void transaction_renew_id(struct transaction *t)
 {
     t->id = uuid_v7();
     t->pg.unsettled = false;
@@ -208,21 +199,45 @@ static void renew_id(struct transaction *t)
 
 static void run_without_duplicates(struct transaction *t)
 {
-    renew_id(t);
+    transaction_renew_id(t);
     group_pushes(t);
     run(t);
+}
+
+static void limit_enter(struct transaction *t, bool held)
+{
+    struct uuid *acked = arena_zarray(request_arena(t->r), t->cursor_count, sizeof *acked);
+    for (size_t i = 0; i < t->cursor_count; i++)
+        acked[i] = t->cursors[i]->partition_id;
+    t->limited = true;
+    t->limit.demand.acked = acked;
+    t->limit.demand.acked_count = t->cursor_count;
+    t->limit.r = t->r;
+    t->limit.member.held = held;
+    push_limit_enter(t->w->transaction_limiter, &t->limit);
+}
+
+/* Its queue is full or blocked. A second run is in no batch, and this worker may not have known of
+ * the limit. */
+static void run_later(struct transaction *t, enum batch_end end)
+{
+    if (end == BATCH_HELD)
+        transaction_renew_id(t);
+    if (!batch_member_end(&t->limit.member, t->limited ? end : BATCH_DONE) || !t->limited)
+        limit_enter(t, end == BATCH_HELD);
 }
 
 static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
     const PGresult *r = outcome->result;
-    enum push_limit_end end = transaction_limit_end(t, outcome);
-    group_commit_ended(commits_of(t), &t->member);
+    enum batch_end end = transaction_limit_end(t, outcome);
     t->pg.job.impatient = false;
-    transaction_limit_ended(t, end);
-    if (end != LIMIT_SETTLED)
+    if (end != BATCH_DONE) {
+        run_later(t, end);
         return;
+    }
+    batch_member_end(&t->limit.member, BATCH_DONE);
     if (outcome->status != PG_DONE) {
         failed(t, outcome);
         return;
@@ -249,25 +264,6 @@ static void run(struct transaction *t)
     pg_call_run(&t->pg, &transaction_statement, transaction_build, run_done);
 }
 
-static void run_together(struct transaction *t)
-{
-    if (transaction_group_prepare(t))
-        group_commit_add(commits_of(t), t->w->loop, &t->member);
-    else
-        run(t);
-}
-
-static void limited_run(struct push_limit *const *members, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        struct transaction *t = TABLE_OWNER(members[i], struct transaction, limit);
-        if (count > 1)
-            run_together(t);
-        else
-            run(t);
-    }
-}
-
 static void limited_refuse(struct push_limit *limit, const struct push_refusal *refusal)
 {
     push_refusal_answer(refusal, limit->r);
@@ -275,40 +271,20 @@ static void limited_refuse(struct push_limit *limit, const struct push_refusal *
 
 void transaction_limiter_start(struct worker *w)
 {
-    static const struct push_limit_kind kind = {.run = limited_run, .refuse = limited_refuse};
+    static const struct push_limit_kind kind = {.run = transaction_batch_run,
+                                                .run_alone = run_alone,
+                                                .max_kv_count = TXN_MAX_KV_OPS,
+                                                .refuse = limited_refuse};
     w->transaction_limiter = push_limiter_new(w, w->transaction_lane, &kind);
 }
 
-static void limit_prepare(struct transaction *t)
-{
-    struct uuid *acked = arena_zarray(request_arena(t->r), t->cursor_count, sizeof *acked);
-    for (size_t i = 0; i < t->cursor_count; i++)
-        acked[i] = t->cursors[i]->partition_id;
-    t->limited = true;
-    t->limit.demand.acked = acked;
-    t->limit.demand.acked_count = t->cursor_count;
-    t->limit.r = t->r;
-    t->limit.deadline_ms = t->pg.job.deadline_ms;
-}
-
-enum push_limit_end transaction_limit_end(const struct transaction *t,
-                                          const struct pg_outcome *outcome)
+enum batch_end transaction_limit_end(const struct transaction *t, const struct pg_outcome *outcome)
 {
     const PGresult *r = outcome->result;
     if (outcome->status != PG_DONE)
-        return t->pg.job.impatient && push_limit_is_blocked(&t->pg, outcome) ? LIMIT_BLOCKED
-                                                                             : LIMIT_SETTLED;
+        return t->pg.job.impatient && batch_is_blocked(&t->pg, outcome) ? BATCH_BLOCKED : BATCH_DONE;
     bool full = pg_is_null(r, 0, TXN_OUTCOME) && slice_is(pg_get_bytes(r, 0, TXN_STATE), "QT007");
-    return full ? LIMIT_NO_ROOM : LIMIT_SETTLED;
-}
-
-void transaction_limit_ended(struct transaction *t, enum push_limit_end end)
-{
-    if (end == LIMIT_NO_ROOM)
-        renew_id(t);
-    if (end == LIMIT_NO_ROOM && !t->limited) /* the worker's list lacks the queue */
-        limit_prepare(t);
-    push_limit_ended(t->w->transaction_limiter, &t->limit, end);
+    return full ? BATCH_HELD : BATCH_DONE;
 }
 
 static void gate_done(struct push_gate *gate, enum push_gate_result result)
@@ -317,14 +293,13 @@ static void gate_done(struct push_gate *gate, enum push_gate_result result)
     if (push_items_lack_key(t->w, t->r, t->pushes, t->push_count) ||
         timer_ops_lack_key(t->w, t->r, &t->timers))
         return;
-    if (result == GATE_TIMEOUT) {
+    transaction_member_init(t);
+    if (result == GATE_TIMEOUT)
         failed(t, &(struct pg_outcome){.status = PG_NOT_SENT, .text = GATE_TIMEOUT_TEXT});
-    } else if (push_room_limited(t->w, &t->limit.demand) != NULL) {
-        limit_prepare(t);
-        push_limit_enter(t->w->transaction_limiter, &t->limit);
-    } else {
-        run_together(t);
-    }
+    else if (push_room_limited(t->w, &t->limit.demand) != NULL)
+        limit_enter(t, false);
+    else
+        batcher_add(&batcher, t->w, &t->limit.member);
 }
 
 /* A transaction with an ack or a lease is a step of consuming, which happens for each message. */

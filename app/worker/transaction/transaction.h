@@ -4,9 +4,9 @@
 
 #include "shm/registry.h"
 #include "worker/ack/ack.h"
-#include "worker/batch/group_commit.h"
 #include "worker/core/route_call.h"
 #include "worker/kv/kv_ops.h"
+#include "worker/push/push_limit.h"
 #include "worker/push/push_link.h"
 #include "worker/timers/timer_ops.h"
 
@@ -85,10 +85,9 @@ struct transaction {
     } hopeless;
 
     bool limited; /* it is known to push to a queue with maxSize, and has `limit` filled */
-    struct push_limit limit;
-    struct group_member member;
+    struct push_limit limit; /* its member serves without a limit too */
     /* Set in a merged transaction, which borrows the first member's request for its arena. */
-    struct group *group;
+    struct batch *batch;
     struct push_gate gate;
     struct pg_call pg;
     struct txn_dead_letter *dead_letters;
@@ -96,9 +95,9 @@ struct transaction {
     size_t dead_read; /* those from here on are being read */
 };
 
-static inline struct transaction *transaction_of_member(struct group_member *member)
+static inline struct transaction *transaction_of_member(struct batch_member *member)
 {
-    return TABLE_OWNER(member, struct transaction, member);
+    return TABLE_OWNER(member, struct transaction, limit.member);
 }
 
 /* Whether SQL has to find and check the named leases, because its acks alone do not fence it. */
@@ -129,15 +128,15 @@ void transaction_build(struct pg_job *job, struct pg_params *params);
 
 /* After the transaction lane exists. */
 void transaction_limiter_start(struct worker *w);
-/* What a try of a transaction, merged or not, means for its line. Unless that is LIMIT_SETTLED, the
- * try has stored nothing, and the transaction goes to transaction_limit_ended() for another. */
-enum push_limit_end transaction_limit_end(const struct transaction *t,
-                                          const struct pg_outcome *outcome);
-void transaction_limit_ended(struct transaction *t, enum push_limit_end end);
+/* What a try of a transaction, merged or not, means for its limits. Unless that is BATCH_DONE, the
+ * try has stored nothing. */
+enum batch_end transaction_limit_end(const struct transaction *t, const struct pg_outcome *outcome);
+/* After a refusal, which may be recorded under the request id. */
+void transaction_renew_id(struct transaction *t);
 
-/* Fills t->member. False if the transaction has to run alone. */
-MUST_CHECK bool transaction_group_prepare(struct transaction *t);
-void transaction_group_run(struct group *group);
+/* Fills t->limit.member. */
+void transaction_member_init(struct transaction *t);
+void transaction_batch_run(struct batch *batch);
 
 /* For a refusal of duplicates, with its detail: if all are links, marks them and returns true. */
 MUST_CHECK bool transaction_skip_duplicate_links(struct transaction *t, struct slice detail);

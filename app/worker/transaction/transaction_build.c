@@ -114,10 +114,10 @@ static void build_lease_partitions(const struct transaction *t, struct pg_params
 /* Each member of a merged transaction is exempt only through its own acks. */
 static void build_limits(const struct transaction *t, struct pg_params *params)
 {
-    const struct push_demand *demands[GROUP_MAX_MEMBERS] = {&t->limit.demand};
-    size_t count = !t->limited ? 0 : t->group != NULL ? t->group->count : 1;
-    for (size_t i = 0; i < count && t->group != NULL; i++)
-        demands[i] = &transaction_of_member(t->group->members[i])->limit.demand;
+    const struct push_demand *demands[BATCH_MAX_MEMBERS] = {&t->limit.demand};
+    size_t count = !t->limited ? 0 : t->batch != NULL ? t->batch->count : 1;
+    for (size_t i = 0; i < count && t->batch != NULL; i++)
+        demands[i] = &transaction_of_member(t->batch->members[i])->limit.demand;
     push_room_bind(demands, count, params);
 }
 

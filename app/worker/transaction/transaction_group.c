@@ -27,21 +27,25 @@ static bool transaction_can_merge(const struct transaction *t)
            !transaction_seeks_leases(t);
 }
 
-static void transaction_mark(struct transaction *t)
+void transaction_member_init(struct transaction *t)
 {
     size_t count = t->kv.count + t->timers.count + t->push_count + t->cursor_count;
+    if (!transaction_can_merge(t)) {
+        t->limit.member = (struct batch_member){.call = &t->pg, .alone = true};
+        return;
+    }
     uint64_t *mark = arena_zarray(request_arena(t->r), count, sizeof *mark);
-    t->member = (struct group_member){.call = &t->pg,
-                                      .marks = mark,
-                                      .mark_count = count,
-                                      .bytes = request_reserved(t->r),
-                                      .kv_count = t->kv.count};
+    t->limit.member = (struct batch_member){.call = &t->pg,
+                                            .marks = mark,
+                                            .mark_count = count,
+                                            .bytes = request_reserved(t->r),
+                                            .kv_count = t->kv.count};
     for (size_t i = 0; i < t->kv.count; i++)
         *mark++ = t->kv.marks[i];
     for (size_t i = 0; i < t->timers.count; i++)
         *mark++ = table_hash(t->timers.list[i].queue, t->timers.list[i].key);
     for (size_t i = 0; i < t->push_count; i++)
-        *mark++ = table_hash(t->pushes[i].partition, t->pushes[i].message.transaction_id);
+        *mark++ = push_item_mark(&t->pushes[i]);
     for (size_t i = 0; i < t->cursor_count; i++) {
         const struct uuid *id = &t->cursors[i]->partition_id;
         *mark++ = table_hash((struct slice){(const char *)id->bytes, sizeof id->bytes},
@@ -56,54 +60,54 @@ static void merged_add(struct transaction *merged, const struct transaction *t)
     for (size_t i = 0; i < t->push_count; i++)
         merged->pushes[merged->push_count++] = t->pushes[i];
     for (size_t i = 0; i < t->cursor_count; i++) {
-        struct txn_cursor *c = arena_alloc(&merged->group->arena, sizeof *c);
+        struct txn_cursor *c = arena_alloc(&merged->batch->arena, sizeof *c);
         *c = *t->cursors[i];
         c->lease = cursor_lease(t, c);
         merged->cursors[merged->cursor_count++] = c;
     }
 }
 
-static struct transaction *merged_new(struct group *group)
+static struct transaction *merged_new(struct batch *batch)
 {
-    struct arena *arena = &group->arena;
-    const struct kv_ops *kv[GROUP_MAX_MEMBERS];
+    struct arena *arena = &batch->arena;
+    const struct kv_ops *kv[BATCH_MAX_MEMBERS];
     size_t timers = 0, pushes = 0, cursors = 0;
-    for (size_t i = 0; i < group->count; i++) {
-        const struct transaction *t = transaction_of_member(group->members[i]);
+    for (size_t i = 0; i < batch->count; i++) {
+        const struct transaction *t = transaction_of_member(batch->members[i]);
         kv[i] = &t->kv;
         timers += t->timers.count;
         pushes += t->push_count;
         cursors += t->cursor_count;
     }
-    const struct transaction *first = transaction_of_member(group->members[0]);
+    const struct transaction *first = transaction_of_member(batch->members[0]);
     struct transaction *merged = arena_alloc(arena, sizeof *merged);
     *merged = (struct transaction){
-        .w = first->w, .r = first->r, .id = uuid_v7(), .limited = first->limited, .group = group};
-    merged->kv = kv_ops_merge(kv, group->count, arena);
+        .w = first->w, .r = first->r, .id = uuid_v7(), .limited = first->limited, .batch = batch};
+    merged->kv = kv_ops_merge(kv, batch->count, arena);
     merged->timers.list = arena_zarray(arena, timers, sizeof(struct timer_op));
     merged->pushes = arena_zarray(arena, pushes, sizeof(struct push_item));
     merged->cursors = arena_zarray(arena, cursors, sizeof(struct txn_cursor *));
-    for (size_t i = 0; i < group->count; i++)
-        merged_add(merged, transaction_of_member(group->members[i]));
+    for (size_t i = 0; i < batch->count; i++)
+        merged_add(merged, transaction_of_member(batch->members[i]));
     merged->groups = push_items_group(arena, merged->pushes, pushes, &merged->group_count);
     return merged;
 }
 
-/* The member that sent the group's push, or else cursor, number `index`. */
-static const struct group_member *member_of(const struct group *group, bool push, size_t index)
+/* The member that sent the batch's push, or else cursor, number `index`. */
+static const struct batch_member *member_of(const struct batch *batch, bool push, size_t index)
 {
-    for (size_t i = 0; i < group->count; i++) {
-        const struct transaction *t = transaction_of_member(group->members[i]);
+    for (size_t i = 0; i < batch->count; i++) {
+        const struct transaction *t = transaction_of_member(batch->members[i]);
         size_t count = push ? t->push_count : t->cursor_count;
         if (index < count)
-            return group->members[i];
+            return batch->members[i];
         index -= count;
     }
     return NULL;
 }
 
 /* The member that the detail of a refusal points to, or NULL. */
-static const struct group_member *merged_culprit(const struct transaction *merged,
+static const struct batch_member *merged_culprit(const struct transaction *merged,
                                                  struct slice detail)
 {
     struct json_value whole, ack, push, index;
@@ -113,15 +117,15 @@ static const struct group_member *merged_culprit(const struct transaction *merge
     if (!json_validate(detail, &whole, &err) || !json_pick(whole, fields, 3, &err))
         return NULL;
     if (json_int64(ack, &at))
-        return member_of(merged->group, false, (size_t)at);
+        return member_of(merged->batch, false, (size_t)at);
     if (!json_int64(index, &at))
         return NULL;
     if (!json_int64(push, &segment))
-        return group_member_of_kv(merged->group, (size_t)at);
+        return batch_member_of_kv(merged->batch, (size_t)at);
     if ((size_t)segment >= merged->group_count || (size_t)at >= merged->groups[segment].count)
         return NULL;
     const struct push_item *item = merged->groups[segment].items[at];
-    return member_of(merged->group, true, (size_t)(item - merged->pushes));
+    return member_of(merged->batch, true, (size_t)(item - merged->pushes));
 }
 
 static void merged_done(struct pg_job *job, const struct pg_outcome *outcome);
@@ -137,45 +141,34 @@ static void merged_restored(struct pg_call *call, const struct pg_outcome *failu
 static void merged_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct transaction *merged = TABLE_OWNER(job, struct transaction, pg.job);
-    struct group *group = merged->group;
+    struct batch *batch = merged->batch;
     const PGresult *r = outcome->result;
-    enum push_limit_end end =
-        merged->limited ? transaction_limit_end(merged, outcome) : LIMIT_SETTLED;
-    for (size_t i = group->count; i-- > 0;)
-        transaction_limit_ended(transaction_of_member(group->members[i]), end);
-    if (end != LIMIT_SETTLED) {
-        for (size_t i = 0; i < group->count; i++)
-            group->members[i]->call->merged = NULL; /* they outlive the group */
-        group_free(group);
+    enum batch_end end = merged->limited ? transaction_limit_end(merged, outcome) : BATCH_DONE;
+    if (end != BATCH_DONE) {
+        for (size_t i = 0; i < batch->count && end == BATCH_HELD; i++)
+            transaction_renew_id(transaction_of_member(batch->members[i]));
+        batch_end(batch, end, NULL);
     } else if (outcome->status == PG_DONE && !pg_is_null(r, 0, TXN_OUTCOME)) {
         transaction_committed(merged, pg_get_bytes(r, 0, TXN_OUTCOME));
-        group_free(group);
+        batch_end(batch, BATCH_DONE, NULL);
     } else if (outcome->status == PG_DONE && slice_is(pg_get_bytes(r, 0, TXN_STATE), "QT006")) {
         ack_restore_start(merged->w, merged->r, &merged->pg, pg_get_bytes(r, 0, TXN_DETAIL),
                           merged_restored);
     } else if (outcome->status == PG_DONE) {
         /* A refused retry is recorded, so an earlier try can no longer commit. */
-        group_dissolve(group, merged_culprit(merged, pg_get_bytes(r, 0, TXN_DETAIL)));
+        batch_end(batch, BATCH_SPLIT, merged_culprit(merged, pg_get_bytes(r, 0, TXN_DETAIL)));
     } else if (!merged->pg.unsettled) {
-        group_dissolve(group, NULL);
+        batch_end(batch, BATCH_SPLIT, NULL);
     } else {
-        for (size_t i = 0; i < group->count; i++)
-            transaction_answer_unknown(transaction_of_member(group->members[i]));
-        group_free(group);
+        for (size_t i = 0; i < batch->count; i++)
+            transaction_answer_unknown(transaction_of_member(batch->members[i]));
+        batch_end(batch, BATCH_DONE, NULL);
     }
 }
 
-void transaction_group_run(struct group *group)
+void transaction_batch_run(struct batch *batch)
 {
-    struct transaction *merged = merged_new(group);
-    group_call_init(group, &merged->pg);
+    struct transaction *merged = merged_new(batch);
+    batch_call_init(batch, &merged->pg);
     pg_call_run(&merged->pg, &transaction_statement, transaction_build, merged_done);
-}
-
-bool transaction_group_prepare(struct transaction *t)
-{
-    if (!transaction_can_merge(t))
-        return false;
-    transaction_mark(t);
-    return true;
 }

@@ -443,10 +443,10 @@ void transaction_committed(struct transaction *t, struct slice outcome)
     note_pushes(t, pushes);
     timer_ops_tell_keeper(t->w, &t->timers);
     struct committed c = {json_iterate(kv), json_iterate(timers), json_iterate(acks)};
-    if (t->group == NULL) {
+    if (t->batch == NULL) {
         answer_committed(t, &c);
         return;
     }
-    for (size_t i = 0; i < t->group->count; i++)
-        answer_committed(transaction_of_member(t->group->members[i]), &c);
+    for (size_t i = 0; i < t->batch->count; i++)
+        answer_committed(transaction_of_member(t->batch->members[i]), &c);
 }
