@@ -17,7 +17,7 @@
 #include "worker/wait/wake.h"
 #include "worker/pop/pop.h"
 #include "worker/push/push.h"
-#include "worker/push/push_fusion.h"
+#include "worker/push/push_dispatch.h"
 #include "worker/push/push_spool.h"
 #include "worker/push/push_whole.h"
 #include "worker/routes.h"
@@ -184,14 +184,14 @@ static bool worker_start(struct worker_process *p, struct err *err)
         return false;
     if (!shm_attach(s, &w->shm, err) || !slot_claim(w->shm, SLOT_WORKER, &w->slot, err))
         return false;
-    const struct wake_callbacks on_wake = {pop_answer_parked, push_fusion_turn};
+    const struct wake_callbacks on_wake = {pop_answer_parked, push_dispatch_soon};
     pop_engine_start(w);
-    push_fusion_start(w);
+    push_dispatch_start(w);
     if (!ack_pipe_start(w, err) || !wake_start(w, on_wake, err) || !push_spool_start(w, err))
         return false;
     session_use_queue_defaults(s);
     unsigned lock_ms = worker_lock_timeout_ms(s);
-    w->push_lane = worker_lane(w, "push", s->push_connections, PUSH_LOCK_MS, push_fusion_lane_idle);
+    w->push_lane = worker_lane(w, "push", s->push_connections, PUSH_LOCK_MS, push_dispatch_lane_idle);
     w->pop_lane = worker_lane(w, "pop", s->pop_connections, 0, pop_lane_idle);
     w->ack_lane = worker_lane(w, "ack", s->ack_connections, lock_ms, NULL);
     w->admin_lane = worker_lane(w, "admin", s->admin_connections, lock_ms, NULL);

@@ -150,6 +150,7 @@ void push_handle(const struct route_call *c)
     struct push_request *push = arena_zarray(request_arena(r), 1, sizeof *push);
     push->w = w;
     push->r = r;
+    push->again = push_whole_add;
     push->deadline_ms = admission_deadline_ms(r);
     if (!admission_dispatched_before(r))
         WORKER_COUNT(w, push_requests, 1);

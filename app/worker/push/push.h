@@ -1,4 +1,9 @@
-/* Pushes: what one request asked for, and the fusion of many requests into few transactions. */
+/* Pushes. A request flows one way, and the files do not call each other in a circle:
+ *
+ *   parse    push.c, with push_item.c, push_binary.c and push_gate.c
+ *   gather   push_fusion.c by partition, or push_limit.c for queues with maxSize
+ *   store    push_flush.c or push_whole.c, or push_spool.c while PostgreSQL is away
+ *   answer   push_answer.c */
 #ifndef WORKER_PUSH_H
 #define WORKER_PUSH_H
 
@@ -41,6 +46,7 @@ struct push_request {
     struct push_gate gate;
     struct push_refusal refusal; /* the answer, unless a part of the request is stored */
     bool turned_back; /* SQL has told the fusion that a queue has a limit: items are left pending */
+    void (*again)(struct push_request *push); /* stores those items */
     bool spools;      /* its items go to the spool */
     bool counts_only; /* the answer has no result for each item */
     bool maintenance; /* all of it went to the spool */
@@ -127,10 +133,8 @@ struct store_segment *push_groups_segments(struct arena *arena, const struct pus
 void push_fusion_add(struct worker *w, const struct push_group *group);
 
 /* Settles an item; answers the request when it was the last one. PUSH_PENDING turns the item back:
- * the request goes to push_whole_add() in place of the answer. */
+ * the request goes to its `again` in place of the answer. */
 void push_item_settle(struct push_item *item, enum push_status status);
-
-void push_fusion_start(struct worker *w);
 
 /* Route handlers. */
 void push_handle(const struct route_call *c);

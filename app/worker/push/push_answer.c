@@ -3,7 +3,6 @@
 
 #include "wire/json_write.h"
 #include "worker/core/observe.h"
-#include "worker/push/push_whole.h"
 
 static void push_write_item(struct buf *out, size_t index, const struct push_item *item,
                             const char *failure)
@@ -104,7 +103,7 @@ void push_item_settle(struct push_item *item, enum push_status status)
         return;
     if (push->turned_back) {
         push->turned_back = false;
-        push_whole_add(push);
+        push->again(push);
     } else {
         push_answer(push);
     }

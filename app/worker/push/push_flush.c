@@ -1,5 +1,5 @@
 /* One push transaction: parameters, verdicts, duplicates, retries. */
-#include "worker/push/push_fusion.h"
+#include "worker/push/push_flush.h"
 
 #include "base/logger.h"
 #include "pg/result.h"
@@ -40,7 +40,7 @@ static void push_flush_free(struct push_flush *flush)
 {
     if (flush->lost != NULL)
         pop_handover_return(flush->lost);
-    fuse_ended(push_fuse(flush->w));
+    fuse_ended(&flush->w->push->fuse);
     free(flush);
 }
 
@@ -94,7 +94,7 @@ struct push_flush *push_flush_new(struct worker *w, bool known)
     flush->job.build = push_flush_build;
     flush->job.done = push_flush_done;
     flush->retry_timer.fire = push_flush_retry;
-    fuse_fired(push_fuse(w));
+    fuse_fired(&w->push->fuse);
     return flush;
 }
 
@@ -132,16 +132,6 @@ void push_flush_submit(struct push_flush *flush)
             flush->deadline_ms = flush->segments[i]->deadline_ms;
     flush->job.deadline_ms = flush->deadline_ms;
     pg_lane_submit(flush->w->push_lane, &flush->job);
-}
-
-struct store_segment push_segment_view(const struct push_segment *s)
-{
-    return (struct store_segment){.queue = s->partition->queue,
-                                  .partition = s->partition->partition,
-                                  .list = s->items,
-                                  .count = s->count,
-                                  .message = push_items_message,
-                                  .vouch = s->vouch};
 }
 
 static void push_flush_build(struct pg_job *job, struct pg_params *params)
@@ -284,9 +274,10 @@ static void push_flush_verdicts(struct push_flush *flush, const PGresult *r)
     for (size_t i = 0; i < count; i++)
         for (size_t k = 0; k < stored[i]->count; k++)
             requests += stored[i]->items[k] == stored[i]->items[k]->request->items;
-    fuse_gather(push_fuse(w), FUSE_PUSH, requests);
+    fuse_gather(&w->push->fuse, FUSE_PUSH, requests);
     push_flush_free(flush);
-    push_fusion_fire(w); /* PostgreSQL works on the next flush while these are answered */
+    /* PostgreSQL works on the next flush while these are answered. */
+    w->push->fire_task.run(&w->push->fire_task);
     if (handover != NULL)
         pop_handover_end(handover, r);
     for (size_t i = 0; i < count; i++) {

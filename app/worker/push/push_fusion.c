@@ -4,38 +4,16 @@
 #include "worker/push/push_fusion.h"
 
 #include "shm/turn.h"
-#include "worker/batch/fuse.h"
-#include "worker/wait/wake.h"
 #include "worker/push/push_spool.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 enum {
-    FLUSH_FULL_BYTES = 128 * 1024,      /* waiting: larger flushes save nothing more */
-    FLUSH_MAX_BYTES = 16 * 1024 * 1024, /* frames of one transaction; one segment may be larger */
-    SEGMENT_FUSE_BYTES = 1024 * 1024,   /* a segment this big takes no further request's items */
-    CONTESTED_MS = 100,                 /* see push_fusion_contested() */
+    SEGMENT_FUSE_BYTES = 1024 * 1024, /* a segment this big takes no further request's items */
+    CONTESTED_MS = 100,               /* see push_fusion_contested() */
     EXPIRY_CHECK_MS = 250,
-    TURN_PATIENCE_MS = 50, /* for another worker; then PostgreSQL's locks decide */
-    TURN_YIELD_MS = 1,     /* for the next worker to take its turn */
-    /* Requests share a deadline only with those that came within: what waits behind a lock for
-     * long must neither hurry those that come later, nor wait as long as they may. */
-    PATIENCE_SPREAD_MS = 1000,
-};
-
-struct push_fusion {
-    struct worker *w;
-    struct table partitions; /* struct push_partition, those with something waiting or in flight */
-    TAILQ_HEAD(push_partitions, push_partition) ready; /* something waiting, nothing in flight */
-    struct push_partition *last_small; /* behind it, those of bulk requests; NULL: all are */
-    struct loop_task fire_task;
-    struct fuse fuse;
-    uint64_t contested_until_ms;
-    size_t waiting_bytes;           /* frames of all waiting segments */
-    struct loop_timer turn_timer;   /* armed while another worker has a partition's turn */
-    uint64_t waiting_slots;         /* workers to be told that a turn has ended */
-    struct loop_timer expiry_timer; /* armed while anything is ready: the database may be away */
+    TURN_YIELD_MS = 1, /* for the next worker to take its turn */
 };
 
 struct push_partition_key {
@@ -223,8 +201,7 @@ static void push_partition_done(struct push_fusion *fusion, struct push_partitio
     free(p);
 }
 
-/* The partition's flight is over; when other workers wait for the turn, one of them is next. */
-static void push_turn_end(struct worker *w, struct push_partition *p)
+void push_turn_end(struct worker *w, struct push_partition *p)
 {
     uint64_t others = turn_end(w->shm, p->node.hash, &w->slot);
     p->in_flight = false;
@@ -257,127 +234,25 @@ void push_fusion_contested(struct worker *w)
     fuse_shared(&w->push->fuse);
 }
 
-static bool push_segment_is_known(struct worker *w, struct push_segment *s)
+struct store_segment push_segment_view(const struct push_segment *s)
 {
-    if (s->search || !w->settings.dedup_cache || loop_now_ms(w->loop) < w->push->contested_until_ms)
-        return false;
-    struct store_segment view = push_segment_view(s);
-    s->vouch = store_vouch(push_store(w), &view);
-    return s->vouch.from <= s->vouch.upto;
+    return (struct store_segment){.queue = s->partition->queue,
+                                  .partition = s->partition->partition,
+                                  .list = s->items,
+                                  .count = s->count,
+                                  .message = push_items_message,
+                                  .vouch = s->vouch};
 }
 
-static void push_partition_take(struct push_fusion *fusion, struct push_partition *p,
-                                struct push_flush *flush)
+struct push_segment *push_partition_take(struct push_fusion *fusion, struct push_partition *p)
 {
     struct push_segment *s = TAILQ_FIRST(&p->waiting);
     TAILQ_REMOVE(&p->waiting, s, link);
     push_partition_unready(fusion, p);
     p->in_flight = true;
     p->blocked_ms = 0;
-    flush->bytes += s->bytes;
     fusion->waiting_bytes -= s->bytes;
-    flush->segments[flush->count++] = s;
-}
-
-/* Workers that push to one partition take turns. */
-static bool push_turn_begin(struct push_fusion *fusion, struct push_partition *p)
-{
-    struct worker *w = fusion->w;
-    uint64_t now = loop_now_ms(w->loop), again = now + TURN_PATIENCE_MS;
-    if (now < p->yields_ms)
-        again = p->yields_ms;
-    else if (turn_begin(w->shm, p->node.hash, &w->slot))
-        return true;
-    if (p->blocked_ms == 0)
-        p->blocked_ms = now;
-    if (now - p->blocked_ms >= TURN_PATIENCE_MS) {
-        turn_seize(w->shm, p->node.hash, &w->slot);
-        return true;
-    }
-    if (!loop_timer_armed(&fusion->turn_timer) || fusion->turn_timer.at_ms > again)
-        loop_timer_set(w->loop, &fusion->turn_timer, again);
-    return false;
-}
-
-static void push_tell_waiting(struct push_fusion *fusion)
-{
-    if (fusion->waiting_slots != 0)
-        wake_turn(fusion->w, fusion->waiting_slots);
-    fusion->waiting_slots = 0;
-}
-
-/* Small pushes gather while a flush is in flight; large ones make the next one meanwhile. */
-static bool push_may_fire(struct push_fusion *fusion)
-{
-    return (fusion->waiting_bytes >= FLUSH_FULL_BYTES && pg_lane_has_idle(fusion->w->push_lane)) ||
-           fuse_may_fire(&fusion->fuse);
-}
-
-void push_fusion_fire(struct worker *w)
-{
-    struct push_fusion *fusion = w->push;
-    struct push_flush *flushes[2] = {NULL, NULL}; /* by push_flush.known */
-    struct push_partition *p = TAILQ_FIRST(&fusion->ready), *next;
-    bool room[2] = {true, true};
-    push_tell_waiting(fusion);
-    if (p == NULL || !push_may_fire(fusion))
-        return;
-    uint64_t deadline_ms = TAILQ_FIRST(&p->waiting)->deadline_ms;
-    bool others = false;
-    for (; p != NULL && room[0] && room[1]; p = next) {
-        next = TAILQ_NEXT(p, link);
-        struct push_segment *s = TAILQ_FIRST(&p->waiting);
-        if (s->deadline_ms > deadline_ms + PATIENCE_SPREAD_MS ||
-            deadline_ms > s->deadline_ms + PATIENCE_SPREAD_MS) {
-            others = true;
-            continue;
-        }
-        if (!push_turn_begin(fusion, p))
-            continue;
-        bool known = push_segment_is_known(w, s);
-        if (flushes[known] == NULL)
-            flushes[known] = push_flush_new(w, known);
-        struct push_flush *flush = flushes[known];
-        room[known] = flush->count < FLUSH_MAX_SEGMENTS &&
-                      (flush->count == 0 || flush->bytes + s->bytes <= FLUSH_MAX_BYTES);
-        if (room[known])
-            push_partition_take(fusion, p, flush);
-        else
-            push_turn_end(w, p);
-    }
-    for (int known = 0; known < 2; known++)
-        if (flushes[known] != NULL)
-            push_flush_submit(flushes[known]);
-    if (others)
-        fuse_ask(&fusion->fuse);
-    pg_lane_dispatch(w->push_lane);
-}
-
-void push_fusion_turn(struct worker *w)
-{
-    loop_task_queue(w->loop, &w->push->fire_task);
-}
-
-static void push_turn(struct loop_timer *timer)
-{
-    push_fusion_fire(TABLE_OWNER(timer, struct push_fusion, turn_timer)->w);
-}
-
-static void push_fire(struct loop_task *task)
-{
-    push_fusion_fire(TABLE_OWNER(task, struct push_fusion, fire_task)->w);
-}
-
-struct fuse *push_fuse(struct worker *w)
-{
-    return &w->push->fuse;
-}
-
-void push_fusion_lane_idle(void *owner)
-{
-    struct worker *w = owner;
-    if (!TAILQ_EMPTY(&w->push->ready))
-        loop_task_queue(w->loop, &w->push->fire_task);
+    return s;
 }
 
 bool push_outage(const struct worker *w, uint64_t since_ms)
@@ -426,10 +301,8 @@ void push_fusion_start(struct worker *w)
     fusion->w = w;
     fusion->partitions.equal = push_partition_equal;
     TAILQ_INIT(&fusion->ready);
-    fusion->fire_task.run = push_fire;
     fuse_init(&fusion->fuse, w, &w->push_lane, &fusion->fire_task);
     fusion->expiry_timer.fire = push_expire;
-    fusion->turn_timer.fire = push_turn;
     w->push = fusion;
 }
 

@@ -1,4 +1,4 @@
-/* Inside of push fusion: partitions, their waiting segments, flushes. */
+/* Inside of push fusion: partitions and their waiting segments. */
 #ifndef WORKER_PUSH_FUSION_H
 #define WORKER_PUSH_FUSION_H
 
@@ -37,36 +37,34 @@ struct push_partition {
 
 enum {
     FLUSH_MAX_SEGMENTS = 256,
-    PUSH_LOCK_MS = 1000, /* a flush waits so long for a partition that others have locked */
+    /* Requests share a deadline only with those that came within: what waits behind a lock for
+     * long must neither hurry those that come later, nor wait as long as they may. */
+    PATIENCE_SPREAD_MS = 1000,
 };
 
-/* One transaction. */
-struct push_flush {
-    struct pg_job job;
+struct push_fusion {
     struct worker *w;
-    /* Every partition is known by its id, and none of the hashes occurs in it: log_allocate_v1
-     * stores them as they are. Otherwise log_push_multi_v1 looks. */
-    bool known;
-    struct pop_handover *lost;     /* leases of an earlier try, which may have committed; or NULL */
-    struct pop_handover *handover; /* only if known: calls that wait for its segments; or NULL */
-    struct uuid request_id;        /* the same over all retries (contract 1, section 7) */
-    bool retry;                    /* an earlier try may have committed */
-    uint64_t deadline_ms;          /* the earliest of its segments' */
-    struct loop_timer retry_timer;
-    unsigned tries; /* pg_retry_ms() */
-    size_t count, bytes;
-    struct push_segment *segments[FLUSH_MAX_SEGMENTS];
+    struct table partitions; /* struct push_partition, those with something waiting or in flight */
+    TAILQ_HEAD(push_partitions, push_partition) ready; /* something waiting, nothing in flight */
+    struct push_partition *last_small; /* behind it, those of bulk requests; NULL: all are */
+    struct loop_task fire_task;        /* sends the next flush; see push_dispatch.c */
+    struct fuse fuse;                  /* counts the flushes under way */
+    uint64_t contested_until_ms;
+    size_t waiting_bytes;           /* frames of all waiting segments */
+    struct loop_timer turn_timer;   /* armed while another worker has a partition's turn */
+    uint64_t waiting_slots;         /* workers to be told that a turn has ended */
+    struct loop_timer expiry_timer; /* armed while anything is ready: the database may be away */
 };
 
-struct push_flush *push_flush_new(struct worker *w, bool known);
-void push_flush_submit(struct push_flush *flush);
+/* Makes w->push, but for the functions of its fire_task and turn_timer. */
+void push_fusion_start(struct worker *w);
 
+/* Takes a ready partition's oldest segment for a flush. */
+struct push_segment *push_partition_take(struct push_fusion *fusion, struct push_partition *p);
+/* The partition's flight is over; when other workers wait for the turn, one of them is next. */
+void push_turn_end(struct worker *w, struct push_partition *p);
 /* The segment's transaction has been decided: lets the partition's next segment go. */
 void push_segment_landed(struct worker *w, struct push_segment *s);
-/* Sends the oldest ready segments, now. */
-void push_fusion_fire(struct worker *w);
-/* Another worker's turn has ended. */
-void push_fusion_turn(struct worker *w);
 /* Others are writing to the same partitions. For a moment, flushes skip the attempt without a
  * search, which would be turned down. */
 void push_fusion_contested(struct worker *w);
@@ -82,13 +80,8 @@ void push_segment_free(struct push_segment *s);
 /* Its items and vouch for the store; valid while it belongs to its partition. */
 struct store_segment push_segment_view(const struct push_segment *s);
 
-/* Counts the flushes under way. */
-struct fuse *push_fuse(struct worker *w);
 /* The database is away, and has been for long enough to spool what came at since_ms and was not
  * sent. */
 MUST_CHECK bool push_outage(const struct worker *w, uint64_t since_ms);
-
-/* The push lane has a free connection. */
-void push_fusion_lane_idle(void *worker);
 
 #endif

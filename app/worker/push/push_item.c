@@ -7,26 +7,6 @@
 #include "worker/core/payload.h"
 #include "worker/push/push_link.h"
 
-int push_item_address(struct request *r, struct push_item *item, struct err *err)
-{
-    int status = scope_queue(scope_of(r), "queue", &item->queue, err);
-    return status != 0 ? status : name_check("partition", item->partition, err);
-}
-
-bool push_item_identify(struct arena *arena, struct push_item *item, struct err *err)
-{
-    if (item->message.transaction_id.n == 0) {
-        char *text = arena_alloc(arena, UUID_TEXT_SIZE);
-        uuid_format(&item->message.id, text);
-        item->message.transaction_id = (struct slice){text, UUID_TEXT_SIZE};
-    }
-    item->message.hash = txn_hash_of(item->message.transaction_id);
-    if (item->message.transaction_id.n > TRANSACTION_ID_MAX_BYTES)
-        return err_set(err, "transactionId has %zu bytes, the limit is %d",
-                       item->message.transaction_id.n, TRANSACTION_ID_MAX_BYTES);
-    return true;
-}
-
 bool push_items_lack_key(struct worker *w, struct request *r, const struct push_item *items,
                          size_t count)
 {

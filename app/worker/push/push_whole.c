@@ -3,7 +3,7 @@
 
 #include "base/logger.h"
 #include "pg/result.h"
-#include "worker/push/push_fusion.h"
+#include "worker/push/push_dispatch.h"
 #include "worker/push/push_limit.h"
 #include "worker/push/push_originals.h"
 #include "worker/push/push_spool.h"
@@ -246,7 +246,7 @@ static void whole_done(struct pg_job *job, const struct pg_outcome *outcome)
 void push_whole_start(struct worker *w)
 {
     static const struct push_limit_kind kind = {
-        .run = whole_run, .refuse = whole_refuse, .give_way = push_fusion_fire, .spools = true};
+        .run = whole_run, .refuse = whole_refuse, .give_way = push_dispatch, .spools = true};
     w->push_limiter = push_limiter_new(w, w->push_lane, &kind);
 }
 

@@ -1,0 +1,29 @@
+/* The statement that stores the segments of many partitions. */
+#ifndef WORKER_PUSH_FLUSH_H
+#define WORKER_PUSH_FLUSH_H
+
+#include "worker/push/push_fusion.h"
+
+/* One transaction. */
+struct push_flush {
+    struct pg_job job;
+    struct worker *w;
+    /* Every partition is known by its id, and none of the hashes occurs in it: log_allocate_v1
+     * stores them as they are. Otherwise log_push_multi_v1 looks. */
+    bool known;
+    struct pop_handover *lost;     /* leases of an earlier try, which may have committed; or NULL */
+    struct pop_handover *handover; /* only if known: calls that wait for its segments; or NULL */
+    struct uuid request_id;        /* the same over all retries */
+    bool retry;                    /* an earlier try may have committed */
+    uint64_t deadline_ms;          /* the earliest of its segments' */
+    struct loop_timer retry_timer;
+    unsigned tries; /* pg_retry_ms() */
+    size_t count, bytes;
+    struct push_segment *segments[FLUSH_MAX_SEGMENTS];
+};
+
+struct push_flush *push_flush_new(struct worker *w, bool known);
+/* The flush settles or returns its segments, and frees itself. */
+void push_flush_submit(struct push_flush *flush);
+
+#endif
