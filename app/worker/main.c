@@ -15,7 +15,7 @@
 #include "worker/core/queue_list.h"
 #include "worker/wait/waiters.h"
 #include "worker/wait/wake.h"
-#include "worker/pop/pop.h"
+#include "worker/pop/pop_engine.h"
 #include "worker/push/push.h"
 #include "worker/push/push_fusion.h"
 #include "worker/push/push_spool.h"

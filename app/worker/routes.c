@@ -28,7 +28,7 @@
 #include "worker/messages/messages.h"
 #include "worker/messages/search.h"
 #include "worker/messages/traces.h"
-#include "worker/pop/pop.h"
+#include "worker/pop/pop_request.h"
 #include "worker/push/push.h"
 #include "worker/schedules/schedules.h"
 #include "worker/status/health.h"

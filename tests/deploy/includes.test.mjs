@@ -5,6 +5,8 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
+import { assertNoCycle } from './lib/cycles.mjs';
+
 const app = fileURLToPath(new URL('../../app', import.meta.url));
 
 /** Maps each folder to the other folders that its files include. */
@@ -20,20 +22,12 @@ function includeGraph(folder = '.', graph = new Map()) {
   return graph.set(folder, used);
 }
 
-function assertNoCycle(graph, path) {
-  for (const next of graph.get(path.at(-1)) ?? []) {
-    assert.ok(!path.includes(next), `include cycle: ${[...path, next].join(' -> ')}`);
-    assertNoCycle(graph, [...path, next]);
-  }
-}
-
 test('there is no include cycle between folders', () => {
-  const graph = includeGraph();
-  for (const folder of graph.keys()) assertNoCycle(graph, [folder]);
+  assertNoCycle(includeGraph());
 });
 
 test('an include of a feature by the core is reported', () => {
   const graph = includeGraph();
   graph.get('worker/core').add('worker/pop');
-  assert.throws(() => assertNoCycle(graph, ['worker/pop']), /worker\/core -> worker\/pop/);
+  assert.throws(() => assertNoCycle(graph, ['worker/pop']), /cycle: .*worker\/core -> worker\/pop/);
 });

@@ -6,7 +6,7 @@
 #include "worker/call/admin.h"
 #include "worker/access/audit.h"
 #include "worker/wait/wake.h"
-#include "worker/pop/pop.h"
+#include "worker/pop/pop_engine.h"
 
 PG_STATEMENT(get_statement, "maintenance_get", "select push, pop from queen.maintenance_get_v1()");
 

@@ -1,10 +1,14 @@
 /* Claims that SQL searches for: the waiting calls travel to PostgreSQL together, as many as there
  * are when a connection comes free (pop fusion). SQL decides who gets what. */
-#include "worker/pop/pop.h"
+#include "worker/pop/pop_claim.h"
 
 #include "base/clock.h"
 #include "base/logger.h"
-#include "worker/pop/pop_settle.h"
+#include "worker/pop/pop_answer.h"
+#include "worker/pop/pop_encrypted.h"
+#include "worker/pop/pop_gather.h"
+#include "worker/pop/pop_park.h"
+#include "worker/pop/pop_ready.h"
 #include "worker/pop/pop_size.h"
 
 #include <stdio.h>
@@ -118,11 +122,9 @@ static void pop_claim_retry_alone(struct pop_claim *claim);
 
 static void pop_claim_policy(struct pop_call *call, const PGresult *r, int row)
 {
-    call->policy = pg_is_null(r, row, POP_CONFLATION)    ? POP_MIXED
-                   : pg_get_bool(r, row, POP_CONFLATION) ? POP_CONFLATES
-                                                         : POP_PLAIN;
-    if (call->set != NULL)
-        call->set->policy = call->policy;
+    pop_call_set_policy(call, pg_is_null(r, row, POP_CONFLATION)    ? POP_MIXED
+                              : pg_get_bool(r, row, POP_CONFLATION) ? POP_CONFLATES
+                                                                    : POP_PLAIN);
 }
 
 static void pop_claim_empty(const struct pop_claim *claim, struct pop_call *call, const PGresult *r,
@@ -147,8 +149,8 @@ static void pop_claim_done(struct pg_job *job, const struct pg_outcome *outcome)
         pop_claim_free(claim);
         return;
     }
-    if (pop_settle_needs_lease(outcome)) {
-        pop_settle_remember(claim->calls[0]);
+    if (pop_encrypted_needs_lease(outcome)) {
+        pop_encrypted_remember(claim->calls[0]);
         pop_call_again(claim->calls[0], claim->line);
         pop_claim_free(claim);
         return;
@@ -168,12 +170,11 @@ static void pop_claim_done(struct pg_job *job, const struct pg_outcome *outcome)
     int row = 0, rows = PQntuples(r);
     for (size_t i = 0; i < claim->count; i++) {
         int first = row;
-        while (row < rows && pg_get_int4(r, row, POP_CLAIM) == (int32_t)i + 1)
-            row++;
+        row = pop_rows_end(r, first, i);
         if (row > first)
             pop_claim_policy(claim->calls[i], r, first);
         if (row > first && pop_size_declined(r, first)) {
-            pop_size_defer(claim->calls[i], r, first, claim->line);
+            pop_call_declined(claim->calls[i], r, first, claim->line);
         } else if (row > first && !pg_is_null(r, first, POP_PARTITION_ID)) {
             pop_ready_note(claim->calls[i], r, first, row);
             pop_call_deliver(claim->calls[i], r, first, row);
@@ -231,7 +232,7 @@ static void pop_claim_send(struct pop_line *line, size_t most_calls)
     size_t count = 0, largest = 0;
     while (count < most_calls && (call = pop_line_next(line)) != NULL &&
            pop_size_fits(call, count, &largest)) {
-        if (pop_call_too_late(call))
+        if (pop_park_too_late(call))
             continue;
         if (count++ == 0)
             claim = pop_claim_new(line, call->discovery);
@@ -249,21 +250,9 @@ static void pop_claim_fire(struct loop_task *task)
         pop_claim_send(line, line == &line->fuse.w->pop->searched ? CLAIM_MAX : 1);
 }
 
-void pop_lane_idle(void *owner)
+void pop_claim_start(struct pop_engine *engine)
 {
-    struct worker *w = owner;
-    pop_lines_wake(w->pop);
-    pop_ready_lane_idle(w->pop);
-}
-
-void pop_engine_start(struct worker *w)
-{
-    struct pop_engine *engine = mem_zalloc(sizeof *engine);
-    engine->w = w;
-    pop_line_init(&engine->searched, w, pop_claim_fire);
-    pop_line_init(&engine->discovery, w, pop_claim_fire);
-    pop_line_init(&engine->large, w, pop_claim_fire);
-    pop_sets_init(engine);
-    pop_ready_start(engine);
-    w->pop = engine;
+    pop_line_init(&engine->searched, engine->w, pop_claim_fire);
+    pop_line_init(&engine->discovery, engine->w, pop_claim_fire);
+    pop_line_init(&engine->large, engine->w, pop_claim_fire);
 }

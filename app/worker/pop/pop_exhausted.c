@@ -52,7 +52,7 @@ void pop_exhausted_file(struct pop_call *call, const PGresult *r, int row,
         .w = call->w,
         .call = call,
         .then = then,
-        .queue = table_hash(pg_get_bytes(r, row, POP_QUEUE), (struct slice){0}),
+        .queue = pop_row_queue(r, row),
     };
     e->lease = arena_copy(&e->arena, pop_call_lease(call));
     e->letter = (struct dead_letter){

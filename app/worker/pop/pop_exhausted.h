@@ -6,7 +6,7 @@
 #ifndef WORKER_POP_EXHAUSTED_H
 #define WORKER_POP_EXHAUSTED_H
 
-#include "worker/pop/pop.h"
+#include "worker/pop/pop_sql.h"
 
 /* Files the row's message. With `then`, the call must live until then(call) runs. */
 void pop_exhausted_file(struct pop_call *call, const PGresult *r, int row,

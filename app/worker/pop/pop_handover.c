@@ -2,7 +2,10 @@
  * this had not been. */
 #include "worker/pop/pop_handover.h"
 
-#include "worker/pop/pop.h"
+#include "worker/pop/pop_answer.h"
+#include "worker/pop/pop_park.h"
+#include "worker/pop/pop_ready.h"
+#include "worker/pop/pop_return.h"
 
 #include <stdlib.h>
 

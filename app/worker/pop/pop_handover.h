@@ -4,13 +4,10 @@
 #ifndef WORKER_POP_HANDOVER_H
 #define WORKER_POP_HANDOVER_H
 
-#include "pg/lane.h"
-#include "worker/core/worker.h"
+#include "worker/pop/pop_sql.h"
 
 /* Columns of log_push_lease_v1 as a claim's: see POP_COLUMNS. */
 #define POP_HANDOVER_COLUMNS "ordinal, " POP_SERVED_COLUMNS
-
-struct pop_call;
 
 /* What a statement may serve: for each segment the parked call that is to get it, or NULL. */
 struct pop_handover {

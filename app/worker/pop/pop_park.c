@@ -3,17 +3,17 @@
  * to look again. So one parked call is woken per wake-up; a success wakes two more, an empty claim
  * ends the chain, and idle sets cost nothing. A set that a pause or a limit blocks does not hear of
  * pushes. */
-#include "worker/pop/pop.h"
+#include "worker/pop/pop_park.h"
 
 #include "base/buf.h"
 #include "shm/board.h"
 #include "shm/fifo.h"
+#include "worker/pop/pop_gather.h"
 
 #include <stdlib.h>
 
 enum {
     POP_HOLD_MARGIN_MS = 50, /* a held call looks again so long before its last moment */
-    KEEPER_SILENT_MS = 2000, /* over its interval */
     POP_REFUSED_MS = 1000,
     POP_BLOCKED_MS = 60000, /* a blocked set looks again after so long at the latest */
 };
@@ -295,49 +295,19 @@ void pop_park_unprobed(struct pop_set *set)
     pop_set_wake(set);
 }
 
+bool pop_park_too_late(struct pop_call *call)
+{
+    if (!call->wait || !call->looked || loop_now_ms(call->w->loop) < call->claim_until_ms)
+        return false;
+    pop_call_move(call, POP_PARKED, &call->set->parked, true);
+    pop_park_unprobed(call->set);
+    return true;
+}
+
 void pop_park_looked(struct pop_engine *engine, uint64_t queue, uint64_t group)
 {
     struct pop_set *set = pop_set_from(waiter_first(engine->w, queue));
     for (; set != NULL; set = pop_set_from(waiter_next(&set->waiter)))
         if (!set->pinned && set->group_hash == group)
             pop_set_wake_for_work(set);
-}
-
-void pop_watch_keeper(struct worker *w)
-{
-    struct pop_engine *engine = w->pop;
-    uint64_t now = loop_now_ms(w->loop), looks = slot_keeper_looks(w->shm);
-    if (looks != engine->keeper_looks || engine->waiting == 0) {
-        engine->keeper_looks = looks;
-        engine->keeper_looked_ms = now;
-    } else if (now >= engine->keeper_looked_ms + (uint64_t)w->settings.fallback_poll_ms +
-                          KEEPER_SILENT_MS &&
-               pg_lane_connected(w->pop_lane)) {
-        board_doubt(w->shm, (struct board_key){0});
-        waiters_wake(w, 0, 0, 0);
-    }
-}
-
-static void pop_answer_queued(struct pop_call *call)
-{
-    if (call->wait)
-        pop_call_answer_empty(call);
-}
-
-void pop_answer_parked(struct worker *w)
-{
-    struct pop_engine *engine = w->pop;
-    struct pop_call *call, *after;
-    for (size_t i = 0; i < engine->sets.bucket_count; i++) {
-        struct table_node *n = engine->sets.buckets[i];
-        while (n != NULL) {
-            struct pop_set *set = TABLE_OWNER(n, struct pop_set, node);
-            n = n->next; /* the set goes with its last member */
-            for (call = TAILQ_FIRST(&set->parked); call != NULL; call = after) {
-                after = TAILQ_NEXT(call, link);
-                pop_call_answer_empty(call);
-            }
-        }
-    }
-    pop_lines_visit(engine, pop_answer_queued);
 }

@@ -1,12 +1,16 @@
 /* Pops served from the ready board: claims of the partitions that it names, and the questions to
  * PostgreSQL that keep it filled. Which calls qualify: no rule that only SQL knows, and one
  * partition or a board with plenty of them (the others go to log_pop_multi_v1, pop_claim.c). */
-#include "worker/pop/pop.h"
+#include "worker/pop/pop_ready.h"
 
 #include "base/clock.h"
 #include "base/logger.h"
 #include "shm/board.h"
-#include "worker/pop/pop_settle.h"
+#include "worker/pop/pop_answer.h"
+#include "worker/pop/pop_encrypted.h"
+#include "worker/pop/pop_gather.h"
+#include "worker/pop/pop_park.h"
+#include "worker/pop/pop_return.h"
 #include "worker/pop/pop_size.h"
 
 #include <stdlib.h>
@@ -258,7 +262,7 @@ static void claim_build(struct pg_job *job, struct pg_params *params)
 void pop_ready_leased(const struct pop_call *call, const PGresult *r, int row, bool more)
 {
     struct board_key key = {
-        table_hash(pg_get_bytes(r, row, POP_QUEUE), (struct slice){0}),
+        pop_row_queue(r, row),
         table_hash(call->group, (struct slice){0}),
     };
     struct uuid partition = pg_get_uuid(r, row, POP_PARTITION_ID);
@@ -292,9 +296,7 @@ static void claim_note(const struct ready_claim *claim, size_t i, const PGresult
 
 void pop_ready_deliver(struct pop_call *call, const PGresult *r, int first, int last)
 {
-    call->policy = POP_PLAIN;
-    if (call->set != NULL)
-        call->set->policy = POP_PLAIN;
+    pop_call_set_policy(call, POP_PLAIN);
     pop_call_deliver(call, r, first, last);
 }
 
@@ -306,7 +308,7 @@ static void claim_settle(struct ready_claim *claim, size_t i, const PGresult *r,
     if (first < last && pop_size_declined(r, first)) {
         for (size_t name = i == 0 ? 0 : claim->ends[i - 1]; name < claim->ends[i]; name++)
             board_returned(call->w->shm, call_key(call), &claim->partitions[name]);
-        pop_size_defer(call, r, first, &engine->named);
+        pop_call_declined(call, r, first, &engine->named);
         return;
     }
     claim_note(claim, i, r, first, last);
@@ -356,12 +358,11 @@ static void claim_done(struct pg_job *job, const struct pg_outcome *outcome)
     ready_fire(&line->fire_task); /* PostgreSQL works on the next claims while these are answered */
     if (outcome->status == PG_DONE)
         WORKER_COUNT(claim->engine->w, pop_commits, 1);
-    else if (!pop_settle_needs_lease(outcome))
+    else if (!pop_encrypted_needs_lease(outcome))
         logger_warn("pop", "claim of %zu partitions failed: %s", claim->count, outcome->text);
     for (size_t i = 0; i < claim->count; i++) {
         int first = row;
-        while (row < rows && pg_get_int4(r, row, POP_CLAIM) == (int32_t)i + 1)
-            row++;
+        row = pop_rows_end(r, first, i);
         if (outcome->status == PG_DONE)
             claim_settle(claim, i, r, first, row);
         else
@@ -441,7 +442,7 @@ static void ready_fire(struct loop_task *task)
         while (claim->count < READY_CLAIM_MAX && claim->names < READY_NAMES_MAX &&
                (call = pop_line_next(line)) != NULL &&
                pop_size_fits(call, claim->count, &largest)) {
-            if (!pop_call_too_late(call))
+            if (!pop_park_too_late(call))
                 ready_turn(claim, call);
         }
         if (claim->count == 0) {

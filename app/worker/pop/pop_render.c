@@ -1,6 +1,6 @@
 /* A pop's answer: unpacks the claimed segments, splices the payload bytes into the JSON, and
  * remembers each leased batch in the ack registry. */
-#include "worker/pop/pop.h"
+#include "worker/pop/pop_render.h"
 
 #include "base/clock.h"
 #include "base/logger.h"
@@ -9,6 +9,7 @@
 #include "shm/registry.h"
 #include "wire/json_write.h"
 #include "worker/core/payload.h"
+#include "worker/pop/pop_unreadable.h"
 
 #include <stdlib.h>
 
@@ -135,7 +136,7 @@ static void pop_register(struct pop_rendering *p, int row)
         .expires_mono_ms = clock_mono_ms() +
                            (uint64_t)pg_get_int4(p->r, row, POP_LEASE_SECONDS) * 1000u +
                            REGISTRY_MARGIN_MS,
-        .queue = table_hash(pg_get_bytes(p->r, row, POP_QUEUE), (struct slice){0}),
+        .queue = pop_row_queue(p->r, row),
     };
     struct uuid key = scope_registry_key(call->scope, &id);
     registry_put(call->w->shm, &key, call->group, &batch);

@@ -1,5 +1,5 @@
 /* The pop routes: from the parameters to a started call. */
-#include "worker/pop/pop.h"
+#include "worker/pop/pop_request.h"
 
 #include "base/clock.h"
 #include "shm/maintenance.h"
@@ -9,6 +9,9 @@
 #include "wire/uri.h"
 #include "worker/admission/admission.h"
 #include "worker/core/subscription.h"
+#include "worker/pop/pop_answer.h"
+#include "worker/pop/pop_gather.h"
+#include "worker/pop/pop_park.h"
 #include "worker/pop/pop_registered.h"
 
 #include <stdlib.h>

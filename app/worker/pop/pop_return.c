@@ -1,10 +1,12 @@
 /* Leases that nobody will answer for: the client left while the claim was made, or the answer of
  * PostgreSQL was lost. Without this they would have to run out. */
-#include "worker/pop/pop.h"
+#include "worker/pop/pop_return.h"
 
 #include "worker/wait/wake.h"
 
 #include <stdlib.h>
+
+enum { POP_CLEANUP_MS = 180000 };
 
 PG_STATEMENT(pop_return_statement, "pop_return", "select queen.log_pop_return_v1($1, $2, $3)",
              PG_UUID_ARRAY, PG_TEXT, PG_TEXT);
@@ -20,6 +22,11 @@ struct pop_return {
     uint64_t *queues; /* hashes, aligned */
     char text[];
 };
+
+void pop_cleanup_init(struct pg_call *pg, struct worker *w)
+{
+    pg_call_init(pg, w->loop, w->ack_lane, loop_now_ms(w->loop) + POP_CLEANUP_MS);
+}
 
 static void pop_return_build(struct pg_job *job, struct pg_params *params)
 {
@@ -67,8 +74,7 @@ void pop_return_add(struct pop_return *back, uint64_t queue, const struct uuid *
 
 void pop_return_send(struct pop_return *back)
 {
-    pg_call_init(&back->pg, back->w->loop, back->w->ack_lane,
-                 loop_now_ms(back->w->loop) + POP_CLEANUP_MS);
+    pop_cleanup_init(&back->pg, back->w);
     if (back->leases)
         pg_call_run(&back->pg, &pop_return_statement, pop_return_build, pop_return_done);
     else

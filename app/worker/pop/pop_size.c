@@ -33,29 +33,6 @@ bool pop_size_declined(const PGresult *r, int row)
     return !pg_is_null(r, row, POP_TAKE) && pg_get_int4(r, row, POP_TAKE) < 0;
 }
 
-void pop_size_defer(struct pop_call *call, const PGresult *r, int row, struct pop_line *line)
-{
-    struct worker *w = call->w;
-    call->bytes = (size_t)-pg_get_int4(r, row, POP_TAKE);
-    call->looked = false; /* so a poll with a short timeout still gets its claim */
-    /* A pop without wait has a short deadline, which is meant for a database that is away. */
-    uint64_t patient_ms = call->started_ms + (uint64_t)w->settings.request_timeout_ms;
-    if (!call->wait && call->deadline_ms < patient_ms)
-        call->deadline_ms = patient_ms;
-    loop_timer_set(w->loop, &call->deadline_timer, call->deadline_ms);
-    if (call->bytes > (size_t)answer_room_most(w))
-        pop_call_queue(call, &w->pop->large, false);
-    else
-        pop_call_queue(call, line, true);
-    if (call->r == NULL || (call->wait && w->stopping))
-        pop_call_answer_empty(call);
-}
-
-static void size_look_again(struct loop_timer *timer)
-{
-    pop_lines_wake(TABLE_OWNER(timer, struct pop_engine, room_timer));
-}
-
 bool pop_size_has_room(struct pop_engine *engine)
 {
     struct worker *w = engine->w;
@@ -64,7 +41,6 @@ bool pop_size_has_room(struct pop_engine *engine)
         return false; /* the end of a statement queues the task */
     if (answer_room_for_large(w))
         return true;
-    engine->room_timer.fire = size_look_again;
     if (!loop_timer_armed(&engine->room_timer))
         loop_timer_set(w->loop, &engine->room_timer, loop_now_ms(w->loop) + ROOM_LOOK_MS);
     return false;

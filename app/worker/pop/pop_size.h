@@ -7,7 +7,7 @@
 #ifndef WORKER_POP_SIZE_H
 #define WORKER_POP_SIZE_H
 
-#include "worker/pop/pop.h"
+#include "worker/pop/pop_sql.h"
 
 /* The bytes that each claim of a statement with so many calls may bring. */
 int32_t pop_size_most(const struct worker *w, size_t calls);
@@ -21,9 +21,6 @@ MUST_CHECK bool pop_size_fits(const struct pop_call *call, size_t calls, size_t 
 
 /* Whether this first row of a claim says that SQL declined it. */
 bool pop_size_declined(const PGresult *r, int row);
-
-/* Queues a declined call again, in its line or in the large one. */
-void pop_size_defer(struct pop_call *call, const PGresult *r, int row, struct pop_line *line);
 
 /* Whether the large line may send a statement. If not, its task is queued again later. */
 MUST_CHECK bool pop_size_has_room(struct pop_engine *engine);

@@ -1,8 +1,9 @@
 /* Messages of a served batch whose segment is damaged: dead letters without payload, so that they
  * are known, and hold up nothing. */
-#include "worker/pop/pop.h"
+#include "worker/pop/pop_unreadable.h"
 
 #include "worker/core/dead_letter.h"
+#include "worker/pop/pop_return.h"
 #include "worker/wait/wake.h"
 
 #include <stdlib.h>
@@ -53,7 +54,7 @@ void pop_unreadable_send(const struct pop_call *call, const PGresult *r, int row
     struct pop_unreadable *u = mem_zalloc(sizeof *u + call->group.n);
     u->w = call->w;
     u->letter.partition_id = pg_get_uuid(r, row, POP_PARTITION_ID);
-    u->queue = table_hash(pg_get_bytes(r, row, POP_QUEUE), (struct slice){0});
+    u->queue = pop_row_queue(r, row);
     memcpy(u->text, call->group.p, call->group.n);
     u->letter.group = (struct slice){u->text, call->group.n};
     u->letter.reason = SLICE_LITERAL("the message cannot be read");
@@ -63,6 +64,6 @@ void pop_unreadable_send(const struct pop_call *call, const PGresult *r, int row
     u->count = runs->n / sizeof(struct pop_run);
     u->runs = mem_alloc(runs->n);
     memcpy(u->runs, runs->p, runs->n);
-    pg_call_init(&u->pg, u->w->loop, u->w->ack_lane, loop_now_ms(u->w->loop) + POP_CLEANUP_MS);
+    pop_cleanup_init(&u->pg, u->w);
     pg_call_run(&u->pg, &unreadable_statement, unreadable_build, unreadable_done);
 }

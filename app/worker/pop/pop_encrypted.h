@@ -3,28 +3,28 @@
  * Such a pop hands its leases back and fails. An autoAck claim would have nothing to hand back, so
  * PostgreSQL refuses it when it meets an encrypted message. From then on the worker leases for the
  * autoAck pops of that queue, and commits once it has decrypted the batch (commits_late). */
-#ifndef WORKER_POP_SETTLE_H
-#define WORKER_POP_SETTLE_H
+#ifndef WORKER_POP_ENCRYPTED_H
+#define WORKER_POP_ENCRYPTED_H
 
-#include "worker/pop/pop.h"
+#include "worker/pop/pop_sql.h"
 
 /* Whether a claim was refused because an autoAck pop met an encrypted message. */
-bool pop_settle_needs_lease(const struct pg_outcome *outcome);
+bool pop_encrypted_needs_lease(const struct pg_outcome *outcome);
 
 /* Remembers that refusal for the call's queue. All discovery pops count as one queue. */
-void pop_settle_remember(const struct pop_call *call);
+void pop_encrypted_remember(const struct pop_call *call);
 
 /* Before a claim: makes an autoAck pop commit late if its queue is remembered. */
-void pop_settle_choose(struct pop_call *call);
+void pop_encrypted_choose(struct pop_call *call);
 
 /* The next two answer call->r when their statement has ended. The caller frees the call. */
 
 /* Undoes the claim in rows first to last - 1, and answers 503 with the reason. */
-void pop_settle_undo(const struct pop_call *call, const PGresult *r, int first, int last,
-                     const char *reason);
+void pop_encrypted_undo(const struct pop_call *call, const PGresult *r, int first, int last,
+                        const char *reason);
 
 /* Commits that claim, and answers 200. Takes the bytes out of body. */
-void pop_settle_commit(const struct pop_call *call, const PGresult *r, int first, int last,
-                       struct buf *body);
+void pop_encrypted_commit(const struct pop_call *call, const PGresult *r, int first, int last,
+                          struct buf *body);
 
 #endif

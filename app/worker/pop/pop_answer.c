@@ -1,11 +1,14 @@
-/* The life of a pop call: its lines, its deadline, its answers. */
-#include "worker/pop/pop.h"
+/* Turns a claim's result, or a deadline, into an answer or another attempt. */
+#include "worker/pop/pop_answer.h"
 
 #include "shm/maintenance.h"
 #include "worker/admission/admission.h"
 #include "worker/admission/answer_room.h"
+#include "worker/pop/pop_encrypted.h"
 #include "worker/pop/pop_exhausted.h"
-#include "worker/pop/pop_settle.h"
+#include "worker/pop/pop_gather.h"
+#include "worker/pop/pop_render.h"
+#include "worker/pop/pop_return.h"
 
 #include <stdlib.h>
 
@@ -16,74 +19,6 @@ enum {
     POP_MAKING_MS = 2000, /* ... while cursor rows are being made */
     POP_LOCKED_MS = 250,  /* ... for what others had locked or emptied just then */
 };
-
-bool pop_ready_serves(const struct pop_call *call)
-{
-    return !call->pinned && !call->discovery && call->partitions > 0 && call->batch > 0 &&
-           call->conflation != POP_YES && call->w->settings.ready_board;
-}
-
-struct slice pop_call_lease(const struct pop_call *call)
-{
-    return (struct slice){call->lease_text, UUID_TEXT_SIZE};
-}
-
-void pop_bind_chosen(struct pg_params *params, struct pop_call *const *calls, size_t count)
-{
-    bool any = false;
-    for (size_t i = 0; i < count; i++)
-        any |= calls[i]->default_batch;
-    if (any)
-        PG_ARRAY_IF(params, PG_TEXT, count, calls[i]->default_batch, SLICE_LITERAL("batch"));
-    else
-        pg_param_null(params);
-}
-
-void pop_call_move(struct pop_call *call, enum pop_state state, struct pop_calls *list, bool first)
-{
-    if (call->state == POP_QUEUED)
-        pop_line_remove(call);
-    else if (call->list != NULL)
-        TAILQ_REMOVE(call->list, call, link);
-    call->state = state;
-    call->list = list;
-    if (list != NULL && first)
-        TAILQ_INSERT_HEAD(list, call, link);
-    else if (list != NULL)
-        TAILQ_INSERT_TAIL(list, call, link);
-}
-
-bool pop_call_too_late(struct pop_call *call)
-{
-    if (!call->wait || !call->looked || loop_now_ms(call->w->loop) < call->claim_until_ms)
-        return false;
-    pop_call_move(call, POP_PARKED, &call->set->parked, true);
-    pop_park_unprobed(call->set);
-    return true;
-}
-
-void pop_call_queue(struct pop_call *call, struct pop_line *line, bool first)
-{
-    pop_settle_choose(call);
-    if (call->discovery && line == &call->w->pop->searched)
-        line = &call->w->pop->discovery;
-    pop_call_move(call, POP_IDLE, NULL, false); /* leaving may free the list that it enters next */
-    pop_call_move(call, POP_QUEUED, pop_line_place(line, call), first);
-    fuse_arrived(&line->fuse, 1);
-    loop_task_queue(call->w->loop, &line->fire_task);
-}
-
-void pop_call_claim(struct pop_call *call)
-{
-    struct pop_engine *engine = call->w->pop;
-    call->misses = 0;
-    call->bytes = 0;
-    if (call->set != NULL) {
-        call->set->probing++;
-        call->set->blocked = false;
-    }
-    pop_call_queue(call, pop_ready_serves(call) ? &engine->named : &engine->searched, false);
-}
 
 void pop_call_again(struct pop_call *call, struct pop_line *line)
 {
@@ -134,7 +69,7 @@ void pop_call_answer_empty(struct pop_call *call)
     pop_call_free(call);
 }
 
-/* An outage must not end consumers (data-plane detail, T17): who waits is held until the deadline
+/* An outage must not end consumers: who waits is held until the deadline
  * and answered 204, who does not gets a text that clients take as a reason to try again. */
 static void pop_answer_unavailable(struct pop_call *call)
 {
@@ -235,6 +170,24 @@ void pop_call_failed(struct pop_call *call)
     pop_answer_unavailable(call);
 }
 
+void pop_call_declined(struct pop_call *call, const PGresult *r, int row, struct pop_line *line)
+{
+    struct worker *w = call->w;
+    call->bytes = (size_t)-pg_get_int4(r, row, POP_TAKE);
+    call->looked = false; /* so a poll with a short timeout still gets its claim */
+    /* A pop without wait has a short deadline, which is meant for a database that is away. */
+    uint64_t patient_ms = call->started_ms + (uint64_t)w->settings.request_timeout_ms;
+    if (!call->wait && call->deadline_ms < patient_ms)
+        call->deadline_ms = patient_ms;
+    loop_timer_set(w->loop, &call->deadline_timer, call->deadline_ms);
+    if (call->bytes > (size_t)answer_room_most(w))
+        pop_call_queue(call, &w->pop->large, false);
+    else
+        pop_call_queue(call, line, true);
+    if (call->r == NULL || (call->wait && w->stopping))
+        pop_call_answer_empty(call);
+}
+
 static void pop_call_search_again(struct pop_call *call)
 {
     pop_call_again(call, &call->w->pop->searched);
@@ -254,8 +207,7 @@ void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int l
         struct pop_return *back = pop_return_new(call, (size_t)(last - first));
         for (int row = first; row < last; row++) {
             struct uuid id = pg_get_uuid(r, row, POP_PARTITION_ID);
-            pop_return_add(back, table_hash(pg_get_bytes(r, row, POP_QUEUE), (struct slice){0}),
-                           &id);
+            pop_return_add(back, pop_row_queue(r, row), &id);
         }
         pop_return_send(back);
         pop_call_free(call);
@@ -266,7 +218,7 @@ void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int l
     ssize_t messages = pop_render(call, r, first, last, &body, &err);
     if (messages < 0) {
         buf_free(&body);
-        pop_settle_undo(call, r, first, last, err.text);
+        pop_encrypted_undo(call, r, first, last, err.text);
         pop_call_free(call);
         return;
     }
@@ -278,7 +230,7 @@ void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int l
     WORKER_COUNT(call->w, pop_messages, (size_t)messages);
     answer_room_spare_disk(call->w, call->r, body.n);
     if (call->commits_late)
-        pop_settle_commit(call, r, first, last, &body);
+        pop_encrypted_commit(call, r, first, last, &body);
     else
         request_answer(call->r, 200, NULL, (struct slice){0}, &body);
     pop_call_free(call);

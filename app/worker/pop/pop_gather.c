@@ -1,0 +1,47 @@
+/* Queues calls for their claims. */
+#include "worker/pop/pop_gather.h"
+
+#include "worker/pop/pop_encrypted.h"
+
+bool pop_ready_serves(const struct pop_call *call)
+{
+    return !call->pinned && !call->discovery && call->partitions > 0 && call->batch > 0 &&
+           call->conflation != POP_YES && call->w->settings.ready_board;
+}
+
+void pop_call_move(struct pop_call *call, enum pop_state state, struct pop_calls *list, bool first)
+{
+    if (call->state == POP_QUEUED)
+        pop_line_remove(call);
+    else if (call->list != NULL)
+        TAILQ_REMOVE(call->list, call, link);
+    call->state = state;
+    call->list = list;
+    if (list != NULL && first)
+        TAILQ_INSERT_HEAD(list, call, link);
+    else if (list != NULL)
+        TAILQ_INSERT_TAIL(list, call, link);
+}
+
+void pop_call_queue(struct pop_call *call, struct pop_line *line, bool first)
+{
+    pop_encrypted_choose(call);
+    if (call->discovery && line == &call->w->pop->searched)
+        line = &call->w->pop->discovery;
+    pop_call_move(call, POP_IDLE, NULL, false); /* leaving may free the list that it enters next */
+    pop_call_move(call, POP_QUEUED, pop_line_place(line, call), first);
+    fuse_arrived(&line->fuse, 1);
+    loop_task_queue(call->w->loop, &line->fire_task);
+}
+
+void pop_call_claim(struct pop_call *call)
+{
+    struct pop_engine *engine = call->w->pop;
+    call->misses = 0;
+    call->bytes = 0;
+    if (call->set != NULL) {
+        call->set->probing++;
+        call->set->blocked = false;
+    }
+    pop_call_queue(call, pop_ready_serves(call) ? &engine->named : &engine->searched, false);
+}

@@ -1,0 +1,22 @@
+/* Where a call waits for its claim. This is the only way into a claim, for the first attempt and
+ * for every later one. Nothing here sends a statement: the line's fire_task does that, on the event
+ * loop's next round. */
+#ifndef WORKER_POP_GATHER_H
+#define WORKER_POP_GATHER_H
+
+#include "worker/pop/pop.h"
+
+/* Whether the ready board may name the call's partitions. Otherwise SQL searches for them. */
+bool pop_ready_serves(const struct pop_call *call);
+
+/* Changes the call's state. It leaves the list that holds it, and enters `list` unless that is
+ * NULL. */
+void pop_call_move(struct pop_call *call, enum pop_state state, struct pop_calls *list, bool first);
+
+/* Starts an attempt: chooses the call's line, queues it there, and counts it in its set. */
+void pop_call_claim(struct pop_call *call);
+
+/* Continues an attempt, at the front or the end of a line. The set already counts the call. */
+void pop_call_queue(struct pop_call *call, struct pop_line *line, bool first);
+
+#endif

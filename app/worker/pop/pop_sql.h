@@ -1,0 +1,52 @@
+/* The parameters and result rows that the claim statements have in common. */
+#ifndef WORKER_POP_SQL_H
+#define WORKER_POP_SQL_H
+
+#include "pg/result.h"
+#include "worker/pop/pop.h"
+
+/* Columns of log_pop_multi_v1 and log_pop_discover_v1. */
+enum {
+    POP_CLAIM,
+    POP_QUEUE,
+    POP_PARTITION_ID,
+    POP_PARTITION,
+    POP_BATCH_END,
+    POP_LEASE_SECONDS,
+    POP_ATTEMPT,
+    POP_BASE,
+    POP_START,
+    POP_TAKE,
+    POP_CREATED,
+    POP_BLOB,
+    POP_RETRY_MS,
+    POP_CONFLATION,
+    POP_CONFLATED,
+    POP_HELD,
+    POP_AUTO_PARTITIONS,
+    POP_AUTO_BATCH,
+    POP_BLOCKED,
+};
+#define POP_COLUMNS                                                                                \
+    "claim, queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset,"       \
+    " start_idx, take, created_at, blob, retry_after_ms, conflation, conflated, held,"             \
+    " auto_partitions, auto_batch, blocked"
+
+/* The same of log_pop_serve_v1 behind POP_CLAIM, and whether something is left behind the batch. */
+#define POP_SERVED_COLUMNS                                                                         \
+    "queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset, start_idx,"   \
+    " take, created_at, blob, null::int, false, null::int, false, null::int, null::int,"           \
+    " false, more"
+enum { POP_MORE = POP_BLOCKED + 1 };
+
+/* Binds p_chosen of log_pop_serve_v1. */
+void pop_bind_chosen(struct pg_params *params, struct pop_call *const *calls, size_t count);
+
+/* Rows come in the order of the statement's calls. Those of call i begin at `first` and end before
+ * the row that this returns. r may be NULL. */
+int pop_rows_end(const PGresult *r, int first, size_t i);
+
+/* The hash of the row's queue, as the ready board and wake-ups use it. */
+uint64_t pop_row_queue(const PGresult *r, int row);
+
+#endif

@@ -1,0 +1,37 @@
+// In the folders listed here, no file uses, directly or not, a function or variable of a file that uses it.
+// The object files show that; includes do not, because one header may serve several files.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readdirSync } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+
+import { assertNoCycle } from './lib/cycles.mjs';
+
+const ONE_WAY_FOLDERS = ['worker/pop'];
+
+const checkout = fileURLToPath(new URL('../..', import.meta.url));
+const build = resolve(checkout, process.env.QUEEN_BUILD_DIR ?? 'build');
+
+function symbols(folder, source, which) {
+  const object = join(build, 'app', folder, `${basename(source, '.c')}.o`);
+  const lines = execFileSync('nm', ['--portability', '--extern-only', which, object], { encoding: 'utf8' });
+  return lines.match(/^\S+/gm) ?? [];
+}
+
+/** Maps each source file to the others in its folder that it uses. The build may still hold objects of removed files. */
+function callGraph(folder) {
+  const sources = readdirSync(join(checkout, 'app', folder)).filter((name) => name.endsWith('.c'));
+  const owners = new Map(sources.flatMap((source) => symbols(folder, source, '--defined-only').map((name) => [name, source])));
+  const used = (source) => symbols(folder, source, '--undefined-only').flatMap((name) => owners.get(name) ?? []);
+  return new Map(sources.map((source) => [source, new Set(used(source))]));
+}
+
+for (const folder of ONE_WAY_FOLDERS) {
+  test(`the files of ${folder} do not call each other in a circle`, () => {
+    const graph = callGraph(folder);
+    assert.ok([...graph.values()].some((used) => used.size > 0), 'nm shows no call between the files');
+    assertNoCycle(graph);
+  });
+}
