@@ -81,7 +81,6 @@ $(BUILD)/sql_files.c: app/ctl/embed.sh $(SQL_FILES) sql/migrations sql/functions
 $(BUILD)/sql_files.o: $(BUILD)/sql_files.c
 	$(Q)$(CC) $(CPPFLAGS) $(ALL_CFLAGS) -c -o $@ $<
 $(BUILD)/bin/queenctl: $(BUILD)/sql_files.o
-$(BUILD)/bin/queen-pool: $(patsubst %,$(BUILD)/app/ctl/%.o,connect room sql)
 # Tests that run these programs.
 $(BUILD)/unit/ctl_test: | $(BUILD)/bin/queenctl
 $(BUILD)/unit/keeper_test: | $(BUILD)/bin/queenctl $(BUILD)/bin/queen-keeper

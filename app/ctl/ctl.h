@@ -6,8 +6,7 @@
 #include "base/err.h"
 #include "base/exit_code.h"
 #include "base/settings.h"
-
-#include <libpq-fe.h>
+#include "pg/sql.h"
 
 /* Applies the SQL that was compiled in. allow_newer: a database that is ahead is left alone. */
 int migrate_run(const struct settings *settings, bool allow_newer);
@@ -20,9 +19,14 @@ int status_run(const struct settings *settings, bool json);
 int registry_run(const struct settings *settings);
 int shm_remove_run(const struct settings *settings, bool force);
 
-/* NULL with err, which holds no secret. */
-MUST_CHECK PGconn *ctl_connect(const struct settings *settings, struct err *err);
-/* The same, but it waits its turn in a full pooler. */
-MUST_CHECK PGconn *ctl_connect_patiently(const struct settings *settings, struct err *err);
+static inline PGconn *ctl_connect(const struct settings *settings, struct err *err)
+{
+    return sql_connect(settings, false, err);
+}
+
+static inline PGconn *ctl_connect_patiently(const struct settings *settings, struct err *err)
+{
+    return sql_connect(settings, true, err);
+}
 
 #endif

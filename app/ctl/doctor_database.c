@@ -3,10 +3,10 @@
 
 #include "base/sizing.h"
 #include "ctl/ctl.h"
-#include "ctl/room.h"
-#include "ctl/sql.h"
+#include "pg/capacity.h"
 #include "pg/limit.h"
 #include "pg/session.h"
+#include "pg/sql.h"
 #include "schema_version.h"
 
 #include <inttypes.h>
@@ -181,26 +181,26 @@ static void connections_check(struct findings *f, PGconn *pg, const struct setti
                               int64_t workers)
 {
     struct err err;
-    int64_t room, own = sizing_most_connections(s, workers > 0 ? workers : sizing_workers(s));
+    int64_t capacity, own = sizing_most_connections(s, workers > 0 ? workers : sizing_workers(s));
     f->check = "connections";
-    if (!room_count(pg, own, &room, &err)) {
+    if (!capacity_count(pg, own, &capacity, &err)) {
         check_failed(f, &err);
         return;
     }
     if (workers == 0)
-        workers = *s->workers != '\0' ? sizing_workers(s) : sizing_workers_within(s, room);
+        workers = *s->workers != '\0' ? sizing_workers(s) : sizing_workers_within(s, capacity);
     int64_t least = sizing_least_connections(workers), most = sizing_most_connections(s, workers);
-    if (room == ROOM_POOLED)
+    if (capacity == CAPACITY_POOLED)
         finding(f, SEVERITY_OK,
                 "this instance needs %" PRId64 " to %" PRId64
                 "; the pooler's limits are not checked",
                 least, most);
     else
-        finding(f, most > room ? SEVERITY_WARNING : SEVERITY_OK,
+        finding(f, most > capacity ? SEVERITY_WARNING : SEVERITY_OK,
                 "at full load this instance needs %" PRId64
                 " connections to PostgreSQL, which has room for %" PRId64 ". It %s %" PRId64 "%s",
-                most, room, least > room ? "cannot work with fewer than" : "works with", least,
-                most > room ? ". " MORE_CONNECTIONS : "");
+                most, capacity, least > capacity ? "cannot work with fewer than" : "works with",
+                least, most > capacity ? ". " MORE_CONNECTIONS : "");
 }
 
 static void durability_check(struct findings *f, PGconn *pg)

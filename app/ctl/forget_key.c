@@ -2,7 +2,7 @@
 #include "base/logger.h"
 #include "ctl/ctl.h"
 #include "ctl/local_audit.h"
-#include "ctl/sql.h"
+#include "pg/sql.h"
 
 #include <stdio.h>
 

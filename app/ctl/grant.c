@@ -1,7 +1,7 @@
 /* queenctl grant: lets a role run the broker without owning or changing the schema. */
 #include "base/logger.h"
 #include "ctl/ctl.h"
-#include "ctl/sql.h"
+#include "pg/sql.h"
 
 #include <stdio.h>
 

@@ -6,8 +6,8 @@
 
 #include "base/logger.h"
 #include "ctl/doctor_database.h"
-#include "ctl/sql.h"
 #include "ctl/sql_files.h"
+#include "pg/sql.h"
 
 #include <errno.h>
 #include <stdio.h>

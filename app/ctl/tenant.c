@@ -6,7 +6,7 @@
 #include "base/uuid.h"
 #include "ctl/ctl.h"
 #include "ctl/local_audit.h"
-#include "ctl/sql.h"
+#include "pg/sql.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -28,7 +28,7 @@
 bool pg_limit_reached(const char *message);
 
 /* Makes such an attempt at each host, and blocks meanwhile. It explains a failure of
- * ctl_connect(), whose message has no SQLSTATE and may be in any language. */
+ * sql_connect(), whose message has no SQLSTATE and may be in any language. */
 bool pg_limit_refuses(const char *conninfo);
 
 #endif

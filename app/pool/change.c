@@ -8,8 +8,7 @@
 #include "base/program.h"
 #include "base/settings_file.h"
 #include "base/sizing.h"
-#include "ctl/ctl.h"
-#include "ctl/room.h"
+#include "pg/capacity.h"
 #include "pg/limit.h"
 #include "shm/slots.h"
 
@@ -38,15 +37,15 @@ struct vacancy {
 static struct vacancy vacancy_count(const struct pool *pool)
 {
     const struct settings *s = &pool->current.settings;
-    int64_t running = (int64_t)pool->current.size, vacant, room;
+    int64_t running = (int64_t)pool->current.size, vacant, capacity;
     struct vacancy vacancy = {0, INT64_MAX};
     struct err ignored;
-    PGconn *pg = ctl_connect(s, &ignored);
+    PGconn *pg = sql_connect(s, false, &ignored);
     if (pg == NULL && pg_limit_refuses(s->database_url))
         vacancy.instead = running * SIZING_WORKER_LANES;
-    else if (pg != NULL && room_count(pg, 0, &vacant, &ignored) &&
-             room_count(pg, sizing_most_connections(s, running), &room, &ignored))
-        vacancy = (struct vacancy){vacant, room - sizing_least_connections(0)};
+    else if (pg != NULL && capacity_count(pg, 0, &vacant, &ignored) &&
+             capacity_count(pg, sizing_most_connections(s, running), &capacity, &ignored))
+        vacancy = (struct vacancy){vacant, capacity - sizing_least_connections(0)};
     PQfinish(pg);
     return vacancy;
 }
@@ -63,19 +62,20 @@ static bool has_slots(const struct pool *pool, const struct generation *next, st
  * lock, so that each counts the connections of those before it. */
 static bool start_fitted(struct pool *pool, struct generation *next, struct err *err)
 {
-    int64_t before = ROOM_POOLED, now;
-    PGconn *pg = ctl_connect(&next->settings, err);
-    if (pg != NULL && room_count(pg, 0, &before, err) && before != ROOM_POOLED)
+    int64_t before = CAPACITY_POOLED, now;
+    PGconn *pg = sql_connect(&next->settings, false, err);
+    if (pg != NULL && capacity_count(pg, 0, &before, err) && before != CAPACITY_POOLED)
         (void)sql_run(pg, "set lock_timeout = '10s'; select pg_advisory_lock(" FIT_LOCK_KEY ")", 0,
                       NULL, NULL);
     size_t running = pool->current.size;
     generation_fit(next, pg, running, err);
-    bool counted = !next->provisional && room_count(pg, 0, &before, err) && before != ROOM_POOLED;
+    bool counted =
+        !next->provisional && capacity_count(pg, 0, &before, err) && before != CAPACITY_POOLED;
     bool started = (next->provisional && running > 0) || pool_replace(pool, next, err);
     int64_t taken = ((int64_t)pool->current.size - (int64_t)running) * SIZING_WORKER_LANES;
     uint64_t deadline = clock_mono_ms() + CONNECT_MS;
     while (started && counted && !pool->stopping && clock_mono_ms() < deadline &&
-           room_count(pg, 0, &now, err) && now > before - taken && now > 1)
+           capacity_count(pg, 0, &now, err) && now > before - taken && now > 1)
         (void)pool_step(pool, -1, CONNECT_TICK_MS);
     PQfinish(pg);
     return started;
@@ -91,7 +91,7 @@ bool change_start(struct pool *pool, struct generation *next, struct err *err)
 static bool replace_workers(struct pool *pool, struct generation *next, int client, struct err *err)
 {
     if (next->provisional) {
-        PGconn *pg = ctl_connect(&next->settings, err);
+        PGconn *pg = sql_connect(&next->settings, false, err);
         generation_fit(next, pg, pool->current.size, err);
         PQfinish(pg);
     }

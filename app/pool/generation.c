@@ -3,7 +3,7 @@
 
 #include "base/logger.h"
 #include "base/sizing.h"
-#include "ctl/room.h"
+#include "pg/capacity.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -97,17 +97,17 @@ static bool generation_find_size(struct generation *g, struct err *err)
 
 void generation_fit(struct generation *g, PGconn *pg, size_t running, struct err *err)
 {
-    int64_t room = 0, own = sizing_least_connections((int64_t)running);
-    g->provisional = pg == NULL || !room_count(pg, own, &room, err);
+    int64_t capacity = 0, own = sizing_least_connections((int64_t)running);
+    g->provisional = pg == NULL || !capacity_count(pg, own, &capacity, err);
     if (g->provisional && g->size > 1)
         logger_warn("pool", "one worker runs until the database answers: %s", err->text);
-    g->size = (size_t)sizing_workers_within(&g->settings, room);
+    g->size = (size_t)sizing_workers_within(&g->settings, capacity);
     size_t wanted = (size_t)sizing_default_workers(&g->settings);
     if (!g->provisional && g->size < wanted)
         logger_warn("pool",
                     "%zu workers instead of %zu: PostgreSQL has room for %ld connections. Raise "
                     "its max_connections, or set QUEEN_WORKERS",
-                    g->size, wanted, (long)room);
+                    g->size, wanted, (long)capacity);
 }
 
 /* Copies what the next load overwrites: the environment, and a URL that was read from a file. */

@@ -1,6 +1,7 @@
 // The folders of app/ form layers: none includes, directly or not, a folder that includes it.
+// What two programs share lies in a library below both.
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -30,4 +31,13 @@ test('an include of a feature by the core is reported', () => {
   const graph = includeGraph();
   graph.get('worker/core').add('worker/pop');
   assert.throws(() => assertNoCycle(graph, ['worker/pop']), /cycle: .*worker\/core -> worker\/pop/);
+});
+
+test('only a program includes its own headers', () => {
+  const top = (folder) => folder.split('/')[0];
+  const programs = readdirSync(app).filter((folder) => existsSync(join(app, folder, 'main.c')));
+  assert.ok(programs.includes('pool') && programs.includes('ctl'));
+  const foreign = [...includeGraph()].flatMap(([folder, used]) =>
+    [...used].filter((other) => programs.includes(top(other)) && top(other) !== top(folder)).map((other) => `${folder} -> ${other}`));
+  assert.deepEqual(foreign, []);
 });

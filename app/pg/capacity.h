@@ -1,14 +1,14 @@
 /* The database connections that this host can have. */
-#ifndef CTL_ROOM_H
-#define CTL_ROOM_H
+#ifndef PG_CAPACITY_H
+#define PG_CAPACITY_H
 
-#include "ctl/sql.h"
+#include "pg/sql.h"
 
-/* The room behind a pooler, whose limits cannot be read. */
-#define ROOM_POOLED INT64_MAX
+/* The capacity behind a pooler, whose limits cannot be read. */
+#define CAPACITY_POOLED INT64_MAX
 
 /* Counts the connections that are free, this one included, and up to `own` that Queen's programs at
  * this address hold. The bound is needed because several hosts may have one address. */
-MUST_CHECK bool room_count(PGconn *pg, int64_t own, int64_t *room, struct err *err);
+MUST_CHECK bool capacity_count(PGconn *pg, int64_t own, int64_t *capacity, struct err *err);
 
 #endif

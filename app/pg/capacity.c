@@ -1,15 +1,15 @@
 /* Asks PostgreSQL how many connections it has for this host. */
-#include "ctl/room.h"
+#include "pg/capacity.h"
 
 #include "pg/limit.h"
 
-bool room_count(PGconn *pg, int64_t own, int64_t *room, struct err *err)
+bool capacity_count(PGconn *pg, int64_t own, int64_t *capacity, struct err *err)
 {
     int64_t pid, vacant, held;
     if (!sql_number(pg, "select pg_backend_pid()", &pid, err))
         return false;
     if (pid != PQbackendPID(pg)) {
-        *room = ROOM_POOLED;
+        *capacity = CAPACITY_POOLED;
         return true;
     }
     /* One transaction sees one state of pg_stat_activity. */
@@ -23,8 +23,8 @@ bool room_count(PGconn *pg, int64_t own, int64_t *room, struct err *err)
         (void)sql_run(pg, "rollback", 0, NULL, NULL);
         return false;
     }
-    *room = vacant + (held < own ? held : own);
-    if (*room < 0)
-        *room = 0;
+    *capacity = vacant + (held < own ? held : own);
+    if (*capacity < 0)
+        *capacity = 0;
     return sql_run(pg, "commit", 0, NULL, err);
 }

@@ -1,7 +1,34 @@
-/* Blocking statements for the commands of queenctl. */
-#include "ctl/sql.h"
+/* Opens a blocking connection, and runs statements on it. */
+#include "pg/sql.h"
+
+#include "base/logger.h"
+#include "pg/blocking.h"
 
 #include <stdlib.h>
+
+enum { OLDEST_SERVER = 140000 }; /* as PQserverVersion() counts */
+
+static void connect_notice(void *ignored, const PGresult *r)
+{
+    (void)ignored;
+    const char *text = PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY);
+    logger_info("database", "%s", text != NULL ? text : "(no text)");
+}
+
+PGconn *sql_connect(const struct settings *settings, bool patient, struct err *err)
+{
+    PGconn *pg = pg_connect_blocking(settings->database_url, PQERRORS_DEFAULT, patient, err);
+    if (pg == NULL)
+        return NULL;
+    if (PQserverVersion(pg) < OLDEST_SERVER) {
+        (void)err_set(err, "PostgreSQL %s is too old: %d or later is needed",
+                      PQparameterStatus(pg, "server_version"), OLDEST_SERVER / 10000);
+        PQfinish(pg);
+        return NULL;
+    }
+    PQsetNoticeReceiver(pg, connect_notice, NULL);
+    return pg;
+}
 
 PGresult *sql_rows(PGconn *pg, const char *sql, int count, const char *const *params,
                    struct err *err)

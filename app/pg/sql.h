@@ -1,11 +1,16 @@
-/* Blocking statements for the commands of queenctl. Parameters and results are text. */
-#ifndef CTL_SQL_H
-#define CTL_SQL_H
+/* Blocking statements for the programs without an event loop. Parameters and results are text. */
+#ifndef PG_SQL_H
+#define PG_SQL_H
 
 #include "base/err.h"
+#include "base/settings.h"
 
 #include <libpq-fe.h>
 #include <stdint.h>
+
+/* Connects to the configured database, and refuses a server that is too old. NULL with err, which
+ * holds no secret. With `patient`, it waits its turn in a full pooler. */
+MUST_CHECK PGconn *sql_connect(const struct settings *settings, bool patient, struct err *err);
 
 /* Runs SQL without rows of interest. With params NULL it may hold several statements. */
 bool sql_run(PGconn *pg, const char *sql, int count, const char *const *params, struct err *err);
