@@ -6,6 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+void fair_list_init(struct fair_list *list)
+{
+    TAILQ_INIT(&list->entries);
+    list->length = 0;
+}
+
 struct fair_list *fair_find(const struct fair_queue *queue, uint64_t key)
 {
     return (struct fair_list *)table_find(&queue->by_key, key, NULL);
@@ -19,7 +25,7 @@ struct fair_list *fair_open(struct fair_queue *queue, uint64_t key, size_t size)
     if (queue->by_key.count == 0)
         TAILQ_INIT(&queue->turns);
     list = memset(mem_alloc(size), 0, size); /* calloc() would bypass the thread's cache */
-    TAILQ_INIT(&list->entries);
+    fair_list_init(list);
     table_insert(&queue->by_key, &list->node, key);
     TAILQ_INSERT_TAIL(&queue->turns, list, link);
     return list;

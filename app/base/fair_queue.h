@@ -37,6 +37,9 @@ void fair_close(struct fair_queue *queue, struct fair_list *list);
 /* The list has had its turn, and becomes the last. */
 void fair_yield(struct fair_queue *queue, struct fair_list *list);
 
+/* For a list that belongs to no fair queue. */
+void fair_list_init(struct fair_list *list);
+
 void fair_append(struct fair_list *list, struct fair_entry *entry);
 void fair_prepend(struct fair_list *list, struct fair_entry *entry);
 /* The list stays open. */

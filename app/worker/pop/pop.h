@@ -29,7 +29,7 @@ struct pop_set {
     struct table_node node; /* in pop_engine.sets */
     struct waiter waiter;   /* a discovery set waits for every queue */
     struct pop_engine *engine;
-    struct pop_calls parked;      /* oldest first */
+    struct fair_list parked;      /* oldest first */
     size_t members;               /* calls that name this set, parked or not */
     unsigned probing;             /* claims of members on their way */
     bool again;                   /* a wake-up came that no later claim has looked at yet */
@@ -48,9 +48,8 @@ struct pop_set {
 struct pop_call {
     struct worker *w;
     struct request *r; /* NULL: the client left, or was answered, while the claim was on its way */
-    enum pop_state state;   /* only pop_call_move() changes this and the next two */
-    struct pop_calls *list; /* of its line while queued, of its set while parked, else NULL */
-    TAILQ_ENTRY(pop_call) link;
+    enum pop_state state;    /* only pop_call_move() changes this and the next */
+    struct fair_entry entry; /* in its line while queued, in its set while parked */
     unsigned misses;     /* partitions that the board named for it and had nothing */
     size_t bytes;        /* of its answer, if a claim found that too large (pop_size.h); else 0 */
     struct pop_set *set; /* only with wait */

@@ -62,8 +62,8 @@ void pop_answer_parked(struct worker *w)
         while (n != NULL) {
             struct pop_set *set = TABLE_OWNER(n, struct pop_set, node);
             n = n->next; /* the set goes with its last member */
-            for (call = TAILQ_FIRST(&set->parked); call != NULL; call = after) {
-                after = TAILQ_NEXT(call, link);
+            for (call = FAIR_FIRST(&set->parked, struct pop_call); call != NULL; call = after) {
+                after = FAIR_NEXT(call, struct pop_call);
                 pop_call_answer_empty(call);
             }
         }

@@ -9,18 +9,17 @@ bool pop_ready_serves(const struct pop_call *call)
            call->conflation != POP_YES && call->w->settings.ready_board;
 }
 
-void pop_call_move(struct pop_call *call, enum pop_state state, struct pop_calls *list, bool first)
+void pop_call_move(struct pop_call *call, enum pop_state state, struct fair_list *list, bool first)
 {
     if (call->state == POP_QUEUED)
         pop_line_remove(call);
-    else if (call->list != NULL)
-        TAILQ_REMOVE(call->list, call, link);
+    else if (call->state == POP_PARKED)
+        fair_remove(&call->entry);
     call->state = state;
-    call->list = list;
     if (list != NULL && first)
-        TAILQ_INSERT_HEAD(list, call, link);
+        fair_prepend(list, &call->entry);
     else if (list != NULL)
-        TAILQ_INSERT_TAIL(list, call, link);
+        fair_append(list, &call->entry);
 }
 
 void pop_call_queue(struct pop_call *call, struct pop_line *line, bool first)

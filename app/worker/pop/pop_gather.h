@@ -11,7 +11,7 @@ bool pop_ready_serves(const struct pop_call *call);
 
 /* Changes the call's state. It leaves the list that holds it, and enters `list` unless that is
  * NULL. */
-void pop_call_move(struct pop_call *call, enum pop_state state, struct pop_calls *list, bool first);
+void pop_call_move(struct pop_call *call, enum pop_state state, struct fair_list *list, bool first);
 
 /* Starts an attempt: chooses the call's line, queues it there, and counts it in its set. */
 void pop_call_claim(struct pop_call *call);

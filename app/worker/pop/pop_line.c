@@ -4,16 +4,11 @@
 #include "worker/pop/pop.h"
 #include "worker/pop/pop_size.h"
 
-#include <stdlib.h>
-
-/* A tenant, or one of its queues, while it has calls in a line. */
-struct pop_turn {
-    struct table_node node;
-    TAILQ_ENTRY(pop_turn) link;
+/* The calls for one queue, while there are any. */
+struct pop_queue {
+    struct fair_list calls;
+    struct fair_entry entry; /* in its tenant's list */
     struct pop_line *line;
-    struct pop_turn *tenant; /* of a queue; NULL for a tenant */
-    struct pop_turns queues; /* of a tenant; the first is next */
-    struct pop_calls calls;  /* of a queue; the first is next */
 };
 
 enum { POP_LINES = 4 };
@@ -27,75 +22,58 @@ static struct pop_line *pop_line_at(struct pop_engine *engine, size_t i)
 
 void pop_line_init(struct pop_line *line, struct worker *w, void (*fire)(struct loop_task *task))
 {
-    TAILQ_INIT(&line->tenants);
     line->fire_task.run = fire;
     fuse_init(&line->fuse, w, &w->pop_lane, &line->fire_task);
 }
 
-static struct pop_turns *turn_list(const struct pop_turn *turn)
-{
-    return turn->tenant != NULL ? &turn->tenant->queues : &turn->line->tenants;
-}
-
-static struct pop_turn *turn_get(struct pop_line *line, struct pop_turn *tenant, uint64_t hash)
-{
-    struct table_node *node = table_find(&line->turns, hash, NULL);
-    if (node != NULL)
-        return TABLE_OWNER(node, struct pop_turn, node);
-    struct pop_turn *turn = mem_alloc(sizeof *turn);
-    *turn = (struct pop_turn){.line = line, .tenant = tenant};
-    TAILQ_INIT(&turn->queues);
-    TAILQ_INIT(&turn->calls);
-    TAILQ_INSERT_TAIL(turn_list(turn), turn, link);
-    table_insert(&line->turns, &turn->node, hash);
-    return turn;
-}
-
-struct pop_calls *pop_line_place(struct pop_line *line, const struct pop_call *call)
+struct fair_list *pop_line_place(struct pop_line *line, const struct pop_call *call)
 {
     struct slice id = {call->scope.p, call->scope.n > 0 ? UUID_TEXT_SIZE : 0};
     struct slice name = call->discovery ? call->namespace : call->queue;
-    /* The lowest bit keeps a queue from being taken for a tenant. */
-    struct pop_turn *tenant = turn_get(line, NULL, table_hash(id, (struct slice){0}) << 1);
-    line->calls++;
-    return &turn_get(line, tenant, table_hash(id, name) << 1 | 1)->calls;
-}
-
-/* Frees a turn that has no calls left. Otherwise moves it to the end, if it was served. */
-static void turn_end(struct pop_turn *turn, bool served)
-{
-    struct pop_turns *list = turn_list(turn);
-    if (TAILQ_EMPTY(&turn->calls) && TAILQ_EMPTY(&turn->queues)) {
-        TAILQ_REMOVE(list, turn, link);
-        table_remove(&turn->line->turns, &turn->node);
-        free(turn);
-    } else if (served) {
-        TAILQ_REMOVE(list, turn, link);
-        TAILQ_INSERT_TAIL(list, turn, link);
+    struct pop_queue *queue =
+        (struct pop_queue *)fair_open(&line->queues, table_hash(id, name), sizeof *queue);
+    if (queue->line == NULL) {
+        uint64_t tenant = table_hash(id, (struct slice){0});
+        queue->line = line;
+        fair_append(fair_open(&line->tenants, tenant, sizeof(struct fair_list)), &queue->entry);
     }
+    line->calls++;
+    return &queue->calls;
 }
 
 void pop_line_remove(struct pop_call *call)
 {
-    struct pop_turn *queue = TABLE_OWNER(call->list, struct pop_turn, calls);
-    struct pop_turn *tenant = queue->tenant;
-    bool served = call == pop_line_next(queue->line);
-    TAILQ_REMOVE(&queue->calls, call, link);
-    queue->line->calls--;
-    turn_end(queue, served);
-    turn_end(tenant, served);
+    struct pop_queue *queue = (struct pop_queue *)call->entry.list;
+    struct pop_line *line = queue->line;
+    struct fair_list *tenant = queue->entry.list;
+    bool served = call == pop_line_next(line);
+    fair_remove(&call->entry);
+    line->calls--;
+    if (queue->calls.length == 0) {
+        fair_remove(&queue->entry);
+        fair_close(&line->queues, &queue->calls);
+    } else if (served) {
+        fair_remove(&queue->entry);
+        fair_append(tenant, &queue->entry);
+    }
+    if (tenant->length == 0)
+        fair_close(&line->tenants, tenant);
+    else if (served)
+        fair_yield(&line->tenants, tenant);
 }
 
 struct pop_call *pop_line_next(const struct pop_line *line)
 {
-    const struct pop_turn *tenant = TAILQ_FIRST(&line->tenants);
-    return tenant == NULL ? NULL : TAILQ_FIRST(&TAILQ_FIRST(&tenant->queues)->calls);
+    const struct fair_list *tenant = FAIR_FIRST_LIST(&line->tenants, struct fair_list);
+    if (tenant == NULL)
+        return NULL;
+    return FAIR_FIRST(&FAIR_FIRST(tenant, struct pop_queue)->calls, struct pop_call);
 }
 
 bool pop_line_may_fire(struct pop_line *line)
 {
     struct pop_engine *engine = line->fuse.w->pop;
-    if (TAILQ_EMPTY(&line->tenants))
+    if (line->calls == 0)
         return false;
     for (size_t i = 0; i < POP_LINES; i++) {
         struct pop_line *other = pop_line_at(engine, i);
@@ -103,7 +81,7 @@ bool pop_line_may_fire(struct pop_line *line)
             other->fire_task.run(&other->fire_task);
     }
     /* One of them may have let this line fire in its turn, and emptied it. */
-    return !TAILQ_EMPTY(&line->tenants) && fuse_may_fire(&line->fuse) &&
+    return line->calls > 0 && fuse_may_fire(&line->fuse) &&
            (line != &engine->large || pop_size_has_room(engine));
 }
 
@@ -111,32 +89,24 @@ void pop_lines_wake(struct pop_engine *engine)
 {
     for (size_t i = 0; i < POP_LINES; i++) {
         struct pop_line *line = pop_line_at(engine, i);
-        if (!TAILQ_EMPTY(&line->tenants))
+        if (line->calls > 0)
             loop_task_queue(engine->w->loop, &line->fire_task);
     }
 }
 
-/* The tenant and its queues may be freed with their last calls. */
-static void tenant_visit(struct pop_turn *tenant, void (*visit)(struct pop_call *call))
-{
-    for (struct pop_turn *queue = TAILQ_FIRST(&tenant->queues), *next; queue != NULL;
-         queue = next) {
-        next = TAILQ_NEXT(queue, link);
-        for (struct pop_call *call = TAILQ_FIRST(&queue->calls), *after; call != NULL;
-             call = after) {
-            after = TAILQ_NEXT(call, link);
-            visit(call);
-        }
-    }
-}
-
+/* A queue is freed with its last call. */
 void pop_lines_visit(struct pop_engine *engine, void (*visit)(struct pop_call *call))
 {
     for (size_t i = 0; i < POP_LINES; i++) {
-        struct pop_turn *tenant = TAILQ_FIRST(&pop_line_at(engine, i)->tenants), *next;
-        for (; tenant != NULL; tenant = next) {
-            next = TAILQ_NEXT(tenant, link);
-            tenant_visit(tenant, visit);
+        struct fair_list *calls =
+            FAIR_FIRST_LIST(&pop_line_at(engine, i)->queues, struct fair_list);
+        for (struct fair_list *next; calls != NULL; calls = next) {
+            next = FAIR_NEXT_LIST(calls, struct fair_list);
+            struct pop_call *call = FAIR_FIRST(calls, struct pop_call), *after;
+            for (; call != NULL; call = after) {
+                after = FAIR_NEXT(call, struct pop_call);
+                visit(call);
+            }
         }
     }
 }

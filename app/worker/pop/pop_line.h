@@ -6,12 +6,11 @@
 #include "worker/batch/fuse.h"
 
 struct pop_engine;
-TAILQ_HEAD(pop_calls, pop_call);
-TAILQ_HEAD(pop_turns, pop_turn);
+struct pop_call;
 
 struct pop_line {
-    struct pop_turns tenants; /* those with calls; the first is next */
-    struct table turns;       /* of tenants and of queues, by hash */
+    struct fair_queue tenants; /* those with calls; their entries are their queues */
+    struct fair_queue queues;  /* their entries are the calls */
     size_t calls;
     struct loop_task fire_task; /* sends the next statement */
     struct fuse fuse;
@@ -20,7 +19,7 @@ struct pop_line {
 void pop_line_init(struct pop_line *line, struct worker *w, void (*fire)(struct loop_task *task));
 
 /* For pop_call_move(): the list that the call must enter now, and its removal from that list. */
-struct pop_calls *pop_line_place(struct pop_line *line, const struct pop_call *call);
+struct fair_list *pop_line_place(struct pop_line *line, const struct pop_call *call);
 void pop_line_remove(struct pop_call *call);
 
 /* The call whose turn it is, or NULL. The turn ends when the call leaves the line. */
@@ -33,7 +32,7 @@ MUST_CHECK bool pop_line_may_fire(struct pop_line *line);
 /* Queues the task of each line that has calls. */
 void pop_lines_wake(struct pop_engine *engine);
 
-/* Visits each call of all lines, at least once. The function may take its call out of the line, but
+/* Visits each call of all lines. The function may take its call out of the line, but
  * no other. */
 void pop_lines_visit(struct pop_engine *engine, void (*visit)(struct pop_call *call));
 

@@ -88,7 +88,7 @@ static struct pop_set *pop_set_new(struct pop_engine *engine, const struct pop_c
     set->partition_hash = call->pinned ? table_hash(call->partition, (struct slice){0}) : 0;
     set->group_hash = table_hash(call->group, (struct slice){0});
     set->look_timer.fire = pop_set_look;
-    TAILQ_INIT(&set->parked);
+    fair_list_init(&set->parked);
     set->waiter.wake = pop_set_hear;
     waiter_add(engine->w, &set->waiter, set->queue_hash);
     table_insert(&engine->sets, &set->node, hash);
@@ -140,7 +140,7 @@ void pop_park_leave(struct pop_call *call)
 
 bool pop_park_known_empty(const struct pop_call *call)
 {
-    return call->set->known_empty && !TAILQ_EMPTY(&call->set->parked);
+    return call->set->known_empty && call->set->parked.length > 0;
 }
 
 /* Lets the oldest parked call that may still claim look. */
@@ -150,8 +150,8 @@ static bool pop_set_probe(struct pop_set *set)
     struct pop_call *call;
     if (set->engine->w->stopping)
         return false;
-    TAILQ_FOREACH(call, &set->parked, link)
-    {
+    for (call = FAIR_FIRST(&set->parked, struct pop_call); call != NULL;
+         call = FAIR_NEXT(call, struct pop_call)) {
         if (now >= call->claim_until_ms)
             continue;
         pop_call_claim(call);
@@ -169,7 +169,7 @@ struct pop_call *pop_park_offer(struct pop_engine *engine, struct slice queue,
         return NULL;
     struct pop_set *set = pop_set_from(waiter_first(w, table_hash(queue, (struct slice){0})));
     for (; set != NULL; set = pop_set_from(waiter_next(&set->waiter))) {
-        struct pop_call *call = TAILQ_FIRST(&set->parked);
+        struct pop_call *call = FAIR_FIRST(&set->parked, struct pop_call);
         struct board_key key = {set->queue_hash, set->group_hash};
         /* With autoAck the message would be lost with the connection. Only a claim applies the
          * rules of autopilot. */
@@ -236,8 +236,8 @@ static int64_t pop_set_hold(struct pop_set *set, int64_t retry_after_ms)
 {
     uint64_t now = loop_now_ms(set->engine->w->loop);
     struct pop_call *call, *first = NULL;
-    TAILQ_FOREACH(call, &set->parked, link)
-    {
+    for (call = FAIR_FIRST(&set->parked, struct pop_call); call != NULL;
+         call = FAIR_NEXT(call, struct pop_call)) {
         if (now < call->claim_until_ms &&
             (first == NULL || call->claim_until_ms < first->claim_until_ms))
             first = call;

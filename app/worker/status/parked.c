@@ -26,10 +26,10 @@ static void parked_array(const struct table *sets, enum pg_oid element, struct p
     for (size_t i = 0; i < sets->bucket_count; i++) {
         for (struct table_node *node = sets->buckets[i]; node != NULL; node = node->next) {
             const struct pop_set *set = TABLE_OWNER(node, struct pop_set, node);
-            if (set->discovery || TAILQ_EMPTY(&set->parked))
+            if (set->discovery || set->parked.length == 0)
                 continue;
             if (element == PG_TEXT)
-                pg_array_bytes(params, TAILQ_FIRST(&set->parked)->queue);
+                pg_array_bytes(params, FAIR_FIRST(&set->parked, struct pop_call)->queue);
             else
                 pg_array_int4(params, (int32_t)set->members);
         }
