@@ -21,7 +21,7 @@ struct batch_load {
 
 static struct loop *batcher_loop(const struct batcher *batcher)
 {
-    return batcher->fuse.w->loop;
+    return batcher->pacer.w->loop;
 }
 
 static struct batch_list *list_of(const struct batch_member *m)
@@ -136,8 +136,8 @@ static void batch_start(struct batch *batch)
         batcher->retry = batch;
     /* Only the latest holds back the next: an earlier one may wait for a lock for long. */
     if (batcher->latest != NULL)
-        fuse_ended(&batcher->fuse);
-    fuse_fired(&batcher->fuse);
+        pacer_ended(&batcher->pacer);
+    pacer_started(&batcher->pacer);
     batcher->latest = batch;
     batcher->running += first->key != 0;
     if (batch->count == 1 && batcher->run_alone != NULL) {
@@ -162,7 +162,7 @@ static void batcher_foresee(struct batcher *batcher, const struct batch_member *
 static void batcher_run(struct loop_task *task)
 {
     struct batcher *batcher = TABLE_OWNER(task, struct batcher, task);
-    if ((batcher->prepare != NULL && !batcher->prepare(batcher)) || !fuse_is_due(&batcher->fuse))
+    if ((batcher->prepare != NULL && !batcher->prepare(batcher)) || !pacer_is_due(&batcher->pacer))
         return;
     struct batch *batch;
     while (batcher->running < KEYED_MAX_RUNNING && (batch = batch_gather(batcher)) != NULL) {
@@ -202,7 +202,7 @@ void batcher_add(struct batcher *batcher, struct worker *w, struct batch_member 
     if (batcher->task.run == NULL) {
         batcher->task.run = batcher_run;
         batcher->tick.fire = batcher_tick;
-        fuse_init(&batcher->fuse, w, NULL, &batcher->task);
+        pacer_init(&batcher->pacer, w, NULL, &batcher->task);
     }
     m->alone |= m->bytes > BATCH_MEMBER_MAX_BYTES || m->mark_count > BATCH_MEMBER_MAX_MARKS ||
                 m->kv_count > batcher->max_kv_count;
@@ -303,7 +303,7 @@ void batch_end(struct batch *batch, enum batch_end end, const struct batch_membe
         batcher->retry = NULL;
     if (batcher->latest == batch) {
         batcher->latest = NULL;
-        fuse_ended(&batcher->fuse);
+        pacer_ended(&batcher->pacer);
     }
     batcher_wake(batcher);
     arena_free(&batch->arena);

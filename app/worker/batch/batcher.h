@@ -15,7 +15,7 @@
 #define WORKER_BATCHER_H
 
 #include "base/arena.h"
-#include "worker/batch/fuse.h"
+#include "worker/batch/pacer.h"
 
 enum {
     BATCH_MAX_MEMBERS = 128,
@@ -82,7 +82,7 @@ struct batcher {
 
     /* Private; zero at first. */
     struct fair_queue queue; /* of struct batch_list */
-    struct fuse fuse;
+    struct pacer pacer;
     const struct batch *latest; /* the one that started last, until it ends */
     const struct batch *retry;  /* of a blocked key, until it ends */
     unsigned running;

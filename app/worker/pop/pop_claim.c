@@ -114,7 +114,7 @@ static void pop_discover_build(struct pg_job *job, struct pg_params *params)
 
 static void pop_claim_free(struct pop_claim *claim)
 {
-    fuse_ended(&claim->line->fuse);
+    pacer_ended(&claim->line->pacer);
     free(claim);
 }
 
@@ -192,13 +192,13 @@ static void pop_claim_done(struct pg_job *job, const struct pg_outcome *outcome)
 static struct pop_claim *pop_claim_new(struct pop_line *line, bool discovery)
 {
     struct pop_claim *claim = mem_zalloc(sizeof *claim);
-    claim->w = line->fuse.w;
+    claim->w = line->pacer.w;
     claim->line = line;
     claim->asked_us = clock_mono_us();
     claim->job.statement = discovery ? &discover_statement : &claim_statement;
     claim->job.build = discovery ? pop_discover_build : pop_claim_build;
     claim->job.done = pop_claim_done;
-    fuse_fired(&line->fuse);
+    pacer_started(&line->pacer);
     return claim;
 }
 
@@ -226,7 +226,7 @@ static void pop_claim_retry_alone(struct pop_claim *claim)
 
 static void pop_claim_send(struct pop_line *line, size_t most_calls)
 {
-    struct worker *w = line->fuse.w;
+    struct worker *w = line->pacer.w;
     struct pop_call *call;
     struct pop_claim *claim = NULL;
     size_t count = 0, largest = 0;
@@ -247,7 +247,7 @@ static void pop_claim_fire(struct loop_task *task)
 {
     struct pop_line *line = TABLE_OWNER(task, struct pop_line, fire_task);
     while (pop_line_may_fire(line))
-        pop_claim_send(line, line == &line->fuse.w->pop->searched ? CLAIM_MAX : 1);
+        pop_claim_send(line, line == &line->pacer.w->pop->searched ? CLAIM_MAX : 1);
 }
 
 void pop_claim_start(struct pop_engine *engine)

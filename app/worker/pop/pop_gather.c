@@ -29,7 +29,7 @@ void pop_call_queue(struct pop_call *call, struct pop_line *line, bool first)
         line = &call->w->pop->discovery;
     pop_call_move(call, POP_IDLE, NULL, false); /* leaving may free the list that it enters next */
     pop_call_move(call, POP_QUEUED, pop_line_place(line, call), first);
-    fuse_arrived(&line->fuse, 1);
+    pacer_arrived(&line->pacer, 1);
     loop_task_queue(call->w->loop, &line->fire_task);
 }
 

@@ -23,7 +23,7 @@ static struct pop_line *pop_line_at(struct pop_engine *engine, size_t i)
 void pop_line_init(struct pop_line *line, struct worker *w, void (*fire)(struct loop_task *task))
 {
     line->fire_task.run = fire;
-    fuse_init(&line->fuse, w, &w->pop_lane, &line->fire_task);
+    pacer_init(&line->pacer, w, &w->pop_lane, &line->fire_task);
 }
 
 struct fair_list *pop_line_place(struct pop_line *line, const struct pop_call *call)
@@ -72,16 +72,16 @@ struct pop_call *pop_line_next(const struct pop_line *line)
 
 bool pop_line_may_fire(struct pop_line *line)
 {
-    struct pop_engine *engine = line->fuse.w->pop;
+    struct pop_engine *engine = line->pacer.w->pop;
     if (line->calls == 0)
         return false;
     for (size_t i = 0; i < POP_LINES; i++) {
         struct pop_line *other = pop_line_at(engine, i);
-        if (other->fuse.fired_at_us < line->fuse.fired_at_us)
+        if (other->pacer.fired_at_us < line->pacer.fired_at_us)
             other->fire_task.run(&other->fire_task);
     }
     /* One of them may have let this line fire in its turn, and emptied it. */
-    return line->calls > 0 && fuse_may_fire(&line->fuse) &&
+    return line->calls > 0 && pacer_may_start(&line->pacer) &&
            (line != &engine->large || pop_size_has_room(engine));
 }
 

@@ -3,7 +3,7 @@
 #ifndef WORKER_POP_LINE_H
 #define WORKER_POP_LINE_H
 
-#include "worker/batch/fuse.h"
+#include "worker/batch/pacer.h"
 
 struct pop_engine;
 struct pop_call;
@@ -13,7 +13,7 @@ struct pop_line {
     struct fair_queue queues;  /* their entries are the calls */
     size_t calls;
     struct loop_task fire_task; /* sends the next statement */
-    struct fuse fuse;
+    struct pacer pacer;
 };
 
 void pop_line_init(struct pop_line *line, struct worker *w, void (*fire)(struct loop_task *task));

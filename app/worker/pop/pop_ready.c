@@ -353,8 +353,8 @@ static void claim_done(struct pg_job *job, const struct pg_outcome *outcome)
     struct pop_line *line = &claim->engine->named;
     const PGresult *r = outcome->result;
     int row = 0, rows = r == NULL ? 0 : PQntuples(r);
-    fuse_gather(&line->fuse, FUSE_CLAIM, claim->count);
-    fuse_ended(&line->fuse);
+    pacer_gather(&line->pacer, PACER_CLAIM, claim->count);
+    pacer_ended(&line->pacer);
     ready_fire(&line->fire_task); /* PostgreSQL works on the next claims while these are answered */
     if (outcome->status == PG_DONE)
         WORKER_COUNT(claim->engine->w, pop_commits, 1);
@@ -433,7 +433,7 @@ static void look_if_asked(struct pop_engine *engine)
 static void ready_fire(struct loop_task *task)
 {
     struct pop_line *line = TABLE_OWNER(task, struct pop_line, fire_task);
-    struct worker *w = line->fuse.w;
+    struct worker *w = line->pacer.w;
     struct pop_call *call;
     look_if_asked(w->pop); /* a steady flow of claims would leave it no connection */
     while (pop_line_may_fire(line)) {
@@ -454,7 +454,7 @@ static void ready_fire(struct loop_task *task)
         claim->job.statement = claim_leases_singles(claim) ? &one_statement : &ready_statement;
         claim->job.build = claim_build;
         claim->job.done = claim_done;
-        fuse_fired(&line->fuse);
+        pacer_started(&line->pacer);
         pg_lane_submit(w->pop_lane, &claim->job);
         pg_lane_dispatch(w->pop_lane);
     }

@@ -36,7 +36,7 @@ bool pop_size_declined(const PGresult *r, int row)
 bool pop_size_has_room(struct pop_engine *engine)
 {
     struct worker *w = engine->w;
-    unsigned running = engine->large.fuse.in_flight;
+    unsigned running = engine->large.pacer.in_flight;
     if (running > 0 && running >= w->settings.pop_connections / 2)
         return false; /* the end of a statement queues the task */
     if (answer_room_for_large(w))

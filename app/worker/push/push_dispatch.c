@@ -51,7 +51,7 @@ static void push_tell_waiting(struct push_fusion *fusion)
 static bool push_may_fire(struct push_fusion *fusion)
 {
     return (fusion->waiting_bytes >= FLUSH_FULL_BYTES && pg_lane_has_idle(fusion->w->push_lane)) ||
-           fuse_may_fire(&fusion->fuse);
+           pacer_may_start(&fusion->pacer);
 }
 
 void push_dispatch(struct worker *w)
@@ -92,7 +92,7 @@ void push_dispatch(struct worker *w)
         if (flushes[known] != NULL)
             push_flush_submit(flushes[known]);
     if (others)
-        fuse_ask(&fusion->fuse);
+        pacer_ask(&fusion->pacer);
     pg_lane_dispatch(w->push_lane);
 }
 

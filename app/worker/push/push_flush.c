@@ -40,7 +40,7 @@ static void push_flush_free(struct push_flush *flush)
 {
     if (flush->lost != NULL)
         pop_handover_return(flush->lost);
-    fuse_ended(&flush->w->push->fuse);
+    pacer_ended(&flush->w->push->pacer);
     free(flush);
 }
 
@@ -94,7 +94,7 @@ struct push_flush *push_flush_new(struct worker *w, bool known)
     flush->job.build = push_flush_build;
     flush->job.done = push_flush_done;
     flush->retry_timer.fire = push_flush_retry;
-    fuse_fired(&w->push->fuse);
+    pacer_started(&w->push->pacer);
     return flush;
 }
 
@@ -274,7 +274,7 @@ static void push_flush_verdicts(struct push_flush *flush, const PGresult *r)
     for (size_t i = 0; i < count; i++)
         for (size_t k = 0; k < stored[i]->count; k++)
             requests += stored[i]->items[k] == stored[i]->items[k]->request->items;
-    fuse_gather(&w->push->fuse, FUSE_PUSH, requests);
+    pacer_gather(&w->push->pacer, PACER_PUSH, requests);
     push_flush_free(flush);
     /* PostgreSQL works on the next flush while these are answered. */
     w->push->fire_task.run(&w->push->fire_task);

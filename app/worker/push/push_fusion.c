@@ -168,7 +168,7 @@ static void fusion_add_part(struct worker *w, const struct push_group *group)
     }
     push_segment_append(s, group->items, group->count);
     if (group->items[0] == group->items[0]->request->items)
-        fuse_arrived(&fusion->fuse, 1);
+        pacer_arrived(&fusion->pacer, 1);
     s->bytes += group->bytes;
     fusion->waiting_bytes += group->bytes;
     push_partition_ready(fusion, p);
@@ -231,7 +231,7 @@ void push_segment_again(struct worker *w, struct push_segment *s)
 void push_fusion_contested(struct worker *w)
 {
     w->push->contested_until_ms = loop_now_ms(w->loop) + CONTESTED_MS;
-    fuse_shared(&w->push->fuse);
+    pacer_shared(&w->push->pacer);
 }
 
 struct store_segment push_segment_view(const struct push_segment *s)
@@ -301,7 +301,7 @@ void push_fusion_start(struct worker *w)
     fusion->w = w;
     fusion->partitions.equal = push_partition_equal;
     TAILQ_INIT(&fusion->ready);
-    fuse_init(&fusion->fuse, w, &w->push_lane, &fusion->fire_task);
+    pacer_init(&fusion->pacer, w, &w->push_lane, &fusion->fire_task);
     fusion->expiry_timer.fire = push_expire;
     w->push = fusion;
 }

@@ -2,7 +2,7 @@
 #ifndef WORKER_PUSH_FUSION_H
 #define WORKER_PUSH_FUSION_H
 
-#include "worker/batch/fuse.h"
+#include "worker/batch/pacer.h"
 #include "worker/push/push.h"
 
 /* A segment to be: the items that will be one log_segments row. */
@@ -48,7 +48,7 @@ struct push_fusion {
     TAILQ_HEAD(push_partitions, push_partition) ready; /* something waiting, nothing in flight */
     struct push_partition *last_small; /* behind it, those of bulk requests; NULL: all are */
     struct loop_task fire_task;        /* sends the next flush; see push_dispatch.c */
-    struct fuse fuse;                  /* counts the flushes under way */
+    struct pacer pacer;                  /* counts the flushes under way */
     uint64_t contested_until_ms;
     size_t waiting_bytes;           /* frames of all waiting segments */
     struct loop_timer turn_timer;   /* armed while another worker has a partition's turn */
