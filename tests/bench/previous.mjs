@@ -1,7 +1,8 @@
-// The standard loads and those of autopilot on the current build against another one: QUEEN_BENCH_PREVIOUS (a build directory), or the last release.
+// The standard loads, and those of autopilot and the batcher, on the current build against another one: QUEEN_BENCH_PREVIOUS (a build directory), or the last release.
 import path from 'node:path';
 import { buildRelease, RELEASES, skipWithout } from '../lib/release.mjs';
 import { autopilotLoads } from './autopilot.mjs';
+import { batchedLoads } from './batched.mjs';
 import { perMessage, runLoads } from './loads.mjs';
 import { onInstance } from './measure.mjs';
 import { RUNS } from './patterns.mjs';
@@ -20,9 +21,11 @@ async function previousBuild() {
 /** @param {string} name @param {number} seconds @param {Record<string, string>} env */
 async function runBuild(name, seconds, env) {
   const results = await onInstance({ env }, (instance) => runLoads(name, seconds, instance));
-  await onInstance({ env }, async (instance) => {
-    for await (const [load, step, measured] of autopilotLoads(instance, seconds)) results[load] = perMessage(step, measured);
-  });
+  for (const loads of [autopilotLoads, batchedLoads]) {
+    await onInstance({ env }, async (instance) => {
+      for await (const [load, step, measured] of loads(instance, seconds)) results[load] = perMessage(step, measured);
+    });
+  }
   return results;
 }
 
