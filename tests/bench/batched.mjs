@@ -7,7 +7,7 @@ const PARTITIONS = 10;
 /** Yields the name, the step whose messages count, and the measurement of each load.
  * @param {import('../lib/instance.mjs').Instance} instance @param {number} seconds */
 export async function* batchedLoads(instance, seconds) {
-  for (const messages of [1, 100]) {
+  for (const messages of [1, 100, 500]) {
     const prefix = `limited${messages}`;
     await configure(instance, `${prefix}-0`, { enforce: ['maxSize'], maxSize: 1e9 });
     yield [`push ${messages}, maxSize`, 'push', await measure(instance, { scenario: 'push', prefix, partitions: PARTITIONS, messages, seconds })];

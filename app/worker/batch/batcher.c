@@ -29,6 +29,14 @@ static struct batch_list *list_of(const struct batch_member *m)
     return (struct batch_list *)m->entry.list;
 }
 
+/* A member behind a held one is held too, or later members could pass that one for ever. */
+static void list_append(struct fair_list *list, struct batch_member *m)
+{
+    const struct batch_member *last = FAIR_LAST(list, struct batch_member);
+    m->held |= last != NULL && last->held;
+    fair_append(list, &m->entry);
+}
+
 bool batch_list_is_ready(const struct batch_list *list, uint64_t now_ms)
 {
     return list->list.length > 0 && !list->busy && now_ms >= list->resume_ms;
@@ -210,11 +218,8 @@ void batcher_add(struct batcher *batcher, struct worker *w, struct batch_member 
         batcher->run_alone(m);
         return;
     }
-    struct fair_list *list = fair_open(&batcher->queue, m->key, sizeof(struct batch_list));
-    const struct batch_member *last = FAIR_LAST(list, struct batch_member);
-    fair_append(list, &m->entry);
-    /* A member behind a held one is held too, or new members could pass that one for ever. */
-    m->held |= (last != NULL && last->held) || loop_now_ms(w->loop) < list_of(m)->apart_until_ms;
+    list_append(fair_open(&batcher->queue, m->key, sizeof(struct batch_list)), m);
+    m->held |= loop_now_ms(w->loop) < list_of(m)->apart_until_ms;
     if (m->key == 0)
         batcher_foresee(batcher, m);
     else if (!loop_timer_armed(&batcher->tick))
@@ -278,7 +283,7 @@ static void batch_put_back(struct batch *batch, enum batch_end end,
             /* It may wait for something of its own, so the others are tried first. */
             m->alone = true;
             list_of(m)->resume_ms = now + pg_retry_ms(&list_of(m)->tries);
-            fair_append(m->entry.list, &m->entry);
+            list_append(m->entry.list, m);
         } else {
             fair_prepend(m->entry.list, &m->entry);
         }

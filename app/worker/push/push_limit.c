@@ -105,7 +105,7 @@ static void check_done(struct pg_job *job, const struct pg_outcome *outcome)
     struct push_limiter *limiter = TABLE_OWNER(job, struct push_limiter, check);
     for (size_t i = 0; i < limiter->checked_count; i++) {
         struct push_limit *limit = limiter->checked[i];
-        limit->checking = limit->member.held = list_of(limit)->busy = false;
+        limit->checking = list_of(limit)->busy = false;
         if (outcome->status != PG_DONE)
             batch_list_tried(list_of(limit), true, loop_now_ms(limiter->w->loop));
     }
@@ -127,6 +127,7 @@ static void check_add(struct push_limiter *limiter, struct batch_list *list)
     for (m = first; m != NULL && limiter->checked_count < CHECK_MAX;
          m = FAIR_NEXT(m, struct batch_member)) {
         push_limit_of(m)->checking = list->busy = true;
+        m->held = false; /* or each check would hold the arrivals for another */
         limiter->checked[limiter->checked_count++] = push_limit_of(m);
     }
 }

@@ -173,6 +173,22 @@ static void held_requests_wait_for_their_owner(void **state)
     end(2, BATCH_DONE);
 }
 
+static void a_blocked_request_does_not_pass_a_held_one(void **state)
+{
+    (void)state;
+    add(1, "a");
+    assert_string_equal(started(), "a");
+    add(1, "b");
+    requests[1].member.held = true;
+    end(0, BATCH_BLOCKED);
+    assert_string_equal(started_later(), "");
+    requests[0].member.held = requests[1].member.held = false;
+    assert_string_equal(started(), "b");
+    end(1, BATCH_DONE);
+    assert_string_equal(started(), "a");
+    end(2, BATCH_DONE);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_batcher, close_batcher)
@@ -182,6 +198,7 @@ int main(void)
         TEST(a_refused_batch_is_split),
         TEST(blocked_keys_are_tried_one_request_at_a_time),
         TEST(held_requests_wait_for_their_owner),
+        TEST(a_blocked_request_does_not_pass_a_held_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
