@@ -39,6 +39,10 @@ alter table queen.log_consumers alter column epoch set default pg_sequence_last_
 -- Whether the last failed ack began a retry pause. If not, only a clock that was set back puts released_at in the future.
 alter table queen.log_consumers add column released_pauses boolean not null default true;
 
+-- Orders the leases, releases and moves of all cursors. A cache would let sessions draw their numbers out of order.
+create sequence queen.log_cursor_changes cache 1;
+alter table queen.log_consumers add column last_change bigint not null default 0;
+
 -- A missing cursor stands before the first segment that has at least this epoch, or at least the time cursors_from.
 alter table queen.log_groups add column cursors_epoch bigint;
 update queen.log_groups set cursors_epoch = pg_sequence_last_value('queen.log_groups_id_seq') where cursors_from is not null;

@@ -39,7 +39,8 @@ begin
     end if;
     update queen.log_consumers c
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at)
-        = (select * from queen.cursor_unleased_v1(clock_timestamp()))
+        = (select * from queen.cursor_unleased_v1(clock_timestamp())),
+        last_change = nextval('queen.log_cursor_changes')
     where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;
     return jsonb_build_object('ok', true, 'acked', 0);
 end

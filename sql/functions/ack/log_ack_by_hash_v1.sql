@@ -170,6 +170,8 @@ begin
             batch_retry_count = case when v_row.batch_end is null and v_new >= v_row.released_end then 0
                                      else c.batch_retry_count end,
             released_at = case when v_new >= c.failed_offset and c.released_at > v_now then v_now else c.released_at end,
+            last_change = case when v_new >= c.failed_offset and c.released_at > v_now then nextval('queen.log_cursor_changes')
+                               else c.last_change end,
             generation = greatest(c.generation, c.total_consumed / 32)
         where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation
           and v_new > c.committed;
@@ -185,6 +187,7 @@ begin
          released_upto, released_signal, released_offset)
         = (select * from queen.cursor_released_v1(v_row, v_now + v_pause, p_worker, v_cursor + 1, v_new,
                                                   v_new - v_row.committed, v_signal, v_off)),
+        last_change = nextval('queen.log_cursor_changes'),
         released_pauses = case when v_signal = 'failed' then v_pause > interval '0' else c.released_pauses end,
         failed_offset = v_row.failed_offset, last_error = queen.nack_error_v1(v_row.last_error, v_new)
     where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;

@@ -109,6 +109,7 @@ begin
                       c.total_consumed + a.upto - c.committed, c.released_worker, c.released_from, c.released_end,
                       c.released_upto, c.released_signal, c.released_offset
                where a.open),
+            last_change = case when a.open then c.last_change else nextval('queen.log_cursor_changes') end,
             last_error = queen.nack_error_v1(c.last_error, a.upto), generation = greatest(c.generation, c.total_consumed / 32)
         from (select r.pid, r.consumer_group, r.worker, r.row_place, r.committed, r.batch_end, r.queue_id,
                      max(r.highest) as upto, max(r.highest) < r.batch_end as open,

@@ -52,6 +52,7 @@ begin
                  released_end, released_upto, released_signal, released_offset)
                 = (select * from queen.cursor_released_v1(row(c.*), v_now, i.worker, coalesce(c.attempt_offset, c.committed + 1),
                                                           i.upto, i.count)),
+                last_change = nextval('queen.log_cursor_changes'),
                 last_error = queen.nack_error_v1(c.last_error, i.upto)
             from (select u.pid, u.consumer_group, u.upto, coalesce(u.worker, '') as worker, u.count, u.ord::int
                   from unnest(p_pids, p_groups, p_ends, p_workers, p_counts) with ordinality

@@ -65,6 +65,7 @@ begin
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
              batch_retry_count, attempt_offset, attempt_count, expiries)
             = (select * from queen.cursor_reset_v1(v_now, t.target)),
+            last_change = nextval('queen.log_cursor_changes'),
             (skips) = (select * from queen.cursor_skips_v1(row(c.*), t.target)),
             last_error = null
         from unnest(v_ids) as u (id), queen.log_partition_v1(u.id) as p, queen.log_cursor_v1(u.id, p_group) as earlier,

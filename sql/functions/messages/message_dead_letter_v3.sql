@@ -66,6 +66,7 @@ begin
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
          batch_retry_count, attempt_offset, attempt_count, expiries)
         = (select * from queen.cursor_reset_v1(clock_timestamp(), p_off)),
+        last_change = nextval('queen.log_cursor_changes'),
         total_consumed = c.total_consumed + 1, last_error = queen.nack_error_v1(c.last_error, p_off)
     where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;
 end

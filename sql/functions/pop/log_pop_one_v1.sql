@@ -31,6 +31,7 @@ begin
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
          batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated, sizing, expiries_since_late_ack)
         = (select * from queen.cursor_leased_v1(row(c.*), v_now, p_workers[t.rank], t.lease_seconds, t.wanted, t.wanted)),
+        last_change = nextval('queen.log_cursor_changes'),
         generation = greatest(c.generation, c.total_consumed / 32)
     from (
         select u.rank::int, k.place, k.wanted, p.name as partition, p.last_offset > k.wanted as more, q.lease_seconds,

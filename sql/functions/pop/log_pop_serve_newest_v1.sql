@@ -62,6 +62,7 @@ begin
              batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated, sizing, expiries_since_late_ack)
             = (select * from queen.cursor_leased_v1(c, v_now, s.worker, s.lease_seconds, s.wanted, s.end_offset, true,
                                                     case when s.auto_ack then s.end_offset - c.committed end)),
+            last_change = nextval('queen.log_cursor_changes'),
             generation = greatest(c.generation, c.total_consumed / 32)
         from served s, queen.log_cursor_row_v1(s.id, s.consumer_group) as r
         where c.ctid = r.place and s.answer <= c_most

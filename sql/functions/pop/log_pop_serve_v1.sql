@@ -129,6 +129,7 @@ begin
              batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated, sizing, expiries_since_late_ack)
             = (select * from queen.cursor_leased_v1(row(c.*), v_now, b.worker, b.lease_seconds, b.wanted, b.batch_end, false,
                                                     case when b.auto_ack then b.messages end, b.sizing)),
+            last_change = nextval('queen.log_cursor_changes'),
             expiries = b.expiries, generation = greatest(c.generation, c.total_consumed / 32)
         from (select s.place, s.auto_ack, s.worker, s.lease_seconds, s.wanted, s.batch_end,
                      s.expiries, s.sizing, sum(s.take)::bigint as messages

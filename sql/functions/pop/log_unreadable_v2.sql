@@ -57,7 +57,8 @@ begin
          batch_retry_count, attempt_offset, attempt_count, total_consumed, released_worker, released_from, released_end,
          released_upto, released_signal, released_offset)
         = (select * from queen.cursor_released_v1(c, clock_timestamp(), p_worker, coalesce(c.handoff_from, c.committed + 1),
-                                                  c.batch_end, c.batch_end - c.committed, 'dlq', c.batch_end))
+                                                  c.batch_end, c.batch_end - c.committed, 'dlq', c.batch_end)),
+        last_change = nextval('queen.log_cursor_changes')
     where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;
     released := true;
 end

@@ -60,6 +60,7 @@ begin
              batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated, sizing, expiries_since_late_ack)
             = (select * from queen.cursor_leased_v1(row(c.*), v_now, p_workers[f.ordinal], f.lease_seconds, f.base_offset,
                                                     f.base_offset + f.take - 1)),
+            last_change = nextval('queen.log_cursor_changes'),
             generation = greatest(c.generation, c.total_consumed / 32)
         from free f
         where c.ctid = f.place

@@ -21,6 +21,7 @@ begin
                  batch_retry_count, attempt_offset, attempt_count, expiries)
                 = (select * from queen.cursor_reset_v1(v_now, coalesce(r.next_offset - 1,
                                                        queen.log_offset_at_v1(r.partition_id, s.moment, s.epoch)))),
+                last_change = nextval('queen.log_cursor_changes'),
                 position_metadata = case when r.next_offset is not null then r.metadata end,
                 last_error = null, skips = null, generation = c.generation + 1
             from queen.positions_rows_v1(p_positions) as r

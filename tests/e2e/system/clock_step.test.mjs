@@ -1,0 +1,80 @@
+// PostgreSQL's clock is set back. The server runs under libfaketime, which reads the clock's offset from a file.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { startInstance } from '../../lib/instance.mjs';
+import { databaseUrl, postgresBin, spawnServer, startPostgres } from '../../lib/postgres.mjs';
+import { Queen, QUEUE_MODE, unique, until } from '../../lib/queen.mjs';
+
+describe('a step of the database\'s clock', () => {
+    let server, queen, offset = 0;
+
+    function step(seconds) {
+        offset += seconds;
+        fs.writeFileSync(path.join(server.dir, 'clock.new'), `${offset < 0 ? '' : '+'}${offset}\n`);
+        fs.renameSync(path.join(server.dir, 'clock.new'), path.join(server.dir, 'clock'));
+    }
+
+    before(async () => {
+        server = await startPostgres();
+        await server.ctl('stop');
+        step(0);
+        spawnServer(path.join(postgresBin, 'postgres'), ['-D', server.data, '-p', String(server.port)], path.join(server.dir, 'log'), {
+            LD_PRELOAD: '/usr/$LIB/faketime/libfaketime.so.1', FAKETIME_TIMESTAMP_FILE: path.join(server.dir, 'clock'),
+            FAKETIME_NO_CACHE: '1', FAKETIME_DONT_FAKE_MONOTONIC: '1', NO_FAKE_STAT: '1',
+        });
+        await until(() => server.psql('select 1').catch(() => false), 'PostgreSQL');
+        queen = new Queen(await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL: databaseUrl([server]) } }));
+    });
+
+    after(async () => {
+        queen?.close();
+        await queen?.instance.stop();
+        await server?.remove();
+    });
+
+    async function filled(partitions) {
+        const queue = unique();
+        for (const partition of partitions) await queen.push(queue, [partition], partition);
+        return queue;
+    }
+
+    /* Returns true if the position committed, else the reason. */
+    async function position(queue, partition, { leaseId } = {}) {
+        const { json } = await queen.post('/api/v1/transaction', {
+            positions: [{ queue, partition, consumerGroup: QUEUE_MODE, offset: 1 }], requiredLeases: leaseId ? [leaseId] : [] });
+        return json.success || json.reason;
+    }
+
+    it('does not let a position commit twice under a lease of two partitions', async () => {
+        const queue = await filled('ab');
+        const batch = await queen.take(queue, ['a', 'b'], { partitions: 2, leaseSeconds: 600 });
+        step(-20);
+        assert.equal(await position(queue, 'a', batch), true);
+        assert.equal(await position(queue, 'a', batch), 'ack_rejected');
+        step(20);
+        assert.equal(await position(queue, 'a', batch), 'ack_rejected');
+        assert.equal(await position(queue, 'b', batch), true);
+    });
+
+    it('does not hide that another consumer has moved a cursor since the pop', async () => {
+        const queue = await filled('a');
+        const batch = await queen.take(queue, ['a'], { leaseSeconds: 600 });
+        step(-20);
+        await queen.push(queue, ['b'], 'b');
+        await (await queen.take(queue, ['b'])).complete();
+        step(20);
+        assert.equal(await position(queue, 'b', batch), 'ack_rejected');
+    });
+
+    it('does not refuse a position on a cursor that moved before the pop', async () => {
+        const queue = await filled('b');
+        await (await queen.take(queue, ['b'])).complete();
+        step(-20);
+        await queen.push(queue, ['a'], 'a');
+        const result = await position(queue, 'b', await queen.take(queue, ['a']));
+        step(20);
+        assert.equal(result, true);
+    });
+});
