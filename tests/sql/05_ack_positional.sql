@@ -64,6 +64,11 @@ select is(pg_temp.cursor('m1') || ', ' || pg_temp.cursor('m2') || ', ' || pg_tem
 select is(pg_temp.rows($$select * from queen.log_ack_multi_v1(array[pg_temp.pid('m3'), pg_temp.pid('m1')], '{g,g}', '{3,2}', '{w,w}', '{4,3}')$$),
           '(1,t,) (2,f,"invalid or expired lease")', 'repeats');
 select is((select total_consumed from queen.log_consumers where partition_id = pg_temp.pid('m3')), 4::bigint, 'counted once');
+update queen.log_consumers set released_at = released_at + interval '1 hour' where partition_id = pg_temp.pid('m1');
+select is(pg_temp.at('m1', 'w', 2), 'invalid or expired lease', 'another end is no repeat after the clock was set back either');
+select pg_temp.batch('ends', 4);
+select is(pg_temp.rows($$select * from queen.log_ack_multi_v1(array_fill(pg_temp.pid('ends'), '{2}'), '{g,g}', '{1,3}', '{w,w}', '{2,4}')$$),
+          '(1,t,) (2,t,)', 'a lower end in the call that advances the cursor');
 select is((select count(*) from queen.log_ack_multi_v1('{}', '{}', '{}', '{}', '{}')), 0::bigint, 'none');
 select matches(pg_temp.raises($$select queen.log_ack_multi_v1(array[pg_temp.pid('m1')], '{g}', '{}', '{w}', '{1}')$$), '^22023', 'misaligned arrays');
 

@@ -11,7 +11,7 @@
 --             the end, and releases the lease; at the batch's end it resets retry and attempt state. Of
 --             several valid ends of a row the highest wins: a cursor advance is monotone. Only what did not
 --             advance is looked at again: a repeat of the ack that released exactly that lease and end, or a
---             lower end of an advance just made, is ok and changes nothing.
+--             lower end of an advance of this call, is ok and changes nothing.
 -- Tables:     log_consumers (update)
 -- Locks, in order: log_consumers FOR NO KEY UPDATE ascending by (partition_id, consumer_group). (The plan is a
 --             nested loop over the sorted inputs.) Fails with 55P03 where one would be waited for long: the
@@ -94,7 +94,9 @@ begin
                            and coalesce(c.released_worker, '') = coalesce(i.worker, '')
                            and ((i.worker <> '' and c.released_end = i.upto
                                  and not (p_whole and i.upto - c.released_from + 1 < p_counts[i.ord]))
-                                or (c.released_at >= v_now and i.upto <= c.released_end)), false) as done) as j
+                                or (i.upto <= c.released_end
+                                    and (i.pid, i.consumer_group) in (select p_pids[a], p_groups[a] from unnest(v_advanced) as a))),
+                           false) as done) as j
     order by i.ord;
 end
 $$;
