@@ -52,7 +52,7 @@ begin
             v_advanced := v_advanced + 1;
         end loop;
         assert (select count(distinct (select jsonb_object_agg(key, case when key like '%\_at' then to_jsonb(value = 'null') else value end)
-                                       from jsonb_each(to_jsonb(c) - '{consumer_group,generation,epoch}'::text[])))
+                                       from jsonb_each(to_jsonb(c) - '{consumer_group,generation,epoch,last_change}'::text[])))
                 from queen.log_consumers c where c.partition_id = pg_temp.pid('r')) = 1, 'the cursors differ in round ' || i;
     end loop;
     return v_advanced;
