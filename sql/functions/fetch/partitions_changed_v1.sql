@@ -6,8 +6,9 @@
 --             the first page, so that a write to a name already passed shows up in the next round.
 --             The indexed last_write_at lags the exact last_created_at by up to a second. Few changed
 --             partitions are found by it and sorted; many are found by a walk through the names.
--- Tables:     queues, log_catalog, log_partitions (read)
--- Locks:      none
+--             If the clock was set back from since or later, the search starts where it fell to.
+-- Tables:     queues, log_catalog, log_partitions, clock_steps (read)
+-- Locks:      that of safe_time_mark_raise_v1
 create or replace function queen.partitions_changed_v1(p_entries jsonb)
 returns text
 language plpgsql
@@ -16,6 +17,7 @@ set enable_bitmapscan = off
 set jit = off
 as $$
 declare
+    c_mark constant timestamptz := queen.safe_time_mark_raise_v1(); -- before the horizon, so that later writes see it
     v_safe timestamptz := queen.log_pop_horizon_v1();
     c_degraded constant boolean := v_safe is null;
     c_few constant int := 10000;
@@ -26,7 +28,7 @@ declare
     v_results text[] := '{}';
     v_bytes bigint := 0;
 begin
-    v_safe := coalesce(v_safe, now() - interval '5 minutes');
+    v_safe := least(coalesce(v_safe, now() - interval '5 minutes'), c_mark);
     for v_entry in
         select e.entry ->> 'queue' as queue, q.id, (e.entry -> 'limit')::int as most, c.safe_time, c.name as after,
                coalesce((e.entry ->> 'since')::timestamptz, '-infinity') as since,
@@ -38,6 +40,7 @@ begin
         order by e.ord
     loop
         v_safe := least(v_safe, v_entry.safe_time);
+        v_entry.since := least(v_entry.since, (select min(s.fell_to) from queen.clock_steps s where s.reached >= v_entry.since));
         if v_bytes > 16 << 20 then
             v_entry.most := 1; -- the answer is large enough; the cursor leads to the rest
         end if;

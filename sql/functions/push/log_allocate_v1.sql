@@ -15,7 +15,8 @@
 --             A blob that its writer has split becomes several segments with the same created_at.
 --             last_write_at is indexed, so it moves at most once a second.
 --             The update lists a dormant partition (log_partition_changed_v1).
--- Tables:     log_partitions (update), log_segments, log_txns (insert), queues (read, with p_known_*)
+-- Tables:     log_partitions (update), log_segments, log_txns (insert), queues (read, with p_known_*),
+--             those of clock_step_record_v1
 -- Locks, in order: log_partitions FOR NO KEY UPDATE in the order of p_partition_ids: a caller with p_known_* passes
 --             them ascending, and any other holds them already. (The plan is a nested loop over the elements.)
 drop function if exists queen.log_allocate_v1(uuid[], int[], bytea[], bytea[], uuid);
@@ -38,9 +39,13 @@ set jit = off
 as $$
 #variable_conflict use_column
 declare
+    v_reached timestamptz := greatest(queen.safe_time_mark_v1(), now()); -- read before the clock, so only a step puts it later
     v_now timestamptz := clock_timestamp();
     v_epoch bigint := queen.log_epoch_v1();
 begin
+    if v_now < v_reached then
+        perform queen.clock_step_record_v1(v_reached, v_now);
+    end if;
     return query
     with allocated as (
         update queen.log_partitions p

@@ -47,6 +47,21 @@ describe('a step of the database\'s clock', () => {
         return json.success || json.reason;
     }
 
+    async function changed(entry) {
+        const { safeTime, entries: [{ partitions, next }] } = (await queen.post('/api/v1/partitions/changed', { entries: [entry] })).json;
+        return { safeTime, next, names: partitions.map(({ name }) => name).join('') };
+    }
+
+    /* Moves the clock past all writes so far, and reads once no transaction from before holds safeTime back. */
+    async function changedLater(entry) {
+        step(60);
+        const now = 1000 * await server.psql('select floor(extract(epoch from now()))');
+        return until(async () => {
+            const page = await changed(entry);
+            return Date.parse(page.safeTime) >= now && page;
+        }, 'a current safeTime');
+    }
+
     it('does not let a position commit twice under a lease of two partitions', async () => {
         const queue = await filled('ab');
         const batch = await queen.take(queue, ['a', 'b'], { partitions: 2, leaseSeconds: 600 });
@@ -76,5 +91,35 @@ describe('a step of the database\'s clock', () => {
         const result = await position(queue, 'b', await queen.take(queue, ['a']));
         step(20);
         assert.equal(result, true);
+    });
+
+    for (const catchesUp of [false, true]) {
+        it(`hides no write from partitions/changed ${catchesUp ? 'after' : 'before'} the clock has caught up`, async () => {
+            const queue = await filled('ab');
+            const first = await changedLater({ queue });
+            step(-20);
+            for (const partition of 'bc') await queen.push(queue, ['late'], partition);
+            if (catchesUp) step(20);
+            const second = await changed({ queue, since: first.safeTime });
+            assert.equal(second.names, 'bc');
+
+            step(-10);
+            await queen.push(queue, ['later'], 'a');
+            assert.match((await changed({ queue, since: second.safeTime })).names, /a/);
+
+            const { safeTime } = await changedLater({ queue });
+            assert.equal((await changed({ queue, since: safeTime })).names, '', 'the repeated reports end');
+        });
+    }
+
+    it('hides no write between two pages of partitions/changed', async () => {
+        const queue = await filled('ab');
+        const first = await changedLater({ queue, limit: 1 });
+        step(-20);
+        await queen.push(queue, ['late'], 'a');
+        step(20);
+        const second = await changed({ queue, limit: 1, after: first.next });
+        assert.deepEqual([first.names, second.names, second.next], ['a', 'b', null]);
+        assert.equal((await changed({ queue, since: second.safeTime })).names, 'a');
     });
 });
