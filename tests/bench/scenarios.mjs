@@ -140,7 +140,7 @@ export async function idling() {
     target('5,000 parked consumers, MB of nginx and workers', polling.mb, '< 150');
     await onInstance({}, async (instance) => {
         await look(instance, 'an empty instance', 30);
-        await instance.psql(`select count(queen.configure_v1('queue-' || i, '{"options":{"retentionEnabled":true,"retentionSeconds":3600}}')) from generate_series(1, 10000) i`);
+        await instance.psql(`select count((queen.configure_v2('queue-' || i, '{"options":{"retentionEnabled":true,"retentionSeconds":3600}}', false)).answer) from generate_series(1, 10000) i`);
         await sleep(15000);
         const { cores } = await look(instance, '10,000 configured queues, nobody connected', 60);
         target('10,000 configured queues, nobody connected, cores', cores, '< 0.01');

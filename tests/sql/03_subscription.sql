@@ -45,7 +45,7 @@ select is((select string_agg(distinct committed::text, ',') from queen.log_consu
 select is(pg_temp.pop('q', 'w', 9, 9, 'new', null, 0, true), 'late:x', 'also to a new one');
 
 -- Cursor rows that were lost are placed by the record
-select queen.group_delete_v1(consumer_group, 'q', false) from queen.consumer_groups_metadata;
+select pg_temp.delete_group(consumer_group, 'q', false) from queen.consumer_groups_metadata;
 select is(queen.log_consumers_seed_v1(array_agg(queue_id), array_agg(consumer_group)), 2::bigint * count(*), 'seeded again') from queen.consumer_groups_metadata where consumer_group in ('t2', 'all', 'new');
 select is(pg_temp.rows($$select p.name, c.consumer_group, c.committed from queen.log_consumers c join queen.log_partitions p on p.id = c.partition_id order by 1, 2$$),
           '(late,all,-1) (late,new,-1) (late,t2,-1) (p,all,1) (p,new,5) (p,t2,1)', 'where the subscription says');

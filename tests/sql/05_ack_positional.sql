@@ -1,4 +1,4 @@
--- log_ack_at_v1, log_ack_v1, log_ack_multi_v1: positional acks.
+-- log_ack_at_v1, log_ack_multi_v1: positional acks.
 begin;
 \ir helpers.psql
 select no_plan();
@@ -46,11 +46,7 @@ select is(pg_temp.at('back', 'w', null, false, 0), 'done 0', 'handed back');
 select is(pg_temp.cursor('back'), 'committed -1 attempts 1', 'released, nothing committed, nothing charged');
 select is(pg_temp.pop('back', 'w2', 2), 'p:a,b', 'claimable at once');
 
--- By names
-select is(queen.log_ack_v1('back', 'p', 'g', 'w2', 1, true, 2), '{"ok":true,"acked":2}', 'by names');
-select is(queen.log_ack_v1('back', 'x', 'g', 'w2', 1, true, 2) ->> 'error', 'partition not found', 'unknown partition');
-select is(queen.log_ack_v1('nope', 'p', 'g', 'w2', 1, true, 2) ->> 'error', 'partition not found', 'unknown queue');
-select is(queen.log_ack_v1('back', 'p', 'nope', 'w2', 1, true, 2) ->> 'error', 'consumer not found', 'unknown group');
+select is(queen.log_ack_at_v1(pg_temp.pid('back'), 'nope', 'w2', 1, true, 2) ->> 'error', 'consumer not found', 'unknown group');
 
 -- Many
 select pg_temp.batch('m' || i, 4) from generate_series(1, 4) i;

@@ -1,9 +1,9 @@
--- configure_v1: merge and replace, defaults, types, ranges. queue_delete_v1.
+-- configure_v2: merge and replace, defaults, types, ranges. queue_delete_v1.
 begin;
 \ir helpers.psql
 select no_plan();
 
-create function pg_temp.conf(p_queue text, p_body text) returns jsonb language sql as $$ select queen.configure_v1(p_queue, p_body::jsonb) $$;
+create function pg_temp.conf(p_queue text, p_body text) returns jsonb language sql as $$ select (queen.configure_v2(p_queue, p_body::jsonb, false)).answer $$;
 
 select is(pg_temp.conf('q', '{"queue":"q"}') - 'queueId', '{"configured":true,"partitionId":null,"queue":"q","namespace":"","task":"","storage":"segments","options":{
     "leaseTime":300,"retryLimit":3,"retryDelay":1000,"deadLetterQueue":true,"dlqAfterMaxRetries":true,"delayedProcessing":0,"windowBuffer":0,"minPopWaitTime":0,
@@ -39,7 +39,7 @@ select is(pg_temp.conf('c', '{"options":{"leaseTime":"60","deadLetterQueue":"fal
 select is(pg_temp.conf('c', '{"options":{"ttl":3.0e2}}') -> 'options' -> 'ttl', '300', 'a whole number however written');
 
 -- Refusals: 22023, the option first, nothing written
-select matches(pg_temp.raises(format($$select queen.configure_v1('bad', %L)$$, body)), '^22023 ' || option || ' ', body)
+select matches(pg_temp.raises(format($$select (queen.configure_v2('bad', %L, false)).answer$$, body)), '^22023 ' || option || ' ', body)
 from (values ('{"mode":"Merge"}', 'mode'), ('{"mode":""}', 'mode'), ('{"mode":1}', 'mode'), ('{"mode":{}}', 'mode'),
              ('{"options":{"leaseTime":"abc"}}', 'leaseTime'), ('{"options":{"leaseTime":60.5}}', 'leaseTime'), ('{"options":{"leaseTime":true}}', 'leaseTime'),
              ('{"options":{"retryLimit":{}}}', 'retryLimit'), ('{"options":{"ttl":1e30}}', 'ttl'), ('{"options":{"ttl":2147483648}}', 'ttl'),
@@ -47,13 +47,13 @@ from (values ('{"mode":"Merge"}', 'mode'), ('{"mode":""}', 'mode'), ('{"mode":1}
              ('{"namespace":5}', 'namespace'), ('{"options":{"retentionSinkHold":"a b"}}', 'retentionSinkHold'),
              ('{"options":{"retentionSinkHold":"' || repeat('x', 65) || '"}}', 'retentionSinkHold'), ('{"options":{"retentionSinkHold":5}}', 'retentionSinkHold'),
              ('{"options":{"retentionSinkHoldMaxSeconds":59}}', 'retentionSinkHoldMaxSeconds'), ('{"options":{"retentionSinkHoldMaxSeconds":31536001}}', 'retentionSinkHoldMaxSeconds')) as v (body, option);
-select is(pg_temp.raises(format($$select queen.configure_v1('bad', %L)$$, body)), '22023 ' || error, 'the text for ' || body)
+select is(pg_temp.raises(format($$select (queen.configure_v2('bad', %L, false)).answer$$, body)), '22023 ' || error, 'the text for ' || body)
 from (values ('{"maxDeliveries":"-5"}', 'maxDeliveries must be from 0 to 1000000, found -5'),
              ('{"retryBackoff":"99999999999"}', 'retryBackoff must be a whole number of 32 bits, found 99999999999'),
              ('{"retryBackoff":0.5}', 'retryBackoff must be a whole number of 32 bits, found 0.5')) as v (body, error);
 select is((select count(*) from queen.queues where name = 'bad'), 0::bigint, 'no queue was made');
-select lives_ok($$select queen.configure_v1('edge', '{"options":{"retentionSinkHoldMaxSeconds":60,"retentionSinkHold":""}}')$$, 'the lowest value');
-select matches(pg_temp.raises($$select queen.configure_v1('edge', '{"options":{"ttl":9,"retentionSinkHoldMaxSeconds":59}}')$$), 'found.*59', 'the message says what was found');
+select lives_ok($$select (queen.configure_v2('edge', '{"options":{"retentionSinkHoldMaxSeconds":60,"retentionSinkHold":""}}', false)).answer$$, 'the lowest value');
+select matches(pg_temp.raises($$select (queen.configure_v2('edge', '{"options":{"ttl":9,"retentionSinkHoldMaxSeconds":59}}', false)).answer$$), 'found.*59', 'the message says what was found');
 select is((select ttl from queen.queues where name = 'edge'), 3600, 'and nothing of the call is written');
 
 -- Deleting

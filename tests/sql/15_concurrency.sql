@@ -119,10 +119,10 @@ select matches(pg_temp.fetch('b'), 'deleted meanwhile|queued 0', 'also when the 
 select matches(pg_temp.push('fresh', 'p', '{x}'), 'queued 0', 'again');
 
 -- Edits of one queue serialise
-select queen.configure_v1('edit', '{}') \g /dev/null
+select (queen.configure_v2('edit', '{}', false)).answer \g /dev/null
 select pg_temp.do('c', 'begin') \g /dev/null
-select pg_temp.on('c', $$select queen.configure_v1('edit', '{"options":{"ttl":1}}')::text$$) \g /dev/null
-select pg_temp.send('a', $$select (queen.configure_v1('edit', '{"options":{"priority":2}}') -> 'options' -> 'ttl')::text$$) \g /dev/null
+select pg_temp.on('c', $$select (queen.configure_v2('edit', '{"options":{"ttl":1}}', false)).answer::text$$) \g /dev/null
+select pg_temp.send('a', $$select ((queen.configure_v2('edit', '{"options":{"priority":2}}', false)).answer -> 'options' -> 'ttl')::text$$) \g /dev/null
 select ok(pg_temp.blocked('a'), 'the second edit waits');
 select pg_temp.do('c', 'commit') \g /dev/null
 select is(pg_temp.fetch('a'), '1', 'and keeps what the first set');
@@ -153,9 +153,9 @@ select is((select count(*) from (select s.*, lag(s.end_offset, 1, -1::bigint) ov
 
 -- A look that makes missing cursors again, while their group is deleted with its subscription
 select pg_temp.push('again', 'p', '{old}'), pg_temp.pop('again', 'w', 1, 1, 'gone', null, 0, false, 'new') \g /dev/null
-select is(cursors::int, 1, 'the cursor is gone, the subscription stays') from queen.group_delete_v1('gone', 'again', false);
+select is(cursors::int, 1, 'the cursor is gone, the subscription stays') from pg_temp.delete_group('gone', 'again', false);
 select pg_temp.do('c', 'begin') \g /dev/null
-select is(pg_temp.on('c', $$select subscriptions::text from queen.group_delete_v1('gone', 'again', true)$$), '1', 'the subscription is deleted, not committed');
+select is(pg_temp.on('c', $$select subscriptions::text from pg_temp.delete_group('gone', 'again', true)$$), '1', 'the subscription is deleted, not committed');
 select pg_temp.on('a', $$select next_ms::text from queen.log_pop_ready_v1('{again}', '{gone}', 1)$$) \g /dev/null
 select pg_temp.do('c', 'commit') \g /dev/null
 select is(pg_temp.pop('again', 'w', 1, 1, 'gone'), 'p:old', 'the next pop is a first contact');

@@ -1,8 +1,8 @@
--- maxSize: the decision under the queue's lock, the look without one, and hosts of the previous release.
+-- maxSize: the decision under the queue's lock, and the look without one.
 \ir sessions.psql
 select no_plan();
 
-select pg_temp.configure(q, '{"maxSize": 3, "enforce": ["maxSize"]}') from unnest('{q,r,old}'::text[]) as q \g /dev/null
+select pg_temp.configure(q, '{"maxSize": 3, "enforce": ["maxSize"]}') from unnest('{q,r}'::text[]) as q \g /dev/null
 select pg_temp.configure('free', '{"maxSize": 1}'), pg_temp.push('q', 'p', '{a}') \g /dev/null
 
 create function pg_temp.take(p_queue text, p_count int) returns text language sql as $$
@@ -29,13 +29,7 @@ select ok(pg_temp.blocked('b'), 'the same queue does');
 select pg_temp.do('a', 'commit');
 select is(pg_temp.fetch('b'), 'false', 'and then counts what was stored');
 
-select is((select count(*) from queen.queue_admit_v1('{old}', '{2}', '{}')), 0::bigint, 'an old host is promised room');
-update queen.queue_admissions set expires_at = 'infinity';
-select throws_ok(pg_temp.take('old', 2), '55P03', null, 'which a new host does not take');
-select is(pg_temp.on('a', pg_temp.take('old', 1)), 'true', 'it takes the rest');
-select pg_temp.push('old', 'p', '{a}') \g /dev/null
-select is((select count(*) from queen.queue_admit_v1('{old}', '{1}', '{}')), 1::bigint, 'which the old host then does not promise');
-select is((select string_agg(name, ' ' order by name) from queen.queues_limited_v1(0)), 'old q r', 'and it still gets its list');
+select is((select string_agg(name, ' ' order by name) from queen.queues_limited_v2(0)), 'q r', 'workers get the list of limited queues');
 
 insert into queen.queues (id, name, namespace, task, max_size, enforce)
 select gen_random_uuid(), 'many' || n, '', '', 1, '{maxSize}' from generate_series(1, 1001) as n;

@@ -89,9 +89,9 @@ select is(pg_temp.fire(), 'q/Default:1 all:1', 'fires');
 
 -- listings
 select is(pg_temp.schedule(k, 60000), 'scheduled', k) from unnest('{b,B,aa,ab,a}'::text[]) k;
-select is((select string_agg(timer_key, ' ') from queen.log_timers_page_v1('q', '', 100)), 'B a aa ab b', 'byte order');
-select is((select string_agg(timer_key, ' ') from queen.log_timers_page_v1('q', 'a', 2)), 'aa ab', 'a page');
-select is((select count(*) from queen.log_timers_page_v1('other', '', 100)), 0::bigint, 'another queue');
+select is((select string_agg(timer_key, ' ') from queen.log_timers_page_v2('q', '', 100)), 'B a aa ab b', 'byte order');
+select is((select string_agg(timer_key, ' ') from queen.log_timers_page_v2('q', 'a', 2)), 'aa ab', 'a page');
+select is((select count(*) from queen.log_timers_page_v2('other', '', 100)), 0::bigint, 'another queue');
 select is((select string_agg(convert_from(blob, 'UTF8'), ' ') from queen.log_timers_page_v2('q', '', 100)), '<B> <a> <aa> <ab> <b>',
           'with messages: byte order');
 select is((select string_agg(timer_key, ' ') from queen.log_timers_page_v2('q', 'a', 2)), 'aa ab', 'with messages: a page');

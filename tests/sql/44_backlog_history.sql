@@ -25,7 +25,7 @@ select pg_temp.pop('busy', 'w', 2), pg_temp.measure(7);
 select pg_temp.ack('busy', 'w', 'a:completed b:completed'), pg_temp.measure(6);
 select pg_temp.measure(4);
 select pg_temp.push('busy', 'p', '{d,e,f}'), pg_temp.measure(3);
-select queen.queue_clear_v1('busy', ''), pg_temp.measure(2);
+select (queen.queue_clear_v2('busy', '', '', null)).cleared, pg_temp.measure(2);
 select pg_temp.push('busy', 'p', '{g}'), queen.queue_metrics_rollup_v1(0);
 select pg_temp.push('busy', 'p', '{h}'), queen.queue_metrics_rollup_v1(0);
 

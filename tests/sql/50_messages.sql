@@ -74,7 +74,7 @@ select is(pg_temp.rows(format('select base_offset from queen.message_scan_v1(%L,
 
 -- Dead-lettering by request
 create function pg_temp.bury(p_queue text, p_off bigint, p_id uuid default gen_random_uuid()) returns text language sql as $$
-    select coalesce(queen.message_dead_letter_v2(p_id, pg_temp.pid(p_queue), p_off, gen_random_uuid(), 't', '1', now(), 'why', '__QUEUE_MODE__'), 'filed') $$;
+    select coalesce((queen.message_dead_letter_v3(p_id, pg_temp.pid(p_queue), p_off, gen_random_uuid(), 't', '1', now(), 'why', '__QUEUE_MODE__', null)).refusal, 'filed') $$;
 select pg_temp.push('n', 'p', '{a,b,c}');
 select matches(pg_temp.bury('n', 1), '^another message is next', 'nobody has consumed: not the first');
 select is((select count(*) from queen.log_consumers where partition_id = pg_temp.pid('n')), 0::bigint, 'a refusal makes no cursor');

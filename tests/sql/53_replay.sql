@@ -5,7 +5,7 @@ select no_plan();
 
 select queen.log_provision_v1('{q}', '{p}') \g /dev/null
 update queen.log_partitions set last_offset = 100000, log_start = 100000;
-select queen.group_seek_v1(g, 'q', 'p', true, null) from unnest('{a,b}'::text[]) as g;
+select (queen.group_seek_v2(g, 'q', 'p', true, null)).cursors from unnest('{a,b}'::text[]) as g;
 
 -- Copies at these offsets, each of which failed in both groups.
 create function pg_temp.fail(p_from int, p_to int) returns void language sql as $$

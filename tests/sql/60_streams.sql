@@ -8,7 +8,7 @@ create function pg_temp.register(p_hash text, p_reset boolean default false, p_n
 language sql as $$
     select concat_ws(' ', case when r.query_id is null then 'no id' end, case when r.fresh then 'fresh' end,
                      case when r.reset then 'reset' end, case when r.mismatch then 'mismatch' end)
-    from queen.streams_register_v1(p_name, 'src', null, p_hash, p_reset) r $$;
+    from queen.streams_register_v2(p_name, 'src', null, p_hash, p_reset) r $$;
 create function pg_temp.qid(p_name text default 'query') returns uuid language sql as $$
     select q.id from queen.stream_queries q where q.name = p_name $$;
 

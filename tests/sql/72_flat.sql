@@ -42,7 +42,7 @@ create function pg_temp.grow(p_from int, p_to int) returns void language sql as 
                                         last_created_at = now() - substr(name, 5)::int * interval '0.5 s' - interval '20 s'
         where name like 'idle%' returning id, last_created_at)
     update queen.log_segments s set created_at = a.last_created_at from aged a where s.partition_id = a.id;
-    select queen.group_seek_v1('g', 'n.q', 'busy1', false, '1970-01-01Z'), pg_temp.pop('n.q', 'open', 1, 1, 'g', 'busy1', 3600) $$;
+    select (queen.group_seek_v2('g', 'n.q', 'busy1', false, '1970-01-01Z')).cursors, pg_temp.pop('n.q', 'open', 1, 1, 'g', 'busy1', 3600) $$;
 
 create temp table routes (name text, sql text);
 insert into routes values
@@ -56,7 +56,6 @@ insert into routes values
     ('first pop in mode new', $$select pg_temp.pop('n.q', 'w', p_group => 'new', p_mode => 'new')$$),
     ('push to a resting partition', $$select pg_temp.push('n.q', 'idle7', '{z}')$$),
     ('push to a new partition', $$select pg_temp.push('n.q', 'new', '{z}')$$),
-    ('maxSize', $$select count(*) from queen.queue_admit_v1('{n.q}', '{1}', '{}')$$),
     ('room under maxSize', $$select queen.queue_room_take_v1('{n.q}', '{1}', '{0}', '{}', '{}')$$),
     ('look at that room', $$select count(*) from queen.queue_room_look_v1('{n.q}', '{1}', '{0}', '{}', '{}')$$),
     ('ack', $$select pg_temp.ack('n.q', 'open', 'x:failed', 'g', 'busy1')$$),
@@ -89,7 +88,7 @@ insert into routes values
     ('messages of a partition', $$select max(status) from queen.messages_list_v1('n.q', 'busy1', '', '', '', null, null, 50, 0)$$),
     ('one message', $$select status from queen.message_detail_v1(pg_temp.pid('n.q', 'idle7'), null, 0)$$),
     ('fetch', $$select count(*) from queen.fetch_v1('{n.q}', '{idle7}', '{0}', '{999}', 999, 9)$$),
-    ('seek of a partition', $$select queen.group_seek_v1('h', 'n.q', 'idle7', false, '1970-01-01Z')$$),
+    ('seek of a partition', $$select (queen.group_seek_v2('h', 'n.q', 'idle7', false, '1970-01-01Z')).cursors$$),
     ('its preview', $$select queen.group_seek_preview_v1('h', 'n.q', 'idle7', '1970-01-01Z')$$),
     ('clear of a partition', $$select cleared from queen.queue_clear_v2('n.q', 'busy3', '', 100)$$),
     ('step of a clear', $$select cleared from queen.queue_clear_v2('n.q', '', '', 100)$$),

@@ -44,7 +44,7 @@ select pg_temp.age('big', 'p1001', '2 hours'), pg_temp.set_clock_back() \g /dev/
 select pg_temp.push('big', 'p1001', '{a}'), pg_temp.push('big', 'p1002', '{b}') \g /dev/null
 select is(pg_temp.pending('big'), 2::bigint, 'messages that are pushed after the clock was set back are pending');
 select bag_eq($$select unnest(pg_temp.drain('big', 'g'))$$, '{p1001:a,p1002:b}'::text[], 'and a group without cursors receives them');
-select queen.group_delete_v1('kept', 'big', false) \g /dev/null
+select pg_temp.delete_group('kept', 'big', false) \g /dev/null
 select bag_eq($$select unnest(pg_temp.drain('big', 'kept'))$$, '{p1001:a,p1002:b}'::text[], 'also from a subscription that was kept');
 select is(pg_temp.drain('big', 'later'), '{}', 'a group that registers after the step receives nothing old');
 select queen.positions_apply_v1('[{"queue": "big", "partition": "p1001", "group": "g", "offset": null}]');

@@ -27,7 +27,7 @@ begin
         ('one', $q$queen.log_pop_one_v1('{1}', array[$2], '{g}', '{1}', '{0}', '{w}', '{f}', array[$1])$q$),
         ('serve', $q$queen.log_pop_serve_v1('{1}', array[$2], '{g}', '{9}', '{0}', '{w}', '{f}')$q$),
         ('newest', $q$queen.log_pop_serve_newest_v1('{1}', array[$2], '{g}', '{0}', '{w}', '{f}')$q$),
-        ('push', $q$queen.log_push_lease_v1(array[$2], array[queen.group_seek_v1('g', $1, 'p', true, null)::int],
+        ('push', $q$queen.log_push_lease_v1(array[$2], array[(queen.group_seek_v2('g', $1, 'p', true, null)).cursors::int],
             pg_temp.hashes('{b}'), '{b}', gen_random_uuid(), null, null, null, null, '{g}', '{1}', '{0}', '{w}')
             where take > 0$q$)
     loop
@@ -67,9 +67,9 @@ begin
     perform pg_temp.expire(p_queue);
 end $$;
 do $$ begin perform pg_temp.isolate('filed'), pg_temp.isolate('cleared'); end $$;
-select is(queen.message_dead_letter_v2(gen_random_uuid(), pg_temp.pid('filed'), 0, null, null, null, now(), 'poison', 'g'), null, 'a is filed');
+select is((queen.message_dead_letter_v3(gen_random_uuid(), pg_temp.pid('filed'), 0, null, null, null, now(), 'poison', 'g', null)).refusal, null, 'a is filed');
 select is(pg_temp.pop('filed', 'w'), 'p:b,c', 'a dead letter by request ends single deliveries');
-select is(queen.queue_clear_v1('cleared', ''), 3::bigint, 'the queue is cleared');
+select is((queen.queue_clear_v2('cleared', '', '', null)).cleared, 3::bigint, 'the queue is cleared');
 select ok((select expiries is null from queen.log_consumers where partition_id = pg_temp.pid('cleared')), 'a clear forgets expired leases');
 
 -- A new delivery rule needs only the two claim_ functions: here, queues named shut-* are closed.

@@ -40,7 +40,7 @@ begin
         ('ready', $q$queen.log_pop_ready_v1(array[$1], '{g}', 9) where ready <> '{}'$q$),
         ('one', $q$queen.log_pop_one_v1('{1}', array[$2], '{g}', '{1}', '{0}', '{w}', '{f}', array[$1])$q$),
         ('serve', $q$queen.log_pop_serve_v1('{1}', array[$2], '{g}', '{9}', '{0}', '{w}', '{f}', array[$1])$q$),
-        ('push', $q$queen.log_push_lease_v1(array[$2], array[queen.group_seek_v1('g', $1, 'p1', true, null)::int],
+        ('push', $q$queen.log_push_lease_v1(array[$2], array[(queen.group_seek_v2('g', $1, 'p1', true, null)).cursors::int],
             pg_temp.hashes('{f}'), '{f}', gen_random_uuid(), null, null, null, null, '{g}', '{1}', '{0}', '{w}') where take > 0$q$)
     loop
         v_queue := p_prefix || v_path.column1;
@@ -70,9 +70,9 @@ select is((select count(*) from queen.log_groups g join queen.queues q on q.id =
 select is(pg_temp.pop('early', 'w', p_mode => 'new'), 'wait 3600000', 'the first pop does');
 select pg_temp.push('early', 'p1', '{f}'), queen.group_pause_v1('g', 'early', false) \g /dev/null
 select is(pg_temp.pop('early', 'w'), 'p1:f', 'from where it asked to');
-select queen.group_pause_v1('g', 'early', true), queen.group_seek_v1('g', 'early', null, false, '2000-01-01') \g /dev/null
+select queen.group_pause_v1('g', 'early', true), (queen.group_seek_v2('g', 'early', null, false, '2000-01-01')).cursors \g /dev/null
 select is(pg_temp.pop('early', 'w'), 'wait 3600000', 'a pause survives a seek');
-select queen.group_delete_v1('g', 'early', true) \g /dev/null
+select pg_temp.delete_group('g', 'early', true) \g /dev/null
 select is(pg_temp.pop('early', 'w'), 'wait 3600000', 'and the deletion of the group');
 update queen.queues set paused_groups = array(select 'g' || i from generate_series(1, 1000) as i) where name = 'early';
 select alike(pg_temp.raises($$select queen.group_pause_v1('g', 'early', true)$$), '22023 consumerGroup %1000%', 'paused groups are limited');
@@ -120,7 +120,7 @@ select is(pg_temp.room('r'), 'messages 4', 'a shorter window applies at once');
 select is(pg_temp.rows($$select claim, take from queen.log_pop_multi_v1('{r,r,r}', '{null,null,null}', '{g,g,g}', '{3,3,3}', '{1,1,1}',
               '{0,0,0}', '{a,b,c}', '{f,f,f}', '{all,all,all}', '{"","",""}')$$),
           '(1,3) (2,1) (3,)', 'the claims of one statement share the rate');
-select queen.group_delete_v1('g', 'r', true) \g /dev/null
+select pg_temp.delete_group('g', 'r', true) \g /dev/null
 select is(pg_temp.room('r'), 'messages 14', 'a deleted group is forgotten');
 select is((select count(*) from queen.log_pop_multi_v1('{r}', '{null}', '{g}', '{9}', '{1}', '{0}', '{w}', '{f}', '{all}', '{""}', p_most_bytes => 1)
            where take < 0) || ' ' || pg_temp.room('r'), '1 messages 14', 'a claim that is declined for its size is not charged');

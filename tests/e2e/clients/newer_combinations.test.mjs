@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { useFarHost } from '../../lib/far_host.mjs';
 import { assertError, Queen, unique, useQueen } from '../../lib/queen.mjs';
 
 class TenantQueen extends Queen {
@@ -15,7 +14,6 @@ class TenantQueen extends Queen {
 
 describe('newer features in combination', { concurrency: 4 }, () => {
     const c = useQueen({ workers: 1, env: { QUEEN_TENANCY_HEADER: 'true', QUEEN_ENCRYPTION_KEY: 'a1'.repeat(32) } });
-    const hasty = useFarHost(c, { workers: 1, env: { QUEEN_REQUEST_TIMEOUT_MS: '4000' } });
     const expire = ({ leaseId }) => c.instance.psql(
         `update queen.log_consumers set lease_expires_at = now() where worker_id = '${leaseId}'`);
     const tenant = (t) => {
@@ -76,14 +74,5 @@ describe('newer features in combination', { concurrency: 4 }, () => {
         const next = [];
         for (let answer; (answer = await c.queen.pop(queue, { batch: 1 })).status === 200;) next.push(answer.json.messages[0].transactionId);
         assert.deepEqual(next.sort(), ['b0', 'b2', 'b4', 'b6']);
-    });
-
-    it('a host with a short request timeout also waits for promised room', async () => {
-        const queue = unique();
-        await hasty.queen.configure(queue, { enforce: ['maxSize'], maxSize: 1 });
-        await c.instance.psql(`insert into queen.queue_admissions select id, 1, 'infinity' from queen.queues where name = '${queue}'`);
-        const start = performance.now();
-        await hasty.queen.pushItems([{ queue, payload: 1 }]);
-        assert.ok(performance.now() - start > 700, 'it waits for the push in flight'); // load can only lengthen this
     });
 });

@@ -124,13 +124,4 @@ describe('a protected queue', () => {
         assert.match((await creating).warnings[0], /is protected/);
         assert.equal((await stored(queue)).retentionSeconds, 900);
     });
-
-    it('holds against the statement of release f596b3d, which gets the warning too', async () => {
-        const queue = await made(PROTECTED);
-        const before = await stored(queue);
-        const body = `'${JSON.stringify({ mode: 'replace', override: true, options: { ...BARE, protected: false, override: true } })}'::jsonb`;
-        assert.match(await c.instance.psql(`select queen.configure_warnings_v1(${body}, answer -> 'options')::text
-            from queen.configure_v1('${queue}', ${body}) as answer`), /is protected and was not changed/);
-        assert.deepEqual(await stored(queue), before);
-    });
 });

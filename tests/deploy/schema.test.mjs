@@ -1,0 +1,48 @@
+// sql/ holds what this release and the previous one use, and nothing else.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { checkout, run } from '../lib/instance.mjs';
+import { RELEASES, skipWithout } from '../lib/release.mjs';
+import { openCatalog } from '../sql/catalog.mjs';
+
+const PREVIOUS = RELEASES.at(-1);
+const skip = skipWithout(PREVIOUS, 'the search for unused SQL functions');
+
+const readAll = (folder, pattern) => fs.readdirSync(path.join(checkout, folder), { recursive: true })
+    .filter((name) => pattern.test(name)).map((name) => fs.readFileSync(path.join(checkout, folder, name), 'utf8')).join('\n');
+/* A statement in C may get the name of its function from a macro, without the schema. */
+const namedInC = (text) => text.replace(/\/\*[^]*?\*\//g, '').match(/(?<=queen\.)\w+|(?<=")\w+_v\d+(?=")/g);
+const namedInSql = (text) => text.replace(/--.*/g, '').match(/(?<=queen\.)\w+/g) ?? [];
+
+describe('the schema', () => {
+    let catalog, functions, called;
+
+    before(async () => {
+        catalog = await openCatalog();
+        // Triggers, defaults, constraints, indexes and views record the functions that they use.
+        functions = await catalog.rows(`select proname as name, prosrc as body,
+                exists (select from pg_depend where refclassid = 'pg_proc'::regclass and refobjid = p.oid) as attached
+            from pg_proc p where pronamespace = 'queen'::regnamespace`);
+        if (skip) return;
+        const released = await run('git', ['-C', checkout, 'grep', '-h', '', PREVIOUS, '--', 'app/*.[ch]']);
+        called = [...namedInC(readAll('app', /\.[ch]$/)), ...namedInC(released)];
+    });
+    after(() => catalog?.close());
+
+    it('has only functions that something reaches', { skip }, () => {
+        const published = ['docs', 'deploy', 'nginx'].map((folder) => readAll(folder, /(?<!changelog|architecture|development)\.(md|json|ya?ml|js|sh)$/));
+        const reached = new Set([...called, ...published.join('\n').match(/(?<=queen\.)\w+/g), ...functions.filter((f) => f.attached).map((f) => f.name)]);
+        for (const name of reached) {
+            for (const f of functions.filter((each) => each.name === name)) namedInSql(f.body).forEach((callee) => reached.add(callee));
+        }
+        assert.deepEqual(functions.map((f) => f.name).filter((name) => !reached.has(name)).sort(), [], 'remove these functions and their tests');
+    });
+
+    it(`has every function that this build or ${PREVIOUS} calls`, { skip }, () => {
+        const defined = new Set(functions.map((f) => f.name));
+        const wanted = new Set([...called, ...functions.flatMap((f) => namedInSql(f.body))]);
+        assert.deepEqual([...wanted].filter((name) => /_v\d+$/.test(name) && !defined.has(name)), []);
+    });
+});
