@@ -6,6 +6,7 @@
 
 #include "base/logger.h"
 #include "ctl/doctor_database.h"
+#include "ctl/migrate_functions.h"
 #include "ctl/sql.h"
 #include "ctl/sql_files.h"
 
@@ -13,9 +14,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <xxhash.h>
 
-enum { CHECKSUM_SIZE = 33, MIGRATIONS_MAX = 1000 };
+enum { MIGRATIONS_MAX = 1000 };
 
 /* "queenctl" in ASCII. */
 #define LOCK_KEY "x'717565656e63746c'::bigint"
@@ -41,16 +41,9 @@ struct migration {
     int number;
     const char *name; /* file name */
     const char *text;
-    char checksum[CHECKSUM_SIZE];
+    char checksum[SQL_CHECKSUM_SIZE];
+    bool applied; /* by the step that is running */
 };
-
-static void checksum_of(const char *text, char out[CHECKSUM_SIZE])
-{
-    XXH128_canonical_t digest;
-    XXH128_canonicalFromHash(&digest, XXH3_128bits(text, strlen(text)));
-    for (size_t i = 0; i < sizeof digest.digest; i++)
-        (void)snprintf(out + 2 * i, 3, "%02x", digest.digest[i]);
-}
 
 static const char *name_below(const struct sql_file *file, const char *directory)
 {
@@ -79,7 +72,7 @@ static bool migrations_known(struct migration *out, size_t *count, struct err *e
             return err_set(err, "migration %s has no number from 1 to 999999", name);
         struct migration *m = &out[(*count)++];
         *m = (struct migration){.number = (int)number, .name = name, .text = f->text};
-        checksum_of(f->text, m->checksum);
+        sql_file_checksum(f->text, m->checksum);
     }
     qsort(out, *count, sizeof *out, migration_compare);
     for (size_t i = 1; i < *count; i++)
@@ -131,8 +124,9 @@ static bool migrations_compare(PGconn *pg, struct migration *known, size_t count
     return fits;
 }
 
-static bool migration_apply(PGconn *pg, const struct migration *m, struct err *err)
+static bool migration_apply(PGconn *pg, struct migration *m, struct err *err)
 {
+    m->applied = true;
     char number[16];
     (void)snprintf(number, sizeof number, "%d", m->number);
     const char *params[] = {number, m->name, m->checksum};
@@ -142,58 +136,6 @@ static bool migration_apply(PGconn *pg, const struct migration *m, struct err *e
                         " values ($1, $2, $3)",
                         3, params, err);
     return done || err_prefix(err, "%s", m->name);
-}
-
-static bool function_apply(PGconn *pg, const char *name, const char *text, size_t *applied,
-                           struct err *err)
-{
-    char checksum[CHECKSUM_SIZE];
-    checksum_of(text, checksum);
-    char revision[16];
-    (void)snprintf(revision, sizeof revision, "%d", sql_revision);
-    const char *params[] = {name, checksum, revision};
-    PGresult *r = sql_rows(
-        pg, "select from queen.schema_functions where name = $1 and checksum = $2", 2, params, err);
-    if (r == NULL)
-        return false;
-    bool current = PQntuples(r) == 1;
-    PQclear(r);
-    if (current)
-        return true;
-    if (!sql_run(pg, text, 0, NULL, err) ||
-        !sql_run(pg,
-                 "insert into queen.schema_functions (name, checksum, revision) values ($1, $2, $3)"
-                 " on conflict (name) do update set checksum = excluded.checksum,"
-                 " revision = excluded.revision, applied_at = clock_timestamp()",
-                 3, params, err))
-        return err_prefix(err, "%s", name);
-    (*applied)++;
-    return true;
-}
-
-/* A host of an older release must not put its functions back under the others. */
-static bool functions_are_newer(PGconn *pg, bool *newer, struct err *err)
-{
-    PGresult *r = sql_rows(pg, "select max(revision) from queen.schema_functions", 0, NULL, err);
-    if (r == NULL)
-        return false;
-    *newer = atoi(PQgetvalue(r, 0, 0)) > sql_revision;
-    PQclear(r);
-    return true;
-}
-
-/* All changed functions in one transaction: running processes see the old set or the new one.
- * Bodies are not checked while they are created, so file order is no dependency order. */
-static bool functions_apply(PGconn *pg, size_t *applied, struct err *err)
-{
-    *applied = 0;
-    bool done = sql_run(pg, "set local check_function_bodies = off", 0, NULL, err);
-    for (const struct sql_file *f = sql_files; f->path != NULL && done; f++) {
-        /* The key is the base name, so a file can change folders without being applied again. */
-        if (name_below(f, "functions/") != NULL)
-            done = function_apply(pg, strrchr(f->path, '/') + 1, f->text, applied, err);
-    }
-    return done || err_prefix(err, "functions");
 }
 
 /* READ COMMITTED: the statements after the lock must see what its last holder committed. */
@@ -255,44 +197,89 @@ static bool encoding_check(PGconn *pg, struct err *err)
 struct progress {
     struct migration known[MIGRATIONS_MAX];
     size_t count;
-    size_t first, applied;           /* the migrations of the last step: where they begin, how many */
-    bool finished;                   /* that step was the last */
+    bool finished;                   /* the step found nothing left to do */
     size_t functions;                /* files applied */
     bool ahead;                      /* the database has migrations of a newer release */
     bool newer;                      /* it has functions of a newer release */
 };
 
 /* The functions before such a migration would do wrong on its tables. */
-static bool migration_needs_functions(const struct migration *m)
+#define WITH_FUNCTIONS "-- commits with the functions\n"
+/* Such a migration drops what the functions before it use. */
+#define AFTER_FUNCTIONS "-- follows the functions\n"
+
+static bool migration_is_marked(const struct migration *m, const char *mark)
 {
-    static const char mark[] = "-- commits with the functions\n";
-    return strncmp(m->text, mark, sizeof mark - 1) == 0;
+    return strncmp(m->text, mark, strlen(mark)) == 0;
+}
+
+/* The first missing migration before or after the functions, or NULL. */
+static struct migration *migration_next(struct progress *p, bool after_functions)
+{
+    for (struct migration *m = p->known; m < p->known + p->count; m++)
+        if (m->text != NULL && !m->applied &&
+            migration_is_marked(m, AFTER_FUNCTIONS) == after_functions)
+            return m;
+    return NULL;
+}
+
+/* A call that began before the functions were replaced still runs their old text, and would fail
+ * if what that text names were dropped. A call that takes over 10 s is not waited for. */
+static bool running_calls_await(PGconn *pg, struct err *err)
+{
+    return sql_run(pg,
+                   "do $$ declare calls text[] := array(select l.virtualxid"
+                   "  from pg_locks l join pg_stat_activity a using (pid)"
+                   "  where l.locktype = 'virtualxid' and l.granted"
+                   "  and a.datname = current_database() and a.application_name like 'queen-%');"
+                   " begin for i in 1 .. 500 loop"
+                   "  exit when not exists (select from pg_locks where virtualxid = any (calls));"
+                   "  perform pg_sleep(0.02);"
+                   " end loop; end $$",
+                   0, NULL, err);
+}
+
+/* All changed functions in one transaction: running processes see the old set or the new one.
+ * Later steps drop what only the old set used. */
+static bool step_functions(PGconn *pg, struct progress *p, const struct functions_plan *plan,
+                           bool migrated, struct err *err)
+{
+    p->newer = plan->newer;
+    p->functions += plan->changed;
+    if (plan->changed > 0)
+        return functions_apply(pg, plan, err);
+    if (migrated)
+        return true;
+    struct migration *m = plan->newer ? NULL : migration_next(p, true);
+    p->finished = m == NULL && plan->obsolete == 0;
+    if (p->finished)
+        return true;
+    return running_calls_await(pg, err) &&
+           (m != NULL ? migration_apply(pg, m, err) : functions_drop_obsolete(pg, plan, err));
 }
 
 /* Applies the first missing migration or, when there is none, the functions. A migration that needs
- * the functions is followed by everything else in the same step. */
+ * the functions is followed by the later ones and the functions in the same step. */
 static bool step_apply(PGconn *pg, struct progress *p, struct err *err)
 {
-    p->applied = 0;
-    p->finished = true;
     if (!schema_is_ours(pg, err) || !sql_run(pg, bootstrap_sql, 0, NULL, err) ||
         !migrations_compare(pg, p->known, p->count, &p->ahead, err))
         return false;
+    p->finished = p->ahead;
     if (p->ahead)
         return true;
-    for (size_t i = 0; i < p->count; i++) {
-        if (p->known[i].text == NULL)
-            continue;
-        if (p->applied++ == 0)
-            p->first = i;
-        if (!migration_apply(pg, &p->known[i], err))
+    struct migration *first = migration_next(p, false);
+    for (struct migration *m = first; m != NULL; m = migration_next(p, false)) {
+        if (!migration_apply(pg, m, err))
             return false;
-        p->finished = migration_needs_functions(&p->known[p->first]);
-        if (!p->finished)
+        if (!migration_is_marked(first, WITH_FUNCTIONS))
             return true;
     }
-    return functions_are_newer(pg, &p->newer, err) &&
-           (p->newer || functions_apply(pg, &p->functions, err));
+    struct functions_plan plan;
+    bool done = functions_plan_make(pg, &plan, err) &&
+                step_functions(pg, p, &plan, first != NULL, err);
+    functions_plan_free(&plan);
+    return done;
 }
 
 /* A failed step leaves nothing behind. */
@@ -322,9 +309,12 @@ static bool migrate_all(PGconn *pg, bool allow_newer, struct err *err)
     do {
         if (!step_run(pg, &p, err))
             return false;
-        for (size_t i = 0; i < p.applied; i++)
-            logger_info("migrate", "applied %s", p.known[p.first + i].name);
-        migrated += p.applied;
+        for (struct migration *m = p.known; m < p.known + p.count; m++) {
+            if (m->applied)
+                logger_info("migrate", "applied %s", m->name);
+            migrated += m->applied;
+            m->applied = false;
+        }
     } while (!p.finished);
     if (p.ahead && !allow_newer)
         return err_set(err, "the database belongs to a newer release (--allow-newer leaves it as "

@@ -14,4 +14,9 @@ extern const struct sql_file sql_files[];
 /* sql/revision: grows with every change of a function. */
 extern const int sql_revision;
 
+enum { SQL_CHECKSUM_SIZE = 33 };
+
+/* In hexadecimal, with a NUL. */
+void sql_file_checksum(const char *text, char out[SQL_CHECKSUM_SIZE]);
+
 #endif

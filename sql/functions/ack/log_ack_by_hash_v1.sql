@@ -21,8 +21,6 @@
 -- Tables:     log_consumers (update), log_failures, log_passed_ranges (insert), log_partitions, queues, those of log_ack_resolve_v1 (read)
 -- Locks:      the log_consumers row FOR UPDATE; before it those of log_cursors_ensure_v1, if it is not made yet;
 --             after it those of log_renew_acked_v1
-drop function if exists queen.log_ack_by_hash_v1(uuid, text, text, bytea[], text[]);
-drop function if exists queen.log_ack_by_hash_v1(uuid, text, text, bytea[], text[], boolean);
 create or replace function queen.log_ack_by_hash_v1(p_partition_id uuid, p_group text, p_worker text,
                                                     p_hashes bytea[], p_statuses text[],
                                                     p_restores boolean default false, p_errors jsonb default null)

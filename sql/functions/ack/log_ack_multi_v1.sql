@@ -16,7 +16,6 @@
 -- Locks, in order: log_consumers FOR NO KEY UPDATE ascending by (partition_id, consumer_group). (The plan is a
 --             nested loop over the sorted inputs.) Fails with 55P03 where one would be waited for long: the
 --             others must not wait with it. Then those of log_renew_acked_v1.
-drop function if exists queen.log_ack_multi_v1(uuid[], text[], bigint[], text[], int[]);
 create or replace function queen.log_ack_multi_v1(p_pids uuid[], p_groups text[], p_ends bigint[],
                                                   p_workers text[], p_counts int[], p_whole boolean default false)
 returns table (ordinal int, ok boolean, error text)

@@ -16,7 +16,6 @@
 --             Only ids without an open message are looked for below p_low.
 -- Tables:     log_partitions and those of log_hashes_v1 and log_hash_gap_v1 (read)
 -- Locks:      none. The function is stable, so that no purge comes between the search and the check for gaps.
-drop function if exists queen.log_ack_resolve_v1(queen.log_consumers, bigint, bigint, boolean, bytea[], text[]);
 create or replace function queen.log_ack_resolve_v1(p_cursor queen.log_consumers, p_low bigint, p_high bigint,
                                                     p_leased boolean, p_hashes bytea[], p_statuses text[],
                                                     out signal text, out signal_offset bigint, out upto bigint,

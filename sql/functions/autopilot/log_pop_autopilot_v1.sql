@@ -15,8 +15,7 @@
 --             Budget: what is ready on so many, 100 to 1000. log_pop_serve_v1 may deliver less (lease_sizing_v1).
 -- Tables:     those of log_pop_pending_v2 (read) and log_settle_v1
 -- Locks:      those of log_settle_v1
-drop function if exists queen.log_pop_autopilot_v1(uuid[], text[], text[], int[], int[]);
-create function queen.log_pop_autopilot_v1(p_queue_ids uuid[], p_partitions text[], p_groups text[],
+create or replace function queen.log_pop_autopilot_v1(p_queue_ids uuid[], p_partitions text[], p_groups text[],
                                            p_budgets int[], p_max_partitions int[],
                                            out budgets int[], out max_partitions int[],
                                            out known_claims int[], out known_ids uuid[])

@@ -3,7 +3,6 @@
 -- Parameters: p_from, p_epoch  cursors_from and cursors_epoch of its group
 -- Tables:     those of log_offset_at_v1
 -- Locks:      none
-drop function if exists queen.log_cursor_start_v1(queen.log_partitions, timestamptz);
 create or replace function queen.log_cursor_start_v1(p_partition queen.log_partitions, p_from timestamptz, p_epoch bigint default null)
 returns bigint
 language sql stable

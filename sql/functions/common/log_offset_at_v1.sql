@@ -10,7 +10,6 @@
 --             middle.
 -- Tables:     log_partitions, log_segments (read)
 -- Locks:      none
-drop function if exists queen.log_offset_at_v1(uuid, timestamptz);
 create or replace function queen.log_offset_at_v1(p_partition_id uuid, p_at timestamptz, p_epoch bigint default null)
 returns bigint
 language plpgsql stable

@@ -3,7 +3,6 @@
 -- Parameters: p_value  not null
 -- Returns:    the value to store
 -- Raises:     SQLSTATE 22023, with a text that starts with the option's name
-drop function if exists queen.configure_choice_v1(text, jsonb);
 create or replace function queen.configure_value_v1(p_spec record, p_value jsonb)
 returns jsonb
 language plpgsql immutable

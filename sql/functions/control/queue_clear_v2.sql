@@ -13,7 +13,6 @@
 -- Tables:     queues (update), log_catalog, log_work (read), those of log_clear_v1 and log_cleanup_begin_v1
 -- Locks, in order: the queues row KEY SHARE, log_partitions FOR NO KEY UPDATE ascending by id, those of log_clear_v1;
 --             or only the row of a large queue FOR NO KEY UPDATE
-drop function if exists queen.queue_clear_v2(text, text, text, int);
 create or replace function queen.queue_clear_v2(p_queue text, p_partition text, p_from text, p_step int,
                                                 p_counts boolean default true, p_small int default 5000,
                                                 out cleared bigint, out next text, out skipped bigint)

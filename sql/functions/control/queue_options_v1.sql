@@ -16,8 +16,7 @@
 --             is_unused      it is stored for the sake of existing clients and has no effect; instead says what does
 -- Tables:     none
 -- Locks:      none
-drop function if exists queen.queue_options_v1();
-create function queen.queue_options_v1()
+create or replace function queen.queue_options_v1()
 returns table (option text, col text, type text, default_value jsonb, unset_value jsonb, low bigint, high bigint,
                unit text, refuse boolean, pattern text, choices jsonb, fields jsonb, is_label boolean, is_kept boolean,
                needs_enforce text, needs_option text, is_unused boolean, instead text, section text, description text,

@@ -10,8 +10,7 @@
 -- Algorithm:  a conflating cursor has no record of expiries, so they are the deliveries that no failure explains.
 -- Tables:     queues, log_groups, those of log_active_v1, cursor_lag_v1 and group_room_v1 (read)
 -- Locks:      none
-drop function if exists queen.why_cursors_v2(uuid, timestamptz);
-create function queen.why_cursors_v2(p_queue_id uuid, p_now timestamptz)
+create or replace function queen.why_cursors_v2(p_queue_id uuid, p_now timestamptz)
 returns table (partition_id uuid, partition text, consumer_group text, head bigint, pending bigint,
                oldest timestamptz, active_at timestamptz, attempts int, retries_used int, lease_expired boolean,
                expiries int, isolating boolean, expiries_since_late_ack int, conflated boolean,

@@ -16,7 +16,6 @@
 -- Tables:     those of why_cursors_v2, why_summary_v1, why_removals_v1, why_outranked_v1, groups_idle_v1 and
 --             queue_load_v1; consumer_groups_metadata, system_state (read)
 -- Locks:      none
-drop function if exists queen.why_queue_v1(text, text, text, int, int);
 create or replace function queen.why_queue_v1(p_queue text, p_group text, p_partition text, p_limit int, p_offset int,
                                               p_metadata boolean default true)
 returns table (entry text, head bigint, created_at timestamptz, base_offset bigint, blob bytea)

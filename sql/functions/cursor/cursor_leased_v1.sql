@@ -3,7 +3,6 @@
 -- Parameters: p_from, p_upto  the batch, inclusive; p_from is NULL for a lease without messages
 --             p_auto_acked    for autoAck, the number of messages: they are committed, and nothing is leased
 --             p_sizing        of lease_sizing_v1 if the broker chose the size
-drop function if exists queen.cursor_leased_v1(queen.log_consumers, timestamptz, text, int, bigint, bigint, boolean, bigint);
 create or replace function queen.cursor_leased_v1(p_cursor queen.log_consumers, p_now timestamptz, p_worker text,
                                                   p_seconds int, p_from bigint, p_upto bigint,
                                                   p_conflated boolean default false, p_auto_acked bigint default null,

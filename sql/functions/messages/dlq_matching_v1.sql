@@ -10,7 +10,6 @@
 --             So statistics cannot mislead a caller that turns sorts off and uses custom plans.
 -- Tables:     log_dlq (read); those of dlq_queues_v1
 -- Locks:      none
-drop function if exists queen.dlq_matching_v1(text, text, text, timestamptz, timestamptz, text);
 create or replace function queen.dlq_matching_v1(p_queue text, p_group text, p_partition text,
                                                  p_from timestamptz, p_to timestamptz, p_reason text,
                                                  p_newest bigint default null)

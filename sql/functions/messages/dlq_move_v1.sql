@@ -12,7 +12,6 @@
 --             A repeated call finds its message under its request id.
 -- Tables:     log_dlq (delete), log_txns (read); those of log_push_multi_v1
 -- Locks, in order: those of log_push_multi_v1, the log_dlq row
-drop function if exists queen.dlq_move_v1(uuid, text, text, bytea, bytea, uuid, boolean);
 create or replace function queen.dlq_move_v1(p_id uuid, p_queue text, p_partition text, p_hash bytea, p_blob bytea,
                                              p_request_id uuid, p_retry boolean,
                                              p_verified bigint[] default null, p_verified_from bigint[] default null,

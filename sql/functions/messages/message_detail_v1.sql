@@ -8,8 +8,7 @@
 --             last_errors: JSON, of the groups that are retrying it; NULL = none
 -- Tables:     log_partitions, queues, log_txns, log_segments, log_consumers, log_dlq (read)
 -- Locks:      none
-drop function if exists queen.message_detail_v1(uuid, bytea, bigint);
-create function queen.message_detail_v1(p_partition_id uuid, p_hash bytea, p_offset bigint)
+create or replace function queen.message_detail_v1(p_partition_id uuid, p_hash bytea, p_offset bigint)
 returns table (partition text, queue text, namespace text, task text, priority int, scan_below bigint, "offset" bigint,
                base_offset bigint, created_at timestamptz, blob bytea, status text, consumed_by int,
                total_groups int, lease_expires_at timestamptz, queue_mode boolean, error text, retry_count int,

@@ -10,8 +10,7 @@
 --             what lies outside is not looked at; then its segments backwards, at most one page full.
 -- Tables:     queues, log_partitions, log_segments, log_consumers, log_dlq (read)
 -- Locks:      none
-drop function if exists queen.messages_list_v1(text, text, text, text, text, timestamptz, timestamptz, int, int);
-create function queen.messages_list_v1(p_queue text, p_partition text, p_namespace text, p_task text,
+create or replace function queen.messages_list_v1(p_queue text, p_partition text, p_namespace text, p_task text,
                                        p_status text, p_from timestamptz, p_to timestamptz,
                                        p_limit int, p_offset int)
 returns table (partition_id uuid, partition text, queue text, namespace text, task text, priority int,

@@ -12,4 +12,4 @@ begin
     return queen.push_as(queen.tenant_default_v1()::uuid, queue, partition, payload, transaction_id);
 end
 $$;
-revoke execute on function queen.push from public;
+revoke execute on function queen.push(text, text, anycompatible, text) from public;

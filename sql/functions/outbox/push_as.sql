@@ -42,4 +42,4 @@ begin
     return c_id;
 end
 $$;
-revoke execute on function queen.push_as from public;
+revoke execute on function queen.push_as(uuid, text, text, anycompatible, text) from public;

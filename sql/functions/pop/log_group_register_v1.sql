@@ -15,7 +15,6 @@
 --             were deleted is only seeded again, and waits for no lock.
 -- Tables:     consumer_groups_metadata (insert, update), queues (read), those of log_consumers_seed_v1
 -- Locks, in order: advisory (try), queues FOR UPDATE (large ones FOR NO KEY UPDATE) ascending by id, those of log_consumers_seed_v1.
-drop function if exists queen.log_group_register_v1(uuid[], text[], text[], text[]);
 create or replace function queen.log_group_register_v1(p_queue_ids uuid[], p_groups text[],
                                                        p_sub_modes text[], p_sub_froms text[],
                                                        p_conflate boolean[],

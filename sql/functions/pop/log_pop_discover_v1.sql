@@ -8,9 +8,6 @@
 --             If it loses the turn in the limited queues that it chose, it searches the unlimited ones.
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments, log_consumers
 -- Locks, in order: those of log_group_register_v1, then log_consumers FOR UPDATE SKIP LOCKED, and those of log_pop_admit_v1.
-drop function if exists queen.log_pop_discover_v1(text, text, text, int, int, int, text, boolean, text, text);
-drop function if exists queen.log_pop_discover_v1(text, text, text, int, int, int, text, boolean, text, text, boolean, int);
-drop function if exists queen.log_pop_discover_v1(text, text, text, int, int, int, text, boolean, text, text, boolean, int, int, int);
 create or replace function queen.log_pop_discover_v1(p_namespace text, p_task text, p_group text,
                                                      p_budget int, p_max_partitions int,
                                                      p_lease_seconds int, p_worker text,

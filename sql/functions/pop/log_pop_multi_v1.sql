@@ -27,12 +27,6 @@
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments, log_consumers
 -- Locks, in order: new queues rows (log_queue_create_v1), those of log_group_register_v1 and log_pop_autopilot_v1, then
 --             log_consumers FOR UPDATE SKIP LOCKED, and those of log_pop_admit_v1.
-drop function if exists queen.log_pop_multi_v1(text[], text[], text[], int[], int[], int[], text[], boolean[],
-                                              text[], text[]);
-drop function if exists queen.log_pop_multi_v1(text[], text[], text[], int[], int[], int[], text[], boolean[],
-                                              text[], text[], boolean[], int[], int[]);
-drop function if exists queen.log_pop_multi_v1(text[], text[], text[], int[], int[], int[], text[], boolean[],
-                                              text[], text[], boolean[], int[], int[], int, int);
 create or replace function queen.log_pop_multi_v1(p_queues text[], p_partitions text[], p_groups text[],
                                                   p_budgets int[], p_max_partitions int[],
                                                   p_lease_seconds int[], p_workers text[],

@@ -5,7 +5,6 @@
 --             serves it. Every other claim is passed to log_pop_serve_v1.
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments (read), log_consumers (update)
 -- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED: never waits.
-drop function if exists queen.log_pop_one_v1(int[], uuid[], text[], int[], int[], text[], boolean[], text[]);
 create or replace function queen.log_pop_one_v1(p_claims int[], p_partition_ids uuid[], p_groups text[],
                                                 p_budgets int[], p_lease_seconds int[], p_workers text[],
                                                 p_auto_ack boolean[], p_queues text[], p_most_bytes int default null)

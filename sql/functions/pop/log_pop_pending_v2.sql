@@ -16,8 +16,6 @@
 --             sizing, ended_at, released  of its last lease: when it ended or will expire, and whether an ack ended it
 -- Tables:     queues, log_groups, log_catalog, those of log_listed_v1, log_pop_offer_v1 and log_pop_state_v1 (read)
 -- Locks:      none
-drop function if exists queen.log_pop_pending_v2(uuid[], text, text, timestamptz, bigint, bigint);
-drop function if exists queen.log_pop_pending_v2(uuid[], text, text, timestamptz, bigint, bigint, int);
 create or replace function queen.log_pop_pending_v2(p_queue_ids uuid[], p_partition text, p_group text, p_now timestamptz,
                                                     p_after bigint default 0, p_upto bigint default 9223372036854775807,
                                                     p_want int default null, p_only uuid[] default null)

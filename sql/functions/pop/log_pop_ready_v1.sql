@@ -14,7 +14,6 @@
 --             Hosts keep p_after as a time, so a position travels as microseconds since 1970.
 -- Tables:     those of log_pop_wait_v1
 -- Locks:      those of log_pop_wait_v1
-drop function if exists queen.log_pop_ready_v1(text[], text[], int);
 create or replace function queen.log_pop_ready_v1(p_queues text[], p_groups text[], p_limit int,
                                                   p_after timestamptz[] default null)
 returns table (ordinal int, ready uuid[], next_ms int, reached timestamptz)

@@ -10,7 +10,6 @@
 -- Raises:     QE001, see log_auto_ack_check_v1
 -- Tables:     queues, log_partitions, log_segments (read), log_consumers (update)
 -- Locks:      the caller holds the log_consumers rows.
-drop function if exists queen.log_pop_serve_newest_v1(int[], uuid[], text[], int[], text[], boolean[]);
 create or replace function queen.log_pop_serve_newest_v1(p_claims int[], p_partition_ids uuid[],
                                                          p_groups text[], p_lease_seconds int[],
                                                          p_workers text[], p_auto_ack boolean[],

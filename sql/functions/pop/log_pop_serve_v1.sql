@@ -26,10 +26,6 @@
 -- Raises:     QE001, see log_auto_ack_check_v1
 -- Tables:     queues, log_partitions, log_segments (read), log_consumers (update), those of lease_partitions_put_v1
 -- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED: never waits.
-drop function if exists queen.log_pop_serve_v1(int[], uuid[], text[], int[], int[], text[], boolean[]);
-drop function if exists queen.log_pop_serve_v1(int[], uuid[], text[], int[], int[], text[], boolean[], text[]);
-drop function if exists queen.log_pop_serve_v1(int[], uuid[], text[], int[], int[], text[], boolean[], text[], int, int);
-drop function if exists queen.log_pop_serve_v1(int[], uuid[], text[], int[], int[], text[], boolean[], text[], int, int, int[]);
 create or replace function queen.log_pop_serve_v1(p_claims int[], p_partition_ids uuid[], p_groups text[],
                                                   p_budgets int[], p_lease_seconds int[], p_workers text[],
                                                   p_auto_ack boolean[], p_queues text[] default null,

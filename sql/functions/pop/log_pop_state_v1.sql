@@ -4,8 +4,7 @@
 -- Algorithm:  a cursor that the cleanup has yet to delete or move counts as missing, so log_pop_wait_v1 mends it first.
 -- Tables:     log_partitions, log_consumers, log_segments (read)
 -- Locks:      none
-drop function if exists queen.log_pop_state_v1(queen.queues, uuid, text, timestamptz);
-create function queen.log_pop_state_v1(p_queue queen.queues, p_partition_id uuid, p_group text, p_now timestamptz)
+create or replace function queen.log_pop_state_v1(p_queue queen.queues, p_partition_id uuid, p_group text, p_now timestamptz)
 returns table (partition_id uuid, queue_id uuid, claimable_at timestamptz, sure bigint, missing boolean, behind boolean,
                finished boolean, holder text, sizing queen.lease_sizing, ended_at timestamptz, released boolean)
 language sql stable

@@ -14,7 +14,6 @@
 --             A work list that turns out to be untidy is mended first, and read again.
 -- Tables:     those of log_pop_pending_v2 (read) and log_pop_wait_v1
 -- Locks, in order: those of log_pop_wait_v1, log_consumers FOR UPDATE SKIP LOCKED: never waits.
-drop function if exists queen.log_pop_take_v1(int[], uuid[], text[], text[], int[], int[], int[]);
 create or replace function queen.log_pop_take_v1(p_targets int[], p_queue_ids uuid[], p_partitions text[],
                                                  p_groups text[], p_claim_targets int[], p_budgets int[],
                                                  p_max_partitions int[], p_known_claims int[] default null,

@@ -10,7 +10,6 @@
 --             rows leave the list if there are many. So a list stays short while the keeper is busy with others.
 -- Tables:     those of log_pop_pending_v2 (read), log_consumers (update), those of the functions called
 -- Locks:      log_groups, log_partitions and log_consumers, all SKIP LOCKED. None when nothing is to be mended.
-drop function if exists queen.log_pop_wait_v1(uuid[], text, text);
 create or replace function queen.log_pop_wait_v1(p_queue_ids uuid[], p_partition text, p_group text,
                                                  p_after bigint default null, p_upto bigint default null)
 returns int

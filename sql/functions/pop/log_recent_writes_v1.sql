@@ -4,7 +4,6 @@
 -- Returns:    distinct queue names. is_new: it was made since, without a pause or limit, maybe in place of one that had them.
 -- Tables:     log_partitions (index range on last_write_at), queues (read)
 -- Locks:      none
-drop function if exists queen.log_recent_writes_v1(timestamptz);
 create or replace function queen.log_recent_writes_v1(p_since timestamptz)
 returns table (queue text, is_new boolean)
 language sql stable

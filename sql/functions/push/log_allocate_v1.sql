@@ -18,8 +18,6 @@
 -- Tables:     log_partitions (update), log_segments, log_txns (insert), queues (read, with p_known_*)
 -- Locks, in order: log_partitions FOR NO KEY UPDATE in the order of p_partition_ids: a caller with p_known_* passes
 --             them ascending, and any other holds them already. (The plan is a nested loop over the elements.)
-drop function if exists queen.log_allocate_v1(uuid[], int[], bytea[], bytea[], uuid);
-drop function if exists queen.log_allocate_v1(uuid[], int[], bytea[], bytea[], uuid, bigint[], bigint[]);
 create or replace function queen.log_allocate_v1(p_partition_ids uuid[], p_counts int[], p_hashes bytea[],
                                                  p_blobs bytea[], p_request_id uuid,
                                                  p_known_from bigint[] default null,

@@ -27,11 +27,6 @@
 -- Tables:     queues, log_partitions, log_consumers (new partitions), log_txns, log_segments
 -- Locks, in order: those of log_provision_v1 (only when something is missing, before any other), then
 --             log_partitions FOR NO KEY UPDATE ascending by id.
-drop function if exists queen.log_push_multi_v1(text[], text[], int[], bytea[], bigint[], bytea[], uuid, boolean,
-                                                bigint[], uuid[]);
-drop function if exists queen.log_push_multi_v1(text[], text[], int[], bytea[], bigint[], bytea[], uuid, boolean,
-                                                bigint[], uuid[], timestamptz[], timestamptz[], int[], int[], int[],
-                                                bigint[], int);
 create or replace function queen.log_push_multi_v1(p_queues text[], p_partitions text[], p_counts int[],
                                                    p_hashes bytea[], p_verified bigint[], p_blobs bytea[],
                                                    p_request_id uuid, p_retry boolean,

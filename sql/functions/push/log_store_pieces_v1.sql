@@ -7,7 +7,6 @@
 -- Raises:     22023 if the pieces do not add up to the blob and its hashes
 -- Tables:     log_segments, log_txns (insert)
 -- Locks:      none; the caller holds the partition
-drop function if exists queen.log_store_pieces_v1(uuid, bigint, timestamptz, uuid, bytea, bytea);
 create or replace function queen.log_store_pieces_v1(p_partition_id uuid, p_base bigint, p_created_at timestamptz,
                                                      p_request_id uuid, p_hashes bytea, p_blob bytea, p_epoch bigint default 0)
 returns boolean

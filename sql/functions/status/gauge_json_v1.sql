@@ -4,7 +4,6 @@
 --             p_name
 --             p_less    another gauge that is taken off it; '' = none
 -- Returns:    {avg, min, max, last}
-drop function if exists queen.gauge_json_v1(jsonb, text);
 create or replace function queen.gauge_json_v1(p_gauges jsonb, p_name text, p_less text default '')
 returns json
 language sql immutable

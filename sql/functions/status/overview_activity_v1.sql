@@ -7,7 +7,6 @@
 --             them. The list ends two minutes ago, because the keeper may not have measured later ones.
 -- Tables:     queues, queue_metrics_minute, those of queue_load_v1 and backlog_history_v1 (read)
 -- Locks:      none
-drop function if exists queen.overview_activity_v1(int);
 create or replace function queen.overview_activity_v1(p_minutes int, p_queue text default '')
 returns text
 language plpgsql stable

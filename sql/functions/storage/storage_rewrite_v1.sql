@@ -66,4 +66,4 @@ begin
     end loop;
 end
 $$;
-revoke execute on function queen.storage_rewrite_v1 from public;
+revoke execute on function queen.storage_rewrite_v1(bigint) from public;

@@ -17,9 +17,6 @@
 -- Locks, in order: those of log_push_multi_v1, the log_consumers row FOR UPDATE (also without an ack, if it
 --             exists: the partition is not deleted meanwhile), the query's row KEY SHARE, the
 --             queen.stream_cycles row, state rows.
-drop function if exists queen.streams_cycle_v1(uuid, boolean, uuid, uuid, text, text[], text[], text[],
-                                               double precision[], text[], text[], int[], bytea[], bigint[], bytea[],
-                                               bigint[], uuid[], boolean, text, int, boolean);
 create or replace function queen.streams_cycle_v1(p_request_id uuid, p_retry boolean, p_query_id uuid,
                                                   p_partition_id uuid, p_group text, p_types text[],
                                                   p_keys text[], p_values text[],

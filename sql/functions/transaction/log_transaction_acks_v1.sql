@@ -26,10 +26,6 @@
 -- Tables:     log_consumers (update), log_dlq, log_failures (insert), log_passed, log_passed_ranges,
 --             queues, log_partitions, log_txns, log_segments (read)
 -- Locks, in order: log_consumers FOR UPDATE ascending by (partition_id, consumer_group).
-drop function if exists queen.log_transaction_acks_v1(text[], uuid[], text[], text[], bigint[], int[], bytea[], text[],
-                                                      int[], bigint[], uuid[], bytea[], bytea[], text[]);
-drop function if exists queen.log_transaction_acks_v1(text[], uuid[], text[], text[], bigint[], int[], bytea[], text[],
-                                                      int[], bigint[], uuid[], bytea[], bytea[], text[], boolean, boolean);
 create or replace function queen.log_transaction_acks_v1(p_leases text[], p_pids uuid[], p_groups text[],
                                                          p_workers text[], p_ends bigint[], p_counts int[],
                                                          p_hashes bytea[], p_statuses text[],

@@ -9,21 +9,6 @@
 --             earlier try that arrives later fails on the primary key. Not so QT003 and QT006, which another try follows.
 -- Tables:     request_outcomes (read, insert), those of log_transaction_wire_v2
 -- Locks, in order: advisory (request id), those of log_transaction_wire_v2
-drop function if exists queen.log_transaction_call_v2(
-    uuid, boolean, jsonb, text[], text[], text[], text[], text[], bigint[], bytea[], uuid[], bytea[], bytea[],
-    text[], text[], int[], bytea[], bigint[], bytea[], bigint[], uuid[],
-    text[], uuid[], text[], text[], bigint[], int[], bytea[], text[], int[], bigint[], uuid[], bytea[], bytea[], text[],
-    timestamptz[], timestamptz[], int[], int[], int[], bigint[], jsonb);
-drop function if exists queen.log_transaction_call_v2(
-    uuid, boolean, jsonb, text[], text[], text[], text[], text[], bigint[], bytea[], uuid[], bytea[], bytea[],
-    text[], text[], int[], bytea[], bigint[], bytea[], bigint[], uuid[],
-    text[], uuid[], text[], text[], bigint[], int[], bytea[], text[], int[], bigint[], uuid[], bytea[], bytea[], text[],
-    timestamptz[], timestamptz[], int[], int[], int[], bigint[], jsonb, uuid[], boolean);
-drop function if exists queen.log_transaction_call_v2(
-    uuid, boolean, jsonb, text[], text[], text[], text[], text[], bigint[], bytea[], uuid[], bytea[], bytea[],
-    text[], text[], int[], bytea[], bigint[], bytea[], bigint[], uuid[],
-    text[], uuid[], text[], text[], bigint[], int[], bytea[], text[], int[], bigint[], uuid[], bytea[], bytea[], text[],
-    timestamptz[], timestamptz[], int[], int[], int[], bigint[], jsonb, uuid[], boolean, text[], int[], int[], int[]);
 create or replace function queen.log_transaction_call_v2(
     p_request_id uuid, p_retry boolean,
     p_kv_ops jsonb, p_kv_values text[],

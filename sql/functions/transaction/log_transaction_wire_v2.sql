@@ -22,21 +22,6 @@
 -- Locks, in order: kv ascending by (namespace, key), log_timers ascending by (queue, timer_key), those of
 --             queue_room_take_v1, those of log_push_multi_v1 (queues, log_partitions ascending by id), log_consumers
 --             ascending by (partition_id, consumer_group).
-drop function if exists queen.log_transaction_wire_v2(
-    uuid, jsonb, text[], text[], text[], text[], text[], bigint[], bytea[], uuid[], bytea[], bytea[],
-    text[], text[], int[], bytea[], bigint[], bytea[], bigint[], uuid[],
-    text[], uuid[], text[], text[], bigint[], int[], bytea[], text[], int[], bigint[], uuid[], bytea[], bytea[], text[],
-    timestamptz[], timestamptz[], int[], int[], int[], bigint[], jsonb);
-drop function if exists queen.log_transaction_wire_v2(
-    uuid, jsonb, text[], text[], text[], text[], text[], bigint[], bytea[], uuid[], bytea[], bytea[],
-    text[], text[], int[], bytea[], bigint[], bytea[], bigint[], uuid[],
-    text[], uuid[], text[], text[], bigint[], int[], bytea[], text[], int[], bigint[], uuid[], bytea[], bytea[], text[],
-    timestamptz[], timestamptz[], int[], int[], int[], bigint[], jsonb, uuid[], boolean);
-drop function if exists queen.log_transaction_wire_v2(
-    uuid, jsonb, text[], text[], text[], text[], text[], bigint[], bytea[], uuid[], bytea[], bytea[],
-    text[], text[], int[], bytea[], bigint[], bytea[], bigint[], uuid[],
-    text[], uuid[], text[], text[], bigint[], int[], bytea[], text[], int[], bigint[], uuid[], bytea[], bytea[], text[],
-    timestamptz[], timestamptz[], int[], int[], int[], bigint[], jsonb, uuid[], boolean, text[], int[], int[], int[]);
 create or replace function queen.log_transaction_wire_v2(
     p_request_id uuid,
     p_kv_ops jsonb, p_kv_values text[],

@@ -9,7 +9,6 @@
 --             partition gets cursors without it, before anyone else can see it.
 -- Tables:     log_consumers, log_work (insert), log_catalog, log_partitions, those of log_cursor_start_v1 (read)
 -- Locks:      those of log_cursors_drop_v1, without waiting; log_catalog KEY SHARE SKIP LOCKED, which passes over partitions that are being deleted
-drop function if exists queen.log_cursors_make_v1(queen.log_groups, uuid[], boolean);
 create or replace function queen.log_cursors_make_v1(p_group queen.log_groups, p_partition_ids uuid[], p_listed boolean default true,
                                                      p_all boolean default false)
 returns bigint

@@ -4,7 +4,6 @@
 -- Returns:    steps that got any further
 -- Tables:     those of log_group_seed_v1 and log_cleanup_step_v1
 -- Locks:      those of the same functions
-drop function if exists queen.log_walk_step_v1, queen.log_recount_v1;
 create or replace function queen.log_walks_v1(p_walks int, p_ms int)
 returns bigint
 language plpgsql

@@ -45,6 +45,7 @@ class Load {
             producer('orders', (n) => `new-${n}`),
             producer('orders', (n) => `idle-${n % 200}`),
             producer('steps', (n) => `p${n % 3}`),
+            producer('bounded', () => 'p'),
         ];
         this.#consumers = [
             ...[1, 2].map(() => consumer('orders', 'billing', { batch: 5 }, (batch) => this.#ack(batch))),
@@ -198,6 +199,7 @@ describe(`a host of ${RELEASE} in a rolling upgrade`, { skip: skipWithout(RELEAS
         const idle = Array.from({ length: 200 }, (_, n) => ({ queue: 'orders', partition: `idle-${n}`, payload: n }));
         await call('POST', 'push', { items: idle });
         for (const group of ['billing', 'audit']) await drain('orders', group, { batch: 200, partitions: 50 });
+        await old.configure('bounded', { enforce: ['maxSize'], maxSize: 1000000 });
         const migrations = async () => Number(await old.instance.psql('select count(*) from queen.schema_migrations'));
 
         const load = new Load();

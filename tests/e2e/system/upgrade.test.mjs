@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { ephemeral } from '../../lib/ephemeral.mjs';
-import { Instance } from '../../lib/instance.mjs';
+import { Instance, run } from '../../lib/instance.mjs';
 import { makeOld } from '../../lib/old_queue.mjs';
 import { Batch, Queen, query, until } from '../../lib/queen.mjs';
+import { queenctl } from '../../lib/queenctl.mjs';
 import { importRelease, RELEASES, skipWithout } from '../../lib/release.mjs';
 import * as schedules from '../../lib/schedules.mjs';
 
@@ -186,6 +187,15 @@ const DATA = {
 };
 
 const SECOND_RELEASE_DATA = {
+    async 'grants on queen.push and queen.push_as'() {
+        const sql = (text) => queen.instance.psql(text);
+        await sql('create role shop; grant usage on schema queen to shop; grant execute on function queen.push, queen.push_as to shop');
+        return async () => {
+            await sql(`set role shop; select queen.push('granted', 'p', 1, 't0'), queen.push_as('${TENANT.headers['X-Queen-Tenant']}', 'granted', 'p', 1)`);
+            await take('granted', ['t0']);
+        };
+    },
+
     async 'tenants'() {
         const pushed = await post('/api/v1/push', { items: items('private') }, TENANT);
         await post('/api/v1/kv', [{ op: 'put', ns: 'n', key: 'private', value: 1, forever: true }], TENANT);
@@ -460,6 +470,15 @@ for (const commit of RELEASES) {
         });
 
         for (const name of Object.keys({ ...stored, ...undrained })) it(name, () => checks[name]());
+
+        it('no function that a new database lacks', async () => {
+            const url = (database) => `host=${queen.instance.runDir}/postgres user=queen dbname=${database}`;
+            const functions = async (database) => (await run('psql', ['-AtX', '-d', url(database), '-c', `
+                select oid::regprocedure::text, md5(pg_get_functiondef(oid)) from pg_proc where pronamespace = 'queen'::regnamespace order by 1`])).split('\n');
+            await queen.instance.psql('create database fresh');
+            assert.equal((await queenctl(url('fresh'), ['migrate'])).code, 0);
+            assert.deepEqual(await functions('queen'), await functions('fresh'));
+        });
 
         it("its cluster under the keeper's disk limits", async () => {
             await until(async () => await queen.instance.psql("select current_setting('queen.storage_full', true)") === 'off', 'headroom.conf applies');

@@ -144,6 +144,59 @@ static void functions_are_newer(void **state)
     assert_int_equal(COUNT("queen.schema_functions where checksum = 'future'"), 0);
 }
 
+static void file_is_outdated(const char *function)
+{
+    ASK("insert into queen.schema_functions (name, checksum) values ('%s.sql', 'old')"
+        " on conflict (name) do update set checksum = 'old'",
+        function);
+}
+
+#define FUNCTIONS(name) COUNT("pg_proc where proname = '" name "'")
+
+static void old_functions_are_dropped(void **state)
+{
+    (void)state;
+    ASK("drop function queen.uuid_v7_v1, queen.tenant_default_v1");
+    ASK("create function queen.uuid_v7_v1(other_parameter point) returns int return 1");
+    ASK("create function queen.tenant_default_v1(out other_result point) return point(1, 1)");
+    ASK("create function queen.gone_v1() returns int return 1");
+    ASK("create function queen.users_v1() returns int return 1");
+    file_is_outdated("uuid_v7_v1");
+    file_is_outdated("tenant_default_v1");
+    file_is_outdated("gone_v1");
+    assert_int_equal(ctl("migrate", NULL), 0);
+    assert_int_equal(FUNCTIONS("uuid_v7_v1"), 1);
+    assert_string_equal(ASK("select pg_typeof(queen.tenant_default_v1())"), "text");
+    assert_int_equal(FUNCTIONS("gone_v1"), 0);
+    assert_int_equal(FUNCTIONS("users_v1"), 1);
+    assert_int_equal(COUNT("queen.schema_functions"), files_of("sql/functions/*/*.sql"));
+}
+
+static void users_objects_are_kept(void **state)
+{
+    (void)state;
+    ASK("create function queen.push(queue text) returns int return 1");
+    ASK("create view uses_current as select queen.tenant_default_v1()");
+    ASK("create function queen.gone_v1() returns int return 1");
+    ASK("create view uses_gone as select queen.gone_v1()");
+    file_is_outdated("push");
+    file_is_outdated("tenant_default_v1");
+    file_is_outdated("gone_v1");
+    assert_int_equal(ctl("migrate", NULL), 1);
+    assert_true(file_has(output, "migrate again: view uses_gone depends on function"));
+    ASK("drop view uses_gone");
+
+    ASK("create function queen.gone_v1(users int) returns int return 1");
+    assert_int_equal(ctl("migrate", NULL), 1);
+    assert_true(file_has(output, "again: queen.gone_v1() and queen.gone_v1(integer)"));
+    ASK("alter function queen.gone_v1(int) rename to renamed");
+
+    assert_int_equal(ctl("migrate", NULL), 0);
+    assert_int_equal(FUNCTIONS("gone_v1"), 0);
+    assert_int_equal(FUNCTIONS("push"), 2);
+    assert_int_equal(COUNT("uses_current"), 1);
+}
+
 static void server_is_unfit(void **state)
 {
     (void)state;
@@ -289,6 +342,8 @@ int main(void)
         cmocka_unit_test(function_changed),
         cmocka_unit_test(functions_are_newer),
         cmocka_unit_test(server_is_unfit),
+        cmocka_unit_test(old_functions_are_dropped),
+        cmocka_unit_test(users_objects_are_kept),
         cmocka_unit_test(migration_changed),
         cmocka_unit_test(database_is_newer),
         cmocka_unit_test(migration_fails),

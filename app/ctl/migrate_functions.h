@@ -1,0 +1,33 @@
+/* The part of queenctl migrate that makes the database's functions equal to sql/functions.
+ *
+ * A file defines one function, and has its name. queen.schema_functions records the files that
+ * were applied, so a function with any other name is not Queen's and is never touched.
+ * Every call belongs in a transaction that holds the lock of migrate. */
+#ifndef CTL_MIGRATE_FUNCTIONS_H
+#define CTL_MIGRATE_FUNCTIONS_H
+
+#include "base/err.h"
+
+#include <libpq-fe.h>
+
+/* How the database differs from this release. */
+struct functions_plan {
+    PGresult *recorded; /* queen.schema_functions */
+    bool newer;         /* its functions belong to a newer release; the counts are then 0 */
+    size_t changed;     /* files that are new or differ */
+    size_t obsolete;    /* recorded files that this release lacks */
+};
+
+/* The caller frees the plan, also after a failure. */
+MUST_CHECK bool functions_plan_make(PGconn *pg, struct functions_plan *plan, struct err *err);
+void functions_plan_free(struct functions_plan *plan);
+
+/* Applies the changed files. A function is replaced in place, which keeps its grants, unless its
+ * parameters or its result have changed. Then the old one is dropped. */
+MUST_CHECK bool functions_apply(PGconn *pg, const struct functions_plan *plan, struct err *err);
+
+/* Drops the functions of the obsolete files. */
+MUST_CHECK bool functions_drop_obsolete(PGconn *pg, const struct functions_plan *plan,
+                                        struct err *err);
+
+#endif
