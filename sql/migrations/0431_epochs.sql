@@ -1,26 +1,32 @@
 -- commits with the functions
 -- Epochs, which order pushes and cursors against registrations, removals and clears without a clock (sql/README.md).
 
--- Running calls take these tables in several orders. The pause lets them reach their wait first, so that
--- PostgreSQL ends a deadlock by failing one of them, which its worker repeats.
+-- Running calls take these tables in several orders. Most tries give way after 0.1 s, and the next begins with the table
+-- that was busy. Every twentieth waits. Its pause lets the calls reach their wait first, so that PostgreSQL ends a
+-- deadlock by failing one of them, which its worker repeats.
 do $$
 declare
+    c_timeout constant text := current_setting('lock_timeout');
+    v_tables text[] := '{queues,log_groups,log_partitions,log_consumers,log_segments,consumer_groups_metadata,log_walks}';
     v_table text;
+    v_waits boolean;
 begin
-    loop
+    for v_try in 1 .. 2147483647 loop
+        v_waits := v_try % 20 = 0;
         begin
-            foreach v_table in array array['queues', 'log_groups', 'log_partitions', 'log_consumers', 'log_segments',
-                                           'consumer_groups_metadata', 'log_walks']
-            loop
+            perform set_config('lock_timeout', case when v_waits then c_timeout else '100ms' end, true);
+            foreach v_table in array v_tables loop
                 execute format('lock table queen.%I', v_table);
-                if exists (select from pg_locks l join pg_class c on c.oid = l.relation
-                           where l.pid <> pg_backend_pid() and c.relnamespace = 'queen'::regnamespace) then
-                    perform pg_sleep(0.05);
-                end if;
+                perform pg_sleep(0.05) where v_waits;
             end loop;
+            perform set_config('lock_timeout', c_timeout, true);
             exit;
-        exception when deadlock_detected then
-            null;
+        exception when deadlock_detected or lock_not_available then
+            if v_waits and sqlstate = '55P03' then
+                raise;
+            end if;
+            v_tables := v_table || array_remove(v_tables, v_table);
+            perform pg_sleep(random() * 0.1);
         end;
     end loop;
 end
@@ -53,8 +59,7 @@ alter table queen.queues
     add column cleared_before bigint;                        -- segments below this epoch are cleared, and may still exist
 create index queues_clearing on queen.queues (id) where cleared_before is not null;
 
--- Walks that are under way start again. The columns log_walks.next and log_groups.emptying are unused. They stay for
--- the calls that have waited for this migration, and still run their old text.
+-- Walks that are under way start again.
 alter table queen.log_walks
     add column next_id uuid default '00000000-0000-0000-0000-000000000000',  -- NULL = past the last partition
     add column passed bigint not null default 0,                             -- partitions before it
