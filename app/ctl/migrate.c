@@ -7,6 +7,7 @@
 #include "base/logger.h"
 #include "ctl/doctor_database.h"
 #include "ctl/migrate_functions.h"
+#include "ctl/migrate_hosts.h"
 #include "ctl/sql.h"
 #include "ctl/sql_files.h"
 
@@ -198,6 +199,7 @@ struct progress {
     struct migration known[MIGRATIONS_MAX];
     size_t count;
     bool finished;                   /* the step found nothing left to do */
+    bool hosts_checked;              /* before the first change */
     size_t functions;                /* files applied */
     bool ahead;                      /* the database has migrations of a newer release */
     bool newer;                      /* it has functions of a newer release */
@@ -221,6 +223,12 @@ static struct migration *migration_next(struct progress *p, bool after_functions
             migration_is_marked(m, AFTER_FUNCTIONS) == after_functions)
             return m;
     return NULL;
+}
+
+static bool change_is_allowed(PGconn *pg, struct progress *p, struct err *err)
+{
+    p->hosts_checked = p->hosts_checked || hosts_check_releases(pg, err);
+    return p->hosts_checked;
 }
 
 /* A call that began before the functions were replaced still runs their old text, and would fail
@@ -247,14 +255,14 @@ static bool step_functions(PGconn *pg, struct progress *p, const struct function
     p->newer = plan->newer;
     p->functions += plan->changed;
     if (plan->changed > 0)
-        return functions_apply(pg, plan, err);
+        return change_is_allowed(pg, p, err) && functions_apply(pg, plan, err);
     if (migrated)
         return true;
     struct migration *m = plan->newer ? NULL : migration_next(p, true);
     p->finished = m == NULL && plan->obsolete == 0;
     if (p->finished)
         return true;
-    return running_calls_await(pg, err) &&
+    return change_is_allowed(pg, p, err) && running_calls_await(pg, err) &&
            (m != NULL ? migration_apply(pg, m, err) : functions_drop_obsolete(pg, plan, err));
 }
 
@@ -270,7 +278,7 @@ static bool step_apply(PGconn *pg, struct progress *p, struct err *err)
         return true;
     struct migration *first = migration_next(p, false);
     for (struct migration *m = first; m != NULL; m = migration_next(p, false)) {
-        if (!migration_apply(pg, m, err))
+        if (!change_is_allowed(pg, p, err) || !migration_apply(pg, m, err))
             return false;
         if (!migration_is_marked(first, WITH_FUNCTIONS))
             return true;

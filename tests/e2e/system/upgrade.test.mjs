@@ -24,6 +24,7 @@ const post = async (target, body, options) => succeeded(await queen.post(target,
 const get = async (target, options) => succeeded(await queen.get(target, options));
 const take = (queue, ids, parameters) => queen.take(queue, ids, { batch: ids.length, ...parameters }, WAIT);
 const lock = async (operation, host = queen) => succeeded(await host.post('/api/v1/locks', [operation])).results[0];
+const url = (database, user = 'queen') => `host=${queen.instance.runDir}/postgres user=${user} dbname=${database}`;
 const deadLetters = async (queue) => (await get(`/api/v1/dlq?queue=${queue}`)).messages;
 
 function succeeded(answer) {
@@ -191,7 +192,7 @@ const SECOND_RELEASE_DATA = {
         const sql = (text) => queen.instance.psql(text);
         await sql('create role shop; grant usage on schema queen to shop; grant execute on function queen.push, queen.push_as to shop');
         return async () => {
-            await sql(`set role shop; select queen.push('granted', 'p', 1, 't0'), queen.push_as('${TENANT.headers['X-Queen-Tenant']}', 'granted', 'p', 1)`);
+            await sql(`set role shop; select queen.push('granted', 'p', '1', 't0'), queen.push_as('${TENANT.headers['X-Queen-Tenant']}', 'granted', 'p', '1')`);
             await take('granted', ['t0']);
         };
     },
@@ -437,6 +438,16 @@ async function workTogether(first, second, queue) {
     assert.equal((await lock({ op: 'release', name: queue, token }, first)).released, true);
 }
 
+/* Runs the current migrate as the hosts' role, and as a role that cannot read their statements. */
+async function migrateWhileRunning() {
+    const sql = (text) => queen.instance.psql(text);
+    const state = () => sql('select (select count(*) from queen.schema_migrations), (select max(applied_at) from queen.schema_functions)');
+    const first = await state(), results = [];
+    await sql('create role other login; grant usage on schema queen to other; grant select on all tables in schema queen to other');
+    for (const user of ['queen', 'other']) results.push({ ...await queenctl(url('queen', user), ['migrate']), changed: await state() !== first });
+    return results;
+}
+
 for (const commit of RELEASES) {
     describe(`an upgrade from ${commit} keeps`, { skip: skipWithout(commit, 'the upgrade test') }, () => {
         const isFirst = commit === RELEASES[0];
@@ -444,7 +455,8 @@ for (const commit of RELEASES) {
         const stored = isFirst ? DATA : { ...DATA, ...SECOND_RELEASE_DATA, ...(commit !== RELEASES[1] && THIRD_RELEASE_DATA) };
         const undrained = isFirst ? UNDRAINED : { ...UNDRAINED, ...SECOND_RELEASE_UNDRAINED };
         const checks = {};
-        let release;
+        const isPrevious = commit === RELEASES.at(-1);
+        let release, refusals;
 
         before(async () => {
             release = await importRelease(commit);
@@ -452,6 +464,7 @@ for (const commit of RELEASES) {
             for (const [name, write] of Object.entries(stored)) checks[name] = await write();
             await post('/api/v1/system/maintenance', { enabled: true });
             for (const [name, write] of Object.entries(undrained)) checks[name] = await write();
+            if (!isPrevious) refusals = await migrateWhileRunning();
 
             queen.instance = new Instance({ ...queen.instance, env: { ...queen.instance.env, QUEEN_BUILD_DIR: process.env.QUEEN_BUILD_DIR } });
             assert.match(await queen.instance.up(), /already up/);
@@ -472,7 +485,6 @@ for (const commit of RELEASES) {
         for (const name of Object.keys({ ...stored, ...undrained })) it(name, () => checks[name]());
 
         it('no function that a new database lacks', async () => {
-            const url = (database) => `host=${queen.instance.runDir}/postgres user=queen dbname=${database}`;
             const functions = async (database) => (await run('psql', ['-AtX', '-d', url(database), '-c', `
                 select oid::regprocedure::text, md5(pg_get_functiondef(oid)) from pg_proc where pronamespace = 'queen'::regnamespace order by 1`])).split('\n');
             await queen.instance.psql('create database fresh');
@@ -484,7 +496,25 @@ for (const commit of RELEASES) {
             await until(async () => await queen.instance.psql("select current_setting('queen.storage_full', true)") === 'off', 'headroom.conf applies');
         });
 
-        if (commit !== RELEASES.at(-1)) return;
+        if (!isPrevious) {
+            it('its schema while a host of that release is connected', () => {
+                for (const { code, output, changed } of refusals) {
+                    assert.match(output, /hosts of a release before [\d.]+ are connected.*Stop them/);
+                    assert.deepEqual([code, changed], [1, false]);
+                }
+            });
+        }
+        if (commit === RELEASES.at(-2)) {
+            it('migrate working beside a host of that release, if there is nothing to do', async (t) => {
+                const old = await release.startInstance({ workers: 1, env: { ...settings, QUEEN_DATABASE_URL: url('queen') } });
+                t.after(() => old.stop());
+                assert.equal((await queenctl(url('queen'), ['migrate'])).code, 0);
+                await queen.instance.psql("update queen.schema_functions set checksum = 'old' where name = 'push.sql'");
+                assert.match((await queenctl(url('queen'), ['migrate'])).output, /are connected/);
+            });
+        }
+
+        if (!isPrevious) return;
         it('a host of that release working on the new schema', async (t) => {
             const functions = () => queen.instance.psql("select md5(string_agg(prosrc, '' order by oid)) from pg_proc where pronamespace = 'queen'::regnamespace");
             const installed = await functions();
@@ -495,6 +525,8 @@ for (const commit of RELEASES) {
                 return old.instance.stop();
             });
             assert.equal(await functions(), installed, 'the old host put its own functions back; run make revision');
+            await queen.instance.psql("update queen.schema_functions set checksum = 'old' where name = 'push.sql'");
+            assert.match((await queenctl(url('queen'), ['migrate'])).output, /1 function files applied/, 'hosts of both releases let migrate work');
             await workTogether(old, queen, 'old-first');
             await workTogether(queen, old, 'new-first');
             for (const program of ['worker', 'flusher', 'keeper']) assert.doesNotMatch(old.instance.log(program), /does not exist|is not unique/);
