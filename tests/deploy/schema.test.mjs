@@ -1,4 +1,4 @@
-// sql/ holds what this release and the previous one use, and nothing else.
+// sql/ holds what this release and the previous one use, and sql/schema.sql shows today's tables.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -6,6 +6,7 @@ import { after, before, describe, it } from 'node:test';
 import { checkout, run } from '../lib/instance.mjs';
 import { RELEASES, skipWithout } from '../lib/release.mjs';
 import { openCatalog } from '../sql/catalog.mjs';
+import { readNotes, renderSchema, SCHEMA_FILE } from '../sql/schema.mjs';
 
 const PREVIOUS = RELEASES.at(-1);
 const skip = skipWithout(PREVIOUS, 'the search for unused SQL functions');
@@ -30,6 +31,16 @@ describe('the schema', () => {
         called = [...namedInC(readAll('app', /\.[ch]$/)), ...namedInC(released)];
     });
     after(() => catalog?.close());
+
+    it('is shown by sql/schema.sql', async () => {
+        const text = fs.readFileSync(SCHEMA_FILE, 'utf8');
+        assert.equal(text, await renderSchema(catalog, text), 'run make schema');
+    });
+
+    it('has a subject and a comment for each table', () => {
+        const notes = [...readNotes(fs.readFileSync(SCHEMA_FILE, 'utf8'))];
+        assert.deepEqual(notes.filter(([, { subject, comment }]) => comment.length === 0 || subject.startsWith('New:')).map(([name]) => name), []);
+    });
 
     it('has only functions that something reaches', { skip }, () => {
         const published = ['docs', 'deploy', 'nginx'].map((folder) => readAll(folder, /(?<!changelog|architecture|development)\.(md|json|ya?ml|js|sh)$/));

@@ -21,7 +21,7 @@ export async function openCatalog() {
         const { code, output } = await queenctl(url, ['migrate']);
         if (code !== 0) throw new Error(output);
         const rows = async (/** @type {string} */ sql) =>
-            JSON.parse(await run('psql', ['-qAtX', '-d', url, '-c', `select coalesce(json_agg(t), '[]') from (${sql}) as t`]));
+            JSON.parse(await run('psql', ['-qAtX', '-d', url, '-c', 'set search_path = queen', '-c', `select coalesce(json_agg(t), '[]') from (${sql}) as t`]));
         return { rows, close };
     } catch (error) {
         await close();

@@ -1,0 +1,791 @@
+-- Today's tables, for reading. Nothing applies this file: queenctl migrate builds the schema from migrations/.
+-- `make schema` rewrites the definitions. It keeps the subjects, the order and the comments, so edit those here.
+-- Storage parameters are left out. README.md explains the terms, the invariants and the lock order.
+
+
+-- == Queues ==
+
+-- A queue and its options (docs/queues.md). The defaults are those of a queue that a push or a pop creates.
+-- An option that is NULL was never set. Partitions and dead letters outlast a deleted queue for a while,
+-- so every reader starts from this table or joins it.
+create table queen.queues (
+    id uuid not null default gen_random_uuid(),
+    name text not null,                               -- stored name, with the tenant (name_stored_v1)
+    namespace text not null default '',
+    task text not null default '',
+    created_at timestamptz not null default now(),
+    lease_time int not null default 60,               -- s
+    retry_limit int not null default 3,
+    retry_delay int not null default 1000,            -- ms; in effect only if enforced
+    dead_letter_queue boolean not null default true,  -- either this or the next column turns dead letters on
+    dlq_after_max_retries boolean not null default true,
+    delayed_processing int not null default 0,        -- s
+    window_buffer int not null default 0,             -- s
+    min_pop_wait_time int not null default 0,         -- ms
+    retention_enabled boolean not null default false,
+    retention_seconds int not null default 0,
+    completed_retention_seconds int not null default 0,
+    max_wait_time_seconds int not null default 0,
+    encryption_enabled boolean not null default false,
+    dedup_window_seconds int not null default 3600,   -- 0 = off
+    priority int not null default 0,                  -- in effect only if enforced
+    ttl int not null default 3600,                    -- stored only
+    max_size int not null default 0,                  -- pending messages; in effect only if enforced
+    retention_sink_hold text not null default '',
+    retention_sink_hold_max_seconds int not null default 604800,
+    enforce text[],                                   -- which of retryDelay, maxSize and priority are in effect
+    retry_scope text,                                 -- batch or message
+    retry_backoff int,                                -- factor from one retry pause to the next
+    retry_delay_max int,                              -- ms
+    max_deliveries int,                               -- 0 = no limit
+    protected boolean,
+    paused boolean,
+    max_concurrency int,
+    rate_limit jsonb,                                 -- {"messages": 100, "perSeconds": 60}
+    paused_groups text[],                             -- NULL = none
+    capped_at timestamptz,                            -- when maxConcurrency was last turned on
+    reopened_at timestamptz,                          -- when a pause last ended, or a limit was raised or removed
+    removed_groups text[] not null default '{}',      -- groups whose old cursors the cleanup has yet to delete
+    cleared_before bigint,                            -- segments below this epoch are cleared, and the cleanup has yet to delete them
+    primary key (id),
+    unique (name)
+);
+create index queues_capped on queues (id) where max_concurrency > 0;
+create index queues_clearing on queues (id) where cleared_before is not null;
+create index queues_encrypted on queues (id) where encryption_enabled;
+create index queues_limited on queues (id) where max_size > 0;
+create index queues_namespace on queues (namespace);
+create index queues_reopened on queues (reopened_at) where reopened_at is not null;
+create index queues_task on queues (task);
+create trigger log_queue_deleted after delete on queues for each row execute function log_queue_deleted_v1();
+create trigger queue_limits_changed before update on queues for each row when (old.paused is distinct from new.paused or old.paused_groups is distinct from new.paused_groups or old.max_concurrency is distinct from new.max_concurrency or old.rate_limit is distinct from new.rate_limit) execute function queue_limits_changed_v1();
+
+
+-- == Partitions and messages ==
+
+-- The changing state of a partition. Its row lock serialises writes. Find it through log_partition_v1.
+create table queen.log_partitions (
+    id uuid not null default gen_random_uuid(),
+    queue_id uuid not null,
+    name text not null default 'Default',
+    last_offset bigint not null default -1,  -- the next message gets last_offset + 1
+    log_start bigint not null default 0,     -- messages below this offset are deleted
+    txns_start bigint not null default 0,    -- hashes below this offset are purged
+    last_created_at timestamptz not null default '-infinity',  -- of the newest segment; it never falls, even if the clock is set back
+    last_write_at timestamptz not null default '-infinity',  -- indexed, so it changes at most once a second
+    oldest_live_at timestamptz,              -- of the oldest segment; NULL = none
+    oldest_txn_at timestamptz,               -- of the oldest row in log_txns; NULL = none
+    created_at timestamptz not null default now(),
+    generation bigint not null default 0,    -- rises with every 32 messages, so that a look-up skips old row versions
+    dormant boolean not null default true,   -- some group may lack a row in log_work, so the next push lists the partition
+    epoch bigint not null default 0,         -- of the newest segment
+    primary key (id, generation)
+);
+create index log_partitions_empty on log_partitions (last_write_at) where oldest_live_at is null;
+create index log_partitions_last_write on log_partitions (last_write_at) where queue_id <> '00000000-0000-0000-0000-000000000000';
+create index log_partitions_queue_write on log_partitions (queue_id, last_write_at);
+create trigger log_partition_changed after update on log_partitions for each row when (old.dormant or old.log_start is distinct from new.log_start or old.oldest_live_at is distinct from new.oldest_live_at or old.oldest_txn_at is distinct from new.oldest_txn_at) execute function log_partition_changed_v1();
+create trigger log_partition_deleted after delete on log_partitions referencing old table as deleted for each statement execute function log_partition_deleted_v1();
+
+-- What rarely changes about a partition. It keeps ids and names unique, lets retention find its work,
+-- and holds the figures that log_totals counts for the partition.
+create table queen.log_catalog (
+    id uuid not null default gen_random_uuid(),
+    queue_id uuid not null,
+    oldest_live_at timestamptz,       -- this and the next column are copies from log_partitions
+    oldest_txn_at timestamptz,
+    total bigint not null default 0,  -- messages stored
+    pushed bigint not null default 0,
+    consumed bigint not null default 0,
+    dead bigint not null default 0,   -- dead letters
+    name text not null,
+    group_ids bigint[],               -- groups with a cursor; NULL = the partition is not counted yet
+    primary key (id),
+    unique (queue_id, name) include (id)
+);
+create index log_catalog_dead on log_catalog (queue_id) where dead > 0;
+create index log_catalog_oldest_live on log_catalog (queue_id, oldest_live_at) where oldest_live_at is not null;
+create index log_catalog_oldest_txn on log_catalog (queue_id, oldest_txn_at) where oldest_txn_at is not null;
+create index log_catalog_walk on log_catalog (queue_id, id) where id <> '00000000-0000-0000-0000-000000000000';
+
+-- Consecutive messages of one partition, compressed into one row. Offsets have no gaps, and segments go only from the low end.
+-- There is no foreign key: a function that deletes a partition must delete these rows, or add it to log_deleted_partitions.
+create table queen.log_segments (
+    partition_id uuid not null,
+    base_offset bigint not null,
+    end_offset bigint not null,       -- inclusive
+    created_at timestamptz not null,
+    blob bytea not null,              -- the format is in app/log/segment.h
+    epoch bigint not null default 0,  -- the current one when the segment was written
+    primary key (partition_id, base_offset)
+);
+
+-- The hashes of a segment's transaction ids, for deduplication and acks. They are purged after the dedup window.
+-- There is no foreign key, as with log_segments.
+create table queen.log_txns (
+    partition_id uuid not null,
+    base_offset bigint not null,
+    end_offset bigint not null,
+    created_at timestamptz not null,
+    request_id uuid,        -- of the call that wrote the row, so that its retry is recognised
+    hashes bytea not null,  -- 16 bytes for each message, in offset order
+    primary key (partition_id, base_offset)
+);
+
+-- The hashes of segments that are being consumed after log_txns has lost them.
+create table queen.log_old_txns (
+    partition_id uuid not null,
+    base_offset bigint not null,
+    end_offset bigint not null,
+    kept_at timestamptz not null default now(),  -- purged 15 minutes later, unless a live lease covers the row
+    hashes bytea,                                -- as in log_txns; NULL until a worker has read the blob
+    blob bytea,                                  -- a leased segment that retention has deleted
+    primary key (partition_id, base_offset),
+    check ((hashes is null) <> (blob is null))
+);
+create index log_old_txns_kept on log_old_txns (kept_at);
+
+
+-- == Consumer groups and cursors ==
+
+-- A group's subscription to a queue, written at registration.
+create table queen.consumer_groups_metadata (
+    queue_id uuid not null,
+    consumer_group text not null,
+    subscription_mode text not null,
+    subscription_timestamp timestamptz not null,        -- 1970-01-01 in mode all
+    created_at timestamptz not null default now(),
+    conflation boolean default false,                   -- NULL = a position registered the group, and its first pop will choose
+    epoch bigint default nextval('log_groups_id_seq'),  -- where mode new starts; NULL = subscription_timestamp decides
+    primary key (queue_id, consumer_group),
+    foreign key (queue_id) references queues(id) on delete cascade,
+    check (subscription_mode = any (array['all', 'new', 'timestamp']))
+);
+
+-- A group that has a subscription or a cursor in a queue. Its row lock serialises the creation of cursors.
+-- A cursor that is not made yet stands before the first segment that reaches cursors_epoch or cursors_from.
+create table queen.log_groups (
+    queue_id uuid not null,
+    consumer_group text not null,
+    id bigint not null default nextval('log_groups_id_seq'),  -- changes when the group's cursors are deleted; epochs come from the same sequence
+    cursors_from timestamptz,                -- NULL = the group has only the cursors that exist
+    seeding boolean not null default false,  -- some partitions may still lack a cursor that has work
+    cursors_epoch bigint,
+    primary key (queue_id, consumer_group),
+    unique (id),
+    foreign key (queue_id) references queues(id) on delete cascade
+);
+
+-- The cursor and lease of one group in one partition. Find it through log_cursor_v1, and change it by the rules in functions/cursor/.
+-- The released_* columns describe the ack that ended the last lease, so that its repeat gets the same answer.
+create table queen.log_consumers (
+    partition_id uuid not null,
+    consumer_group text not null default '__QUEUE_MODE__',
+    committed bigint not null default -1,            -- the last acked offset
+    batch_end bigint,                                -- the last offset of the lease
+    worker_id text,                                  -- the lease's id
+    lease_expires_at timestamptz,                    -- expiry does not change the row
+    lease_acquired_at timestamptz,
+    batch_retry_count int not null default 0,        -- failures that count towards retryLimit
+    attempt_offset bigint,                           -- where the last delivery started
+    attempt_count int not null default 0,            -- deliveries that have started there
+    handoff_from bigint,                             -- the first offset of an ack whose dead letter is not filed yet
+    total_consumed bigint not null default 0,
+    released_worker text,                            -- NULL = the ack named no lease
+    released_from bigint,                            -- with released_end, the offsets in which the ack was decided
+    released_end bigint,
+    released_signal text,                            -- NULL (completed), failed, retry, dlq or dropped
+    released_offset bigint,                          -- of the message with that signal
+    released_upto bigint,                            -- committed after the ack
+    released_at timestamptz,                         -- claimable from this time on
+    created_at timestamptz not null default now(),
+    lease_conflated boolean not null default false,  -- the live or last batch was delivered by a conflating pop
+    failed_offset bigint,                            -- the message that batch_retry_count was last raised for
+    expiries lease_expiries,                         -- for maxDeliveries and why
+    position_metadata text,                          -- the text that a transaction stored with a position
+    generation bigint not null default 0,            -- rises with every 32 messages, and never falls
+    last_error nack_error,                           -- of the last nack that gave a text (nack_error_v1)
+    skips int8multirange,                            -- the last eight ranges that seeks and clears passed; only a search reads them
+    sizing lease_sizing,                             -- set if autopilot sized the last lease (lease_sizing_v1)
+    expiries_since_late_ack int,                     -- tells a slow consumer from one that crashes; NULL = no ack has come late
+    epoch bigint not null default pg_sequence_last_value('log_groups_id_seq'),  -- below log_groups.id for a cursor of a removed group
+    released_pauses boolean not null default true,   -- a released_at in the future is a retry pause, and no step of the clock
+    primary key (partition_id, consumer_group, generation)
+);
+
+-- What a cursor remembers of its expired leases.
+create type queen.lease_expiries as (
+    head bigint,         -- the first pending offset; the two counts are about this message
+    total int,           -- expired leases that held it
+    alone int,           -- those that held nothing else
+    single_upto bigint,  -- messages up to this offset are delivered singly; NULL = none
+    exhausted boolean    -- the head is to become a dead letter
+);
+
+-- The error text of a nack.
+create type queen.nack_error as (
+    "offset" bigint,  -- of the message; the error no longer applies once the cursor passes it
+    at timestamptz,
+    error text
+);
+
+-- What a cursor remembers of a lease that autopilot sized.
+create type queen.lease_sizing as (
+    leased_at timestamptz,  -- with claim, the same in all partitions of the lease
+    claim int,
+    head bigint,            -- its first offset
+    seconds int,            -- its length
+    renew_at timestamptz,   -- an ack after this time renews it
+    alone_upto bigint,      -- messages up to this offset share no lease with other partitions; NULL = none
+    batch_limit int         -- most messages, since a lease expired; NULL = no limit
+);
+
+-- The partitions of a lease that autopilot sized, if it has several. An ack in one renews them all.
+-- The keeper deletes the row after the lease.
+create table queen.lease_partitions (
+    worker_id text collate "C" not null,  -- the lease's id
+    consumer_group text not null,
+    partition_ids uuid[] not null,
+    primary key (worker_id)
+);
+
+-- What a group has used of its queue's maxConcurrency and rateLimit. Read it through group_usage_v1.
+create table queen.group_usage (
+    queue_id uuid not null,
+    consumer_group text not null,
+    generation bigint not null,       -- every write raises it
+    leased uuid[] not null,           -- the partitions in which the group may hold a lease
+    counted_at timestamptz,           -- when those were last searched for in the work list; NULL = they are unknown
+    spent_at timestamptz[] not null,  -- its recent deliveries, oldest first
+    spent int[] not null,             -- the messages of each
+    hand bigint not null,             -- the search of a long work list continues above this position
+    round_end bigint not null,        -- and starts again after this one
+    primary key (queue_id, consumer_group, generation),
+    foreign key (queue_id, consumer_group) references log_groups(queue_id, consumer_group) on delete cascade
+);
+
+
+-- == The work list ==
+
+-- The cursors that may have work, and the partitions whose figures may differ from log_catalog. Rows may repeat.
+create table queen.log_work (
+    queue_id uuid not null,
+    group_id bigint not null,        -- log_groups.id; 0 = the partition itself
+    "position" bigint not null default nextval('log_work_position_seq'),
+    partition_id uuid not null,
+    dead bigint not null default 0,  -- dead letters added or removed since log_catalog counted them
+    primary key (queue_id, group_id, "position")
+);
+create index log_work_partition on log_work (partition_id);
+create index log_work_position on log_work ("position") where "position" > 0;
+
+-- One row: how far log_sweep_v1 has come in log_work.
+create table queen.log_sweeps (
+    generation bigint not null,
+    floor bigint not null,  -- no row of log_work has a lower position, or will have one
+    hand bigint not null,   -- the round continues above this position; 0 = a new round begins
+    upto bigint not null,   -- the round ends with this position
+    primary key (generation)
+);
+
+-- The sum of log_share_v1 over log_catalog, so that a report need not read the partitions at rest.
+create table queen.log_totals (
+    queue_id uuid not null,
+    group_id bigint not null,       -- sums the partitions in which this group has a cursor; 0 = all
+    generation bigint not null,     -- a change replaces the row by one of the next generation
+    partitions bigint not null,
+    filled bigint not null,         -- partitions that hold messages
+    total bigint not null,
+    pushed bigint not null,
+    consumed bigint not null,
+    dead bigint not null,
+    settled bigint not null,        -- messages that are not dead letters
+    unread bigint not null,         -- messages in partitions without any cursor
+    unread_filled bigint not null,  -- such partitions that hold messages
+    has_consumed boolean not null,  -- of the group's cursors; this and active_at never fall
+    active_at timestamptz,
+    primary key (queue_id, group_id, generation)
+);
+
+-- How far the seeding of a new group, or the cleanup of a queue, has come. Both visit the partitions in the order of their ids.
+create table queen.log_walks (
+    queue_id uuid not null,
+    group_id bigint not null,                           -- the group that is seeded; 0 = the cleanup
+    next_id uuid default '00000000-0000-0000-0000-000000000000',  -- NULL = past the last partition
+    passed bigint not null default 0,                   -- partitions before next_id
+    below bigint not null default 9223372036854775807,  -- seeding reads the queue's work list from this position down; 0 = done
+    awaited text[],                                     -- transactions that may not know the seeded group
+    began_at timestamptz not null default statement_timestamp(),  -- identifies the statement that registered it
+    primary key (queue_id, group_id),
+    foreign key (queue_id) references queues(id) on delete cascade
+);
+
+
+-- == Transactions and the outbox ==
+
+-- The outcome of a transaction or of a push under maxSize, from which its retry is answered.
+create table queen.request_outcomes (
+    request_id uuid not null,
+    outcome jsonb not null,
+    created_at timestamptz not null default now(),
+    primary key (request_id)
+);
+create index request_outcomes_created on request_outcomes (created_at);
+
+-- Lets the acks and transactions of one batch arrive in any order. If message 3 is acked first, the cursor passes 1 and 2,
+-- and the ack stores that range here. An ack that names all its messages stores nothing.
+create table queen.log_passed_ranges (
+    partition_id uuid not null,
+    consumer_group text not null,
+    worker_id text not null,  -- the lease that delivered them
+    first_offset bigint not null,
+    last_offset bigint not null,
+    named bytea not null,     -- the ack's own hashes, 16 bytes each
+    lease_expires_at timestamptz not null,
+    primary key (worker_id, partition_id, consumer_group, first_offset)
+);
+create index log_passed_ranges_expiry on log_passed_ranges (lease_expires_at);
+
+-- Messages that the cursor has passed without their own ack. A transaction under the same lease makes these rows
+-- from log_passed_ranges, and may ack each message once.
+create table queen.log_passed (
+    partition_id uuid not null,
+    consumer_group text not null,
+    worker_id text not null,  -- the lease that delivered them
+    hashes bytea[] not null,
+    lease_expires_at timestamptz not null,
+    primary key (worker_id, partition_id, consumer_group)
+);
+create index log_passed_expiry on log_passed (lease_expires_at);
+
+-- Committed messages of queen.push that no keeper has moved into the log yet.
+create table queen.outbox (
+    id bigint not null default nextval('outbox_id_seq'),  -- the order of delivery; a trigger draws it again at the commit
+    message_id uuid not null,
+    queue text not null,                                  -- stored name
+    partition text not null,
+    transaction_id text not null,
+    payload text not null,
+    pushed_at timestamptz not null default statement_timestamp(),
+    pushed_by xid8 default pg_current_xact_id(),          -- the transaction that pushed the row
+    primary key (id)
+);
+create index outbox_pushed_by on outbox (pushed_by) where pushed_by is not null;
+create constraint trigger outbox_renumber after insert on outbox deferrable initially deferred for each row execute function outbox_renumber();
+
+
+-- == Dead letters and traces ==
+
+-- A dead letter, with a copy of its message. Each filter of the listing has an index in the listing's order.
+create table queen.log_dlq (
+    id uuid not null default gen_random_uuid(),
+    partition_id uuid not null,
+    consumer_group text not null,
+    "offset" bigint not null,
+    message_id uuid,                     -- NULL, like payload, if the message could not be read
+    transaction_id bytea,
+    payload bytea,
+    error text not null,
+    retry_count int not null default 0,  -- failures before it was filed
+    created_at timestamptz,              -- of the message
+    failed_at timestamptz not null default now(),
+    queue_id uuid not null,
+    sort_id uuid not null generated always as (id) stored,  -- stands for id in the indexes, so that no plan looks up an id in one of them
+    reason text collate "C" not null generated always as (coalesce(nullif(btrim(split_part("left"(error, 120), e'\n', 1), e' \t\r'), ''), '(no reason)')) stored,  -- the first line of the error
+    primary key (id)
+);
+create index log_dlq_failed on log_dlq (failed_at desc);
+create index log_dlq_group on log_dlq (consumer_group, queue_id, failed_at desc, sort_id);
+create index log_dlq_offset on log_dlq (partition_id, "offset");
+create index log_dlq_partition on log_dlq (partition_id, failed_at desc, sort_id);
+create index log_dlq_queue on log_dlq (queue_id, failed_at desc, sort_id) include (reason);
+create index log_dlq_reason on log_dlq (reason, queue_id, failed_at desc, sort_id);
+create index log_dlq_replayable on log_dlq (queue_id, partition_id, "offset", failed_at, consumer_group, reason) where payload is not null;
+create index log_dlq_transaction on log_dlq (partition_id, md5(transaction_id));
+create index log_dlq_unreadable on log_dlq (queue_id, "offset") where payload is null;
+create trigger log_dlq_deleted after delete on log_dlq referencing old table as changed for each statement execute function log_dlq_changed_v1();
+create trigger log_dlq_inserted after insert on log_dlq referencing new table as changed for each statement execute function log_dlq_changed_v1();
+create trigger log_dlq_set_queue before insert on log_dlq for each row when (new.queue_id is null) execute function log_dlq_set_queue();
+
+-- A message that a replay appended to the partition in which it had failed. Only later replays in that partition purge these rows.
+create table queen.dlq_copies (
+    partition_id uuid not null,
+    "offset" bigint not null,
+    origin bigint not null,   -- the offset of the original, also for a copy of a copy
+    letter_id uuid not null,  -- the copy's transaction id is dlq:<letter_id>
+    message_id uuid not null,
+    primary key (partition_id, "offset"),
+    foreign key (partition_id) references log_catalog(id) on delete cascade
+);
+create index dlq_copies_origin on dlq_copies (origin, partition_id, "offset");
+
+-- A dead letter of another group that a replay removed, so that a request to replay it still succeeds.
+create table queen.dlq_receipts (
+    id uuid not null,  -- of the dead letter
+    partition_id uuid not null,
+    copy_offset bigint not null,
+    consumer_group text not null,
+    transaction_id bytea,
+    primary key (id),
+    foreign key (partition_id, copy_offset) references dlq_copies(partition_id, "offset") on delete cascade
+);
+create index dlq_receipts_copy on dlq_receipts (partition_id, copy_offset);
+create index dlq_receipts_transaction on dlq_receipts (md5(transaction_id), partition_id);
+
+-- An event that a consumer recorded about a message. The message need not exist.
+create table queen.message_traces (
+    id uuid not null,
+    partition_id uuid not null,
+    transaction_id bytea not null,
+    consumer_group text not null,
+    event_type text not null,
+    data text not null,  -- JSON as it was sent
+    worker_id text,
+    created_at timestamptz not null,
+    tenant uuid not null default '00000000-0000-0000-0000-000000000001',  -- a trace can outlast its partition
+    primary key (id)
+);
+create index message_traces_created on message_traces (created_at);
+create index message_traces_message on message_traces (partition_id, md5(transaction_id), created_at);
+
+-- The names under which a trace is found.
+create table queen.message_trace_names (
+    trace_name text collate "C" not null,
+    created_at timestamptz not null,  -- of the trace
+    trace_id uuid not null,
+    primary key (trace_name, created_at, trace_id),
+    foreign key (trace_id) references message_traces(id) on delete cascade
+);
+create index message_trace_names_trace on message_trace_names (trace_id);
+
+
+-- == Timers and schedules ==
+
+-- A message that is due later. It is ready to be stored, so firing needs only SQL.
+create table queen.log_timers (
+    queue text collate "C" not null,  -- stored name; the queue need not exist yet
+    timer_key text collate "C" not null,
+    partition text not null,
+    deliver_at timestamptz not null,
+    visible_at timestamptz not null,  -- deliver_at, or later after a failure to fire
+    txn bytea not null,               -- the transaction id
+    message_id uuid not null,
+    hash bytea not null,              -- of the transaction id, 16 bytes
+    blob bytea not null,              -- a segment with this one message
+    attempts int not null default 0,  -- failures to fire
+    last_error text,
+    created_at timestamptz not null,
+    updated_at timestamptz not null,
+    primary key (queue, timer_key)
+);
+create index log_timers_visible on log_timers (visible_at);
+
+-- A message that recurs. schedules_fire_v1 advances the row in the transaction that stores the tick,
+-- if the row is still the version that the keeper read.
+create table queen.schedules (
+    queue text collate "C" not null,            -- stored name; the first tick creates the queue
+    key text collate "C" not null,
+    cron text,
+    timezone text,
+    every_seconds int,
+    partition text not null,
+    payload bytea not null,                     -- as in a segment: perhaps encrypted, and with its attributes
+    next_at timestamptz not null,               -- the oldest tick that is not pushed yet
+    last_tick_at timestamptz,
+    attempts int not null default 0,            -- failures to push that tick
+    last_error text,
+    retry_at timestamptz,
+    awaits_key boolean not null default false,  -- a keeper without the encryption key put it off; one with the key need not wait
+    visible_at timestamptz not null generated always as (greatest(next_at, retry_at)) stored,
+    created_at timestamptz not null default clock_timestamp(),
+    updated_at timestamptz not null default clock_timestamp(),
+    primary key (queue, key),
+    check ((cron is null) = (timezone is null) and (cron is null) <> (every_seconds is null) and every_seconds > 0)
+);
+create index schedules_awaiting_key on schedules (next_at) where awaits_key;
+create index schedules_next on schedules (queue, next_at) where isfinite(next_at);
+create index schedules_visible on schedules (visible_at);
+
+
+-- == Keys and locks ==
+
+-- A key with its value, or a permit of a lock. Find it through kv_row_v1.
+-- The renewed_* columns let a lock's renewal be repeated, and count only while version equals renewed_to.
+create table queen.kv (
+    namespace text collate "C" not null,
+    key text collate "C" not null,           -- 1 to 512 bytes
+    value text not null,                     -- JSON as it was sent; jsonb would change numbers and escapes
+    version bigint not null,                 -- from kv_version_seq; a permit's token
+    expires_at timestamptz,                  -- NULL = never
+    created_at timestamptz not null,
+    updated_at timestamptz not null,
+    renewed_from bigint,                     -- the token before the last renewal
+    renewed_to bigint,                       -- the token after it
+    generation bigint not null default 9223372036854775807,  -- every key starts in the same one, so that two inserts conflict
+    rewrites smallint not null default 0,    -- writes in this generation
+    deleted boolean not null default false,  -- a tombstone, which is swept at expires_at
+    renewed_via bigint[],                    -- the tokens that repeats of the renewal have replaced
+    primary key (namespace, key, generation)
+);
+create index kv_expires on kv (expires_at) where expires_at is not null;
+
+-- The versions of all keys. A writer draws one while it holds the key.
+create sequence queen.kv_version_seq;
+
+
+-- == Streams ==
+
+-- A registered stream query.
+create table queen.stream_queries (
+    id uuid not null default gen_random_uuid(),
+    name text not null,
+    source_queue text not null,
+    sink_queue text,
+    config_hash text not null,  -- of its operators; other operators need other state
+    created_at timestamptz not null default now(),
+    updated_at timestamptz not null default now(),
+    primary key (id),
+    unique (name)
+);
+
+-- The state of a query in one source partition. There is no foreign key: a function that deletes a partition deletes these rows.
+create table queen.stream_state (
+    query_id uuid not null,
+    partition_id uuid not null,
+    key text collate "C" not null,  -- at most 2,048 bytes
+    value text not null,            -- JSON as it was sent
+    window_end double precision,    -- the number value.windowEnd, if there is one
+    updated_at timestamptz not null,
+    primary key (query_id, partition_id, key)
+);
+create index stream_state_window_end on stream_state (query_id, partition_id, window_end) where window_end is not null;
+
+-- The last cycle of a query in one partition, from which its retry is answered. The row lock serialises the cycles.
+create table queen.stream_cycles (
+    query_id uuid not null,
+    partition_id uuid not null,
+    request_id uuid not null,
+    ack_count int,                   -- NULL = the cycle had no ack
+    lease_released boolean not null,
+    base_offsets bigint[] not null,  -- of the segments that it stored, in order
+    sink_ids uuid[] not null,        -- their partitions
+    primary key (query_id, partition_id)
+);
+create index stream_cycles_partition on stream_cycles (partition_id);
+
+
+-- == Ephemeral queues ==
+
+-- The options of a declared queue. A crash or failover empties the other tables of this subject.
+create table queen.ephemeral_declarations (
+    name text collate "C" not null,
+    options jsonb not null,  -- only those that were set
+    primary key (name)
+);
+
+-- An ephemeral queue and its counters. The lock on this row covers its rows in the next three tables.
+create unlogged table queen.ephemeral_queues (
+    id uuid not null default gen_random_uuid(),  -- part of every message id; new after a reset or crash
+    name text collate "C" not null,
+    last_seq bigint not null default 0,
+    length bigint not null default 0,            -- messages stored
+    bytes bigint not null default 0,
+    dropped_bounds bigint not null default 0,    -- this and the next two count dropped messages by cause
+    dropped_ttl bigint not null default 0,
+    dropped_retry bigint not null default 0,
+    used_at timestamptz not null default now(),
+    primary key (id),
+    unique (name)
+);
+
+-- A message of an ephemeral queue.
+create unlogged table queen.ephemeral_messages (
+    queue_id uuid not null,
+    seq bigint not null,
+    partition text collate "C" not null,
+    bytes int not null,  -- of the payload before encryption
+    created_at timestamptz not null,
+    payload bytea not null,
+    primary key (queue_id, seq),
+    foreign key (queue_id) references ephemeral_queues(id) on delete cascade
+);
+create index ephemeral_messages_partition on ephemeral_messages (queue_id, partition, seq) where partition is not null;
+
+-- A group's subscription to one partition or to all. The group has received a message if either cursor has reached it.
+create unlogged table queen.ephemeral_cursors (
+    queue_id uuid not null,
+    partition text collate "C" not null,  -- '' = all
+    consumer_group text collate "C" not null,
+    delivered bigint not null default 0,  -- the seq that the cursor has reached
+    skipped bigint not null default 0,    -- messages dropped before the group received them
+    used_at timestamptz not null default now(),
+    primary key (queue_id, partition, consumer_group),
+    foreign key (queue_id) references ephemeral_queues(id) on delete cascade
+);
+
+-- A message that a group has received and not completed.
+create unlogged table queen.ephemeral_leases (
+    queue_id uuid not null,
+    seq bigint not null,
+    consumer_group text collate "C" not null,
+    attempts int not null,            -- deliveries before the latest one
+    expires_at timestamptz not null,  -- in the past = due for redelivery
+    primary key (queue_id, seq, consumer_group),
+    foreign key (queue_id, seq) references ephemeral_messages(queue_id, seq) on delete cascade
+);
+create index ephemeral_leases_due on ephemeral_leases (queue_id, consumer_group, expires_at) where expires_at is not null;
+
+
+-- == Deletions under way ==
+
+-- A deleted queue whose partitions the keeper has yet to delete.
+create table queen.log_deleted_queues (
+    queue_id uuid not null,
+    primary key (queue_id)
+);
+
+-- A deleted partition whose segments and hashes the keeper has yet to delete.
+create table queen.log_deleted_partitions (
+    partition_id uuid not null,
+    deleted_at timestamptz not null default clock_timestamp(),
+    primary key (partition_id)
+);
+
+-- Who deleted a large queue. The row stays until the keeper has written the audit line.
+create table queen.queue_deletions (
+    queue_id uuid not null,
+    queue text not null,                 -- stored name
+    subject bytea not null,
+    address bytea not null,
+    request_id bytea not null,
+    messages bigint not null default 0,  -- counted so far
+    primary key (queue_id)
+);
+
+
+-- == Metrics ==
+
+-- What one instance did in a minute. Zeros are left out.
+create table queen.metrics_minute (
+    minute timestamptz not null,
+    host text not null,
+    instance text not null,   -- its run directory
+    seconds real not null,    -- that the row covers
+    counters jsonb not null,  -- their increase
+    gauges jsonb not null,    -- as they stood
+    primary key (minute, host, instance)
+);
+
+-- The last counters of each instance, from which its next row in metrics_minute is computed.
+create table queen.metrics_last (
+    host text not null,
+    instance text not null,
+    counters jsonb not null,
+    taken_at timestamptz not null,
+    primary key (host, instance)
+);
+
+-- The long polls of one worker in a minute. A worker without any has no row.
+create table queen.parked_minute (
+    minute timestamptz not null,
+    host text not null,
+    worker int not null,   -- its process id
+    polls jsonb not null,  -- by queue id, the most that waited at once
+    primary key (minute, host, worker)
+);
+
+-- What happened to a queue in a minute. A quiet queue has no row.
+create table queen.queue_metrics_minute (
+    minute timestamptz not null,
+    queue_id uuid not null,
+    seconds real not null,             -- that the row covers
+    pushed bigint not null,
+    consumed bigint not null,          -- by all groups
+    pending bigint not null,           -- this and partitions are as they stood
+    partitions bigint not null,
+    lag_avg_ms bigint,                 -- over the cursors, the age of the oldest unconsumed message
+    lag_max_ms bigint,
+    failed bigint not null default 0,  -- the part of consumed that failed
+    primary key (minute, queue_id)
+);
+
+-- The last measurement of each queue.
+create table queen.queue_usage (
+    queue_id uuid not null,
+    segments bigint not null,  -- estimated from a sample if the log is large, like bytes
+    bytes bigint not null,
+    pushed bigint not null,    -- this and consumed are running totals
+    consumed bigint not null,
+    measured_at timestamptz not null,
+    pending bigint not null default 0,
+    processing bigint not null default 0,
+    primary key (queue_id)
+);
+
+-- One row for each message that became a dead letter or was dropped since the last roll-up of the queue metrics.
+create table queen.log_failures (
+    partition_id uuid not null
+);
+
+-- The minutes in which the queues were measured. The roll-up deletes rows after 70 minutes.
+create table queen.backlog_minutes (
+    minute timestamptz not null,
+    primary key (minute)
+);
+
+-- How a queue's backlog changed in a minute. A past backlog is the one in queue_usage minus the changes since.
+create table queen.backlog_changes (
+    queue_id uuid not null,
+    minute timestamptz not null,
+    pending bigint not null,
+    processing bigint not null,
+    primary key (queue_id, minute)
+);
+create index backlog_changes_minute on backlog_changes (minute);
+
+-- What one run of retention deleted from a queue under one rule.
+create table queen.retention_history (
+    queue_id uuid not null,
+    retention_type text not null,  -- retention, completed_retention or max_wait_time_eviction
+    segments bigint not null,
+    messages bigint not null,
+    executed_at timestamptz not null default clock_timestamp()
+);
+create index retention_history_executed on retention_history (executed_at);
+
+-- Figures of the whole system that cost too much to compute for each request, such as the lag. One row for each topic.
+create table queen.stats (
+    topic text not null,
+    value jsonb not null,
+    measured_at timestamptz not null,
+    primary key (topic)
+);
+
+
+-- == System ==
+
+-- Switches and facts that every host reads, such as maintenance.
+create table queen.system_state (
+    key text not null,
+    value jsonb not null,
+    updated_at timestamptz not null default now(),
+    primary key (key)
+);
+
+-- The migrations that queenctl migrate has applied.
+create table queen.schema_migrations (
+    number int not null,
+    name text not null,
+    checksum text not null,
+    applied_at timestamptz not null default clock_timestamp(),
+    primary key (number)
+);
+
+-- The files of functions/ that queenctl migrate has applied. It drops only functions that are named here.
+create table queen.schema_functions (
+    name text not null,
+    checksum text not null,
+    applied_at timestamptz not null default clock_timestamp(),
+    revision int not null default 0,  -- of sql/revision; a release with a lower one leaves the functions alone
+    primary key (name)
+);
