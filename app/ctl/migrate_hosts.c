@@ -32,7 +32,7 @@ static const char sessions_sql[] =
     "    $$%select set_config('TimeZone', 'UTC', false)%$$,"
     "    $$%= 'on', set_config('TimeZone', 'UTC', pooled)%$$,"
     /* a push in both, and the list that a worker of 0.2.0 polls */
-    "    '%queen.log_push_multi_v1($1,%', '%queen.queues_limited_v1(%'])"
+    "    '%queen.log_push_multi_v1($1,%', '%queues_limited_v1(%'])"
     "   when application_name <> 'queen-spool' then false"
     "   when not exists (select from queen.schema_migrations"
     "    where number = " PREVIOUS_SCHEMA ") then true end as older"
