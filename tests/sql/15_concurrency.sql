@@ -110,7 +110,7 @@ select is((select last_offset from queen.log_partitions where id = pg_temp.pid('
 
 -- Deletion against a push: the push does not fall into the void
 select pg_temp.do('c', 'begin') \g /dev/null
-select pg_temp.on('c', $$select queen.queue_delete_v1('fresh')::text$$) \g /dev/null
+select pg_temp.on('c', $$select (queen.queue_delete_v2('fresh', null, null, null)).existed::text$$) \g /dev/null
 select pg_temp.send('a', $$select pg_temp.push('fresh', 'p', '{x}')$$), pg_temp.send('b', $$select pg_temp.push('fresh', 'new', '{x}')$$) \g /dev/null
 select ok(pg_temp.blocked('a') and pg_temp.blocked('b'), 'both wait');
 select pg_temp.do('c', 'commit') \g /dev/null
@@ -202,5 +202,5 @@ select pg_temp.do('a', 'begin'), pg_temp.on('a', pg_temp.permit('renew', 'ending
 select is((select count(*) from queen.lock_permits_v1('queen-locks', 'ending', now())), 1::bigint, 'the permit expires during its renewal');
 
 select dblink_disconnect(n) from sessions \g /dev/null
-select queen.queue_delete_v1(name) from queen.queues \g /dev/null
+select (queen.queue_delete_v2(name, null, null, null)).existed from queen.queues \g /dev/null
 select * from finish();

@@ -105,12 +105,12 @@ select is((select partition || convert_from(blob, 'UTF8') from queen.log_timers_
 select is((select count(*) from queen.log_timers_get_v1('q', 'zz')), 0::bigint, 'none');
 
 -- a queue's end
-select is(queen.queue_delete_v1('q'), true, 'the queue is deleted');
+select is((queen.queue_delete_v2('q', null, null, null)).existed, true, 'the queue is deleted');
 select is((select count(*) from queen.log_timers), 0::bigint, 'with its timers');
 select is(pg_temp.schedule('n', 60000), 'scheduled', 'a timer of a queue that is not there');
-select is(queen.queue_delete_v1('q'), true, 'which is deleted all the same');
+select is((queen.queue_delete_v2('q', null, null, null)).existed, true, 'which is deleted all the same');
 select is((select count(*) from queen.log_timers), 0::bigint, 'with its timers');
-select is(queen.queue_delete_v1('q'), false, 'and is gone');
+select is((queen.queue_delete_v2('q', null, null, null)).existed, false, 'and is gone');
 select is(pg_temp.schedule('n', 0), 'scheduled', 'once more');
 select is(pg_temp.fire(), 'q/Default:1 all:1', 'the fire creates the queue');
 

@@ -46,7 +46,7 @@ select is(read(), 0::bigint, 'and does not make it due again');
 
 call pg_temp.due();
 select pg_temp.do('a', 'begin'), pg_temp.on('a', 'select fire()') \g /dev/null
-select pg_temp.send('b', $$select queen.queue_delete_v1('q')::text$$);
+select pg_temp.send('b', $$select (queen.queue_delete_v2('q', null, null, null)).existed::text$$);
 select ok(pg_temp.blocked('b'), 'the deletion of a queue waits for a tick');
 select pg_temp.do('a', 'commit'), pg_temp.fetch('b') \g /dev/null
 select is((select count(*) from queen.schedules) + (select count(*) from queen.queues), 0::bigint, 'and leaves nothing');

@@ -44,7 +44,7 @@ select set_config('queen.scope', queen.tenant_default_v1() || '["still"]', true)
 select is(pg_temp.history(), pg_temp.history('still'), 'a queues claim');
 select set_config('queen.scope', '', true);
 
-select queen.queue_delete_v1('busy');
+select (queen.queue_delete_v2('busy', null, null, null)).existed;
 select is(pg_temp.history(), pg_temp.history('still'), 'a deleted queue leaves the sum');
 select pg_temp.push('busy', 'p', '{a}'), queen.queue_metrics_rollup_v1(0);
 select is(pg_temp.history('busy'), '- 0/0 0/0 0/0 - 0/0 0/0 0/0', 'and a new one of its name does not inherit its history');

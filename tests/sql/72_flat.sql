@@ -92,7 +92,7 @@ insert into routes values
     ('its preview', $$select queen.group_seek_preview_v1('h', 'n.q', 'idle7', '1970-01-01Z')$$),
     ('clear of a partition', $$select cleared from queen.queue_clear_v2('n.q', 'busy3', '', 100)$$),
     ('step of a clear', $$select cleared from queen.queue_clear_v2('n.q', '', '', 100)$$),
-    ('deletion', $$select queen.queue_delete_v1('n.q')$$),
+    ('deletion', $$select (queen.queue_delete_v2('n.q', null, null, null)).existed$$),
     ('counted deletion', $$select timers from queen.queue_delete_v2('n.q', 'alice', '::1', 'id')$$),
     ('backlog metrics', $$select queen.metrics_backlog_v1(1000, 1000)$$),
     ('sweep', $$select queen.log_sweep_v1(500, 20)$$),

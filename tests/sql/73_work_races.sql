@@ -78,7 +78,7 @@ select is(left(pg_temp.raises($$delete from queen.log_partitions where id = pg_t
           'a cleanup of the last release, which does not know the catalog, is repeated');
 
 -- The floor must not rise above a row that is not committed yet.
-select pg_temp.on('b', $$select queen.queue_delete_v1(name)::text from queen.queues$$);
+select pg_temp.on('b', $$select (queen.queue_delete_v2(name, null, null, null)).existed::text from queen.queues$$);
 do $$ begin while queen.log_deleted_purge_v1(1000, 1000) > 0 loop end loop; end $$;
 select pg_temp.finished('slow'), pg_temp.finished('fast'), pg_temp.sweep();
 select pg_temp.do('b', 'begin'), pg_temp.on('b', $$select pg_temp.push('slow', 'p', '{late}')$$);

@@ -72,7 +72,7 @@ select pg_temp.blocks(3) as young \gset
 select cmp_ok(pg_temp.blocks(200), '<=', 2 * :young::bigint, 'a claim does not read the old versions of the usage');
 select pg_temp.do('a', 'rollback') \g /dev/null
 
-select queen.queue_delete_v1('busy') \g /dev/null
+select (queen.queue_delete_v2('busy', null, null, null)).existed \g /dev/null
 select is((select count(*) from queen.group_usage where queue_id not in (select id from queen.queues)), 0::bigint, 'the usage goes with its queue');
 
 select * from finish();

@@ -95,20 +95,10 @@ begin
         end if;
         return query
         with served as materialized (
-            select x.claim, x.rank, x.queue, x.partition_id, x.partition, x.batch_end, x.lease_seconds,
-                   x.attempt, x.base_offset, x.start_idx, x.take, x.created_at, x.blob,
-                   null::int as conflated
-            from queen.log_pop_serve_v1(array(select 1 from unnest(v_partitions)), v_partitions,
-                                        array(select p_group from unnest(v_partitions)), array[p_budget],
-                                        array[p_lease_seconds], array[p_worker], array[p_auto_ack],
-                                        null, p_most_bytes, p_cut_bytes, v_caps,
-                                        case when p_chosen is not null then array[p_chosen] end) as x
-            union all
-            select x.*
-            from queen.log_pop_serve_newest_v1(array(select 1 from unnest(v_newest)), v_newest,
-                                               array(select p_group from unnest(v_newest)),
-                                               array[p_lease_seconds], array[p_worker], array[p_auto_ack], p_most_bytes, p_cut_bytes) as x
-            where v_newest is not null
+            select * from queen.log_pop_deliver_v1(array_fill(1, array[coalesce(cardinality(v_partitions), 0)]), v_partitions, v_caps,
+                                                   array_fill(1, array[coalesce(cardinality(v_newest), 0)]), v_newest, array[p_group],
+                                                   array[p_budget], array[p_lease_seconds], array[p_worker], array[p_auto_ack],
+                                                   p_most_bytes, p_cut_bytes, case when p_chosen is not null then array[p_chosen] end)
         )
         select 1, s.queue, s.partition_id, s.partition, s.batch_end, s.lease_seconds, s.attempt,
                s.base_offset, s.start_idx, s.take, s.created_at, s.blob, null::int, v_conflation, s.conflated,

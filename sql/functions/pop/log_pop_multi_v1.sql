@@ -150,17 +150,8 @@ begin
 
     return query
     with served as materialized (
-        select s.claim, s.rank, s.queue, s.partition_id, s.partition, s.batch_end, s.lease_seconds, s.attempt,
-               s.base_offset, s.start_idx, s.take, s.created_at, s.blob, null::int as conflated
-        from queen.log_pop_serve_v1(v_claims, v_partitions, array(select p_groups[c] from unnest(v_claims) as c),
-                                    v_budgets, p_lease_seconds, p_workers, p_auto_ack, null, p_most_bytes, p_cut_bytes, v_caps,
-                                    p_chosen) as s
-        union all
-        select s.*
-        from queen.log_pop_serve_newest_v1(v_newest_claims, v_newest_partitions,
-                                           array(select p_groups[c] from unnest(v_newest_claims) as c),
-                                           p_lease_seconds, p_workers, p_auto_ack, p_most_bytes, p_cut_bytes) as s
-        where v_newest_claims is not null
+        select * from queen.log_pop_deliver_v1(v_claims, v_partitions, v_caps, v_newest_claims, v_newest_partitions, p_groups,
+                                               v_budgets, p_lease_seconds, p_workers, p_auto_ack, p_most_bytes, p_cut_bytes, p_chosen)
     ), empty as materialized (
         select u.ord::int as claim, u.target
         from unnest(v_claim_targets) with ordinality as u (target, ord)

@@ -4,7 +4,7 @@
 --             deleted  how many of that kind
 -- Algorithm:  the outbox, timers and schedules go first, because they would create a queue again. A step deletes one
 --             kind of data and at most one queue, so it keeps the lock order.
--- Tables:     outbox, log_timers, schedules, those of queue_delete_v1, kv, message_traces, stream_queries, ephemeral queues (delete)
+-- Tables:     outbox, log_timers, schedules, those of queue_delete_v2, kv, message_traces, stream_queries, ephemeral queues (delete)
 -- Locks:      the rows of that one kind
 create or replace function queen.tenant_delete_step_v2(p_tenant uuid, out kind text, out deleted bigint)
 language plpgsql
@@ -31,7 +31,7 @@ begin
                          where s.queue >= c_low and s.queue < c_high and queen.name_tenant_v1(s.queue) = c_tenant limit 1),
                         (select q.name from queen.queues q where queen.name_tenant_v1(q.name) = c_tenant limit 1));
     if v_queue is not null then
-        perform queen.queue_delete_v1(v_queue); -- with its timers, schedules, dead letters and stream state
+        perform queen.queue_delete_v2(v_queue, null, null, null); -- with its timers, schedules, dead letters and stream state
         kind := 'queues';
         deleted := 1;
         return;
