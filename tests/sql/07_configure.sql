@@ -1,9 +1,9 @@
--- configure_v1: merge and replace, defaults, types, ranges. queue_delete_v1.
+-- configure_v2: merge and replace, defaults, types, ranges. queue_delete_v2.
 begin;
 \ir helpers.psql
 select no_plan();
 
-create function pg_temp.conf(p_queue text, p_body text) returns jsonb language sql as $$ select queen.configure_v1(p_queue, p_body::jsonb) $$;
+create function pg_temp.conf(p_queue text, p_body text) returns jsonb language sql as $$ select (queen.configure_v2(p_queue, p_body::jsonb, false)).answer $$;
 
 select is(pg_temp.conf('q', '{"queue":"q"}') - 'queueId', '{"configured":true,"partitionId":null,"queue":"q","namespace":"","task":"","storage":"segments","options":{
     "leaseTime":300,"retryLimit":3,"retryDelay":1000,"deadLetterQueue":true,"dlqAfterMaxRetries":true,"delayedProcessing":0,"windowBuffer":0,"minPopWaitTime":0,
@@ -39,7 +39,7 @@ select is(pg_temp.conf('c', '{"options":{"leaseTime":"60","deadLetterQueue":"fal
 select is(pg_temp.conf('c', '{"options":{"ttl":3.0e2}}') -> 'options' -> 'ttl', '300', 'a whole number however written');
 
 -- Refusals: 22023, the option first, nothing written
-select matches(pg_temp.raises(format($$select queen.configure_v1('bad', %L)$$, body)), '^22023 ' || option || ' ', body)
+select matches(pg_temp.raises(format($$select (queen.configure_v2('bad', %L, false)).answer$$, body)), '^22023 ' || option || ' ', body)
 from (values ('{"mode":"Merge"}', 'mode'), ('{"mode":""}', 'mode'), ('{"mode":1}', 'mode'), ('{"mode":{}}', 'mode'),
              ('{"options":{"leaseTime":"abc"}}', 'leaseTime'), ('{"options":{"leaseTime":60.5}}', 'leaseTime'), ('{"options":{"leaseTime":true}}', 'leaseTime'),
              ('{"options":{"retryLimit":{}}}', 'retryLimit'), ('{"options":{"ttl":1e30}}', 'ttl'), ('{"options":{"ttl":2147483648}}', 'ttl'),
@@ -47,24 +47,24 @@ from (values ('{"mode":"Merge"}', 'mode'), ('{"mode":""}', 'mode'), ('{"mode":1}
              ('{"namespace":5}', 'namespace'), ('{"options":{"retentionSinkHold":"a b"}}', 'retentionSinkHold'),
              ('{"options":{"retentionSinkHold":"' || repeat('x', 65) || '"}}', 'retentionSinkHold'), ('{"options":{"retentionSinkHold":5}}', 'retentionSinkHold'),
              ('{"options":{"retentionSinkHoldMaxSeconds":59}}', 'retentionSinkHoldMaxSeconds'), ('{"options":{"retentionSinkHoldMaxSeconds":31536001}}', 'retentionSinkHoldMaxSeconds')) as v (body, option);
-select is(pg_temp.raises(format($$select queen.configure_v1('bad', %L)$$, body)), '22023 ' || error, 'the text for ' || body)
+select is(pg_temp.raises(format($$select (queen.configure_v2('bad', %L, false)).answer$$, body)), '22023 ' || error, 'the text for ' || body)
 from (values ('{"maxDeliveries":"-5"}', 'maxDeliveries must be from 0 to 1000000, found -5'),
              ('{"retryBackoff":"99999999999"}', 'retryBackoff must be a whole number of 32 bits, found 99999999999'),
              ('{"retryBackoff":0.5}', 'retryBackoff must be a whole number of 32 bits, found 0.5')) as v (body, error);
 select is((select count(*) from queen.queues where name = 'bad'), 0::bigint, 'no queue was made');
-select lives_ok($$select queen.configure_v1('edge', '{"options":{"retentionSinkHoldMaxSeconds":60,"retentionSinkHold":""}}')$$, 'the lowest value');
-select matches(pg_temp.raises($$select queen.configure_v1('edge', '{"options":{"ttl":9,"retentionSinkHoldMaxSeconds":59}}')$$), 'found.*59', 'the message says what was found');
+select lives_ok($$select (queen.configure_v2('edge', '{"options":{"retentionSinkHoldMaxSeconds":60,"retentionSinkHold":""}}', false)).answer$$, 'the lowest value');
+select matches(pg_temp.raises($$select (queen.configure_v2('edge', '{"options":{"ttl":9,"retentionSinkHoldMaxSeconds":59}}', false)).answer$$), 'found.*59', 'the message says what was found');
 select is((select ttl from queen.queues where name = 'edge'), 3600, 'and nothing of the call is written');
 
 -- Deleting
-select is(queen.queue_delete_v1('never'), false, 'an unknown queue');
+select is((queen.queue_delete_v2('never', null, null, null)).existed, false, 'an unknown queue');
 select pg_temp.push('d', x, '{a,b}') from unnest('{x,y}'::text[]) x;
 select pg_temp.push('kept', 'x', '{a}');
 select pg_temp.pop(q, 'w', 9, 9) from unnest('{d,kept}'::text[]) q;
 select pg_temp.file('d', 'w', 0, 'broken', 'g', 'x'), pg_temp.file('kept', 'w', 0, 'broken', 'g', 'x');
 create temp table ids as select id as part from queen.log_partitions where queue_id = (select id from queen.queues where name = 'd');
 select is((select count(*) from ids), 2::bigint, 'two partitions');
-select is(queen.queue_delete_v1('d'), true, 'it existed');
+select is((queen.queue_delete_v2('d', null, null, null)).existed, true, 'it existed');
 select is((select array_agg(queen.log_deleted_purge_v1(1, 1)) from generate_series(1, 6)), '{2,1,2,1,0,0}', 'its messages go in small steps: a row a table here');
 select is((select string_agg(t || '=' || n, ' ') from (values
     ('queues', (select count(*) from queen.queues where name = 'd')), ('partitions', (select count(*) from queen.log_partitions join ids on part = id)),
@@ -73,7 +73,7 @@ select is((select string_agg(t || '=' || n, ' ') from (values
     'queues=0 partitions=0 segments=0 txns=0 consumers=0 dlq=0', 'nothing is left');
 select is(pg_temp.pop('kept', 'v', 1, 1, 'h'), 'x:a', 'other queues are not touched');
 select is((select count(*) from queen.log_dlq), 1::bigint, 'nor their dead letters');
-select is(queen.queue_delete_v1('d'), false, 'gone');
+select is((queen.queue_delete_v2('d', null, null, null)).existed, false, 'gone');
 select is(pg_temp.push('d', 'x', '{a}'), 'queued 0', 'a new life');
 select is(pg_temp.pop('d', 'w'), 'x:a', 'starts over');
 

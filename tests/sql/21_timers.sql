@@ -89,9 +89,9 @@ select is(pg_temp.fire(), 'q/Default:1 all:1', 'fires');
 
 -- listings
 select is(pg_temp.schedule(k, 60000), 'scheduled', k) from unnest('{b,B,aa,ab,a}'::text[]) k;
-select is((select string_agg(timer_key, ' ') from queen.log_timers_page_v1('q', '', 100)), 'B a aa ab b', 'byte order');
-select is((select string_agg(timer_key, ' ') from queen.log_timers_page_v1('q', 'a', 2)), 'aa ab', 'a page');
-select is((select count(*) from queen.log_timers_page_v1('other', '', 100)), 0::bigint, 'another queue');
+select is((select string_agg(timer_key, ' ') from queen.log_timers_page_v2('q', '', 100)), 'B a aa ab b', 'byte order');
+select is((select string_agg(timer_key, ' ') from queen.log_timers_page_v2('q', 'a', 2)), 'aa ab', 'a page');
+select is((select count(*) from queen.log_timers_page_v2('other', '', 100)), 0::bigint, 'another queue');
 select is((select string_agg(convert_from(blob, 'UTF8'), ' ') from queen.log_timers_page_v2('q', '', 100)), '<B> <a> <aa> <ab> <b>',
           'with messages: byte order');
 select is((select string_agg(timer_key, ' ') from queen.log_timers_page_v2('q', 'a', 2)), 'aa ab', 'with messages: a page');
@@ -105,12 +105,12 @@ select is((select partition || convert_from(blob, 'UTF8') from queen.log_timers_
 select is((select count(*) from queen.log_timers_get_v1('q', 'zz')), 0::bigint, 'none');
 
 -- a queue's end
-select is(queen.queue_delete_v1('q'), true, 'the queue is deleted');
+select is((queen.queue_delete_v2('q', null, null, null)).existed, true, 'the queue is deleted');
 select is((select count(*) from queen.log_timers), 0::bigint, 'with its timers');
 select is(pg_temp.schedule('n', 60000), 'scheduled', 'a timer of a queue that is not there');
-select is(queen.queue_delete_v1('q'), true, 'which is deleted all the same');
+select is((queen.queue_delete_v2('q', null, null, null)).existed, true, 'which is deleted all the same');
 select is((select count(*) from queen.log_timers), 0::bigint, 'with its timers');
-select is(queen.queue_delete_v1('q'), false, 'and is gone');
+select is((queen.queue_delete_v2('q', null, null, null)).existed, false, 'and is gone');
 select is(pg_temp.schedule('n', 0), 'scheduled', 'once more');
 select is(pg_temp.fire(), 'q/Default:1 all:1', 'the fire creates the queue');
 
