@@ -23,6 +23,15 @@ static const char *function_file_name(const struct sql_file *file)
                                                                : NULL;
 }
 
+/* -1 if no release has applied a file of that name. */
+static int recorded_row(const char *name, const PGresult *recorded)
+{
+    for (int row = 0; row < PQntuples(recorded); row++)
+        if (strcmp(PQgetvalue(recorded, row, RECORDED_NAME), name) == 0)
+            return row;
+    return -1;
+}
+
 static bool file_is_changed(const struct sql_file *file, const PGresult *recorded)
 {
     const char *name = function_file_name(file);
@@ -30,10 +39,8 @@ static bool file_is_changed(const struct sql_file *file, const PGresult *recorde
         return false;
     char checksum[SQL_CHECKSUM_SIZE];
     sql_file_checksum(file->text, checksum);
-    for (int row = 0; row < PQntuples(recorded); row++)
-        if (strcmp(PQgetvalue(recorded, row, RECORDED_NAME), name) == 0)
-            return strcmp(PQgetvalue(recorded, row, RECORDED_CHECKSUM), checksum) != 0;
-    return true;
+    int row = recorded_row(name, recorded);
+    return row < 0 || strcmp(PQgetvalue(recorded, row, RECORDED_CHECKSUM), checksum) != 0;
 }
 
 static bool file_is_obsolete(const char *name)
@@ -141,13 +148,19 @@ static bool function_replace(PGconn *pg, const struct sql_file *file, const PGre
     return done && sql_run(pg, "release replace", 0, NULL, err);
 }
 
-static bool function_apply(PGconn *pg, const struct sql_file *file, struct err *err)
+/* A function that has the name of a new file is a user's, and stays. */
+static bool function_apply(PGconn *pg, const struct sql_file *file, const PGresult *recorded,
+                           struct err *err)
 {
     const char *name = function_file_name(file);
-    PGresult *old = signatures_read(pg, name, err);
-    bool done = old != NULL && (PQntuples(old) == 0 ? sql_run(pg, file->text, 0, NULL, err)
-                                                    : function_replace(pg, file, old, err));
-    PQclear(old);
+    bool done;
+    if (recorded_row(name, recorded) < 0) {
+        done = sql_run(pg, file->text, 0, NULL, err);
+    } else {
+        PGresult *old = signatures_read(pg, name, err);
+        done = old != NULL && function_replace(pg, file, old, err);
+        PQclear(old);
+    }
     char checksum[SQL_CHECKSUM_SIZE];
     sql_file_checksum(file->text, checksum);
     char revision[16];
@@ -167,7 +180,7 @@ bool functions_apply(PGconn *pg, const struct functions_plan *plan, struct err *
     bool done = sql_run(pg, "set local check_function_bodies = off", 0, NULL, err);
     for (const struct sql_file *file = sql_files; file->path != NULL && done; file++)
         if (file_is_changed(file, plan->recorded))
-            done = function_apply(pg, file, err);
+            done = function_apply(pg, file, plan->recorded, err);
     return done || err_prefix(err, "functions");
 }
 

@@ -168,8 +168,8 @@ begin
             batch_retry_count = case when v_row.batch_end is null and v_new >= v_row.released_end then 0
                                      else c.batch_retry_count end,
             released_at = case when v_new >= c.failed_offset and c.released_at > v_now then v_now else c.released_at end,
-            last_change = case when v_new >= c.failed_offset and c.released_at > v_now then nextval('queen.log_cursor_changes')
-                               else c.last_change end,
+            last_change = case when v_new >= c.failed_offset and c.released_at > v_now and c.worker_id is null
+                               then nextval('queen.log_cursor_changes') else c.last_change end,
             generation = greatest(c.generation, c.total_consumed / 32)
         where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation
           and v_new > c.committed;

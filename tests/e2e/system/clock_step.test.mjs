@@ -5,7 +5,7 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { startInstance } from '../../lib/instance.mjs';
 import { databaseUrl, postgresBin, spawnServer, startPostgres } from '../../lib/postgres.mjs';
-import { Queen, QUEUE_MODE, unique, until } from '../../lib/queen.mjs';
+import { Batch, Queen, QUEUE_MODE, unique, until } from '../../lib/queen.mjs';
 
 describe('a step of the database\'s clock', () => {
     let server, queen, offset = 0;
@@ -81,6 +81,22 @@ describe('a step of the database\'s clock', () => {
         await (await queen.take(queue, ['b'])).complete();
         step(20);
         assert.equal(await position(queue, 'b', batch), 'ack_rejected');
+    });
+
+    it('does not let a partial ack hide that a seek took another partition of the lease', async () => {
+        const queue = await filled('b');
+        await (await queen.take(queue, ['b'])).ack([['b', 'failed']]);
+        await (await queen.take(queue, ['b'])).complete();
+        step(-20);
+        await queen.push(queue, ['a'], 'a');
+        await queen.push(queue, ['b1', 'b2'], 'b');
+        const batch = new Batch(queen, (await queen.pop(queue, { partitions: 2, batch: 3, leaseSeconds: 600 })).json);
+        assert.equal(batch.messages.length, 3);
+        assert.equal(await position(queue, 'a'), true);
+        await batch.ack([['b1', 'completed']], { leaseId: undefined });
+        const result = await position(queue, 'a', batch);
+        step(20);
+        assert.equal(result, 'ack_rejected');
     });
 
     it('does not refuse a position on a cursor that moved before the pop', async () => {

@@ -172,6 +172,17 @@ static void old_functions_are_dropped(void **state)
     assert_int_equal(COUNT("queen.schema_functions"), files_of("sql/functions/*/*.sql"));
 }
 
+static void users_function_with_a_new_name_is_kept(void **state)
+{
+    (void)state;
+    ASK("drop function queen.push_as");
+    ASK("delete from queen.schema_functions where name = 'push_as.sql'");
+    ASK("create function queen.push_as(users point) returns int return 1");
+    assert_int_equal(ctl("migrate", NULL), 0);
+    assert_int_equal(FUNCTIONS("push_as"), 2);
+    ASK("drop function queen.push_as(point)");
+}
+
 static void users_objects_are_kept(void **state)
 {
     (void)state;
@@ -343,6 +354,7 @@ int main(void)
         cmocka_unit_test(functions_are_newer),
         cmocka_unit_test(server_is_unfit),
         cmocka_unit_test(old_functions_are_dropped),
+        cmocka_unit_test(users_function_with_a_new_name_is_kept),
         cmocka_unit_test(users_objects_are_kept),
         cmocka_unit_test(migration_changed),
         cmocka_unit_test(database_is_newer),
