@@ -16,6 +16,7 @@ struct line {
     unsigned full_parts; /* a bit for each part of that period in which it refused an arrival */
     bool flooded;        /* it did so in most parts of the last period */
     unsigned stalls;     /* the periods in a row that ended in a stall */
+    size_t backlog;      /* of the last stall: those at its head that have not started yet */
     bool patient;
     struct loop_timer period;
 };
@@ -49,6 +50,7 @@ static size_t line_room(const struct line *line)
     size_t room = line->started > spare ? line->started : spare;
     if (line->flooded && line->started > 0)
         room = line->started / LINE_SHORT_DIVISOR;
+    room += line->backlog;
     if (line->patient || room > LINE_MAX_PLACES)
         return LINE_MAX_PLACES;
     return room > LINE_MIN_PLACES ? room : LINE_MIN_PLACES;
@@ -69,8 +71,15 @@ static bool line_note_stall(struct line *line)
     struct line_place *first = TAILQ_FIRST(&line->places);
     bool stalled = first != NULL && line->lines->stalled != NULL && line->lines->stalled(first);
     unsigned before = line->stalls;
+    bool spared = (stalled || before > 0) && before < LINE_STALL_PERIODS;
     line->stalls = stalled ? before + 1 : 0;
-    return (stalled || before > 0) && before < LINE_STALL_PERIODS;
+    if (spared)
+        line->backlog = line->length;
+    else if (!stalled && line->backlog > line->started)
+        line->backlog -= line->started;
+    else
+        line->backlog = 0;
+    return spared;
 }
 
 static void line_end_period(struct loop_timer *timer)

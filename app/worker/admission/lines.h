@@ -8,7 +8,8 @@
  * delay. It is then flooded: it keeps a fraction of that number, and does not end when it is empty.
  *
  * A period in which the work stalls says nothing about its speed. For LINE_STALL_PERIODS of those,
- * only the line's memory and its patience limit it.
+ * only the line's memory and its patience limit it. The requests that gather meanwhile do not count
+ * against its length afterwards.
  */
 #ifndef WORKER_LINES_H
 #define WORKER_LINES_H

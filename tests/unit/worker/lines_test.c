@@ -184,6 +184,48 @@ static void stalled_lines_share_the_spare_places(void **state)
     assert_int_equal(join('P', 100), 100);
 }
 
+static bool work_stalls;
+
+static bool stalled(struct line_place *place)
+{
+    (void)place;
+    return work_stalls;
+}
+
+static void the_backlog_of_a_stall_is_kept_however_slowly_it_is_served(void **state)
+{
+    (void)state;
+    open_lines(600000, 600000);
+    lines.stalled = stalled;
+    join('a', 600);
+    work_stalls = true;
+    end_period(0);
+    work_stalls = false;
+    for (int period = 0; period < 5; period++) {
+        serve(100);
+        end_period(0);
+    }
+    assert_int_equal(refused, 0);
+    assert_int_equal(join('a', 300), 100);
+    serve(150);
+    end_period(0);
+    assert_int_equal(join('a', 200), 150 - 50);
+}
+
+static void a_stall_that_lasts_is_overload(void **state)
+{
+    (void)state;
+    open_lines(600000, 600000);
+    lines.stalled = stalled;
+    join('a', 600);
+    work_stalls = true;
+    for (int period = 0; period < LINE_STALL_PERIODS; period++)
+        end_period(0);
+    assert_int_equal(refused, 0);
+    end_period(0);
+    assert_int_equal(refused, 600 - LINES_SPARE_PLACES);
+}
+
 static void nobody_waits_beyond_the_patience(void **state)
 {
     (void)state;
@@ -244,6 +286,9 @@ int main(void)
         cmocka_unit_test_teardown(a_line_keeps_what_it_started_in_a_period, close_lines),
         cmocka_unit_test_teardown(a_flooded_line_is_short_and_outlasts_its_requests, close_lines),
         cmocka_unit_test_teardown(stalled_lines_share_the_spare_places, close_lines),
+        cmocka_unit_test_teardown(the_backlog_of_a_stall_is_kept_however_slowly_it_is_served,
+                                  close_lines),
+        cmocka_unit_test_teardown(a_stall_that_lasts_is_overload, close_lines),
         cmocka_unit_test_teardown(nobody_waits_beyond_the_patience, close_lines),
         cmocka_unit_test(as_many_run_as_finished_lately),
     };
