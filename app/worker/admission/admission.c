@@ -391,6 +391,8 @@ int admission_answered(struct request *r, int status, struct slice body)
     enum request_class kind = work_rules(t->work)->kind;
     bool withdrawn = status >= 500 && (t->reason == REFUSED_CLIENT_LEFT ||
                                        (t->call != NULL && t->call->job.withdrawn));
+    if (!t->refused)
+        running_note_answer(&t->entrance->running, t->tenant, loop_now_ms(t->w->loop));
     ticket_release(t);
     if (withdrawn)
         refusals_add(t->w->shm, kind, REFUSED_CLIENT_LEFT);

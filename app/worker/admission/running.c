@@ -40,9 +40,14 @@ bool running_is_stuck(const struct running *running, uint64_t tenant)
     return running->overdue[tenant % RUNNING_TENANTS] >= RUNNING_MAX_OVERDUE;
 }
 
+void running_note_answer(struct running *running, uint64_t tenant, uint64_t now_ms)
+{
+    running->answered_ms[tenant % RUNNING_TENANTS] = now_ms;
+}
+
 bool running_is_stalled(const struct running *running, uint64_t tenant, uint64_t now_ms)
 {
-    return now_ms > running->finished_ms[tenant % RUNNING_TENANTS] + running->window_ms;
+    return now_ms > running->answered_ms[tenant % RUNNING_TENANTS] + running->window_ms;
 }
 
 void running_add(struct running *running, struct runner *runner, uint64_t tenant,
@@ -79,7 +84,6 @@ void runner_finished(struct runner *runner, uint64_t now_ms)
         return;
     running_advance(running, now_ms);
     running->finished[0] += runner->units;
-    running->finished_ms[runner->tenant % RUNNING_TENANTS] = now_ms;
     runner_cancel(runner);
 }
 

@@ -39,7 +39,7 @@ struct running {
     uint64_t window_ms, window;            /* its length; the number of the current one */
     size_t overdue[RUNNING_TENANTS];       /* units that are not in `units` any more */
     size_t finished[2];                    /* units, in the current window and the one before */
-    uint64_t finished_ms[RUNNING_TENANTS]; /* when the tenant's last request finished */
+    uint64_t answered_ms[RUNNING_TENANTS]; /* when the tenant last got an answer */
 };
 
 size_t running_units(uint64_t body_bytes);
@@ -48,7 +48,9 @@ void running_init(struct running *running, uint64_t window_ms);
 bool running_has_room(struct running *running, uint64_t now_ms);
 /* The tenant has so much overdue work that it may start no more. */
 bool running_is_stuck(const struct running *running, uint64_t tenant);
-/* No request of the tenant has finished for a window. Under overload, some finish all the time. */
+/* Only an answer shows progress: a runner also finishes when it goes on to wait elsewhere. */
+void running_note_answer(struct running *running, uint64_t tenant, uint64_t now_ms);
+/* The tenant has had no answer for a window. Under overload, it gets some all the time. */
 bool running_is_stalled(const struct running *running, uint64_t tenant, uint64_t now_ms);
 
 void running_add(struct running *running, struct runner *runner, uint64_t tenant,

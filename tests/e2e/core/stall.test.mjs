@@ -3,21 +3,48 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { hold } from '../../lib/hold.mjs';
 import { times } from '../../lib/load_probe.mjs';
-import { useQueen } from '../../lib/queen.mjs';
+import { sleep, until, useQueen } from '../../lib/queen.mjs';
 
 const c = useQueen({ workers: 1 });
+const push = (queue) => c.queen.pushItems([{ queue, payload: 1 }]);
+
+/* The writes that have reached their handler, wait for that, or were refused. */
+async function arrived() {
+    const counters = await c.queen.counters();
+    return ['push_requests', 'transactions', 'kv_operations', 'admission_waiting', 'responses_4xx'].reduce((sum, name) => sum + counters[name], 0);
+}
+
+/* send() returns the promises of answers, by name. A failure shows how often each got which refusal. */
+async function assertServedAfterStall(send) {
+    const before = await arrived();
+    const release = await hold(c.instance, 'lock table queen.log_segments, queen.kv in exclusive mode');
+    const loads = send(), wanted = Object.values(loads).flat().length, refused = {};
+    let count;
+    try {
+        await Promise.all([sleep(3000), until(async () => (count = await arrived() - before) >= wanted, () => `${wanted} writes arrive, not ${count}`)]);
+    } finally {
+        await release();
+    }
+    for (const [name, sent] of Object.entries(loads)) {
+        for (const { status, text } of await Promise.all(sent)) {
+            const what = `${name}: ${status} ${text}`;
+            if (status >= 300) refused[what] = (refused[what] ?? 0) + 1;
+        }
+    }
+    assert.deepEqual(refused, {});
+}
 
 it('a lock that is held for 3 s refuses no write', async () => {
     await c.queen.configure('limited', { enforce: ['maxSize'], maxSize: 1000 });
-    const release = await hold(c.instance, 'lock table queen.log_segments, queen.kv in exclusive mode');
-    const loads = {
-        limited: times(100, () => c.queen.pushItems([{ queue: 'limited', payload: 1 }])),
-        pushes: times(800, () => c.queen.pushItems([{ queue: 'plain', payload: 1 }])),
+    await assertServedAfterStall(() => ({
+        limited: times(100, () => push('limited')),
+        pushes: times(800, () => push('plain')),
         transactions: times(250, () => c.queen.post('/api/v1/transaction', { operations: [{ type: 'push', queue: 'steps', payload: 1 }] })),
         keys: times(250, (n) => c.queen.post('/api/v1/kv', [{ op: 'put', ns: 'n', key: `k${n}`, value: 1, forever: true }])),
-    };
-    await c.instance.psql('select pg_sleep(3)').finally(release);
-    const refused = {};
-    for (const [name, sent] of Object.entries(loads)) refused[name] = (await Promise.all(sent)).filter((answer) => answer.status >= 300).length;
-    assert.deepEqual(refused, { limited: 0, pushes: 0, transactions: 0, keys: 0 });
+    }));
+});
+
+it('pushes that go on to wait for a queue with maxSize do not hide the stall', async () => {
+    await c.queen.configure('mixed', { enforce: ['maxSize'], maxSize: 1000 });
+    await assertServedAfterStall(() => ({ pushes: times(1200, (n) => push(n % 4 === 0 ? 'mixed' : 'plain')) }));
 });
