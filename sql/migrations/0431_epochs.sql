@@ -1,26 +1,39 @@
 -- commits with the functions
 -- Epochs, which order pushes and cursors against registrations, removals and clears without a clock (sql/README.md).
 
--- Running calls take these tables in several orders. The pause lets them reach their wait first, so that
--- PostgreSQL ends a deadlock by failing one of them, which its worker repeats.
+-- Running calls take these tables in several orders, so some hold the next table while they wait for one that is locked here.
+-- PostgreSQL would often end such a deadlock by failing the migration. So those calls are cancelled, and their workers repeat them.
+-- A role that may not cancel them lets go of all tables instead, and begins again with the one that it did not get.
 do $$
 declare
-    v_table text;
+    v_tables regclass[] := '{queen.queues, queen.log_groups, queen.log_partitions, queen.log_consumers, queen.log_segments,
+                             queen.consumer_groups_metadata, queen.log_walks}';
+    v_table regclass;
 begin
     loop
         begin
-            foreach v_table in array array['queues', 'log_groups', 'log_partitions', 'log_consumers', 'log_segments',
-                                           'consumer_groups_metadata', 'log_walks']
-            loop
-                execute format('lock table queen.%I', v_table);
-                if exists (select from pg_locks l join pg_class c on c.oid = l.relation
-                           where l.pid <> pg_backend_pid() and c.relnamespace = 'queen'::regnamespace) then
-                    perform pg_sleep(0.05);
-                end if;
+            foreach v_table in array v_tables loop
+                loop
+                    begin
+                        perform pg_cancel_backend(l.pid) from pg_locks l
+                        where l.relation = v_table and l.granted and l.pid <> pg_backend_pid() and l.pid in (
+                            with recursive waits as (select w.pid, pg_blocking_pids(w.pid) as blockers from pg_locks w where not w.granted),
+                            behind (pid) as (select pg_backend_pid() union select w.pid from waits w join behind b on b.pid = any (w.blockers))
+                            select b.pid from behind b);
+                        execute format('lock table %s', v_table);
+                        exit;
+                    exception when deadlock_detected then
+                        null; -- a call began to wait after the search; the earlier tables stay locked
+                    end;
+                end loop;
             end loop;
             exit;
-        exception when deadlock_detected then
-            null;
+        exception when insufficient_privilege then
+            if not has_table_privilege(v_table, 'update') then
+                raise;
+            end if;
+            v_tables := v_table || array_remove(v_tables, v_table);
+            perform pg_sleep(0.05);
         end;
     end loop;
 end
