@@ -1,6 +1,7 @@
 // Consumer groups: list, lagging, detail, subscription, seek, delete (control plane, section 2).
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { hold } from '../../lib/hold.mjs';
 import { assertError, Batch, ERROR_LEASE, QUEUE_MODE, query, sleep, TIME, unique, until, useQueen, UUID } from '../../lib/queen.mjs';
 
 const LIST_KEYS = ['name', 'topics', 'queueName', 'members', 'partitionCursors', 'partitionsWithLag', 'totalLag', 'maxTimeLag', 'state', 'storage', 'subscriptionMode', 'subscriptionTimestamp', 'subscriptionCreatedAt', 'conflation'];
@@ -225,25 +226,6 @@ describe('consumer groups', { concurrency: 4 }, () => {
         assert.equal((await c.queen.post(group(unique(), '/subscription'), { subscriptionTimestamp: at })).json.rowsUpdated, 0);
     });
 
-    it('a pop without wait gets what is there, while another look at the queue makes the cursors', async () => {
-        const statuses = await Promise.all(Array.from({ length: 4 }, async () => {
-            const [queue, consumerGroup] = [unique(), unique('g')];
-            await c.queen.push(queue, ['a']);
-            const seen = [];
-            for (let i = 0; i < 25; i++) {
-                const started = performance.now();
-                const answer = await c.queen.pop(queue, { consumerGroup });
-                // A pop gives up after 250 ms (POP_LOCKED_MS), and on a busy machine the other look can take longer.
-                if (answer.status !== 204 || performance.now() - started < 240) seen.push(answer.status);
-                if (answer.status === 200) await new Batch(c.queen, answer.json).complete();
-                await c.queen.pop(queue, { consumerGroup });
-                await c.queen.request('DELETE', `${group(consumerGroup)}?deleteMetadata=false`);
-            }
-            return seen;
-        }));
-        assert.deepEqual([...new Set(statuses.flat())], [200]);
-    });
-
     it('a deleted group starts over, on one queue or on all', async () => {
         const [queue, other, name] = [unique(), unique(), unique('g')];
         for (const q of [queue, other]) {
@@ -334,5 +316,24 @@ describe('consumer groups and parked pops', () => {
         const { parked } = await park(queue, ['a'], name);
         assert.equal((await c.queen.request('DELETE', group(name))).json.deletedPartitions, 1);
         await parked;
+    });
+});
+
+// Apart from the others, because it locks a table.
+describe('a pop without wait', () => {
+    const c = useQueen();
+
+    it('gets what is there, although another call had the cursor just then', async () => {
+        const [queue, consumerGroup] = [unique(), unique('g')];
+        await c.queen.push(queue, ['a', 'b']);
+        await (await c.queen.take(queue, ['a'], { consumerGroup, batch: 1 }, { waitMs: 30000 })).complete();
+        // A claim reads log_walks only after it has passed over the cursor.
+        const release = await hold(c.instance, `select from queen.log_consumers where consumer_group = '${consumerGroup}' for update; lock table queen.log_walks`);
+        const popped = c.queen.pop(queue, { consumerGroup });
+        const waiting = () => c.instance.psql("select pid from pg_stat_activity where application_name = 'queen-pop' and wait_event = 'relation'");
+        await until(waiting, 'the claim has passed over the cursor').finally(release);
+        const answer = await popped;
+        assert.equal(answer.status, 200, answer.text);
+        assert.deepEqual(answer.json.messages.map((m) => m.transactionId), ['b']);
     });
 });

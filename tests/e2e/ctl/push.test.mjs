@@ -204,14 +204,21 @@ describe('queenctl push', { concurrency: 4 }, () => {
 
     it('resumes exactly after an interrupt during a request', async (t) => {
         const queue = unique(), input = JSON.stringify(upTo(1500));
-        const url = await startRelay(t, c.instance.url, () => !push.child.kill('SIGTERM'));
+        // The signal comes when the answer is at hand, so that a slow broker cannot make push give up.
+        const url = await startRelay(t, c.instance.url, (_, response, forward) => {
+            forward(async (reply) => {
+                const body = Buffer.concat(await reply.toArray());
+                push.child.kill('SIGTERM');
+                response.writeHead(reply.statusCode, reply.headers).end(body);
+            });
+            return true;
+        });
         const push = start(c, ['push', queue, '--items', '--url', url]);
         push.child.stdin.end(input);
         await push.ended;
         assert.equal(push.child.signalCode, 'SIGTERM');
-        const resume = /continue with (.*)|may or may not/.exec(push.err);
+        const resume = /continue with (.*)/.exec(push.err);
         assert.ok(resume, push.err);
-        if (!resume[1]) return t.skip('the broker took longer than push waits');
         await pushItems(queue, input, resume[1].split(' '));
         assert.deepEqual(await stored(queue), upTo(1500));
     });
