@@ -68,7 +68,7 @@ class Load {
         for (let repeated = false; ; repeated = true) {
             const answer = await request();
             if (answer.status < 300) return Object.assign(answer, { repeated });
-            assert.ok(answer.status === 503 && Date.now() - started < 30000, `${answer.status} ${answer.text}`);
+            assert.ok(answer.status === 503 && Date.now() - started < 30000, `${request} got ${answer.status} ${answer.text} after ${Date.now() - started} ms`);
             await sleep(50);
         }
     }
@@ -116,7 +116,7 @@ class Load {
     /* Waits until every client has made so many more rounds. */
     async advance(count) {
         const wanted = this.rounds.map((rounds) => rounds + count);
-        await until(() => this.errors.length > 0 || this.rounds.every((rounds, i) => rounds >= wanted[i]), `${count} rounds of each client`);
+        await until(() => this.errors.length > 0 || this.rounds.every((rounds, i) => rounds >= wanted[i]), () => `the clients reach rounds ${wanted}, not ${this.rounds}`, 120000);
         assert.ifError(this.errors[0]);
     }
 
@@ -152,6 +152,9 @@ async function migrateSlowly() {
     try {
         await until(async () => result ?? await paused(), 'the migrations');
         await sleep(1000);
+    } catch (error) {
+        const sessions = await old.instance.psql("select pid, application_name, pg_blocking_pids(pid) from pg_stat_activity where state = 'active'");
+        throw new Error(`${error.message}. The active sessions and their blockers:\n${sessions}`);
     } finally {
         await resume();
     }
