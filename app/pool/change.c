@@ -10,6 +10,7 @@
 #include "base/sizing.h"
 #include "ctl/ctl.h"
 #include "ctl/room.h"
+#include "pg/blocking.h"
 #include "pg/limit.h"
 #include "shm/slots.h"
 
@@ -40,9 +41,10 @@ static struct vacancy vacancy_count(const struct pool *pool)
     const struct settings *s = &pool->current.settings;
     int64_t running = (int64_t)pool->current.size, vacant, room;
     struct vacancy vacancy = {0, INT64_MAX};
-    struct err ignored;
-    PGconn *pg = ctl_connect(s, &ignored);
-    if (pg == NULL && pg_limit_refuses(s->database_url))
+    struct err ignored, refusal;
+    /* One attempt decides: a second one might find a connection that has just become free. */
+    PGconn *pg = pg_connect_blocking(s->database_url, PQERRORS_VERBOSE, false, &refusal);
+    if (pg == NULL && pg_limit_reached(refusal.text))
         vacancy.instead = running * SIZING_WORKER_LANES;
     else if (pg != NULL && room_count(pg, 0, &vacant, &ignored) &&
              room_count(pg, sizing_most_connections(s, running), &room, &ignored))
