@@ -15,6 +15,8 @@ enum {
     CONNECT_MS = 5000,  /* unless connect_timeout is set */
     RESOLVE_MS = 15000, /* lets the resolver pass over two silent name servers */
     QUEUED_MAX = 16,    /* servers */
+    FULL_MS = 15000,    /* longer than a running host keeps a connection that it does not use */
+    FULL_PAUSE_MS = 200,
 };
 
 /* By server: an attempt that was given up, but that a pooler still counts (see backlog.h). No other
@@ -111,8 +113,8 @@ static PGconn *attempt_run(const char *conninfo, unsigned host, PGVerbosity verb
     return NULL;
 }
 
-PGconn *pg_connect_blocking(const char *conninfo, PGVerbosity verbosity, bool patient,
-                            struct err *err)
+static PGconn *connect_any(const char *conninfo, PGVerbosity verbosity, bool patient,
+                           struct err *err)
 {
     struct err all = {""};
     for (unsigned host = 0; host < pg_host_count(conninfo); host++) {
@@ -129,5 +131,43 @@ PGconn *pg_connect_blocking(const char *conninfo, PGVerbosity verbosity, bool pa
         (void)err_set(&all, "%s%s%s", first, joined ? "\n" : "", second);
     }
     (void)err_set(err, "%s", all.text);
+    return NULL;
+}
+
+/* Removes what PQERRORS_VERBOSE has added: the SQLSTATE after each severity, and the location. */
+static void message_shorten(char *text)
+{
+    enum { SQLSTATE_BYTES = 5 };
+    for (char *p; (p = strstr(text, "LOCATION:  ")) != NULL;) {
+        const char *next = p + strcspn(p, "\n");
+        next += *next == '\n';
+        memmove(p, next, strlen(next) + 1);
+    }
+    for (char *p = text; (p = strstr(p, ":  ")) != NULL;) {
+        p += strlen(":  ");
+        const char *end = p + strspn(p, "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+        if (end == p + SQLSTATE_BYTES && strncmp(end, ": ", 2) == 0)
+            memmove(p, end + 2, strlen(end + 2) + 1);
+    }
+}
+
+PGconn *pg_connect_blocking(const char *conninfo, PGVerbosity verbosity, bool patient,
+                            struct err *err)
+{
+    if (!patient)
+        return connect_any(conninfo, verbosity, false, err);
+    uint64_t deadline_ms = clock_mono_ms() + FULL_MS;
+    struct err why;
+    PGconn *pg;
+    while ((pg = connect_any(conninfo, PQERRORS_VERBOSE, true, &why)) == NULL &&
+           pg_limit_reached(why.text) && clock_mono_ms() < deadline_ms)
+        (void)poll(NULL, 0, FULL_PAUSE_MS);
+    if (pg != NULL) {
+        (void)PQsetErrorVerbosity(pg, verbosity);
+        return pg;
+    }
+    if (verbosity != PQERRORS_VERBOSE)
+        message_shorten(why.text);
+    (void)err_set(err, "%s", why.text);
     return NULL;
 }

@@ -8,7 +8,7 @@
 
 /* Connects to the first server that accepts writes and answers a statement. Otherwise NULL, and err
  * has the reason of each server. With `patient`, it waits for a session for as long as a pooler
- * lets it. */
+ * lets it, and for 15 s if the server has no connection left. */
 MUST_CHECK PGconn *pg_connect_blocking(const char *conninfo, PGVerbosity verbosity, bool patient,
                                        struct err *err);
 

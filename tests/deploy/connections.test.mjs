@@ -7,6 +7,7 @@ import { after, before, describe, it } from 'node:test';
 import { startInstance } from '../lib/instance.mjs';
 import { databaseUrl, startPostgres } from '../lib/postgres.mjs';
 import { until } from '../lib/queen.mjs';
+import { queenctl } from '../lib/queenctl.mjs';
 import { machineEnvironment } from './lib/machine.mjs';
 import { assertRoundTrip, curl, scratchDirectory } from './lib/setup.mjs';
 
@@ -56,9 +57,20 @@ describe('two workers with max_connections = 25', () => {
         const poll = curl(`${instance.url}/api/v1/pop/queue/empty?wait=true&timeout=120000`);
         await until(async () => /^queen_parked_long_polls\S* 1$/m.test((await curl(`${instance.url}/metrics/prometheus`)).text), 'a parked poll');
         assert.match(await instance.queenctl('reload'), /connections are short[^]*workers: 2 /);
-        assert.equal((await poll).status, 204);
+        const { status, text } = await poll;
+        assert.equal(status, 204, `the parked poll got ${status} ${text}`);
         await serves(instance);
-        await assert.rejects(instance.queenctl('scale', '3'), /need 24 database connections and \d+ are free/);
+        assert.match(await instance.queenctl('scale', '3').catch((error) => error.message), /not scaled: .*need 24 database connections and \d+ are free/);
+    });
+
+    it('are migrated as soon as a connection is free', async () => {
+        await server.psql('create role late login connection limit 0 in role app');
+        const migrated = queenctl(databaseUrl([server], { ...login, user: 'late' }), ['migrate']);
+        await until(() => server.log().includes('too many connections for role "late"'), 'a refusal');
+        await server.psql('alter role late connection limit -1');
+        const { code, output } = await migrated;
+        assert.equal(code, 0, output);
+        assert.match((await queenctl(databaseUrl([server], { user: 'unknown' }), ['migrate'])).output, /FATAL: {2}role "unknown" does not exist\s*$/);
     });
 
     for (const [limit, lane] of [['role app', 'pop'], ['database app', 'flusher']]) {

@@ -40,9 +40,10 @@ export async function curl(url, ...options) {
 /* Pushes, pops and acks one message. */
 export async function assertRoundTrip(base, queue, ...options) {
     const post = (route, body) => curl(`${base}/api/v1/${route}`, '-d', JSON.stringify(body), ...options);
-    assert.equal((await post('push', { items: [{ queue, payload: { queue } }] })).status, 201);
+    const pushed = await post('push', { items: [{ queue, payload: { queue } }] });
+    assert.equal(pushed.status, 201, `the push got ${pushed.status} ${pushed.text}`);
     const popped = await curl(`${base}/api/v1/pop/queue/${encodeURIComponent(queue)}?wait=true`, ...options);
-    assert.equal(popped.status, 200, popped.text);
+    assert.equal(popped.status, 200, `the pop got ${popped.status} ${popped.text}, after the push ${pushed.text}`);
     const [{ data, transactionId, partitionId, leaseId }] = JSON.parse(popped.text).messages;
     assert.deepEqual(data, { queue });
     assert.match((await post('ack', { transactionId, partitionId, leaseId, status: 'completed' })).text, /"success":true/);
