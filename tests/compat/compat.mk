@@ -1,4 +1,4 @@
-# FILES='pop clients/go' runs only these files, and RELEASES=14fe627 only that release.
+# FILES='pop clients/go' runs only these files, and RELEASES=14fe627 or RELEASES=latest only that release.
 .PHONY: test-compat
 test-compat: deps
 	@$(MAKE) --no-print-directory $(JOBS) all test-tools

@@ -3,7 +3,9 @@
 //   releases  whose copy of the test fails
 //   file      its path below tests/e2e, without .test.mjs
 //   test      its own name, without the names of its suites
-//   error     part of one line of the failure, so that a failure for another reason is still reported
+//   error     the whole message, as the runner prints it: + marks today's result and - the expected one.
+//             … stands for one id, time or count that varies, and […] for any text
+//   line      of the assertion, where the message alone would fit others
 //   corrects  the wrong result that the test asserts
 //   sometimes true if the test may also pass
 const FIRST = ['14fe627'];
@@ -15,138 +17,186 @@ const BOTH = [...FIRST, ...SECOND];
 const inAll = (folder, file, exception, earlier = BOTH) =>
     [{ releases: earlier, file, ...exception }, { releases: THIRD, file: `${folder}/${file}`, ...exception }];
 
+const UNRESOLVABLE = 'unresolvable: transaction not in the ack window (hash purged or never pushed); if leased, the message redelivers';
+const COMMITTED = 'QTXN transaction rolled back: operation 1: already committed: the cursor moved past this message before this ack';
+const unmatched = (pattern, text) => `The input did not match the regular expression ${pattern}. Input: '${text}'`;
+const served = (body) => `200 ${body} 200 !== 400`;
+
 const WRONG_RESULTS = [
-    ...[['chooses both, and says so', '-   partitions: 5'], ['never overrides what is sent', '-     partitions: 5'],
-        ['is bounded: 64 partitions, 1000 messages', '-     partitions: 64']].flatMap(([test, error]) => inAll('pop', 'autopilot', {
+    ...[
+        ['chooses both, and says so', '{ + batch: 100, + partitions: 1, - batch: 300, - partitions: 5, waitMs: 100 }'],
+        ['never overrides what is sent', '[ { batch: 70, + partitions: 1, - partitions: 5, waitMs: 100 }, + 1, + 60 - 2, - 70 ]'],
+        ['is bounded: 64 partitions, 1000 messages', '[ { batch: 100, + partitions: 1, - partitions: 64, waitMs: 100 }, + 1 - 64 ]'],
+    ].flatMap(([test, error]) => inAll('pop', 'autopilot', {
         test, error, corrects: "A new group's first pop took every ready partition, so its other consumers got nothing.",
     })),
-    ...[['answers a repeated renewal like the first, until the permit changes again', '-   token: '],
-        ['finds the permit of a semaphore by its token when slot is absent', ' !== ']].map(([test, error]) => ({
-        releases: THIRD, file: 'kv/locks', test, error, corrects: 'A repeated renewal returned the same token, and clients expect a higher one.',
+    ...[
+        ['answers a repeated renewal like the first, until the permit changes again',
+            "{ guard: { + expect: …, - expect: …, key: 'q-…#0', ns: 'queen-locks', ... renewed: true, slot: 0, + token: … - token: … }"],
+        ['finds the permit of a semaphore by its token when slot is absent', '… !== …', 109],
+    ].map(([test, error, line]) => ({
+        releases: THIRD, file: 'kv/locks', test, error, line, corrects: 'A repeated renewal returned the same token, and clients expect a higher one.',
     })),
     ...[
-        ...inAll('transaction', 'transaction', { test: 'acks that resolve nowhere roll back' }),
-        { releases: THIRD, file: 'transaction/transaction', test: 'what is at or below the cursor is tolerated only without a lease' },
-        ...['commits although the target has the id, which a push does not', 'rolls back when the source is gone, foreign or another message']
-            .map((test) => ({ releases: THIRD, file: 'transaction/link', test })),
-    ].map((exception) => ({ ...exception, error: ' transac', corrects: 'The error of a rollback did not start with QTXN or QDUP, by which clients recognise it.' })),
+        ...inAll('transaction', 'transaction', {
+            test: 'acks that resolve nowhere roll back', error: unmatched(/^operation 1: unresolvable/, `QTXN transaction rolled back: operation 1: ${UNRESOLVABLE}`),
+        }),
+        {
+            releases: THIRD, file: 'transaction/transaction', test: 'what is at or below the cursor is tolerated only without a lease',
+            error: unmatched(/^operation 0: already committed/, COMMITTED),
+        },
+        ...[
+            ['commits although the target has the id, which a push does not', "[ 'duplicate', + 'QDUP transac' - 'operation 2:' ]"],
+            ['rolls back when the source is gone, foreign or another message', "[ 200, false, 'source_gone', + 'QTXN transac' - 'operation 1:' ]"],
+        ].map(([test, error]) => ({ releases: THIRD, file: 'transaction/link', test, error })),
+    ].map((exception) => ({ ...exception, corrects: 'The error of a rollback did not start with QTXN or QDUP, by which clients recognise it.' })),
     {
-        releases: THIRD, file: 'status/version', test: 'is reported by /health and by each program', error: "- '0.3.0'",
+        releases: THIRD, file: 'status/version', test: 'is reported by /health and by each program', error: "+ '…' - '0.3.0' ^",
         corrects: 'The test expects the version of its own release.',
     },
     {
-        releases: THIRD, file: 'push/max_size', test: 'a blocked queue admits nothing unchecked, and keeps only a few requests waiting', error: 'refusals: 0, 4',
+        releases: THIRD, file: 'push/max_size', test: 'a blocked queue admits nothing unchecked, and keeps only a few requests waiting',
+        error: 'did not happen within 30000 ms: refusals: 0, 4',
         corrects: 'A queue with maxSize that was locked for a second refused all but 32 small requests.',
     },
     {
-        releases: SECOND, file: 'cli', test: 'why suggests commands that work, and no name can control the terminal or the shell', error: "+     'a'",
+        releases: SECOND, file: 'cli', test: 'why suggests commands that work, and no name can control the terminal or the shell', error: "[ 1, [ + 'a', 'c' ] ]",
         corrects: 'queenctl why offered to remove a group that held a live lease.',
     },
     {
-        releases: SECOND, file: 'newer_combinations', test: 'a sink with a link stores a copy and says so', error: 'Received type undefined',
+        releases: SECOND, file: 'newer_combinations', test: 'a sink with a link stores a copy and says so',
+        error: 'The "string" argument must be of type string. Received type undefined (undefined)', line: 99,
         corrects: "A sink with a link lost its source's transactionId and headers, and only warned about it.",
     },
-    ...[['delivers in order, and frees what is acknowledged', "'a:b'"], ['redelivers after a failure or an expired lease, up to retryLimit', '+   1']].map(([test, error]) => ({
+    ...[
+        ['delivers in order, and frees what is acknowledged', "[ [ 'a:b', + 1, - 0, { a: '\\x00' ... [ 'a:b', + 1, - 0, null ] ]"],
+        ['redelivers after a failure or an expired lease, up to retryLimit', '[ + 1, + 1 - 0, - 0 ]'],
+    ].map(([test, error]) => ({
         releases: SECOND, file: 'ephemeral', test, error,
         corrects: 'Ephemeral attempts started at 0, so retryLimit allowed one delivery too many, and a dropped message was reported as redelivered.',
     })),
     {
-        releases: BOTH, file: 'configure', test: 'namespace and task: at the top or among the options, kept by merge', error: "+   'a'",
+        releases: BOTH, file: 'configure', test: 'namespace and task: at the top or among the options, kept by merge', error: "[ + 'a', + 'b' - '', - '' ]",
         corrects: 'A queue that configure created with a dotted name had no namespace, so pops by namespace missed it.',
     },
     {
-        releases: SECOND, file: 'encryption', test: 'an autoAck pop never moves a cursor over messages that it cannot decrypt', error: 'the timers fire',
+        releases: SECOND, file: 'encryption', test: 'an autoAck pop never moves a cursor over messages that it cannot decrypt',
+        error: 'did not happen within 20000 ms: the timers fire',
         corrects: 'A host without the key stored plain timers in a queue that another host encrypted.',
     },
     {
-        releases: BOTH, file: 'ack_honesty', test: 'purged hash rows: unresolvable, and the message redelivers', error: 'unresolvable',
+        releases: BOTH, file: 'ack_honesty', test: 'purged hash rows: unresolvable, and the message redelivers',
+        error: `[ ${Array(2).fill(`[ + true, + null, - false, - '${UNRESOLVABLE}', false ]`).join(', ')} ]`,
         corrects: 'A delivered message older than the dedup window could not be settled, and returned for ever.',
     },
     {
-        releases: BOTH, file: 'transaction', test: 'what is at or below the cursor is tolerated', error: 'already committed',
+        releases: BOTH, file: 'transaction', test: 'what is at or below the cursor is tolerated',
+        error: `{"transactionId":"…","success":false,"reason":"ack_rejected","error":"${COMMITTED}","results":[]} false !== true`,
         corrects: 'A step committed again after its message was settled, which doubled its output.',
     },
     ...['registry and fusion on', 'fusion off', 'registry, fusion, ready board and dedup index off'].map((test) => ({
-        releases: SECOND, file: 'queue_model', test, error: 'the model expects "committed"',
+        releases: SECOND, file: 'queue_model', test,
+        error: 'seed 4, last steps: […] transaction [{"partition":"p1","id":"m34"}] g p1 [m1:completed,m8:dlq] -> "ack_rejected" '
+            + `the model expects "committed" + actual - expected + 'ack_rejected' - 'committed'`,
         corrects: 'The model let a step commit under a lease after its message was settled.',
     })),
     {
-        releases: FIRST, file: 'transaction', test: 'an exhausted budget dead-letters, or drops when dead-lettering is off', error: 'no\ufffdmore',
+        releases: FIRST, file: 'transaction', test: 'an exhausted budget dead-letters, or drops when dead-lettering is off', error: "[ + 'no\ufffdmore' - 'no' ]",
         corrects: 'A failure reason was cut at its first NUL.',
     },
     {
-        releases: FIRST, file: 'push', test: 'keeps an empty transactionId as it is', error: "- ''",
+        releases: FIRST, file: 'push', test: 'keeps an empty transactionId as it is', error: "+ '…' - ''",
         corrects: 'All but the first message with an empty transactionId were dropped as duplicates.',
     },
     {
-        releases: FIRST, file: 'push', test: 'ignores unknown keys, at the top and in items; data and traceId are unknown here', error: '0198f2c1',
+        releases: FIRST, file: 'push', test: 'ignores unknown keys, at the top and in items; data and traceId are unknown here',
+        error: "+ '0198f2c1-9a7b-7d20-8e31-4c5d6e7f8a90' - null",
         corrects: 'A push dropped its traceId silently.',
     },
     ...[
-        ['a subscriptionFrom that is no text is passed over', 'subscriptionFrom does not parse'],
-        ['an unparsable subscriptionFrom is ignored', "reading 'map'"],
-    ].map(([test, error]) => ({
-        releases: FIRST, file: 'pop_subscription', test, error,
+        ['a subscriptionFrom that is no text is passed over',
+            '{"error":"subscriptionFrom does not parse as a time, found \\"\ufffd\\"; use ISO 8601 (2026-03-01T12:00:00Z) or epoch seconds or milliseconds"} 400 !== 200'],
+        ['an unparsable subscriptionFrom is ignored', "Cannot read properties of undefined (reading 'map')", 104],
+    ].map(([test, error, line]) => ({
+        releases: FIRST, file: 'pop_subscription', test, error, line,
         corrects: 'A mistyped time registered a new group at a start that nobody had asked for.',
     })),
 ];
 
 const WRONG_REFUSALS = [
     {
-        releases: SECOND, file: 'newer_clients', test: 'features that are not served are refused by name, and change nothing', error: '200 !== 400',
+        releases: SECOND, file: 'newer_clients', test: 'features that are not served are refused by name, and change nothing',
+        error: served('{"success":false,"query_id":"…","partition_id":"…","queueName":null,"state_ops_applied":0,"push_results":[],"ack_result":null,"error":"source_gone"}'),
         corrects: 'Links and binary bodies were refused.',
     },
     {
-        releases: BOTH, file: 'dlq_replay', test: 'bad bodies', error: '"result":"moved"',
+        releases: BOTH, file: 'dlq_replay', test: 'bad bodies',
+        error: served('{"success":true,"result":"moved","queue":"…","partition":"p","consumerGroup":"__QUEUE_MODE__","dlqId":"…","originalTransactionId":"a",'
+            + '"replayedAs":{"index":0,"message_id":"…","transaction_id":"dlq:…'),
         corrects: 'A replay with the body [], which is how PHP writes {}, was refused.',
     },
     {
-        releases: SECOND, file: 'input', test: 'extends a lease by quoted seconds, and refuses a broken body', error: '200 !== 400',
+        releases: SECOND, file: 'input', test: 'extends a lease by quoted seconds, and refuses a broken body',
+        error: served('{"leaseId":"…","success":true,"renewed":1,"newExpiresAt":"…","expiresAt":"…","lease_expires_at":"…"}'),
         corrects: 'Extensions that the first release served were refused, so leases expired and jobs ran twice.',
     },
     {
-        releases: SECOND, file: 'input', test: 'refuses options that are not an object, except for an empty PHP array', error: '200 !== 400',
+        releases: SECOND, file: 'input', test: 'refuses options that are not an object, except for an empty PHP array',
+        error: served('{"task": "", "queue": "…", "options": {"ttl": 3600, "maxSize": 0, "priority": 0, "leaseTime": 300, "retryDelay": 1000, "retryLimit": 3, '
+            + '"windowBuffer": 0, "minPopWaitTime": 0, "deadLetterQueue": true, "retentionEnabled": false, "retentionSeconds": 0, "delayedProcessing": 0, "encryptionE'),
         corrects: 'A configure request that the first release served was refused.',
     },
-    ...['seeks to a time in any accepted form, and shows it as understood', 'reads from and to of listings and reports as times'].map((test) => ({
-        releases: SECOND, file: 'input', test, error: '200 !== 400',
+    ...[
+        ['seeks to a time in any accepted form, and shows it as understood',
+            '{"success":true,"consumerGroup":"g","queueName":"…","seekToEnd":false,"targetTimestamp":"2026-05-01T00:00:00.000000Z","partitionsUpdated":1}'],
+        ['reads from and to of listings and reports as times', '{"messages":[],"mode":{"hasQueueMode":false,"busGroupsCount":1,"type":"bus"},"total":0}'],
+    ].map(([test, body]) => ({
+        releases: SECOND, file: 'input', test, error: served(body),
         corrects: 'Dates that the first release read with the month first were refused.',
     })),
     {
-        releases: SECOND, file: 'encryption', test: 'headers beyond the limits refuse the whole request', error: '201 !== 400',
+        releases: SECOND, file: 'encryption', test: 'headers beyond the limits refuse the whole request', error: '201 !== 400', line: 209,
         corrects: 'Messages that the first release stored were refused because of their headers.',
     },
 ];
 
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
-    ...inAll('control', 'resources', { test: 'partitions', error: "+   'lagSeconds'", corrects: 'The list of partitions lacked their backlog.' }),
+    ...inAll('control', 'resources', {
+        test: 'partitions', error: "[ 'id', 'name', + 'partition', + 'queue', + 'pending', + 'processing', + 'lagSeconds', - 'queue', 'lastOffset', 'logStart', 'lastWriteAt' ]",
+        corrects: 'The list of partitions lacked their backlog.',
+    }),
     ...inAll('pop', 'pop', {
-        test: 'answers 200 with the keys of the contract, in its order', error: "+   'queue'", corrects: 'A popped message did not name its queue.',
+        test: 'answers 200 with the keys of the contract, in its order', error: "[ 'id', ... 'consumerGroup', 'deliveryAttempt', + 'queue' ]",
+        corrects: 'A popped message did not name its queue.',
     }, SECOND),
     {
         releases: THIRD, file: 'control/audit', test: 'gets the count of a large queue from the keeper, even if the worker is killed',
-        error: 'ms: the deletion commits', sometimes: true,
+        error: 'did not happen within 30000 ms: the deletion commits', sometimes: true,
         corrects: "A call waited for a lock without a limit, and held up other calls. The test needs a killed worker's call to do that.",
     },
     {
         releases: BOTH, file: 'long_poll', test: '1,000 polls are parked without database connections, and every one is served',
-        error: ' database connections, ', sometimes: true,
+        error: '… database connections, … before', sometimes: true,
         corrects: 'Every connection was opened at the start. The test allows two more, and lanes now open theirs on demand.',
     },
     {
-        releases: SECOND, file: 'auth', test: 'each role reaches exactly its routes, with every method and spelling', error: 'needs the role',
+        releases: SECOND, file: 'auth', test: 'each role reaches exactly its routes, with every method and spelling',
+        error: "{ + detail: 'needs the role read-write or admin', error: 'Insufficient permissions' }",
         corrects: 'A 403 did not say which role was needed.',
     },
     ...[
-        'answers 200 with the keys of the contract, in its order',
-        'answers in the same shape with an empty queue name; its batches are acknowledged like any',
-    ].map((test) => ({
-        releases: FIRST, file: 'pop', test, error: "+   'offset'",
+        ['answers 200 with the keys of the contract, in its order',
+            "[ 'id', ... 'producerSub', 'createdAt', + 'offset', + 'partitionId', + 'partition', + 'leaseId', + 'consumerGroup', + 'deliveryAttempt', + 'queue' "
+            + "- 'partitionId', - 'partition', - 'leaseId', - 'consumerGroup', - 'deliveryAttempt' ]"],
+        ['answers in the same shape with an empty queue name; its batches are acknowledged like any',
+            "[ 'id', ... 'producerSub', 'createdAt', + 'offset', 'partitionId', ... 'consumerGroup', 'deliveryAttempt' ]"],
+    ].map(([test, error]) => ({
+        releases: FIRST, file: 'pop', test, error,
         corrects: 'Messages lacked the offset that newer clients read.',
     })),
     {
-        releases: FIRST, file: 'clients/javascript_transport', error: '-   status: 404',
+        releases: FIRST, file: 'clients/javascript_transport', error: 'Comparison { + status: 400 - status: 404 }',
         test: 'an error is JSON with a text, 4xx is not tried again, and a pop reads it as nothing',
         corrects: 'The push to an ephemeral queue answered 404.',
     },
@@ -156,11 +206,11 @@ const ADDITIONS = [
         'prometheus: queues, whatever their names are',
         'prometheus: parked polls',
     ].map((test) => ({
-        releases: FIRST, file: 'status', test, error: '_seconds histogram',
+        releases: FIRST, file: 'status', test, error: '# TYPE queen_http_request_duration_seconds histogram',
         corrects: "There were no latency histograms, and the test's parser rejects that metric type.",
     })),
     {
-        releases: FIRST, file: 'large_requests', test: 'a large push to one partition is stored in parts, in order', error: ' segments',
+        releases: FIRST, file: 'large_requests', test: 'a large push to one partition is stored in parts, in order', error: '… segments',
         corrects: 'Segments were so large that a small pop read megabytes. The test counts their rows.',
     },
 ];

@@ -1,5 +1,6 @@
 // node tests/compat/run.mjs [FILE...]: runs the end-to-end tests of each release, unedited, against the current build.
 // Every failure must be listed in exceptions.mjs, and every listed failure must occur unless it is marked `sometimes`.
+// A clock decides some released tests. So a file with a problem runs once more, alone. That run counts, and the last lines show both.
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -7,14 +8,16 @@ import { checkout, run } from '../lib/instance.mjs';
 import { runInLanes } from '../lib/lanes.mjs';
 import { extractRelease, RELEASES, skipWithout } from '../lib/release.mjs';
 import { EXCEPTIONS } from './exceptions.mjs';
+import { judge, shortName } from './verdict.mjs';
 
 const REPORTER = path.join(checkout, 'tests/compat/reporter.mjs');
 // The released tests start the server from these folders.
 const CURRENT_FOLDERS = ['build', 'deploy', 'tests/node_modules'];
+const MOST_REPEATED_FILES = 8; // of a release; more do not fail by chance
+const SUMMARY_WIDTH = 400;
 
-const shortName = (file) => file.replace(/^.*tests\/e2e\//, '').replace(/\.test\.mjs$/, '');
 const wanted = process.argv.slice(2).map(shortName);
-const problems = [];
+const problems = [], transient = []; // the latter did not recur in a second run
 const totals = { passed: 0, excepted: 0 };
 
 /* The tests that build an old release need the git history. Their current versions cover the releases. */
@@ -23,35 +26,40 @@ async function listFiles(release) {
     return names.split('\n').filter((name) => name.endsWith('.test.mjs')).map(shortName).filter((name) => !/(upgrade|released_broker)$/.test(name));
 }
 
-const covers = (exception, failure) =>
-    exception.file === failure.file && exception.test === failure.test && failure.error.includes(exception.error);
-
-/* A test that runs other files again fails with their report. It is excepted if all the failures in that report are. */
-function isExcepted(failure, exceptions) {
-    const nested = failure.error.split(/^test at /m).slice(1).map((error) => {
-        const [, file = '', test] = /^(.*):\d+:\d+\n✖ (.*) \([\d.]+ms\)/.exec(error) ?? [];
-        return { file: shortName(file), test, error };
-    });
-    return (nested.length > 0 ? nested : [failure]).every((each) => exceptions.some((exception) => covers(exception, each)));
+async function judgeFiles(release, files) {
+    const verdicts = new Map(), listed = EXCEPTIONS.filter((exception) => exception.releases.includes(release));
+    const finished = (result) => {
+        const verdict = judge(result, listed);
+        verdicts.set(result.file, verdict);
+        const outcome = verdict.problems.length === 0 ? 'passed' : 'FAILED';
+        console.log([`== ${release} ${shortName(result.file)}: ${outcome} after ${result.seconds} s`, ...verdict.problems].join('\n'));
+    };
+    const notRun = await runInLanes(files, REPORTER, finished);
+    problems.push(...notRun.map((what) => `${release} did not run ${shortName(what)}`));
+    return { verdicts, complete: notRun.length === 0 };
 }
 
-function judgeFile(release, { file, code, output, seconds }) {
-    const name = shortName(file);
-    const results = output.split('\n').filter((line) => line.startsWith('{"test":')).map((line) => JSON.parse(line));
-    const failures = results.filter((result) => 'error' in result).map((result) => ({ ...result, file: name }));
-    const listed = EXCEPTIONS.filter((exception) => exception.releases.includes(release));
-    const unlisted = failures.filter((failure) => !isExcepted(failure, listed));
-    const stale = listed.filter((exception) => exception.file === name && !exception.sometimes && !failures.some((failure) => covers(exception, failure)));
-    const found = [
-        ...unlisted.map(({ test, error }) => `"${test}" failed\n${error}`),
-        ...stale.map(({ test }) => `"${test}" no longer fails as listed in tests/compat/exceptions.mjs`),
-    ];
-    if (results.length === 0 || code !== (failures.length > 0 ? 1 : 0)) found.push(`the file did not run to its end\n${output}`);
-    totals.passed += results.length - failures.length;
-    totals.excepted += failures.length - unlisted.length;
-    problems.push(...found.map((text) => `${release} ${name}: ${text.split('\n')[0]}`));
-    console.log([`== ${release} ${name}: ${found.length === 0 ? 'passed' : 'FAILED'} after ${seconds} s`, ...found].join('\n'));
+async function runAndRepeat(release, files) {
+    const named = (file) => (problem) => `${release} ${shortName(file)}: ${problem}`;
+    let { verdicts, complete } = await judgeFiles(release, files);
+    const failed = [...verdicts].filter(([, verdict]) => verdict.problems.length > 0);
+    for (const [file, first] of failed) {
+        if (!complete || failed.length > MOST_REPEATED_FILES) break;
+        console.log(`== ${release} ${shortName(file)}: runs once more, alone`);
+        const again = await judgeFiles(release, [file]);
+        complete = again.complete;
+        verdicts.set(file, again.verdicts.get(file) ?? first);
+        if (verdicts.get(file).problems.length === 0) transient.push(...first.problems.map(named(file)));
+    }
+    for (const [file, verdict] of verdicts) {
+        totals.passed += verdict.passed;
+        totals.excepted += verdict.excepted;
+        problems.push(...verdict.problems.map(named(file)));
+    }
 }
+
+/* Two lines, because a build server shows only the end of the output. */
+const summarise = (label, problem) => console.log(`${label}: ${problem.split('\n').slice(0, 2).map((line) => line.slice(0, SUMMARY_WIDTH)).join('\n    ')}`);
 
 /* The released test of the OpenAPI file refuses any field that the file does not name, but an answer may gain fields. */
 async function allowNewFields(tree) {
@@ -71,9 +79,7 @@ async function runRelease(release, names) {
             fs.rmSync(path.join(tree, folder), { recursive: true, force: true });
             fs.symlinkSync(path.join(checkout, folder), path.join(tree, folder));
         }
-        const files = names.map((name) => path.join(tree, 'tests/e2e', `${name}.test.mjs`));
-        const notRun = await runInLanes(files, REPORTER, (result) => judgeFile(release, result));
-        problems.push(...notRun.map((what) => `${release} did not run ${shortName(what)}`));
+        await runAndRepeat(release, names.map((name) => path.join(tree, 'tests/e2e', `${name}.test.mjs`)));
     } finally {
         fs.rmSync(tree, { recursive: true, force: true });
     }
@@ -92,7 +98,7 @@ for (const { releases, file, test, error, corrects } of EXCEPTIONS) {
         throw new Error(`the exception for "${test}" needs a released file, an error and the wrong result that it corrects`);
     }
 }
-const releases = process.env.QUEEN_TEST_RELEASES?.match(/\S+/g) ?? RELEASES;
+const releases = process.env.QUEEN_TEST_RELEASES?.match(/\S+/g)?.map((name) => (name === 'latest' ? RELEASES.at(-1) : name)) ?? RELEASES;
 const unknown = [
     ...releases.filter((release) => !RELEASES.includes(release)),
     ...wanted.filter((name) => !releases.some((release) => filesOf[release]?.includes(name))),
@@ -100,6 +106,7 @@ const unknown = [
 if (unknown.length > 0) throw new Error(`no such release or released test file: ${unknown.join(', ')}`);
 
 for (const release of releases) await runRelease(release, filesOf[release].filter((name) => wanted.length === 0 || wanted.includes(name)));
-for (const problem of problems) console.log(`FAILED: ${problem}`);
+for (const problem of transient) summarise('passed only in a second run', problem);
+for (const problem of problems) summarise('FAILED', problem);
 console.log(`released tests: ${totals.passed} passed, ${totals.excepted} failed as listed, ${problems.length} problems`);
 process.exitCode = problems.length === 0 ? 0 : 1;

@@ -1,0 +1,57 @@
+// Compares the failures of a released test file with its exceptions.
+
+/** @typedef {{file: string, test: string, error: string}} Failure */
+/** @typedef {Failure & {line?: number, sometimes?: boolean}} Exception */
+
+/** @type {(file: string) => string} */
+export const shortName = (file) => file.replace(/^.*tests\/e2e\//, '').replace(/\.test\.mjs$/, '');
+
+/**
+ * An error's message in one line, without the stack and the fixed sentences of node:assert.
+ * @param {string} error
+ * @returns {string}
+ */
+export function messageOf(error) {
+    return error.split(/^\s+at /m)[0].replace(/\s+/g, ' ').trim()
+        .replace(/^\w*Error( \[\w+\])?: /, '')
+        .replace(/^Expected values to be strictly (deep-)?equal: (\+ actual - expected (\.\.\. Lines skipped )?)?/, '');
+}
+
+/** @type {(exception: Exception, failure: Failure) => boolean} */
+function covers(exception, failure) {
+    const whole = exception.error.split('[…]').map((part) => part.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&').replaceAll('…', '[\\w.:-]+')).join('.*');
+    return exception.file === failure.file && exception.test === failure.test && new RegExp(`^${whole}$`).test(messageOf(failure.error))
+        && (exception.line === undefined || failure.error.includes(`${exception.file}.test.mjs:${exception.line}:`));
+}
+
+/**
+ * A test that runs other files again fails with their report, and stands for the failures in it.
+ * @param {Failure} failure
+ * @returns {Failure[]}
+ */
+function causesOf(failure) {
+    const nested = failure.error.split(/^test at /m).slice(1).map((text) => {
+        const [, file = '', test = '', error = text] = /^(.*):\d+:\d+\n✖ (.*) \([\d.]+ms\)\n([^]*)/.exec(text) ?? [];
+        return { file: shortName(file), test, error };
+    });
+    return nested.length > 0 ? nested : [failure];
+}
+
+/**
+ * @param {{file: string, code: number | null, output: string}} result of a run with reporter.mjs
+ * @param {Exception[]} exceptions of the file's release
+ * @returns {{passed: number, excepted: number, problems: string[]}} the first line of a problem names it, and the second gives the error
+ */
+export function judge({ file, code, output }, exceptions) {
+    const name = shortName(file);
+    const results = output.split('\n').filter((line) => line.startsWith('{"test":')).map((line) => JSON.parse(line));
+    const failures = results.filter((result) => 'error' in result).map((result) => ({ ...result, file: name }));
+    const unlisted = failures.map((failure) => causesOf(failure).filter((cause) => !exceptions.some((exception) => covers(exception, cause))));
+    const stale = exceptions.filter(({ file, test, sometimes }) => file === name && !sometimes && !failures.some((failure) => failure.test === test));
+    const problems = [
+        ...unlisted.flat().map(({ test, error }) => [`"${test}" failed`, messageOf(error), ...error.match(/^\s+at .*\.test\.mjs.*/gm) ?? []].join('\n')),
+        ...stale.map(({ test }) => `"${test}" no longer fails as listed in tests/compat/exceptions.mjs`),
+    ];
+    if (results.length === 0 || code !== (failures.length > 0 ? 1 : 0)) problems.push(`the file did not run to its end\nexit code ${code}\n${output}`);
+    return { passed: results.length - failures.length, excepted: unlisted.filter((causes) => causes.length === 0).length, problems };
+}

@@ -1,0 +1,38 @@
+// An exception of make test-compat covers one wrong result and nothing else.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { judge } from '../compat/verdict.mjs';
+
+const LISTED = { file: 'pop/pop', test: 'pops', error: "{ + a: 2, - a: 1, b: 0, queue: 'q-…' }" };
+const FILE = '/tree/tests/e2e/pop/pop.test.mjs';
+
+function errorOf(actual) {
+    try {
+        assert.deepEqual({ queue: 'q-1f', b: 0, ...actual }, { a: 1, b: 0, queue: 'q-1f' });
+    } catch (error) {
+        return error.stack;
+    }
+}
+
+const problems = (result, exception = LISTED) => judge({ file: FILE, code: result.error ? 1 : 0, output: JSON.stringify(result) }, [exception]).problems;
+
+describe('an exception for a released test', () => {
+    it('covers its failure', () => assert.deepEqual(problems({ test: 'pops', error: errorOf({ a: 2 }) }), []));
+
+    it('covers no other result, no further difference and no other test', () => {
+        for (const actual of [{ a: 3 }, { a: 2, b: 1 }, { a: 2, z: 1 }]) assert.match(problems({ test: 'pops', error: errorOf(actual) })[0], /^"pops" failed\n\{ \+ a: /);
+        assert.match(problems({ test: 'acks', error: errorOf({ a: 2 }) })[0], /^"acks" failed/);
+    });
+
+    it('must be needed, unless it is marked', () => {
+        assert.match(problems({ test: 'pops' })[0], /no longer fails/);
+        assert.deepEqual(problems({ test: 'pops' }, { ...LISTED, sometimes: true }), []);
+    });
+
+    it('covers its failure in the report of another test', () => {
+        const report = (a) => ({ test: 'all', error: `Error: exit 1\ntest at ${FILE}:1:1\n✖ pops (1.5ms)\n  ${errorOf({ a })}` });
+        const rerun = { ...LISTED, sometimes: true };
+        assert.deepEqual(problems(report(2), rerun), []);
+        assert.match(problems(report(3), rerun)[0], /^"pops" failed/);
+    });
+});
