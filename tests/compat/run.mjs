@@ -41,14 +41,13 @@ async function judgeFiles(release, files) {
 
 async function runAndRepeat(release, files) {
     const named = (file) => (problem) => `${release} ${shortName(file)}: ${problem}`;
-    let { verdicts, complete } = await judgeFiles(release, files);
+    const { verdicts, complete } = await judgeFiles(release, files);
     const failed = [...verdicts].filter(([, verdict]) => verdict.problems.length > 0);
-    for (const [file, first] of failed) {
-        if (!complete || failed.length > MOST_REPEATED_FILES) break;
+    for (const [file, first] of complete && failed.length <= MOST_REPEATED_FILES ? failed : []) {
         console.log(`== ${release} ${shortName(file)}: runs once more, alone`);
         const again = await judgeFiles(release, [file]);
-        complete = again.complete;
-        verdicts.set(file, again.verdicts.get(file) ?? first);
+        if (!again.complete) break;
+        verdicts.set(file, again.verdicts.get(file));
         if (verdicts.get(file).problems.length === 0) transient.push(...first.problems.map(named(file)));
     }
     for (const [file, verdict] of verdicts) {
