@@ -8,6 +8,7 @@
 #include "base/program.h"
 #include "base/settings_file.h"
 #include "base/sizing.h"
+#include "pg/blocking.h"
 #include "pg/capacity.h"
 #include "pg/limit.h"
 #include "shm/slots.h"
@@ -39,9 +40,10 @@ static struct vacancy vacancy_count(const struct pool *pool)
     const struct settings *s = &pool->current.settings;
     int64_t running = (int64_t)pool->current.size, vacant, capacity;
     struct vacancy vacancy = {0, INT64_MAX};
-    struct err ignored;
-    PGconn *pg = sql_connect(s, false, &ignored);
-    if (pg == NULL && pg_limit_refuses(s->database_url))
+    struct err ignored, refusal;
+    /* One attempt decides: a second one might find a connection that has just become free. */
+    PGconn *pg = pg_connect_blocking(s->database_url, PQERRORS_VERBOSE, false, &refusal);
+    if (pg == NULL && pg_limit_reached(refusal.text))
         vacancy.instead = running * SIZING_WORKER_LANES;
     else if (pg != NULL && capacity_count(pg, 0, &vacant, &ignored) &&
              capacity_count(pg, sizing_most_connections(s, running), &capacity, &ignored))

@@ -1,32 +1,39 @@
 -- commits with the functions
 -- Epochs, which order pushes and cursors against registrations, removals and clears without a clock (sql/README.md).
 
--- Running calls take these tables in several orders. Most tries give way after 0.1 s, and the next begins with the table
--- that was busy. Every twentieth waits. Its pause lets the calls reach their wait first, so that PostgreSQL ends a
--- deadlock by failing one of them, which its worker repeats.
+-- Running calls take these tables in several orders, so some hold the next table while they wait for one that is locked here.
+-- PostgreSQL would often end such a deadlock by failing the migration. So those calls are cancelled, and their workers repeat them.
+-- A role that may not cancel them lets go of all tables instead, and begins again with the one that it did not get.
 do $$
 declare
-    c_timeout constant text := current_setting('lock_timeout');
-    v_tables text[] := '{queues,log_groups,log_partitions,log_consumers,log_segments,consumer_groups_metadata,log_walks}';
-    v_table text;
-    v_waits boolean;
+    v_tables regclass[] := '{queen.queues, queen.log_groups, queen.log_partitions, queen.log_consumers, queen.log_segments,
+                             queen.consumer_groups_metadata, queen.log_walks}';
+    v_table regclass;
 begin
-    for v_try in 1 .. 2147483647 loop
-        v_waits := v_try % 20 = 0;
+    loop
         begin
-            perform set_config('lock_timeout', case when v_waits then c_timeout else '100ms' end, true);
             foreach v_table in array v_tables loop
-                execute format('lock table queen.%I', v_table);
-                perform pg_sleep(0.05) where v_waits;
+                loop
+                    begin
+                        perform pg_cancel_backend(l.pid) from pg_locks l
+                        where l.relation = v_table and l.granted and l.pid <> pg_backend_pid() and l.pid in (
+                            with recursive waits as (select w.pid, pg_blocking_pids(w.pid) as blockers from pg_locks w where not w.granted),
+                            behind (pid) as (select pg_backend_pid() union select w.pid from waits w join behind b on b.pid = any (w.blockers))
+                            select b.pid from behind b);
+                        execute format('lock table %s', v_table);
+                        exit;
+                    exception when deadlock_detected then
+                        null; -- a call began to wait after the search; the earlier tables stay locked
+                    end;
+                end loop;
             end loop;
-            perform set_config('lock_timeout', c_timeout, true);
             exit;
-        exception when deadlock_detected or lock_not_available then
-            if v_waits and sqlstate = '55P03' then
+        exception when insufficient_privilege then
+            if not has_table_privilege(v_table, 'update') then
                 raise;
             end if;
             v_tables := v_table || array_remove(v_tables, v_table);
-            perform pg_sleep(random() * 0.1);
+            perform pg_sleep(0.05);
         end;
     end loop;
 end
