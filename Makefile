@@ -113,17 +113,8 @@ $(BUILD)/unit/%: $(BUILD)/$$(basename $$(call unit_source,$$*)).o $$(call unit_o
 	@mkdir -p $(@D)
 	$(call show,linking)$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $^ -lcmocka $(LDLIBS)
 
-# Every program runs, also after one has failed; side by side with -j, as in `make test`.
-.PHONY: unit $(UNIT_BIN:%=%.run)
-unit: $(UNIT_BIN)
-	+@$(MAKE) --no-print-directory --keep-going --output-sync $(UNIT_BIN:%=%.run)
-	@echo "unit tests: $(words $(UNIT_BIN)) programs passed"
-$(UNIT_BIN:%=%.run): %.run: %
-	@echo "== $<"; $<
-
-.PHONY: unit-sanitize
-unit-sanitize:
-	$(MAKE) SANITIZE=address,undefined unit
+.PHONY: unit-programs
+unit-programs: $(UNIT_BIN)
 
 .PHONY: deps run-deps
 run-deps:
@@ -146,33 +137,23 @@ down:
 status:
 	@deploy/queen.sh status
 
-# A sub-make for each: what it needs may have been installed by the step before.
-.PHONY: test
+# The suites are listed in tests/pool/suites.mjs. The pool builds the unit tests and the old releases itself.
+POOL = QUEEN_TEST_BUILD='$(BUILD)' node tests/pool/run.mjs
+SUITES_OF_TEST := unit unit-sanitize lint test-sql test-e2e test-instances test-dashboard test-deploy test-chaos bench-smoke
+.PHONY: test check test-main-routes $(SUITES_OF_TEST)
+# A sub-make: what it needs may just have been installed.
 test: deps
-	+@deploy/run-tests.sh all test-tools unit+lint unit-sanitize+test-sql test-e2e test-instances test-dashboard test-deploy+test-chaos bench-smoke
+	@$(MAKE) -s $(JOBS) all test-tools $(BUILD)/bin/loadgen
+	@$(POOL) $(SUITES_OF_TEST)
 
 # For everyday use: the unit and SQL tests, and the main routes.
-.PHONY: check test-main-routes
 check: deps
-	+@deploy/run-tests.sh all test-tools unit test-sql+test-main-routes
-test-main-routes: all
-	$(RUN_FILES) $(patsubst %,tests/e2e/*/%.test.mjs,push pop ack_status ack_fast_path retry_dlq transaction kv configure)
+	@$(MAKE) -s $(JOBS) all test-tools
+	@$(POOL) unit test-sql test-main-routes
 
-.PHONY: test-sql test-deploy test-e2e test-instances test-chaos
-test-sql:
-	tests/sql/run.sh
-RUN_FILES := node tests/lib/run_files.mjs
-test-deploy: all
-	$(RUN_FILES) $(sort $(wildcard tests/deploy/*.test.mjs))
-# Most topics share one instance; those that start others are test-instances.
-E2E_TESTS := $(sort $(wildcard tests/e2e/*/*.test.mjs))
-INSTANCE_TESTS = $(shell grep -lE 'startInstance|useFarHost' $(E2E_TESTS))
-test-e2e: all
-	$(RUN_FILES) $(filter-out $(INSTANCE_TESTS),$(E2E_TESTS))
-test-instances: all
-	$(RUN_FILES) $(INSTANCE_TESTS)
-test-chaos: all
-	node --test --test-reporter=spec $(sort $(wildcard tests/chaos/*.test.mjs))
+test-main-routes test-e2e test-instances test-deploy test-chaos: all
+unit unit-sanitize test-sql test-main-routes test-e2e test-instances test-dashboard test-deploy test-chaos bench-smoke:
+	@$(POOL) $@
 
 # The load generator and what it measures; docs/performance.md.
 BENCH_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(filter-out tests/bench/null_worker.c,$(wildcard tests/bench/*.c)))
@@ -188,10 +169,8 @@ $(BUILD)/bin/peer-loadgen: $(PEER_OBJ) $(BUILD)/libqueen.a
 $(BUILD)/bin/null-worker: $(BUILD)/tests/bench/null_worker.o $(BUILD)/libqueen.a
 	@mkdir -p $(@D)
 	$(call show,linking)$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $^ $(LDLIBS)
-.PHONY: bench-smoke bench
+.PHONY: bench
 bench-smoke: all $(BUILD)/bin/loadgen
-	node --test --test-reporter=spec $(wildcard tests/bench/*.test.mjs)
-	node tests/bench/smoke.mjs
 bench: all $(BUILD)/bin/loadgen $(BUILD)/bin/peer-loadgen $(BUILD)/bin/null-worker
 	node tests/bench/bench.mjs
 

@@ -54,7 +54,7 @@ test_packages=(
     systemd
     zstd
 )
-# Debian 13 has no such package; see tests/lint/lint.sh.
+# Debian 13 has no such package; see tests/lint/jobs.mjs.
 grep -qs '^13\b' /etc/debian_version || test_packages+=(php-codesniffer)
 failover_packages=(
     etcd-server

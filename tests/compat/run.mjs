@@ -4,8 +4,8 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { checkout, run } from '../lib/instance.mjs';
-import { runInLanes } from '../lib/lanes.mjs';
 import { extractRelease, RELEASES, skipWithout } from '../lib/release.mjs';
+import { runFiles } from '../pool/test_files.mjs';
 import { EXCEPTIONS } from './exceptions.mjs';
 
 const REPORTER = path.join(checkout, 'tests/compat/reporter.mjs');
@@ -72,7 +72,7 @@ async function runRelease(release, names) {
             fs.symlinkSync(path.join(checkout, folder), path.join(tree, folder));
         }
         const files = names.map((name) => path.join(tree, 'tests/e2e', `${name}.test.mjs`));
-        const notRun = await runInLanes(files, REPORTER, (result) => judgeFile(release, result));
+        const notRun = await runFiles(files, REPORTER, (result) => judgeFile(release, result));
         problems.push(...notRun.map((what) => `${release} did not run ${shortName(what)}`));
     } finally {
         fs.rmSync(tree, { recursive: true, force: true });

@@ -10,7 +10,9 @@ import { RELEASES } from '../lib/release.mjs';
 
 describe('checks', () => {
     const directory = fs.mkdtempSync(path.join(checkout, 'build', 'checks-'));
-    const lint = path.join(checkout, 'tests/lint/lint.sh');
+    const pool = path.join(checkout, 'tests/pool/run.mjs');
+    const lint = (files, env) => run(process.execPath, [pool, 'lint'],
+        { env: { ...process.env, QUEEN_LINT_FILES: files.join(' '), QUEEN_LINT_STAMPS: directory, QUEEN_TEST_LOGS: directory, ...env } });
     after(() => fs.rmSync(directory, { recursive: true }));
 
     function write(name, text) {
@@ -30,16 +32,41 @@ describe('checks', () => {
         ['loose.php', '<?php\n\necho 1;\n', /RequireStrictTypes/, withoutPhpcs],
         ['untyped.php', '<?php\n\nfunction f($x)\n{\n}\n\nclass C\n{\n    public $y;\n}\n', /Declared\.Return[^]*Declared\.Parameter[^]*Declared\.Property/, withoutPhpcs],
     ]) {
-        it(`lint refuses ${name}`, { skip }, () => assert.rejects(run(lint, [write(name, text)]), finding));
+        it(`lint refuses ${name}`, { skip }, () => assert.rejects(lint([write(name, text)]), finding));
     }
 
     it('lint refuses an untyped example', () => {
         write('untyped.mjs', 'export const twice = (n) => 2 * n;\n');
         const project = { extends: path.join(checkout, 'docs/examples/tsconfig.json'), files: ['untyped.mjs'] };
-        return assert.rejects(run(lint, [write('tsconfig.json', JSON.stringify(project))]), /TS7006/);
+        return assert.rejects(lint([write('tsconfig.json', JSON.stringify(project))]), /TS7006/);
     });
 
-    it('lint fails without a linter', () => assert.rejects(run(lint, [], { env: { PATH: directory } }), /clang-format is not installed/));
+    const project = JSON.stringify({ compilerOptions: { checkJs: true, strict: true, lib: ['es5'], types: [], skipLibCheck: true } });
+    for (const [change, files, changed, finding] of [
+        ['the file', { 'a.py': 'print(1)\n' }, { 'a.py': 'print(missing)\n' }, /F821/],
+        ['a header that a header includes', { 'a.c': '#include "a.h"\nint f(void)\n{\n    return 1 / N;\n}\n', 'a.h': '#include "b.h"\n', 'b.h': '#define N 1\n' },
+            { 'b.h': '#define N 0\n' }, /DivideZero/],
+        ['the configuration', { 'a.h': 'int x, y;\n' }, { '.clang-format': 'ColumnLimit: 7\n' }, /clang-format-violations/],
+        ['a sourced script', { 'a.sh': '#!/bin/sh\n# shellcheck source-path=SCRIPTDIR\n. ./b.sh\necho "$word"\n', 'b.sh': 'word=1\n' }, { 'b.sh': ':\n' }, /SC2154/],
+        ['the files of a project', { 'tsconfig.json': project, 'a.js': 'export const a = 1;\n' }, { 'b.js': 'export const b = (n) => n;\n' }, /TS7006/],
+    ]) {
+        it(`lint checks a file again only after a change of ${change}, and then until it passes`, async () => {
+            const folder = path.basename(fs.mkdtempSync(path.join(directory, 'stamps-')));
+            const writeAll = (texts) => Object.entries(texts).map(([name, text]) => write(`${folder}/${name}`, text));
+            const [file] = writeAll(files);
+            assert.match(await lint([file]), /^jobs: [12] passed/m);
+            assert.match(await lint([file]), /^jobs: 0 passed/m);
+            writeAll(changed);
+            await assert.rejects(lint([file]), finding);
+            await assert.rejects(lint([file]), finding);
+        });
+    }
+
+    it('lint fails without a linter', async () => {
+        const PATH = fs.mkdtempSync(path.join(directory, 'path-'));
+        await run('sh', ['-c', 'for name in make pg_config sh; do ln -s "$(command -v $name)" "$0"; done', PATH]);
+        await assert.rejects(lint([write('any.h', '')], { PATH }), /clang-format is not installed/);
+    });
 
     for (const [source, cause, makeHistory] of [
         ['a source archive', 'this is not a git clone', ':'],
@@ -48,16 +75,17 @@ describe('checks', () => {
         it(`in ${source}, the tests of old releases say why they are skipped, and CI fails`, async (t) => {
             const tree = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-source-'));
             t.after(() => fs.rmSync(tree, { recursive: true }));
-            for (const part of ['.ci', 'deploy/run-tests.sh', 'tests/lib', 'tests/compat', 'tests/e2e/system']) {
+            for (const part of ['.ci', 'tests/lib', 'tests/lint', 'tests/pool', 'tests/compat', 'tests/e2e/system']) {
                 fs.cpSync(path.join(checkout, part), path.join(tree, part), { recursive: true });
             }
-            fs.writeFileSync(path.join(tree, 'Makefile'),
-                'test: ; deploy/run-tests.sh upgrade\nupgrade: ; node --test tests/e2e/system/upgrade.test.mjs\n');
+            // The tree has no programs from which the pool could make a cluster.
+            fs.writeFileSync(path.join(tree, 'upgrade.mjs'), "import './tests/e2e/system/upgrade.test.mjs';\n");
+            fs.writeFileSync(path.join(tree, 'Makefile'), 'test: ; node tests/pool/run.mjs upgrade.mjs\n');
             const inTree = (command) => run('sh', ['-c', command], { cwd: tree, env: { PATH: process.env.PATH } });
             await inTree(makeHistory);
-            assert.match(await inTree('make -s test'), new RegExp(`upgrade +passed .*\\n(skipped: the upgrade test needs commit \\w+, but ${cause}.*\\n){${RELEASES.length}}$`));
+            assert.match(await inTree('make -s test'), new RegExp(`jobs: 1 passed, 0 failed.*\\n(skipped: the upgrade test needs commit \\w+, but ${cause}.*\\n){${RELEASES.length}}$`));
             assert.match(await inTree('node tests/compat/run.mjs'), new RegExp(`^skipped: .* but ${cause}`));
-            await assert.rejects(inTree('.ci/run'), new RegExp(`${cause}[^]*upgrade +FAILED`));
+            await assert.rejects(inTree('.ci/run'), new RegExp(`FAILED: .*upgrade[^]*${cause}`));
         });
     }
 

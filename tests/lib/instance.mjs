@@ -4,7 +4,7 @@
 //   instance.url, .runDir, .port, .env, await instance.psql('select 1'), instance.pids().worker, await instance.stop()
 //
 // startInstance({ shared: true }) returns the instance that QUEEN_TEST_URL and QUEEN_TEST_RUN_DIR name
-// (lib/run_files.mjs starts one for each lane), else one of its own.
+// (the pool of tests/pool/ lends one), else one of its own.
 import { execFile } from 'node:child_process';
 import dgram from 'node:dgram';
 import fs from 'node:fs';
@@ -176,7 +176,7 @@ export async function startInstance({ workers = 2, env = {}, port, shared = fals
     return instance;
 }
 
-/* QUEEN_TEST_EMPTY_CLUSTER is set in the lanes. An instance that may have another database or other programs starts from nothing. */
+/* QUEEN_TEST_EMPTY_CLUSTER is set by the pool. An instance that may have another database or other programs starts from nothing. */
 async function copyEmptyCluster({ env, runDir }) {
     if (!env.QUEEN_TEST_EMPTY_CLUSTER || env.QUEEN_RUN_DIR !== runDir) return;
     if (Object.keys(env).some((name) => /DATABASE_URL|^QUEEN_(CONFIG|BUILD_DIR)$/.test(name))) return;

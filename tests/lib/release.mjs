@@ -8,10 +8,13 @@ import { checkout, run } from './instance.mjs';
 /* Oldest first. */
 export const RELEASES = ['14fe627', 'f596b3d', '6ce9280'];
 
+const git = (...args) => spawnSync('git', ['-C', checkout, ...args], { encoding: 'utf8' });
+
+export const hasCommit = (commit) => git('cat-file', '-e', `${commit}^{commit}`).status === 0;
+
 /* For a test's `skip`: why the release is not available, or false. With QUEEN_TEST_RELEASES_REQUIRED=1 it throws instead.
  * The reason is also appended to the file QUEEN_TEST_SKIPPED, which ends the output of make test. */
 export function skipWithout(commit, what) {
-    const git = (...args) => spawnSync('git', ['-C', checkout, ...args], { encoding: 'utf8' });
     const found = git('cat-file', '-e', `${commit}^{commit}`);
     if (found.status === 0) return false;
     let cause = `git cannot read it: ${found.error?.message ?? found.stderr.trim()}`;

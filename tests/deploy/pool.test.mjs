@@ -1,0 +1,74 @@
+// The pool that runs the tests: what it prints, and that it leaves nothing running.
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { text } from 'node:stream/consumers';
+import { after, describe, it } from 'node:test';
+import { checkout } from '../lib/instance.mjs';
+import { until } from '../lib/wait.mjs';
+
+describe('the pool of jobs', () => {
+    const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-pool-'));
+    after(() => fs.rmSync(directory, { recursive: true }));
+
+    function testFile(name, body) {
+        const file = path.join(directory, `${name}.test.mjs`);
+        fs.writeFileSync(file, `import assert from 'node:assert/strict'; import { before, describe, it } from 'node:test';\n${body}\n`);
+        return file;
+    }
+
+    function startPool(files, env) {
+        const child = spawn(process.execPath, [path.join(checkout, 'tests/pool/run.mjs'), ...files],
+            { env: { ...process.env, V: '', QUEEN_TEST_LOGS: directory, ...env }, stdio: ['ignore', 'pipe', 'inherit'] });
+        return { child, ended: Promise.all([once(child, 'exit'), text(child.stdout)]).then(([[code], output]) => ({ code, output })) };
+    }
+
+    /* A file that starts a daemon in a session of its own, freezes it and then does `rest`. */
+    function withDaemon(name, rest) {
+        const pidFile = path.join(directory, `${name}.pid`);
+        const script = `setsid sleep 600 >/dev/null 2>&1 & kill -STOP $!; echo $! >${pidFile}.new; mv ${pidFile}.new ${pidFile}`;
+        const file = testFile(name, `(await import('node:child_process')).execSync('${script}'); ${rest}`);
+        return { file, started: () => fs.existsSync(pidFile), isGone: () => !fs.existsSync(`/proc/${Number(fs.readFileSync(pidFile, 'utf8'))}`) };
+    }
+    const FOREVER = 'setInterval(() => {}, 1000);';
+
+    it('ends its output with the name, location and message of each failure, and prints nothing of what passes', async () => {
+        const { code, output } = await startPool([
+            testFile('wrong', "it('adds up', () => assert.equal(1 + 1, 3)); it('is long', () => assert.fail('line\\n'.repeat(500)));"),
+            testFile('hook', "describe('set up', () => { before(() => { throw new Error('no server'); }); it('never runs', () => {}); });"),
+            testFile('crash', "throw new Error('cannot load');"),
+            testFile('right', "it('is quiet', () => console.log('noise'));"),
+        ]).ended;
+        assert.equal(code, 1);
+        const end = output.slice(output.lastIndexOf('=====\n'));
+        assert.ok(end.split('\n').length < 40, end);
+        for (const expected of [/adds up \(.*wrong\.test\.mjs:2\)\n.*\n +2 !== 3/, /no server/, /cannot load/, /^jobs: 1 passed, 3 failed.*\n$/m]) assert.match(end, expected);
+        assert.doesNotMatch(output, /noise|is quiet/);
+    });
+
+    it('ends what a passing job has left running', async () => {
+        const daemon = withDaemon('leaves', '');
+        assert.equal((await startPool([daemon.file]).ended).code, 0);
+        assert.ok(daemon.isGone());
+    });
+
+    it('ends a job that hangs, and fails', async () => {
+        const { code, output } = await startPool([testFile('hangs', FOREVER)], { QUEEN_TEST_JOB_SECONDS: '0.5' }).ended;
+        assert.equal(code, 1);
+        assert.match(output, /HUNG, ended: .*hangs\.test\.mjs/);
+    });
+
+    for (const signal of ['SIGINT', 'SIGKILL']) {
+        it(`leaves nothing running after ${signal}`, async () => {
+            const daemon = withDaemon(signal, FOREVER);
+            const { child, ended } = startPool([daemon.file], { TMPDIR: directory });
+            await until(daemon.started, 'the daemon starts');
+            child.kill(signal);
+            assert.notEqual((await ended).code, 0);
+            await until(daemon.isGone, 'the daemon ends');
+        });
+    }
+});

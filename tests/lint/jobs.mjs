@@ -1,0 +1,138 @@
+// The linters as jobs of the pool, for the files that have no current stamp. lint.mk supplies the C flags.
+// A missing linter is a failure, except phpcs on Debian 13, which has no package of it.
+import fs from 'node:fs';
+import path from 'node:path';
+import { configurationsAbove, filesBelow, projectFiles, withHeaders, withSourcedScripts } from './inputs.mjs';
+import { Stamp } from './stamps.mjs';
+
+/**
+ * @typedef {object} Linter
+ * @property {string} program
+ * @property {(file: string) => boolean} checks
+ * @property {(files: string[]) => string[]} options with the files
+ * @property {(file: string) => string[]} inputs
+ * @property {boolean} [singly] whether each file gets a job of its own
+ */
+
+const FOLDERS = ['.ci', 'app', 'deploy', 'docs', 'nginx', 'sql', 'tests'];
+const EXEMPT = 'tests/lint/exempt.txt';
+const NPM_PACKAGES = 'tests/package-lock.json';
+const ESLINT_CONFIG = 'tests/lint/eslint.config.mjs';
+const PHPCS_CONFIG = 'tests/lint/phpcs.xml';
+const C_FLAGS = process.env.QUEEN_LINT_CPPFLAGS?.match(/\S+/g) ?? [];
+const INCLUDE_FOLDERS = C_FLAGS.filter((flag) => flag.startsWith('-I')).map((flag) => flag.slice(2));
+
+/** @type {(pattern: RegExp) => (file: string) => boolean} */
+const named = (pattern) => (file) => pattern.test(file);
+/** @type {(file: string) => boolean} */
+const isShellScript = (file) => /\.(ba)?sh$/.test(file) || /^#!.*\b(ba)?sh\b/.test(fs.readFileSync(file, 'latin1'));
+
+/**
+ * @param {Set<string>} exempt
+ * @returns {Linter[]}
+ */
+function linters(exempt) {
+    /** @type {(file: string) => string} */
+    const headerFilter = (file) => withHeaders(file, INCLUDE_FOLDERS)
+        .filter((name) => name.endsWith('.h') && !exempt.has(name) && FOLDERS.includes(name.split('/')[0])).join('|') || '^';
+    return [{
+        program: 'clang-format',
+        checks: named(/\.[ch]$/),
+        options: (files) => ['--dry-run', '-Werror', ...files],
+        inputs: (file) => [file, ...configurationsAbove(file, '.clang-format')],
+    }, {
+        program: 'shellcheck',
+        checks: isShellScript,
+        options: (files) => ['-x', '--format=gcc', ...files],
+        inputs: (file) => [...withSourcedScripts(file), ...configurationsAbove(file, '.shellcheckrc')],
+    }, {
+        program: 'eslint',
+        checks: named(/\.m?js$/),
+        options: (files) => ['--config', ESLINT_CONFIG, '--max-warnings', '0', ...files],
+        inputs: (file) => [file, ESLINT_CONFIG, NPM_PACKAGES],
+    }, {
+        program: 'tsc',
+        checks: named(/\/tsconfig\.json$/),
+        options: ([file]) => ['--noEmit', '-p', file],
+        inputs: (file) => [...projectFiles(file), NPM_PACKAGES],
+        singly: true,
+    }, {
+        program: 'flake8',
+        checks: named(/\.py$/),
+        options: (files) => ['--isolated', '--max-line-length', '140', ...files],
+        inputs: (file) => [file],
+    }, {
+        program: 'php',
+        checks: named(/\.php$/),
+        options: ([file]) => ['-n', '-l', file],
+        inputs: (file) => [file],
+        singly: true,
+    }, {
+        program: 'phpcs',
+        checks: named(/\.php$/),
+        options: (files) => ['-q', '-s', '--report=emacs', `--standard=${PHPCS_CONFIG}`, ...files],
+        inputs: (file) => [file, PHPCS_CONFIG, ...filesBelow('tests/lint/Queen')],
+    }, {
+        program: 'clang-tidy',
+        checks: named(/\.c$/),
+        options: ([file]) => ['--quiet', `--header-filter=(${headerFilter(file)})$`, file, '--', '-std=c17', ...C_FLAGS],
+        inputs: (file) => [...withHeaders(file, INCLUDE_FOLDERS), ...configurationsAbove(file, '.clang-tidy')],
+        singly: true,
+    }];
+}
+
+/** @type {(program: string) => string | undefined} */
+const findProgram = (program) => ['tests/node_modules/.bin', ...String(process.env.PATH).split(':')].map((folder) => path.join(folder, program)).find(fs.existsSync);
+
+/**
+ * @param {string} name
+ * @param {string} reason
+ * @returns {import('../pool/pool.mjs').Job}
+ */
+const failing = (name, reason) => ({ name, suite: 'lint', background: true, command: ['sh', '-c', 'echo "$0"; exit 1', reason] });
+
+/**
+ * @param {string} program
+ * @returns {import('../pool/pool.mjs').Job[]}
+ */
+function withoutProgram(program) {
+    const isDebian13 = fs.existsSync('/etc/debian_version') && /^13\b/.test(fs.readFileSync('/etc/debian_version', 'utf8'));
+    if (program !== 'phpcs' || !isDebian13) return [failing(program, `${program} is not installed; make test installs it`)];
+    fs.appendFileSync(String(process.env.QUEEN_TEST_SKIPPED), 'skipped: the style check of the PHP files needs phpcs, which Debian 13 lacks\n');
+    return [];
+}
+
+/**
+ * A job that fails stamps none of its files.
+ * @param {Linter} linter
+ * @param {string[]} files
+ * @returns {import('../pool/pool.mjs').Job[]}
+ */
+function jobsOf({ program, checks, options, inputs, singly }, files) {
+    const executable = findProgram(program);
+    if (!executable) return withoutProgram(program);
+    const { size, mtimeMs } = fs.statSync(executable);
+    const due = files.filter(checks).map((file) => ({ file, stamp: new Stamp(`${program} ${file}`, [size, mtimeMs, options([file])], inputs(file)) }))
+        .filter(({ stamp }) => !stamp.isCurrent());
+    return (singly ? due.map((each) => [each]) : [due]).filter((batch) => batch.length > 0).map((batch) => ({
+        name: singly ? `${program} ${batch[0].file}` : program,
+        suite: 'lint',
+        background: true,
+        command: [executable, ...options(batch.map(({ file }) => file))],
+        passed: () => batch.forEach(({ stamp }) => stamp.write()),
+    }));
+}
+
+/**
+ * @param {string[]} [files] by default, all that are not exempt
+ * @returns {import('../pool/pool.mjs').Job[]}
+ */
+export function lintJobs(files) {
+    const exempt = new Set(fs.readFileSync(EXEMPT, 'utf8').split('\n').filter((line) => /^[^#]/.test(line)));
+    const gone = files ? [] : [...exempt].filter((file) => !fs.existsSync(file));
+    const chosen = files ?? FOLDERS.flatMap(filesBelow).filter((file) => !exempt.has(file));
+    return [
+        ...(gone.length > 0 ? [failing(EXEMPT, `it lists files that do not exist: ${gone.join(' ')}`)] : []),
+        ...linters(exempt).flatMap((linter) => jobsOf(linter, chosen)),
+    ];
+}

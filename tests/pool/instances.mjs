@@ -1,0 +1,38 @@
+// What the pool provides to test files: a migrated cluster to copy, and running instances with default settings.
+import fs from 'node:fs';
+import { makeEmptyCluster } from '../lib/empty_cluster.mjs';
+import { startInstance } from '../lib/instance.mjs';
+
+export class Instances {
+    /** @type {Promise<string> | undefined} */
+    #emptyCluster;
+    /** @type {import('../lib/instance.mjs').Instance[]} */
+    #idle = [];
+
+    /**
+     * Calls `action` with the environment for a test file. A shared instance serves one file at a time,
+     * and none after a file that failed, which may have left it damaged.
+     * @template {{code: number | null}} T
+     * @param {boolean} shared whether the file asks for a shared instance
+     * @param {(env: NodeJS.ProcessEnv) => Promise<T>} action
+     * @returns {Promise<T>}
+     */
+    async lend(shared, action) {
+        const env = { QUEEN_TEST_EMPTY_CLUSTER: await (this.#emptyCluster ??= makeEmptyCluster()) };
+        if (!shared) return action(env);
+        const instance = this.#idle.pop() ?? await startInstance({ env });
+        let outcome;
+        try {
+            outcome = await action({ ...env, QUEEN_TEST_URL: instance.url, QUEEN_TEST_RUN_DIR: instance.runDir });
+            return outcome;
+        } finally {
+            if (outcome?.code === 0) this.#idle.push(instance);
+            else await instance.stop();
+        }
+    }
+
+    async close() {
+        await Promise.all(this.#idle.map((instance) => instance.stop()));
+        await this.#emptyCluster?.then((directory) => fs.rmSync(directory, { recursive: true }), () => {});
+    }
+}

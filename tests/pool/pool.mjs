@@ -1,0 +1,132 @@
+// One pool for the jobs of all suites. Tests start longest first, as the CPU has time for them.
+// Builds and linters run beside them, in the given order and at low priority.
+import { execFileSync } from 'node:child_process';
+import { setMaxListeners } from 'node:events';
+import { Capacity, CORES, SAMPLE_MS } from './capacity.mjs';
+import { buildContain, runCommand } from './command.mjs';
+import { expectedSeconds } from './durations.mjs';
+import { Instances } from './instances.mjs';
+
+/**
+ * @typedef {object} Job
+ * @property {string} name
+ * @property {string} suite
+ * @property {string[]} command
+ * @property {NodeJS.ProcessEnv} [env]
+ * @property {boolean} [background] it only computes, and no timeout can fail it
+ * @property {Job} [needs] a job that must have passed; the pool adds it
+ * @property {'shared' | 'own'} [instance] which kind of instance it uses
+ * @property {boolean} [showsOutput] also when it passes
+ * @property {() => void} [passed]
+ *
+ * @typedef {import('./command.mjs').Outcome & {job: Job}} Result
+ */
+
+const LIMIT_SECONDS = Number(process.env.QUEEN_TEST_JOB_SECONDS ?? 900);
+const BACKGROUND_LIMIT_SECONDS = 2 * LIMIT_SECONDS;
+
+function prepareEnvironment() {
+    // Debian's psql is a Perl script that takes longer than most statements.
+    process.env.PATH = `${execFileSync('pg_config', ['--bindir'], { encoding: 'utf8' }).trim()}:${process.env.PATH}`;
+    delete process.env.DATABASE_URL; // another application's; it would stop every first start
+    delete process.env.NODE_EXTRA_CA_CERTS; // doubles the time that Node.js takes to start, and tests stay on loopback
+    delete process.env.NODE_TEST_CONTEXT;
+}
+
+/**
+ * @param {string} why
+ * @returns {import('./command.mjs').Outcome}
+ */
+const notRun = (why) => ({ code: null, output: `did not run: ${why}`, hung: false, seconds: 0, cpuSeconds: 0 });
+
+class Pool {
+    #capacity = new Capacity();
+    #instances = new Instances();
+    #interruption = new AbortController();
+    /** @type {Map<Job, Promise<void>>} */
+    #running = new Map();
+    /** @type {Map<Job, boolean>} */
+    #passed = new Map();
+    #waiting;
+    #hasTests;
+    #finished;
+
+    /**
+     * @param {Job[]} jobs
+     * @param {(result: Result) => void} finished
+     */
+    constructor(jobs, finished) {
+        const all = [...new Set([...jobs.flatMap((job) => job.needs ?? []), ...jobs])];
+        const tests = all.filter((job) => !job.background).sort((a, b) => expectedSeconds(b.name) - expectedSeconds(a.name));
+        this.#waiting = new Set([...all.filter((job) => job.background), ...tests]);
+        this.#hasTests = tests.length > 0;
+        this.#finished = finished;
+        setMaxListeners(0, this.#interruption.signal);
+    }
+
+    /**
+     * @param {Job} job
+     * @returns {Promise<import('./command.mjs').Outcome>}
+     */
+    async #execute(job) {
+        if (job.needs && !this.#passed.get(job.needs)) return notRun(`${job.needs.name} failed`);
+        const run = (env = {}) => runCommand(job.command, {
+            env: { ...process.env, ...job.env, ...env },
+            lowPriority: Boolean(job.background) && this.#hasTests,
+            limitSeconds: job.background ? BACKGROUND_LIMIT_SECONDS : LIMIT_SECONDS,
+            signal: this.#interruption.signal,
+        });
+        return job.instance ? this.#instances.lend(job.instance === 'shared', run) : run();
+    }
+
+    /** @param {Job} job */
+    #start(job) {
+        this.#waiting.delete(job);
+        this.#running.set(job, this.#execute(job).catch((error) => notRun(error.message)).then((outcome) => {
+            this.#running.delete(job);
+            this.#passed.set(job, outcome.code === 0);
+            if (outcome.code === 0) job.passed?.();
+            if (!this.#interruption.signal.aborted) this.#finished({ ...outcome, job });
+        }));
+    }
+
+    #startWhatFits() {
+        for (const job of this.#waiting) {
+            if (job.needs && !this.#passed.has(job.needs)) continue;
+            const running = [...this.#running.keys()].filter((other) => !other.background === !job.background).length;
+            if (job.background ? running < CORES : this.#capacity.admits(running)) this.#start(job);
+            else if (!job.background) return;
+        }
+    }
+
+    /** @returns {Promise<boolean>} false if a signal ended it early */
+    async run() {
+        const interrupt = () => {
+            this.#waiting.clear();
+            this.#interruption.abort();
+        };
+        const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'];
+        for (const signal of signals) process.on(signal, interrupt);
+        const sampler = setInterval(() => this.#startWhatFits(), SAMPLE_MS / 4);
+        try {
+            for (this.#startWhatFits(); this.#running.size > 0; this.#startWhatFits()) await Promise.race(this.#running.values());
+        } finally {
+            clearInterval(sampler);
+            await this.#instances.close();
+            for (const signal of signals) process.off(signal, interrupt);
+        }
+        return !this.#interruption.signal.aborted;
+    }
+}
+
+/**
+ * Runs every job, whatever fails.
+ * @param {Job[]} jobs
+ * @param {(result: Result) => void} finished called after each job
+ * @returns {Promise<boolean>} false if a signal ended the run early
+ */
+export function runJobs(jobs, finished) {
+    prepareEnvironment();
+    buildContain();
+    return new Pool(jobs, finished).run();
+}

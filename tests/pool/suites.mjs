@@ -1,0 +1,61 @@
+// The jobs of each suite. Paths are relative to the checkout.
+import fs from 'node:fs';
+import path from 'node:path';
+import { lintJobs } from '../lint/jobs.mjs';
+import { CORES } from './capacity.mjs';
+import { testFileJob } from './test_files.mjs';
+
+/** @typedef {import('./pool.mjs').Job} Job */
+
+const MAIN_ROUTES = /\/(push|pop|ack_status|ack_fast_path|retry_dlq|transaction|kv|configure)\.test\.mjs$/;
+// Without --test, a file takes one process instead of two.
+const REPORTERS = ['spec', new URL('reporter.mjs', import.meta.url).href].flatMap((name) => [`--test-reporter=${name}`, '--test-reporter-destination=stdout']);
+
+/** @type {Job} */
+const OLD_RELEASES = { name: 'build the old releases', suite: 'build', background: true, command: [process.execPath, 'tests/pool/build_releases.mjs'] };
+
+/** @type {(folder: string, ending: string) => string[]} */
+const filesIn = (folder, ending) => fs.readdirSync(folder, { recursive: true }).map((name) => `${folder}/${name}`).filter((file) => file.endsWith(ending)).sort();
+/** @type {(file: string, pattern: RegExp) => boolean} */
+const mentions = (file, pattern) => pattern.test(fs.readFileSync(file, 'utf8'));
+/** @type {(folder: string) => string[]} */
+const testsIn = (folder) => filesIn(folder, '.test.mjs');
+/** @type {(file: string) => boolean} */
+const startsInstances = (file) => mentions(file, /startInstance|useFarHost/);
+
+/**
+ * @param {string[]} files
+ * @param {string} suite
+ * @returns {Job[]}
+ */
+export function nodeJobs(files, suite) {
+    return files.map((file) => ({ ...testFileJob(file, REPORTERS, suite), needs: mentions(file, /(import|build)Release\(/) ? OLD_RELEASES : undefined }));
+}
+
+/**
+ * @param {string} suite
+ * @param {string} directory of the build
+ * @param {string[]} variables for make
+ * @returns {Job[]}
+ */
+function unitJobs(suite, directory, ...variables) {
+    const command = ['make', '-s', `--jobs=${CORES}`, `BUILD=${directory}`, ...variables, 'unit-programs'];
+    const needs = { name: `build ${directory}/unit`, suite: 'build', background: true, command };
+    return filesIn('tests/unit', '_test.c').map((file) => `${directory}/unit/${path.basename(file, '.c')}`)
+        .map((program) => ({ name: program, suite, needs, command: [program] }));
+}
+
+/** @type {Record<string, (suite: string) => Job[]>} */
+export const SUITES = {
+    'unit': (suite) => unitJobs(suite, process.env.QUEEN_TEST_BUILD ?? 'build'),
+    'unit-sanitize': (suite) => unitJobs(suite, 'build-address-undefined', 'SANITIZE=address,undefined'),
+    'lint': () => lintJobs(process.env.QUEEN_LINT_FILES?.match(/\S+/g) ?? undefined),
+    'test-sql': (suite) => [{ name: 'tests/sql/run.sh', suite, command: ['tests/sql/run.sh'] }],
+    'test-main-routes': (suite) => nodeJobs(testsIn('tests/e2e').filter((file) => MAIN_ROUTES.test(file)), suite),
+    'test-e2e': (suite) => nodeJobs(testsIn('tests/e2e').filter((file) => !startsInstances(file)), suite),
+    'test-instances': (suite) => nodeJobs(testsIn('tests/e2e').filter(startsInstances), suite),
+    'test-dashboard': (suite) => nodeJobs(testsIn('tests/dashboard'), suite),
+    'test-deploy': (suite) => nodeJobs(testsIn('tests/deploy'), suite),
+    'test-chaos': (suite) => nodeJobs(testsIn('tests/chaos'), suite),
+    'bench-smoke': (suite) => [...nodeJobs(testsIn('tests/bench'), suite), { ...testFileJob('tests/bench/smoke.mjs', [], suite), showsOutput: true }],
+};

@@ -1,0 +1,36 @@
+// Files of Node.js tests as jobs.
+import fs from 'node:fs';
+import { runJobs } from './pool.mjs';
+
+/**
+ * A file that is not seen to ask for the shared instance starts one of its own.
+ * @param {string} file
+ * @param {string[]} options for Node.js
+ * @param {string} suite
+ * @returns {import('./pool.mjs').Job}
+ */
+export function testFileJob(file, options, suite) {
+    const source = fs.readFileSync(file, 'utf8');
+    return {
+        name: file.replace(/^.*\/tests\//, 'tests/'),
+        suite,
+        command: [process.execPath, ...options, file],
+        instance: /useQueen\(\)|shared: true/.test(source) ? 'shared' : /\/(queen|instance|measure)\.mjs'/.test(source) ? 'own' : undefined,
+    };
+}
+
+/**
+ * For a caller that judges the output itself.
+ * @param {string[]} files
+ * @param {string} reporter
+ * @param {(result: {file: string, code: number | null, output: string, seconds: number}) => void} finished
+ * @returns {Promise<string[]>} the files that a signal kept from running to their end
+ */
+export async function runFiles(files, reporter, finished) {
+    const left = new Map(files.map((file) => [testFileJob(file, ['--test', `--test-reporter=${reporter}`], 'files'), file]));
+    await runJobs([...left.keys()], ({ job, code, output, seconds }) => {
+        finished({ file: String(left.get(job)), code, output, seconds: Math.round(seconds) });
+        left.delete(job);
+    });
+    return [...left.values()];
+}
