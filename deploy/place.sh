@@ -18,13 +18,16 @@ die() {
 PATH=$PATH:/usr/sbin:/sbin
 export PATH
 
-AS_USER=()
-run_as() { # for root
+AS_USER=() PRODUCT_USER=''
+run_as() { # for root; false when there is no such user
+    local account group
+    [ "$1" != "$PRODUCT_USER" ] || return 0
+    account=$(getent passwd "$1") || return 1
     PRODUCT_USER=$1
-    # libpq looks there for certificates and passwords, and gives TLS up when it may not.
-    HOME=$(getent passwd "$PRODUCT_USER" | cut -d: -f6)
+    # libpq looks in HOME for certificates and passwords, and gives TLS up when it may not.
+    IFS=: read -r _ _ _ group _ HOME _ <<<"$account"
     export HOME
-    AS_USER=(setpriv "--reuid=$PRODUCT_USER" "--regid=$(id -gn "$PRODUCT_USER")" --init-groups --)
+    AS_USER=(setpriv "--reuid=$PRODUCT_USER" "--regid=$group" --init-groups --)
 }
 
 # user_name UID: the number itself for a user without an account, as containers have them.
@@ -33,13 +36,9 @@ user_name() {
 }
 
 # PostgreSQL refuses root, and nothing of the product needs it.
-if [ "$(id -u)" -ne 0 ]; then
-    PRODUCT_USER=$(user_name "$(id -u)")
-elif id queen >/dev/null 2>&1; then
-    run_as queen
-elif id postgres >/dev/null 2>&1; then
-    run_as postgres
-else
+if [ $EUID -ne 0 ]; then
+    PRODUCT_USER=$(user_name $EUID)
+elif ! run_as queen && ! run_as postgres; then
     die "neither a user 'queen' nor 'postgres' exists: run deploy/install-dependencies.sh first"
 fi
 
@@ -74,7 +73,7 @@ place_owner() {
     local uid
     uid=$(stat -c %u "$RUN")
     # Root does not trust a marker that the directory's owner may have put there.
-    [[ $(id -u) -eq 0 && $uid -ne 0 ]] || uid=$(stat -c %u "$RUN/$PLACE_MARKER")
+    [[ $EUID -eq 0 && $uid -ne 0 ]] || uid=$(stat -c %u "$RUN/$PLACE_MARKER")
     user_name "$uid"
 }
 
@@ -92,8 +91,8 @@ place_find() {
     [ -e "$RUN/$PLACE_MARKER" ] || return 1
     local owner
     owner=$(place_owner)
-    if [ "$(id -u)" -eq 0 ] && [ "$owner" != root ] && id "$owner" >/dev/null 2>&1; then
-        run_as "$owner" # root works on anybody's instance, as its user
+    if [ $EUID -eq 0 ] && [ "$owner" != root ]; then
+        run_as "$owner" || true # root works on anybody's instance, as its user
     fi
 }
 
@@ -105,8 +104,8 @@ place_fits() {
 
 place_claim() {
     local dir=$1
-    [[ ! -O $dir && $(id -u) -ne 0 ]] || chmod 0700 "$dir"
-    if [ "$(id -u)" -eq 0 ]; then
+    [[ ! -O $dir && $EUID -ne 0 ]] || chmod 0700 "$dir"
+    if [ $EUID -eq 0 ]; then
         chown "$PRODUCT_USER:" "$dir"
     fi
     as_user test -w "$dir" -a -x "$dir" 2>/dev/null || return 1
@@ -133,11 +132,11 @@ place_create() {
         return 0
     fi
     # The user cannot get there (a clone under /root), or the path is too long for a socket.
-    if [ "$(id -u)" -eq 0 ]; then
+    if [ $EUID -eq 0 ]; then
         chown root: "$dir"
     fi
     base=${XDG_STATE_HOME:-${HOME:-/nonexistent}/.local/state}/queen
-    [ "$(id -u)" -ne 0 ] || base=/var/lib/queen-instances
+    [ $EUID -ne 0 ] || base=/var/lib/queen-instances
     for base in "$base" /var/tmp; do
         (umask 022 && mkdir -p "$base" 2>/dev/null && [ -w "$base" ]) || continue
         RUN=$(realpath -- "$(mktemp -d "$base/queen.XXXXXX")")
@@ -160,11 +159,25 @@ log_end() {
 SEES_ALL_PROCESSES=$((0x$(awk '/^CapEff/ { print $2 }' /proc/self/status) >> 19 & 1))
 
 processes_of() {
-    local finder=(find)
+    local finder=(find) found pattern=$1 special
     [ "$SEES_ALL_PROCESSES" -eq 1 ] || finder=(as_user find)
-    # No path with a newline: anybody could make that look like another process's.
-    "${finder[@]}" /proc/[0-9]*/fd/2 -maxdepth 0 ! -lname $'*\n*' -printf '%h %l\n' 2>/dev/null |
-        PREFIX=$1 awk '{ split($1, part, "/"); if (index(substr($0, length($1) + 2), ENVIRON["PREFIX"]) == 1) print part[3] }' || true
+    for special in \\ '*' '?' '['; do pattern=${pattern//"$special"/"\\$special"}; done
+    found=$("${finder[@]}" /proc/[0-9]*/fd/2 -maxdepth 0 -lname "$pattern*" -printf '%h\n' 2>/dev/null) || true
+    [ -z "$found" ] || echo "${found//[!0-9$'\n']/}"
+}
+
+# is_among PID LINES
+is_among() {
+    [[ $'\n'$2$'\n' == *$'\n'"$1"$'\n'* ]]
+}
+
+# any_holds_stderr PID...: far cheaper than processes_of, which looks at every process of the machine.
+any_holds_stderr() {
+    local pid
+    for pid; do
+        [ ! -L "/proc/$pid/fd/2" ] || return 0
+    done
+    return 1
 }
 
 # start_component NAME SIGNAL COMMAND...: under a supervisor that survives this script. The caller
@@ -186,7 +199,7 @@ stop_begin() {
     [ -n "$pids" ] || return 0
     as_user touch "$RUN/pid/$name.stopping" || true
     supervisor=$(cat "$RUN/pid/$name.supervisor" 2>/dev/null || true)
-    if [ -n "$supervisor" ] && grep -qx "$supervisor" <<<"$pids"; then
+    if [ -n "$supervisor" ] && is_among "$supervisor" "$pids"; then
         kill -TERM "$supervisor" 2>/dev/null || true
     else
         # shellcheck disable=SC2086
@@ -204,6 +217,8 @@ stop_end() {
             until=$((SECONDS + 2))
         fi
         sleep 0.02
+        # shellcheck disable=SC2086
+        while [ $SECONDS -le $until ] && any_holds_stderr $pids; do sleep 0.05; done
     done
     as_user rm -f "$RUN/pid/$name.supervisor" "$RUN/pid/$name.pid"
 }

@@ -37,21 +37,23 @@ find_programs() {
     die "no PostgreSQL 14 or later found: run deploy/install-dependencies.sh, or set QUEEN_DATABASE_URL"
 }
 
-# resource NAME: its value by `queenctl resources`. Empty if it has no limit, or without the program.
-resource() {
+# What `queenctl resources` says: a line for each one that has a limit. Nothing without the program.
+resources() {
     local program=$here/queenctl
     [ -x "$program" ] || program=$RUN/bin/queenctl.program
-    as_user "$program" resources 2>/dev/null | sed -n "s/^$1 //p" || true
+    as_user "$program" resources 2>/dev/null || true
 }
 
 # Written at every start, so that a new version's settings reach an existing cluster.
 write_settings() {
-    local workers=${QUEEN_WORKERS:-2} per_worker memory_mb buffers_mb=256
-    memory_mb=$(resource memory_mb)
+    local workers=${QUEEN_WORKERS:-2} per_worker memory_mb='' cores=0 buffers_mb=256 name value
+    while read -r name value; do
+        case $name in memory_mb) memory_mb=$value ;; cores) cores=$value ;; esac
+    done <<<"$(resources)"
     [ -z "$memory_mb" ] || buffers_mb=$((memory_mb < 128 ? 16 : memory_mb < 2048 ? memory_mb / 8 : 256))
     per_worker=$((${QUEEN_PUSH_CONNECTIONS:-2} + ${QUEEN_POP_CONNECTIONS:-2} + ${QUEEN_ACK_CONNECTIONS:-2} + ${QUEEN_ADMIN_CONNECTIONS:-1} + ${QUEEN_KV_CONNECTIONS:-1} + ${QUEEN_TRANSACTION_CONNECTIONS:-2} + ${QUEEN_STREAMS_CONNECTIONS:-1} + ${QUEEN_REPORT_CONNECTIONS:-1}))
     # Room for `queenctl scale` up to one worker a core, and at least eight, as far as there are slots.
-    workers=$(printf '%s\n' "$workers" "$(resource cores)" 8 | sort -n | tail -n 1)
+    workers=$(printf '%s\n' "$workers" "$cores" 8 | sort -n | tail -n 1)
     workers=$(printf '%s\n' "$workers" "${QUEEN_WORKER_SLOTS:-64}" | sort -n | sed -n 1p)
     # Twice the workers' share: a restarted worker may connect before the old one's sessions ended.
     as_user tee "$pg/data/queen.conf" >/dev/null <<END
@@ -103,6 +105,11 @@ answers() {
     as_user "$bin/pg_isready" -q -h "$pg" -U queen -d postgres
 }
 
+# Looking for the socket costs less than asking.
+listens_and_answers() {
+    compgen -G "$pg/.s.PGSQL.*" >/dev/null && answers
+}
+
 prepare() {
     place_make "$1"
     pg=$RUN/postgres
@@ -140,7 +147,7 @@ start() {
 }
 
 await_database() {
-    within 60 answers || die "PostgreSQL does not answer; the end of $RUN/log/postgres.log: $(log_end postgres 5)"
+    within 60 listens_and_answers || die "PostgreSQL does not answer; the end of $RUN/log/postgres.log: $(log_end postgres 5)"
     if [ "$(as_user "$bin/psql" -X -h "$pg" -U queen -d postgres -Atc "select count(*) from pg_database where datname = 'queen'")" = 0 ]; then
         as_user "$bin/psql" -X -q -h "$pg" -U queen -d postgres -c 'create database queen'
     fi

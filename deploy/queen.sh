@@ -187,7 +187,7 @@ copy_programs() {
     as_user rm -f "$RUN/bin/queenctl"
     as_user tee "$RUN/bin/queenctl" >/dev/null <<END
 #!/bin/bash
-if [ "\$(id -u)" -eq 0 ]; then
+if [ \$EUID -eq 0 ]; then
     export HOME='${HOME:-}'
     exec setpriv --reuid=$PRODUCT_USER --regid=$(as_user id -g) --init-groups -- '$RUN/bin/queenctl' "\$@"
 fi
@@ -321,7 +321,7 @@ supervised() {
     grep -qF "host=$RUN/postgres" "$RUN/environment" 2>/dev/null && names+=' postgres'
     for name in $names; do
         [ ! -e "$RUN/pid/$name.stopping" ] && [ -s "$RUN/pid/$name.supervisor" ] &&
-            processes_of "$RUN/log/$name.log" | grep -qx "$(cat "$RUN/pid/$name.supervisor")" || return 1
+            is_among "$(cat "$RUN/pid/$name.supervisor")" "$(processes_of "$RUN/log/$name.log")" || return 1
     done
 }
 
