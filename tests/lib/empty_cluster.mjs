@@ -15,5 +15,7 @@ export async function makeEmptyCluster() {
         await cluster('stop');
     }
     for (const name of ['bin', 'log', 'pid']) fs.rmSync(path.join(runDir, name), { recursive: true });
+    // No test cuts the power, and without this one instance's writes would hold up the commits of all others.
+    fs.appendFileSync(path.join(runDir, 'postgres/data/postgresql.auto.conf'), 'fsync = off\n');
     return runDir;
 }

@@ -13,6 +13,8 @@ const REPORTERS = ['spec', new URL('reporter.mjs', import.meta.url).href].flatMa
 
 /** @type {Job} */
 const OLD_RELEASES = { name: 'build the old releases', suite: 'build', background: true, command: [process.execPath, 'tests/pool/build_releases.mjs'] };
+/** It gets no copied cluster, which would not wait for the disk. */
+const SMOKE_RUN = { name: 'tests/bench/smoke.mjs', command: [process.execPath, 'tests/bench/smoke.mjs'], showsOutput: true };
 
 /** @type {(folder: string, ending: string) => string[]} */
 const filesIn = (folder, ending) => fs.readdirSync(folder, { recursive: true }).map((name) => `${folder}/${name}`).filter((file) => file.endsWith(ending)).sort();
@@ -57,5 +59,5 @@ export const SUITES = {
     'test-dashboard': (suite) => nodeJobs(testsIn('tests/dashboard'), suite),
     'test-deploy': (suite) => nodeJobs(testsIn('tests/deploy'), suite),
     'test-chaos': (suite) => nodeJobs(testsIn('tests/chaos'), suite),
-    'bench-smoke': (suite) => [...nodeJobs(testsIn('tests/bench'), suite), { ...testFileJob('tests/bench/smoke.mjs', [], suite), showsOutput: true }],
+    'bench-smoke': (suite) => [...nodeJobs(testsIn('tests/bench'), suite), { ...SMOKE_RUN, suite }],
 };
