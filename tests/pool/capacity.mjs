@@ -1,10 +1,17 @@
 // Decides whether another test may start. Tests mostly wait, so more of them run than there are cores,
 // but only while the CPU has time to spare: on an overloaded machine their timeouts would fail them.
+import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
+import { checkout } from '../lib/instance.mjs';
 
-export const CORES = os.availableParallelism();
-const MOST_PER_CORE = 4;
+// queenctl also sees a container's CPU quota.
+const resources = spawnSync(`${checkout}/build/bin/queenctl`, ['resources'], { encoding: 'utf8', env: {} }).stdout;
+export const CORES = Number(/^cores (\d+)/m.exec(resources)?.[1] ?? os.availableParallelism());
+const MOST_FOR_MEMORY = 16;
+// With a part of the machine only, its idle time says little about that part.
+const MOST = Math.min((CORES < os.cpus().length ? 2 : 4) * CORES, MOST_FOR_MEMORY);
+const LEAST = Math.min(CORES + 1, MOST);
 const SPARE_CORES = 0.25;
 /** Long enough for a test to show what its start costs. */
 export const SAMPLE_MS = 700;
@@ -32,11 +39,11 @@ export class Capacity {
      */
     admits(running) {
         if (this.#fixed > 0) return running < this.#fixed;
-        if (running >= CORES && performance.now() - this.#since < SAMPLE_MS) return false;
+        if (running >= LEAST && performance.now() - this.#since < SAMPLE_MS) return false;
         const [before, now] = [this.#ticks, readTicks()];
         this.#ticks = now;
         this.#since = performance.now();
         const spareCores = CORES * (now.spare - before.spare) / (now.total - before.total);
-        return running < CORES || (running < MOST_PER_CORE * CORES && spareCores >= SPARE_CORES);
+        return running < LEAST || (running < MOST && spareCores >= SPARE_CORES);
     }
 }

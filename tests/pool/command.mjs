@@ -2,7 +2,6 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { checkout } from '../lib/instance.mjs';
 
@@ -15,7 +14,8 @@ import { checkout } from '../lib/instance.mjs';
  * @property {number} cpuSeconds with those of the servers that it started
  */
 
-const LOWEST = os.constants.priority.PRIORITY_LOW;
+/** A tenth of a test's share. With less, other work on the machine could keep a build from ever ending. */
+const NICE = 10;
 
 export function buildContain() {
     execFileSync('make', ['-s', '-f', 'tests/pool/pool.mk'], { cwd: checkout, env: { ...process.env, MAKEFLAGS: '' }, stdio: 'inherit' });
@@ -27,7 +27,7 @@ export function buildContain() {
  */
 function lowerSessionPriority(pid) {
     try {
-        fs.writeFileSync(`/proc/${pid}/autogroup`, String(LOWEST));
+        fs.writeFileSync(`/proc/${pid}/autogroup`, String(NICE));
     } catch {
         // no autogroups, or an ordinary user changed one a moment ago
     }
@@ -40,7 +40,7 @@ function lowerSessionPriority(pid) {
  */
 export async function runCommand(command, { env, lowPriority, limitSeconds, signal }) {
     const started = performance.now();
-    const child = spawn(path.join(checkout, 'build/contain'), [...(lowPriority ? ['nice', '-n', String(LOWEST)] : []), ...command],
+    const child = spawn(path.join(checkout, 'build/contain'), [...(lowPriority ? ['nice', '-n', String(NICE)] : []), ...command],
         { cwd: checkout, env, detached: true, stdio: ['ignore', 'pipe', 'pipe', 'pipe'] });
     if (lowPriority) lowerSessionPriority(child.pid);
     let output = '', usage = '', hung = false;

@@ -48,7 +48,6 @@ class Pool {
     /** @type {Map<Job, boolean>} */
     #passed = new Map();
     #waiting;
-    #hasTests;
     #finished;
 
     /**
@@ -59,9 +58,16 @@ class Pool {
         const all = [...new Set([...jobs.flatMap((job) => job.needs ?? []), ...jobs])];
         const tests = all.filter((job) => !job.background).sort((a, b) => expectedSeconds(b.name) - expectedSeconds(a.name));
         this.#waiting = new Set([...all.filter((job) => job.background), ...tests]);
-        this.#hasTests = tests.length > 0;
         this.#finished = finished;
         setMaxListeners(0, this.#interruption.signal);
+    }
+
+    /**
+     * @param {Job} job
+     * @returns {boolean}
+     */
+    #isReady(job) {
+        return !job.needs || this.#passed.has(job.needs);
     }
 
     /**
@@ -72,7 +78,7 @@ class Pool {
         if (job.needs && !this.#passed.get(job.needs)) return notRun(`${job.needs.name} failed`);
         const run = (env = {}) => runCommand(job.command, {
             env: { ...process.env, ...job.env, ...env },
-            lowPriority: Boolean(job.background) && this.#hasTests,
+            lowPriority: Boolean(job.background) && [...this.#running.keys(), ...this.#waiting].some((other) => !other.background && this.#isReady(other)),
             limitSeconds: job.background ? BACKGROUND_LIMIT_SECONDS : LIMIT_SECONDS,
             signal: this.#interruption.signal,
         });
@@ -92,7 +98,7 @@ class Pool {
 
     #startWhatFits() {
         for (const job of this.#waiting) {
-            if (job.needs && !this.#passed.has(job.needs)) continue;
+            if (!this.#isReady(job)) continue;
             const running = [...this.#running.keys()].filter((other) => !other.background === !job.background).length;
             if (job.background ? running < CORES : this.#capacity.admits(running)) this.#start(job);
             else if (!job.background) return;

@@ -15,7 +15,7 @@ export function testFileJob(file, options, suite) {
         name: file.replace(/^.*\/tests\//, 'tests/'),
         suite,
         command: [process.execPath, ...options, file],
-        instance: /useQueen\(\)|shared: true/.test(source) ? 'shared' : /\/(queen|instance|measure)\.mjs'/.test(source) ? 'own' : undefined,
+        instance: /useQueen\(\)|shared: true/.test(source) ? 'shared' : /useQueen|startInstance/.test(source) ? 'own' : undefined,
     };
 }
 
