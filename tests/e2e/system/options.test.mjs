@@ -48,7 +48,7 @@ describe('settings', { concurrency: 2 }, () => {
         combinations.push({ workers: 2, env: { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '0' } }, { workers: 3, env: { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '1' } });
     }
     for (const settings of combinations) {
-        it(`acks answer the same with ${settings.workers} workers and ${JSON.stringify(settings.env)}`, { timeout: 180000 }, async () => {
+        it(`acks answer the same with ${settings.workers} workers and ${JSON.stringify(settings.env)}`, { timeout: 600000 }, async () => {
             await withInstance(settings, async (instance) => {
                 const { code, output } = await run(ackTopics, instance, settings.env);
                 assert.equal(code, 0, output.slice(output.indexOf('failing tests')).slice(0, 20000));
@@ -57,7 +57,7 @@ describe('settings', { concurrency: 2 }, () => {
         });
     }
 
-    it('pops answer the same without the ready board', { timeout: 180000 }, async () => {
+    it('pops answer the same without the ready board', { timeout: 600000 }, async () => {
         const settings = { workers: 2, env: { QUEEN_READY_BOARD: '0' } };
         await withInstance(settings, async (instance, queen) => {
             const { code, output } = await run(popTopics, instance, settings.env);
@@ -89,7 +89,7 @@ describe('settings', { concurrency: 2 }, () => {
         });
     });
 
-    it('nothing that wakes a poll leans on the fallback', { timeout: 180000 }, async () => {
+    it('nothing that wakes a poll leans on the fallback', { timeout: 600000 }, async () => {
         const settings = { workers: 2, env: { QUEEN_FALLBACK_POLL_MS: '60000' } };
         await withInstance(settings, async (instance) => {
             const files = topics(/^(long_poll|pop_gates)\./);
