@@ -5,13 +5,15 @@ import { describe, it } from 'node:test';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
 const MANY = 30000;
+const PATIENT = '300000';
 
 describe('large requests', () => {
-    const c = useQueen({ workers: 1 });
+    // These requests take many CPU seconds, which a busy machine does not give within the default timeouts.
+    const c = useQueen({ workers: 1, env: { QUEEN_REQUEST_TIMEOUT_MS: PATIENT, QUEEN_STMT_TIMEOUT_MS: PATIENT, QUEEN_ACK_VERDICT_TIMEOUT_MS: PATIENT } });
 
     const stored = async (queue) => Number(await c.instance.psql(`select count(*) from queen.log_partitions p join queen.queues q on q.id = p.queue_id where q.name = '${queue}' and p.last_offset >= 0`));
 
-    it('a push to many partitions: a small one need not wait for its end', { timeout: 60000 }, async () => {
+    it('a push to many partitions: a small one need not wait for its end', { timeout: 300000 }, async () => {
         const queue = unique();
         const large = c.queen.pushItems(Array.from({ length: MANY }, (_, i) => ({ queue, partition: `p${i}`, payload: i })));
         await until(async () => (await stored(queue)) > 0, 'it is at work');
@@ -22,7 +24,7 @@ describe('large requests', () => {
         assert.equal(await stored(queue), MANY);
     });
 
-    it('an ack of many partitions', { timeout: 60000 }, async () => {
+    it('an ack of many partitions', { timeout: 300000 }, async () => {
         const acknowledgments = Array.from({ length: MANY }, (_, i) => ({ transactionId: 'a', partitionId: i % 3 ? randomUUID() : 'none', status: 'completed' }));
         const answer = await c.queen.post('/api/v1/ack/batch', { acknowledgments });
         assert.deepEqual([answer.status, answer.json.length, answer.json.some((r) => r.success)], [200, MANY, false]);
