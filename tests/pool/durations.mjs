@@ -3,7 +3,7 @@ import fs from 'node:fs';
 
 const SHORT_SECONDS = 3;
 const known = new Map(fs.readFileSync(new URL('durations.txt', import.meta.url), 'utf8').trim().split('\n').map((line) => {
-    const [seconds, , ...name] = line.trim().split(/ +/);
+    const [seconds, ...name] = line.trim().split(/ +/);
     return [name.join(' '), Number(seconds)];
 }));
 
@@ -15,9 +15,9 @@ export const expectedSeconds = (name) => known.get(name) ?? SHORT_SECONDS;
 
 /**
  * @param {import('./pool.mjs').Result[]} results
- * @returns {string} a new durations.txt: seconds, CPU seconds and name of each test that is not short
+ * @returns {string} a new durations.txt: seconds and name of each test that is not short
  */
 export function formatDurations(results) {
     return results.filter(({ job, seconds }) => !job.background && seconds > SHORT_SECONDS).sort((a, b) => b.seconds - a.seconds)
-        .map(({ job, seconds, cpuSeconds }) => `${seconds.toFixed().padStart(4)} ${cpuSeconds.toFixed().padStart(4)} ${job.name}\n`).join('');
+        .map(({ job, seconds }) => `${seconds.toFixed().padStart(4)} ${job.name}\n`).join('');
 }
