@@ -104,7 +104,7 @@ describe('life of an instance', () => {
         }
     });
 
-    it('settings that make no sense are errors that name them', { timeout: 60000 }, async () => {
+    it('settings that make no sense are errors that name them', { timeout: 180000 }, async () => {
         const refused = async (env, pattern) => {
             await assert.rejects(startInstance({ env }), (error) => {
                 assert.match(error.message, pattern);

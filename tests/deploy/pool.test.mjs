@@ -9,6 +9,7 @@ import { text } from 'node:stream/consumers';
 import { after, describe, it } from 'node:test';
 import { checkout } from '../lib/instance.mjs';
 import { until } from '../lib/wait.mjs';
+import { Capacity, CORES, SAMPLE_MS } from '../pool/capacity.mjs';
 
 describe('the pool of jobs', () => {
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-pool-'));
@@ -29,8 +30,13 @@ describe('the pool of jobs', () => {
     /* A file that starts a daemon in a session of its own, freezes it and then does `rest`. */
     function withDaemon(name, rest) {
         const pidFile = path.join(directory, `${name}.pid`);
-        const script = `setsid sleep 600 >/dev/null 2>&1 & kill -STOP $!; echo $! >${pidFile}.new; mv ${pidFile}.new ${pidFile}`;
-        const file = testFile(name, `(await import('node:child_process')).execSync('${script}'); ${rest}`);
+        const file = testFile(name, `import { spawn } from 'node:child_process'; import fs from 'node:fs';
+            const daemon = spawn('sleep', ['600'], { detached: true, stdio: 'ignore' });
+            daemon.unref();
+            daemon.kill('SIGSTOP');
+            fs.writeFileSync('${pidFile}.new', String(daemon.pid));
+            fs.renameSync('${pidFile}.new', '${pidFile}');
+            ${rest}`);
         return { file, started: () => fs.existsSync(pidFile), isGone: () => !fs.existsSync(`/proc/${Number(fs.readFileSync(pidFile, 'utf8'))}`) };
     }
     const FOREVER = 'setInterval(() => {}, 1000);';
@@ -47,6 +53,21 @@ describe('the pool of jobs', () => {
         assert.ok(end.split('\n').length < 40, end);
         for (const expected of [/adds up \(.*wrong\.test\.mjs:2\)\n.*\n +2 !== 3/, /no server/, /cannot load/, /^jobs: 1 passed, 3 failed.*\n$/m]) assert.match(end, expected);
         assert.doesNotMatch(output, /noise|is quiet/);
+    });
+
+    it('starts further tests only while the CPU has time to spare, one for each sample and up to a limit', { skip: (CORES < 2 || CORES > 8) && 'the limits meet' }, (t) => {
+        let busy = 0, idle = 0, now = 0;
+        for (const name of ['QUEEN_TEST_JOBS', 'QUEEN_TEST_LANES']) delete process.env[name];
+        t.mock.method(fs, 'readFileSync', () => `cpu  ${busy} 0 0 ${idle} 0 0 0 0\ncpu0\n`);
+        t.mock.method(performance, 'now', () => now);
+        const capacity = new Capacity();
+        const admitsAfter = (idlePercent, running) => {
+            [busy, idle, now] = [busy + 100 - idlePercent, idle + idlePercent, now + SAMPLE_MS];
+            return capacity.admits(running);
+        };
+        assert.deepEqual([admitsAfter(0, CORES), admitsAfter(1, CORES + 1), admitsAfter(50, CORES + 1)], [true, false, true]);
+        assert.equal(capacity.admits(CORES + 1), false);
+        assert.equal(admitsAfter(100, 4 * CORES), false);
     });
 
     it('ends what a passing job has left running', async () => {
