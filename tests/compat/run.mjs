@@ -5,8 +5,8 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { checkout, run } from '../lib/instance.mjs';
-import { runInLanes } from '../lib/lanes.mjs';
 import { extractRelease, RELEASES, skipWithout } from '../lib/release.mjs';
+import { runFiles } from '../pool/test_files.mjs';
 import { EXCEPTIONS } from './exceptions.mjs';
 import { judge, shortName } from './verdict.mjs';
 
@@ -34,7 +34,7 @@ async function judgeFiles(release, files) {
         const outcome = verdict.problems.length === 0 ? 'passed' : 'FAILED';
         console.log([`== ${release} ${shortName(result.file)}: ${outcome} after ${result.seconds} s`, ...verdict.problems].join('\n'));
     };
-    const notRun = await runInLanes(files, REPORTER, finished);
+    const notRun = await runFiles(files, REPORTER, finished);
     problems.push(...notRun.map((what) => `${release} did not run ${shortName(what)}`));
     return { verdicts, complete: notRun.length === 0 };
 }
