@@ -215,4 +215,16 @@ const ADDITIONS = [
     },
 ];
 
-export const EXCEPTIONS = [...WRONG_RESULTS, ...WRONG_REFUSALS, ...ADDITIONS];
+// These tests play a host of an earlier release by running its SQL themselves. Only the previous release can keep running.
+const OLDER_HOSTS = [
+    ...inAll('clients', 'newer_combinations', {
+        test: 'a host with a short request timeout also waits for promised room',
+        error: 'psql […] ERROR: relation "queen.queue_admissions" does not exist LINE 1: […]',
+    }, SECOND),
+    {
+        releases: THIRD, file: 'control/protected', test: 'holds against the statement of release f596b3d, which gets the warning too',
+        error: 'psql […] ERROR: function queen.configure_v1(unknown, jsonb) does not exist LINE 1: […]',
+    },
+].map((exception) => ({ ...exception, corrects: 'The schema kept tables and functions that only hosts of f596b3d used.' }));
+
+export const EXCEPTIONS = [...WRONG_RESULTS, ...WRONG_REFUSALS, ...ADDITIONS, ...OLDER_HOSTS];
