@@ -12,7 +12,7 @@ describe('checks', () => {
     const directory = fs.mkdtempSync(path.join(checkout, 'build', 'checks-'));
     const pool = path.join(checkout, 'tests/pool/run.mjs');
     const lint = (files, env) => run(process.execPath, [pool, 'lint'],
-        { env: { ...process.env, QUEEN_LINT_FILES: files.join(' '), QUEEN_LINT_STAMPS: directory, QUEEN_TEST_LOGS: directory, ...env } });
+        { env: { ...process.env, QUEEN_TEST_LINT_FILES: files.join(' '), QUEEN_TEST_LINT_STAMPS: directory, QUEEN_TEST_LOGS: directory, ...env } });
     after(() => fs.rmSync(directory, { recursive: true }));
 
     function write(name, text) {

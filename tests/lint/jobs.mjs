@@ -19,7 +19,7 @@ const EXEMPT = 'tests/lint/exempt.txt';
 const NPM_PACKAGES = 'tests/package-lock.json';
 const ESLINT_CONFIG = 'tests/lint/eslint.config.mjs';
 const PHPCS_CONFIG = 'tests/lint/phpcs.xml';
-const C_FLAGS = process.env.QUEEN_LINT_CPPFLAGS?.match(/\S+/g) ?? [];
+const C_FLAGS = process.env.QUEEN_TEST_LINT_CPPFLAGS?.match(/\S+/g) ?? [];
 const INCLUDE_FOLDERS = C_FLAGS.filter((flag) => flag.startsWith('-I')).map((flag) => flag.slice(2));
 
 /** @type {(pattern: RegExp) => (file: string) => boolean} */

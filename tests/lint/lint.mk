@@ -6,7 +6,7 @@ tests/node_modules/.package-lock.json: tests/package-lock.json
 test-tools: tests/node_modules/.package-lock.json
 test-deploy test-e2e test-instances: test-tools
 
-lint test: export QUEEN_LINT_CPPFLAGS = $(CPPFLAGS)
+lint test: export QUEEN_TEST_LINT_CPPFLAGS = $(CPPFLAGS)
 # FILES='a b' checks only these.
 lint: test-tools
-	@QUEEN_LINT_FILES='$(FILES)' $(POOL) lint
+	@QUEEN_TEST_LINT_FILES='$(FILES)' $(POOL) lint

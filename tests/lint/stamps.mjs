@@ -18,7 +18,7 @@ export class Stamp {
      * @param {string[]} inputs files
      */
     constructor(name, linter, inputs) {
-        this.#file = path.join(process.env.QUEEN_LINT_STAMPS ?? 'build/lint', encodeURIComponent(name));
+        this.#file = path.join(process.env.QUEEN_TEST_LINT_STAMPS ?? 'build/lint', encodeURIComponent(name));
         this.#inputs = inputs;
         this.#linter = linter;
         this.#digest = this.#digestNow();

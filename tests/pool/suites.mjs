@@ -51,7 +51,7 @@ function unitJobs(suite, directory, ...variables) {
 export const SUITES = {
     'unit': (suite) => unitJobs(suite, process.env.QUEEN_TEST_BUILD ?? 'build'),
     'unit-sanitize': (suite) => unitJobs(suite, 'build-address-undefined', 'SANITIZE=address,undefined'),
-    'lint': () => lintJobs(process.env.QUEEN_LINT_FILES?.match(/\S+/g) ?? undefined),
+    'lint': () => lintJobs(process.env.QUEEN_TEST_LINT_FILES?.match(/\S+/g) ?? undefined),
     'test-sql': (suite) => [{ name: 'tests/sql/run.sh', suite, command: ['tests/sql/run.sh'] }],
     'test-main-routes': (suite) => nodeJobs(testsIn('tests/e2e').filter((file) => MAIN_ROUTES.test(file)), suite),
     'test-e2e': (suite) => nodeJobs(testsIn('tests/e2e').filter((file) => !startsInstances(file)), suite),
