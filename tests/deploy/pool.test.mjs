@@ -67,7 +67,7 @@ describe('the pool of jobs', () => {
         };
         assert.deepEqual([admitsAfter(0, CORES), admitsAfter(1, CORES + 1), admitsAfter(50, CORES + 1)], [true, false, true]);
         assert.equal(capacity.admits(CORES + 1), false);
-        assert.equal(admitsAfter(100, 4 * CORES), false);
+        assert.equal(admitsAfter(100, 3 * CORES), false);
     });
 
     it('ends what a passing job has left running', async () => {

@@ -10,7 +10,7 @@ const resources = spawnSync(`${checkout}/build/bin/queenctl`, ['resources'], { e
 export const CORES = Number(/^cores (\d+)/m.exec(resources)?.[1] ?? os.availableParallelism());
 const MOST_FOR_MEMORY = 16;
 // With a part of the machine only, its idle time says little about that part.
-const MOST = Math.min((CORES < os.cpus().length ? 2 : 4) * CORES, MOST_FOR_MEMORY);
+const MOST = Math.min((CORES < os.cpus().length ? 2 : 3) * CORES, MOST_FOR_MEMORY);
 const LEAST = Math.min(CORES + 1, MOST);
 const SPARE_CORES = 0.25;
 /** Long enough for a test to show what its start costs. */

@@ -9,6 +9,7 @@ import { startPgRelay } from '../../lib/pg_relay.mjs';
 import { assertError, Queen, unique, until, useQueen } from '../../lib/queen.mjs';
 import { fired, makeDue, NEVER, past, PATIENCE_MS, put, schedulePath, show, storedIds, tryPut, untilSchedule } from '../../lib/schedules.mjs';
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
+import { addTrigger } from '../../lib/trigger.mjs';
 
 const KEY = 'a1'.repeat(32), OLD_KEY = 'b2'.repeat(32);
 const QUICK = { QUEEN_FALLBACK_POLL_MS: '100' };
@@ -100,12 +101,11 @@ describe('schedules on two hosts', () => {
 
     /* While `work` runs, PostgreSQL runs this statement before it stores a row in one of the tables. */
     async function withTrigger(tables, statement, work) {
-        await sql(`create function queen.test_trigger() returns trigger language plpgsql as $$ begin ${statement}; return new; end $$;
-            ${tables.map((table) => `create trigger test_trigger before insert on queen.${table} for each row execute function queen.test_trigger()`).join(';')}`);
+        const remove = await addTrigger(sql, tables, statement);
         try {
             await work();
         } finally {
-            await sql('drop function queen.test_trigger cascade');
+            await remove();
         }
     }
 

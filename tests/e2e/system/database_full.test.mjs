@@ -8,6 +8,7 @@ import { startInstance } from '../../lib/instance.mjs';
 import { databaseUrl, psql, startPostgres } from '../../lib/postgres.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
+import { addTrigger } from '../../lib/trigger.mjs';
 
 const FULL = [507, '{"error":"storage_full","code":"storage_full"}'];
 const TABLES = ['log_segments', 'kv', 'log_timers', 'ephemeral_messages'];
@@ -100,9 +101,8 @@ describe('a database whose disk this host cannot see', () => {
         await queen.configure('limited', { enforce: ['maxSize'], maxSize: 10 });
         await queen.push('q', ['before']);
         await queen.push('limited', ['before']);
-        await psql(owner, `create sequence queen.tries;
-            create function queen.test_full() returns trigger language plpgsql as $$ begin perform nextval('queen.tries'); raise disk_full; end $$;
-            ${TABLES.map((table) => `create trigger test_full before insert on queen.${table} for each row execute function queen.test_full()`).join(';')}`);
+        await psql(owner, 'create sequence queen.tries');
+        const removeTrigger = await addTrigger((sql) => psql(owner, sql), TABLES, "perform nextval('queen.tries'); raise disk_full");
         const [item, limited] = ['q', 'limited'].map((queue) => ({ queue, payload: 1 }));
         for (const [path, body] of [
             ['/api/v1/push', { items: [item] }],
@@ -124,7 +124,7 @@ describe('a database whose disk this host cannot see', () => {
         await afterRefusal(() => instance.queenctl('doctor').then(() => false, (error) => /error: +storage: PostgreSQL reports a full disk/.test(error.message)), 'the doctor reports it');
         await (await queen.take('q', ['before'])).complete();
 
-        await psql(owner, 'drop function queen.test_full cascade');
+        await removeTrigger();
         await queen.push('q', ['after']);
         await queen.take('q', ['after']);
     });
