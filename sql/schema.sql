@@ -198,7 +198,7 @@ create table queen.log_consumers (
     batch_retry_count int not null default 0,        -- failures that count towards retryLimit
     attempt_offset bigint,                           -- where the last delivery started
     attempt_count int not null default 0,            -- deliveries that have started there
-    handoff_from bigint,                             -- the first offset of an ack whose dead letter is not filed yet
+    last_change bigint,           -- of the last lease, release or move; tells a transaction what has changed since its pop
     total_consumed bigint not null default 0,
     released_worker text,                            -- NULL = the ack named no lease
     released_from bigint,                            -- with released_end, the offsets in which the ack was decided
@@ -219,7 +219,7 @@ create table queen.log_consumers (
     expiries_since_late_ack int,                     -- tells a slow consumer from one that crashes; NULL = no ack has come late
     epoch bigint not null default pg_sequence_last_value('log_groups_id_seq'),  -- below log_groups.id for a cursor of a removed group
     released_pauses boolean not null default true,   -- a released_at in the future is a retry pause, and no step of the clock
-    last_change bigint not null default 0,           -- of the last lease, release or move; tells a transaction what has changed since its pop
+    handoff_from bigint,                             -- the first offset of an ack whose dead letter is not filed yet
     primary key (partition_id, consumer_group, generation)
 );
 

@@ -54,7 +54,12 @@ alter table queen.log_consumers add column released_pauses boolean not null defa
 
 -- Orders the leases, releases and moves of all cursors. A cache would let sessions draw their numbers out of order.
 create sequence queen.log_cursor_changes cache 1;
-alter table queen.log_consumers add column last_change bigint not null default 0;
+
+-- WAL leaves out the unchanged end of a row. So last_change, which every lease and ack sets, takes the early place of
+-- handoff_from, which rarely changes.
+alter table queen.log_consumers rename column handoff_from to last_change;
+alter table queen.log_consumers add column handoff_from bigint;
+update queen.log_consumers set handoff_from = last_change, last_change = null where last_change is not null;
 
 -- A missing cursor stands before the first segment that has at least this epoch, or at least the time cursors_from.
 alter table queen.log_groups add column cursors_epoch bigint;

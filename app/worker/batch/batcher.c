@@ -6,16 +6,20 @@
 #include <stdlib.h>
 
 enum {
+    BULK_BYTES = 4 * 1024 * 1024, /* a bulk batch this large takes no further member */
+    /* For other batches. */
     BATCH_MAX_MARKS = 1024,
-    MARK_CELLS = 2 * BATCH_MAX_MARKS,
+    MEMBER_MAX_MARKS = 256,
+    MEMBER_MAX_BYTES = 128 * 1024,
     KEYED_MAX_RUNNING = 2, /* statements */
     TICK_MS = 10,          /* while a key has a list */
 };
 
 /* What the members of a batch use so far. */
 struct batch_load {
-    uint64_t marks[MARK_CELLS]; /* open addressing; 0 = free */
-    size_t mark_count, kv_count;
+    uint64_t *cells;   /* its marks, by open addressing; 0 = free. In the batch's arena. */
+    size_t cell_count; /* a power of two */
+    size_t mark_count, kv_count, bytes;
     bool full;
 };
 
@@ -52,26 +56,42 @@ void batch_list_tried(struct batch_list *list, bool blocked, uint64_t now_ms)
 
 static uint64_t *load_cell(struct batch_load *load, uint64_t mark)
 {
-    size_t at = (mark >> 1) % MARK_CELLS;
-    while (load->marks[at] != 0 && load->marks[at] != (mark | 1))
-        at = (at + 1) % MARK_CELLS;
-    return &load->marks[at];
+    size_t mask = load->cell_count - 1, at = (mark >> 1) & mask;
+    while (load->cells[at] != 0 && load->cells[at] != (mark | 1))
+        at = (at + 1) & mask;
+    return &load->cells[at];
+}
+
+static void load_reserve(struct batch_load *load, struct arena *arena, size_t marks)
+{
+    const struct batch_load old = *load;
+    if (2 * marks < old.cell_count)
+        return;
+    for (load->cell_count = 256; load->cell_count < 4 * marks;)
+        load->cell_count *= 2;
+    load->cells = arena_zarray(arena, load->cell_count, sizeof *load->cells);
+    for (size_t i = 0; i < old.cell_count; i++)
+        if (old.cells[i] != 0)
+            *load_cell(load, old.cells[i]) = old.cells[i];
 }
 
 /* False if the member does not fit, or has a mark in common with an earlier one. */
-static bool load_add(struct batch_load *load, const struct batch_member *m, size_t max_kv_count)
+static bool load_add(struct batch *batch, struct batch_load *load, const struct batch_member *m)
 {
-    load->full = load->mark_count + m->mark_count > BATCH_MAX_MARKS ||
-                 load->kv_count + m->kv_count > max_kv_count;
+    size_t marks = load->mark_count + m->mark_count;
+    load->full = (marks > BATCH_MAX_MARKS && !batch->owner->bulk) ||
+                 load->kv_count + m->kv_count > batch->owner->max_kv_count;
     if (load->full)
         return false;
+    load_reserve(load, &batch->arena, marks);
     for (size_t i = 0; i < m->mark_count; i++)
         if (*load_cell(load, m->marks[i]) != 0)
             return false;
     for (size_t i = 0; i < m->mark_count; i++)
         *load_cell(load, m->marks[i]) = m->marks[i] | 1;
-    load->mark_count += m->mark_count;
+    load->mark_count = marks;
     load->kv_count += m->kv_count;
+    load->bytes += m->bytes;
     return true;
 }
 
@@ -82,11 +102,12 @@ static bool batch_join(struct batch *batch, struct batch_load *load, struct batc
     if (batch->count > 0 &&
         (alone || !slice_equal(m->call->job.scope, batch->members[0]->call->job.scope)))
         return false;
-    if (!alone && !load_add(load, m, batch->owner->max_kv_count))
+    if (!alone && !load_add(batch, load, m))
         return false;
     fair_remove(&m->entry);
     batch->members[batch->count++] = m;
-    load->full = alone || batch->count == BATCH_MAX_MEMBERS;
+    load->full = alone || batch->count == BATCH_MAX_MEMBERS ||
+                 (batch->owner->bulk && load->bytes >= BULK_BYTES);
     return true;
 }
 
@@ -109,7 +130,7 @@ static struct batch *batch_gather(struct batcher *batcher)
 {
     uint64_t now = loop_now_ms(batcher_loop(batcher));
     struct batch *batch = NULL;
-    struct batch_load load;
+    struct batch_load load = {0};
     struct batch_list *list = FAIR_FIRST_LIST(&batcher->queue, struct batch_list);
     for (; list != NULL; list = FAIR_NEXT_LIST(&list->list, struct batch_list)) {
         if (!batch_list_is_ready(list, now) || (list->blocked_ms != 0 && batcher->retry != NULL))
@@ -117,7 +138,6 @@ static struct batch *batch_gather(struct batcher *batcher)
         if (batch == NULL) {
             batch = mem_zalloc(sizeof *batch);
             batch->owner = batcher;
-            load = (struct batch_load){0};
         }
         bool apart = now < list->apart_until_ms;
         if (apart && batch->count > 0)
@@ -128,7 +148,7 @@ static struct batch *batch_gather(struct batcher *batcher)
     }
     if (batch != NULL && batch->count > 0)
         return batch;
-    free(batch);
+    free(batch); /* its arena is unused */
     return NULL;
 }
 
@@ -212,8 +232,8 @@ void batcher_add(struct batcher *batcher, struct worker *w, struct batch_member 
         batcher->tick.fire = batcher_tick;
         pacer_init(&batcher->pacer, w, NULL, &batcher->task);
     }
-    m->alone |= m->bytes > BATCH_MEMBER_MAX_BYTES || m->mark_count > BATCH_MEMBER_MAX_MARKS ||
-                m->kv_count > batcher->max_kv_count;
+    bool large = m->bytes > MEMBER_MAX_BYTES || m->mark_count > MEMBER_MAX_MARKS;
+    m->alone |= (large && !batcher->bulk) || m->kv_count > batcher->max_kv_count;
     if (m->key == 0 && m->alone) {
         batcher->run_alone(m);
         return;

@@ -19,9 +19,6 @@
 
 enum {
     BATCH_MAX_MEMBERS = 128,
-    /* A larger request gains little from a shared commit, and runs alone. */
-    BATCH_MEMBER_MAX_MARKS = 256,
-    BATCH_MEMBER_MAX_BYTES = 128 * 1024,
     BATCH_MARK_COUNTS = 2048,
 };
 
@@ -75,6 +72,8 @@ struct batcher {
     /* If set, it gets a batch of one member instead, and ends with batch_member_end(). */
     void (*run_alone)(struct batch_member *member);
     size_t max_kv_count; /* of one statement */
+    /* Large requests share statements too. Otherwise they run alone, where they delay no other. */
+    bool bulk;
     /* For members with a key. The first is called before anything starts, and may forbid that.
      * The second is called for each list every few milliseconds, and may remove members. */
     bool (*prepare)(struct batcher *batcher);

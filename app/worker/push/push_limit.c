@@ -212,6 +212,7 @@ struct push_limiter *push_limiter_new(struct worker *w, struct pg_lane *lane,
                                      .batcher = {.run = kind->run,
                                                  .run_alone = kind->run_alone,
                                                  .max_kv_count = kind->max_kv_count,
+                                                 .bulk = kind->bulk,
                                                  .prepare = limiter_prepare,
                                                  .expire = limiter_expire}};
     return limiter;

@@ -34,6 +34,7 @@ struct push_limit_kind {
     void (*run)(struct batch *batch);
     void (*run_alone)(struct batch_member *member);
     size_t max_kv_count;
+    bool bulk;
     /* The request has left the batcher with nothing stored. */
     void (*refuse)(struct push_limit *limit, const struct push_refusal *refusal);
     /* Lets other work take a free connection of the lane first. May be NULL. */

@@ -245,8 +245,11 @@ static void whole_done(struct pg_job *job, const struct pg_outcome *outcome)
 
 void push_whole_start(struct worker *w)
 {
-    static const struct push_limit_kind kind = {
-        .run = whole_run, .refuse = whole_refuse, .give_way = push_dispatch, .spools = true};
+    static const struct push_limit_kind kind = {.run = whole_run,
+                                                .bulk = true,
+                                                .refuse = whole_refuse,
+                                                .give_way = push_dispatch,
+                                                .spools = true};
     w->push_limiter = push_limiter_new(w, w->push_lane, &kind);
 }
 
@@ -261,15 +264,14 @@ void push_whole_add(struct push_request *push)
     m->limit.r = push->r;
     push->unsettled = member_regroup(m);
     pg_call_init(&m->call, w->loop, w->push_lane, push->deadline_ms);
-    size_t count = push->count <= BATCH_MEMBER_MAX_MARKS ? push->count : 0;
-    uint64_t *marks = arena_zarray(arena, count, sizeof *marks);
-    for (size_t i = 0; i < count; i++)
+    uint64_t *marks = arena_zarray(arena, push->count, sizeof *marks);
+    for (size_t i = 0; i < push->count; i++)
         marks[i] = push_item_mark(&push->items[i]);
     m->limit.member = (struct batch_member){.call = &m->call,
                                             .marks = marks,
-                                            .mark_count = count,
+                                            .mark_count = push->count,
                                             .bytes = request_reserved(push->r),
-                                            .alone = count == 0,
+
                                             .held = push->spools};
     push_limit_enter(w->push_limiter, &m->limit);
 }

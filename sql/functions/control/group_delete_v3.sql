@@ -7,8 +7,8 @@
 -- Returns:    cursors  how many it had, including those not made yet; subscriptions  how many were deleted
 --             skipped, redelivered  as group_delete_effect_v1, and in a large queue as why_removals_v1
 -- Algorithm:  the group's row goes or gets a new id. That detaches it from its cursors, its work list and its totals.
---             In a large queue only listed cursors are deleted here, which ends their leases, and the cleanup deletes
---             the others. No push waits. Dead letters stay.
+--             In a large queue only leased cursors are deleted here, and the cleanup deletes the others.
+--             No push waits. Dead letters stay.
 -- Tables:     queues (update), log_catalog (read), consumer_groups_metadata, log_walks (delete), log_groups (update, delete),
 --             log_work (insert), those of log_cursors_drop_v1 and log_cleanup_begin_v1
 -- Locks, in order: the group's queues FOR NO KEY UPDATE and its log_groups FOR UPDATE, both ascending by id; its
@@ -23,6 +23,7 @@ set jit = off
 as $$
 declare
     v_queues uuid[];
+    v_large_queues uuid[];
     v_groups queen.log_groups[];
     v_group queen.log_groups;
     v_subscription queen.consumer_groups_metadata;
@@ -37,8 +38,10 @@ begin
                       order by q.id for no key update);
     v_groups := array(select g from queen.log_groups g where g.queue_id = any (v_queues) and g.consumer_group = p_group
                       order by g.id for update);
-    v_ids := array(select w.partition_id from unnest(v_groups) as g,
-                          lateral (select * from queen.log_listed_v1(g.queue_id, g.id) limit p_small) as w);
+    v_large_queues := array(select q.id from unnest(v_queues) as q (id)
+                            where exists (select from queen.log_catalog_page_v1(q.id, '', 1, p_small)));
+    v_ids := array(select w.id from unnest(v_groups) as g,
+                          queen.group_listed_v1(g, p_small, g.queue_id = any (v_large_queues)) as w);
     perform from queen.log_cursors_lock_v1(v_ids, array_fill(p_group, array[cardinality(v_ids)]));
     perform queen.await_standby_v1();
 
@@ -64,7 +67,7 @@ begin
             redelivered := redelivered + v_effect.redelivered;
         end if;
         if v_large then
-            v_ids := array(select w.partition_id from queen.log_listed_v1(v_group.queue_id, v_group.id) as w limit p_small);
+            v_ids := array(select w.id from queen.group_listed_v1(v_group, p_small, true) as w);
         end if;
 
         delete from queen.log_walks w where w.queue_id = v_group.queue_id and w.group_id = v_group.id;

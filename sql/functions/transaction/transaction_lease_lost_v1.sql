@@ -7,7 +7,7 @@
 --             some, which do not remember it. So a cursor counts as lost if the same pop could have leased it,
 --             and it was leased, moved or paused since that pop. An ack may name what an autoAck pop has
 --             settled since the cursor's last release.
---             last_change gives the order, which no step of the clock affects. It is equal only for changes from
+--             last_change gives the order, which no step of the clock affects. It is NULL for changes from
 --             before the column existed, and then their times decide.
 -- Tables:     log_consumers, log_partitions, queues (read)
 -- Locks:      none
@@ -34,7 +34,8 @@ begin
                 from queen.log_cursor_v1(u.pid, u.consumer_group) as x, queen.log_queue_of_v1(u.pid) as q
                 limit 1) as c
         ), pops as materialized (
-            select c.consumer_group, c.queue_id, c.namespace, c.task, min(c.last_change) as change, min(c.lease_acquired_at) as leased_at
+            select c.consumer_group, c.queue_id, c.namespace, c.task, min(coalesce(c.last_change, 0)) as change,
+                   min(c.lease_acquired_at) as leased_at
             from cursors c where c.named
             group by c.consumer_group, c.queue_id, c.namespace, c.task
         )
@@ -42,7 +43,7 @@ begin
             or exists (select from cursors c where c.named and not c.live)
             or exists (select from cursors c join pops o using (consumer_group)
                        where not c.named and not c.auto_acked
-                         and ((c.last_change, greatest(c.released_at, c.lease_acquired_at)) >= (o.change, o.leased_at)
+                         and ((coalesce(c.last_change, 0), greatest(c.released_at, c.lease_acquired_at)) >= (o.change, o.leased_at)
                               or (select h.paused_until is not null from queen.claim_hold_v1(c.cursor, o.leased_at) as h))
                          and (c.queue_id = o.queue_id or c.namespace = o.namespace or c.task = o.task)));
 end

@@ -110,6 +110,31 @@ static void keys_share_a_statement_and_have_one_at_a_time(void **state)
     end(2, BATCH_DONE);
 }
 
+static void large_requests_share_only_in_bulk(void **state)
+{
+    (void)state;
+    enum { MARKS = 3000 };
+    static uint64_t marks[5][MARKS];
+    for (size_t i = 0; i < 5; i++) {
+        struct waiting *r = &requests[i];
+        for (size_t k = 0; k < MARKS; k++)
+            marks[i][k] = 2 * (i * MARKS + k);
+        *r = (struct waiting){.name = (char)('a' + i)};
+        r->member = (struct batch_member){
+            .call = &r->call, .marks = marks[i], .mark_count = MARKS, .bytes = 3 << 19, .key = 1};
+    }
+    marks[3][MARKS - 1] = marks[1][0];
+    for (size_t i = 0; i < 5; i++) {
+        batcher.bulk = i > 0;
+        batcher_add(&batcher, &w, &requests[i].member);
+    }
+    const char *expected[] = {"a", "bce", "d"};
+    for (size_t i = 0; i < 3; i++) {
+        assert_string_equal(started(), expected[i]);
+        end(i, BATCH_DONE);
+    }
+}
+
 static void the_oldest_of_a_key_is_not_passed(void **state)
 {
     (void)state;
@@ -194,6 +219,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_batcher, close_batcher)
     const struct CMUnitTest tests[] = {
         TEST(keys_share_a_statement_and_have_one_at_a_time),
+        TEST(large_requests_share_only_in_bulk),
         TEST(the_oldest_of_a_key_is_not_passed),
         TEST(a_refused_batch_is_split),
         TEST(blocked_keys_are_tried_one_request_at_a_time),
