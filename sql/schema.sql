@@ -198,7 +198,7 @@ create table queen.log_consumers (
     batch_retry_count int not null default 0,        -- failures that count towards retryLimit
     attempt_offset bigint,                           -- where the last delivery started
     attempt_count int not null default 0,            -- deliveries that have started there
-    last_change bigint,           -- of the last lease, release or move; tells a transaction what has changed since its pop
+    last_change bigint,                              -- of the last lease, release or move; tells a transaction what has changed since its pop
     total_consumed bigint not null default 0,
     released_worker text,                            -- NULL = the ack named no lease
     released_from bigint,                            -- with released_end, the offsets in which the ack was decided
