@@ -223,7 +223,7 @@ const OLDER_HOSTS = [
     }, SECOND),
     {
         releases: THIRD, file: 'control/protected', test: 'holds against the statement of release f596b3d, which gets the warning too',
-        error: 'psql […] ERROR: function queen.configure_v1(unknown, jsonb) does not exist LINE 1: […]',
+        error: 'psql […] ERROR: function queen.configure_v1(unknown, jsonb) does not exist LINE 2: […]',
     },
 ].map((exception) => ({ ...exception, corrects: 'The schema kept tables and functions that only hosts of f596b3d used.' }));
 
