@@ -7,7 +7,7 @@
 -- Returns:    cursors  how many it had, including those not made yet; subscriptions  how many were deleted
 --             skipped, redelivered  as group_delete_effect_v1, and in a large queue as why_removals_v1
 -- Algorithm:  the group's row goes or gets a new id. That detaches it from its cursors, its work list and its totals.
---             In a large queue only leased cursors are deleted here, and the cleanup deletes the others.
+--             In a large queue only those of group_listed_v1 are deleted here, and the cleanup deletes the others.
 --             No push waits. Dead letters stay.
 -- Tables:     queues (update), log_catalog (read), consumer_groups_metadata, log_walks (delete), log_groups (update, delete),
 --             log_work (insert), those of log_cursors_drop_v1 and log_cleanup_begin_v1
@@ -39,7 +39,7 @@ begin
     v_groups := array(select g from queen.log_groups g where g.queue_id = any (v_queues) and g.consumer_group = p_group
                       order by g.id for update);
     v_large_queues := array(select q.id from unnest(v_queues) as q (id)
-                            where exists (select from queen.log_catalog_page_v1(q.id, '', 1, p_small)));
+                            where (queen.log_walk_page_v1(q.id, '00000000-0000-0000-0000-000000000000', p_small)).next_id is not null);
     v_ids := array(select w.id from unnest(v_groups) as g,
                           queen.group_listed_v1(g, p_small, g.queue_id = any (v_large_queues)) as w);
     perform from queen.log_cursors_lock_v1(v_ids, array_fill(p_group, array[cardinality(v_ids)]));
