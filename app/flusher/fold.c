@@ -8,11 +8,13 @@ struct fold_key {
     struct slice group;
 };
 
+/* Whether the record continues the row. */
 static bool fold_key_equal(const struct table_node *node, const void *key)
 {
     const struct fold_row *row = TABLE_OWNER(node, const struct fold_row, by_key);
     const struct fold_key *k = key;
-    return uuid_equal(&row->partition_id, &k->record->partition_id) &&
+    return (uint32_t)(row->acked_before + row->message_count) == k->record->acked_before &&
+           uuid_equal(&row->partition_id, &k->record->partition_id) &&
            uuid_equal(&row->lease_id, &k->record->lease_id) && slice_equal(row->group, k->group);
 }
 
@@ -49,7 +51,12 @@ static struct fold_row *fold_row_new(struct fold_batch *b, const struct fold_key
     const char *scope = key->group.p + key->group.n, *hashes = scope + key->record->scope_length;
     row->scope = arena_copy(&b->arena, (struct slice){scope, key->record->scope_length});
     row->hashes = arena_copy(&b->arena, (struct slice){hashes, key->record->hashes_length});
+    row->next_queue = arena_copy(&b->arena, (struct slice){hashes + row->hashes.n, key->record->queue_length});
+    row->next_lease_id = key->record->next_lease_id;
+    row->next_seconds = key->record->next_seconds;
     row->queue = 0;
+    row->grant = (struct slice){0};
+    row->acked_before = (int32_t)key->record->acked_before;
     row->batch_end = key->record->batch_end;
     row->message_count = (int32_t)key->record->message_count;
     STAILQ_INIT(&row->waiters);
@@ -58,31 +65,17 @@ static struct fold_row *fold_row_new(struct fold_batch *b, const struct fold_key
     return row;
 }
 
-/* The same end again is a repeat of one ack and counts its messages once; another end is another
- * part of the partition. */
-static void fold_row_extend(struct fold_row *row, const struct ack_record *record)
-{
-    int32_t count = (int32_t)record->message_count;
-    if (record->batch_end == row->batch_end) {
-        if (count > row->message_count)
-            row->message_count = count;
-        return;
-    }
-    if (record->batch_end > row->batch_end)
-        row->batch_end = record->batch_end;
-    if (__builtin_add_overflow(row->message_count, count, &row->message_count))
-        row->message_count = INT32_MAX;
-}
-
 bool fold_add(struct fold_batch *b, const struct ack_record *record, struct slice tail)
 {
-    struct fold_key key = {record, {tail.p, tail.n - record->scope_length - record->hashes_length}};
+    struct fold_key key = {record, {tail.p, tail.n - record->scope_length - record->hashes_length - record->queue_length}};
     uint64_t hash = fold_key_hash(&key);
-    struct table_node *node = record->hashes_length > 0 ? NULL : table_find(&b->by_key, hash, &key);
+    bool alone = record->hashes_length > 0 || record->queue_length > 0;
+    struct table_node *node = alone ? NULL : table_find(&b->by_key, hash, &key);
     struct fold_row *row;
     if (node != NULL) {
         row = TABLE_OWNER(node, struct fold_row, by_key);
-        fold_row_extend(row, record);
+        row->batch_end = record->batch_end;
+        row->message_count += (int32_t)record->message_count;
     } else if (b->count < FOLD_ROWS_MAX) {
         row = fold_row_new(b, &key, hash);
     } else {

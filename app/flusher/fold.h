@@ -20,16 +20,16 @@ struct fold_waiter {
     uint32_t worker_slot, worker_generation;
 };
 
-/* One (partition, group, lease). A cursor advance is monotone, so that all who wait for the row
- * get the verdict on the greatest end. Another lease on the same partition and group is another
- * row: each is validated for itself. Every ack by hash has a row of its own. */
+/* Consecutive acks of one (partition, group, lease), which all get the same verdict. Any other ack
+ * has a row of its own, and is validated for itself. */
 struct fold_row {
     struct table_node by_key;
-    struct uuid partition_id, lease_id;
-    struct slice group, scope, hashes; /* in the batch's arena */
+    struct uuid partition_id, lease_id, next_lease_id;
+    struct slice group, scope, hashes, next_queue; /* in the batch's arena */
     int64_t batch_end;
-    int32_t message_count;
+    int32_t message_count, acked_before, next_seconds;
     uint64_t queue; /* for the verdict */
+    struct slice grant; /* the same */
     STAILQ_HEAD(fold_waiter_list, fold_waiter)
     waiters; /* in order of arrival; empty once answered */
 };

@@ -7,14 +7,13 @@
 
 #include <string.h>
 
-#define LOCK_NOT_AVAILABLE "55P03" /* log_ack_multi_v1's lock_timeout */
+#define LOCK_NOT_AVAILABLE "55P03" /* log_ack_multi_v2's lock_timeout */
 
 /* ordinal counts from 1 in input order, whatever the order of execution. */
 PG_STATEMENT(ack_multi, "ack_multi",
-             "select ordinal::int4, ok, error::text"
-             " from queen.log_ack_multi_v1($1::uuid[], $2::text[], $4::int8[], $3::text[],"
-             " $5::int4[], true)",
-             PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_INT4_ARRAY);
+             "select ordinal, partition, lease_seconds, base_offset, created_at, blob, more"
+             " from queen.log_ack_multi_v2($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)",
+             PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4);
 
 PG_STATEMENT(ack_completed, "ack_completed",
              "select ordinal, released, queue from queen.log_ack_completed_v1($1, $2, $3, $4, $5)",
@@ -50,17 +49,17 @@ static void shard_range(struct shard *s, size_t *from, size_t *end)
     *end = s->one_by_one ? s->row + 1 : shard_first(s)->count;
 }
 
-static void shard_put_lease(struct pg_params *params, const struct uuid *id)
+static struct slice lease_text(const struct uuid *id, char text[UUID_TEXT_SIZE])
 {
-    char lease[UUID_TEXT_SIZE];
-    uuid_format(id, lease);
-    pg_array_bytes(params, (struct slice){lease, UUID_TEXT_SIZE});
+    uuid_format(id, text);
+    return (struct slice){text, UUID_TEXT_SIZE};
 }
 
 static void shard_build(struct pg_job *job, struct pg_params *params)
 {
     struct shard *s = TABLE_OWNER(job, struct shard, job);
     const struct fold_batch *b = shard_first(s);
+    char text[UUID_TEXT_SIZE];
     size_t from, end;
     /* Until now records could still join; from here on a repeat must be of the same rows. */
     s->sealed = true;
@@ -68,16 +67,18 @@ static void shard_build(struct pg_job *job, struct pg_params *params)
     struct fold_row *const *rows = b->rows + from;
     PG_ARRAY(params, PG_UUID, end - from, &rows[i]->partition_id);
     PG_ARRAY(params, PG_TEXT, end - from, rows[i]->group);
-    pg_array_begin(params, PG_TEXT);
-    for (size_t i = 0; i < end - from; i++)
-        shard_put_lease(params, &rows[i]->lease_id);
-    pg_array_end(params);
+    PG_ARRAY(params, PG_TEXT, end - from, lease_text(&rows[i]->lease_id, text));
     if (b->by_hash) {
         PG_ARRAY(params, PG_BYTEA, end - from, rows[i]->hashes);
         PG_ARRAY(params, PG_TEXT, end - from, rows[i]->scope);
     } else {
         PG_ARRAY(params, PG_INT8, end - from, rows[i]->batch_end);
         PG_ARRAY(params, PG_INT4, end - from, rows[i]->message_count);
+        PG_ARRAY(params, PG_INT4, end - from, rows[i]->acked_before);
+        PG_ARRAY_IF(params, PG_TEXT, end - from, rows[i]->next_queue.n > 0, lease_text(&rows[i]->next_lease_id, text));
+        PG_ARRAY(params, PG_TEXT, end - from, rows[i]->next_queue);
+        PG_ARRAY(params, PG_INT4, end - from, rows[i]->next_seconds);
+        pg_param_int4(params, GRANT_MOST_BYTES);
     }
 }
 
@@ -85,8 +86,8 @@ static void shard_answer(const struct fold_waiter *w, enum ack_verdict verdict, 
 {
     struct shard *s = owner;
     s->shared->pending--;
-    verdict_send(s->shared->verdicts, w->worker_slot, w->worker_generation, w->ticket, verdict,
-                 w->row->queue);
+    struct verdict_record record = {.ticket = w->ticket, .worker_generation = w->worker_generation, .verdict = (uint16_t)verdict, .queue = w->row->queue};
+    verdict_send(s->shared->verdicts, w->worker_slot, record, w->row->grant);
 }
 
 static void shard_submit(struct shard *s)
@@ -134,13 +135,14 @@ static void shard_answer_range(struct shard *s, enum ack_verdict verdict)
         (void)fold_answer_row(shard_first(s), i, verdict, shard_answer, s);
 }
 
-static enum ack_verdict positional_verdict(const PGresult *r, int i)
+/* The row's grant is valid until `grant` is used again. */
+static enum ack_verdict positional_verdict(const PGresult *r, int i, struct fold_row *row, struct buf *grant)
 {
-    if (!pg_is_null(r, i, 1) && pg_get_bool(r, i, 1))
-        return ACK_COMMITTED;
-    if (!pg_is_null(r, i, 2))
-        logger_debug("ack-fusion", "row refused: %.*s", SLICE_ARGS(pg_get_bytes(r, i, 2)));
-    return ACK_REJECTED;
+    buf_clear(grant);
+    for (int column = 1; column < PQnfields(r) && !pg_is_null(r, i, column); column++)
+        grant_put(grant, pg_get_bytes(r, i, column));
+    row->grant = buf_slice(grant);
+    return ACK_COMMITTED;
 }
 
 static enum ack_verdict hash_verdict(const PGresult *r, int i, struct fold_row *row)
@@ -157,19 +159,20 @@ static void shard_committed(struct shard *s, const PGresult *r)
     struct fold_batch *b = shard_first(s);
     size_t from, end;
     shard_range(s, &from, &end);
-    uint64_t advanced = 0;
+    struct buf grant = {0};
     for (int i = 0; i < PQntuples(r); i++) {
         int32_t ordinal = pg_get_int4(r, i, 0);
         if (ordinal < 1 || (size_t)ordinal > end - from)
             continue;
         size_t index = from + (size_t)ordinal - 1;
         enum ack_verdict verdict =
-            b->by_hash ? hash_verdict(r, i, b->rows[index]) : positional_verdict(r, i);
-        advanced += verdict != ACK_REJECTED;
+            b->by_hash ? hash_verdict(r, i, b->rows[index]) : positional_verdict(r, i, b->rows[index], &grant);
         (void)fold_answer_row(b, index, verdict, shard_answer, s);
     }
+    buf_free(&grant);
     /* A row that the statement says nothing about: its worker asks for itself. */
-    shard_answer_range(s, b->by_hash && !s->unsettled ? ACK_REJECTED : ACK_UNKNOWN);
+    shard_answer_range(s, s->unsettled ? ACK_UNKNOWN : ACK_REJECTED);
+    uint64_t advanced = (uint64_t)PQntuples(r);
     shared->commits++;
     shared->rows += advanced;
     slot_count(&shared->counters->flusher_commits, 1);

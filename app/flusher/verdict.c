@@ -10,10 +10,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum {
-    VERDICTS_PER_WRITE = PIPE_BUF / sizeof(struct verdict_record),
-    VERDICTS_QUEUED_MAX = 65536, /* per worker: 1.5 MiB */
-};
+enum { VERDICTS_QUEUED_MAX = 65536 }; /* per worker: 1.5 MiB, and the grants of its open pops */
 
 struct verdict_writer {
     struct verdict_box *box;
@@ -24,8 +21,9 @@ struct verdict_writer {
     bool dirty;
     TAILQ_ENTRY(verdict_writer) link; /* while dirty */
     uint32_t slot;
-    struct buf queue; /* struct verdict_record, from `sent` on */
+    struct buf queue; /* struct verdict_record, each with its grant, from `sent` on */
     size_t sent;      /* bytes */
+    size_t queued;     /* verdicts */
 };
 
 struct verdict_box {
@@ -51,16 +49,26 @@ static void verdict_close(struct verdict_writer *w)
     w->fd = -1;
 }
 
-static size_t verdict_queued(const struct verdict_writer *w)
+/* The queued verdicts that fit into one atomic write, and their bytes. */
+static size_t verdict_fitting(const struct verdict_writer *w, size_t *bytes)
 {
-    return (w->queue.n - w->sent) / sizeof(struct verdict_record);
+    size_t count = 0;
+    for (*bytes = 0; count < w->queued; count++) {
+        struct verdict_record record;
+        memcpy(&record, w->queue.p + w->sent + *bytes, sizeof record);
+        size_t with_it = *bytes + sizeof record + record.grant_length;
+        if (with_it > PIPE_BUF)
+            break;
+        *bytes = with_it;
+    }
+    return count;
 }
 
 static void verdict_forget(struct verdict_writer *w)
 {
-    w->box->queued -= verdict_queued(w);
+    w->box->queued -= w->queued;
     buf_clear(&w->queue);
-    w->sent = 0;
+    w->sent = w->queued = 0;
     w->overflowed = false;
 }
 
@@ -100,17 +108,16 @@ static void verdict_wait_for_room(struct verdict_writer *w)
 static void verdict_write(struct verdict_writer *w)
 {
     bool reopened = false;
-    while (verdict_queued(w) > 0) {
+    while (w->queued > 0) {
         if (!verdict_open(w)) {
             verdict_forget(w);
             return;
         }
-        size_t n = verdict_queued(w);
-        if (n > VERDICTS_PER_WRITE)
-            n = VERDICTS_PER_WRITE;
-        switch (fifo_write(w->fd, w->queue.p + w->sent, n * sizeof(struct verdict_record))) {
+        size_t bytes, n = verdict_fitting(w, &bytes);
+        switch (fifo_write(w->fd, w->queue.p + w->sent, bytes)) {
         case FIFO_DONE:
-            w->sent += n * sizeof(struct verdict_record);
+            w->sent += bytes;
+            w->queued -= n;
             w->box->queued -= n;
             break;
         case FIFO_FULL:
@@ -160,13 +167,12 @@ static void verdict_compact(struct verdict_writer *w)
     w->sent = 0;
 }
 
-void verdict_send(struct verdict_box *box, uint32_t worker_slot, uint32_t generation,
-                  uint64_t ticket, enum ack_verdict verdict, uint64_t queue)
+void verdict_send(struct verdict_box *box, uint32_t worker_slot, struct verdict_record record, struct slice grant)
 {
-    if (worker_slot >= box->count || slot_generation(box->shm, worker_slot) != generation)
+    if (worker_slot >= box->count || slot_generation(box->shm, worker_slot) != record.worker_generation)
         return;
     struct verdict_writer *w = &box->writers[worker_slot];
-    if (verdict_queued(w) >= VERDICTS_QUEUED_MAX) {
+    if (w->queued >= VERDICTS_QUEUED_MAX) {
         if (!w->overflowed)
             logger_warn("ack-fusion",
                         "worker %" PRIu32 " does not read its verdicts: dropping some",
@@ -174,12 +180,13 @@ void verdict_send(struct verdict_box *box, uint32_t worker_slot, uint32_t genera
         w->overflowed = true;
         return;
     }
-    struct verdict_record record = {.ticket = ticket,
-                                    .worker_generation = generation,
-                                    .verdict = (uint32_t)verdict,
-                                    .queue = queue};
+    if (sizeof record + grant.n > PIPE_BUF)
+        die("a grant of %zu bytes does not fit into a verdict", grant.n);
+    record.grant_length = (uint16_t)grant.n;
     verdict_compact(w);
     buf_put(&w->queue, &record, sizeof record);
+    buf_put_slice(&w->queue, grant);
+    w->queued++;
     box->queued++;
     if (!w->dirty && !w->full) {
         w->dirty = true;

@@ -58,6 +58,8 @@ struct pg_job {
     bool impatient;
     /* Refused with 57014 after running for 500 ms. */
     bool brief;
+    /* Done before its commit is durable, unless it calls commit_durably_v1. */
+    bool relaxed;
     /* Its last try ran into the lock timeout. Such jobs run one at a time. If one is refused again
      * and has kept other jobs waiting, they leave the lane alone for twice as long as it took. */
     bool blocked;

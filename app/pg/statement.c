@@ -71,9 +71,13 @@ static bool statement_send_scope(struct connection *c)
 {
     const int length = (int)c->job->scope.n, binary = 1;
 #define SET_SCOPE "select set_config('queen.scope', $1, true)"
+#define SET_RELAXED                                                                                \
+    ", set_config('queen.commit_level', current_setting('synchronous_commit'), true),"             \
+    " set_config('synchronous_commit', 'off', true)"
     const char *sql = c->job->impatient ? SET_SCOPE ", set_config('lock_timeout', '100ms', true)"
                       : c->job->brief ? SET_SCOPE ", set_config('statement_timeout', '500ms', true)"
-                                      : SET_SCOPE;
+                      : c->job->relaxed ? SET_SCOPE SET_RELAXED
+                                        : SET_SCOPE;
     c->scope_pending = true;
     return PQenterPipelineMode(c->pg) == 1 &&
            PQsendQueryParams(c->pg, sql, 1, NULL, &c->job->scope.p, &length, &binary, 1) == 1;
@@ -86,7 +90,7 @@ static bool statement_send(struct connection *c, const char *const *values, cons
     const struct pg_statement *s = c->job->statement;
     const struct pg_params *p = &c->params;
     bool pooled = c->session.pooled,
-         scoped = c->job->scope.n > 0 || c->job->impatient || c->job->brief;
+         scoped = c->job->scope.n > 0 || c->job->impatient || c->job->brief || c->job->relaxed;
     Oid types[PG_MAX_PARAMS];
     statement_types(s, types);
     c->setup_pending = pooled;

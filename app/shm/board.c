@@ -15,6 +15,7 @@ enum {
 
 #define MS   UINT64_C(1000)
 #define SOON (20 * MS) /* claims and questions are normally answered within */
+#define PATIENCE (100 * MS) /* of a ready partition, while others are leased again */
 
 struct board_head {
     _Atomic uint64_t doubted; /* of every list */
@@ -25,13 +26,14 @@ static struct board_head *board_head(const struct shm *shm)
     return (struct board_head *)(void *)shm->board;
 }
 
-/* Whether the caller is the one to ask: the others go on with what is there. */
-static bool list_asks(struct board_list *list, bool sure, uint64_t pause, uint64_t now)
+/* Whether it is time to ask PostgreSQL again, if the last answer is no longer sure. */
+static bool list_is_stale(const struct board_list *list, uint64_t trust, uint64_t now)
 {
-    if (sure || now - list->asked < pause)
-        return false;
-    list->asked = now;
-    return true;
+    bool partial = list->reached != BOARD_END;
+    bool enough = list->closed || list->queues[ENTRY_READY].length >= (partial ? BOARD_FEW : 1);
+    /* The last question has been answered, and the next one is likely to bring more. */
+    bool next = (partial || list->acked_elsewhere) && list->looked > list->asked;
+    return now - list->asked >= (enough ? trust : next ? 0 : SOON);
 }
 
 static int64_t list_pause_ms(const struct board_list *list, bool sure, uint64_t now)
@@ -68,12 +70,10 @@ static void list_take(const struct board_visit *v, struct board_list *list, uint
     bool serves = list->looked != 0 && !list->closed;
     const struct board_queue *ready = &list->queues[ENTRY_READY];
     e = serves ? board_entry_at(v, ready->first) : NULL;
-    bool partial = list->reached != BOARD_END;
-    bool enough = list->closed || ready->length >= (partial ? BOARD_FEW : 1);
-    /* The last question has been answered, and the next one is likely to bring more. */
-    bool next = (partial || list->acked_elsewhere) && list->looked > list->asked;
-    turn->ask = list_asks(list, sure, enough ? trust : next ? 0 : SOON, now);
-    turn->from = partial ? list->reached : BOARD_START;
+    turn->ask = !sure && list_is_stale(list, trust, now);
+    if (turn->ask) /* the others go on with what is there */
+        list->asked = now;
+    turn->from = list->reached != BOARD_END ? list->reached : BOARD_START;
     if (least > 1 && ready->length < least)
         return;
     if (e != NULL) {
@@ -112,6 +112,29 @@ bool board_is_drained(struct shm *shm, struct board_key key, const struct uuid *
     bool drained = serves && (e == NULL || e->state == ENTRY_GONE);
     board_leave(&v);
     return drained;
+}
+
+/* doubted: of every list. */
+static bool list_may_continue(const struct board_visit *v, const struct board_list *list,
+                              uint64_t doubted, uint64_t trust)
+{
+    uint64_t now = clock_mono_us();
+    const struct board_entry *oldest = board_entry_at(v, list->queues[ENTRY_READY].first);
+    return list->looked != 0 && !list->closed && now < list->due &&
+           (oldest == NULL || now - oldest->since < PATIENCE) &&
+           (list_sure(list, doubted, trust, now) || !list_is_stale(list, trust, now));
+}
+
+bool board_may_continue(struct shm *shm, struct board_key key, const struct uuid *partition,
+                        uint32_t trust_ms)
+{
+    struct board_visit v = board_enter(shm, key.queue);
+    const struct board_list *list = board_list_find(&v, key);
+    const struct board_entry *e = list == NULL ? NULL : board_entry_find(&v, list, partition);
+    bool may = e != NULL && e->state == ENTRY_LEASED && e->more &&
+               list_may_continue(&v, list, atomic_load(&board_head(shm)->doubted), trust_ms * MS);
+    board_leave(&v);
+    return may;
 }
 
 static void list_served(const struct board_visit *v, struct board_list *list,

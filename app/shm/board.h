@@ -44,6 +44,11 @@ MUST_CHECK struct board_turn board_take(struct shm *shm, struct board_key key, u
 MUST_CHECK bool board_is_drained(struct shm *shm, struct board_key key,
                                  const struct uuid *partition);
 
+/* Whether a leased partition may be leased again as soon as its batch is acked: it has more, no
+ * other has been ready for long, and PostgreSQL need not be asked for others. */
+MUST_CHECK bool board_may_continue(struct shm *shm, struct board_key key,
+                                   const struct uuid *partition, uint32_t trust_ms);
+
 /* A batch was leased for the key, up to the offset batch_end, or with lease_ms 0 committed at
  * delivery. more: something is left behind it. */
 void board_served(struct shm *shm, struct board_key key, const struct uuid *partition,

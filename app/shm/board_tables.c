@@ -113,8 +113,12 @@ static void entry_join(const struct board_visit *v, struct board_entry *e, enum 
 void board_entry_move(const struct board_visit *v, struct board_entry *e, enum board_state state,
                       bool first)
 {
+    bool waits_on = e->state == ENTRY_READY && state == ENTRY_READY;
+    uint64_t since = e->since;
     entry_leave(v, e);
     entry_join(v, e, state, first);
+    if (waits_on)
+        e->since = since;
 }
 
 void board_entry_free(const struct board_visit *v, struct board_entry *e)

@@ -92,3 +92,23 @@ enum fifo_result fifo_write(int fd, const void *record, size_t n)
             die("write to a FIFO: %s", strerror(errno));
     }
 }
+
+void grant_put(struct buf *grant, struct slice column)
+{
+    uint16_t length = (uint16_t)column.n;
+    buf_put(grant, &length, sizeof length);
+    buf_put_slice(grant, column);
+}
+
+struct slice grant_take(struct slice *grant)
+{
+    uint16_t length = 0;
+    if (grant->n >= sizeof length)
+        memcpy(&length, grant->p, sizeof length);
+    size_t taken = sizeof length + length;
+    if (taken > grant->n)
+        die("a grant ends within a column");
+    struct slice column = {grant->p + sizeof length, length};
+    *grant = (struct slice){grant->p + taken, grant->n - taken};
+    return column;
+}

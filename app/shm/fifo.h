@@ -3,6 +3,7 @@
 #ifndef SHM_FIFO_H
 #define SHM_FIFO_H
 
+#include "base/buf.h"
 #include "base/err.h"
 #include "base/slice.h"
 #include "base/uuid.h"
@@ -12,25 +13,29 @@
 #include <stdint.h>
 
 /* Worker to flusher: advance one cursor. Followed by group_length bytes of group name.
- * An ack by hash has no batch_end and message_count; its scope and its hashes follow the group. */
+ * An ack by hash has no batch_end and message_count; its scope and its hashes follow the group.
+ * If a pop is to get the next lease, the name of its queue follows instead. */
 struct ack_record {
     uint32_t length; /* of the whole record, this header included */
     uint32_t worker_slot;
     uint32_t worker_generation;
     uint32_t message_count;
     uint64_t ticket; /* the worker's; echoed in the verdict */
-    int64_t batch_end;
+    int64_t batch_end; /* the last offset that it completes */
     struct uuid partition_id;
     struct uuid lease_id;
+    struct uuid next_lease_id;
+    int32_t next_seconds;
+    uint32_t acked_before; /* messages of the batch that earlier acks have completed */
     uint16_t group_length; /* 0..512 */
     uint16_t scope_length;
     uint16_t hashes_length; /* bytes; 0 = a positional ack */
-    uint8_t reserved[2];
+    uint16_t queue_length; /* 0 = no pop follows */
 };
 #define ACK_RECORD_MAX PIPE_BUF
 
 enum ack_verdict {
-    ACK_COMMITTED = 1, /* the cursor is durable, the lease released */
+    ACK_COMMITTED = 1, /* the cursor is durable; by hash: and the lease released */
     ACK_REJECTED, /* PostgreSQL refused this row (stale lease, beyond batch): take the hash path */
     ACK_FLUSH_ERROR, /* the whole flush failed and nothing was committed */
     ACK_UNKNOWN,   /* the connection broke after the commit was sent and it could not be settled */
@@ -38,13 +43,22 @@ enum ack_verdict {
     ACK_ADVANCED,  /* by hash: the cursor is durable, and the lease still holds messages */
 };
 
-/* Flusher to worker. */
+/* Flusher to worker. Followed by a grant if the next lease was made: the columns of
+ * log_ack_multi_v2 after its ordinal, each as grant_put() writes it. */
 struct verdict_record {
     uint64_t ticket;
     uint32_t worker_generation;
-    uint32_t verdict; /* enum ack_verdict */
+    uint16_t verdict; /* enum ack_verdict */
+    uint16_t grant_length;
     uint64_t queue;   /* ACK_COMMITTED by hash: as in struct wake_record; otherwise 0 */
 };
+
+/* For a grant's partition name and blob. The rest of a record is smaller than what is left. */
+enum { GRANT_MOST_BYTES = PIPE_BUF - 128 };
+
+void grant_put(struct buf *grant, struct slice column);
+/* Takes the next column. */
+struct slice grant_take(struct slice *grant);
 
 /* Any process to a worker, or a worker to the keeper: look again, there may be work. Hashes are
  * table_hash(). */

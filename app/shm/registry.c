@@ -1,5 +1,6 @@
 /* The ack registry: shards of fixed-size entries in shared memory, each with its own robust mutex,
- * a hash index, and CLOCK replacement. */
+ * a hash index, and CLOCK replacement. A shard ends in a ring with the hashes of its latest
+ * batches. */
 #include "shm/registry.h"
 
 #include "base/clock.h"
@@ -9,9 +10,10 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-enum { REGISTRY_SWEEP_MS = 5000 };
+enum { REGISTRY_SWEEP_MS = 5000, RING_SHARE = 16 /* one part in so many of a shard */ };
 
 #define ENTRY_NONE UINT32_MAX
+#define RING_NONE UINT64_MAX
 
 /* XXH3-128 of partition id and group. An entry is handed out only for the right lease id as well,
  * so that two keys of one hash could at worst replace each other. */
@@ -21,13 +23,9 @@ struct registry_key {
 
 struct registry_entry {
     struct registry_key key;
-    struct uuid lease_id;
-    struct txn_hash fingerprint;
-    int64_t batch_end;
-    uint64_t expires_mono_ms;
-    uint64_t queue;
-    uint32_t message_count;
-    int32_t conflated;
+    struct registry_batch batch;
+    uint64_t ring_at; /* where its hashes were written, counted as ring_written is */
+    uint32_t acked;   /* messages */
     uint32_t next; /* in its bucket, or in the free list; ENTRY_NONE = last */
     bool used;
     bool referenced; /* asked for since the CLOCK hand passed */
@@ -40,6 +38,7 @@ struct registry_shard {
     uint32_t free_head;   /* used before and free again */
     uint32_t hand;        /* CLOCK */
     uint64_t swept_at_ms; /* clock_mono_ms() */
+    uint64_t ring_written; /* bytes, ever */
     uint64_t inserts, hits, misses, evictions, expired, emptied;
     _Alignas(SHM_ALIGN) uint32_t buckets[]; /* capacity of them: 1 + first entry, 0 = none */
     /* then `capacity` entries */
@@ -54,9 +53,9 @@ static size_t shard_entries_at(uint32_t capacity)
 
 uint32_t registry_shard_entries(size_t shard_size)
 {
-    return (
-        uint32_t)((shard_size - sizeof(struct registry_shard) - _Alignof(struct registry_entry)) /
-                  (sizeof(struct registry_entry) + sizeof(uint32_t)));
+    size_t room = shard_size - shard_size / RING_SHARE - sizeof(struct registry_shard) -
+                  _Alignof(struct registry_entry);
+    return (uint32_t)(room / (sizeof(struct registry_entry) + sizeof(uint32_t)));
 }
 
 static struct registry_shard *registry_shard_at(const struct shm *shm, size_t i)
@@ -92,12 +91,15 @@ struct shard_visit {
     struct registry_shard *shard;
     struct registry_entry *entries;
     uint32_t capacity;
+    char *ring;
+    size_t ring_size; /* a multiple of TXN_HASH_SIZE */
     bool emptied;
 };
 
 static struct shard_visit shard_enter(struct shm *shm, struct registry_shard *s)
 {
-    struct shard_visit v = {s, shard_entries(shm, s), shm->shard_entries, false};
+    struct shard_visit v = {.shard = s, .entries = shard_entries(shm, s), .capacity = shm->shard_entries, .ring_size = shm->shard_size / RING_SHARE};
+    v.ring = (char *)s + shm->shard_size - v.ring_size;
     v.emptied = shm_lock(&s->lock) == SHM_OWNER_DIED;
     if (v.emptied)
         shard_empty(shm, s);
@@ -166,7 +168,7 @@ static void shard_sweep(struct shard_visit *v, uint64_t now_ms)
         return;
     v->shard->swept_at_ms = now_ms;
     for (uint32_t i = 0; i < v->shard->fresh; i++) {
-        if (v->entries[i].used && v->entries[i].expires_mono_ms <= now_ms) {
+        if (v->entries[i].used && v->entries[i].batch.expires_mono_ms <= now_ms) {
             shard_remove(v, &v->entries[i]);
             v->shard->expired++;
         }
@@ -209,8 +211,38 @@ static struct registry_entry *shard_insert(struct shard_visit *v, struct registr
     return e;
 }
 
+/* A batch of one message needs no hashes, and a very large one would overwrite too many others. */
+static uint64_t ring_put(const struct shard_visit *v, struct slice hashes)
+{
+    uint64_t at = v->shard->ring_written;
+    if (hashes.n <= TXN_HASH_SIZE || hashes.n > v->ring_size / 2)
+        return RING_NONE;
+    size_t place = at % v->ring_size, left = v->ring_size - place;
+    size_t first = hashes.n < left ? hashes.n : left;
+    memcpy(v->ring + place, hashes.p, first);
+    memcpy(v->ring, hashes.p + first, hashes.n - first);
+    v->shard->ring_written += hashes.n;
+    return at;
+}
+
+/* Whether these are the hashes of the entry's next messages. */
+static bool ring_continues(const struct shard_visit *v, const struct registry_entry *e,
+                           struct slice hashes)
+{
+    if (e->ring_at == RING_NONE || hashes.n == 0 ||
+        hashes.n / TXN_HASH_SIZE > e->batch.message_count - e->acked)
+        return false;
+    uint64_t at = e->ring_at + (uint64_t)e->acked * TXN_HASH_SIZE;
+    if (v->shard->ring_written - at > v->ring_size)
+        return false;
+    for (size_t i = 0; i < hashes.n; i += TXN_HASH_SIZE)
+        if (memcmp(v->ring + (at + i) % v->ring_size, hashes.p + i, TXN_HASH_SIZE) != 0)
+            return false;
+    return true;
+}
+
 void registry_put(struct shm *shm, const struct uuid *partition_id, struct slice group,
-                  const struct registry_batch *batch)
+                  const struct registry_batch *batch, struct slice hashes)
 {
     struct registry_key key = registry_key_of(partition_id, group);
     uint64_t now_ms = clock_mono_ms();
@@ -219,50 +251,62 @@ void registry_put(struct shm *shm, const struct uuid *partition_id, struct slice
     struct registry_entry *e = shard_find(&v, key);
     if (e == NULL)
         e = shard_insert(&v, key);
-    e->lease_id = batch->lease_id;
-    e->fingerprint = batch->fingerprint;
-    e->batch_end = batch->batch_end;
-    e->expires_mono_ms = batch->expires_mono_ms;
-    e->queue = batch->queue;
-    e->message_count = batch->message_count;
-    e->conflated = batch->conflated;
+    e->batch = *batch;
+    e->acked = 0;
+    e->ring_at = ring_put(&v, hashes);
     v.shard->inserts++;
     shard_leave(&v);
+}
+
+/* How many messages of the entry the ack completes; 0 = it is not recognised. */
+static uint32_t entry_match(const struct shard_visit *v, const struct registry_entry *e,
+                            const struct txn_hash *fingerprint, struct slice hashes)
+{
+    if (e->acked == 0 && memcmp(&e->batch.fingerprint, fingerprint, sizeof *fingerprint) == 0)
+        return e->batch.message_count;
+    return ring_continues(v, e, hashes) ? (uint32_t)(hashes.n / TXN_HASH_SIZE) : 0;
+}
+
+bool registry_take_part(struct shm *shm, const struct uuid *partition_id, struct slice group,
+                        const struct uuid *lease_id, const struct txn_hash *fingerprint,
+                        struct slice hashes, struct registry_batch *out, struct registry_part *part)
+{
+    struct registry_key key = registry_key_of(partition_id, group);
+    uint64_t now_ms = clock_mono_ms();
+    struct shard_visit v = registry_enter(shm, key);
+    struct registry_entry *e = shard_find(&v, key);
+    if (e != NULL && e->batch.expires_mono_ms <= now_ms) {
+        shard_remove(&v, e);
+        v.shard->expired++;
+        e = NULL;
+    }
+    uint32_t count = 0;
+    if (e != NULL && uuid_equal(&e->batch.lease_id, lease_id)) {
+        e->referenced = true;
+        count = entry_match(&v, e, fingerprint, hashes);
+    }
+    if (count > 0) {
+        uint32_t left = e->batch.message_count - e->acked - count;
+        *out = e->batch;
+        *part = (struct registry_part){e->acked, count, e->batch.batch_end - left};
+        e->acked += count;
+        if (left == 0)
+            shard_remove(&v, e);
+        v.shard->hits++;
+    } else {
+        v.shard->misses++;
+    }
+    shard_leave(&v);
+    return count > 0;
 }
 
 bool registry_take(struct shm *shm, const struct uuid *partition_id, struct slice group,
                    const struct uuid *lease_id, const struct txn_hash *fingerprint,
                    struct registry_batch *out)
 {
-    struct registry_key key = registry_key_of(partition_id, group);
-    uint64_t now_ms = clock_mono_ms();
-    struct shard_visit v = registry_enter(shm, key);
-    struct registry_entry *e = shard_find(&v, key);
-    if (e != NULL && e->expires_mono_ms <= now_ms) {
-        shard_remove(&v, e);
-        v.shard->expired++;
-        e = NULL;
-    }
-    bool hit = false;
-    if (e != NULL && uuid_equal(&e->lease_id, lease_id)) {
-        e->referenced = true;
-        hit = memcmp(&e->fingerprint, fingerprint, sizeof *fingerprint) == 0;
-    }
-    if (hit) {
-        *out = (struct registry_batch){.lease_id = e->lease_id,
-                                       .batch_end = e->batch_end,
-                                       .message_count = e->message_count,
-                                       .conflated = e->conflated,
-                                       .fingerprint = e->fingerprint,
-                                       .expires_mono_ms = e->expires_mono_ms,
-                                       .queue = e->queue};
-        shard_remove(&v, e);
-        v.shard->hits++;
-    } else {
-        v.shard->misses++;
-    }
-    shard_leave(&v);
-    return hit;
+    struct registry_part whole;
+    return registry_take_part(shm, partition_id, group, lease_id, fingerprint, (struct slice){0},
+                              out, &whole);
 }
 
 void registry_drop(struct shm *shm, const struct uuid *partition_id, struct slice group,
@@ -271,7 +315,7 @@ void registry_drop(struct shm *shm, const struct uuid *partition_id, struct slic
     struct registry_key key = registry_key_of(partition_id, group);
     struct shard_visit v = registry_enter(shm, key);
     struct registry_entry *e = shard_find(&v, key);
-    if (e != NULL && (lease_id == NULL || uuid_equal(&e->lease_id, lease_id)))
+    if (e != NULL && (lease_id == NULL || uuid_equal(&e->batch.lease_id, lease_id)))
         shard_remove(&v, e);
     shard_leave(&v);
 }

@@ -1,33 +1,34 @@
-/* The fast path: a recognised whole batch becomes one positional advance, through the flusher or by
- * this worker itself. PostgreSQL revalidates the lease either way, so a stale entry of the registry
- * is refused there and the group takes the hash path. Other groups that only complete messages go
- * to the flusher with their hashes. */
+/* The fast path: a recognised whole batch, or its next messages, become one positional advance,
+ * through the flusher or by this worker itself. PostgreSQL revalidates the lease either way, so a
+ * stale entry of the registry is refused there and the group takes the hash path. Other groups that
+ * only complete messages go to the flusher with their hashes. */
 #include "worker/ack/ack.h"
 
-#include "shm/registry.h"
-
-static struct txn_hash ack_fingerprint(const struct ack_group *g, size_t *distinct)
+/* In the order of the request. */
+static struct txn_hash *ack_hashes(const struct ack_group *g)
 {
     struct txn_hash *hashes = arena_alloc(request_arena(g->request->r), g->count * sizeof *hashes);
     for (size_t i = 0; i < g->count; i++)
         hashes[i] = g->items[i]->hash;
-    return txn_hash_fingerprint(hashes, g->count, distinct);
+    return hashes;
 }
 
-static bool ack_recognise(struct ack_group *g, struct txn_hash fingerprint)
+static bool ack_recognise(struct ack_group *g, size_t *distinct)
 {
     struct worker *w = g->request->w;
+    struct txn_hash fingerprint = txn_hash_fingerprint(ack_hashes(g), g->count, distinct);
     if (!w->settings.ack_registry)
         return false;
     struct registry_batch batch;
+    struct slice hashes = {(const char *)ack_hashes(g), g->count * TXN_HASH_SIZE};
     struct uuid key = scope_registry_key(g->pg.job.scope, &g->partition_id);
-    if (!registry_take(w->shm, &key, g->request->consumer_group, &g->lease_id, &fingerprint,
-                       &batch)) {
+    if (!registry_take_part(w->shm, &key, g->request->consumer_group, &g->lease_id, &fingerprint,
+                            hashes, &batch, &g->part)) {
         registry_drop(w->shm, &key, g->request->consumer_group, &g->lease_id);
         return false;
     }
-    g->batch_end = batch.batch_end;
-    g->message_count = batch.message_count;
+    g->releases = g->part.upto == batch.batch_end;
+    g->single = batch.single;
     g->conflated = batch.conflated;
     g->queue = batch.queue;
     return true;
@@ -37,7 +38,7 @@ void ack_group_start(struct ack_group *g)
 {
     struct worker *w = g->request->w;
     size_t distinct = 0;
-    if (g->all_completed && g->lease_is_minted && ack_recognise(g, ack_fingerprint(g, &distinct))) {
+    if (g->all_completed && g->lease_is_minted && ack_recognise(g, &distinct)) {
         WORKER_COUNT(w, ack_registry_hits, 1);
         if (!w->settings.ack_fusion || !ack_pipe_send(g))
             ack_positional_start(g);

@@ -6,6 +6,7 @@
 
 void ack_group_done(struct ack_group *g)
 {
+    pop_piggyback_return(&g->piggyback);
     g->request->group_done(g->request);
 }
 
@@ -20,15 +21,29 @@ void ack_group_fail(struct ack_group *g, struct slice text)
     ack_group_done(g);
 }
 
-void ack_group_committed(struct ack_group *g, bool released)
+static void ack_group_succeed(struct ack_group *g, bool released)
 {
     for (size_t i = 0; i < g->count; i++) {
         g->items[i]->success = true;
         g->items[i]->lease_released = released;
     }
+}
+
+void ack_group_committed(struct ack_group *g, bool released)
+{
+    ack_group_succeed(g, released);
     if (released)
         ack_group_released(g, false);
     ack_group_done(g);
+}
+
+/* The ack is answered first, so that its client's next pop is held in time for the next ack. */
+void ack_group_granted(struct ack_group *g, struct slice grant)
+{
+    struct piggyback piggyback = g->piggyback; /* the answer may free the group */
+    ack_group_succeed(g, true);
+    ack_group_done(g);
+    pop_piggyback_end(&piggyback, grant);
 }
 
 void ack_group_released(struct ack_group *g, bool again)

@@ -3,7 +3,9 @@
 #define WORKER_ACK_GROUP_H
 
 #include "log/txn_hash.h"
+#include "shm/registry.h"
 #include "worker/core/dead_letter.h"
+#include "worker/pop/pop_piggyback.h"
 
 enum ack_status { ACK_COMPLETED, ACK_FAILED, ACK_RETRY, ACK_DLQ };
 
@@ -35,9 +37,11 @@ struct ack_group {
     struct loop_timer timer; /* the flusher's deadline */
     struct table_node ticket_node;
     uint64_t ticket;
-    bool by_hash;      /* the flusher gets its hashes instead of a position */
-    int64_t batch_end; /* of a recognised batch */
-    uint32_t message_count;
+    bool by_hash; /* the flusher gets its hashes instead of a position; otherwise: */
+    struct registry_part part;
+    bool releases; /* the part ends its batch */
+    bool single;   /* as in struct registry_batch */
+    struct piggyback piggyback;
     int32_t conflated; /* undelivered messages that this ack retires too; -1 = not conflated */
     struct dead_letter poison;
 };
@@ -66,6 +70,9 @@ void ack_group_fail(struct ack_group *g, struct slice text);
 void ack_group_give_up(struct ack_group *g, const struct pg_outcome *outcome, struct slice refused);
 /* Every item succeeded. released: the batch is complete, and its lease has ended. */
 void ack_group_committed(struct ack_group *g, bool released);
+/* The same if the ack has also leased the partition to a pop. grant: as in struct verdict_record.
+ */
+void ack_group_granted(struct ack_group *g, struct slice grant);
 /* After a release. again: messages of the batch are to be delivered once more. */
 void ack_group_released(struct ack_group *g, bool again);
 

@@ -5,6 +5,8 @@
 #include "base/logger.h"
 #include "shm/fifo.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -12,7 +14,6 @@
 enum {
     ACK_PIPE_REOPEN_MS = 100,
     ACK_FLUSHER_SILENT_MS = 3000, /* without a heartbeat: stopped, or too busy to be of use */
-    VERDICTS_READ = 256,
 };
 
 struct ack_pipe {
@@ -23,6 +24,8 @@ struct ack_pipe {
     struct loop_io in;    /* verdicts */
     struct table tickets; /* struct ack_group by ticket */
     uint64_t next_ticket;
+    char *verdicts; /* as large as their FIFO */
+    size_t verdicts_size;
 };
 
 static bool ack_ticket_equal(const struct table_node *node, const void *key)
@@ -44,6 +47,14 @@ static void ack_commit_here(struct ack_group *g)
         ack_positional_start(g);
 }
 
+/* The flusher may have committed it, or may still do so. */
+static void ack_commit_again(struct ack_group *g)
+{
+    g->pg.unsettled = true;
+    pop_piggyback_lost(&g->piggyback);
+    ack_commit_here(g);
+}
+
 /* The flusher is gone or stuck: what it had not answered may be committed or not. Advancing the
  * cursor to the same place again under the same lease is answered as the first time, so this worker
  * asks for every open ticket itself. */
@@ -62,8 +73,7 @@ static void ack_pipe_lost(struct ack_pipe *pipe)
             struct ack_group *g =
                 TABLE_OWNER(pipe->tickets.buckets[i], struct ack_group, ticket_node);
             ack_ticket_end(pipe, g);
-            g->pg.unsettled = true; /* the flusher may have committed it */
-            ack_commit_here(g);
+            ack_commit_again(g);
         }
     }
 }
@@ -109,49 +119,68 @@ static void ack_ticket_late(struct loop_timer *timer)
 {
     struct ack_group *g = TABLE_OWNER(timer, struct ack_group, timer);
     ack_ticket_end(g->request->w->ack, g);
-    g->pg.unsettled = true; /* the flusher may have committed it, or still be at it */
-    ack_commit_here(g);
+    ack_commit_again(g);
+}
+
+/* False if it is too large. */
+static bool ack_record_write(const struct ack_group *g, char message[ACK_RECORD_MAX], size_t *length)
+{
+    const struct worker *w = g->request->w;
+    const struct pop_call *next = g->piggyback.call;
+    struct slice group = g->request->consumer_group;
+    struct slice scope = g->by_hash ? g->pg.job.scope : (struct slice){0};
+    struct slice queue = next != NULL ? next->queue : (struct slice){0};
+    size_t hashes = g->by_hash ? g->count : 0;
+    *length = sizeof(struct ack_record) + group.n + scope.n + hashes * TXN_HASH_SIZE + queue.n;
+    if (*length > ACK_RECORD_MAX)
+        return false;
+    struct ack_record record = {.length = (uint32_t)*length,
+                                .worker_slot = w->slot.index,
+                                .worker_generation = w->slot.generation,
+                                .message_count = g->part.count,
+                                .ticket = g->ticket,
+                                .batch_end = g->part.upto,
+                                .partition_id = g->partition_id,
+                                .lease_id = g->lease_id,
+                                .acked_before = g->part.before,
+                                .group_length = (uint16_t)group.n,
+                                .scope_length = (uint16_t)scope.n,
+                                .hashes_length = (uint16_t)(hashes * TXN_HASH_SIZE),
+                                .queue_length = (uint16_t)queue.n};
+    if (next != NULL) {
+        record.next_lease_id = next->lease_id;
+        record.next_seconds = next->lease_seconds;
+    }
+    char *at = mempcpy(message, &record, sizeof record);
+    at = mempcpy(at, group.p, group.n);
+    if (scope.n > 0)
+        at = mempcpy(at, scope.p, scope.n);
+    for (size_t i = 0; i < hashes; i++)
+        at = mempcpy(at, g->items[i]->hash.bytes, TXN_HASH_SIZE);
+    if (queue.n > 0)
+        memcpy(at, queue.p, queue.n);
+    return true;
 }
 
 bool ack_pipe_send(struct ack_group *g)
 {
     struct worker *w = g->request->w;
     struct ack_pipe *pipe = w->ack;
-    struct slice group = g->request->consumer_group;
-    struct slice scope = g->by_hash ? g->pg.job.scope : (struct slice){0};
-    size_t hashes = g->by_hash ? g->count : 0;
-    size_t length = sizeof(struct ack_record) + group.n + scope.n + hashes * TXN_HASH_SIZE;
-    if (length > ACK_RECORD_MAX)
-        return false;
-    struct ack_record record = {.length = (uint32_t)length,
-                                .worker_slot = w->slot.index,
-                                .worker_generation = w->slot.generation,
-                                .message_count = g->message_count,
-                                .ticket = ++pipe->next_ticket,
-                                .batch_end = g->batch_end,
-                                .partition_id = g->partition_id,
-                                .lease_id = g->lease_id,
-                                .group_length = (uint16_t)group.n,
-                                .scope_length = (uint16_t)scope.n,
-                                .hashes_length = (uint16_t)(hashes * TXN_HASH_SIZE)};
-    char message[ACK_RECORD_MAX], *at = mempcpy(message, &record, sizeof record);
-    at = mempcpy(at, group.p, group.n);
-    if (scope.n > 0)
-        at = mempcpy(at, scope.p, scope.n);
-    for (size_t i = 0; i < hashes; i++)
-        at = mempcpy(at, g->items[i]->hash.bytes, TXN_HASH_SIZE);
+    char message[ACK_RECORD_MAX];
+    size_t length;
     if (!ack_pipe_open(pipe))
         return false;
-    switch (fifo_write(pipe->out_fd, message, length)) {
-    case FIFO_FULL:
+    if (g->single)
+        pop_piggyback_offer(&g->piggyback, w, g->queue, g->request->consumer_group,
+                            &g->partition_id, g->part.upto + 1);
+    g->ticket = ++pipe->next_ticket;
+    enum fifo_result result = ack_record_write(g, message, &length) ? fifo_write(pipe->out_fd, message, length) : FIFO_FULL;
+    if (result != FIFO_DONE) {
+        pop_piggyback_end(&g->piggyback, (struct slice){0});
+        if (result == FIFO_GONE)
+            ack_pipe_lost(pipe);
         return false;
-    case FIFO_GONE:
-        ack_pipe_lost(pipe);
-        return false;
-    case FIFO_DONE:
-        break;
     }
-    g->ticket = pipe->next_ticket;
     table_insert(&pipe->tickets, &g->ticket_node, g->ticket);
     g->timer.fire = ack_ticket_late;
     loop_timer_set(w->loop, &g->timer,
@@ -160,7 +189,7 @@ bool ack_pipe_send(struct ack_group *g)
     return true;
 }
 
-static void ack_verdict(struct ack_pipe *pipe, const struct verdict_record *v)
+static void ack_verdict(struct ack_pipe *pipe, const struct verdict_record *v, struct slice grant)
 {
     struct table_node *node = v->worker_generation != pipe->w->slot.generation
                                   ? NULL
@@ -171,14 +200,21 @@ static void ack_verdict(struct ack_pipe *pipe, const struct verdict_record *v)
     }
     struct ack_group *g = TABLE_OWNER(node, struct ack_group, ticket_node);
     ack_ticket_end(pipe, g);
+    if (grant.n > 0) {
+        ack_group_granted(g, grant);
+        return;
+    }
+    if (v->verdict != ACK_UNKNOWN)
+        pop_piggyback_end(&g->piggyback, grant);
     switch ((enum ack_verdict)v->verdict) {
     case ACK_COMMITTED:
     case ACK_ADVANCED:
         if (g->by_hash) {
             WORKER_COUNT(pipe->w, ack_hash, 1);
             g->queue = v->queue;
+            g->releases = v->verdict == ACK_COMMITTED;
         }
-        ack_group_committed(g, v->verdict == ACK_COMMITTED);
+        ack_group_committed(g, g->releases);
         break;
     case ACK_REJECTED:
         WORKER_COUNT(pipe->w, ack_rejected, !g->by_hash);
@@ -194,20 +230,24 @@ static void ack_verdict(struct ack_pipe *pipe, const struct verdict_record *v)
         ack_commit_here(g);
         break;
     case ACK_UNKNOWN:
-        g->pg.unsettled = true;
-        ack_commit_here(g);
+        ack_commit_again(g);
         break;
     }
 }
 
+/* Each read empties the FIFO, so it ends with a whole record, and so does a worker that dies. */
 static void ack_pipe_read(struct loop_io *io, uint32_t events)
 {
     (void)events;
     struct ack_pipe *pipe = TABLE_OWNER(io, struct ack_pipe, in);
-    struct verdict_record verdicts[VERDICTS_READ];
-    ssize_t n = read(io->fd, verdicts, sizeof verdicts);
-    for (ssize_t at = 0; at + (ssize_t)sizeof *verdicts <= n; at += (ssize_t)sizeof *verdicts)
-        ack_verdict(pipe, &verdicts[(size_t)at / sizeof *verdicts]);
+    struct verdict_record v;
+    ssize_t n = read(io->fd, pipe->verdicts, pipe->verdicts_size);
+    for (ssize_t at = 0; at + (ssize_t)sizeof v <= n; at += (ssize_t)sizeof v + v.grant_length) {
+        memcpy(&v, pipe->verdicts + at, sizeof v);
+        if (at + (ssize_t)sizeof v + v.grant_length > n)
+            die("a verdict ends within its grant");
+        ack_verdict(pipe, &v, (struct slice){pipe->verdicts + at + sizeof v, v.grant_length});
+    }
 }
 
 bool ack_pipe_start(struct worker *w, struct err *err)
@@ -220,7 +260,14 @@ bool ack_pipe_start(struct worker *w, struct err *err)
     w->ack = pipe;
     fifo_path_verdict(w->settings.run_dir, w->slot.index, path, sizeof path);
     int fd = fifo_open_reader(path, err);
-    return fd >= 0 && loop_watch(w->loop, &pipe->in, fd, EPOLLIN, ack_pipe_read, err);
+    if (fd < 0)
+        return false;
+    int size = fcntl(fd, F_GETPIPE_SZ);
+    if (size < 0)
+        return err_set(err, "size of %s: %s", path, strerror(errno));
+    pipe->verdicts_size = (size_t)size;
+    pipe->verdicts = mem_alloc(pipe->verdicts_size);
+    return loop_watch(w->loop, &pipe->in, fd, EPOLLIN, ack_pipe_read, err);
 }
 
 void ack_pipe_stop(struct worker *w)
@@ -233,6 +280,7 @@ void ack_pipe_stop(struct worker *w)
     loop_unwatch(w->loop, &pipe->in);
     (void)close(pipe->in.fd);
     table_free(&pipe->tickets);
+    free(pipe->verdicts);
     free(pipe);
     w->ack = NULL;
 }

@@ -1,12 +1,13 @@
-/* A recognised whole batch, committed by this worker instead of the flusher. */
+/* A recognised ack, committed by this worker instead of the flusher. */
 #include "worker/ack/ack.h"
 
 #include "pg/result.h"
 
-PG_STATEMENT(positional_statement, "ack_at",
-             "select ok from queen.log_ack_multi_v1(array[$1], array[$2], array[$4], array[$3],"
-             " array[$5], true)",
-             PG_UUID, PG_TEXT, PG_TEXT, PG_INT8, PG_INT4);
+PG_STATEMENT(
+    positional_statement, "ack_at",
+    "select ordinal from queen.log_ack_multi_v2(array[$1], array[$2], array[$3], array[$4],"
+    " array[$5], array[$6])",
+    PG_UUID, PG_TEXT, PG_TEXT, PG_INT8, PG_INT4, PG_INT4);
 
 static void ack_positional_build(struct pg_job *job, struct pg_params *params)
 {
@@ -16,8 +17,9 @@ static void ack_positional_build(struct pg_job *job, struct pg_params *params)
     pg_param_uuid(params, &g->partition_id);
     pg_param_text(params, g->request->consumer_group);
     pg_param_text(params, (struct slice){lease, UUID_TEXT_SIZE});
-    pg_param_int8(params, g->batch_end);
-    pg_param_int4(params, (int32_t)g->message_count);
+    pg_param_int8(params, g->part.upto);
+    pg_param_int4(params, (int32_t)g->part.count);
+    pg_param_int4(params, (int32_t)g->part.before);
 }
 
 static void ack_positional_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -27,9 +29,9 @@ static void ack_positional_done(struct pg_job *job, const struct pg_outcome *out
         ack_group_give_up(g, outcome, ACK_FLUSH_FAILED);
         return;
     }
-    if (PQntuples(outcome->result) == 1 && pg_get_bool(outcome->result, 0, 0)) {
+    if (PQntuples(outcome->result) == 1) {
         WORKER_COUNT(g->request->w, ack_positional, 1);
-        ack_group_committed(g, true);
+        ack_group_committed(g, g->releases);
         return;
     }
     WORKER_COUNT(g->request->w, ack_rejected, 1);

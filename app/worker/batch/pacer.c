@@ -5,7 +5,6 @@
 #include "shm/turn.h"
 
 enum {
-    PACER_OVERLAP_MS = 20,
     /* Requests in a statement. With fewer there is little to gather; with more, the commit is
        already a small part of the cost. */
     PACER_GATHER_MIN = 4,

@@ -9,6 +9,9 @@
 
 #include "worker/core/worker.h"
 
+/* A statement that takes longer no longer holds back the next. */
+enum { PACER_OVERLAP_MS = 20 };
+
 struct pacer {
     struct worker *w;
     struct pg_lane **lane;  /* of the worker; made after the pacer */

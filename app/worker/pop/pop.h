@@ -3,12 +3,14 @@
 #ifndef WORKER_POP_H
 #define WORKER_POP_H
 
+#include "shm/board.h"
 #include "worker/pop/pop_line.h"
 #include "worker/wait/waiters.h"
 
 enum pop_state {
     POP_IDLE,     /* being handled right now */
     POP_QUEUED,   /* waits for a connection to claim with */
+    POP_AWAITING,     /* waits for an ack to ride on: pop_piggyback.h */
     POP_CLAIMING, /* its claim is on its way */
     POP_PARKED,   /* waits for a wake-up, in its set */
 };
@@ -49,7 +51,8 @@ struct pop_call {
     struct worker *w;
     struct request *r; /* NULL: the client left, or was answered, while the claim was on its way */
     enum pop_state state;    /* only pop_call_move() changes this and the next */
-    struct fair_entry entry; /* in its line while queued, in its set while parked */
+    struct fair_entry entry; /* in the list of its state: a line, a set or held calls */
+    uint64_t arrival; /* while held: how many were held before it */
     unsigned misses;     /* partitions that the board named for it and had nothing */
     size_t bytes;        /* of its answer, if a claim found that too large (pop_size.h); else 0 */
     struct pop_set *set; /* only with wait */
@@ -64,6 +67,7 @@ struct pop_call {
     bool commits_late; /* autoAck by way of a lease, so auto_ack is false: pop_encrypted.h */
     int32_t batch, partitions; /* 0: SQL chooses (autopilot) */
     bool default_batch;        /* autopilot, but batch is the default: SQL may deliver less */
+    bool chose_partitions; /* autopilot, but a batch of one leaves SQL nothing to choose */
     int32_t lease_seconds;
     int32_t width; /* partitions, when the group conflates */
     enum pop_wish conflation;
@@ -83,6 +87,7 @@ struct pop_engine {
     struct pop_line large;     /* searches for large answers, one call in a statement: pop_size.h */
     struct loop_timer room_timer; /* while the large line waits for memory */
     struct pop_ready *ready;
+    struct fair_queue piggybacks; /* by queue and group: pop_piggyback.c */
     struct table sets; /* by key */
     uint64_t waiting;  /* calls with wait=true, for the gauge that other workers look at */
     uint64_t keeper_looks, keeper_looked_ms; /* slot_keeper_looks(), and when it last moved */
@@ -92,6 +97,26 @@ struct pop_engine {
 static inline struct slice pop_call_lease(const struct pop_call *call)
 {
     return (struct slice){call->lease_text, UUID_TEXT_SIZE};
+}
+
+/* Its lease id may stand on a cursor that its client is not told of: the next claim is another
+ * lease. */
+static inline void pop_call_change_lease(struct pop_call *call)
+{
+    call->lease_id = uuid_v7();
+    uuid_format(&call->lease_id, call->lease_text);
+}
+
+static inline struct board_key pop_call_key(const struct pop_call *call)
+{
+    return (struct board_key){table_hash(call->queue, (struct slice){0}),
+                              table_hash(call->group, (struct slice){0})};
+}
+
+/* Whether it may be answered before its lease is durable (QUEEN_CONSUME_FAST). */
+static inline bool pop_call_is_relaxed(const struct pop_call *call)
+{
+    return call->w->settings.consume_fast && !call->auto_ack && !call->commits_late;
 }
 
 /* Records what a claim was told, also for the calls of its set that get no claim of their own. */

@@ -39,7 +39,7 @@ void pop_call_free(struct pop_call *call)
 {
     struct worker *w = call->w;
     loop_timer_cancel(w->loop, &call->deadline_timer);
-    bool was_queued = call->state == POP_QUEUED;
+    bool was_queued = call->state == POP_QUEUED || call->state == POP_AWAITING;
     pop_call_move(call, POP_IDLE, NULL, false);
     if (was_queued && call->set != NULL)
         pop_park_unprobed(call->set); /* the set goes on looking with another call */
@@ -159,10 +159,7 @@ void pop_call_empty(struct pop_call *call, int64_t retry_after_ms, enum pop_lack
 void pop_call_failed(struct pop_call *call)
 {
     if (call->wait) {
-        /* Its lease id may hold something that nobody was told of, which must run out: the next
-         * claim is another lease. */
-        call->lease_id = uuid_v7();
-        uuid_format(&call->lease_id, call->lease_text);
+        pop_call_change_lease(call);
         pop_call_empty(call, call->w->settings.fallback_poll_ms, POP_LACKS_WORK);
         return;
     }
@@ -190,6 +187,7 @@ void pop_call_declined(struct pop_call *call, const PGresult *r, int row, struct
 
 static void pop_call_search_again(struct pop_call *call)
 {
+    pop_call_change_lease(call); /* or a nack would count as a repeat of the filing */
     pop_call_again(call, &call->w->pop->searched);
 }
 

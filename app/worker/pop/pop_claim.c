@@ -210,6 +210,7 @@ static void pop_claim_add(struct pop_claim *claim, struct pop_call *call)
         call->set->again = call->set->again_for_room = false;
     if (call->discovery)
         claim->job.scope = call->scope; /* it is the statement's only call */
+    claim->job.relaxed = (claim->count == 0 || claim->job.relaxed) && pop_call_is_relaxed(call);
     claim->calls[claim->count++] = call;
 }
 

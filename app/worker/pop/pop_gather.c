@@ -13,7 +13,7 @@ void pop_call_move(struct pop_call *call, enum pop_state state, struct fair_list
 {
     if (call->state == POP_QUEUED)
         pop_line_remove(call);
-    else if (call->state == POP_PARKED)
+    else if (call->state == POP_PARKED || call->state == POP_AWAITING)
         fair_remove(&call->entry);
     call->state = state;
     if (list != NULL && first)
@@ -33,14 +33,19 @@ void pop_call_queue(struct pop_call *call, struct pop_line *line, bool first)
     loop_task_queue(call->w->loop, &line->fire_task);
 }
 
-void pop_call_claim(struct pop_call *call)
+void pop_call_begin(struct pop_call *call)
 {
-    struct pop_engine *engine = call->w->pop;
     call->misses = 0;
     call->bytes = 0;
     if (call->set != NULL) {
         call->set->probing++;
         call->set->blocked = false;
     }
+}
+
+void pop_call_claim(struct pop_call *call)
+{
+    struct pop_engine *engine = call->w->pop;
+    pop_call_begin(call);
     pop_call_queue(call, pop_ready_serves(call) ? &engine->named : &engine->searched, false);
 }

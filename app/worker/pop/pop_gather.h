@@ -13,7 +13,10 @@ bool pop_ready_serves(const struct pop_call *call);
  * NULL. */
 void pop_call_move(struct pop_call *call, enum pop_state state, struct fair_list *list, bool first);
 
-/* Starts an attempt: chooses the call's line, queues it there, and counts it in its set. */
+/* Starts an attempt, and counts it in the call's set. */
+void pop_call_begin(struct pop_call *call);
+
+/* The same, and queues the call in the line that suits it. */
 void pop_call_claim(struct pop_call *call);
 
 /* Continues an attempt, at the front or the end of a line. The set already counts the call. */

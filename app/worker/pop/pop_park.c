@@ -178,10 +178,18 @@ struct pop_call *pop_park_offer(struct pop_engine *engine, struct slice queue,
             !board_is_drained(w->shm, key, partition))
             continue;
         pop_call_move(call, POP_CLAIMING, NULL, false);
-        call->misses = 0;
-        set->probing++;
+        pop_call_begin(call);
         return call;
     }
+    return NULL;
+}
+
+struct pop_call *pop_park_first(struct pop_engine *engine, struct board_key key)
+{
+    struct pop_set *set = pop_set_from(waiter_first(engine->w, key.queue));
+    for (; set != NULL; set = pop_set_from(waiter_next(&set->waiter)))
+        if (!set->pinned && set->group_hash == key.group)
+            return FAIR_FIRST(&set->parked, struct pop_call);
     return NULL;
 }
 

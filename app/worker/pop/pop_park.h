@@ -32,6 +32,9 @@ void pop_park_looked(struct pop_engine *engine, uint64_t queue, uint64_t group);
 struct pop_call *pop_park_offer(struct pop_engine *engine, struct slice queue,
                                 const struct uuid *partition);
 
+/* The oldest parked call that takes any partition of the queue for the group, or NULL. */
+struct pop_call *pop_park_first(struct pop_engine *engine, struct board_key key);
+
 /* PostgreSQL refused a member's claim. The set tries again in a second, whatever wakes it. */
 void pop_park_refused(struct pop_set *set);
 

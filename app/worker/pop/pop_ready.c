@@ -77,12 +77,6 @@ struct pop_ready {
     bool looking;                     /* some are on their way */
 };
 
-static struct board_key call_key(const struct pop_call *call)
-{
-    return (struct board_key){table_hash(call->queue, (struct slice){0}),
-                              table_hash(call->group, (struct slice){0})};
-}
-
 /* --- questions --- */
 
 static void look_build(struct pg_job *job, struct pg_params *params)
@@ -147,7 +141,7 @@ static void look_closed(struct shm *shm, struct board_key key, uint64_t asked_us
 void pop_ready_close(const struct pop_call *call, uint64_t asked_us)
 {
     if (!call->discovery)
-        look_closed(call->w->shm, call_key(call), asked_us, BOARD_START);
+        look_closed(call->w->shm, pop_call_key(call), asked_us, BOARD_START);
 }
 
 static void look_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -225,12 +219,13 @@ static void look_fire(struct pop_engine *engine)
 
 /* --- claims --- */
 
-static bool claim_leases_singles(const struct ready_claim *claim)
+/* Whether each call leases as much as it asks for of one partition. */
+static bool claim_is_simple(const struct ready_claim *claim)
 {
     for (size_t i = 0; i < claim->count; i++)
-        if (claim->calls[i]->batch != 1 || claim->calls[i]->auto_ack)
+        if (claim->calls[i]->default_batch || claim->calls[i]->auto_ack)
             return false;
-    return true;
+    return claim->names == claim->count;
 }
 
 static void claim_build(struct pg_job *job, struct pg_params *params)
@@ -276,7 +271,7 @@ static void claim_note(const struct ready_claim *claim, size_t i, const PGresult
                        int last)
 {
     const struct pop_call *call = claim->calls[i];
-    struct board_key key = call_key(call);
+    struct board_key key = pop_call_key(call);
     int64_t left = call->batch;
     for (int row = first; row < last; row++)
         left -= pg_get_int4(r, row, POP_TAKE);
@@ -307,7 +302,7 @@ static void claim_settle(struct ready_claim *claim, size_t i, const PGresult *r,
     struct pop_engine *engine = claim->engine;
     if (first < last && pop_size_declined(r, first)) {
         for (size_t name = i == 0 ? 0 : claim->ends[i - 1]; name < claim->ends[i]; name++)
-            board_returned(call->w->shm, call_key(call), &claim->partitions[name]);
+            board_returned(call->w->shm, pop_call_key(call), &claim->partitions[name]);
         pop_call_declined(call, r, first, &engine->named);
         return;
     }
@@ -325,7 +320,7 @@ static void claim_return(const struct ready_claim *claim, size_t i, size_t first
 {
     struct pop_return *back = pop_return_new(claim->calls[i], claim->ends[i] - first);
     for (size_t name = first; name < claim->ends[i]; name++)
-        pop_return_add(back, call_key(claim->calls[i]).queue, &claim->partitions[name]);
+        pop_return_add(back, pop_call_key(claim->calls[i]).queue, &claim->partitions[name]);
     pop_return_send(back);
 }
 
@@ -336,7 +331,7 @@ static void claim_failed(struct ready_claim *claim, size_t i, enum pg_status sta
     struct pop_call *call = claim->calls[i];
     size_t first = i == 0 ? 0 : claim->ends[i - 1];
     for (size_t name = first; name < claim->ends[i]; name++)
-        board_missed(call->w->shm, call_key(call), &claim->partitions[name]);
+        board_missed(call->w->shm, pop_call_key(call), &claim->partitions[name]);
     if (status == PG_UNKNOWN)
         claim_return(claim, i, first);
     if (status == PG_REFUSED)
@@ -379,7 +374,7 @@ static void ready_more(struct ready_claim *claim, const struct pop_call *call, i
     const struct worker *w = call->w;
     while (--want > 0 && claim->names < READY_NAMES_MAX) {
         struct board_turn turn =
-            board_take(w->shm, call_key(call), (uint32_t)w->settings.fallback_poll_ms, 1);
+            board_take(w->shm, pop_call_key(call), (uint32_t)w->settings.fallback_poll_ms, 1);
         if (turn.answer != BOARD_TAKEN)
             return;
         claim->partitions[claim->names++] = turn.partition;
@@ -390,7 +385,7 @@ static void ready_more(struct ready_claim *claim, const struct pop_call *call, i
 static void ready_turn(struct ready_claim *claim, struct pop_call *call)
 {
     struct worker *w = call->w;
-    struct board_key key = call_key(call);
+    struct board_key key = pop_call_key(call);
     int32_t want = call->partitions < call->batch ? call->partitions : call->batch;
     want = want < READY_TAKE_MAX ? want : READY_TAKE_MAX;
     struct board_turn turn = board_take(w->shm, key, (uint32_t)w->settings.fallback_poll_ms,
@@ -420,6 +415,7 @@ static void ready_turn(struct ready_claim *claim, struct pop_call *call)
     claim->partitions[claim->names++] = turn.partition;
     ready_more(claim, call, want);
     claim->ends[claim->count] = claim->names;
+    claim->job.relaxed = (claim->count == 0 || claim->job.relaxed) && pop_call_is_relaxed(call);
     claim->calls[claim->count++] = call;
 }
 
@@ -451,7 +447,7 @@ static void ready_fire(struct loop_task *task)
         }
         WORKER_COUNT(w, pop_claims, claim->count);
         claim->engine = w->pop;
-        claim->job.statement = claim_leases_singles(claim) ? &one_statement : &ready_statement;
+        claim->job.statement = claim_is_simple(claim) ? &one_statement : &ready_statement;
         claim->job.build = claim_build;
         claim->job.done = claim_done;
         pacer_started(&line->pacer);

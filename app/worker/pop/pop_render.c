@@ -5,10 +5,12 @@
 #include "base/clock.h"
 #include "base/logger.h"
 #include "log/txn_hash.h"
+#include "shm/fifo.h"
 #include "shm/lease_index.h"
 #include "shm/registry.h"
 #include "wire/json_write.h"
 #include "worker/core/payload.h"
+#include "worker/pop/pop_gather.h"
 #include "worker/pop/pop_unreadable.h"
 
 #include <stdlib.h>
@@ -27,6 +29,7 @@ struct pop_rendering {
     size_t messages;   /* written so far */
     struct buf tail;   /* the part of every message that is the same in its partition */
     struct buf hashes; /* struct txn_hash of the partition's delivered messages */
+    struct buf sorted; /* the same, for their fingerprint */
     struct buf lost;   /* struct pop_run of the partition's messages that cannot be read */
 };
 
@@ -120,8 +123,10 @@ static void pop_register(struct pop_rendering *p, int row)
     if (p->lost.n > 0 || count == 0 || call->auto_ack || call->commits_late ||
         !call->w->settings.ack_registry)
         return;
+    buf_clear(&p->sorted);
+    buf_put_slice(&p->sorted, buf_slice(&p->hashes));
     struct txn_hash fingerprint =
-        txn_hash_fingerprint((struct txn_hash *)(void *)p->hashes.p, count, &distinct);
+        txn_hash_fingerprint((struct txn_hash *)(void *)p->sorted.p, count, &distinct);
     if (distinct < count) /* which of its copies an id means, only PostgreSQL can tell */
         return;
     struct uuid id = pg_get_uuid(p->r, row, POP_PARTITION_ID);
@@ -137,9 +142,15 @@ static void pop_register(struct pop_rendering *p, int row)
                            (uint64_t)pg_get_int4(p->r, row, POP_LEASE_SECONDS) * 1000u +
                            REGISTRY_MARGIN_MS,
         .queue = pop_row_queue(p->r, row),
+        .single = call->batch == 1 && pop_ready_serves(call) &&
+                  pg_get_int4(p->r, row, POP_ATTEMPT) == 1 &&
+                  pg_get_bytes(p->r, row, POP_BLOB).n < GRANT_MOST_BYTES,
     };
+    int64_t first = pg_get_int8(p->r, row, POP_BASE) + pg_get_int4(p->r, row, POP_START);
+    bool consecutive = conflated < 0 && first + (int64_t)count - 1 == batch.batch_end;
     struct uuid key = scope_registry_key(call->scope, &id);
-    registry_put(call->w->shm, &key, call->group, &batch);
+    registry_put(call->w->shm, &key, call->group, &batch,
+ consecutive ? buf_slice(&p->hashes) : (struct slice){0});
 }
 
 /* Does the answer tell the policy, and which one? Discovery tells it only to who asked. */
@@ -175,7 +186,7 @@ static void pop_render_autopilot(const struct pop_rendering *p, int row)
     const struct pop_call *call = p->call;
     bool chose_partitions = !pg_is_null(p->r, row, POP_AUTO_PARTITIONS);
     bool chose_batch = !pg_is_null(p->r, row, POP_AUTO_BATCH);
-    if (!chose_partitions && !chose_batch)
+    if (!chose_partitions && !chose_batch && !call->chose_partitions)
         return;
     BUF_PUT_LITERAL(p->body, ",\"autopilot\":{\"partitions\":");
     buf_put_int(p->body,
@@ -262,6 +273,7 @@ ssize_t pop_render(struct pop_call *call, const PGresult *r, int first, int last
     buf_free(&leased);
     buf_free(&p.tail);
     buf_free(&p.hashes);
+    buf_free(&p.sorted);
     buf_free(&p.lost);
     return p.undecryptable ? -1 : (ssize_t)p.messages;
 }

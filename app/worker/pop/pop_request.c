@@ -12,6 +12,7 @@
 #include "worker/pop/pop_answer.h"
 #include "worker/pop/pop_gather.h"
 #include "worker/pop/pop_park.h"
+#include "worker/pop/pop_piggyback.h"
 #include "worker/pop/pop_registered.h"
 
 #include <stdlib.h>
@@ -195,8 +196,7 @@ static struct pop_call *pop_call_new(struct worker *w, struct request *r,
     call->task = pop_keep(&at, p->task);
     call->scope = pop_keep(&at, scope);
     call->mode = p->mode;
-    call->lease_id = uuid_v7();
-    uuid_format(&call->lease_id, call->lease_text);
+    pop_call_change_lease(call);
     uint64_t now = loop_now_ms(w->loop);
     uint64_t timeout =
         (uint64_t)input_clamp("timeout", p->timeout, 0, w->settings.pop_max_timeout_ms);
@@ -227,17 +227,15 @@ static void pop_start(struct pop_call *call)
     request_set_state(call->r, call);
     request_park(call->r, pop_gone);
     loop_timer_set(w->loop, &call->deadline_timer, call->deadline_ms);
-    if (!call->wait) {
-        pop_call_claim(call);
-        return;
+    if (call->wait) {
+        /* Counted before the first claim: whoever commits work after it sees the gauge. */
+        w->pop->waiting++;
+        atomic_fetch_add(&w->slot.counters->pop_parked, 1);
+        pop_park_join(call);
     }
-    /* Counted before the first claim looks: whoever commits work after that look sees the gauge. */
-    w->pop->waiting++;
-    atomic_fetch_add(&w->slot.counters->pop_parked, 1);
-    pop_park_join(call);
-    if (pop_park_known_empty(call))
+    if (call->wait && pop_park_known_empty(call))
         pop_call_move(call, POP_PARKED, &call->set->parked, false);
-    else
+    else if (!pop_piggyback_hold(call))
         pop_call_claim(call);
 }
 
@@ -322,8 +320,10 @@ void pop_handle_queue(const struct route_call *c)
     if (p.autopilot && !slice_is(p.group, QUEUE_MODE_GROUP)) {
         if (p.batch == POP_LEFT_OUT)
             call->batch = 0;
-        if (p.partitions == POP_LEFT_OUT)
-            call->partitions = 0;
+        if (p.partitions == POP_LEFT_OUT) {
+            call->chose_partitions = call->batch == 1;
+            call->partitions = call->chose_partitions ? 1 : 0;
+        }
     }
     pop_admit(call, &p);
 }

@@ -1,6 +1,10 @@
 /* Binds and reads what the claim statements have in common. */
 #include "worker/pop/pop_sql.h"
 
+#include "shm/fifo.h"
+
+#include <endian.h>
+
 void pop_bind_chosen(struct pg_params *params, struct pop_call *const *calls, size_t count)
 {
     bool any = false;
@@ -18,6 +22,41 @@ int pop_rows_end(const PGresult *r, int first, size_t i)
     while (row < rows && pg_get_int4(r, row, POP_CLAIM) == (int32_t)i + 1)
         row++;
     return row;
+}
+
+static void row_set(PGresult *r, int column, const void *value, size_t length)
+{
+    if (!PQsetvalue(r, 0, column, (char *)value, (int)length))
+        die("out of memory for a result");
+}
+
+static void row_set_int4(PGresult *r, int column, int64_t value)
+{
+    uint32_t bytes = htobe32((uint32_t)value);
+    row_set(r, column, &bytes, sizeof bytes);
+}
+
+PGresult *pop_row_of_grant(const struct pop_call *call, const struct uuid *partition,
+                           int64_t offset, struct slice grant)
+{
+    static const int granted[] = {POP_PARTITION, POP_LEASE_SECONDS, POP_BASE,
+                                  POP_CREATED,   POP_BLOB,          POP_MORE};
+    static PGresAttDesc columns[POP_MORE + 1];
+    PGresult *r = PQmakeEmptyPGresult(NULL, PGRES_TUPLES_OK);
+    if (r == NULL || !PQsetResultAttrs(r, POP_MORE + 1, columns))
+        die("out of memory for a result");
+    for (size_t i = 0; i < sizeof granted / sizeof *granted; i++) {
+        struct slice value = grant_take(&grant);
+        row_set(r, granted[i], value.p, value.n);
+    }
+    uint64_t end = htobe64((uint64_t)offset);
+    row_set(r, POP_BATCH_END, &end, sizeof end);
+    row_set(r, POP_QUEUE, call->queue.p, call->queue.n);
+    row_set(r, POP_PARTITION_ID, partition->bytes, sizeof partition->bytes);
+    row_set_int4(r, POP_ATTEMPT, 1);
+    row_set_int4(r, POP_START, offset - pg_get_int8(r, 0, POP_BASE));
+    row_set_int4(r, POP_TAKE, 1);
+    return r;
 }
 
 uint64_t pop_row_queue(const PGresult *r, int row)

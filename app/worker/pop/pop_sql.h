@@ -46,6 +46,11 @@ void pop_bind_chosen(struct pg_params *params, struct pop_call *const *calls, si
  * the row that this returns. r may be NULL. */
 int pop_rows_end(const PGresult *r, int first, size_t i);
 
+/* What a claim would have returned for the one message that an ack has leased to the call. grant:
+ * as in struct verdict_record. The caller frees the result. */
+PGresult *pop_row_of_grant(const struct pop_call *call, const struct uuid *partition,
+                           int64_t offset, struct slice grant);
+
 /* The hash of the row's queue, as the ready board and wake-ups use it. */
 uint64_t pop_row_queue(const PGresult *r, int row);
 

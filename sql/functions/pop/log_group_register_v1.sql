@@ -46,6 +46,7 @@ begin
     if v_queue_ids is null then
         return;
     end if;
+    perform queen.commit_durably_v1(); -- a subscription that began again later would skip messages
 
     for v_id in
         select distinct u.id from unnest(p_queue_ids, log_group_register_v1.conflation) as u (id, policy)

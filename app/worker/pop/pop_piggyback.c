@@ -1,0 +1,140 @@
+/* Pairs waiting pops with acks. SQL decides whether a pop gets the next lease. */
+#include "worker/pop/pop_piggyback.h"
+
+#include "worker/pop/pop_answer.h"
+#include "worker/pop/pop_gather.h"
+#include "worker/pop/pop_return.h"
+
+/* A group's acks that could take a pop, while there are any in flight. */
+struct piggyback_group {
+    struct fair_list held; /* calls, oldest first */
+    struct pop_engine *engine;
+    struct board_key key;
+    size_t in_flight;
+    uint64_t arrivals;       /* calls held so far */
+    struct loop_timer limit; /* for a flusher that is slow or stopped */
+};
+
+static uint64_t group_hash(struct board_key key)
+{
+    return table_hash((struct slice){(const char *)&key, sizeof key}, (struct slice){0});
+}
+
+/* Lets those of the first `arrivals` calls claim that are still held. */
+static void group_release(struct piggyback_group *group, uint64_t arrivals)
+{
+    struct pop_call *call;
+    while ((call = FAIR_FIRST(&group->held, struct pop_call)) != NULL && call->arrival < arrivals)
+        pop_call_queue(call, &group->engine->named, false);
+}
+
+static void group_overdue(struct loop_timer *timer)
+{
+    group_release(TABLE_OWNER(timer, struct piggyback_group, limit), UINT64_MAX);
+}
+
+static void group_leave(struct piggyback *p)
+{
+    struct piggyback_group *group = p->group;
+    p->group = NULL;
+    p->call = NULL;
+    group_release(group, --group->in_flight == 0 ? UINT64_MAX : p->arrivals);
+    if (group->in_flight > 0)
+        return;
+    loop_timer_cancel(group->engine->w->loop, &group->limit);
+    fair_close(&group->engine->piggybacks, &group->held);
+}
+
+static bool call_may_ride(const struct pop_call *call)
+{
+    return call->batch == 1 && !call->auto_ack && pop_ready_serves(call) &&
+           !pop_call_is_relaxed(call) &&
+           loop_now_ms(call->w->loop) + PACER_OVERLAP_MS < call->claim_until_ms;
+}
+
+bool pop_piggyback_hold(struct pop_call *call)
+{
+    struct worker *w = call->w;
+    if (!call_may_ride(call))
+        return false;
+    struct piggyback_group *group =
+        (struct piggyback_group *)fair_find(&w->pop->piggybacks, group_hash(pop_call_key(call)));
+    if (group == NULL)
+        return false;
+    if (group->held.length == 0)
+        loop_timer_set(w->loop, &group->limit, loop_now_ms(w->loop) + PACER_OVERLAP_MS);
+    pop_call_begin(call);
+    call->arrival = group->arrivals++;
+    pop_call_move(call, POP_AWAITING, &group->held, false);
+    return true;
+}
+
+void pop_piggyback_offer(struct piggyback *p, struct worker *w, uint64_t queue, struct slice group,
+                         const struct uuid *partition, int64_t offset)
+{
+    struct board_key key = {queue, table_hash(group, (struct slice){0})};
+    if (w->stopping || !w->settings.ready_board ||
+        !board_may_continue(w->shm, key, partition, (uint32_t)w->settings.fallback_poll_ms))
+        return;
+    p->group =
+        (struct piggyback_group *)fair_open(&w->pop->piggybacks, group_hash(key), sizeof *p->group);
+    if (p->group->in_flight++ == 0) {
+        p->group->engine = w->pop;
+        p->group->key = key;
+        p->group->limit.fire = group_overdue;
+    }
+    p->arrivals = p->group->arrivals;
+    p->partition = *partition;
+    p->offset = offset;
+    struct pop_call *call = pop_park_first(w->pop, key);
+    bool parked = call != NULL && call_may_ride(call);
+    if (!parked)
+        call = FAIR_FIRST(&p->group->held, struct pop_call);
+    if (call == NULL || !slice_equal(call->group, group))
+        return;
+    if (parked)
+        pop_call_begin(call);
+    pop_call_move(call, POP_CLAIMING, NULL, false);
+    p->call = call;
+}
+
+static void piggyback_deliver(const struct piggyback *p, struct slice grant)
+{
+    struct pop_call *call = p->call;
+    PGresult *r = pop_row_of_grant(call, &p->partition, p->offset, grant);
+    WORKER_COUNT(call->w, pop_piggybacks, 1);
+    board_served(call->w->shm, p->group->key, &p->partition,
+                 (uint64_t)pg_get_int4(r, 0, POP_LEASE_SECONDS) * 1000, p->offset,
+                 pg_get_bool(r, 0, POP_MORE));
+    pop_call_set_policy(call, POP_PLAIN);
+    pop_call_deliver(call, r, 0, 1);
+    PQclear(r);
+}
+
+void pop_piggyback_end(struct piggyback *p, struct slice grant)
+{
+    if (p->group == NULL)
+        return;
+    if (p->call != NULL && grant.n > 0)
+        piggyback_deliver(p, grant);
+    else if (p->call != NULL)
+        pop_call_again(p->call, &p->group->engine->named);
+    group_leave(p);
+}
+
+void pop_piggyback_lost(struct piggyback *p)
+{
+    if (p->call != NULL) {
+        p->back = pop_return_new(p->call, 1);
+        pop_return_add(p->back, p->group->key.queue, &p->partition);
+        pop_call_change_lease(p->call);
+    }
+    pop_piggyback_end(p, (struct slice){0});
+}
+
+void pop_piggyback_return(struct piggyback *p)
+{
+    if (p->back != NULL)
+        pop_return_send(p->back);
+    p->back = NULL;
+}
