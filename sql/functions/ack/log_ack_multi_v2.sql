@@ -6,9 +6,9 @@
 --             p_before          how many messages of the batch earlier acks have completed
 --             p_next_workers, p_next_queues, p_next_seconds  a waiting pop's lease id, queue and leaseSeconds; NULL = none
 --             p_most_bytes      of the next message's blob and partition name together
--- Returns:    a row for each ack that advanced its cursor. The other columns are NULL unless the next message was leased,
---             and then as of log_pop_one_v1. Any other ack has changed nothing, and the caller passes it to
---             log_ack_by_hash_v1, which also answers repeats.
+-- Returns:    a row for each ack that advanced its cursor, and whether it ended its lease. The columns from partition to more
+--             are NULL unless the next message was leased, and then as of log_pop_one_v1. Any other ack has changed
+--             nothing, and the caller passes it to log_ack_by_hash_v1, which also answers repeats.
 -- Algorithm:  an ack advances when its lease is live and it continues where the cursor stands. The next lease needs a
 --             plain claim (claim_is_plain_v1) and a small segment. An ack that offers one is left out if it does not end
 --             its batch, or if the cursor remembers more than a plain first delivery.
@@ -19,7 +19,8 @@
 create or replace function queen.log_ack_multi_v2(p_pids uuid[], p_groups text[], p_workers text[], p_ends bigint[], p_counts int[],
                                                   p_before int[], p_next_workers text[] default null, p_next_queues text[] default null,
                                                   p_next_seconds int[] default null, p_most_bytes int default null)
-returns table (ordinal int, partition text, lease_seconds int, base_offset bigint, created_at timestamptz, blob bytea, more boolean)
+returns table (ordinal int, partition text, lease_seconds int, base_offset bigint, created_at timestamptz, blob bytea, more boolean,
+               released boolean)
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -64,9 +65,9 @@ begin
           and i.upto <= c.batch_end and greatest(c.committed + 1 - c.attempt_offset, 0) = p_before[i.ord]
           and (n.lease_seconds is null
                or i.upto = c.batch_end and not c.lease_conflated and num_nonnulls(c.sizing, c.expiries, c.expiries_since_late_ack) = 0)
-        returning i.ord, n.*, (c.sizing).renew_at < v_now as due
+        returning i.ord, n.*, c.batch_end is null or n.lease_seconds is not null as released, (c.sizing).renew_at < v_now as due
     )
-    select a.ord, a.partition, a.lease_seconds, a.base_offset, a.created_at, a.blob, a.more
+    select a.ord, a.partition, a.lease_seconds, a.base_offset, a.created_at, a.blob, a.more, a.released
     from advanced a
     where (select queen.log_renew_acked_v1(array_agg(p_pids[d.ord]), array_agg(p_groups[d.ord]), array_agg(p_workers[d.ord]))
            from advanced d where d.due) is not false;

@@ -16,7 +16,7 @@
 -- Raises:     QT002 "<text>" with {"ack":place from 0[,"hash":hex]} as DETAIL: an ack that the contract
 --             refuses; QT003 with [{"ack","off","hash"}] as DETAIL: dead letters whose snapshot was not given;
 --             QT006 with the gaps of log_ack_by_hash_v1 as DETAIL
--- Algorithm:  locks all cursors; then resolves the lease of each: its own; else, when the request names
+-- Algorithm:  tries log_transaction_batches_v1. Otherwise it locks all cursors; then resolves the lease of each: its own; else, when the request names
 --             leases, the row's live holder if it is among them; else none. Under a lease, every message must
 --             still be open or in log_passed, so that a step commits once.
 --             A request that names leases may ack a cursor that none
@@ -81,6 +81,12 @@ begin
     end if;
     if v_count = 0 then
         return null;
+    end if;
+    if array_position(p_ends, null) is null and '' <> all (p_workers) then
+        v_result := queen.log_transaction_batches_v1(p_pids, p_groups, p_workers, p_ends, p_counts);
+        if v_result is not null then
+            return v_result;
+        end if;
     end if;
     for i in 1 .. v_count loop
         p_pids[i] := queen.scope_partition_v1(p_pids[i]);
