@@ -142,7 +142,7 @@ SUITES_OF_TEST := unit unit-sanitize lint test-sql test-e2e test-instances test-
 .PHONY: test check test-main-routes $(SUITES_OF_TEST)
 # A sub-make: what it needs may just have been installed.
 test: deps
-	@$(MAKE) -s $(JOBS) all test-tools $(BUILD)/bin/loadgen
+	@$(MAKE) -s $(JOBS) all test-tools $(BUILD)/bin/loadgen $(BUILD)/bin/null-worker
 	@$(POOL) $(SUITES_OF_TEST)
 
 # For everyday use: the unit and SQL tests, and the main routes.

@@ -258,13 +258,13 @@ void registry_put(struct shm *shm, const struct uuid *partition_id, struct slice
     shard_leave(&v);
 }
 
-/* How many messages of the entry the ack completes; 0 = it is not recognised. */
-static uint32_t entry_match(const struct shard_visit *v, const struct registry_entry *e,
-                            const struct txn_hash *fingerprint, struct slice hashes)
+/* Whether the ack is recognised, and then how many messages it completes. */
+static bool entry_matches(const struct shard_visit *v, const struct registry_entry *e,
+                            const struct txn_hash *fingerprint, struct slice hashes, uint32_t *count)
 {
-    if (e->acked == 0 && memcmp(&e->batch.fingerprint, fingerprint, sizeof *fingerprint) == 0)
-        return e->batch.message_count;
-    return ring_continues(v, e, hashes) ? (uint32_t)(hashes.n / TXN_HASH_SIZE) : 0;
+    bool whole = e->acked == 0 && memcmp(&e->batch.fingerprint, fingerprint, sizeof *fingerprint) == 0;
+    *count = whole ? e->batch.message_count : (uint32_t)(hashes.n / TXN_HASH_SIZE);
+    return whole || ring_continues(v, e, hashes);
 }
 
 bool registry_take_part(struct shm *shm, const struct uuid *partition_id, struct slice group,
@@ -281,11 +281,12 @@ bool registry_take_part(struct shm *shm, const struct uuid *partition_id, struct
         e = NULL;
     }
     uint32_t count = 0;
+    bool hit = false;
     if (e != NULL && uuid_equal(&e->batch.lease_id, lease_id)) {
         e->referenced = true;
-        count = entry_match(&v, e, fingerprint, hashes);
+        hit = entry_matches(&v, e, fingerprint, hashes, &count);
     }
-    if (count > 0) {
+    if (hit) {
         uint32_t left = e->batch.message_count - e->acked - count;
         *out = e->batch;
         *part = (struct registry_part){e->acked, count, e->batch.batch_end - left};
@@ -297,7 +298,7 @@ bool registry_take_part(struct shm *shm, const struct uuid *partition_id, struct
         v.shard->misses++;
     }
     shard_leave(&v);
-    return count > 0;
+    return hit;
 }
 
 bool registry_take(struct shm *shm, const struct uuid *partition_id, struct slice group,

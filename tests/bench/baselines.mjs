@@ -1,73 +1,20 @@
 // What to compare with, measured on the same machine in the same run: nginx alone, nginx with a FastCGI
 // worker that does nothing, and a SKIP LOCKED table queue in SQL.
-import { spawn } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { checkout, freePort, run } from '../lib/instance.mjs';
-import { asArguments, generate, middle, onInstance } from './measure.mjs';
-import { line, note, target } from './report.mjs';
-import { sleep } from '../lib/wait.mjs';
-
-const build = process.env.QUEEN_BUILD_DIR || path.join(checkout, 'build');
+import { run } from '../lib/instance.mjs';
+import { ceiling } from './ceiling.mjs';
+import { middle, onInstance } from './measure.mjs';
+import { line, note } from './report.mjs';
 
 note('Baselines', `The table queue speaks to PostgreSQL without HTTP. It is one table with \`for update skip locked\`, and does what
 pgmq's send_batch, read and delete do. It has the number of clients that suits it best.`);
 
 /* A line of the page; returns the rate. */
-function baseline(what, rate, generator = '') {
-    line('Baselines', ['what', 'per second', 'generator'], [what, Math.round(rate), generator]);
+function baseline(what, rate) {
+    line('Baselines', ['what', 'per second'], [what, Math.round(rate)]);
     return rate;
-}
-
-/* nginx with the settings of our template that matter here, its constant answer and null workers. */
-function nginxConf(dir, port) {
-    return `
-daemon off; worker_processes auto; pid ${dir}/nginx.pid; error_log ${dir}/error.log;
-events { worker_connections 4096; }
-http {
-    access_log off; keepalive_requests 100000000; tcp_nodelay on;
-    client_body_temp_path ${dir}/b; fastcgi_temp_path ${dir}/f; proxy_temp_path ${dir}/p; uwsgi_temp_path ${dir}/u; scgi_temp_path ${dir}/s;
-    upstream workers { server unix:${dir}/null.sock; keepalive 256; keepalive_requests 1000000000; }
-    server {
-        listen 127.0.0.1:${port};
-        location /constant { default_type application/json; return 200 '{"status":"ok"}'; }
-        location / { # as the template does: a queue's bodies are buffered in memory
-            client_body_buffer_size 1m;
-            fastcgi_pass workers; fastcgi_keep_conn on; fastcgi_pass_request_headers off;
-            fastcgi_param REQUEST_METHOD $request_method; fastcgi_param REQUEST_URI $request_uri; fastcgi_param CONTENT_LENGTH $content_length;
-        }
-    }
-}`;
-}
-
-/* Requests a second of a null worker; the other two ceilings are only reported. */
-async function httpCeilings(seconds) {
-    const dir = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-baseline-'));
-    const port = await freePort();
-    fs.chmodSync(dir, 0o755);
-    fs.writeFileSync(path.join(dir, 'nginx.conf'), nginxConf(dir, port));
-    const children = [
-        spawn('spawn-fcgi', ['-n', '-s', path.join(dir, 'null.sock'), '-M', '0666', '--', '/usr/bin/multiwatch', '-f', '2', '--', path.join(build, 'bin', 'null-worker')], { stdio: 'ignore' }),
-        spawn('/usr/sbin/nginx', ['-c', path.join(dir, 'nginx.conf'), '-p', dir], { stdio: 'ignore' }),
-    ];
-    const ask = async (what, step, options) => {
-        const load = await middle(() => generate(asArguments({ port, scenario: step, seconds, ...options })), (r) => r[step].ops_per_s);
-        if (load.loadgen.errors > 0) throw new Error(`${what}: ${load.loadgen.errors} errors`);
-        return baseline(what, load[step].ops_per_s, load.loadgen.cpu_share);
-    };
-    try {
-        await sleep(1500);
-        const constant = await ask('nginx, constant answer', 'get', { target: '/constant' });
-        const nullFcgi = await ask('nginx + null FastCGI worker', 'get', { target: '/null' });
-        await ask('nginx + null FastCGI worker, our push requests', 'push', {});
-        target('null FastCGI request / nginx, constant answer', nullFcgi / constant, '>= 0.45');
-        return nullFcgi;
-    } finally {
-        for (const child of children) child.kill('SIGTERM');
-        await sleep(500);
-        fs.rmSync(dir, { recursive: true, force: true });
-    }
 }
 
 /* Scripts a second. variables: of the script, sent with its statements. */
@@ -115,5 +62,5 @@ function sqlBaselines(seconds) {
 }
 
 export async function baselines(seconds) {
-    return { nullFcgi: await httpCeilings(seconds), ...(await sqlBaselines(seconds)) };
+    return { nullFcgi: await ceiling({ seconds }), ...(await sqlBaselines(seconds)) };
 }

@@ -6,7 +6,7 @@ import { run } from '../lib/instance.mjs';
 import { measure, onInstance, onPlainInstance } from './measure.mjs';
 import { line, round } from './report.mjs';
 
-const DELAY_MS = 2;
+export const DELAY_MS = 2;
 
 /** Consumers drain what an earlier load pushed under the same prefix. A load without a name only fills. */
 export const LOADS = [
@@ -53,10 +53,10 @@ export async function runLoads(broker, seconds, instance, second) {
 
 export const queenLoads = ({ seconds }) => onInstance({}, (instance) => runLoads(QUEEN, seconds, instance));
 
-/** A loopback relay that holds back everything sent to the server. */
-async function startDelay(socketPath) {
+/** A loopback relay that holds back everything sent to the server. @param {net.NetConnectOpts} address */
+export async function startDelay(address) {
   const server = net.createServer({ noDelay: true }, (client) => {
-    const upstream = net.connect(socketPath);
+    const upstream = net.connect({ ...address, noDelay: true });
     client.on('data', (data) => setTimeout(() => upstream.write(data), DELAY_MS));
     upstream.pipe(client);
     for (const [socket, other] of [[client, upstream], [upstream, client]]) {
@@ -75,7 +75,7 @@ async function roundTripMs(url) {
 
 export function delayedLoads({ seconds }) {
   return onInstance({}, async (instance) => {
-    const relay = await startDelay(path.join(instance.runDir, 'postgres', '.s.PGSQL.5432'));
+    const relay = await startDelay({ path: path.join(instance.runDir, 'postgres', '.s.PGSQL.5432') });
     const url = `host=127.0.0.1 port=${relay.address().port} user=queen dbname=queen sslmode=disable`;
     try {
       line('Delay', ['added, ms', 'round trip, ms'], [DELAY_MS, round(await roundTripMs(url), 2)]);

@@ -154,6 +154,7 @@ ${results.table('Beside the overload', Infinity)}`;
 
 function details(results, seconds) {
   const [added, roundTrip] = results.medians('Delay');
+  const standbyDelay = results.rows('Standby')[0]?.at(-1);
   const delayed = LOAD_NAMES.map((name) => [name, ratio(results.load(DELAYED, name).rate, results.load(QUEEN, name).rate)]);
   const latency = results.distinct('Latency').map(([rate]) => [rate, ...results.medians('Latency', rate)]);
   return `## Usage patterns
@@ -176,6 +177,18 @@ ${markdown(['msg/s', 'p50 ms', 'p99 ms', 'cores'], latency)}
 ## A remote database
 
 ${added ? `A relay on the same cores adds ${added} ms on the way to PostgreSQL, as with a managed database. An empty query took ${roundTrip} ms through it.\n\n` : ''}${markdown(['load', 'rate relative to a local database'], delayed)}
+
+## A synchronous standby
+
+The load is pop 1 + ack. ${standbyDelay ? `A relay delays each confirmation of the standby by ${standbyDelay} ms. ` : ''}With [\`QUEEN_CONSUME_FAST\`](reliability.md#faster-pops), only the ack waits for the standby.
+
+${results.table('Standby', 4)}
+
+## The limit of nginx and FastCGI
+
+A bare nginx and workers that do nothing show what HTTP and FastCGI alone cost on these cores. A message that is popped and acked singly takes two requests.
+
+${results.table('Ceiling')}
 
 ## Security features
 

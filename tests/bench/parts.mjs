@@ -1,5 +1,6 @@
 // The parts of the benchmark, by the names that QUEEN_BENCH_ONLY takes.
 import { baselines } from './baselines.mjs';
+import { ceiling } from './ceiling.mjs';
 import { delayedLoads, latency, queenLoads } from './loads.mjs';
 import { million } from './million.mjs';
 import { overload } from './overload.mjs';
@@ -10,9 +11,10 @@ import { previous } from './previous.mjs';
 import * as scenarios from './scenarios.mjs';
 import { security } from './security.mjs';
 import { mixed } from './soak.mjs';
+import { standby } from './standby.mjs';
 
 const ALTERNATING = { queen: queenLoads, ...peers, delay: delayedLoads, latency };
-const PAIRED = { security, ...patterns, million, overload }; // each alternates with its own reference
+const PAIRED = { security, ...patterns, million, overload, standby, ceiling }; // each alternates with its own reference
 
 /** The runs behind docs/performance.md, in order. `queen:2` is the second run of the part `queen`. */
 export const PUBLISHED = [

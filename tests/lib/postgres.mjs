@@ -83,10 +83,10 @@ class Postgres {
         return signalPostgres(this.data, name);
     }
 
-    /* Resolves to a standby that the commits of this server wait for. */
-    async addStandby() {
+    /* Resolves to a standby that the commits of this server wait for. via: a relay through which it reaches this server. */
+    async addStandby(via = this) {
         const standby = new Postgres(await freePort());
-        await tool('pg_basebackup', '-d', databaseUrl([this]), '-D', standby.data, '-R', '--no-sync', '--checkpoint=fast');
+        await tool('pg_basebackup', '-d', databaseUrl([via]), '-D', standby.data, '-R', '--no-sync', '--checkpoint=fast');
         await standby.ctl('start');
         await this.psql("alter system set synchronous_standby_names = '*'");
         await this.ctl('reload');

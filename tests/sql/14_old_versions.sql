@@ -33,7 +33,8 @@ insert into calls (what, sql) values
                           array[pg_temp.hash($2 || 'c') || pg_temp.hash($2 || 'd')], '{cc}', '{}', '{}', '{}', '{}', '{}', '{}') -> 0 -> 'released'$$),
     ('push that leases', $$select take = 1 from queen.log_push_lease_v1($1, '{1}', array[pg_temp.hash($2)], '{x}', null, null, null, null, null,
                                                                          '{g}', '{1}', '{60}', '{w}')$$),
-    ('ack by offset', $$select ok from queen.log_partition_v1($1[1]) as p, queen.log_ack_multi_v1($1, '{g}', array[p.last_offset], '{w}', '{1}')$$),
+    ('ack by offset', $$select a.released from queen.log_partition_v1($1[1]) as p,
+        queen.log_ack_multi_v2($1, '{g}', '{w}', array[p.last_offset], '{1}', '{0}', '{next}', '{q}', '{0}', 4000) as a$$),
     ('empty pop', $$select pg_temp.pop('q', 'w') = 'nothing'$$),
     ('depth', $$select pending = 0 from queen.queue_load_v1(array(select id from queen.queues))$$),
     ('retention', $$select segments > 0 from queen.log_retention_cut_v1($1[1], null, 'infinity', 99)$$);

@@ -27,6 +27,7 @@ static bool ack_recognise(struct ack_group *g, size_t *distinct)
         registry_drop(w->shm, &key, g->request->consumer_group, &g->lease_id);
         return false;
     }
+    g->whole = g->part.count == batch.message_count;
     g->releases = g->part.upto == batch.batch_end;
     g->single = batch.single;
     g->conflated = batch.conflated;
@@ -38,13 +39,14 @@ void ack_group_start(struct ack_group *g)
 {
     struct worker *w = g->request->w;
     size_t distinct = 0;
-    if (g->all_completed && g->lease_is_minted && ack_recognise(g, &distinct)) {
-        WORKER_COUNT(w, ack_registry_hits, 1);
+    bool recognised = g->all_completed && g->lease_is_minted && ack_recognise(g, &distinct);
+    WORKER_COUNT(w, ack_registry_hits, g->whole);
+    WORKER_COUNT(w, ack_registry_misses, !g->whole);
+    if (recognised) {
         if (!w->settings.ack_fusion || !ack_pipe_send(g))
             ack_positional_start(g);
         return;
     }
-    WORKER_COUNT(w, ack_registry_misses, 1);
     /* An id that is named twice may mean two messages, which only the full procedure resolves. */
     g->by_hash = w->settings.ack_fusion && distinct == g->count;
     if (!g->by_hash || !ack_pipe_send(g))

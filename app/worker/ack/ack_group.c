@@ -31,6 +31,8 @@ static void ack_group_succeed(struct ack_group *g, bool released)
 
 void ack_group_committed(struct ack_group *g, bool released)
 {
+    WORKER_COUNT(g->request->w, ack_hash, !g->whole);
+    WORKER_COUNT(g->request->w, ack_in_order, !g->whole && !g->by_hash);
     ack_group_succeed(g, released);
     if (released)
         ack_group_released(g, false);

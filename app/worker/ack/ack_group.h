@@ -39,6 +39,7 @@ struct ack_group {
     uint64_t ticket;
     bool by_hash; /* the flusher gets its hashes instead of a position; otherwise: */
     struct registry_part part;
+    bool whole;    /* the part is its batch */
     bool releases; /* the part ends its batch */
     bool single;   /* as in struct registry_batch */
     struct piggyback piggyback;

@@ -185,7 +185,7 @@ bool ack_pipe_send(struct ack_group *g)
     g->timer.fire = ack_ticket_late;
     loop_timer_set(w->loop, &g->timer,
                    loop_now_ms(w->loop) + (uint64_t)w->settings.ack_verdict_timeout_ms);
-    WORKER_COUNT(w, ack_fused, !g->by_hash);
+    WORKER_COUNT(w, ack_fused, g->whole);
     return true;
 }
 
@@ -210,7 +210,6 @@ static void ack_verdict(struct ack_pipe *pipe, const struct verdict_record *v, s
     case ACK_COMMITTED:
     case ACK_ADVANCED:
         if (g->by_hash) {
-            WORKER_COUNT(pipe->w, ack_hash, 1);
             g->queue = v->queue;
             g->releases = v->verdict == ACK_COMMITTED;
         }

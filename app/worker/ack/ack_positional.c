@@ -30,7 +30,7 @@ static void ack_positional_done(struct pg_job *job, const struct pg_outcome *out
         return;
     }
     if (PQntuples(outcome->result) == 1) {
-        WORKER_COUNT(g->request->w, ack_positional, 1);
+        WORKER_COUNT(g->request->w, ack_positional, g->whole);
         ack_group_committed(g, g->releases);
         return;
     }

@@ -47,7 +47,7 @@ begin
             last_error = queen.nack_error_v1(c.last_error, i.upto), generation = greatest(c.generation, c.total_consumed / 32)
         from (select u.pid, u.ord::int, p_groups[u.ord] as consumer_group, p_ends[u.ord] as upto, p_next_workers[u.ord] as next_worker
               from unnest(p_pids) with ordinality as u (pid, ord)
-              order by u.pid, consumer_group) as i
+              order by u.pid, consumer_group, u.ord) as i
         cross join lateral queen.log_cursor_row_v1(i.pid, i.consumer_group) as r
         left join lateral (
             select p.name as partition, q.lease_seconds, s.base_offset, s.created_at, s.blob, p.last_offset > i.upto + 1 as more

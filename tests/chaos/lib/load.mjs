@@ -2,7 +2,7 @@
 //
 // Each producer owns its partitions and pushes 0, 1, 2, ... to each, one request at a time, repeating a
 // request that was not answered with 201 under the same transaction ids: so what is stored must be exactly
-// 0..n-1 in order. Consumers pop and ack whole batches, repeating an ack whose outcome they do not know.
+// 0..n-1 in order. Consumers repeat an ack whose outcome they do not know. Each has one of the STYLES.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { Client } from '../../lib/http.mjs';
@@ -11,9 +11,11 @@ import { sleep } from '../../lib/wait.mjs';
 /* Short, so that a batch whose consumer never heard of it comes back soon. */
 const LEASE_SECONDS = 3;
 export const GROUP = 'chaos';
+/* The single consumers are so many that some follow each other's acks. */
+const STYLES = [{ batch: 50, partitions: 2 }, { batch: 1 }, { batch: 50, partitions: 2 }, { batch: 1 }, { batch: 4, each: true }, { batch: 1 }];
 
 export class Load {
-    constructor(instance, { producers = 4, partitionsEach = 3, consumers = 8, itemsEach = 4, patienceMs = 30000 } = {}) {
+    constructor(instance, { producers = 4, partitionsEach = 3, consumers = 12, itemsEach = 4, patienceMs = 30000 } = {}) {
         this.instance = instance;
         this.queue = `chaos-${randomBytes(6).toString('hex')}`;
         this.client = new Client(instance.url, { timeoutMs: 40000 });
@@ -34,7 +36,7 @@ export class Load {
     start() {
         this.tasks = [
             ...Array.from({ length: this.producers }, (_, i) => this.produce(i)),
-            ...Array.from({ length: this.consumers }, () => this.consume()),
+            ...Array.from({ length: this.consumers }, (_, i) => this.consume(STYLES[i % STYLES.length])),
         ];
     }
 
@@ -76,11 +78,11 @@ export class Load {
         }
     }
 
-    async consume() {
+    async consume({ each, ...size }) {
         while (this.consuming) {
             const started = Date.now();
             const known = new Map([...this.partitions].map(([name, p]) => [name, p.acked]));
-            const answer = await this.client.pop(this.queue, { consumerGroup: GROUP, batch: 50, partitions: 2, wait: true, timeout: 1000, leaseSeconds: LEASE_SECONDS }).catch(() => null);
+            const answer = await this.client.pop(this.queue, { consumerGroup: GROUP, ...size, wait: true, timeout: 1000, leaseSeconds: LEASE_SECONDS }).catch(() => null);
             this.counts.pops++;
             if (answer?.status === 204) continue;
             if (answer?.status !== 200) {
@@ -92,7 +94,9 @@ export class Load {
             const { leaseId, messages } = answer.json();
             const batches = groupBy(messages, (m) => m.partition);
             for (const [name, batch] of batches) this.check(name, batch, known.get(name) ?? 0);
-            if (await this.ackUntilKnown(leaseId, messages, batches)) this.ackedAt = started;
+            let acked = true;
+            for (const part of each ? messages.map((m) => [m]) : [messages]) acked &&= await this.ackUntilKnown(leaseId, part);
+            if (acked) this.ackedAt = started;
         }
     }
 
@@ -105,7 +109,8 @@ export class Load {
         partition.seen = Math.max(partition.seen, seqs.at(-1) + 1);
     }
 
-    async ackUntilKnown(leaseId, messages, batches) {
+    async ackUntilKnown(leaseId, messages) {
+        const batches = groupBy(messages, (m) => m.partition);
         const items = messages.map((m) => ({ transactionId: m.transactionId, partitionId: m.partitionId, leaseId, status: 'completed' }));
         for (;;) {
             const answer = await this.client.ack(items, GROUP).catch(() => null);

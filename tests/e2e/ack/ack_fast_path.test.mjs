@@ -85,6 +85,19 @@ describe('ack fast path', () => {
         await c.queen.take(queue, ['f']);
     });
 
+    it('acks in order need no search, one by one or several at a time, until one is out of order', async () => {
+        const { queue, batch } = await leased(['a', 'b', 'c', 'd', 'e', 'f'], { batch: 5 });
+        const ack = async (...ids) => (await batch.ack(ids.map((id) => [id]))).map((r) => [r.success, r.leaseReleased, r.noop]);
+        const moved = await counted(async () => {
+            assert.deepEqual(await ack('a'), [[true, false, false]]);
+            assert.deepEqual(await ack('b', 'c'), [[true, false, false], [true, false, false]]);
+            assert.deepEqual(await ack('c'), [[true, false, true]]);
+            assert.deepEqual(await ack('d', 'e'), [[true, true, false], [true, true, false]]);
+        });
+        if (registry()) assert.ok(alone() ? moved.ack_in_order === 2 : moved.ack_in_order >= 2, JSON.stringify(moved));
+        await c.queen.take(queue, ['f']);
+    });
+
     it('order and repetition of the items do not matter to it', async () => {
         const { queue, batch } = await leased(['a', 'b', 'c']);
         const moved = await counted(async () => {

@@ -23,7 +23,7 @@ const COMMON_SETTINGS = { ...CLOCK_SETTINGS, QUEEN_TENANCY_HEADER: 'true', QUEEN
 // A seed's remainder selects its settings.
 const SETTINGS = Object.entries({
     'registry and fusion on': { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '1' },
-    'fusion off': { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '0' },
+    'fusion off, and leases not durable at once': { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '0', QUEEN_CONSUME_FAST: '1' },
     'registry, fusion, ready board and dedup index off':
         { QUEEN_ACK_REGISTRY: '0', QUEEN_ACK_FUSION: '0', QUEEN_READY_BOARD: '0', QUEEN_DEDUP_CACHE: '0' },
 });
@@ -53,7 +53,10 @@ describe(`the queue model, ${WALKS} walks of ${STEPS} steps from seed ${FIRST_SE
             const { failures, seen } = await runWalks(hosts, seeds, STEPS);
             for (const name of seen) counts[name] = (counts[name] ?? 0) + 1;
             assert.ok(failures.length === 0, failures.join('\n\n'));
-            if (isFullRun) assert.equal((await hosts[0].counters()).ack_fused > 0, env.QUEEN_ACK_FUSION === '1', 'whether acks went through the flusher');
+            if (!isFullRun) return;
+            const counters = await Promise.all(hosts.map((host) => host.counters()));
+            const used = ['ack_fused', 'pop_piggybacks', 'ack_in_order'].map((name) => counters.some((host) => host[name] > 0));
+            assert.deepEqual(used, [env.QUEEN_ACK_FUSION, env.QUEEN_ACK_FUSION, env.QUEEN_ACK_REGISTRY].map((value) => value === '1'), 'the paths that were taken');
         });
     }
 

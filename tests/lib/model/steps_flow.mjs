@@ -2,6 +2,7 @@
 import { someLimits } from './options.mjs';
 import { claim, expectClaims, partitionPath, popTarget, push, queuePath, receive, WAIT } from './steps_deliver.mjs';
 import { expectBacklogs } from './steps_operate.mjs';
+import { sendAcks } from './steps_settle.mjs';
 
 const LIFTED = { paused: { paused: false }, max_concurrency: { maxConcurrency: null }, rate_limit: { rateLimit: null } };
 
@@ -81,6 +82,24 @@ async function pushToPoll(t, cursor, meanwhile) {
     if (flow.hold) await expectBacklogs(t);
     while (flow.hold) await onSomeHost(t, () => lift(t, flow));
     expectClaims(t, target, await poll, claim(t, [cursor], parameters), parameters);
+}
+
+/* Consumers of single messages follow each other in a partition: each waits while the one before acks. */
+export async function followAcks(t) {
+    const cursor = someDrainedCursor(t), { maxConcurrency, rateLimit } = t.model.options;
+    if (!cursor || cursor.flow.hold || maxConcurrency || rateLimit || t.model.cursorsOf(cursor.group).some(({ state }) => state === 'ready')) return false;
+    const parameters = { batch: 1, autopilot: t.random.chance(0.5) || undefined };
+    const target = popTarget(queuePath(t), cursor.group, { ...parameters, ...WAIT });
+    await push(t, [1, 2, 3].map(() => ({ log: cursor.log, id: `m${++t.lastBody}`, body: `${t.name}${t.lastBody}` })));
+    for (let delivery; cursor.head + (delivery ? 1 : 0) < cursor.log.end; delivery = t.deliveries.at(-1)) {
+        const poll = receive(t, target);
+        poll.catch(() => {}); // as in pushToPoll
+        if (delivery) {
+            await expectBacklogs(t);
+            await sendAcks(t, [{ ...delivery, marks: [{ id: delivery.messages[0].id, status: 'completed' }] }]);
+        }
+        expectClaims(t, target, await poll, claim(t, [cursor], parameters), parameters);
+    }
 }
 
 /* Pops of one message each, on both hosts at once. A loser may be empty although there is room, so lone pops take the rest. */

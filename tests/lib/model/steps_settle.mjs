@@ -73,7 +73,7 @@ export async function failHead(t) {
     await sendAcks(t, [{ ...delivery, marks: [{ id: delivery.messages[0].id, status: 'failed' }] }]);
 }
 
-function sendAcks(t, acks) {
+export function sendAcks(t, acks) {
     const consumerGroup = acks[0].cursor.group;
     const items = acks.flatMap((one) => ackItems(t, one));
     return t.sendRepeatable(async () => {

@@ -1,6 +1,8 @@
 // A seeded random walk of two tenants over two hosts. Every step goes to the server and to the model, and the answers must agree.
 // The steps depend on the seed alone, whichever walks run beside it.
+import { signal } from '../instance.mjs';
 import { random } from '../random.mjs';
+import { until } from '../wait.mjs';
 import { Unspecified } from './ack.mjs';
 import { passHours, setClockBack } from './clock.mjs';
 import { HOUR, someOptions } from './options.mjs';
@@ -16,7 +18,7 @@ export const WEIGHTS = {
     ack: 100, ackInTurn: 15, failHead: 20, lateAck: 30, transaction: 40, stepsInAnyOrder: 8, lateTransaction: 25, positions: 15,
     overtakenStep: 12, repeatLast: 30, repeatEarlier: 20, extend: 10, wrongTenant: 5,
     seek: 10, clear: 3, lookUp: 5, deadLetterHead: 10, replayMany: 8, replayOne: 6, inspect: 10, endLease: 5, removeGroup: 2,
-    serveWaitingPoll: 5, setTiming: 4, putAgain: 8, unschedule: 4,
+    serveWaitingPoll: 5, followAcks: 25, setTiming: 4, putAgain: 8, unschedule: 4,
 };
 // Pauses and limits turn the fast paths off and leave fewer leases to settle, so only some tenants have them.
 export const FLOW_WEIGHTS = { pauseQueue: 8, pauseGroup: 12, resume: 30, limit: 35, create: 8, serveWaitingPoll: 30, holdWaitingPoll: 20, contend: 120 };
@@ -30,6 +32,17 @@ const TENANT_HEADERS = { a: {}, b: { 'x-queen-tenant': '00000000-0000-4000-8000-
 const STEPS_IN_ROUND = [50, 20, 10, 40, 20];
 const HOURS_AFTER_ROUND = [1, 1, 2, 1, 1, 26, 1, 1, 3, 1, 1, 1, 7 * 24];
 const ROUNDS_WITH_CLOCK_STEP = 30; // each adds to the age of all messages, which must stay within half an hour of the model's
+
+const ROUNDS_BETWEEN_KILLS = 12;
+
+/* The ack registry and the ready board outlive these processes, in the middle of leases. The chaos tests kill them in the middle of requests. */
+async function killAndReplace(host) {
+    const running = () => ['worker', 'flusher'].flatMap((kind) => host.instance.pids()[kind]);
+    const killed = running();
+    signal(killed, 'SIGKILL');
+    await until(() => running().filter((pid) => !killed.includes(pid)).length === killed.length, 'the killed processes are replaced');
+    await until(async () => (await host.get('/health')).status === 200, 'the host serves again');
+}
 
 class Walk {
     steps = 0;
@@ -105,6 +118,7 @@ export async function runWalks(hosts, seeds, steps) {
         if (round < ROUNDS_WITH_CLOCK_STEP) {
             await together((walk) => walk.continueTo(middle));
             await setClockBack(hosts[0].instance);
+            if (round % ROUNDS_BETWEEN_KILLS === ROUNDS_BETWEEN_KILLS - 1) await Promise.all(hosts.map(killAndReplace));
         }
         await together((walk) => walk.endRound(done));
         const hours = HOURS_AFTER_ROUND[round % HOURS_AFTER_ROUND.length];

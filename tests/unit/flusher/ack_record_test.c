@@ -107,9 +107,9 @@ static void damage_group(struct ack_record *r)
 {
     r->group_length++;
 }
-static void damage_reserved(struct ack_record *r)
+static void damage_queue(struct ack_record *r)
 {
-    r->reserved[1] = 1;
+    r->queue_length++;
 }
 
 static void test_damaged_fields(void **state)
@@ -120,7 +120,7 @@ static void test_damaged_fields(void **state)
     damaged(damage_end);
     damaged(damage_count);
     damaged(damage_group);
-    damaged(damage_reserved);
+    damaged(damage_queue);
 }
 
 static void test_impossible_lengths(void **state)

@@ -36,7 +36,7 @@ static void test_busy_shard_accumulates(void **state)
     for (unsigned i = 2; i <= COUNT; i++)
         worker_send(i, i, i);
     for (unsigned i = 2; i <= COUNT; i++)
-        worker_send(COUNT + i, i, i); /* repeats fold */
+        worker_send(COUNT + i, i, i); /* a repeat is for the worker to ask */
     uint64_t until = clock_mono_ms() + PATIENCE_MS;
     while (counters().flusher_requests < 2 * COUNT - 1 && clock_mono_ms() < until)
         (void)usleep(1000);
@@ -46,7 +46,7 @@ static void test_busy_shard_accumulates(void **state)
     for (unsigned i = 1; i <= COUNT; i++)
         assert_int_equal(verdicts[i], ACK_COMMITTED);
     for (unsigned i = 2; i <= COUNT; i++)
-        assert_int_equal(verdicts[COUNT + i], ACK_COMMITTED);
+        assert_int_equal(verdicts[COUNT + i], ACK_REJECTED);
     struct slot_counters c = counters();
     assert_int_equal(c.flusher_commits, 2);
     assert_int_equal(c.flusher_rows, COUNT);

@@ -76,7 +76,7 @@ static inline void make_leases(unsigned first, unsigned count)
         "        now() + interval '1 hour' from generate_series(%u, %u) n"
         " on conflict (partition_id, consumer_group, generation) do update"
         " set batch_end = excluded.batch_end, worker_id = excluded.worker_id,"
-        "     lease_expires_at = excluded.lease_expires_at",
+        "     lease_expires_at = excluded.lease_expires_at, committed = -1, total_consumed = 0",
         first, first + count - 1);
 }
 
@@ -297,7 +297,7 @@ static inline void suite_begin(int argc, char **argv)
     apply("sql/migrations/*.sql");
     apply("sql/functions/*/*.sql");
     /* Tests hold locks for as long as they like. */
-    (void)postgres_ask(&pg, "alter function queen.log_ack_multi_v1 set lock_timeout = 0");
+    (void)postgres_ask(&pg, "alter function queen.log_ack_multi_v2 set lock_timeout = 0");
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);
 }

@@ -48,32 +48,38 @@ static void note(const struct fold_waiter *w, enum ack_verdict verdict, void *ow
     a->verdicts[a->count++] = verdict;
 }
 
-static void test_folds_to_the_greatest_end(void **state)
+/* The ack of the ten messages after `before`. */
+static struct ack_record after(uint32_t before, struct ack_record r)
+{
+    r.acked_before = before;
+    return r;
+}
+
+static void test_consecutive_acks_fold(void **state)
 {
     (void)state;
     struct fold_batch *b = fold_batch_new();
-    add(b, record(1, 5, 100, 1), GROUP);
-    add(b, record(1, 5, 300, 2), GROUP);
-    add(b, record(1, 5, 200, 3), GROUP);
+    add(b, after(5, record(1, 5, 100, 1)), GROUP);
+    add(b, after(15, record(1, 5, 110, 2)), GROUP);
+    add(b, after(25, record(1, 5, 120, 3)), GROUP);
     assert_int_equal(b->count, 1);
     assert_int_equal(b->waiting, 3);
-    assert_int_equal(b->rows[0]->batch_end, 300);
+    assert_int_equal(b->rows[0]->acked_before, 5);
+    assert_int_equal(b->rows[0]->batch_end, 120);
     assert_int_equal(b->rows[0]->message_count, 30);
     fold_batch_free(b);
 }
 
-static void test_repeat_counts_messages_once(void **state)
+static void test_a_repeat_or_a_gap_has_its_own_row(void **state)
 {
     (void)state;
     struct fold_batch *b = fold_batch_new();
-    struct ack_record big = record(2, 5, 100, 9);
-    big.message_count = INT32_MAX;
     add(b, record(1, 5, 100, 1), GROUP);
     add(b, record(1, 5, 100, 2), GROUP);
-    assert_int_equal(b->rows[0]->message_count, 10);
-    add(b, big, GROUP);
-    add(b, record(2, 5, 101, 10), GROUP);
-    assert_int_equal(b->rows[1]->message_count, INT32_MAX); /* no overflow */
+    add(b, after(20, record(1, 5, 120, 3)), GROUP);
+    assert_int_equal(b->count, 3);
+    for (size_t i = 0; i < 3; i++)
+        assert_int_equal(b->rows[i]->message_count, 10);
     fold_batch_free(b);
 }
 
@@ -82,10 +88,10 @@ static void test_what_does_not_fold(void **state)
     (void)state;
     struct fold_batch *b = fold_batch_new();
     add(b, record(1, 5, 100, 1), GROUP);
-    add(b, record(1, 6, 200, 2), GROUP);                     /* another lease */
-    add(b, record(2, 5, 300, 3), GROUP);                     /* another partition, same lease */
-    add(b, record(1, 5, 400, 4), SLICE_LITERAL("billing2")); /* another group */
-    add(b, record(1, 5, 500, 5), (struct slice){NULL, 0});
+    add(b, after(10, record(1, 6, 200, 2)), GROUP);                 /* another lease */
+    add(b, after(10, record(2, 5, 300, 3)), GROUP);                 /* another partition, same lease */
+    add(b, after(10, record(1, 5, 400, 4)), SLICE_LITERAL("billing2")); /* another group */
+    add(b, after(10, record(1, 5, 500, 5)), (struct slice){NULL, 0});
     assert_int_equal(b->count, 5);
     for (size_t i = 0; i < 5; i++)
         assert_int_equal(b->rows[i]->batch_end, 100 * (int64_t)(i + 1));
@@ -100,7 +106,7 @@ static void test_group_name_is_copied(void **state)
     struct fold_batch *b = fold_batch_new();
     add(b, record(1, 5, 100, 1), slice_of(name));
     memset(name, 'x', 7);
-    add(b, record(1, 5, 101, 2), GROUP);
+    add(b, after(10, record(1, 5, 110, 2)), GROUP);
     assert_int_equal(b->count, 1);
     assert_true(slice_is(b->rows[0]->group, "billing"));
     fold_batch_free(b);
@@ -113,9 +119,9 @@ static void test_verdict_reaches_all_of_its_row(void **state)
     struct fold_batch *b = fold_batch_new();
     add(b, record(1, 5, 100, 11), GROUP);
     add(b, record(2, 5, 100, 12), GROUP);
-    add(b, record(1, 5, 200, 13), GROUP);
+    add(b, after(10, record(1, 5, 110, 13)), GROUP);
     add(b, record(1, 6, 100, 14), GROUP);
-    add(b, record(2, 5, 100, 15), GROUP);
+    add(b, after(10, record(2, 5, 110, 15)), GROUP);
     /* Verdicts come in any order; each finds its own row. */
     assert_int_equal(fold_answer_row(b, 2, ACK_REJECTED, note, &a), 1);
     assert_int_equal(fold_answer_row(b, 0, ACK_COMMITTED, note, &a), 2);
@@ -161,7 +167,7 @@ static void test_full_batch_still_folds(void **state)
     assert_false(fold_add(b, &one_more, GROUP));
     assert_int_equal(b->count, FOLD_ROWS_MAX);
     assert_int_equal(b->waiting, FOLD_ROWS_MAX);
-    add(b, record(77, 5, 900, 2), GROUP);
+    add(b, after(10, record(77, 5, 900, 2)), GROUP);
     assert_int_equal(b->rows[77]->batch_end, 900);
     fold_batch_free(b);
 }
@@ -180,10 +186,13 @@ static void test_against_the_plain_rule(void **state)
         static bool seen[ACKS];
         memset(&a, 0, sizeof a);
         memset(seen, 0, sizeof seen);
+        uint32_t acked[40][3][3] = {0};
         struct fold_batch *b = fold_batch_new();
         for (size_t i = 0; i < ACKS; i++) {
-            acks[i] = record((uint64_t)rand() % 40, (uint64_t)rand() % 3, rand() % 1000, i);
+            size_t partition = (size_t)rand() % 40, lease = (size_t)rand() % 3;
             group_of[i] = (size_t)rand() % 3;
+            uint32_t before = acked[partition][lease][group_of[i]] += 10;
+            acks[i] = after(before, record(partition, lease, before + 9, i));
             add(b, acks[i], groups[group_of[i]]);
         }
         for (size_t row = 0; row < b->count; row++) {
@@ -211,8 +220,8 @@ static void test_against_the_plain_rule(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_folds_to_the_greatest_end),
-        cmocka_unit_test(test_repeat_counts_messages_once),
+        cmocka_unit_test(test_consecutive_acks_fold),
+        cmocka_unit_test(test_a_repeat_or_a_gap_has_its_own_row),
         cmocka_unit_test(test_what_does_not_fold),
         cmocka_unit_test(test_group_name_is_copied),
         cmocka_unit_test(test_verdict_reaches_all_of_its_row),

@@ -445,6 +445,36 @@ static void test_acks_on_another_host(void **state)
     assert_false(last.ask);
 }
 
+static bool may_continue(uint64_t partition)
+{
+    struct uuid id = uuid_number(partition);
+    return board_may_continue(shm, A, &id, TRUST_MS);
+}
+
+static void test_a_partition_continues_until_another_has_waited(void **state)
+{
+    (void)state;
+    open_list(A);
+    push(1, 0);
+    assert_false(may_continue(1));
+    assert_int_equal(take(A), 1);
+    served(A, 1, 0, false);
+    assert_false(may_continue(1)); /* nothing is left there */
+    push(1, 1);
+    pass_ms(200);
+    assert_true(may_continue(1));
+    push(2, 0);
+    pass_ms(90);
+    assert_true(may_continue(1));
+    answer(A, clock_mono_us(), 2, 1, -1); /* naming it again does not restart its wait */
+    pass_ms(20);
+    assert_false(may_continue(1));
+    assert_int_equal(take(A), 2);
+    assert_true(may_continue(1));
+    pass_ms(TRUST_MS); /* another host may have pushed */
+    assert_false(may_continue(1));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(test_##name, set_up, tear_down)
@@ -453,6 +483,7 @@ int main(void)
         TEST(in_the_order_of_pushes_for_each_group),
         TEST(who_may_have_the_next_push),
         TEST(after_a_lease),
+        TEST(a_partition_continues_until_another_has_waited),
         TEST(a_push_during_the_claim),
         TEST(a_claim_in_vain),
         TEST(released_during_a_claim),

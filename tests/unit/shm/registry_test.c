@@ -81,7 +81,7 @@ static void put(uint64_t p, uint64_t b)
 {
     struct uuid id = uuid_number(p);
     struct registry_batch batch = batch_number(b);
-    registry_put(shm, &id, GROUP, &batch);
+    registry_put(shm, &id, GROUP, &batch, (struct slice){0});
 }
 
 static bool take(uint64_t p, struct slice group, uint64_t lease, uint64_t fingerprint)
@@ -171,7 +171,7 @@ static void put_expired(uint64_t p)
     struct uuid id = uuid_number(p);
     struct registry_batch batch = batch_number(p);
     batch.expires_mono_ms = clock_mono_ms();
-    registry_put(shm, &id, GROUP, &batch);
+    registry_put(shm, &id, GROUP, &batch, (struct slice){0});
 }
 
 static void test_ends_by_expiry(void **state)
@@ -375,11 +375,76 @@ static void test_killed_while_working(void **state)
     assert_int_equal(stats().entries, 0);
 }
 
+/* The hashes numbered from `first` on. */
+static struct slice hashes_from(uint64_t first, size_t count)
+{
+    static struct txn_hash hashes[100];
+    for (size_t i = 0; i < count; i++)
+        hashes[i] = print_number(first + i);
+    return (struct slice){(const char *)hashes, count * TXN_HASH_SIZE};
+}
+
+/* Batch n has the hashes 1000 to 999 + n. */
+static void put_hashes(uint64_t p, uint64_t n)
+{
+    struct uuid id = uuid_number(p);
+    struct registry_batch batch = batch_number(n);
+    registry_put(shm, &id, GROUP, &batch, hashes_from(1000, n));
+}
+
+/* The last offset that the ack completes, or -1. */
+static int64_t take_part(uint64_t p, uint64_t lease, uint32_t before, uint32_t count)
+{
+    struct uuid id = uuid_number(p), lease_id = uuid_number(lease);
+    struct txn_hash print = print_number(0);
+    struct registry_batch batch;
+    struct registry_part part;
+    if (!registry_take_part(shm, &id, GROUP, &lease_id, &print, hashes_from(1000 + before, count),
+                            &batch, &part))
+        return -1;
+    assert_int_equal(part.before, before);
+    assert_int_equal(part.count, count);
+    return part.upto;
+}
+
+static void test_parts_in_order(void **state)
+{
+    (void)state;
+    put_hashes(1, 5); /* offsets 46 to 50 */
+    assert_int_equal(take_part(1, 5, 1, 1), -1);
+    assert_int_equal(take_part(1, 6, 0, 1), -1);
+    assert_int_equal(take_part(1, 5, 0, 1), 46);
+    assert_int_equal(take_part(1, 5, 0, 1), -1);
+    assert_false(take(1, GROUP, 5, 5));
+    assert_int_equal(take_part(1, 5, 1, 2), 48);
+    assert_int_equal(take_part(1, 5, 3, 3), -1);
+    assert_int_equal(take_part(1, 5, 3, 2), 50);
+    assert_int_equal(stats().entries, 0);
+}
+
+/* Other batches write the same hashes to the same places, which must not count. */
+static void test_overwritten_hashes(void **state)
+{
+    (void)state;
+    put_hashes(0, 4);
+    for (uint64_t round = 0; round < 20; round++)
+        for (uint64_t p = 1; p < 1000; p++)
+            put_hashes(p, 4);
+    assert_int_equal(take_part(0, 4, 0, 1), -1);
+    assert_true(take(0, GROUP, 4, 4));
+    for (uint64_t round = 0; round < 100; round++) { /* around the ring */
+        put_hashes(1, 7);
+        assert_int_equal(take_part(1, 7, 0, 6), 69);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_hit_needs_key_lease_and_set, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_ends_by_hit, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_parts_in_order, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_overwritten_hashes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_ends_by_drop, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_ends_by_replacement, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_ends_by_expiry, set_up, tear_down),
