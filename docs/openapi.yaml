@@ -1161,6 +1161,9 @@ paths:
       parameters:
         - $ref: '#/components/parameters/groupInPath'
         - $ref: '#/components/parameters/queueInPath'
+      requestBody:
+        required: false
+        content: {application/json: {schema: {type: object, properties: {dryRun: {type: boolean}}}}}
       responses:
         '200':
           description: OK
@@ -1176,6 +1179,9 @@ paths:
       parameters:
         - $ref: '#/components/parameters/groupInPath'
         - $ref: '#/components/parameters/queueInPath'
+      requestBody:
+        required: false
+        content: {application/json: {schema: {type: object, properties: {dryRun: {type: boolean}}}}}
       responses:
         '200':
           description: OK
@@ -4280,6 +4286,7 @@ components:
         consumerGroup: {type: string}
         paused: {type: boolean}
         changed: {type: boolean, description: False if the group was in that state already.}
+        dryRun: {type: boolean}
     Schedule:
       type: object
       required: [queue, key, cron, timezone, everySeconds, partition, payload, headers, next, lastFiredAt]

@@ -14,10 +14,17 @@
 
 enum { INPUT_MAX_WARNINGS = 8, INPUT_MAX_PARAMETERS = 64 };
 
+/* Decides about a field that the route does not read. False, with err: it must not be ignored. */
+struct input_screen {
+    bool (*may_ignore)(const struct input_screen *screen, struct slice name, struct slice value,
+                       struct err *err);
+};
+
 struct input {
     struct arena *arena; /* holds the warnings */
     bool body_unread;
     bool exact_times; /* an ambiguous time is an error, because a deletion depends on it */
+    const struct input_screen *screen; /* NULL: every field may be ignored */
     struct slice query;
     uint64_t parameters_read;                 /* one bit for each position in the query */
     const char *warnings[INPUT_MAX_WARNINGS]; /* distinct, printable ASCII */

@@ -94,6 +94,20 @@ bool json_field_optional_body(struct slice text, const struct json_field *fields
            json_field_pick(body, fields, count, err);
 }
 
+bool json_field_lenient_body(struct slice text, const struct json_field *fields, size_t count,
+                             struct err *err)
+{
+    static const char flag[] = "dry";
+    struct json_value body;
+    if (json_field_optional_document(text, &body, NULL) && body.type == JSON_OBJECT)
+        return json_field_pick(body, fields, count, err);
+    for (size_t i = 0; i + strlen(flag) <= text.n; i++)
+        if (strncasecmp(text.p + i, flag, strlen(flag)) == 0)
+            return err_set(err, "it may ask for a dry run, but is not a JSON object");
+    input_warn("the body was ignored: it is not a JSON object");
+    return json_field_pick(EMPTY_OBJECT, fields, count, err);
+}
+
 bool json_field_array_body(struct slice text, const char *name, struct json_value *out,
                            struct err *err)
 {
@@ -117,23 +131,47 @@ static const struct json_field *field_named(struct slice name, const struct json
     return NULL;
 }
 
-/* The second pass, for an object with members that matched no name exactly. */
-static void pick_unmatched(struct json_value object, const struct json_field *fields, size_t count,
-                           bool warn)
+static bool member_may_be_ignored(struct slice name, struct json_value value, struct arena *scratch,
+                                  struct err *err)
+{
+    const struct input_screen *screen = input_current() != NULL ? input_current()->screen : NULL;
+    return screen == NULL || !json_present(value) ||
+           screen->may_ignore(screen, name, json_prose(value, scratch), err);
+}
+
+bool json_field_screen(struct json_value object, struct err *err)
 {
     struct arena scratch = {0};
     struct json_value key, value;
-    for (struct json_iter it = json_iterate(object); json_next_member(&it, &key, &value);) {
+    bool ok = true;
+    for (struct json_iter it = json_iterate(object); ok && json_next_member(&it, &key, &value);)
+        ok = member_may_be_ignored(json_prose(key, &scratch), value, &scratch, err);
+    arena_free(&scratch);
+    return ok;
+}
+
+/* The second pass, for an object with members that matched no name exactly. */
+static bool pick_unmatched(struct json_value object, const struct json_field *fields, size_t count,
+                           bool warn, struct err *err)
+{
+    struct arena scratch = {0};
+    struct json_value key, value;
+    bool ok = true;
+    for (struct json_iter it = json_iterate(object); ok && json_next_member(&it, &key, &value);) {
         struct slice name = json_prose(key, &scratch);
         const struct json_field *field = field_named(name, fields, count);
         if (field != NULL && (field->out == NULL || slice_is(name, field->name)))
             continue;
-        if (field != NULL && !json_present(*field->out))
+        if (field != NULL && !json_present(*field->out)) {
             *field->out = value;
-        else if (warn && json_present(value))
-            input_warn("field \"%.*s\" is not used here and was ignored", INPUT_QUOTE(name));
+        } else if (warn && json_present(value)) {
+            ok = member_may_be_ignored(name, value, &scratch, err);
+            if (ok)
+                input_warn("field \"%.*s\" is not used here and was ignored", INPUT_QUOTE(name));
+        }
     }
     arena_free(&scratch);
+    return ok;
 }
 
 static bool pick_next(struct json_iter *it, const struct json_field *fields, size_t count,
@@ -142,9 +180,7 @@ static bool pick_next(struct json_iter *it, const struct json_field *fields, siz
     struct json_value unmatched;
     if (!json_next_match(it, fields, count, &unmatched, err))
         return false;
-    if (unmatched.type != JSON_ABSENT)
-        pick_unmatched(unmatched, fields, count, warn);
-    return true;
+    return unmatched.type == JSON_ABSENT || pick_unmatched(unmatched, fields, count, warn, err);
 }
 
 static bool pick_object(struct json_value object, const struct json_field *fields, size_t count,

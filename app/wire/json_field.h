@@ -31,12 +31,18 @@ MUST_CHECK bool json_field_body(struct slice text, const struct json_field *fiel
 MUST_CHECK bool json_field_optional_body(struct slice text, const struct json_field *fields,
                                          size_t count, struct err *err);
 
+/* The same for a route that needs no body. One that is no object is ignored with a warning, unless
+ * it mentions a dry run. */
+MUST_CHECK bool json_field_lenient_body(struct slice text, const struct json_field *fields,
+                                        size_t count, struct err *err);
+
 /* A body that is an array, or an object with that array as its member `name`. */
 MUST_CHECK bool json_field_array_body(struct slice text, const char *name, struct json_value *out,
                                       struct err *err);
 
 /* json_pick() that also accepts a name in another letter case, and warns about every other member
- * that is not null. A field whose `out` is NULL is accepted without being read. */
+ * that is not null, or fails if the input's screen objects to it. A field whose `out` is NULL is
+ * accepted without being read. */
 MUST_CHECK bool json_field_pick(struct json_value object, const struct json_field *fields,
                                 size_t count, struct err *err);
 
@@ -47,6 +53,9 @@ MUST_CHECK bool json_field_next_pick(struct json_iter *it, const struct json_fie
 /* The same without warnings, for a first look at an object that is picked in full later. */
 MUST_CHECK bool json_field_peek(struct json_value object, const struct json_field *fields,
                                 size_t count, struct err *err);
+
+/* Shows every member to the input's screen, for an object that SQL reads. */
+MUST_CHECK bool json_field_screen(struct json_value object, struct err *err);
 
 /* Counts the elements of a required array, which may have at most `max`. */
 MUST_CHECK bool json_field_list(struct json_value v, const char *name, size_t max, size_t *count,

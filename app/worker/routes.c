@@ -4,8 +4,14 @@
 
 #include "fcgi/request_input.h"
 #include "wire/uri.h"
+#include "worker/access/change_guard.h"
+#include "worker/access/cors.h"
+#include "worker/access/delete_guard.h"
+#include "worker/access/gate.h"
+#include "worker/access/tenancy.h"
 #include "worker/ack/ack.h"
 #include "worker/ack/lease.h"
+#include "worker/admission/admission.h"
 #include "worker/control/group_pause.h"
 #include "worker/control/groups.h"
 #include "worker/control/lease_end.h"
@@ -15,11 +21,6 @@
 #include "worker/control/resources.h"
 #include "worker/control/switches.h"
 #include "worker/control/why.h"
-#include "worker/admission/admission.h"
-#include "worker/access/cors.h"
-#include "worker/access/delete_guard.h"
-#include "worker/access/gate.h"
-#include "worker/access/tenancy.h"
 #include "worker/ephemeral/ephemeral.h"
 #include "worker/fetch/fetch.h"
 #include "worker/kv/kv.h"
@@ -253,12 +254,64 @@ static const struct {
 static bool route_check_delete(const struct route *route, const struct route_call *c)
 {
     struct delete_rule rule = {0};
-    if (route->call == kv_handle_delete) /* checks its query and reads its body itself */
-        return true;
     for (size_t i = 0; i < sizeof delete_rules / sizeof *delete_rules; i++)
         if (delete_rules[i].call == route->call)
             rule = delete_rules[i].rule;
     return delete_guard_admit(c, &rule);
+}
+
+/* A route that is not listed has no dry run and nothing to select. */
+static const struct {
+    void (*call)(const struct route_call *c);
+    struct change_rule rule;
+} change_rules[] = {
+    {group_handle_pause, {TARGET_MANY, true}},
+    {group_handle_resume, {TARGET_MANY, true}},
+    {group_handle_seek_queue, {TARGET_MANY, true}},
+    {group_handle_seek_partition, {TARGET_MANY, true}},
+    {group_handle_subscription, {TARGET_MANY, false}},
+    {lease_handle_end, {TARGET_MANY, true}},
+    {dlq_handle_bulk_replay, {TARGET_NONE, true}},
+    {dlq_handle_replay, {TARGET_MESSAGE, false}},
+    {dlq_handle_retry, {TARGET_MESSAGE, false}},
+    {message_handle_dead_letter, {TARGET_MESSAGE, false}},
+    {ephemeral_handle_reset, {TARGET_MANY, false}},
+    {maintenance_handle_set, {TARGET_MANY, false}},
+    {maintenance_handle_pop_set, {TARGET_MANY, false}},
+    {switches_handle_set, {TARGET_MANY, false}},
+};
+
+static enum change_conditions route_conditions(const struct route *route)
+{
+    if (route->call == kv_handle_put || route->call == kv_handle_delete ||
+        route->call == kv_handle_batch || route->call == schedules_handle_put ||
+        route->call == schedules_handle_delete)
+        return CONDITIONS_READ;
+    bool is_action = route->work == WORK_CONTROL || route->work == WORK_BULK ||
+                     route->work == WORK_WATCH || route->call == timers_handle_batch ||
+                     route->call == timers_handle_cancel;
+    return is_action && route->call != status_handle_refresh ? CONDITIONS_REFUSED
+                                                             : CONDITIONS_IGNORED;
+}
+
+/* False: refused and answered. */
+static bool route_check_change(const struct route *route, const struct route_call *c)
+{
+    struct change_rule rule = {0};
+    if (route->flags & ROUTE_NO_HEAD)
+        return change_guard_admit(c, rule);
+    /* A refused extension would let the lease expire, and the work run twice. */
+    if (route->access == ACCESS_READ || strcmp(route->method, "GET") == 0 ||
+        route->call == lease_handle_extend)
+        return true;
+    if (!change_guard_admit_headers(c->r, route_conditions(route)))
+        return false;
+    if (strcmp(route->method, "DELETE") == 0 && route->call != kv_handle_delete)
+        return route_check_delete(route, c);
+    for (size_t i = 0; i < sizeof change_rules / sizeof *change_rules; i++)
+        if (change_rules[i].call == route->call)
+            rule = change_rules[i].rule;
+    return change_guard_admit(c, rule);
 }
 
 static void route_call(const struct route *route, struct worker *w, struct request *r,
@@ -273,7 +326,7 @@ static void route_call(const struct route *route, struct worker *w, struct reque
     }
     if (!request_input_begin(r))
         return;
-    if (strcmp(route->method, "DELETE") == 0 && !route_check_delete(route, &c))
+    if (!route_check_change(route, &c))
         return;
     if (tenancy_admit(&c, route->flags))
         route->call(&c);

@@ -1,16 +1,18 @@
 /* Pausing and resuming a group. SQL stores the pause, and the claims obey it. */
 #include "worker/control/group_pause.h"
 
+#include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/access/audit.h"
 #include "worker/call/report.h"
 #include "worker/wait/wake.h"
 
-PG_STATEMENT(pause_statement, "group_pause", "select queen.group_pause_v1($1, $2, $3 <> 0)",
-             PG_TEXT, PG_TEXT, PG_INT4);
+PG_STATEMENT(pause_statement, "group_pause",
+             "select queen.group_pause_v1($1, $2, $3 <> 0, $4 <> 0)", PG_TEXT, PG_TEXT, PG_INT4,
+             PG_INT4);
 
-/* The call's names by place in call.text. number[0] says whether it pauses. */
-enum { GROUP, QUEUE };
+enum { GROUP, QUEUE };    /* places in call.text */
+enum { PAUSED, DRY_RUN }; /* in call.number */
 
 static int pause_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
@@ -19,11 +21,12 @@ static int pause_render(struct admin_call *call, const PGresult *r, struct buf *
         BUF_PUT_LITERAL(body, "{\"error\":\"Queue not found\"}");
         return 404;
     }
-    bool paused = call->number[0] != 0;
+    bool paused = call->number[PAUSED] != 0, dry_run = call->number[DRY_RUN] != 0;
     /* An unsettled try may have made the change. */
-    bool changed = pg_get_bool(r, 0, 0) || call->pg.unsettled;
-    audit_done(call->audit, changed);
-    if (!paused)
+    bool changed = pg_get_bool(r, 0, 0) || (call->pg.unsettled && !dry_run);
+    if (!dry_run)
+        audit_done(call->audit, changed);
+    if (!paused && !dry_run)
         wake_send(call->w, table_hash(call->text[QUEUE], none), 0,
                   table_hash(call->text[GROUP], none));
     BUF_PUT_LITERAL(body, "{\"success\":true,\"queue\":");
@@ -34,21 +37,34 @@ static int pause_render(struct admin_call *call, const PGresult *r, struct buf *
     json_write_bool(body, paused);
     BUF_PUT_LITERAL(body, ",\"changed\":");
     json_write_bool(body, changed);
+    if (dry_run)
+        BUF_PUT_LITERAL(body, ",\"dryRun\":true");
     buf_putc(body, '}');
     return 200;
 }
 
 static void pause_start(const struct route_call *c, bool paused)
 {
+    struct err err;
+    struct json_value dry;
+    const struct json_field fields[] = {{"dryRun", &dry}};
+    bool dry_run = false;
+    if (!json_field_lenient_body(request_body(c->r), JSON_FIELDS(fields), &err) ||
+        !json_field_bool(dry, "dryRun", &dry_run, &err)) {
+        request_answer_error(c->r, 400, "bad body: %s", err.text);
+        return;
+    }
     struct report *report = report_new(c->w, c->r, &pause_statement);
     struct admin_call *call = &report->call;
     if (!report_name(report, GROUP, "consumerGroup", c->names[0]) ||
         !report_name(report, QUEUE, "queue", c->names[1]))
         return;
-    call->number[0] = paused;
+    call->number[PAUSED] = paused;
+    call->number[DRY_RUN] = dry_run;
     call->render = pause_render;
-    call->audit = AUDIT_BEGIN(call, paused ? "group.pause" : "group.resume",
-                              {"queue", call->text[QUEUE]}, {"group", call->text[GROUP]});
+    if (!dry_run)
+        call->audit = AUDIT_BEGIN(call, paused ? "group.pause" : "group.resume",
+                                  {"queue", call->text[QUEUE]}, {"group", call->text[GROUP]});
     report_start(report);
 }
 

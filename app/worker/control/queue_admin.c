@@ -110,8 +110,8 @@ static bool configure_read(struct request *r, struct slice *name, struct slice *
         input_warn("options was ignored: it must be an object such as {\"leaseTime\":60}, found %s",
                    json_type_name(options.type));
     if (options.type != JSON_OBJECT) /* the options are at the top level */
-        return true;
-    if (!json_field_pick(body, JSON_FIELDS(fields), err))
+        return json_field_screen(body, err);
+    if (!json_field_pick(body, JSON_FIELDS(fields), err) || !json_field_screen(options, err))
         return false;
     struct buf exact = {0}; /* SQL knows the names in one letter case only */
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {

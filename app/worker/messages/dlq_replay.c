@@ -8,12 +8,12 @@
 #include "shm/maintenance.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
-#include "worker/call/admin.h"
 #include "worker/access/audit.h"
 #include "worker/access/key_guard.h"
+#include "worker/call/admin.h"
 #include "worker/core/payload.h"
-#include "worker/wait/wake.h"
 #include "worker/push/push.h"
+#include "worker/wait/wake.h"
 
 #define REPLAY_ID_PREFIX "dlq:"
 enum { REPLAY_ID_SIZE = sizeof REPLAY_ID_PREFIX - 1 + UUID_TEXT_SIZE };
@@ -357,8 +357,13 @@ void dlq_handle_replay(const struct route_call *c)
 void dlq_handle_retry(const struct route_call *c)
 {
     struct slice partition_id = c->names[0];
+    struct err err;
     if (storage_refuses(c->w, c->r))
         return;
+    if (!json_field_lenient_body(request_body(c->r), NULL, 0, &err)) {
+        request_answer_error(c->r, 400, "bad body: %s", err.text);
+        return;
+    }
     struct replay *replay = replay_new(c->w, c->r);
     replay->partition_id_text = partition_id;
     replay->transaction_id = c->names[1];

@@ -1,10 +1,10 @@
 -- group_pause_v1: pauses or resumes a group in a queue. The group need not exist.
 --
--- Returns:    whether that changed anything; NULL = no such queue
+-- Returns:    whether that changed anything, or would in a dry run; NULL = no such queue
 -- Raises:     22023 if the queue has too many paused groups
 -- Tables:     queues (update)
 -- Locks:      the queues row FOR NO KEY UPDATE, for which no push or claim waits
-create or replace function queen.group_pause_v1(p_group text, p_queue text, p_paused boolean)
+create or replace function queen.group_pause_v1(p_group text, p_queue text, p_paused boolean, p_dry_run boolean default false)
 returns boolean
 language plpgsql
 as $$
@@ -26,7 +26,7 @@ begin
     end if;
     update queen.queues q
     set paused_groups = case when p_paused then v_groups || p_group else nullif(array_remove(v_groups, p_group), '{}') end
-    where q.id = v_id;
+    where q.id = v_id and not p_dry_run;
     return true;
 end
 $$;

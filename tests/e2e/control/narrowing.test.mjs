@@ -1,0 +1,88 @@
+// Input that would have narrowed a change is obeyed or refused, on every route that changes something.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { deadLetters } from '../../lib/dead_letters.mjs';
+import { unique, useQueen, ZERO_UUID } from '../../lib/queen.mjs';
+
+const G = { consumerGroup: 'g', subscriptionMode: 'all' };
+
+describe('input that narrows a change', () => {
+    const c = useQueen();
+    const send = (route, body, headers) => {
+        const [method, path] = route.includes(' ') ? route.split(' ') : ['POST', route];
+        return c.queen.request(method, path.startsWith('/') ? path : `/api/v1/${path}`, { body: JSON.stringify(body), headers });
+    };
+    const refused = async (route, body, name, headers) => {
+        const answer = await send(route, body, headers);
+        assert.equal(answer.status, 400, `${route}: ${answer.text}`);
+        assert.match(answer.text, new RegExp(`${name} [^"]*nothing was changed`), route);
+    };
+    const filled = async () => {
+        const queue = unique();
+        await c.queen.push(queue, ['a']);
+        return [queue, `consumer-groups/g/queues/${queue}`];
+    };
+
+    it('a dry run of a pause or resume changes nothing', async () => {
+        const [queue, group] = await filled();
+        const answer = { success: true, queue, consumerGroup: 'g', changed: true, dryRun: true };
+        assert.deepEqual((await send(`${group}/pause`, { dryRun: true })).json, { ...answer, paused: true });
+        assert.equal((await send(`${group}/pause`, { dryRun: false })).json.changed, true);
+        assert.deepEqual((await send(`${group}/resume`, { dryRun: true })).json, { ...answer, paused: false });
+        await c.queen.nothing(queue, G);
+        for (const body of ['{"dryRun":"yes"}', 'dryRun=true']) assert.equal((await c.queen.post(`/api/v1/${group}/resume`, body)).status, 400);
+        assert.equal((await c.queen.post(`/api/v1/${group}/resume`, 'go on')).json.changed, true);
+    });
+
+    it('a route without a dry run refuses one', async () => {
+        const [queue, group] = await filled();
+        const item = { queue, payload: 1 }, ack = { transactionId: 'a', partitionId: ZERO_UUID, status: 'completed' };
+        for (const [route, body] of [
+            ['push', { items: [item] }], ['ack', ack], ['ack/batch', { acknowledgments: [ack] }],
+            ['transaction', { operations: [{ type: 'push', items: [item] }] }],
+            ['configure', { queue, options: { paused: true } }], ['configure', { queue, paused: true }],
+            ['consumer-groups/g/subscription', { subscriptionTimestamp: 'now' }],
+            [`dlq/${ZERO_UUID}/replay`, {}], [`messages/${ZERO_UUID}/a/retry`, {}], [`messages/${ZERO_UUID}/a/dlq`, {}],
+            [`PUT kv/${queue}/k`, { value: 1, forever: true }], [`DELETE kv/${queue}/k`, {}], ['kv', { operations: [] }], ['locks', { operations: [] }],
+            ['timers', { operations: [{ op: 'cancel', queue, timerKey: 'k' }] }], [`PUT schedules/${queue}/k`, { everySeconds: 9999, payload: 1 }],
+            ['ephemeral/reset', { queue }], ['ephemeral/configure', { queue }], ['ephemeral/push', { queue, messages: [{ payload: 1 }] }],
+            ['system/maintenance', { enabled: false }], ['system/maintenance/pop', { enabled: false }], ['system/kv-timers', { kv: true }],
+            ['/streams/v1/queries', { name: queue, source_queue: queue, config_hash: 'h', reset: true }],
+        ]) {
+            await refused(route, { ...body, dryRun: true }, 'dryRun');
+            await refused(`${route}?dry_run`, body, 'dry_run');
+        }
+        await refused('configure', { queue, options: { paused: true, dryRun: true } }, 'dryRun');
+        await refused(`GET pop/queue/${queue}?autoAck=true&dryRun=1`, undefined, 'dryRun');
+        await refused(`${group}/seek?dryRun=true`, { toEnd: true }, 'dryRun');
+        await refused(`${group}/seek`, { toEnd: true, dry_run: true }, 'dry_run');
+        await refused(`PUT kv/${queue}/k`, { value: 1, forever: true, ifNotExists: true }, 'ifNotExists');
+        await c.queen.take(queue, ['a'], { ...G, batch: 10 });
+    });
+
+    it('a selector that the route lacks is refused, unless it repeats the path', async () => {
+        const queue = unique(), group = `consumer-groups/g/queues/${queue}`;
+        await deadLetters(c.queen, queue, ['a']);
+        const [letter] = (await c.queen.dlq({ queue })).json.messages;
+        for (const [route, body, name] of [
+            [`${group}/pause`, { partition: 'p' }, 'partition'], [`${group}/pause?seconds=60`, {}, 'seconds'],
+            [`${group}/seek`, { toEnd: true, partition: 'p' }, 'partition'], [`${group}/partitions/Default/end-lease`, { leaseId: ZERO_UUID }, 'leaseId'],
+            ['consumer-groups/g/subscription', { subscriptionTimestamp: 'now', queue }, 'queue'], ['ephemeral/reset', { queue, partition: 'p' }, 'partition'],
+            ['system/maintenance/pop', { enabled: false, queue }, 'queue'], [`dlq/${letter.id}/replay`, { consumerGroup: 'g' }, 'consumerGroup'],
+        ]) await refused(route, body, name);
+        const harmless = await send(`${group}/pause?_=1&dryRun=false`, { queue, consumerGroup: 'g', partition: '', comment: 'deploy' });
+        assert.equal(harmless.json.changed, true);
+        assert.match(harmless.headers['queen-warning'], /comment/);
+    });
+
+    it('a condition in a header is refused by an action, and reported by a push', async () => {
+        const [queue, group] = await filled();
+        await refused('configure', { queue, options: { paused: true } }, 'If-None-Match', { 'If-None-Match': '*' });
+        await refused('timers', { operations: [] }, 'If-None-Match', { 'If-None-Match': '*' });
+        await refused(`${group}/pause`, {}, 'If-Match', { 'If-Match': '"1"' });
+        await refused(`DELETE resources/queues/${queue}`, {}, 'If-Match', { 'If-Match': '"1"' });
+        await c.queen.take(queue, ['a'], G);
+        assert.match((await send('push', { items: [{ queue, payload: 1 }] }, { 'If-None-Match': '*' })).headers['queen-warning'], /If-None-Match/);
+        assert.equal((await send(`DELETE resources/queues/${queue}`, {}, { 'If-Match': '*' })).json.deleted, true);
+    });
+});
