@@ -2199,6 +2199,8 @@ paths:
       parameters:
         - $ref: '#/components/parameters/queueInPath'
         - $ref: '#/components/parameters/keyInPath'
+        - $ref: '#/components/parameters/ifMatch'
+        - $ref: '#/components/parameters/ifNoneMatch'
       requestBody:
         required: true
         content:
@@ -2218,6 +2220,7 @@ paths:
         '200':
           description: OK
           content: {application/json: {schema: {$ref: '#/components/schemas/Schedule'}}}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
         default: {$ref: '#/components/responses/Error'}
     get:
       operationId: getSchedule
@@ -2241,6 +2244,8 @@ paths:
       parameters:
         - $ref: '#/components/parameters/queueInPath'
         - $ref: '#/components/parameters/keyInPath'
+        - $ref: '#/components/parameters/ifMatch'
+        - $ref: '#/components/parameters/ifNoneMatch'
       responses:
         '200':
           description: OK
@@ -2253,6 +2258,7 @@ paths:
                   deleted: {type: boolean}
                   queue: {type: string}
                   key: {type: string}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/fetch:
     post:
@@ -3999,12 +4005,12 @@ components:
     ifMatch:
       name: If-Match
       in: header
-      description: Write only if the key has one of these ETags; * = if it exists.
+      description: Write only if the key or schedule has one of these ETags; * = if it exists.
       schema: {type: string, pattern: '^(\*|(W/)?"[0-9]+"(, ?(W/)?"[0-9]+")*)$'}
     ifNoneMatch:
       name: If-None-Match
       in: header
-      description: Write only if the key has none of these ETags; * = if it does not exist.
+      description: Write only if the key or schedule has none of these ETags; * = if it does not exist.
       schema: {type: string, pattern: '^(\*|(W/)?"[0-9]+"(, ?(W/)?"[0-9]+")*)$'}
     keyInPath: {name: key, in: path, required: true, schema: {$ref: '#/components/schemas/Name'}}
     after: {name: after, in: query, description: nextAfter of the previous page., schema: {$ref: '#/components/schemas/NameOrEmpty'}}

@@ -42,8 +42,7 @@ static bool tag_read(const char **at, const char *end, struct slice *tag)
     return *at == end || is_separator(**at);
 }
 
-/* Appends a JSON array for kv_tags_match_v1. */
-static bool tags_write(struct slice list, struct buf *out)
+bool kv_condition_write_tags(struct slice list, struct buf *out)
 {
     struct slice tag;
     size_t count = 0;
@@ -72,7 +71,7 @@ bool kv_condition_apply(struct request *r, bool single, struct kv_ops *ops, stru
                                conditions[i].header);
         struct buf text = {0};
         buf_printf(&text, "[{\"%s\":", conditions[i].member);
-        bool valid = tags_write(list, &text);
+        bool valid = kv_condition_write_tags(list, &text);
         buf_putc(&text, ',');
         buf_put(&text, ops->ops.p + 2, ops->ops.n - 2); /* what follows its [{ */
         ops->ops = arena_copy(request_arena(r), buf_slice(&text));

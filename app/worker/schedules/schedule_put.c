@@ -12,6 +12,7 @@
 #include "worker/access/audit.h"
 #include "worker/access/key_guard.h"
 #include "worker/core/payload.h"
+#include "worker/schedules/schedule_condition.h"
 #include "worker/schedules/schedule_row.h"
 #include "worker/timers/timer_ops.h"
 
@@ -19,14 +20,16 @@ enum { EVERY_MAX_S = 3650 * DAY_SECONDS };
 
 /* Returns one row, whose key is NULL if there is no such schedule. */
 PG_STATEMENT(look_statement, "schedule_look",
-             "select " SCHEDULE_COLUMNS
+             "select " SCHEDULE_COLUMNS ", queen.schedule_meets_v1(updated_at, $3, $4)"
              " from queen.await_standby_v1() left join queen.schedule_get_v1($1, $2) on true",
-             PG_TEXT, PG_TEXT);
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
+enum { LOOK_MEETS_CONDITIONS = SCHEDULE_NOW + 1 };
 
 PG_STATEMENT(write_statement, "schedule_put",
              "select " SCHEDULE_COLUMNS " from queen.schedule_put_v1($1, $2, nullif($3, ''),"
-             " nullif($4, ''), nullif($5, 0), $6, $7, $8)",
-             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_TEXT, PG_BYTEA, PG_TIMESTAMPTZ);
+             " nullif($4, ''), nullif($5, 0), $6, $7, $8, $9, $10)",
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_TEXT, PG_BYTEA, PG_TIMESTAMPTZ,
+             PG_TEXT, PG_TEXT);
 
 struct put_call {
     struct admin_call admin;
@@ -127,8 +130,9 @@ static bool put_changes_nothing(const struct put_call *put, const PGresult *r)
            put_keeps_message(put, pg_get_bytes(r, 0, SCHEDULE_PAYLOAD));
 }
 
-static int put_answer(const struct put_call *put, const PGresult *r, bool changed, struct buf *body)
+static int put_answer(struct put_call *put, const PGresult *r, bool changed, struct buf *body)
 {
+    schedule_send_etag(&put->admin, r);
     schedule_write(put->admin.w, r, 0, body);
     time_zone_release();
     BUF_PUT_LITERAL(body, ",\"created\":");
@@ -149,14 +153,15 @@ static void write_build(struct pg_job *job, struct pg_params *params)
     pg_param_text(params, put->partition);
     pg_param_bytea(params, put->stored);
     pg_param_int8(params, put->first * SECOND_US - CLOCK_PG_EPOCH_US);
+    schedule_condition_bind(&put->admin, params);
 }
 
 static int look_render(struct admin_call *call, const PGresult *r, struct buf *body);
 
 static int write_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
-    if (PQntuples(r) == 0) { /* the first tick has passed meanwhile */
-        admin_call_next(call, &look_statement, schedule_bind_path, look_render);
+    if (PQntuples(r) == 0) { /* the first tick has passed, or a condition fails by now */
+        admin_call_next(call, &look_statement, schedule_bind_write, look_render);
         return 0;
     }
     int64_t wait_us = pg_get_time_us(r, 0, SCHEDULE_NEXT_AT) - pg_get_time_us(r, 0, SCHEDULE_NOW);
@@ -169,6 +174,8 @@ static int look_render(struct admin_call *call, const PGresult *r, struct buf *b
 {
     struct put_call *put = put_of(call);
     struct err err;
+    if (!pg_get_bool(r, 0, LOOK_MEETS_CONDITIONS))
+        return schedule_condition_render_failed(call, r, body);
     put->created = pg_is_null(r, 0, SCHEDULE_KEY);
     if (!put->created && put_changes_nothing(put, r))
         return put_answer(put, r, false, body);
@@ -210,10 +217,10 @@ void schedules_handle_put(const struct route_call *c)
 {
     struct err err;
     struct put_call *put = arena_zarray(request_arena(c->r), 1, sizeof *put);
-    admin_call_init(&put->admin, c->w, c->r, &look_statement, schedule_bind_path);
+    admin_call_init(&put->admin, c->w, c->r, &look_statement, schedule_bind_write);
     put->admin.render = look_render;
     put->admin.fail = put_fail;
-    if (!schedule_read_path(&put->admin, c))
+    if (!schedule_read_path(&put->admin, c) || !schedule_condition_read(&put->admin))
         return;
     int status = put_read_body(put, &err);
     if (status != 0)

@@ -5,6 +5,7 @@
 #include "wire/recurrence.h"
 #include "worker/core/listing.h"
 #include "worker/core/payload.h"
+#include "worker/schedules/schedule_condition.h"
 
 enum { TIMES_SHOWN = 3 };
 
@@ -26,6 +27,12 @@ void schedule_bind_path(struct pg_job *job, struct pg_params *params)
     const struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
     pg_param_text(params, call->text[0]);
     pg_param_text(params, call->text[1]);
+}
+
+void schedule_bind_write(struct pg_job *job, struct pg_params *params)
+{
+    schedule_bind_path(job, params);
+    schedule_condition_bind(TABLE_OWNER(job, struct admin_call, pg.job), params);
 }
 
 static void schedule_write_timing(const PGresult *r, int row, struct buf *body)

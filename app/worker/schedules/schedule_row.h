@@ -36,6 +36,9 @@ MUST_CHECK bool schedule_read_path(struct admin_call *call, const struct route_c
 /* A build() that binds those two. */
 void schedule_bind_path(struct pg_job *job, struct pg_params *params);
 
+/* A build() that binds them and the conditions (schedule_condition.h). */
+void schedule_bind_write(struct pg_job *job, struct pg_params *params);
+
 /* Appends the object without its closing brace. Call time_zone_release() after the last row. */
 void schedule_write(struct worker *w, const PGresult *r, int row, struct buf *body);
 

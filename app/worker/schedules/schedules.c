@@ -8,6 +8,7 @@
 #include "wire/uri.h"
 #include "worker/access/audit.h"
 #include "worker/core/listing.h"
+#include "worker/schedules/schedule_condition.h"
 #include "worker/schedules/schedule_row.h"
 
 enum { DEFAULT_LIMIT = 100 };
@@ -15,8 +16,8 @@ enum { DEFAULT_LIMIT = 100 };
 PG_STATEMENT(get_statement, "schedule_get",
              "select " SCHEDULE_COLUMNS " from queen.schedule_get_v1($1, $2)", PG_TEXT, PG_TEXT);
 
-PG_STATEMENT(delete_statement, "schedule_delete", "select queen.schedule_delete_v1($1, $2)",
-             PG_TEXT, PG_TEXT);
+PG_STATEMENT(delete_statement, "schedule_delete", "select queen.schedule_delete_v1($1, $2, $3, $4)",
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
 
 PG_STATEMENT(list_statement, "schedules_list",
              "select " SCHEDULE_COLUMNS " from queen.schedules_page_v1($1, $2, $3, $4)", PG_TEXT,
@@ -29,6 +30,7 @@ static int get_render(struct admin_call *call, const PGresult *r, struct buf *bo
         BUF_PUT_LITERAL(body, "{\"error\":\"Schedule not found\"}");
         return 404;
     }
+    schedule_send_etag(call, r);
     schedule_write(call->w, r, 0, body);
     time_zone_release();
     buf_putc(body, '}');
@@ -45,6 +47,10 @@ void schedules_handle_get(const struct route_call *c)
 
 static int delete_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
+    if (pg_is_null(r, 0, 0)) {
+        admin_call_next(call, &get_statement, schedule_bind_path, schedule_condition_render_failed);
+        return 0;
+    }
     /* An unsettled try may have deleted it. */
     bool deleted = pg_get_bool(r, 0, 0) || call->pg.unsettled;
     if (deleted)
@@ -61,9 +67,9 @@ static int delete_render(struct admin_call *call, const PGresult *r, struct buf 
 
 void schedules_handle_delete(const struct route_call *c)
 {
-    struct admin_call *call = admin_call_new(c->w, c->r, &delete_statement, schedule_bind_path);
+    struct admin_call *call = admin_call_new(c->w, c->r, &delete_statement, schedule_bind_write);
     call->render = delete_render;
-    if (!schedule_read_path(call, c))
+    if (!schedule_read_path(call, c) || !schedule_condition_read(call))
         return;
     call->audit =
         AUDIT_WATCH(call, "schedule.delete", {"queue", call->text[0]}, {"key", call->text[1]});

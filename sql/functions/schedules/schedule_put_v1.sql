@@ -3,14 +3,16 @@
 -- Parameters: p_cron, p_timezone, p_every_seconds  the timing: the first two, or the third
 --             p_payload   as it is stored
 --             p_first_at  the first time of p_cron from now on
--- Returns:    the row; none if p_first_at is needed and has passed, and the caller tries again with a later one
+--             p_if_match, p_if_none_match  as for schedule_meets_v1
+-- Returns:    the row; none if a condition fails, or if p_first_at is needed and has passed. The caller then looks again.
 -- Raises:     QS001 timers_disabled when the switch for scheduling is off
 -- Algorithm:  a due tick stays, and so does the next tick of the same timing. Otherwise the timing starts after now and
 --             after the last tick, so no transaction id is used twice, even if the clock was set back.
 -- Tables:     schedules (insert, update), system_state (read)
 -- Locks:      the row of schedules
 create or replace function queen.schedule_put_v1(p_queue text, p_key text, p_cron text, p_timezone text, p_every_seconds int,
-                                                 p_partition text, p_payload bytea, p_first_at timestamptz)
+                                                 p_partition text, p_payload bytea, p_first_at timestamptz,
+                                                 p_if_match text default '', p_if_none_match text default '')
 returns setof queen.schedules
 language plpgsql
 set enable_seqscan = off
@@ -25,6 +27,7 @@ begin
     end if;
     loop
         select * into v_old from queen.schedules s where s.queue = p_queue and s.key = p_key for update;
+        exit when not queen.schedule_meets_v1(v_old.updated_at, p_if_match, p_if_none_match);
         if v_old.next_at <= clock_timestamp()
            or (v_old.cron, v_old.timezone, v_old.every_seconds) is not distinct from (p_cron, p_timezone, p_every_seconds) then
             v_next := v_old.next_at;

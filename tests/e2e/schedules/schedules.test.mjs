@@ -180,3 +180,35 @@ describe('schedules', { concurrency: true }, () => {
         for (const queue of [a, b, large]) await c.queen.delete(queue);
     });
 });
+
+describe('conditional writes of a schedule', () => {
+    const write = (queue, payload, headers) => tryPut(c.queen, queue, 'k', { everySeconds: NEVER, payload }, { headers });
+    const drop = (queue, headers) => c.queen.request('DELETE', schedulePath(queue, 'k'), { headers });
+
+    it('obey If-Match and If-None-Match', async () => {
+        const queue = unique();
+        for (const answer of [await write(queue, 1, { 'If-Match': '*' }), await drop(queue, { 'If-Match': '*' })]) assert.equal(answer.status, 412);
+        const { etag } = (await write(queue, 1, { 'If-None-Match': '*' })).headers;
+        assert.equal((await c.queen.get(schedulePath(queue, 'k'))).headers.etag, etag);
+        for (const answer of [await write(queue, 2, { 'If-None-Match': '*' }), await write(queue, 1, { 'If-None-Match': '*' }),
+            await write(queue, 2, { 'If-Match': '"1"' }), await drop(queue, { 'If-Match': '"1"' })]) {
+            assert.deepEqual([answer.status, answer.json.error, answer.headers.etag], [412, 'precondition_failed', etag]);
+        }
+        assertError(await write(queue, 2, { 'If-Match': 'abc' }), 400, /If-Match/);
+        const replaced = await write(queue, 2, { 'If-Match': etag });
+        assert.equal((await drop(queue, { 'If-Match': etag })).status, 412);
+        assert.equal((await drop(queue, { 'If-Match': replaced.headers.etag })).json.deleted, true);
+    });
+
+    it('let one of several writers win', async () => {
+        const queue = unique();
+        let headers = { 'If-None-Match': '*' };
+        for (const round of [0, 10]) {
+            const answers = await Promise.all([1, 2, 3, 4, 5, 6].map((n) => write(queue, round + n, headers)));
+            assert.deepEqual(answers.map(({ status }) => status).sort(), [200, 412, 412, 412, 412, 412]);
+            const winner = answers.find(({ status }) => status === 200);
+            assert.equal((await show(c.queen, queue, 'k')).payload, winner.json.payload);
+            headers = { 'If-Match': winner.headers.etag };
+        }
+    });
+});
