@@ -3994,7 +3994,7 @@ components:
       description: Only messages in this state.
       schema: {type: string, enum: [pending, processing, completed, dead_letter]}
     from: {name: from, in: query, description: Start of the time range. A time series covers up to ten years., schema: {type: string}}
-    to: {name: to, in: query, description: End of the time range., schema: {type: string}}
+    to: {name: to, in: query, description: 'End of the time range, inclusive. A date alone includes that day, except in a deletion.', schema: {type: string}}
     partitionIdInPath: {name: partitionId, in: path, required: true, schema: {type: string}}
     transactionIdInPath: {name: transactionId, in: path, required: true, schema: {type: string}}
     reason: {name: reason, in: query, description: A reason as /api/v1/dlq/reasons lists it., schema: {$ref: '#/components/schemas/NameOrEmpty'}}

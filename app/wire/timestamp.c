@@ -24,7 +24,9 @@ struct scan {
     int64_t microsecond;
     int offset_seconds; /* east of UTC */
     struct slice zone;  /* a tzdata name */
-    bool has_clock, has_zone_name, has_offset, before_christ;
+    bool has_clock, has_midnight, has_zone_name, has_offset, before_christ;
+    bool ends_range;   /* a date alone means its last microsecond */
+    bool date_alone;   /* a date without a time of day was read */
     const char *guess; /* how an ambiguous part was read, for a warning */
 };
 
@@ -253,8 +255,10 @@ static bool take_word(struct scan *s)
     if (name_position(word, weekdays) > 0 || slice_is_any_case(word, "weds") ||
         slice_is_any_case(word, "on") || slice_is_any_case(word, "AD"))
         return true;
-    if (slice_is_any_case(word, "allballs")) /* PostgreSQL's word for midnight */
+    if (slice_is_any_case(word, "allballs")) { /* PostgreSQL's word for midnight */
+        s->has_midnight = true;
         return !s->has_clock;
+    }
     if (slice_is_any_case(word, "DST") && s->has_zone_name && s->zone.n == 0) {
         s->offset_seconds += 3600;
         return true;
@@ -307,6 +311,12 @@ static bool parse_calendar(struct scan *s, int64_t *out)
     while (*s->p != '\0')
         if (!take_part(s))
             return false;
+    s->date_alone = !s->has_clock && !s->has_midnight;
+    if (s->date_alone && s->ends_range) {
+        s->hour = 23;
+        s->minute = s->second = 59;
+        s->microsecond = SECOND_US - 1;
+    }
     bool end_of_day = s->hour == 24 && s->minute == 0 && s->second == 0 && s->microsecond == 0;
     if (!has_date(s) || (s->hour > 23 && !end_of_day) || s->minute > 59 || s->second > 60)
         return false;
@@ -372,21 +382,27 @@ static void warn_about_guess(const struct scan *s, const char *name, int64_t wal
     input_warn("%s was read as %s: %s", name, iso, s->guess);
 }
 
-/* *guessed: the text is ambiguous or outside the range of years. */
-static bool read_time(struct slice text, const char *name, int64_t *wall_us, bool *guessed,
+static bool is_for_deletion(void)
+{
+    return input_current() != NULL && input_current()->exact_times;
+}
+
+/* Of *s, it reads ends_range and sets guess and date_alone. */
+static bool read_time(struct slice text, const char *name, struct scan *s, int64_t *wall_us,
                       struct err *err)
 {
     char copy[TIMESTAMP_MAX_BYTES + 1] = "";
-    struct scan s = {.p = copy};
     text = slice_trim(text);
     if (text.n > 0 && text.n <= TIMESTAMP_MAX_BYTES && memchr(text.p, 0, text.n) == NULL) {
         memcpy(copy, text.p, text.n);
+        struct scan scan = {.p = copy, .ends_range = s->ends_range};
         if (parse_word(text, wall_us) || parse_epoch(copy, wall_us) ||
-            parse_calendar(&s, wall_us)) {
-            if (s.guess != NULL && input_current() != NULL && input_current()->exact_times)
+            parse_calendar(&scan, wall_us)) {
+            if (scan.guess != NULL && is_for_deletion())
                 return err_set(err, "%s is ambiguous; use ISO 8601 (2026-03-01T12:00:00Z)", name);
-            warn_about_guess(&s, name, *wall_us);
-            *guessed = s.guess != NULL;
+            warn_about_guess(&scan, name, *wall_us);
+            s->guess = scan.guess;
+            s->date_alone = scan.date_alone;
             return true;
         }
     }
@@ -398,8 +414,14 @@ static bool read_time(struct slice text, const char *name, int64_t *wall_us, boo
 
 bool timestamp_parse(struct slice text, const char *name, int64_t *wall_us, struct err *err)
 {
-    bool guessed;
-    return read_time(text, name, wall_us, &guessed, err);
+    return read_time(text, name, &(struct scan){0}, wall_us, err);
+}
+
+bool timestamp_is_date(struct slice text)
+{
+    struct scan s = {0};
+    int64_t wall_us;
+    return read_time(text, "", &s, &wall_us, NULL) && s.date_alone;
 }
 
 static bool is_rfc_3339(const char *text)
@@ -417,16 +439,19 @@ bool timestamp_normalize(const char *name, struct arena *arena, struct slice *te
 {
     char iso[CLOCK_ISO_SIZE];
     int64_t wall_us = 0;
-    bool guessed = false;
+    bool is_end = strcmp(name, "to") == 0;
+    struct scan s = {.ends_range = is_end && !is_for_deletion()};
     if (text->n == 0)
         return true;
-    if (!read_time(*text, name, &wall_us, &guessed, err))
+    if (!read_time(*text, name, &s, &wall_us, err))
         return false;
     /* PostgreSQL would round further digits of the last microsecond into the year 10000. */
     bool is_last = wall_us == LATEST_US + SECOND_US - 1;
-    if (guessed || is_last || !is_rfc_3339(arena_cstr(arena, *text))) {
+    if (s.guess != NULL || is_last || !is_rfc_3339(arena_cstr(arena, *text))) {
         clock_iso_utc(wall_us, iso);
         *text = arena_copy(arena, slice_of(iso));
     }
+    if (s.date_alone && is_end && !s.ends_range)
+        input_warn("to was read as %.*s: " TIMESTAMP_DELETION_NOTE, SLICE_ARGS(*text));
     return true;
 }

@@ -1,6 +1,7 @@
 // Times at the ends of the years 1 to 9999 come back as valid RFC 3339.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { deadLetters } from '../../lib/dead_letters.mjs';
 import { query, unique, useQueen } from '../../lib/queen.mjs';
 
 const FIRST = '0001-01-01T00:00:00.000000Z';
@@ -34,6 +35,22 @@ describe('the range of times', () => {
 
     it('holds for the default start of a window', async () => {
         for (const route of SERIES) assert.deepEqual(await range(route, { to: FIRST }), { from: FIRST, to: FIRST }, route);
+    });
+
+    it('includes the day of a date that ends it, except in a deletion', async () => {
+        for (const route of SERIES) {
+            assert.deepEqual(await range(route, { from: '2026-03-29 Europe/Rome', to: '2026-03-29 Europe/Rome' }),
+                { from: '2026-03-28T23:00:00.000000Z', to: '2026-03-29T21:59:59.999999Z' }, route);
+        }
+        const queue = unique();
+        await deadLetters(c.queen, queue, ['a']);
+        const day = (await ok(c.queen.dlq({ queue }))).messages[0].failedAt.slice(0, 10), days = { queue, from: '2020-01-01', to: day };
+        for (const route of ['dlq', 'messages']) assert.equal((await ok(c.queen.get(`/api/v1/${route}${query(days)}`))).messages.length, 1, route);
+        assert.equal((await ok(c.queen.get(`/api/v1/messages/search${query({ ...days, text: 'a' })}`))).messages.length, 1);
+        assert.equal((await ok(c.queen.post('/api/v1/dlq/replay', { ...days, from: day, dryRun: true }))).remaining, 1);
+        const purge = await c.queen.request('DELETE', `/api/v1/dlq${query(days)}`);
+        assert.equal(purge.json.deleted, 0);
+        assert.match(purge.headers['queen-warning'], new RegExp(`to was read as ${day}T00:00:00.*add a time of day`));
     });
 
     it('holds for a seek and a subscription', async () => {

@@ -41,6 +41,15 @@ describe('queenctl configure, search and schedule', { concurrency: 4 }, () => {
         assert.deepEqual([options.maxDeliveries, options.leaseTime, options.paused], [2, 300, true]);
     });
 
+    it('dlq list includes the day of --to, and dlq purge says that it does not', async () => {
+        const queue = unique();
+        await deadLetters(c.queen, queue, ['a']);
+        const day = (await c.queen.dlq({ queue })).json.messages[0].failedAt.slice(0, 10);
+        assert.equal((await json(['dlq', 'list', queue, '--from', day, '--to', day])).messages.length, 1);
+        const { out, err } = await ctl(['dlq', 'purge', queue, '--to', day, '--yes']);
+        assert.match(err + out, /a deletion stops at the start of a date[^]*Deleted 0/);
+    });
+
     it("search shows each group's state, and push reads its output", async () => {
         const [queue, copy] = [unique(), unique()];
         await deadLetters(c.queen, queue, ['order-4711'], { reason: () => 'card declined' });
