@@ -1300,7 +1300,7 @@ paths:
       parameters:
         - {name: transactionId, in: query, description: The exact id., schema: {type: string, maxLength: 1024}}
         - {name: header, in: query, description: 'NAME, or NAME:VALUE.', schema: {type: string, maxLength: 1024}}
-        - {name: text, in: query, description: 'Part of the payload, in any letter case.', schema: {type: string, maxLength: 1024}}
+        - {name: text, in: query, description: 'Part of the payload, in any letter case and with any white space around JSON punctuation.', schema: {type: string, maxLength: 1024}}
         - $ref: '#/components/parameters/queue'
         - $ref: '#/components/parameters/partition'
         - $ref: '#/components/parameters/from'

@@ -1,4 +1,5 @@
-/* Finds a text in JSON as a person reads it: with escapes decoded, and in any letter case. It takes
+/* Finds a text in JSON as a person reads it: with escapes decoded, in any letter case, and with any
+ * white space around punctuation. It takes
  * time in proportion to the JSON and copies none of it. */
 #ifndef WORKER_SEARCH_TEXT_H
 #define WORKER_SEARCH_TEXT_H

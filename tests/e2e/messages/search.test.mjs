@@ -17,6 +17,18 @@ async function push(queue, items) {
 }
 
 describe('criteria', () => {
+    it('finds text with any white space around punctuation', async () => {
+        const queue = unique();
+        const payloads = { compact: '{"order":4711,"to":["Doe, Jo"]}', spaced: '{"order": 4711, "to": ["Doe, Jo"]}',
+            pretty: '{\n\t"order" : 4711,\r\n  "to": [\n  "Doe, Jo"\n ]\n}' };
+        const items = Object.entries(payloads).map(([id, payload]) => `{"queue":"${queue}","transactionId":"${id}","payload":${payload}}`);
+        await c.queen.post('/api/v1/push', `{"items":[${items}]}`);
+        for (const text of ['"order":4711', ' "order":  4711, ', ...Object.values(payloads)]) {
+            assert.deepEqual((await found({ queue, text })).sort(), ['compact', 'pretty', 'spaced'], text);
+        }
+        for (const text of ['"order":47 11', '"or der":', 'doejo']) assert.deepEqual(await found({ queue, text }), [], text);
+    });
+
     it('finds a transaction id in every queue, and shows the message', async () => {
         const [queue, other, transactionId] = [unique(), unique(), unique('order')];
         await c.queen.push(queue, ['before', `${transactionId}-longer`], 'p');
