@@ -1219,6 +1219,13 @@ paths:
                   ended: {type: boolean, description: False if there was no live lease.}
                   skipped: {type: integer}
                   redelivered: {type: integer}
+                  exhausted:
+                    type: object
+                    description: Present if the lease holds the last delivery that maxDeliveries allows. The next pop retires the message, which redelivered includes.
+                    required: [outcome, certain]
+                    properties:
+                      outcome: {type: string, enum: [dead_letter, dropped]}
+                      certain: {type: boolean, description: False if a pop for more than one message would still deliver it.}
                   dryRun: {type: boolean}
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}

@@ -76,14 +76,29 @@ static bool end_lease_call(struct client *client, const struct options *options,
     return client_call(client, "POST", body);
 }
 
+/* What becomes of a message that has used up maxDeliveries; "" if there is none. */
+static const char *end_lease_loss(struct arena *arena, struct json_value answer)
+{
+    if (!answer_has(answer, "exhausted"))
+        return "";
+    bool dropped = strcmp(answer_text(arena, answer, "exhausted.outcome"), "dropped") == 0;
+    return dropped ? " To be dropped: 1." : " To become a dead letter: 1.";
+}
+
+static long long end_lease_redelivered(struct json_value answer)
+{
+    return answer_int(answer, "redelivered") - answer_has(answer, "exhausted");
+}
+
 bool command_end_lease(struct client *client, const struct options *options)
 {
     if (!end_lease_call(client, options, true))
         return false;
     bool leased = answer_is_true(client->answer, "ended"), dry_run = options->value[OPT_DRY_RUN];
-    terminal_note("Messages to skip: 0. To deliver again: %lld. Leases to end: %d.",
-                  answer_int(client->answer, "redelivered"), leased);
-    if (leased)
+    terminal_note("Messages to skip: 0. To deliver again: %lld. Leases to end: %d.%s",
+                  end_lease_redelivered(client->answer), leased,
+                  end_lease_loss(&client->arena, client->answer));
+    if (leased && !answer_has(client->answer, "exhausted"))
         terminal_note("If the consumer is still working on them, they are processed twice.");
     if (leased && !dry_run &&
         !(terminal_confirm(options->value[OPT_YES]) && end_lease_call(client, options, false)))
@@ -93,7 +108,8 @@ bool command_end_lease(struct client *client, const struct options *options)
     else if (!answer_is_true(client->answer, "ended"))
         terminal_print("The group has no lease in this partition; nothing was changed.");
     else if (!dry_run)
-        terminal_print("Ended the lease. Messages that are delivered again: %lld.",
-                       answer_int(client->answer, "redelivered"));
+        terminal_print("Ended the lease. Messages that are delivered again: %lld.%s",
+                       end_lease_redelivered(client->answer),
+                       end_lease_loss(&client->arena, client->answer));
     return true;
 }

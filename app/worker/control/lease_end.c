@@ -1,6 +1,7 @@
 /* Ends a lease on an admin's request. SQL lets it expire; this file wakes the group's polls. */
 #include "worker/control/lease_end.h"
 
+#include "fcgi/request_input.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/access/audit.h"
@@ -8,13 +9,27 @@
 #include "worker/call/report.h"
 #include "worker/wait/wake.h"
 
-PG_STATEMENT(end_statement, "lease_end",
-             "select ended, redelivered from queen.lease_end_v1($1, $2, $3, $4 <> 0)", PG_TEXT,
-             PG_TEXT, PG_TEXT, PG_INT4);
-enum { END_ENDED, END_REDELIVERED };
+PG_STATEMENT(
+    end_statement, "lease_end",
+    "select ended, redelivered, outcome, certain from queen.lease_end_v1($1, $2, $3, $4 <> 0)"
+    " left join queen.lease_exhausts_v1($1, $2, $3) on ended",
+    PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4);
+enum { END_ENDED, END_REDELIVERED, END_OUTCOME, END_CERTAIN };
 
 enum { GROUP, QUEUE, PARTITION }; /* places in call.text */
 enum { DRY_RUN };                 /* in call.number */
+
+static void exhausted_write(struct admin_call *call, const PGresult *r, struct buf *body)
+{
+    struct slice outcome = pg_get_bytes(r, 0, END_OUTCOME);
+    bool certain = pg_get_bool(r, 0, END_CERTAIN);
+    buf_printf(body, ",\"exhausted\":{\"outcome\":\"%.*s\",\"certain\":%s}", SLICE_ARGS(outcome),
+               certain ? "true" : "false");
+    request_warn(call->r, "this is the last delivery that maxDeliveries allows: the next pop %s%s",
+                 slice_is(outcome, "dropped") ? "drops the message"
+                                              : "makes the message a dead letter",
+                 certain ? "" : ", unless that pop asks for more than one message");
+}
 
 static int lease_end_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
@@ -35,6 +50,8 @@ static int lease_end_render(struct admin_call *call, const PGresult *r, struct b
     buf_printf(body, "{\"success\":true,%s\"ended\":", dry_run ? "\"dryRun\":true," : "");
     json_write_bool(body, ended);
     cursor_move_write(body, 0, redelivered);
+    if (!pg_is_null(r, 0, END_OUTCOME))
+        exhausted_write(call, r, body);
     buf_putc(body, '}');
     return 200;
 }

@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
 import { assertError, ERROR_LEASE, unique, until, useQueen } from '../../lib/queen.mjs';
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
+import { finish } from '../ctl/program.mjs';
 
 const G = { consumerGroup: 'g', subscriptionMode: 'all', batch: 3, leaseSeconds: 3600 };
 const IDS = ['a', 'b', 'c'];
@@ -33,6 +34,29 @@ describe('ending a lease', () => {
         assert.deepEqual((await c.queen.post(path(batch), {})).json, { success: true, ended: false, skipped: 0, redelivered: 0 });
         await c.queen.take(batch.json.queue, ['b', 'c'], G);
     });
+
+    for (const [outcome, batch, leases, options] of [['dead_letter', 1, 2, {}], ['dropped', 5, 4, { deadLetterQueue: false, dlqAfterMaxRetries: false }]]) {
+        it(`says so if the message has used up maxDeliveries: ${outcome}`, async () => {
+            const queue = unique(), pop = { ...G, batch };
+            await c.queen.configure(queue, { maxDeliveries: 2, ...options });
+            await c.queen.push(queue, ['a']);
+            for (let i = 1; i < leases; i++) {
+                const { json } = await c.queen.post(path(await c.queen.take(queue, ['a'], pop)), {});
+                assert.notEqual(json.exhausted?.certain, true);
+                if (i === 1) assert.equal(json.exhausted, undefined);
+            }
+            const last = await c.queen.take(queue, ['a'], pop);
+            const { err } = await finish(c, ['end-lease', queue, '-g', 'g', '-p', 'Default', '--dry-run'], { warns: true });
+            assert.match(err, batch === 1 ? /To deliver again: 0.* dead letter: 1/ : /To deliver again: 0.* dropped: 1/);
+            for (const dryRun of [true, false]) {
+                const { json, headers } = await c.queen.post(path(last), { dryRun });
+                assert.deepEqual(json.exhausted, { outcome, certain: batch > 1 });
+                assert.match(headers['queen-warning'], /last delivery/);
+            }
+            await c.queen.nothing(queue, pop);
+            assert.equal((await c.queen.dlq({ queue })).json.messages.length, outcome === 'dropped' ? 0 : 1);
+        });
+    }
 
     it('refuses unknown names and a bad body', async () => {
         const batch = await leased();
