@@ -392,6 +392,7 @@ paths:
                   task: {type: string}
                   storage: {type: string}
                   options: {$ref: '#/components/schemas/QueueOptions'}
+                  pausedGroups: {type: array, items: {type: string}, description: Present if the call lifts the pause of the queue and these groups stay paused.}
         '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/resources/queues:
@@ -4299,6 +4300,7 @@ components:
         consumerGroup: {type: string}
         paused: {type: boolean}
         changed: {type: boolean, description: False if the group was in that state already.}
+        queuePaused: {type: boolean, description: Present after a resume if the whole queue is still paused.}
         dryRun: {type: boolean}
     Schedule:
       type: object

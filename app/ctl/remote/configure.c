@@ -2,6 +2,7 @@
 #include "base/exit_code.h"
 #include "ctl/remote/columns.h"
 #include "ctl/remote/commands.h"
+#include "ctl/remote/pause.h"
 #include "ctl/remote/queue_options.h"
 #include "ctl/remote/terminal.h"
 #include "wire/json_write.h"
@@ -142,6 +143,8 @@ static bool configure_set(struct client *client, const struct options *options,
     else if (done)
         configure_print(&client->arena, client->answer, table,
                         (struct json_value){JSON_OBJECT, buf_slice(&wanted)});
+    if (done && answer_has(client->answer, "pausedGroups"))
+        pause_report_remaining(client, options);
     buf_free(&wanted);
     return done;
 }

@@ -1,8 +1,11 @@
 /* queenctl pause and resume, for a queue or for one of its groups. */
+#include "ctl/remote/pause.h"
+
 #include "base/exit_code.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/groups.h"
 #include "ctl/remote/queue_options.h"
+#include "ctl/remote/suggest.h"
 #include "ctl/remote/terminal.h"
 
 /* A group can be paused before its first pop, but the name is more likely to be misspelled. */
@@ -25,11 +28,7 @@ static bool pause_group(struct client *client, const struct options *options, bo
         return false;
     client_path(client, "consumer-groups/:/queues/:/:", options->value[OPT_GROUP], options->queue,
                 paused ? "pause" : "resume");
-    if (!client_call(client, "POST", json_tree_new()))
-        return false;
-    if (!paused && answer_is_true(group, "queuePaused"))
-        terminal_note("The group receives nothing yet, because the whole queue is paused too.");
-    return true;
+    return client_call(client, "POST", json_tree_new());
 }
 
 /* configure would create a misspelled queue, and the real one would keep running. */
@@ -38,6 +37,32 @@ static bool pause_queue(struct client *client, const struct options *options, bo
     return client_require_queue(client, options->queue) &&
            queue_options_set(client, options,
                              slice_of(paused ? "{\"paused\":true}" : "{\"paused\":false}"));
+}
+
+void pause_report_remaining(struct client *client, const struct options *options)
+{
+    const char *only = options->value[OPT_GROUP];
+    client_path(client, "resources/queues/:/why?limit=1", options->queue);
+    if (!client_send(client, "GET", (struct slice){0})) {
+        terminal_note("Cannot tell whether anything is still paused: %s", client->error.text);
+        return;
+    }
+    if (answer_is_true(client->answer, "maintenance.pop"))
+        terminal_note("Nothing is delivered yet, because pop maintenance is on.");
+    if (answer_is_true(client->answer, "paused")) {
+        terminal_note("The group receives nothing yet, because the whole queue is paused too.");
+        suggest_note(options, "  To continue:", (struct suggestion){.command = "resume"});
+    }
+    struct json_value group;
+    for (struct json_iter it = answer_each(client->answer, "groups");
+         only == NULL && json_next(&it, &group);) {
+        const char *name = answer_text(&client->arena, group, "name");
+        if (!answer_is_true(group, "paused"))
+            continue;
+        terminal_note("The group %s is still paused.", name);
+        suggest_note(options,
+                     "  To continue:", (struct suggestion){.command = "resume", .group = name});
+    }
 }
 
 static bool pause_set(struct client *client, const struct options *options, bool paused)
@@ -51,6 +76,8 @@ static bool pause_set(struct client *client, const struct options *options, bool
         terminal_print("%s %s on %s.", verb, group, options->queue);
     else
         terminal_print("%s %s.", verb, options->queue);
+    if (!paused)
+        pause_report_remaining(client, options);
     return true;
 }
 

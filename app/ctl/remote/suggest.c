@@ -11,7 +11,8 @@ static void suggest_put_option(struct buf *command, const char *name, const char
     terminal_quote(command, slice_of(value));
 }
 
-void suggest(const struct options *options, const char *lead, struct suggestion suggestion)
+static void suggest_with(void (*print)(const char *format, ...), const struct options *options,
+                         const char *lead, struct suggestion suggestion)
 {
     struct buf words = {0};
     suggest_put_option(&words, "url", options->value[OPT_URL]);
@@ -24,6 +25,16 @@ void suggest(const struct options *options, const char *lead, struct suggestion 
     terminal_quote(&words, slice_of(options->queue));
     if (suggestion.argument != NULL)
         buf_printf(&words, " %s", suggestion.argument);
-    terminal_print("%s queenctl %s%.*s", lead, suggestion.command, (int)words.n, words.p);
+    print("%s queenctl %s%.*s", lead, suggestion.command, (int)words.n, words.p);
     buf_free(&words);
+}
+
+void suggest(const struct options *options, const char *lead, struct suggestion suggestion)
+{
+    suggest_with(terminal_print, options, lead, suggestion);
+}
+
+void suggest_note(const struct options *options, const char *lead, struct suggestion suggestion)
+{
+    suggest_with(terminal_note, options, lead, suggestion);
 }

@@ -13,4 +13,7 @@ struct suggestion {
 /* Prints `lead` and the command, for the broker, tenant and queue of `options`. */
 void suggest(const struct options *options, const char *lead, struct suggestion suggestion);
 
+/* The same on stderr. */
+void suggest_note(const struct options *options, const char *lead, struct suggestion suggestion);
+
 #endif

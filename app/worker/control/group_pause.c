@@ -8,8 +8,11 @@
 #include "worker/wait/wake.h"
 
 PG_STATEMENT(pause_statement, "group_pause",
-             "select queen.group_pause_v1($1, $2, $3 <> 0, $4 <> 0)", PG_TEXT, PG_TEXT, PG_INT4,
-             PG_INT4);
+             "select queen.group_pause_v1($1, $2, $3 <> 0, $4 <> 0),"
+             " exists (select from queen.queues q where q.name = $2 and q.paused)",
+             PG_TEXT, PG_TEXT, PG_INT4, PG_INT4);
+
+enum { PAUSE_CHANGED, PAUSE_QUEUE_PAUSED };
 
 enum { GROUP, QUEUE };    /* places in call.text */
 enum { PAUSED, DRY_RUN }; /* in call.number */
@@ -17,13 +20,13 @@ enum { PAUSED, DRY_RUN }; /* in call.number */
 static int pause_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     const struct slice none = {0};
-    if (pg_is_null(r, 0, 0)) {
+    if (pg_is_null(r, 0, PAUSE_CHANGED)) {
         BUF_PUT_LITERAL(body, "{\"error\":\"Queue not found\"}");
         return 404;
     }
     bool paused = call->number[PAUSED] != 0, dry_run = call->number[DRY_RUN] != 0;
     /* An unsettled try may have made the change. */
-    bool changed = pg_get_bool(r, 0, 0) || (call->pg.unsettled && !dry_run);
+    bool changed = pg_get_bool(r, 0, PAUSE_CHANGED) || (call->pg.unsettled && !dry_run);
     if (!dry_run)
         audit_done(call->audit, changed);
     if (!paused && !dry_run)
@@ -37,6 +40,8 @@ static int pause_render(struct admin_call *call, const PGresult *r, struct buf *
     json_write_bool(body, paused);
     BUF_PUT_LITERAL(body, ",\"changed\":");
     json_write_bool(body, changed);
+    if (!paused && pg_get_bool(r, 0, PAUSE_QUEUE_PAUSED))
+        BUF_PUT_LITERAL(body, ",\"queuePaused\":true");
     if (dry_run)
         BUF_PUT_LITERAL(body, ",\"dryRun\":true");
     buf_putc(body, '}');

@@ -91,6 +91,9 @@ begin
                                  'options', (select jsonb_object_agg(s.option, v_new -> s.col)
                                              from queen.queue_options_v1() as s
                                              where not s.is_label and v_new -> s.col <> 'null'));
+    if v_options ? 'paused' and v_new -> 'paused' <> 'true' and v_new -> 'paused_groups' <> 'null' then
+        answer := answer || jsonb_build_object('pausedGroups', v_new -> 'paused_groups');
+    end if;
     weakened := queen.configure_weakened_v1(jsonb_populate_record(null::queen.queues, v_old),
                                             jsonb_populate_record(null::queen.queues, v_new));
     warnings := coalesce(warnings, to_jsonb(array(select c_title || ': ' || w from unnest(weakened) as w))

@@ -50,6 +50,19 @@ describe('queenctl configure, search and schedule', { concurrency: 4 }, () => {
         assert.match(err + out, /a deletion stops at the start of a date[^]*Deleted 0/);
     });
 
+    it('resume names what is still paused', async () => {
+        const queue = unique(), group = (name, action) => c.queen.post(`/api/v1/consumer-groups/${name}/queues/${queue}/${action}`, {});
+        await c.queen.configure(queue, { paused: true });
+        for (const name of ['billing', 'mail']) await group(name, 'pause');
+        assert.equal((await group('mail', 'resume')).json.queuePaused, true);
+        const resumed = await ctl(['resume', queue]);
+        assert.equal(resumed.out, `Resumed ${queue}.\n`);
+        assert.equal(resumed.err, `The group billing is still paused.\n  To continue: queenctl resume --group billing ${queue}\n`);
+        assert.equal((await ctl(['configure', queue, 'paused=false'])).err, resumed.err);
+        assert.deepEqual((await c.queen.configure(queue, { paused: null })).pausedGroups, ['billing']);
+        assert.equal((await ctl(['resume', queue, '--group', 'billing'])).err, '');
+    });
+
     it("search shows each group's state, and push reads its output", async () => {
         const [queue, copy] = [unique(), unique()];
         await deadLetters(c.queen, queue, ['order-4711'], { reason: () => 'card declined' });
