@@ -16,7 +16,7 @@
 --             the wrong type or range is refused with SQLSTATE 22023; nothing is written.
 --             A protected queue keeps its options, unless an admin sends override. That may stand among the
 --             options too, because the client libraries can send nothing beside them.
--- Tables:     queues (insert, update)
+-- Tables:     queues (insert, update), group_usage (read)
 -- Locks:      the queues row FOR UPDATE
 create or replace function queen.configure_v2(p_queue text, p_body jsonb, p_admin boolean, out answer jsonb,
                                               out warnings jsonb, out changed text[], out weakened text[])
@@ -98,5 +98,13 @@ begin
                                             jsonb_populate_record(null::queen.queues, v_new));
     warnings := coalesce(warnings, to_jsonb(array(select c_title || ': ' || w from unnest(weakened) as w))
                                    || queen.configure_ignored_v1(p_body, answer -> 'options'));
+    -- A group keeps only the deliveries of its current window, because a longer record would cost every pop.
+    if (v_new -> 'rate_limit' ->> 'perSeconds')::int > (v_old -> 'rate_limit' ->> 'perSeconds')::int
+       and exists (select from queen.group_usage u where u.queue_id = v_id and u.spent <> '{}') then
+        warnings := warnings || to_jsonb(format(
+            'rateLimit has a longer period now, but deliveries from more than %s s ago may not count: '
+            'during the next %s s, a group can receive up to %s more messages',
+            v_old -> 'rate_limit' ->> 'perSeconds', v_new -> 'rate_limit' ->> 'perSeconds', v_new -> 'rate_limit' ->> 'messages'));
+    end if;
 end
 $$;

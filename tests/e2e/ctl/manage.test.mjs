@@ -63,6 +63,15 @@ describe('queenctl configure, search and schedule', { concurrency: 4 }, () => {
         assert.equal((await ctl(['resume', queue, '--group', 'billing'])).err, '');
     });
 
+    it('configure warns that a longer period of a rate misses earlier deliveries', async () => {
+        const queue = unique();
+        for (const rate of ['2/1', '2/2']) await ctl(['configure', queue, `rateLimit=${rate}`]);
+        await c.queen.push(queue, ['a']);
+        await c.queen.take(queue, ['a']);
+        assert.match((await ctl(['configure', queue, 'rateLimit=6/600'], { warns: true })).err, /warning: rateLimit .* more than 2 s ago .* 600 s.* 6 more/);
+        for (const rate of ['6/600', '3/60']) await ctl(['configure', queue, `rateLimit=${rate}`]);
+    });
+
     it("search shows each group's state, and push reads its output", async () => {
         const [queue, copy] = [unique(), unique()];
         await deadLetters(c.queen, queue, ['order-4711'], { reason: () => 'card declined' });
