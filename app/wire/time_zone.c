@@ -2,8 +2,10 @@
 #include "wire/time_zone.h"
 
 #include "base/arena.h"
+#include "wire/input.h"
 
 #include <dirent.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -91,6 +93,25 @@ static const struct {
     {"Pacific/Kosrae", "KOST"},
     {"Pacific/Niue", "NUT"},
     {"Pacific/Rarotonga", "CKT"},
+};
+
+/* People use these fixed abbreviations for a region's time in any season. */
+static const struct {
+    const char *zone, *names;
+} regions[] = {
+    {"America/Anchorage", "AKST AKDT"},
+    {"America/Los_Angeles", "PST PDT"},
+    {"America/Denver", "MST MDT"},
+    {"America/Chicago", "CST CDT"},
+    {"America/New_York", "EST EDT"},
+    {"America/Halifax", "AST ADT"},
+    {"Europe/London", "BST"},
+    {"Europe/Lisbon", "WET WEST"},
+    {"Europe/Berlin", "CET CEST MET MEST MEZ MESZ"},
+    {"Europe/Athens", "EET EEST"},
+    {"Australia/Adelaide", "ACST ACDT"},
+    {"Australia/Sydney", "AEST AEDT"},
+    {"Pacific/Auckland", "NZST NZDT"},
 };
 
 static bool is_among(struct slice word, const char *names)
@@ -232,4 +253,61 @@ bool time_zone_convert(struct slice zone, struct tm local, time_t *out)
     *out = local_to_utc(local);
     time_zone_release();
     return true;
+}
+
+/* NULL if the name is no region's abbreviation. */
+static const char *region_of(struct slice abbreviation)
+{
+    for (size_t i = 0; i < sizeof regions / sizeof *regions; i++)
+        if (is_among(abbreviation, regions[i].names))
+            return regions[i].zone;
+    return NULL;
+}
+
+/* `expected` if tzdata has no such zone. */
+static long offset_in(struct slice zone, time_t instant, long expected)
+{
+    long offset = time_zone_select(zone) ? time_zone_offset_at(instant) : expected;
+    time_zone_release();
+    return offset;
+}
+
+static void warn_about_sign(const char *field, struct slice zone)
+{
+    char name[sizeof "Etc/GMT+12"];
+    if (zone.n >= sizeof name)
+        return;
+    (void)snprintf(name, sizeof name, "%.*s", SLICE_ARGS(zone));
+    if (fnmatch("Etc/GMT[-+][1-9]*", name, FNM_CASEFOLD) != 0)
+        return;
+    const char *sign = name + strlen("Etc/GMT");
+    input_warn(
+        "%s: %s is UTC%c%s, because tzdata reverses the sign of these names; use a name such "
+        "as Europe/Berlin",
+        field, name, *sign == '+' ? '-' : '+', sign + 1);
+}
+
+void time_zone_warn_at(const char *field, struct slice zone, time_t instant)
+{
+    const char *region = region_of(zone);
+    int minutes;
+    warn_about_sign(field, zone);
+    if (region != NULL && time_zone_offset(zone, &minutes) &&
+        offset_in(slice_of(region), instant, minutes * 60L) != minutes * 60L)
+        input_warn("%s: %.*s is a fixed offset, which %s does not use on that date; name that zone "
+                   "for its local time",
+                   field, SLICE_ARGS(zone), region);
+}
+
+void time_zone_warn_all_year(const char *field, struct slice zone, time_t now)
+{
+    enum { QUARTER_SECONDS = 91 * DAY_SECONDS, QUARTERS = 4 };
+    const char *region = region_of(zone);
+    warn_about_sign(field, zone);
+    for (time_t i = 0; region != NULL && i < QUARTERS; i++) {
+        long offset = offset_in(zone, now + i * QUARTER_SECONDS, 0);
+        if (offset != offset_in(slice_of(region), now + i * QUARTER_SECONDS, offset))
+            input_warn("%s: %.*s has no summer time; use %s to follow the local clocks", field,
+                       SLICE_ARGS(zone), region);
+    }
 }

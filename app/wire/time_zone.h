@@ -25,4 +25,9 @@ void time_zone_release(void);
 /* Seconds east of UTC in the selected zone. */
 long time_zone_offset_at(time_t instant);
 
+/* Add a warning to the current input if the name probably does not mean what its user expects: in
+ * one time, or as the zone of a schedule. They release the selected zone. */
+void time_zone_warn_at(const char *field, struct slice zone, time_t instant);
+void time_zone_warn_all_year(const char *field, struct slice zone, time_t now);
+
 #endif

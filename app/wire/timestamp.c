@@ -24,6 +24,7 @@ struct scan {
     int64_t microsecond;
     int offset_seconds; /* east of UTC */
     struct slice zone;  /* a tzdata name */
+    struct slice label; /* the name or abbreviation that decides the offset */
     bool has_clock, has_midnight, has_zone_name, has_offset, before_christ;
     bool ends_range;   /* a date alone means its last microsecond */
     bool date_alone;   /* a date without a time of day was read */
@@ -224,6 +225,7 @@ static bool take_zone(struct scan *s, struct slice word)
     if (s->has_offset)
         return true;
     s->offset_seconds = minutes * 60;
+    s->label = (struct slice){word.p, (size_t)(s->p - word.p)};
     if (slice_is_any_case(word, "IST"))
         s->guess = "IST is Israel Standard Time";
     return true;
@@ -261,6 +263,7 @@ static bool take_word(struct scan *s)
     }
     if (slice_is_any_case(word, "DST") && s->has_zone_name && s->zone.n == 0) {
         s->offset_seconds += 3600;
+        s->label.n = 0;
         return true;
     }
     if (slice_is_any_case(word, "BC")) {
@@ -401,6 +404,8 @@ static bool read_time(struct slice text, const char *name, struct scan *s, int64
             if (scan.guess != NULL && is_for_deletion())
                 return err_set(err, "%s is ambiguous; use ISO 8601 (2026-03-01T12:00:00Z)", name);
             warn_about_guess(&scan, name, *wall_us);
+            if (scan.label.n > 0 && input_current() != NULL)
+                time_zone_warn_at(name, scan.label, *wall_us / SECOND_US);
             s->guess = scan.guess;
             s->date_alone = scan.date_alone;
             return true;

@@ -71,9 +71,14 @@ static bool put_read_timing(struct put_call *put, struct json_value cron, struct
         return json_field_range(every, "everySeconds", 1, EVERY_MAX_S, &put->every_s, err);
     }
     put->zone = SLICE_LITERAL("UTC");
-    return json_field_text(cron, "cron", arena, &put->cron, err) &&
-           json_field_text(zone, "timezone", arena, &put->zone, err) &&
-           put_find_first(put, clock_wall_us() / SECOND_US, err);
+    if (!json_field_text(cron, "cron", arena, &put->cron, err) ||
+        !json_field_text(zone, "timezone", arena, &put->zone, err))
+        return false;
+    time_t now = clock_wall_us() / SECOND_US;
+    if (!put_find_first(put, now, err))
+        return false;
+    time_zone_warn_all_year("timezone", put->zone, now);
+    return true;
 }
 
 /* Returns 0, or the HTTP status with err. */

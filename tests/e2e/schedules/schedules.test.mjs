@@ -212,3 +212,17 @@ describe('conditional writes of a schedule', () => {
         }
     });
 });
+
+describe('zones and times as people write them', () => {
+    it('warn about a zone name that does not mean what people expect', async () => {
+        const queue = unique();
+        const ofSchedule = async (timezone) => (await tryPut(c.queen, queue, 'k', { cron: '0 9 29 2 *', timezone, payload: 1 })).headers['queen-warning'];
+        assert.match(await ofSchedule('EST'), /^timezone: EST has no summer time; use America\/New_York[^,]*$/);
+        assert.match(await ofSchedule('Etc/GMT+5'), /Etc\/GMT\+5 is UTC-5/);
+        for (const zone of ['CET', 'EST5EDT', 'America/Phoenix', 'Etc/GMT+0', 'UTC']) assert.equal(await ofSchedule(zone), undefined, zone);
+        const ofTime = async (from) => (await c.queen.dlq({ queue, from })).headers['queen-warning'];
+        assert.match(await ofTime('2026-07-01 10:00 EST'), /^from: EST is a fixed offset, which America\/New_York/);
+        assert.match(await ofTime('2026-07-01 10:00 Etc/GMT-2'), /is UTC\+2/);
+        for (const time of ['2026-01-01 10:00 EST', '2026-07-01 10:00 EDT', '2026-07-01 10:00 -0500 EST']) assert.equal(await ofTime(time), undefined, time);
+    });
+});
