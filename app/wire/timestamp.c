@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "wire/input.h"
 #include "wire/time_zone.h"
+#include "wire/utf8.h"
 
 #include <ctype.h>
 #include <fnmatch.h>
@@ -397,9 +398,10 @@ static bool read_time(struct slice text, const char *name, struct scan *s, int64
     char copy[TIMESTAMP_MAX_BYTES + 1] = "";
     text = slice_trim(text);
     if (text.n > 0 && text.n <= TIMESTAMP_MAX_BYTES && memchr(text.p, 0, text.n) == NULL) {
-        memcpy(copy, text.p, text.n);
-        struct scan scan = {.p = copy, .ends_range = s->ends_range};
-        if (parse_word(text, wall_us) || parse_epoch(copy, wall_us) ||
+        struct slice plain = slice_trim(utf8_plain_spaces(text, copy));
+        copy[plain.p - copy + (ptrdiff_t)plain.n] = '\0';
+        struct scan scan = {.p = plain.p, .ends_range = s->ends_range};
+        if (parse_word(plain, wall_us) || parse_epoch(plain.p, wall_us) ||
             parse_calendar(&scan, wall_us)) {
             if (scan.guess != NULL && is_for_deletion())
                 return err_set(err, "%s is ambiguous; use ISO 8601 (2026-03-01T12:00:00Z)", name);

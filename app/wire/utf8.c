@@ -34,3 +34,23 @@ bool utf8_valid(struct slice text)
     }
     return true;
 }
+
+struct slice utf8_plain_spaces(struct slice text, char *out)
+{
+    static const char spaces[] = "\u00a0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007"
+                                 "\u2008\u2009\u200a\u2028\u2029\u202f\u205f\u3000";
+    static const char invisible[] = "\u200b\u200c\u200d\u200e\u200f\u2060\ufeff";
+    size_t used = 0;
+    for (size_t i = 0; i < text.n;) {
+        size_t n = utf8_sequence(text.p + i, text.n - i);
+        if (n > 1 && memmem(spaces, sizeof spaces - 1, text.p + i, n) != NULL) {
+            out[used++] = ' ';
+            i += n;
+        } else if (n > 1 && memmem(invisible, sizeof invisible - 1, text.p + i, n) != NULL) {
+            i += n;
+        } else {
+            out[used++] = text.p[i++];
+        }
+    }
+    return (struct slice){out, used};
+}

@@ -9,4 +9,8 @@ size_t utf8_sequence(const char *p, size_t n);
 
 bool utf8_valid(struct slice text);
 
+/* Copies text that was pasted from a page or formatted by a locale. Each Unicode space becomes an
+ * ASCII one, and characters without width are left out. `out` has room for text.n bytes. */
+struct slice utf8_plain_spaces(struct slice text, char *out);
+
 #endif

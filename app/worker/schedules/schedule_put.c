@@ -9,6 +9,7 @@
 #include "wire/json_write.h"
 #include "wire/recurrence.h"
 #include "wire/time_zone.h"
+#include "wire/utf8.h"
 #include "worker/access/audit.h"
 #include "worker/access/key_guard.h"
 #include "worker/core/payload.h"
@@ -74,6 +75,8 @@ static bool put_read_timing(struct put_call *put, struct json_value cron, struct
     if (!json_field_text(cron, "cron", arena, &put->cron, err) ||
         !json_field_text(zone, "timezone", arena, &put->zone, err))
         return false;
+    put->cron = utf8_plain_spaces(put->cron, arena_alloc(arena, put->cron.n + 1));
+    put->zone = slice_trim(utf8_plain_spaces(put->zone, arena_alloc(arena, put->zone.n + 1)));
     time_t now = clock_wall_us() / SECOND_US;
     if (!put_find_first(put, now, err))
         return false;

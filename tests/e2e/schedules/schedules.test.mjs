@@ -214,6 +214,14 @@ describe('conditional writes of a schedule', () => {
 });
 
 describe('zones and times as people write them', () => {
+    it('accept pasted spaces', async () => {
+        const queue = unique();
+        const schedule = await put(c.queen, queue, 'k', { cron: '\ufeff0\u00a09\u202f29\u20032 *\u200b', timezone: 'Europe/Rome\u00a0', payload: 1 });
+        assert.deepEqual([schedule.cron, schedule.timezone], ['0 9 29 2 *', 'Europe/Rome']);
+        const { json } = await c.queen.get(`/api/v1/status?to=${encodeURIComponent('\u00a012/25/2026,\u00a010:00:00\u202fPM')}`);
+        assert.equal(json.timeRange.to, '2026-12-25T22:00:00.000000Z');
+    });
+
     it('warn about a zone name that does not mean what people expect', async () => {
         const queue = unique();
         const ofSchedule = async (timezone) => (await tryPut(c.queen, queue, 'k', { cron: '0 9 29 2 *', timezone, payload: 1 })).headers['queen-warning'];
