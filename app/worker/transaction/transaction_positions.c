@@ -1,10 +1,10 @@
 /* The `positions` of a transaction: read into the JSON that positions_rows_v1 takes. */
 #include "worker/transaction/transaction.h"
 
+#include "base/subscription.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/access/audit.h"
-#include "worker/core/subscription.h"
 
 enum { POSITIONS_MAX = 16384, METADATA_MAX_BYTES = 4096 };
 

@@ -1,6 +1,6 @@
 /* The words that clients use for where a new consumer group starts, in any letter case. */
-#ifndef WORKER_SUBSCRIPTION_H
-#define WORKER_SUBSCRIPTION_H
+#ifndef BASE_SUBSCRIPTION_H
+#define BASE_SUBSCRIPTION_H
 
 #include "base/buf.h"
 
