@@ -87,8 +87,10 @@ static bool key_set_add_pem(struct key_set *set, const char *pem, const struct a
         return err_set(err, "JWT_PUBLIC_KEY holds a private key; use `openssl pkey -pubout`");
     const struct token_key *key = key_set_add(set, pem_public_key(pem));
     if (key == NULL)
-        return err_set(err, "JWT_PUBLIC_KEY must be a PEM public key or certificate: RSA of at "
-                            "least 2048 bits, P-256, P-384, P-521 or Ed25519");
+        return err_set(err, "JWT_PUBLIC_KEY must be a PEM public key or certificate: %s",
+                       strstr(pem, "-----BEGIN") == NULL
+                           ? "it takes the text itself, and JWT_PUBLIC_KEY_FILE takes a file name"
+                           : "RSA of at least 2048 bits, P-256, P-384, P-521 or Ed25519");
     if (algorithm != NULL && algorithm->key_type != key->type)
         return err_set(err, "JWT_PUBLIC_KEY is not a key for JWT_ALGORITHM=%s", algorithm->name);
     return true;

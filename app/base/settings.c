@@ -3,6 +3,7 @@
 
 #include "base/settings_file.h"
 #include "base/settings_secret.h"
+#include "base/subscription.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -142,15 +143,45 @@ static void settings_warn_secret(const char *name, const char *path, const char 
                       stray);
     else if (strncmp(value + strspn(value, " \t"), "# ", 2) == 0 && strchr(value, '\n') == NULL)
         (void)err_set(&warning, "%s looks like a comment, and is used as the value", name);
+    else if (path == NULL && settings_secret_names_file(value))
+        (void)err_set(&warning,
+                      "%s looks like a file name, but is used as the value; %s_FILE reads a file",
+                      name, name);
     else
         return;
     warn(warning.text);
+}
+
+/* Values that a start accepts, although they cannot do what was meant. */
+static void settings_warn_values(const struct settings *s, void (*warn)(const char *text))
+{
+    struct err warning;
+    struct slice word = slice_trim(slice_of(s->default_subscription_mode));
+    if (word.n > 0 && !subscription_is_new(word) && !subscription_is_all(word)) {
+        (void)err_set(&warning,
+                      "DEFAULT_SUBSCRIPTION_MODE=\"%.*s\" is not all or new, and counts as all",
+                      SLICE_ARGS(word));
+        warn(warning.text);
+    }
+    for (const char *list = s->cors_origins; settings_list_next(&list, &word);) {
+        const char *host = memmem(word.p, word.n, "://", strlen("://"));
+        host = host != NULL ? host + strlen("://") : NULL;
+        if (slice_is(word, "*") || slice_is(word, "null") ||
+            (host != NULL && strcspn(host, "/*") >= (size_t)(word.p + word.n - host)))
+            continue;
+        (void)err_set(&warning,
+                      "QUEEN_CORS_ORIGINS: \"%.*s\" matches no page; use * or an origin such as "
+                      "https://app.example.com, without a path or wildcard",
+                      SLICE_ARGS(word));
+        warn(warning.text);
+    }
 }
 
 void settings_warn(const struct settings *s, void (*warn)(const char *text))
 {
     for (size_t i = 0; settings_file_warning(i) != NULL; i++)
         warn(settings_file_warning(i));
+    settings_warn_values(s, warn);
 #define FLAG(...)
 #define NUMBER(...)
 #define TEXT(...)

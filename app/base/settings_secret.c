@@ -5,8 +5,10 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 enum { SECRET_MAX_BYTES = 65536 };
 
@@ -55,4 +57,18 @@ const char *settings_secret_stray(const char *name, const char *content)
         if (iscntrl((unsigned char)content[i]))
             return "a control character";
     return NULL;
+}
+
+bool settings_secret_names_file(const char *value)
+{
+    /* A slash alone says nothing, because base64 has it too. */
+    static const char *const shapes[] = {"*.pem", "*.pub",  "*.crt",  "*.key",  "*.txt", "./*",
+                                         "~/*",   "file:*", "/etc/*", "/run/*", "/var/*"};
+    struct stat file;
+    if (strpbrk(value, "=\n") != NULL) /* a connection string may end in a certificate's path */
+        return false;
+    for (size_t i = 0; i < sizeof shapes / sizeof *shapes; i++)
+        if (fnmatch(shapes[i], value, 0) == 0)
+            return true;
+    return *value == '/' && stat(value, &file) == 0 && S_ISREG(file.st_mode);
 }

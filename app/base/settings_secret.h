@@ -12,4 +12,7 @@ MUST_CHECK bool settings_secret_read(const char *path, struct buf *storage, stru
  * in the secret, because removing them would change a key that is in use. */
 const char *settings_secret_stray(const char *name, const char *content);
 
+/* Whether a secret's value is the path of an existing file, or has the shape of one. */
+bool settings_secret_names_file(const char *value);
+
 #endif

@@ -92,6 +92,22 @@ describe('queenctl check', () => {
         assert.deepEqual(fs.readdirSync(`${dir}/open`), []);
     });
 
+    it('names the valid values, and the setting that takes a file', () => {
+        const jwt = { JWT_ENABLED: 'true', JWT_ALGORITHM: 'RS256' };
+        for (const [settings, code, advice] of [
+            [{ DEFAULT_SUBSCRIPTION_MODE: 'nwe' }, 0, /^warning: DEFAULT_SUBSCRIPTION_MODE="nwe" is not all or new/],
+            [{ QUEEN_CORS_ORIGINS: 'https://a.example, https://b.example/' }, 0, /^warning: QUEEN_CORS_ORIGINS: "https:..b.example." matches no page.*\n$/],
+            [{ ...jwt, JWT_PUBLIC_KEY: 'public' }, 1, /JWT_PUBLIC_KEY_FILE takes a file name/],
+            [{ JWT_ENABLED: 'true', JWT_SECRET: '/run/secrets/a-secret-with-a-long-name' }, 0, /JWT_SECRET_FILE reads a file/],
+            [{ QUEEN_ENCRYPTION_KEY: `${dir}/key.pem` }, 1, /QUEEN_ENCRYPTION_KEY_FILE reads a file/],
+            [{ DEFAULT_SUBSCRIPTION_MODE: 'New-Only', JWT_ENABLED: 'true', JWT_SECRET: `/${'x'.repeat(42)}` }, 0, /^$/],
+        ]) {
+            const { status, stderr } = check(settings, '--values-only');
+            assert.match(stderr, advice);
+            assert.equal(status, code, stderr);
+        }
+    });
+
     it('leaves the host out with --values-only', () => {
         assert.equal(check(tls('missing.pem', 'key.pem'), '--values-only').status, 0);
         assert.equal(check({ QUEEN_PORT: 'abc' }, '--values-only').status, 1);
