@@ -3,13 +3,12 @@
 
 #include "base/logger.h"
 #include "base/settings_file.h"
+#include "base/spelling.h"
 
-#include <ctype.h>
 #include <fnmatch.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/param.h>
 #include <unistd.h>
 
 enum {
@@ -62,21 +61,9 @@ static const struct {
     {"LOG_LEVEL", "QUEEN_LOG_LEVEL"},
 };
 
-/* Levenshtein distance, ignoring the case of name, which is shorter than NAME_SIZE. */
 static size_t edits_between(const char *name, const char *setting)
 {
-    size_t n = strlen(name), row[NAME_SIZE] = {0};
-    for (size_t i = 0; i <= n; i++)
-        row[i] = i;
-    for (; *setting != '\0'; setting++) {
-        size_t diagonal = row[0]++;
-        for (size_t i = 1; i <= n; i++) {
-            size_t replaced = diagonal + (toupper((unsigned char)name[i - 1]) != *setting);
-            diagonal = row[i];
-            row[i] = MIN(replaced, MIN(row[i], row[i - 1]) + 1);
-        }
-    }
-    return row[n];
+    return spelling_edits(slice_of(name), slice_of(setting));
 }
 
 static bool matches_any(const char *name, const char *const *patterns)

@@ -7,15 +7,38 @@
 #include "ctl/instance.h"
 #include "ctl/mint.h"
 #include "ctl/remote/remote.h"
+#include "ctl/remote/terminal.h"
 #include "ctl/tenant.h"
+#include "ctl/usage.h"
 
 #include <stdio.h>
 #include <string.h>
 
+enum task {
+    TASK_DIAGNOSE,
+    TASK_MESSAGES,
+    TASK_REPAIR,
+    TASK_QUEUES,
+    TASK_CHECK,
+    TASK_OPERATE,
+    TASK_ACCESS
+};
+
+static const char *const task_titles[] = {
+    [TASK_DIAGNOSE] = "Find what is stuck",
+    [TASK_MESSAGES] = "Read and send messages",
+    [TASK_REPAIR] = "Repair deliveries",
+    [TASK_QUEUES] = "Manage queues",
+    [TASK_CHECK] = "Check this host",
+    [TASK_OPERATE] = "Operate this host",
+    [TASK_ACCESS] = "Manage access, on this host",
+};
+
 struct command {
+    enum task task; /* the table is in this order */
     const char *name;
     const char *arguments; /* as the help shows them */
-    const char *help;      /* may have several lines */
+    const char *help;      /* its first line is the summary in the general help */
     /* argv[0] is the command's name. Returning CTL_USAGE prints the command's help. */
     int (*run)(const struct settings *settings, int argc, char **argv);
 };
@@ -72,99 +95,123 @@ static int resources_command(const struct settings *settings, int argc, char **a
 }
 
 static const struct command commands[] = {
-    {"queues", "[--search TEXT] [--sort name|pending] [--limit N] [--offset N]",
+    {TASK_DIAGNOSE, "queues", "[--search TEXT] [--sort name|pending] [--limit N] [--offset N]",
      "List the queues with their backlog.", remote_command},
-    {"lag", "[QUEUE] [--group GROUP] [--watch] [--interval SECONDS]",
-     "Show how far each consumer group is behind, largest backlog first.\n"
-     "Takes --search, --sort, --limit and --offset as queues does.",
+    {TASK_DIAGNOSE, "lag", "[QUEUE] [--group GROUP] [--watch] [--interval SECONDS]",
+     "Show how far each consumer group is behind.\n"
+     "The largest backlog comes first. Takes --search, --sort, --limit and --offset as queues "
+     "does.",
      remote_command},
-    {"why", "QUEUE [--group GROUP] [--partition NAME] [--limit N] [--offset N]",
-     "Explain why messages are not moving, show the blocking ones, and suggest a remedy.",
+    {TASK_DIAGNOSE, "why", "QUEUE [--group GROUP] [--partition NAME] [--limit N] [--offset N]",
+     "Explain why messages are not moving, and suggest a remedy.\n"
+     "It shows the blocking messages.",
      remote_command},
-    {"push", "QUEUE [FILE] [--partition NAME] [--items] [--id-prefix TEXT] [--from-line N]",
-     "Push JSON Lines from FILE or stdin. Each line is a payload.\n"
+    {TASK_MESSAGES, "tail", "QUEUE [--partition NAME] [-n|--lines N] [-f|--follow]",
+     "Show the newest messages, without a lease.\n"
+     "It shows the last N (10), and with --follow new ones.",
+     remote_command},
+    {TASK_MESSAGES, "search",
+     "[QUEUE] [--transaction-id ID] [--header NAME[:VALUE]] [--text TEXT] [--limit N]",
+     "Find messages by id, header or text.\n"
+     "It shows each group's state for them. Filters: --partition, --from TIME, --to TIME.",
+     remote_command},
+    {TASK_MESSAGES, "push",
+     "QUEUE [FILE] [--partition NAME] [--items] [--id-prefix TEXT] [--from-line N]",
+     "Push JSON Lines from a file or stdin.\n"
+     "Each line is a payload.\n"
      "--items reads push items, arrays, pretty-printed JSON and the --json output of\n"
      "dlq list, tail and search. --from-item N starts at the Nth item of the first line.\n"
      "--id-prefix makes ids from line numbers, so that a repeated run is deduplicated.\n"
-     "--new-ids ignores the ids in the input. It waits 30 s for a full queue, or --max-wait SECONDS.",
+     "--new-ids ignores the ids in the input. It waits 30 s for a full queue, or --max-wait "
+     "SECONDS.",
      remote_command},
-    {"tail", "QUEUE [--partition NAME] [-n|--lines N] [-f|--follow]",
-     "Show the last N messages (10), and optionally new ones. Takes no lease.", remote_command},
-    {"seek", "QUEUE --group GROUP --to start|end|TIME [--partition NAME] [--dry-run] [--yes]",
-     "Move a consumer group, to skip messages or to receive them again.", remote_command},
-    {"unsubscribe", "QUEUE --group GROUP [--dry-run] [--yes]",
-     "Remove a consumer group from a queue. Pops without a group are __QUEUE_MODE__.",
-     remote_command},
-    {"end-lease", "QUEUE --group GROUP --partition NAME [--dry-run] [--yes]",
-     "End the lease of a dead consumer, so that its messages are delivered again now.",
-     remote_command},
-    {"pause", "QUEUE [--group GROUP] [--override] [--yes]",
-     "Stop delivering from a queue, or to one group. Pushes and acks continue.", remote_command},
-    {"resume", "QUEUE [--group GROUP] [--override]", "End the pause of a queue, or of one group.",
-     remote_command},
-    {"configure", "QUEUE [OPTION=VALUE...] [--override]",
-     "Show a queue's options, or set some: maxDeliveries=2 maxConcurrency=4 rateLimit=100/60.\n"
-     "The value null restores the default. --override changes a protected queue.",
-     remote_command},
-    {"search", "[QUEUE] [--transaction-id ID] [--header NAME[:VALUE]] [--text TEXT] [--limit N]",
-     "Find messages, and show each group's state for them.\n"
-     "Filters: --partition, --from TIME, --to TIME.",
-     remote_command},
-    {"schedule", "list [QUEUE] [--limit N] [--after CURSOR] | show|set|delete QUEUE KEY",
-     "Manage recurring messages. delete takes --dry-run and --yes.\n"
+    {TASK_MESSAGES, "schedule",
+     "list [QUEUE] [--limit N] [--after CURSOR] | show|set|delete QUEUE KEY",
+     "List, show, set or delete recurring messages.\n"
      "set needs --payload JSON, and --cron EXPRESSION [--timezone NAME] or --every SECONDS.\n"
-     "It takes --partition and --headers JSON, and replaces the whole schedule.",
+     "It takes --partition and --headers JSON, and replaces the whole schedule.\n"
+     "delete takes --dry-run and --yes.",
      remote_command},
-    {"dlq", "list|reasons [QUEUE] | replay|purge|add QUEUE [--dry-run] [--yes]",
-     "List, count by reason, replay or delete dead letters, or add a group's next message.\n"
+    {TASK_REPAIR, "dlq", "list|reasons [QUEUE] | replay|purge|add QUEUE [--dry-run] [--yes]",
+     "List, replay, purge or add dead letters.\n"
+     "reasons counts them by reason. add takes a group's next message, and --end-lease if it is "
+     "leased.\n"
      "Filters: --group, --partition, --reason, --from TIME, --to TIME; --limit, --offset.\n"
-     "add takes --end-lease for a message that is leased.\n"
      "Every consumer group of the queue receives a replayed message again.",
      remote_command},
-    {"status", "[--json]", "Show processes, counters, the ack registry and the database.",
-     status_command},
-    {"doctor", "[--older-than SECONDS]",
-     "Check this host and the database, and say what to change. Errors give exit code 1.\n"
-     "Open transactions are reported from an age of SECONDS (60).",
+    {TASK_REPAIR, "seek",
+     "QUEUE --group GROUP --to start|end|TIME [--partition NAME] [--dry-run] [--yes]",
+     "Move a group, to skip messages or to receive them again.", remote_command},
+    {TASK_REPAIR, "end-lease", "QUEUE --group GROUP --partition NAME [--dry-run] [--yes]",
+     "End the lease of a dead consumer.\n"
+     "Its messages are delivered again now, unless they have used up maxDeliveries.",
+     remote_command},
+    {TASK_REPAIR, "unsubscribe", "QUEUE --group GROUP [--dry-run] [--yes]",
+     "Remove a consumer group from a queue.\n"
+     "Pops without a group are __QUEUE_MODE__.",
+     remote_command},
+    {TASK_QUEUES, "configure", "QUEUE [OPTION=VALUE...] [--override]",
+     "Show or set a queue's options.\n"
+     "For example: maxDeliveries=2 maxConcurrency=4 rateLimit=100/60.\n"
+     "The value null restores the default. --override changes a protected queue.",
+     remote_command},
+    {TASK_QUEUES, "pause", "QUEUE [--group GROUP] [--override] [--yes]",
+     "Stop delivering from a queue, or to one group.\n"
+     "Pushes and acks continue.",
+     remote_command},
+    {TASK_QUEUES, "resume", "QUEUE [--group GROUP] [--override]",
+     "End the pause of a queue, or of one group.\n"
+     "It names what is still paused.",
+     remote_command},
+    {TASK_CHECK, "status", "[--json]",
+     "Show processes, counters, the ack registry and the database.", status_command},
+    {TASK_CHECK, "doctor", "[--older-than SECONDS]",
+     "Check this host and the database, and say what to change.\n"
+     "Errors give exit code 1. Open transactions are reported from an age of SECONDS (60).",
      doctor_command},
-    {"resources", "", "Show the cores and the memory limit from which the default sizes follow.",
-     resources_command},
-    {"registry", "", "Show the ack registry only.", registry_command},
-    {"config", "[--markdown]", "Show the effective settings, or their reference table.",
-     config_command},
-    {"check", "[--new-cluster] [--values-only]",
-     "Refuse the settings that a start would refuse, warn about others and name the database.\n"
+    {TASK_CHECK, "check", "[--new-cluster] [--values-only]",
+     "Check the settings before a start.\n"
+     "It refuses those that a start would refuse, warns about others and names the database.\n"
      "--values-only leaves out the certificate, the directories and the address.\n"
      "With --new-cluster, DATABASE_URL or a misspelled QUEEN_DATABASE_URL is an error.",
      check_command},
-    {"scale", "N", "Run N workers until the next restart, without failing a request.",
+    {TASK_CHECK, "config", "[--markdown]", "Show the effective settings, or their reference table.",
+     config_command},
+    {TASK_CHECK, "resources", "", "Show the cores and the memory that decide the default sizes.",
+     resources_command},
+    {TASK_CHECK, "registry", "", "Show the ack registry only.", registry_command},
+    {TASK_OPERATE, "scale", "N", "Run N workers until the next restart, without failing a request.",
      scale_command},
-    {"reload", "", "Apply the settings file and new programs without failing a request.",
+    {TASK_OPERATE, "reload", "", "Apply new settings and programs without failing a request.",
      reload_command},
-    {"exec", "COMMAND [ARGUMENT...]", "Run a command with the settings file in its environment.",
-     exec_command},
-    {"migrate", "[--allow-newer]",
-     "Bring the database schema to this release. Safe to repeat, on several hosts at once.\n"
+    {TASK_OPERATE, "migrate", "[--allow-newer]",
+     "Bring the database schema to this release.\n"
+     "Safe to repeat, on several hosts at once.\n"
      "A database of a newer release is refused, or left as it is with --allow-newer.",
      migrate_command},
-    {"tenant", "list [--json] | delete <uuid> | id NAME",
-     "List the tenants that have data, or delete all data of one. Deletion cannot be undone.\n"
-     "id prints the UUID that JWT_TENANT_FROM_NAME gives a name.",
-     tenant_command},
-    {"token", "--role ROLE [--sub NAME] [--ttl 30d] [--queue NAME]... [--tenant TENANT]",
-     "Print a token signed with JWT_SECRET. ROLE is admin, read-write, read-only or write-only.\n"
+    {TASK_OPERATE, "exec", "COMMAND [ARGUMENT...]",
+     "Run a command with the settings file in its environment.", exec_command},
+    {TASK_OPERATE, "shm-remove", "[--force]",
+     "Remove the shared memory segment, unless a process uses it.", shm_remove_command},
+    {TASK_ACCESS, "token",
+     "--role ROLE [--sub NAME] [--ttl 30d] [--queue NAME]... [--tenant TENANT]",
+     "Print a token signed with JWT_SECRET.\n"
+     "ROLE is admin, read-write, read-only or write-only.\n"
      "With JWT_ROLE_OPERATOR set, it can also be operator.\n"
      "--queue confines the token to a queue, or to a prefix such as 'billing.*'.",
      mint_command},
-    {"grant", "ROLE",
-     "Let a database role that owns nothing run the broker. Run once, as the schema's owner.",
+    {TASK_ACCESS, "tenant", "list [--json] | delete <uuid> | id NAME",
+     "List the tenants, or delete all data of one.\n"
+     "Deletion cannot be undone. id prints the UUID that JWT_TENANT_FROM_NAME gives a name.",
+     tenant_command},
+    {TASK_ACCESS, "grant", "ROLE",
+     "Let a database role that owns nothing run the broker.\n"
+     "Run once, as the schema's owner.",
      grant_command},
-    {"forget-key", "",
-     "Let hosts without QUEEN_ENCRYPTION_KEY store plain text in encrypted queues.\n"
-     "Run it after the key was removed from every host.",
+    {TASK_ACCESS, "forget-key", "",
+     "Let hosts without the key store plain text in encrypted queues.\n"
+     "Run it after QUEEN_ENCRYPTION_KEY was removed from every host.",
      forget_key_command},
-    {"shm-remove", "[--force]", "Remove the shared memory segment, unless a process uses it.",
-     shm_remove_command},
 };
 
 static const char remote_options[] =
@@ -174,9 +221,9 @@ static const char remote_options[] =
 
 enum { COMMAND_COUNT = sizeof commands / sizeof *commands };
 
-static void command_help(FILE *out, const char *lead, const struct command *command)
+static void command_help(FILE *out, const struct command *command)
 {
-    (void)fprintf(out, "%s%s%s%s\n", lead, command->name, *command->arguments ? " " : "",
+    (void)fprintf(out, "usage: queenctl %s%s%s\n", command->name, *command->arguments ? " " : "",
                   command->arguments);
     for (const char *line = command->help; *line != '\0';) {
         size_t length = strcspn(line, "\n");
@@ -188,12 +235,17 @@ static void command_help(FILE *out, const char *lead, const struct command *comm
 static void general_help(FILE *out)
 {
     (void)fputs("usage: queenctl <command> [arguments]\n"
-                "       queenctl [<command>] --help\n"
-                "       queenctl --version\n\n",
+                "       queenctl <command> --help\n"
+                "       queenctl --version\n",
                 out);
-    for (size_t i = 0; i < COMMAND_COUNT; i++)
-        command_help(out, "  ", &commands[i]);
-    (void)fprintf(out, "\nThe commands from queues to dlq work over HTTP and take:\n%s",
+    for (size_t i = 0; i < COMMAND_COUNT; i++) {
+        const struct command *command = &commands[i];
+        if (i == 0 || command->task != commands[i - 1].task)
+            (void)fprintf(out, "\n%s:\n", task_titles[command->task]);
+        (void)fprintf(out, "  %-12s %.*s\n", command->name, (int)strcspn(command->help, "\n"),
+                      command->help);
+    }
+    (void)fprintf(out, "\nThe commands from queues to resume work over HTTP and take:\n%s",
                   remote_options);
     (void)fputs("\nCommands that work on the local instance must run as the instance's user.\n\n"
                 "Exit codes: 0 done; 1 failed, the reason is on stderr; 2 wrong usage;\n"
@@ -202,17 +254,85 @@ static void general_help(FILE *out)
                 out);
 }
 
+/* What users of other tools type. */
+static const struct {
+    const char *typed, *meant;
+} synonyms[] = {
+    {"list", "queues"}, {"ls", "queues"},         {"peek", "tail"},         {"publish", "push"},
+    {"send", "push"},   {"replay", "dlq replay"}, {"version", "--version"},
+};
+
+static const struct command *command_find(const char *name)
+{
+    for (size_t i = 0; i < COMMAND_COUNT; i++)
+        if (strcmp(name, commands[i].name) == 0)
+            return &commands[i];
+    return NULL;
+}
+
+static bool command_explain_unknown(const char *name)
+{
+    for (size_t i = 0; i < sizeof synonyms / sizeof *synonyms; i++)
+        if (strcmp(name, synonyms[i].typed) == 0)
+            return terminal_error("queenctl has no command %s; did you mean %s?", name,
+                                  synonyms[i].meant);
+    if (*name == '-')
+        return terminal_error("expected a command, found %.*s; options follow the command",
+                              (int)strcspn(name, "="), name);
+    struct buf names = {0};
+    for (size_t i = 0; i < COMMAND_COUNT; i++)
+        buf_printf(&names, "%s ", commands[i].name);
+    buf_putc(&names, '\0');
+    (void)usage_unknown("queenctl", "command", slice_of(name), names.p);
+    buf_free(&names);
+    return false;
+}
+
+static bool command_has_option(const char *options, const char *word)
+{
+    const char *at = strstr(options, word);
+    return at != NULL && at[-1] == ' ' && at[strlen(word)] == ' ';
+}
+
+/* For a command that returns CTL_USAGE without a word. Its options are those that its help shows.
+ */
+static void command_explain_arguments(const struct command *command, int argc, char **argv)
+{
+    struct buf options = {0};
+    for (const char *p = command->arguments; (p = strstr(p, "--")) != NULL; p += strcspn(p, " ]"))
+        buf_printf(&options, " %.*s", (int)strcspn(p, " ]"), p);
+    buf_printf(&options, " %c", '\0');
+    int i = 1;
+    while (i < argc && (*argv[i] != '-' || command_has_option(options.p, argv[i])))
+        i++;
+    if (i < argc)
+        (void)usage_unknown(command->name, "option", slice_of(argv[i]), options.p);
+    else
+        (void)terminal_error("%s takes %s", command->name,
+                             *command->arguments != '\0' ? command->arguments : "no arguments");
+    buf_free(&options);
+}
+
+static bool is_help(const char *word)
+{
+    return strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0;
+}
+
+static int command_show_help(const struct command *command)
+{
+    command_help(stdout, command);
+    if (command->run == remote_command)
+        (void)printf("\nCommon options:\n%s", remote_options);
+    return CTL_OK;
+}
+
 static int command_run(const struct command *command, int argc, char **argv)
 {
-    struct settings settings;
+    struct settings settings = {0};
     struct err err;
     bool remote = command->run == remote_command;
-    if ((argc == 2 || remote) && strcmp(argv[argc - 1], "--help") == 0) {
-        command_help(stdout, "usage: queenctl ", command);
-        if (remote)
-            (void)printf("\nCommon options:\n%s", remote_options);
-        return CTL_OK;
-    }
+    if ((argc == 2 && is_help(argv[1])) || (remote && strcmp(argv[argc - 1], "--help") == 0))
+        return command_show_help(command);
     if (command->run != exec_command && command->run != resources_command && !remote &&
         (!settings_load(&settings, &err) || !instance_become_owner(&settings, &err) ||
          !logger_set_level(settings.log_level, &err))) {
@@ -220,8 +340,11 @@ static int command_run(const struct command *command, int argc, char **argv)
         return CTL_FAILED;
     }
     int code = command->run(&settings, argc, argv);
-    if (code == CTL_USAGE)
-        command_help(stderr, "usage: queenctl ", command);
+    if (code != CTL_USAGE)
+        return code;
+    if (!remote && command->run != mint_command && command->run != tenant_command)
+        command_explain_arguments(command, argc, argv);
+    command_help(stderr, command);
     return code;
 }
 
@@ -229,7 +352,9 @@ int main(int argc, char **argv)
 {
     const char *name = argc >= 2 ? argv[1] : "";
     logger_init("queenctl", LOGGER_INFO);
-    if (strcmp(name, "help") == 0 || strcmp(name, "--help") == 0) {
+    if (strcmp(name, "help") == 0 || is_help(name)) {
+        if (argc == 3 && command_find(argv[2]) != NULL)
+            return command_show_help(command_find(argv[2]));
         general_help(stdout);
         return CTL_OK;
     }
@@ -237,9 +362,14 @@ int main(int argc, char **argv)
         (void)puts("queenctl " QUEEN_VERSION);
         return CTL_OK;
     }
-    for (size_t i = 0; i < COMMAND_COUNT; i++)
-        if (strcmp(name, commands[i].name) == 0)
-            return command_run(&commands[i], argc - 1, argv + 1);
-    general_help(stderr);
+    const struct command *command = command_find(name);
+    if (command != NULL)
+        return command_run(command, argc - 1, argv + 1);
+    if (argc < 2) {
+        general_help(stderr);
+    } else {
+        (void)command_explain_unknown(name);
+        terminal_note("queenctl --help lists the commands.");
+    }
     return CTL_USAGE;
 }

@@ -8,6 +8,7 @@
 #include "base/logger.h"
 #include "base/uuid.h"
 #include "ctl/ctl.h"
+#include "ctl/usage.h"
 
 #include <getopt.h>
 #include <stdlib.h>
@@ -108,6 +109,9 @@ static bool mint_claims(const struct settings *settings, int argc, char **argv, 
                 return false;
             break;
         default:
+            if (option == '?' && optopt == 0)
+                (void)usage_unknown("token", "option", slice_of(argv[optind - 1]),
+                                    "--role --sub --ttl --queue --tenant");
             return err_set(err, "unknown option or missing value: %s", argv[optind - 1]);
         }
     }

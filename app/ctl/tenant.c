@@ -6,6 +6,8 @@
 #include "base/uuid.h"
 #include "ctl/ctl.h"
 #include "ctl/local_audit.h"
+#include "ctl/remote/terminal.h"
+#include "ctl/usage.h"
 #include "pg/sql.h"
 
 #include <inttypes.h>
@@ -118,6 +120,18 @@ static int tenant_print_id(const char *name)
     return puts(text) >= 0 && fflush(stdout) == 0 ? CTL_OK : CTL_FAILED;
 }
 
+static int tenant_explain_usage(int argc, char **argv)
+{
+    const char *action = argc > 1 ? argv[1] : "";
+    if (strcmp(action, "list") == 0)
+        (void)usage_unknown("tenant list", "option", slice_of(argv[argc - 1]), "--json");
+    else if (strcmp(action, "delete") == 0 || strcmp(action, "id") == 0)
+        (void)terminal_error("tenant %s takes one argument and no option", action);
+    else
+        usage_unknown_action(argc, argv, "list delete id");
+    return CTL_USAGE;
+}
+
 int tenant_command(const struct settings *settings, int argc, char **argv)
 {
     if (argc == 3 && strcmp(argv[1], "id") == 0 && *argv[2] != '\0')
@@ -127,7 +141,7 @@ int tenant_command(const struct settings *settings, int argc, char **argv)
     struct uuid tenant;
     struct err err;
     if (!list && (argc != 3 || strcmp(argv[1], "delete") != 0))
-        return CTL_USAGE;
+        return tenant_explain_usage(argc, argv);
     if (!list && !uuid_read(slice_of(argv[2]), &tenant)) {
         logger_error("tenant", "the tenant must be a UUID, found \"%s\"", argv[2]);
         return CTL_USAGE;

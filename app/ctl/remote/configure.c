@@ -5,6 +5,7 @@
 #include "ctl/remote/pause.h"
 #include "ctl/remote/queue_options.h"
 #include "ctl/remote/terminal.h"
+#include "ctl/usage.h"
 #include "wire/json_write.h"
 #include "wire/utf8.h"
 
@@ -25,6 +26,17 @@ static struct json_value table_find(struct arena *arena, struct json_value table
         if (strcmp(answer_text(arena, entry, "name"), name) == 0)
             return entry;
     return (struct json_value){0};
+}
+
+static bool table_refuse(struct arena *arena, struct json_value table, const char *name)
+{
+    const char *names = "";
+    struct json_value entry;
+    for (struct json_iter it = answer_each(table, "options"); json_next(&it, &entry);)
+        names = answer_format(arena, "%s %s", names, answer_text(arena, entry, "name"));
+    (void)usage_unknown("a queue", "option", slice_of(name), names);
+    terminal_note("queenctl configure QUEUE lists the options.");
+    return false;
 }
 
 static void setting_write_words(struct buf *out, const char *text)
@@ -84,7 +96,7 @@ static bool settings_write(struct arena *arena, const struct options *options,
         if (!utf8_valid(slice_of(setting)))
             return terminal_error("%s is not valid UTF-8", name);
         if (json_present(table) && !json_present(entry))
-            return terminal_error("there is no option %s; configure QUEUE lists the options", name);
+            return table_refuse(arena, table, name);
         for (int earlier = 0; earlier < i; earlier++)
             if (strncmp(options->arguments[earlier], setting, length + 1) == 0)
                 return terminal_error("%s is given twice", name);

@@ -2,6 +2,7 @@
 #include "ctl/remote/options.h"
 
 #include "ctl/remote/terminal.h"
+#include "ctl/usage.h"
 #include "wire/json.h"
 #include "wire/utf8.h"
 
@@ -88,6 +89,30 @@ static int options_code(int id)
     return known[id].letter != 0 ? known[id].letter : LONG_ONLY + id;
 }
 
+/* `typed` may end in "=VALUE", which could be a token and is not shown. */
+static bool options_unknown(uint64_t taken, const char *command, const char *typed)
+{
+    struct buf names = {0};
+    for (int id = OPT_COUNT - 1; id >= 0; id--)
+        if (options_among(taken, id))
+            buf_printf(&names, "--%s ", known[id].name);
+    buf_putc(&names, '\0');
+    (void)usage_unknown(command, "option", (struct slice){typed, strcspn(typed, "=")}, names.p);
+    buf_free(&names);
+    return false;
+}
+
+/* Explains why getopt_long() returned this code, which is ':' or '?'. */
+static bool options_refuse(uint64_t taken, char **argv, int code)
+{
+    for (int id = 0; id < OPT_COUNT; id++)
+        if (options_code(id) == optopt)
+            return terminal_error("--%s %s", known[id].name,
+                                  code == ':' ? "needs a value" : "takes no value");
+    const char letter[] = {'-', (char)optopt, '\0'};
+    return options_unknown(taken, argv[0], optopt == 0 ? argv[optind - 1] : letter);
+}
+
 static bool options_read(uint64_t taken, int argc, char **argv, struct options *out)
 {
     struct option table[OPT_COUNT + 1] = {0};
@@ -96,12 +121,12 @@ static bool options_read(uint64_t taken, int argc, char **argv, struct options *
             table[count++] =
                 (struct option){known[id].name, known[id].flag ? no_argument : required_argument,
                                 NULL, options_code(id)};
-    for (int code; (code = getopt_long(argc, argv, "fg:n:p:y", table, NULL)) != -1;) {
+    for (int code; (code = getopt_long(argc, argv, ":fg:n:p:y", table, NULL)) != -1;) {
         int id = 0;
         while (id < OPT_COUNT && options_code(id) != code)
             id++;
         if (id == OPT_COUNT)
-            return false; /* getopt has printed the reason */
+            return options_refuse(taken, argv, code);
         if (out->value[id] != NULL)
             return terminal_error("--%s is given twice", known[id].name);
         if (!known[id].flag && !options_check_value(id, optarg))
@@ -117,12 +142,12 @@ bool options_parse(const struct syntax *syntax, int argc, char **argv, struct op
     uint64_t taken = COMMON_OPTIONS | syntax->optional | syntax->required;
     if (!options_read(taken, argc, argv, out))
         return false;
-    for (int id = 0; id < OPT_COUNT; id++) {
-        if (out->value[id] == NULL && options_among(syntax->required, id))
-            return terminal_error("--%s is required", known[id].name);
+    for (int id = 0; id < OPT_COUNT; id++)
         if (out->value[id] != NULL && !options_among(taken, id))
             return terminal_error("%s does not take --%s", argv[0], known[id].name);
-    }
+    for (int id = 0; id < OPT_COUNT; id++)
+        if (out->value[id] == NULL && options_among(syntax->required, id))
+            return terminal_error("--%s is required", known[id].name);
     if (out->value[OPT_INTERVAL] != NULL && out->value[OPT_WATCH] == NULL)
         return terminal_error("--interval needs --watch");
     if (out->value[OPT_FROM_ITEM] != NULL && out->value[OPT_ITEMS] == NULL)

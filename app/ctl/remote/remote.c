@@ -4,6 +4,7 @@
 #include "base/exit_code.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/terminal.h"
+#include "ctl/usage.h"
 
 #include <limits.h>
 #include <locale.h>
@@ -75,5 +76,12 @@ int remote_command(const struct settings *settings, int argc, char **argv)
         if (argc > 1 && strcmp(argv[1], remotes[i].action) == 0)
             return remote_run(&remotes[i], argc - 1, argv + 1);
     }
+    struct buf actions = {0};
+    for (size_t i = 0; i < sizeof remotes / sizeof *remotes; i++)
+        if (strcmp(argv[0], remotes[i].name) == 0)
+            buf_printf(&actions, "%s%s", actions.n > 0 ? " " : "", remotes[i].action);
+    buf_putc(&actions, '\0');
+    usage_unknown_action(argc, argv, actions.p);
+    buf_free(&actions);
     return CTL_USAGE;
 }

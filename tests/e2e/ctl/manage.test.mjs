@@ -72,6 +72,24 @@ describe('queenctl configure, search and schedule', { concurrency: 4 }, () => {
         for (const rate of ['6/600', '3/60']) await ctl(['configure', queue, `rateLimit=${rate}`]);
     });
 
+    it('a mistyped word gets an error that names the nearest one', async () => {
+        for (const [line, error] of [
+            ['qeues', 'no command qeues; did you mean queues?'], ['replay q', 'did you mean dlq replay?'], ['frobnicate', 'no command frobnicate'],
+            ['--token=secret queues', 'found --token; options follow the command'], ['dlq lsit', 'did you mean list?'],
+            ['dlq', 'actions: list reasons replay purge add'], ['tenant lst', 'did you mean list?'],
+            ['seek q --dryrun', 'no option --dryrun; did you mean --dry-run?'], ['queues --tokne=secret', 'no option --tokne; did you mean --token?'],
+            ['lag --group', '--group needs a value'], ['lag --watch=1', '--watch takes no value'], ['status --jsno', 'did you mean --json?'],
+            ['token --rule admin', 'did you mean --role?'], ['reload now', 'takes no arguments'], ['scale', 'scale takes N'],
+            ['configure q maxDelivery=2', 'did you mean maxDeliveries?'],
+        ]) {
+            const { out, err } = await ctl(line.split(' '), { code: 2 });
+            const lines = err.split('\n');
+            assert.ok(out === '' && lines[0].startsWith('queenctl: ') && lines[0].endsWith(error) && lines.length < 10, `${line}: ${err}`);
+        }
+        assert.match((await ctl(['--help'])).out, /\nRepair deliveries:\n {2}dlq +List, .*\n {2}seek /);
+        assert.equal((await ctl(['help', 'seek'])).out, (await ctl(['seek', '-h'])).out);
+    });
+
     it("search shows each group's state, and push reads its output", async () => {
         const [queue, copy] = [unique(), unique()];
         await deadLetters(c.queen, queue, ['order-4711'], { reason: () => 'card declined' });
