@@ -10,6 +10,7 @@ _queenctl() {
         case "$command $previous" in
         'dlq dlq') words='list reasons replay purge add' ;;
         'schedule schedule') words='list show set delete' ;;
+        'timers timers') words='list show cancel' ;;
         'tenant tenant') words='list delete id' ;;
         'seek --to') words='start end' ;;
         *' --sort') words='name pending' ;;

@@ -132,6 +132,10 @@ static const struct command commands[] = {
      "It takes --partition and --headers JSON, and replaces the whole schedule.\n"
      "delete takes --dry-run and --yes.",
      remote_command},
+    {TASK_MESSAGES, "timers", "list QUEUE [--limit N] [--after KEY] | show|cancel QUEUE KEY",
+     "List, show or cancel messages that wait for their time.\n"
+     "cancel takes --dry-run and --yes.",
+     remote_command},
     {TASK_REPAIR, "dlq", "list|reasons [QUEUE] | replay|purge|add QUEUE [--dry-run] [--yes]",
      "List, replay, purge or add dead letters.\n"
      "reasons counts them by reason. add takes a group's next message, and --end-lease if it is "
@@ -162,6 +166,16 @@ static const struct command commands[] = {
     {TASK_QUEUES, "resume", "QUEUE [--group GROUP] [--override]",
      "End the pause of a queue, or of one group.\n"
      "It names what is still paused.",
+     remote_command},
+    {TASK_QUEUES, "clear", "QUEUE [--partition NAME] [--dry-run] [--yes] [--override]",
+     "Delete the messages of a queue, or of one partition.\n"
+     "Options, groups, dead letters, timers and schedules stay. A protected queue needs "
+     "--override.",
+     remote_command},
+    {TASK_QUEUES, "delete", "QUEUE [--dry-run] [--yes] [--override]",
+     "Delete a queue with everything in it.\n"
+     "That includes its groups, dead letters, timers and schedules. A protected queue needs "
+     "--override.",
      remote_command},
     {TASK_CHECK, "status", "[--json]",
      "Show processes, counters, the ack registry and the database.", status_command},
@@ -245,12 +259,12 @@ static void general_help(FILE *out)
         (void)fprintf(out, "  %-12s %.*s\n", command->name, (int)strcspn(command->help, "\n"),
                       command->help);
     }
-    (void)fprintf(out, "\nThe commands from queues to resume work over HTTP and take:\n%s",
+    (void)fprintf(out, "\nThe commands from queues to delete work over HTTP and take:\n%s",
                   remote_options);
     (void)fputs("\nCommands that work on the local instance must run as the instance's user.\n\n"
                 "Exit codes: 0 done; 1 failed, the reason is on stderr; 2 wrong usage;\n"
                 "3 the broker is unavailable, or (status) the database cannot be reached;\n"
-                "4 not authorised; 5 no such queue, partition, group or schedule.\n",
+                "4 not authorised; 5 no such queue, partition, group, timer or schedule.\n",
                 out);
 }
 
@@ -258,8 +272,12 @@ static void general_help(FILE *out)
 static const struct {
     const char *typed, *meant;
 } synonyms[] = {
-    {"list", "queues"}, {"ls", "queues"},         {"peek", "tail"},         {"publish", "push"},
-    {"send", "push"},   {"replay", "dlq replay"}, {"version", "--version"},
+    {"list", "queues"},       {"ls", "queues"},
+    {"peek", "tail"},         {"publish", "push"},
+    {"send", "push"},         {"replay", "dlq replay"},
+    {"version", "--version"}, {"purge", "clear or dlq purge"},
+    {"rm", "delete"},         {"remove", "delete"},
+    {"drop", "delete"},
 };
 
 static const struct command *command_find(const char *name)

@@ -90,6 +90,45 @@ describe('queenctl configure, search and schedule', { concurrency: 4 }, () => {
         assert.equal((await ctl(['help', 'seek'])).out, (await ctl(['seek', '-h'])).out);
     });
 
+    const addTimers = (queue, keys) => c.queen.post('/api/v1/timers', { operations: keys.map((timerKey) =>
+        ({ op: 'schedule', queue, timerKey, txn: timerKey, delayMs: 3600000, payload: btoa(BIG) })) });
+
+    it('clear and delete say what would be lost, and ask', async () => {
+        const queue = unique();
+        await deadLetters(c.queen, queue, ['dead']);
+        await c.queen.push(queue, ['a', 'b'], 'p');
+        await c.queen.push(queue, ['c'], 'other');
+        await addTimers(queue, ['k']);
+        for (const command of ['clear', 'delete']) {
+            assert.match((await ctl([command, queue], { code: 1 })).err, /permanently: 4, of which 3 are pending[^]*add --yes/);
+            await ctl([command, unique(), '--yes'], { code: 5 });
+        }
+        await ctl(['clear', queue, '-p', 'typo', '--dry-run'], { code: 5 });
+        assert.deepEqual(await json(['clear', queue, '-p', 'p', '--dry-run', '--yes']), { messages: 2, cleared: 0 });
+        assert.equal((await ctl(['clear', queue, '-p', 'p', '--yes'])).out, 'Cleared 2.\n');
+        await c.queen.configure(queue, { protected: true });
+        for (const command of ['clear', 'delete']) assert.match((await ctl([command, queue, '--yes'], { code: 1 })).err, /--override/);
+        assert.deepEqual(await json(['clear', queue, '--yes', '--override']), { messages: 2, cleared: 2 });
+        assert.deepEqual(await json(['delete', queue, '--dry-run', '--yes']),
+            { deleted: false, messages: 0, pending: 0, deadLetters: 1, timers: 1, schedules: 0, truncated: false });
+        assert.equal((await ctl(['delete', queue, '--yes', '--override'])).out, `Deleted ${queue}.\n`);
+        await ctl(['timers', 'list', queue], { code: 5 });
+    });
+
+    it('timers lists, shows and cancels timers, also of a queue that does not exist yet', async () => {
+        const queue = unique();
+        await addTimers(queue, ['a/1 x', 'b']);
+        const page = await ctl(['timers', 'list', queue, '--limit', '1']);
+        assert.match(page.out + page.err, /^KEY .*\na\/1 x +Default .*\nThere are more; continue with --after \$'a\/1 x'\n$/);
+        assert.match((await ctl(['timers', 'show', queue, 'a/1 x'])).out, new RegExp(`payload: +${BIG}\n`));
+        await ctl(['timers', 'cancel', queue, 'a/1 x'], { code: 1 });
+        await ctl(['timers', 'cancel', queue, 'a/1 x', '--dry-run']);
+        assert.equal((await ctl(['timers', 'cancel', queue, 'a/1 x', '--yes'])).out, 'Cancelled a/1 x.\n');
+        await ctl(['timers', 'cancel', queue, 'a/1 x', '--yes'], { code: 5 });
+        assert.deepEqual((await json(['timers', 'list', queue])).rows.map((row) => row.timerKey), ['b']);
+        assert.equal((await json(['delete', queue, '--yes'])).deleted, true);
+    });
+
     it("search shows each group's state, and push reads its output", async () => {
         const [queue, copy] = [unique(), unique()];
         await deadLetters(c.queen, queue, ['order-4711'], { reason: () => 'card declined' });

@@ -1,0 +1,130 @@
+/* queenctl delete and clear: each says what would be lost, and asks. */
+#include "base/exit_code.h"
+#include "ctl/remote/commands.h"
+#include "ctl/remote/terminal.h"
+
+/* Of timers or schedules. Only one page is counted. */
+struct page_count {
+    long long rows;
+    bool more;
+};
+
+static bool page_count(struct client *client, const char *pattern, const char *queue,
+                       const char *member, struct page_count *out)
+{
+    struct json_value row;
+    client_path(client, pattern, queue);
+    if (!client_call(client, "GET", NULL))
+        return false;
+    *out = (struct page_count){.more = answer_is_true(client->answer, "truncated")};
+    for (struct json_iter it = answer_each(client->answer, member); json_next(&it, &row);)
+        out->rows++;
+    return true;
+}
+
+/* *queue is JSON_ABSENT if there is none. */
+static bool queue_look_up(struct client *client, const char *name, struct json_value *queue)
+{
+    client_path(client, "resources/queues/:?limit=1", name);
+    bool found = client_send(client, "GET", (struct slice){0});
+    *queue = found ? client->answer : (struct json_value){0};
+    return found || client->exit_code == CTL_NOT_FOUND || terminal_error("%s", client->error.text);
+}
+
+/* Sends the DELETE for the current path, unless this is a dry run. */
+static bool removal_send(struct client *client, const struct options *options,
+                         struct json_value queue)
+{
+    client->exit_code = CTL_FAILED;
+    if (answer_is_true(queue, "options.protected") && options->value[OPT_OVERRIDE] == NULL) {
+        if (options->value[OPT_DRY_RUN] == NULL)
+            return terminal_error(
+                "%s is protected and was not changed; an admin can add --override", options->queue);
+        terminal_note("%s is protected, so this needs --override.", options->queue);
+    }
+    return options->value[OPT_DRY_RUN] != NULL ||
+           (terminal_confirm(options->value[OPT_YES]) && client_call(client, "DELETE", NULL));
+}
+
+bool command_delete(struct client *client, const struct options *options)
+{
+    struct json_value queue;
+    struct page_count timers, schedules;
+    if (!queue_look_up(client, options->queue, &queue) ||
+        !page_count(client, "timers/:?limit=1000", options->queue, "rows", &timers) ||
+        !page_count(client, "schedules/:?limit=1000", options->queue, "schedules", &schedules))
+        return false;
+    /* Timers and schedules can wait for a queue that their first message will create. */
+    if (!json_present(queue) && timers.rows + schedules.rows == 0)
+        return client_not_found(client, "queue", options->queue);
+    long long stored = answer_int(queue, "totals.total");
+    long long pending = answer_int(queue, "totals.pending");
+    long long dead = answer_int(queue, "totals.deadLetter");
+    terminal_note("Messages to delete permanently: %lld, of which %lld are pending. Dead letters: "
+                  "%lld. Timers: %s%lld. Schedules: %s%lld.",
+                  stored, pending, dead, timers.more ? "over " : "", timers.rows,
+                  schedules.more ? "over " : "", schedules.rows);
+    terminal_note("The options and groups go too. A later push or pop creates the queue again.");
+    client_path(client, "resources/queues/:", options->queue);
+    if (!removal_send(client, options, queue))
+        return false;
+    bool dry_run = options->value[OPT_DRY_RUN];
+    bool deleted = !dry_run && answer_is_true(client->answer, "deleted");
+    if (options->value[OPT_JSON])
+        terminal_print("{\"deleted\":%s,\"messages\":%lld,\"pending\":%lld,\"deadLetters\":%lld,"
+                       "\"timers\":%lld,\"schedules\":%lld,\"truncated\":%s}",
+                       deleted ? "true" : "false", stored, pending, dead, timers.rows,
+                       schedules.rows, timers.more || schedules.more ? "true" : "false");
+    else if (!dry_run)
+        terminal_print(deleted ? "Deleted %s." : "%s was already deleted.", options->queue);
+    return true;
+}
+
+/* A fetch beyond the end reads no message, and answers with the partition's bounds. */
+static bool partition_count(struct client *client, const struct options *options, long long *stored)
+{
+    struct json_object *body = json_tree_new(), *entry = json_tree_new();
+    struct json_object *entries = json_object_new_array();
+    json_tree_add_text(entry, "queue", options->queue);
+    json_tree_add_text(entry, "partition", options->value[OPT_PARTITION]);
+    json_tree_add_int(entry, "offset", INT64_C(1) << 52);
+    json_object_array_add(entries, entry);
+    json_tree_add(body, "entries", entries);
+    client_path(client, "fetch");
+    if (!client_call(client, "POST", body))
+        return false;
+    struct json_value bounds = answer_first(client->answer, "entries");
+    *stored = answer_int(bounds, "highWatermark") - answer_int(bounds, "logStartOffset");
+    return answer_int(bounds, "highWatermark") > 0 ||
+           client_not_found(client, "partition", options->value[OPT_PARTITION]);
+}
+
+bool command_clear(struct client *client, const struct options *options)
+{
+    struct json_value queue;
+    if (!queue_look_up(client, options->queue, &queue))
+        return false;
+    if (!json_present(queue))
+        return client_not_found(client, "queue", options->queue);
+    long long stored = answer_int(queue, "totals.total");
+    if (options->value[OPT_PARTITION] == NULL)
+        terminal_note("Messages to delete permanently: %lld, of which %lld are pending.", stored,
+                      answer_int(queue, "totals.pending"));
+    else if (partition_count(client, options, &stored))
+        terminal_note("Messages to delete permanently: %lld.", stored);
+    else
+        return false;
+    terminal_note("Messages that arrive meanwhile go too. Options, groups, dead letters, timers "
+                  "and schedules stay.");
+    client_path(client, "queues/:/clear", options->queue);
+    client_filters(client, options);
+    if (!removal_send(client, options, queue))
+        return false;
+    bool dry_run = options->value[OPT_DRY_RUN];
+    long long cleared = dry_run ? 0 : answer_int(client->answer, "cleared");
+    if (options->value[OPT_JSON])
+        terminal_print("{\"messages\":%lld,\"cleared\":%lld}", stored, cleared);
+    else if (!dry_run)
+        terminal_print("Cleared %lld.", cleared);
+    return true;
+}
