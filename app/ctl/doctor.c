@@ -2,6 +2,7 @@
 #include "ctl/ctl.h"
 #include "ctl/doctor_database.h"
 #include "ctl/doctor_host.h"
+#include "ctl/duration.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -15,12 +16,18 @@ static bool is_seconds(const char *text)
 
 int doctor_command(const struct settings *settings, int argc, char **argv)
 {
-    bool has_age = argc == 3 && strcmp(argv[1], "--older-than") == 0 && is_seconds(argv[2]);
-    if (argc != 1 && !has_age)
+    char digits[sizeof "9223372036854775807"];
+    int64_t seconds;
+    const char *age = argc == 3 && strcmp(argv[1], "--older-than") == 0 ? argv[2] : "";
+    if (duration_parse(age, DURATION_SECOND_MS, &seconds)) {
+        (void)snprintf(digits, sizeof digits, "%lld", (long long)seconds);
+        age = digits;
+    }
+    if (argc != 1 && !is_seconds(age))
         return CTL_USAGE;
     struct findings f = {0};
     int workers = doctor_host(&f, settings);
-    doctor_database(&f, settings, workers, has_age ? argv[2] : "60");
+    doctor_database(&f, settings, workers, argc != 1 ? age : "60");
     (void)printf("\nErrors: %u. Warnings: %u.\n", f.count[SEVERITY_ERROR],
                  f.count[SEVERITY_WARNING]);
     return f.count[SEVERITY_ERROR] > 0 ? CTL_FAILED : CTL_OK;

@@ -156,7 +156,7 @@ static const struct command commands[] = {
      remote_command},
     {TASK_QUEUES, "configure", "QUEUE [OPTION=VALUE...] [--override]",
      "Show or set a queue's options.\n"
-     "For example: maxDeliveries=2 maxConcurrency=4 rateLimit=100/60.\n"
+     "For example: maxDeliveries=2 leaseTime=5m rateLimit=100/m.\n"
      "The value null restores the default. --override changes a protected queue.",
      remote_command},
     {TASK_QUEUES, "pause", "QUEUE [--group GROUP] [--override] [--yes]",
@@ -261,11 +261,13 @@ static void general_help(FILE *out)
     }
     (void)fprintf(out, "\nThe commands from queues to delete work over HTTP and take:\n%s",
                   remote_options);
-    (void)fputs("\nCommands that work on the local instance must run as the instance's user.\n\n"
-                "Exit codes: 0 done; 1 failed, the reason is on stderr; 2 wrong usage;\n"
-                "3 the broker is unavailable, or (status) the database cannot be reached;\n"
-                "4 not authorised; 5 no such queue, partition, group, timer or schedule.\n",
-                out);
+    (void)fputs(
+        "\nA TIME is ISO 8601, or relative, such as -1h. SECONDS may have a unit, such as 5m.\n"
+        "Commands that work on the local instance must run as the instance's user.\n\n"
+        "Exit codes: 0 done; 1 failed, the reason is on stderr; 2 wrong usage;\n"
+        "3 the broker is unavailable, or (status) the database cannot be reached;\n"
+        "4 not authorised; 5 no such queue, partition, group, timer or schedule.\n",
+        out);
 }
 
 /* What users of other tools type. */

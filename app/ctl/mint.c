@@ -8,13 +8,14 @@
 #include "base/logger.h"
 #include "base/uuid.h"
 #include "ctl/ctl.h"
+#include "ctl/duration.h"
 #include "ctl/usage.h"
 
 #include <getopt.h>
 #include <stdlib.h>
 #include <time.h>
 
-enum { DAY_SECONDS = 86400, MINT_DEFAULT_DAYS = 30, MINT_MAX_DAYS = 36500 };
+enum { DAY_SECONDS = 86400, MINT_DEFAULT_DAYS = 30 };
 
 /* A nested claim is written under its whole dotted name, which a worker looks for first. */
 static void mint_set_text(json_object *claims, const char *name, struct slice value)
@@ -62,21 +63,9 @@ static bool mint_set_tenant(const struct settings *settings, json_object *claims
 
 static bool mint_parse_ttl(const char *text, int64_t *seconds, struct err *err)
 {
-    static const struct {
-        const char *suffix;
-        int64_t seconds;
-    } units[] = {{"s", 1}, {"m", 60}, {"h", 3600}, {"d", DAY_SECONDS}};
-    char *suffix;
-    int64_t count = strtoll(text, &suffix, 10);
-    for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
-        if (strcmp(suffix, units[i].suffix) == 0 && count > 0 &&
-            count <= (int64_t)MINT_MAX_DAYS * DAY_SECONDS / units[i].seconds) {
-            *seconds = count * units[i].seconds;
-            return true;
-        }
-    }
-    return err_set(err, "--ttl must be a whole number with s, m, h or d, from 1s to %dd",
-                   MINT_MAX_DAYS);
+    return (duration_parse(text, DURATION_SECOND_MS, seconds) && *seconds > 0) ||
+           err_set(err, "--ttl must be a whole number with s, m, h or d, from 1s to %dd",
+                   DURATION_MAX_DAYS);
 }
 
 static bool mint_claims(const struct settings *settings, int argc, char **argv, json_object *claims,

@@ -1,5 +1,6 @@
 /* queenctl configure: shows or sets a queue's options, by the broker's table of options. */
 #include "base/exit_code.h"
+#include "ctl/duration.h"
 #include "ctl/remote/columns.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/pause.h"
@@ -52,25 +53,34 @@ static void setting_write_words(struct buf *out, const char *text)
     buf_putc(out, ']');
 }
 
-/* Reads "100/60" or "100/60s". */
-static bool setting_write_rate(struct buf *out, const char *text)
+/* Reads "100/60", "100/5m" or "100/m". */
+static bool setting_write_rate(struct arena *arena, struct buf *out, const char *text)
 {
     static const char digits[] = "0123456789";
     size_t messages = strspn(text, digits);
     if (messages == 0 || text[messages] != '/')
         return false;
     const char *period = text + messages + 1;
-    size_t seconds = strspn(period, digits);
-    if (seconds == 0 || (period[seconds] != '\0' && strcmp(period + seconds, "s") != 0))
+    size_t length = strspn(period, digits);
+    int64_t seconds = strtoll(period, NULL, 10);
+    if ((length == 0 || period[length] != '\0') &&
+        !duration_parse(answer_format(arena, "%s%s", length == 0 ? "1" : "", period),
+                        DURATION_SECOND_MS, &seconds))
         return false;
     buf_printf(out, "{\"messages\":%lld,\"perSeconds\":%lld}", strtoll(text, NULL, 10),
-               strtoll(period, NULL, 10));
+               (long long)seconds);
     return true;
 }
 
-/* A value is JSON, or else a short form of its type, or else a string. The broker judges it. */
-static void setting_write_value(struct buf *out, const char *type, const char *text)
+/* A value is JSON, or else a short form of its type or unit, or else a string. The broker judges
+ * it. */
+static void setting_write_value(struct arena *arena, struct buf *out, struct json_value entry,
+                                const char *text)
 {
+    const char *type = answer_text(arena, entry, "type"), *unit = answer_text(arena, entry, "unit");
+    int64_t unit_ms =
+        strcmp(unit, "seconds") == 0 ? DURATION_SECOND_MS : strcmp(unit, "milliseconds") == 0;
+    int64_t count;
     struct json_value json;
     bool is_json = json_validate(slice_of(text), &json, NULL);
     if (is_json &&
@@ -78,7 +88,9 @@ static void setting_write_value(struct buf *out, const char *type, const char *t
         buf_put_slice(out, json.raw);
     else if (strcmp(type, "choices") == 0)
         setting_write_words(out, text);
-    else if (strcmp(type, "rate") != 0 || !setting_write_rate(out, text))
+    else if (unit_ms > 0 && duration_parse(text, unit_ms, &count))
+        buf_put_int(out, count);
+    else if (strcmp(type, "rate") != 0 || !setting_write_rate(arena, out, text))
         json_write_string(out, slice_of(text));
 }
 
@@ -103,7 +115,7 @@ static bool settings_write(struct arena *arena, const struct options *options,
         buf_putc(out, i == 0 ? '{' : ',');
         json_write_string(out, slice_of(name));
         buf_putc(out, ':');
-        setting_write_value(out, answer_text(arena, entry, "type"), setting + length + 1);
+        setting_write_value(arena, out, entry, setting + length + 1);
     }
     buf_putc(out, '}');
     return true;

@@ -1,6 +1,7 @@
 /* The table of options, and their validation. */
 #include "ctl/remote/options.h"
 
+#include "ctl/duration.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/usage.h"
 #include "wire/json.h"
@@ -17,6 +18,7 @@ static const struct {
     const char *name, *parameter;
     int64_t min, max; /* max > 0 marks a number */
     bool flag, json;
+    bool seconds; /* the number may be a duration, such as 5m */
     int letter;
 } known[OPT_COUNT] = {
     [OPT_URL] = {.name = "url"},
@@ -34,7 +36,7 @@ static const struct {
     [OPT_LIMIT] = {"limit", "limit", .min = 1, .max = INT32_MAX},
     [OPT_OFFSET] = {"offset", "offset", .max = INT32_MAX},
     [OPT_WATCH] = {"watch", .flag = true},
-    [OPT_INTERVAL] = {"interval", .min = 1, .max = 3600},
+    [OPT_INTERVAL] = {"interval", .min = 1, .max = 3600, .seconds = true},
     [OPT_FOLLOW] = {"follow", .flag = true, .letter = 'f'},
     [OPT_LINES] = {"lines", .max = 10000, .letter = 'n'},
     [OPT_ITEMS] = {"items", .flag = true},
@@ -44,19 +46,37 @@ static const struct {
     [OPT_YES] = {"yes", .flag = true, .letter = 'y'},
     [OPT_FROM_ITEM] = {"from-item", .min = 1, .max = INT32_MAX},
     [OPT_NEW_IDS] = {"new-ids", .flag = true},
-    [OPT_MAX_WAIT] = {"max-wait", .max = INT32_MAX},
+    [OPT_MAX_WAIT] = {"max-wait", .max = INT32_MAX, .seconds = true},
     [OPT_END_LEASE] = {"end-lease", .flag = true},
     [OPT_OVERRIDE] = {"override", .flag = true},
     [OPT_TRANSACTION_ID] = {"transaction-id", .parameter = "transactionId"},
     [OPT_HEADER] = {"header", .parameter = "header"},
     [OPT_TEXT] = {"text", .parameter = "text"},
     [OPT_CRON] = {.name = "cron"},
-    [OPT_EVERY] = {"every", .min = 1, .max = INT32_MAX},
+    [OPT_EVERY] = {"every", .min = 1, .max = INT32_MAX, .seconds = true},
     [OPT_TIMEZONE] = {.name = "timezone"},
     [OPT_PAYLOAD] = {"payload", .json = true},
     [OPT_HEADERS] = {"headers", .json = true},
     [OPT_AFTER] = {"after", .parameter = "after"},
 };
+
+static bool options_parse_number(int id, const char *value, int64_t *number)
+{
+    char *end;
+    *number = strtoll(value, &end, 10);
+    return *end == '\0' || (known[id].seconds && duration_parse(value, DURATION_SECOND_MS, number));
+}
+
+/* It is resolved once, so that a count, the action after it and every step of a search agree. */
+static void options_resolve_time(const char **value, char storage[CLOCK_ISO_SIZE])
+{
+    enum { US_PER_MS = 1000 };
+    int64_t ms;
+    if (*value == NULL || !duration_parse_relative(*value, &ms))
+        return;
+    clock_iso_utc(clock_wall_us() + ms * US_PER_MS, storage);
+    *value = storage;
+}
 
 static bool options_check_value(int id, const char *value)
 {
@@ -71,11 +91,16 @@ static bool options_check_value(int id, const char *value)
     struct err err;
     if (known[id].json && !json_validate(slice_of(value), &json, &err))
         return terminal_error("--%s must be JSON: %s", known[id].name, err.text);
-    char *end;
-    long long number = strtoll(value, &end, 10);
-    if (known[id].max > 0 && (*end != '\0' || number < known[id].min || number > known[id].max))
-        return terminal_error("--%s must be a whole number from %lld to %lld", known[id].name,
-                              (long long)known[id].min, (long long)known[id].max);
+    int64_t number;
+    if ((id == OPT_FROM || id == OPT_TO) && *value != '+' && duration_parse(value, 1, &number))
+        return terminal_error("--%s needs a point in time; for that long ago, write -%s",
+                              known[id].name, value);
+    if (known[id].max > 0 && (!options_parse_number(id, value, &number) || number < known[id].min ||
+                              number > known[id].max))
+        return terminal_error("--%s must be a whole number from %lld to %lld%s", known[id].name,
+                              (long long)known[id].min, (long long)known[id].max,
+                              known[id].seconds ? ", or that many seconds with a unit, such as 5m"
+                                                : "");
     return true;
 }
 
@@ -152,6 +177,8 @@ bool options_parse(const struct syntax *syntax, int argc, char **argv, struct op
         return terminal_error("--interval needs --watch");
     if (out->value[OPT_FROM_ITEM] != NULL && out->value[OPT_ITEMS] == NULL)
         return terminal_error("--from-item needs --items");
+    options_resolve_time(&out->value[OPT_FROM], out->from);
+    options_resolve_time(&out->value[OPT_TO], out->to);
     int count = argc - optind;
     if (count > syntax->max_arguments)
         return terminal_error("unexpected argument %s", argv[optind + syntax->max_arguments]);
@@ -168,7 +195,10 @@ bool options_parse(const struct syntax *syntax, int argc, char **argv, struct op
 
 int64_t options_number(const struct options *options, enum option_id id, int64_t fallback)
 {
-    return options->value[id] != NULL ? strtoll(options->value[id], NULL, 10) : fallback;
+    int64_t number;
+    return options->value[id] != NULL && options_parse_number((int)id, options->value[id], &number)
+               ? number
+               : fallback;
 }
 
 const char *options_parameter(enum option_id id)

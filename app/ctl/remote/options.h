@@ -2,6 +2,7 @@
 #ifndef CTL_REMOTE_OPTIONS_H
 #define CTL_REMOTE_OPTIONS_H
 
+#include "base/clock.h"
 #include "base/err.h"
 
 #include <stdint.h>
@@ -56,6 +57,7 @@ struct options {
     const char *queue;            /* the first argument, or NULL */
     char *const *arguments;       /* those after it */
     int argument_count;
+    char from[CLOCK_ISO_SIZE], to[CLOCK_ISO_SIZE]; /* what `value` points to for a relative time */
 };
 
 struct syntax {

@@ -129,6 +129,20 @@ describe('queenctl configure, search and schedule', { concurrency: 4 }, () => {
         assert.equal((await json(['delete', queue, '--yes'])).deleted, true);
     });
 
+    it('takes relative times, durations and rates with units', async () => {
+        const queue = unique();
+        const { options } = await json(['configure', queue, 'rateLimit=100/m', 'leaseTime=1h30m', 'minPopWaitTime=2s']);
+        assert.deepEqual([options.rateLimit, options.leaseTime, options.minPopWaitTime], [{ messages: 100, perSeconds: 60 }, 5400, 2000]);
+        for (const bad of ['rateLimit=100/', 'rateLimit=100/ms', 'leaseTime=1500ms', 'leaseTime=1M']) await ctl(['configure', queue, bad], { code: 1 });
+        await deadLetters(c.queen, queue, ['a']);
+        const listed = async (...range) => (await json(['dlq', 'list', queue, ...range])).messages.length;
+        assert.deepEqual([await listed('--from', '-1h', '--to', '+1h'), await listed('--to', '2 days ago'), await listed('--to=now-1h')], [1, 0, 0]);
+        assert.match((await ctl(['dlq', 'list', queue, '--from', '1h'], { code: 2 })).err, /write -1h/);
+        const { targetTimestamp } = await json(['seek', queue, '-g', 'g', '--to', '-1w', '--yes']);
+        assert.equal(Math.round((Date.now() - Date.parse(targetTimestamp)) / 3600000), 7 * 24);
+        assert.equal((await json(['schedule', 'set', queue, 'k', '--every', '2d', '--payload', '1'])).everySeconds, 172800);
+    });
+
     it("search shows each group's state, and push reads its output", async () => {
         const [queue, copy] = [unique(), unique()];
         await deadLetters(c.queen, queue, ['order-4711'], { reason: () => 'card declined' });
