@@ -1,7 +1,7 @@
 /* The names of dry runs, conditions and selectors, and the errors for them. */
 #include "worker/access/change_guard.h"
 
-#include "wire/input.h"
+#include "wire/json_field.h"
 #include "wire/uri.h"
 
 #include <ctype.h>
@@ -88,6 +88,8 @@ bool change_guard_admit(const struct route_call *c, struct change_rule rule)
     for (const char *p = input->query.p;
          input->query.n > 0 && uri_pair(&p, input->query.p + input->query.n, &name, &value);) {
         struct slice decoded;
+        if (rule.has_dry_run && slice_is(name, "dryRun"))
+            continue;
         if (rule.target != TARGET_NONE && uri_decode(value, true, input->arena, &decoded))
             value = decoded;
         if (!may_ignore(&g->screen, name, value, &err)) {
@@ -95,6 +97,22 @@ bool change_guard_admit(const struct route_call *c, struct change_rule rule)
             return false;
         }
     }
+    return true;
+}
+
+bool change_guard_read_dry_run(struct json_value field, bool *dry_run, struct err *err)
+{
+    const struct input *input = input_current();
+    struct slice value;
+    bool found = false;
+    if (!json_field_bool(field, "dryRun", dry_run, err))
+        return false;
+    /* A malformed query is an error only if it mentions a dry run. */
+    if (input->query.n > 0 &&
+        memmem(input->query.p, input->query.n, "dryRun", strlen("dryRun")) != NULL &&
+        !uri_param(input->query, "dryRun", input->arena, &value, &found, err))
+        return false;
+    *dry_run |= found && !says_no(value);
     return true;
 }
 

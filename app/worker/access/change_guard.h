@@ -4,6 +4,7 @@
 #ifndef WORKER_CHANGE_GUARD_H
 #define WORKER_CHANGE_GUARD_H
 
+#include "wire/json.h"
 #include "worker/core/route_call.h"
 
 /* What a route does with If-Match and If-None-Match. */
@@ -18,7 +19,7 @@ enum change_target { TARGET_NONE, TARGET_MESSAGE, TARGET_MANY };
 
 struct change_rule {
     enum change_target target;
-    bool has_dry_run; /* the handler reads dryRun from the body */
+    bool has_dry_run; /* the handler obeys dryRun */
 };
 
 /* These return false if the request was refused and answered. */
@@ -26,5 +27,8 @@ MUST_CHECK bool change_guard_admit_headers(struct request *r, enum change_condit
 
 /* Checks the query now, and each field that the handler's json_field_pick() does not know. */
 MUST_CHECK bool change_guard_admit(const struct route_call *c, struct change_rule rule);
+
+/* For a route with a dry run: whether the body's field or the query asks for one. */
+MUST_CHECK bool change_guard_read_dry_run(struct json_value field, bool *dry_run, struct err *err);
 
 #endif

@@ -5,6 +5,7 @@
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/access/audit.h"
+#include "worker/access/change_guard.h"
 #include "worker/call/cursor_move.h"
 #include "worker/call/report.h"
 #include "worker/wait/wake.h"
@@ -185,11 +186,11 @@ static bool seek_target(struct request *r, bool empty_is_end, struct slice *time
     const struct json_field fields[] = {{"toEnd", &to_end}, {"timestamp", &time}, {"dryRun", &dry}};
     *timestamp = (struct slice){"", 0};
     if (empty_is_end && request_body(r).n == 0)
-        return true;
+        return change_guard_read_dry_run((struct json_value){0}, dry_run, err);
     bool end = false;
     if (!json_field_body(request_body(r), JSON_FIELDS(fields), err) ||
         !json_field_bool(to_end, "toEnd", &end, err) ||
-        !json_field_bool(dry, "dryRun", dry_run, err) ||
+        !change_guard_read_dry_run(dry, dry_run, err) ||
         (!end && !json_field_time(time, "timestamp", request_arena(r), timestamp, err)))
         return err_prefix(err, "bad body");
     if (end && json_present(time) && !slice_is(time.raw, "\"\""))

@@ -5,6 +5,7 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/access/audit.h"
+#include "worker/access/change_guard.h"
 #include "worker/call/cursor_move.h"
 #include "worker/call/report.h"
 #include "worker/wait/wake.h"
@@ -63,7 +64,7 @@ void lease_handle_end(const struct route_call *c)
     const struct json_field fields[] = {{"dryRun", &dry}};
     bool dry_run = false;
     if (!json_field_optional_body(request_body(c->r), JSON_FIELDS(fields), &err) ||
-        !json_field_bool(dry, "dryRun", &dry_run, &err)) {
+        !change_guard_read_dry_run(dry, &dry_run, &err)) {
         request_answer_error(c->r, 400, "bad body: %s", err.text);
         return;
     }

@@ -23,15 +23,20 @@ describe('input that narrows a change', () => {
         return [queue, `consumer-groups/g/queues/${queue}`];
     };
 
-    it('a dry run of a pause or resume changes nothing', async () => {
+    it('a dry run in the body or the query changes nothing', async () => {
         const [queue, group] = await filled();
         const answer = { success: true, queue, consumerGroup: 'g', changed: true, dryRun: true };
         assert.deepEqual((await send(`${group}/pause`, { dryRun: true })).json, { ...answer, paused: true });
         assert.equal((await send(`${group}/pause`, { dryRun: false })).json.changed, true);
         assert.deepEqual((await send(`${group}/resume`, { dryRun: true })).json, { ...answer, paused: false });
+        assert.equal((await send(`${group}/resume?dryRun`, {})).json.dryRun, true);
         await c.queen.nothing(queue, G);
         for (const body of ['{"dryRun":"yes"}', 'dryRun=true']) assert.equal((await c.queen.post(`/api/v1/${group}/resume`, body)).status, 400);
         assert.equal((await c.queen.post(`/api/v1/${group}/resume`, 'go on')).json.changed, true);
+        for (const [route, body] of [['seek', { toEnd: true }], ['partitions/Default/seek']]) assert.equal((await send(`${group}/${route}?dryRun=true`, body)).status, 200);
+        const batch = await c.queen.take(queue, ['a'], G);
+        assert.equal((await send(`${group}/partitions/Default/end-lease?dryRun=1`, {})).json.ended, true);
+        await batch.complete();
     });
 
     it('a route without a dry run refuses one', async () => {
@@ -54,7 +59,6 @@ describe('input that narrows a change', () => {
         }
         await refused('configure', { queue, options: { paused: true, dryRun: true } }, 'dryRun');
         await refused(`GET pop/queue/${queue}?autoAck=true&dryRun=1`, undefined, 'dryRun');
-        await refused(`${group}/seek?dryRun=true`, { toEnd: true }, 'dryRun');
         await refused(`${group}/seek`, { toEnd: true, dry_run: true }, 'dry_run');
         await refused(`PUT kv/${queue}/k`, { value: 1, forever: true, ifNotExists: true }, 'ifNotExists');
         await c.queen.take(queue, ['a'], { ...G, batch: 10 });
