@@ -392,6 +392,7 @@ paths:
                   task: {type: string}
                   storage: {type: string}
                   options: {$ref: '#/components/schemas/QueueOptions'}
+                  pausedGroups: {type: array, items: {type: string}, description: Present if the call lifts the pause of the queue and these groups stay paused.}
         '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/resources/queues:
@@ -1161,6 +1162,9 @@ paths:
       parameters:
         - $ref: '#/components/parameters/groupInPath'
         - $ref: '#/components/parameters/queueInPath'
+      requestBody:
+        required: false
+        content: {application/json: {schema: {type: object, properties: {dryRun: {type: boolean}}}}}
       responses:
         '200':
           description: OK
@@ -1176,6 +1180,9 @@ paths:
       parameters:
         - $ref: '#/components/parameters/groupInPath'
         - $ref: '#/components/parameters/queueInPath'
+      requestBody:
+        required: false
+        content: {application/json: {schema: {type: object, properties: {dryRun: {type: boolean}}}}}
       responses:
         '200':
           description: OK
@@ -1213,6 +1220,13 @@ paths:
                   ended: {type: boolean, description: False if there was no live lease.}
                   skipped: {type: integer}
                   redelivered: {type: integer}
+                  exhausted:
+                    type: object
+                    description: Present if the lease holds the last delivery that maxDeliveries allows. The next pop retires the message, which redelivered includes.
+                    required: [outcome, certain]
+                    properties:
+                      outcome: {type: string, enum: [dead_letter, dropped]}
+                      certain: {type: boolean, description: False if a pop for more than one message would still deliver it.}
                   dryRun: {type: boolean}
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
@@ -1294,7 +1308,7 @@ paths:
       parameters:
         - {name: transactionId, in: query, description: The exact id., schema: {type: string, maxLength: 1024}}
         - {name: header, in: query, description: 'NAME, or NAME:VALUE.', schema: {type: string, maxLength: 1024}}
-        - {name: text, in: query, description: 'Part of the payload, in any letter case.', schema: {type: string, maxLength: 1024}}
+        - {name: text, in: query, description: 'Part of the payload, in any letter case and with any white space around JSON punctuation.', schema: {type: string, maxLength: 1024}}
         - $ref: '#/components/parameters/queue'
         - $ref: '#/components/parameters/partition'
         - $ref: '#/components/parameters/from'
@@ -2193,6 +2207,8 @@ paths:
       parameters:
         - $ref: '#/components/parameters/queueInPath'
         - $ref: '#/components/parameters/keyInPath'
+        - $ref: '#/components/parameters/ifMatch'
+        - $ref: '#/components/parameters/ifNoneMatch'
       requestBody:
         required: true
         content:
@@ -2212,6 +2228,7 @@ paths:
         '200':
           description: OK
           content: {application/json: {schema: {$ref: '#/components/schemas/Schedule'}}}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
         default: {$ref: '#/components/responses/Error'}
     get:
       operationId: getSchedule
@@ -2235,6 +2252,8 @@ paths:
       parameters:
         - $ref: '#/components/parameters/queueInPath'
         - $ref: '#/components/parameters/keyInPath'
+        - $ref: '#/components/parameters/ifMatch'
+        - $ref: '#/components/parameters/ifNoneMatch'
       responses:
         '200':
           description: OK
@@ -2247,6 +2266,7 @@ paths:
                   deleted: {type: boolean}
                   queue: {type: string}
                   key: {type: string}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/fetch:
     post:
@@ -3982,7 +4002,7 @@ components:
       description: Only messages in this state.
       schema: {type: string, enum: [pending, processing, completed, dead_letter]}
     from: {name: from, in: query, description: Start of the time range. A time series covers up to ten years., schema: {type: string}}
-    to: {name: to, in: query, description: End of the time range., schema: {type: string}}
+    to: {name: to, in: query, description: 'End of the time range, inclusive. A date alone includes that day, except in a deletion.', schema: {type: string}}
     partitionIdInPath: {name: partitionId, in: path, required: true, schema: {type: string}}
     transactionIdInPath: {name: transactionId, in: path, required: true, schema: {type: string}}
     reason: {name: reason, in: query, description: A reason as /api/v1/dlq/reasons lists it., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
@@ -3993,12 +4013,12 @@ components:
     ifMatch:
       name: If-Match
       in: header
-      description: Write only if the key has one of these ETags; * = if it exists.
+      description: Write only if the key or schedule has one of these ETags; * = if it exists.
       schema: {type: string, pattern: '^(\*|(W/)?"[0-9]+"(, ?(W/)?"[0-9]+")*)$'}
     ifNoneMatch:
       name: If-None-Match
       in: header
-      description: Write only if the key has none of these ETags; * = if it does not exist.
+      description: Write only if the key or schedule has none of these ETags; * = if it does not exist.
       schema: {type: string, pattern: '^(\*|(W/)?"[0-9]+"(, ?(W/)?"[0-9]+")*)$'}
     keyInPath: {name: key, in: path, required: true, schema: {$ref: '#/components/schemas/Name'}}
     after: {name: after, in: query, description: nextAfter of the previous page., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
@@ -4280,6 +4300,8 @@ components:
         consumerGroup: {type: string}
         paused: {type: boolean}
         changed: {type: boolean, description: False if the group was in that state already.}
+        queuePaused: {type: boolean, description: Present after a resume if the whole queue is still paused.}
+        dryRun: {type: boolean}
     Schedule:
       type: object
       required: [queue, key, cron, timezone, everySeconds, partition, payload, headers, next, lastFiredAt]

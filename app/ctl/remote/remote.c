@@ -4,6 +4,7 @@
 #include "base/exit_code.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/terminal.h"
+#include "ctl/usage.h"
 
 #include <limits.h>
 #include <locale.h>
@@ -35,6 +36,11 @@ static const struct remote {
     {"pause", NULL, command_pause, {1, 1, SETTING | OPT(GROUP), 0}},
     {"resume", NULL, command_resume, {1, 1, SETTING | OPT(GROUP), 0}},
     {"configure", NULL, command_configure, {1, INT_MAX, SETTING, 0}},
+    {"clear", NULL, command_clear, {1, 1, CHANGE | OPT(OVERRIDE) | OPT(PARTITION), 0}},
+    {"delete", NULL, command_delete, {1, 1, CHANGE | OPT(OVERRIDE), 0}},
+    {"timers", "list", command_timers_list, {1, 1, OPT(LIMIT) | OPT(AFTER), 0}},
+    {"timers", "show", command_timers_show, {2, 2, 0, 0}},
+    {"timers", "cancel", command_timers_cancel, {2, 2, CHANGE, 0}},
     {"search", NULL, command_search, {0, 1, CRITERIA | OPT(PARTITION) | OPT(LIMIT), 0}},
     {"schedule", "list", command_schedule_list, {0, 1, OPT(LIMIT) | OPT(AFTER), 0}},
     {"schedule", "show", command_schedule_show, {2, 2, 0, 0}},
@@ -75,5 +81,12 @@ int remote_command(const struct settings *settings, int argc, char **argv)
         if (argc > 1 && strcmp(argv[1], remotes[i].action) == 0)
             return remote_run(&remotes[i], argc - 1, argv + 1);
     }
+    struct buf actions = {0};
+    for (size_t i = 0; i < sizeof remotes / sizeof *remotes; i++)
+        if (strcmp(argv[0], remotes[i].name) == 0)
+            buf_printf(&actions, "%s%s", actions.n > 0 ? " " : "", remotes[i].action);
+    buf_putc(&actions, '\0');
+    usage_unknown_action(argc, argv, actions.p);
+    buf_free(&actions);
     return CTL_USAGE;
 }

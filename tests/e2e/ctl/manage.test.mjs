@@ -41,6 +41,108 @@ describe('queenctl configure, search and schedule', { concurrency: 4 }, () => {
         assert.deepEqual([options.maxDeliveries, options.leaseTime, options.paused], [2, 300, true]);
     });
 
+    it('dlq list includes the day of --to, and dlq purge says that it does not', async () => {
+        const queue = unique();
+        await deadLetters(c.queen, queue, ['a']);
+        const day = (await c.queen.dlq({ queue })).json.messages[0].failedAt.slice(0, 10);
+        assert.equal((await json(['dlq', 'list', queue, '--from', day, '--to', day])).messages.length, 1);
+        const { out, err } = await ctl(['dlq', 'purge', queue, '--to', day, '--yes']);
+        assert.match(err + out, /a deletion stops at the start of a date[^]*Deleted 0/);
+    });
+
+    it('resume names what is still paused', async () => {
+        const queue = unique(), group = (name, action) => c.queen.post(`/api/v1/consumer-groups/${name}/queues/${queue}/${action}`, {});
+        await c.queen.configure(queue, { paused: true });
+        for (const name of ['billing', 'mail']) await group(name, 'pause');
+        assert.equal((await group('mail', 'resume')).json.queuePaused, true);
+        const resumed = await ctl(['resume', queue]);
+        assert.equal(resumed.out, `Resumed ${queue}.\n`);
+        assert.equal(resumed.err, `The group billing is still paused.\n  To continue: queenctl resume --group billing ${queue}\n`);
+        assert.equal((await ctl(['configure', queue, 'paused=false'])).err, resumed.err);
+        assert.deepEqual((await c.queen.configure(queue, { paused: null })).pausedGroups, ['billing']);
+        assert.equal((await ctl(['resume', queue, '--group', 'billing'])).err, '');
+    });
+
+    it('configure warns that a longer period of a rate misses earlier deliveries', async () => {
+        const queue = unique();
+        for (const rate of ['2/1', '2/2']) await ctl(['configure', queue, `rateLimit=${rate}`]);
+        await c.queen.push(queue, ['a']);
+        await c.queen.take(queue, ['a']);
+        assert.match((await ctl(['configure', queue, 'rateLimit=6/600'], { warns: true })).err, /warning: rateLimit .* more than 2 s ago .* 600 s.* 6 more/);
+        for (const rate of ['6/600', '3/60']) await ctl(['configure', queue, `rateLimit=${rate}`]);
+    });
+
+    it('a mistyped word gets an error that names the nearest one', async () => {
+        for (const [line, error] of [
+            ['qeues', 'no command qeues; did you mean queues?'], ['replay q', 'did you mean dlq replay?'], ['frobnicate', 'no command frobnicate'],
+            ['--token=secret queues', 'found --token; options follow the command'], ['dlq lsit', 'did you mean list?'],
+            ['dlq', 'actions: list reasons replay purge add'], ['tenant lst', 'did you mean list?'],
+            ['seek q --dryrun', 'no option --dryrun; did you mean --dry-run?'], ['queues --tokne=secret', 'no option --tokne; did you mean --token?'],
+            ['lag --group', '--group needs a value'], ['lag --watch=1', '--watch takes no value'], ['status --jsno', 'did you mean --json?'],
+            ['token --rule admin', 'did you mean --role?'], ['reload now', 'takes no arguments'], ['scale', 'scale takes N'],
+            ['configure q maxDelivery=2', 'did you mean maxDeliveries?'],
+        ]) {
+            const { out, err } = await ctl(line.split(' '), { code: 2 });
+            const lines = err.split('\n');
+            assert.ok(out === '' && lines[0].startsWith('queenctl: ') && lines[0].endsWith(error) && lines.length < 10, `${line}: ${err}`);
+        }
+        assert.match((await ctl(['--help'])).out, /\nRepair deliveries:\n {2}dlq +List, .*\n {2}seek /);
+        assert.equal((await ctl(['help', 'seek'])).out, (await ctl(['seek', '-h'])).out);
+    });
+
+    const addTimers = (queue, keys) => c.queen.post('/api/v1/timers', { operations: keys.map((timerKey) =>
+        ({ op: 'schedule', queue, timerKey, txn: timerKey, delayMs: 3600000, payload: btoa(BIG) })) });
+
+    it('clear and delete say what would be lost, and ask', async () => {
+        const queue = unique();
+        await deadLetters(c.queen, queue, ['dead']);
+        await c.queen.push(queue, ['a', 'b'], 'p');
+        await c.queen.push(queue, ['c'], 'other');
+        await addTimers(queue, ['k']);
+        for (const command of ['clear', 'delete']) {
+            assert.match((await ctl([command, queue], { code: 1 })).err, /permanently: 4, of which 3 are pending[^]*add --yes/);
+            await ctl([command, unique(), '--yes'], { code: 5 });
+        }
+        await ctl(['clear', queue, '-p', 'typo', '--dry-run'], { code: 5 });
+        assert.deepEqual(await json(['clear', queue, '-p', 'p', '--dry-run', '--yes']), { messages: 2, cleared: 0 });
+        assert.equal((await ctl(['clear', queue, '-p', 'p', '--yes'])).out, 'Cleared 2.\n');
+        await c.queen.configure(queue, { protected: true });
+        for (const command of ['clear', 'delete']) assert.match((await ctl([command, queue, '--yes'], { code: 1 })).err, /--override/);
+        assert.deepEqual(await json(['clear', queue, '--yes', '--override']), { messages: 2, cleared: 2 });
+        assert.deepEqual(await json(['delete', queue, '--dry-run', '--yes']),
+            { deleted: false, messages: 0, pending: 0, deadLetters: 1, timers: 1, schedules: 0, truncated: false });
+        assert.equal((await ctl(['delete', queue, '--yes', '--override'])).out, `Deleted ${queue}.\n`);
+        await ctl(['timers', 'list', queue], { code: 5 });
+    });
+
+    it('timers lists, shows and cancels timers, also of a queue that does not exist yet', async () => {
+        const queue = unique();
+        await addTimers(queue, ['a/1 x', 'b']);
+        const page = await ctl(['timers', 'list', queue, '--limit', '1']);
+        assert.match(page.out + page.err, /^KEY .*\na\/1 x +Default .*\nThere are more; continue with --after \$'a\/1 x'\n$/);
+        assert.match((await ctl(['timers', 'show', queue, 'a/1 x'])).out, new RegExp(`payload: +${BIG}\n`));
+        await ctl(['timers', 'cancel', queue, 'a/1 x'], { code: 1 });
+        await ctl(['timers', 'cancel', queue, 'a/1 x', '--dry-run']);
+        assert.equal((await ctl(['timers', 'cancel', queue, 'a/1 x', '--yes'])).out, 'Cancelled a/1 x.\n');
+        await ctl(['timers', 'cancel', queue, 'a/1 x', '--yes'], { code: 5 });
+        assert.deepEqual((await json(['timers', 'list', queue])).rows.map((row) => row.timerKey), ['b']);
+        assert.equal((await json(['delete', queue, '--yes'])).deleted, true);
+    });
+
+    it('takes relative times, durations and rates with units', async () => {
+        const queue = unique();
+        const { options } = await json(['configure', queue, 'rateLimit=100/m', 'leaseTime=1h30m', 'minPopWaitTime=2s']);
+        assert.deepEqual([options.rateLimit, options.leaseTime, options.minPopWaitTime], [{ messages: 100, perSeconds: 60 }, 5400, 2000]);
+        for (const bad of ['rateLimit=100/', 'rateLimit=100/ms', 'leaseTime=1500ms', 'leaseTime=1M']) await ctl(['configure', queue, bad], { code: 1 });
+        await deadLetters(c.queen, queue, ['a']);
+        const listed = async (...range) => (await json(['dlq', 'list', queue, ...range])).messages.length;
+        assert.deepEqual([await listed('--from', '-1h', '--to', '+1h'), await listed('--to', '2 days ago'), await listed('--to=now-1h')], [1, 0, 0]);
+        assert.match((await ctl(['dlq', 'list', queue, '--from', '1h'], { code: 2 })).err, /write -1h/);
+        const { targetTimestamp } = await json(['seek', queue, '-g', 'g', '--to', '-1w', '--yes']);
+        assert.equal(Math.round((Date.now() - Date.parse(targetTimestamp)) / 3600000), 7 * 24);
+        assert.equal((await json(['schedule', 'set', queue, 'k', '--every', '2d', '--payload', '1'])).everySeconds, 172800);
+    });
+
     it("search shows each group's state, and push reads its output", async () => {
         const [queue, copy] = [unique(), unique()];
         await deadLetters(c.queen, queue, ['order-4711'], { reason: () => 'card declined' });

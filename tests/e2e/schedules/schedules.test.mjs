@@ -180,3 +180,57 @@ describe('schedules', { concurrency: true }, () => {
         for (const queue of [a, b, large]) await c.queen.delete(queue);
     });
 });
+
+describe('conditional writes of a schedule', () => {
+    const write = (queue, payload, headers) => tryPut(c.queen, queue, 'k', { everySeconds: NEVER, payload }, { headers });
+    const drop = (queue, headers) => c.queen.request('DELETE', schedulePath(queue, 'k'), { headers });
+
+    it('obey If-Match and If-None-Match', async () => {
+        const queue = unique();
+        for (const answer of [await write(queue, 1, { 'If-Match': '*' }), await drop(queue, { 'If-Match': '*' })]) assert.equal(answer.status, 412);
+        const { etag } = (await write(queue, 1, { 'If-None-Match': '*' })).headers;
+        assert.equal((await c.queen.get(schedulePath(queue, 'k'))).headers.etag, etag);
+        for (const answer of [await write(queue, 2, { 'If-None-Match': '*' }), await write(queue, 1, { 'If-None-Match': '*' }),
+            await write(queue, 2, { 'If-Match': '"1"' }), await drop(queue, { 'If-Match': '"1"' })]) {
+            assert.deepEqual([answer.status, answer.json.error, answer.headers.etag], [412, 'precondition_failed', etag]);
+        }
+        assertError(await write(queue, 2, { 'If-Match': 'abc' }), 400, /If-Match/);
+        const replaced = await write(queue, 2, { 'If-Match': etag });
+        assert.equal((await drop(queue, { 'If-Match': etag })).status, 412);
+        assert.equal((await drop(queue, { 'If-Match': replaced.headers.etag })).json.deleted, true);
+    });
+
+    it('let one of several writers win', async () => {
+        const queue = unique();
+        let headers = { 'If-None-Match': '*' };
+        for (const round of [0, 10]) {
+            const answers = await Promise.all([1, 2, 3, 4, 5, 6].map((n) => write(queue, round + n, headers)));
+            assert.deepEqual(answers.map(({ status }) => status).sort(), [200, 412, 412, 412, 412, 412]);
+            const winner = answers.find(({ status }) => status === 200);
+            assert.equal((await show(c.queen, queue, 'k')).payload, winner.json.payload);
+            headers = { 'If-Match': winner.headers.etag };
+        }
+    });
+});
+
+describe('zones and times as people write them', () => {
+    it('accept pasted spaces', async () => {
+        const queue = unique();
+        const schedule = await put(c.queen, queue, 'k', { cron: '\ufeff0\u00a09\u202f29\u20032 *\u200b', timezone: 'Europe/Rome\u00a0', payload: 1 });
+        assert.deepEqual([schedule.cron, schedule.timezone], ['0 9 29 2 *', 'Europe/Rome']);
+        const { json } = await c.queen.get(`/api/v1/status?to=${encodeURIComponent('\u00a012/25/2026,\u00a010:00:00\u202fPM')}`);
+        assert.equal(json.timeRange.to, '2026-12-25T22:00:00.000000Z');
+    });
+
+    it('warn about a zone name that does not mean what people expect', async () => {
+        const queue = unique();
+        const ofSchedule = async (timezone) => (await tryPut(c.queen, queue, 'k', { cron: '0 9 29 2 *', timezone, payload: 1 })).headers['queen-warning'];
+        assert.match(await ofSchedule('EST'), /^timezone: EST has no summer time; use America\/New_York[^,]*$/);
+        assert.match(await ofSchedule('Etc/GMT+5'), /Etc\/GMT\+5 is UTC-5/);
+        for (const zone of ['CET', 'EST5EDT', 'America/Phoenix', 'Etc/GMT+0', 'UTC']) assert.equal(await ofSchedule(zone), undefined, zone);
+        const ofTime = async (from) => (await c.queen.dlq({ queue, from })).headers['queen-warning'];
+        assert.match(await ofTime('2026-07-01 10:00 EST'), /^from: EST is a fixed offset, which America\/New_York/);
+        assert.match(await ofTime('2026-07-01 10:00 Etc/GMT-2'), /is UTC\+2/);
+        for (const time of ['2026-01-01 10:00 EST', '2026-07-01 10:00 EDT', '2026-07-01 10:00 -0500 EST']) assert.equal(await ofTime(time), undefined, time);
+    });
+});
