@@ -31,7 +31,6 @@ declare
     c_blob_bytes constant bigint := 32 << 20;
     v_now constant timestamptz := clock_timestamp();
     c_quiet_since constant timestamptz := v_now - interval '1 hour';
-    c_loop_expiries constant int := 2;
     v_queue queen.queues;
     v_summary record;
     v_delivering_since timestamptz;
@@ -76,16 +75,14 @@ begin
         group by c.consumer_group
         having sum(c.cursors) > 0
     ), behind as not materialized (
-        select c.*, c.attempts > 1 or c.retries_used > 0 or c.lease_expired or c.expiries > 0 as failing,
-               (c.batch_end is not null and c.expiries_since_late_ack < c_loop_expiries) is true as slow
-        from cursors c
+        select c.*, c.attempts > 1 or c.retries_used > 0 or c.lease_expired or c.expiries > 0 as failing, x.slow, x.crashing
+        from cursors c, queen.why_crash_loop_v1(c.batch_end, c.expiries, c.expiries_since_late_ack, c.isolating) as x
         where c.pending > 0 and p_group in ('', c.consumer_group) and p_partition in ('', c.partition)
     ), page as (
         select b.*, row_number() over (order by b.failing desc, b.oldest, b.partition, b.consumer_group) as place,
                case when v_maintenance.pop then 'maintenance'
                     when b.reason in ('paused', 'group_paused') then b.reason
-                    when b.batch_end is not null and not b.slow and b.expiries >= case when b.isolating then 1 else c_loop_expiries end
-                        then 'crash_loop'
+                    when b.crashing then 'crash_loop'
                     when b.reason is not null then b.reason
                     when b.lease_expired then 'lease_expired'
                     when b.attempts > 0 then 'retrying'
