@@ -10,7 +10,7 @@ struct admin_call {
     struct worker *w;
     struct request *r;
     /* The statement's parameters, as far as the call has them; live as long as the request. */
-    struct slice text[6];
+    struct slice text[7];
     int64_t number[4];
     /* Writes the answer's body for the result and returns the HTTP status, or goes on with
      * admin_call_next() and returns 0. */
