@@ -5,16 +5,16 @@
 #include "wire/input.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
-#include "worker/call/admin.h"
 #include "worker/access/audit.h"
+#include "worker/call/admin.h"
+#include "worker/call/report.h"
 #include "worker/core/listing.h"
 #include "worker/core/payload.h"
-#include "worker/call/report.h"
 
 enum { DLQ_DEFAULT_LIMIT = 100 };
 
 const char *const dlq_filters[] = {"queue", "consumerGroup", "partition", "from",
-                                   "to",    "reason",        NULL};
+                                   "to",    "reason",        "cause",     NULL};
 
 /* False: refused and answered. */
 static bool dlq_read_filters(struct admin_call *call, struct slice query)
@@ -34,24 +34,26 @@ void dlq_bind_filters(const struct admin_call *call, struct pg_params *params)
 void dlq_audit_filters(struct admin_call *call, const char *action)
 {
     const struct slice *text = call->text;
-    call->audit = AUDIT_BEGIN(
-        call, action, {"queue", text[DLQ_FILTER_QUEUE]}, {"group", text[DLQ_FILTER_GROUP]},
-        {"partition", text[DLQ_FILTER_PARTITION]}, {"from", text[DLQ_FILTER_FROM]},
-        {"to", text[DLQ_FILTER_TO]}, {"reason", text[DLQ_FILTER_REASON]});
+    call->audit =
+        AUDIT_BEGIN(call, action, {"queue", text[DLQ_FILTER_QUEUE]},
+                    {"group", text[DLQ_FILTER_GROUP]}, {"partition", text[DLQ_FILTER_PARTITION]},
+                    {"from", text[DLQ_FILTER_FROM]}, {"to", text[DLQ_FILTER_TO]},
+                    {"reason", text[DLQ_FILTER_REASON]}, {"cause", text[DLQ_FILTER_CAUSE]});
 }
 
 PG_STATEMENT(list_statement, "dlq_list",
              "select id, transaction_id, partition_id, queue, partition, consumer_group, error,"
              " retry_count, payload, failed_at"
-             " from queen.dlq_list_v2(" DLQ_FILTER_SQL ", $7, $8)",
+             " from queen.dlq_list_v2(" DLQ_FILTER_SQL ", $8, $9, " DLQ_CAUSE_SQL ")",
              DLQ_FILTER_TYPES, PG_INT4, PG_INT4);
 
-PG_STATEMENT(count_statement, "dlq_count", "select queen.dlq_count_v1(" DLQ_FILTER_SQL ")",
-             DLQ_FILTER_TYPES);
+PG_STATEMENT(count_statement, "dlq_count",
+             "select queen.dlq_count_v1(" DLQ_FILTER_SQL ", " DLQ_CAUSE_SQL ")", DLQ_FILTER_TYPES);
 
 PG_STATEMENT(reasons_statement, "dlq_reasons",
-             "select queen.dlq_reasons_v1(" DLQ_FILTER_SQL ", $7, $8)", DLQ_FILTER_TYPES, PG_INT4,
-             PG_INT4);
+             "select queen.dlq_reasons_v1(" DLQ_FILTER_SQL ", $8, $9, " DLQ_CAUSE_SQL
+             ", p_by_cause => $10 <> 0)",
+             DLQ_FILTER_TYPES, PG_INT4, PG_INT4, PG_INT4);
 
 enum { DLQ_TOTAL = 2 }; /* in call.number: the matching dead letters; 0 unless count=true */
 
@@ -162,6 +164,13 @@ void dlq_handle_list(const struct route_call *c)
 void dlq_handle_reasons(const struct route_call *c)
 {
     struct report *report = report_new(c->w, c->r, &reasons_statement);
+    struct slice path, query, group_by;
+    uri_split(request_head(c->r)->target, &path, &query);
+    if (!listing_read_text(c->r, query, "groupBy", &group_by))
+        return;
+    report->call.number[2] = slice_is(group_by, "cause");
+    if (group_by.n > 0 && !slice_is(group_by, "cause") && !slice_is(group_by, "reason"))
+        input_warn("groupBy was ignored: it must be reason or cause");
     if (report_query(report, dlq_filters, DLQ_FILTERS, 0) &&
         report_page(report, DLQ_DEFAULT_LIMIT, LISTING_MAX_LIMIT, 0))
         report_start(report);
@@ -170,7 +179,8 @@ void dlq_handle_reasons(const struct route_call *c)
 /* Rows deleted in one transaction: a purge of any size keeps its locks short. */
 enum { PURGE_STEP = 10000 };
 
-PG_STATEMENT(purge_statement, "dlq_purge", "select queen.dlq_purge_v2(" DLQ_FILTER_SQL ", $7)",
+PG_STATEMENT(purge_statement, "dlq_purge",
+             "select queen.dlq_purge_v2(" DLQ_FILTER_SQL ", $8, " DLQ_CAUSE_SQL ")",
              DLQ_FILTER_TYPES, PG_INT4);
 
 static void purge_build(struct pg_job *job, struct pg_params *params)

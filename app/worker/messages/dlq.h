@@ -18,13 +18,16 @@ enum {
     DLQ_FILTER_FROM,
     DLQ_FILTER_TO,
     DLQ_FILTER_REASON,
+    DLQ_FILTER_CAUSE,
     DLQ_FILTERS
 };
 
-/* The filters as the first parameters of a statement. */
+/* The filters as the first parameters of a statement. DLQ_CAUSE_SQL follows the call's other
+ * arguments. */
 #define DLQ_FILTER_SQL                                                                             \
     "$1, $2, $3, queen.time_parameter_v1('from', $4), queen.time_parameter_v1('to', $5), $6"
-#define DLQ_FILTER_TYPES PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT
+#define DLQ_CAUSE_SQL    "p_cause => $7"
+#define DLQ_FILTER_TYPES PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT
 void dlq_bind_filters(const struct admin_call *call, struct pg_params *params);
 
 /* Begins the audit record of a call that has read its filters. */

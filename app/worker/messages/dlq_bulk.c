@@ -15,7 +15,7 @@ enum { BULK_DEFAULT_LIMIT = 500, BULK_MAX_LIMIT = 1000 };
 
 PG_STATEMENT(plan_statement, "dlq_replay_plan",
              "select " DLQ_LETTER_SQL ", partition_id, replayable, unreadable, upto, groups"
-             " from queen.dlq_replay_plan_v2(" DLQ_FILTER_SQL ", $7)",
+             " from queen.dlq_replay_plan_v2(" DLQ_FILTER_SQL ", $8, " DLQ_CAUSE_SQL ")",
              DLQ_FILTER_TYPES, PG_INT4);
 
 enum { PLAN_PARTITION = LETTER_COLUMNS, PLAN_REPLAYABLE, PLAN_UNREADABLE, PLAN_UPTO, PLAN_GROUPS };

@@ -1,6 +1,6 @@
 -- dlq_list_v2: dead letters, newest first.
 --
--- Parameters: p_queue .. p_reason  as for dlq_matching_v1
+-- Parameters: p_queue .. p_reason, p_cause  as for dlq_matching_v1
 --             p_limit, p_offset
 -- Returns:    one row per dead letter
 -- Raises:     54000, see listing_fits_v1
@@ -9,7 +9,7 @@
 -- Locks:      none
 create or replace function queen.dlq_list_v2(p_queue text, p_group text, p_partition text,
                                              p_from timestamptz, p_to timestamptz, p_reason text,
-                                             p_limit int, p_offset int)
+                                             p_limit int, p_offset int, p_cause text default '')
 returns table (id uuid, transaction_id bytea, partition_id uuid, queue text, partition text,
                consumer_group text, error text, retry_count int, payload bytea, message_id uuid,
                created_at timestamptz, failed_at timestamptz)
@@ -29,7 +29,7 @@ begin
         select d.id, d.transaction_id, d.partition_id, queen.name_plain_v1(n.queue), n.partition, d.consumer_group,
                d.error, d.retry_count, d.payload, d.message_id, d.created_at, d.failed_at
         from (select m.sort_id as id
-              from queen.dlq_matching_v1(p_queue, p_group, p_partition, p_from, p_to, p_reason, c_offset + c_limit) as m
+              from queen.dlq_matching_v1(p_queue, p_group, p_partition, p_from, p_to, p_reason, c_offset + c_limit, p_cause) as m
               order by m.failed_at desc, m.sort_id limit c_limit offset c_offset) as chosen
         cross join lateral (select * from queen.log_dlq e where e.id = chosen.id limit 1) as d
         cross join lateral queen.partition_names_v1(d.partition_id) as n

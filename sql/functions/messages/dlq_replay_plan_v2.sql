@@ -1,6 +1,6 @@
 -- dlq_replay_plan_v2: the next step of a bulk replay, and how much there is to replay in all.
 --
--- Parameters: p_queue .. p_reason  as for dlq_matching_v1, except that p_to is never later than now
+-- Parameters: p_queue .. p_reason, p_cause  as for dlq_matching_v1, except that p_to is never later than now
 --             p_limit              dead letters to take; 0 for a dry run. Other matches of their originals are added.
 -- Returns:    no row if the queue does not exist. Otherwise first a row with the columns up to `groups`:
 --                 replayable, unreadable  matching dead letters with and without a payload
@@ -13,7 +13,7 @@
 -- Tables:     log_dlq, queues, consumer_groups_metadata (read); those of dlq_count_v1 and dlq_pending_copy_v1
 -- Locks:      none
 create or replace function queen.dlq_replay_plan_v2(p_queue text, p_group text, p_partition text, p_from timestamptz,
-                                                    p_to timestamptz, p_reason text, p_limit int)
+                                                    p_to timestamptz, p_reason text, p_limit int, p_cause text default '')
 returns table (replayable bigint, unreadable bigint, upto timestamptz, groups text,
                partition_id uuid, id uuid, message_id uuid, transaction_id bytea, payload bytea)
 language plpgsql
@@ -39,7 +39,7 @@ begin
     with matching as not materialized (
         select d.* from queen.log_dlq d
         where d.queue_id = any (array[v_queue]) and (coalesce(p_partition, '') = '' or d.partition_id = v_partition)
-          and queen.dlq_selects_v1(row(d.*), p_group, p_from, v_upto, p_reason)
+          and queen.dlq_selects_v1(row(d.*), p_group, p_from, v_upto, p_reason, p_cause)
     ), originals as (
         select distinct on (d.partition_id, origin) d.*, queen.dlq_origin_v1(d.partition_id, d."offset") as origin
         from (select m.id, m.partition_id, m."offset", length(m.payload) as bytes
@@ -57,11 +57,11 @@ begin
         from placed o
         cross join unnest(queen.dlq_of_origin_v1(o.partition_id, o.origin)) as letter (id)
         cross join lateral (select * from queen.log_dlq e where e.id = letter.id limit 1) as d
-        where o.bytes_before < c_step_bytes and queen.dlq_selects_v1(row(d.*), p_group, p_from, v_upto, p_reason)
+        where o.bytes_before < c_step_bytes and queen.dlq_selects_v1(row(d.*), p_group, p_from, v_upto, p_reason, p_cause)
     )
     select t.replayable, t.unreadable, v_upto, t.groups, t.partition_id, t.id, t.message_id, t.transaction_id, t.payload
     from (select 0 as place,
-                 queen.dlq_count_v1(p_queue, p_group, p_partition, p_from, v_upto, p_reason) - count(*) as replayable,
+                 queen.dlq_count_v1(p_queue, p_group, p_partition, p_from, v_upto, p_reason, p_cause) - count(*) as replayable,
                  count(*) as unreadable,
                  coalesce(queen.dlq_receivers_v1(p_queue), '[]') as groups,
                  null::uuid as partition_id, null::uuid as id, null::uuid as message_id,

@@ -37,6 +37,26 @@ describe('dead letters in bulk', { concurrency: 4 }, () => {
         assert.equal((await replay({ queue, reason: reasons[1].reason })).replayed, 1);
     });
 
+    it('groups by cause on request, and lists, replays and purges exactly one cause', async () => {
+        const queue = unique(), long = ' was declined'.repeat(12);
+        const errors = { a: `card 7${long}`, b: 'no answer in 30 s', c: `card 47110815${long}`, d: 'no answer in 2.5 s', e: 'no answer in 30 s', f: 'no answer' };
+        await deadLetters(c.queen, queue, Object.keys(errors), { reason: (id) => errors[id] });
+        const report = (more) => c.queen.get(`/api/v1/dlq/reasons?queue=${queue}${more}`);
+        assert.equal((await report('')).json.total, 5);
+        assert.match((await report('&groupBy=case')).headers['queen-warning'], /reason or cause/);
+        const { reasons } = (await report('&groupBy=cause')).json, [silent, declined] = reasons.map(({ cause }) => cause);
+        assert.deepEqual(reasons.map((row) => [row.count, row.variants]), [[3, 2], [2, 2], [1, 1]]);
+        assert.equal(silent, 'no answer in <*> s');
+        for (const { cause, count: letters } of reasons) {
+            for (const more of [{}, { consumerGroup: 'g' }, { partition: 'Default' }]) assert.equal(await count({ queue, cause, ...more }), letters);
+        }
+        assert.equal((await c.queen.dlq({ queue, cause: declined })).json.messages.length, 2);
+        assert.deepEqual([(await replay({ queue, cause: silent, limit: 2 })).remaining, (await replay({ queue, cause: silent })).replayed], [1, 1]);
+        assert.deepEqual((await pop(queue)).messages.map((m) => m.data.t), ['b', 'd', 'e']);
+        assert.equal((await c.queen.request('DELETE', `/api/v1/dlq?queue=${queue}&cause=${encodeURIComponent(declined)}`)).json.deleted, 2);
+        assert.deepEqual((await report('')).json.reasons.map(({ reason }) => reason), ['no answer']);
+    });
+
     it('replays in steps into the original partitions, after a dry run that changes nothing', async () => {
         const queue = unique();
         await deadLetters(c.queen, queue, ['a', 'b', 'c'], { partition: 'p' });
