@@ -430,10 +430,16 @@ paths:
                         segments: {$ref: '#/components/schemas/SegmentCounts'}
                         messages: {$ref: '#/components/schemas/Backlog'}
                         oldestSeconds: {type: [number, 'null']}
+                        pushed: {type: integer, description: A running total. This field and the next four need count=true.}
+                        consumed: {type: integer, description: A running total over all groups.}
+                        waitingPolls: {type: integer, description: Long polls on all hosts. Each worker counts them every five seconds.}
+                        leases: {type: integer, description: 'Running leases, one for each partition and group.'}
+                        oldestLeaseSeconds: {type: integer}
                         paused: {type: boolean, description: This field and the next two are present only while they are in effect.}
                         maxConcurrency: {type: integer}
                         rateLimit: {$ref: '#/components/schemas/RateLimit'}
                   total: {type: integer}
+                  timestamp: {type: string, format: date-time}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/resources/queues/{queue}:
     get:
@@ -887,6 +893,7 @@ paths:
                   pending: {type: integer}
                   processing: {type: integer}
                   deadLetters: {type: integer}
+                  waitingPolls: {type: integer}
                   minutes:
                     type: array
                     items:
@@ -897,6 +904,105 @@ paths:
                         consumedPerSecond: {type: number}
                         pending: {type: [integer, 'null'], description: Null for a minute without a measurement.}
                         processing: {type: [integer, 'null']}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/resources/attention:
+    get:
+      operationId: listFindings
+      summary: List what needs attention, most urgent first
+      tags: [Queues]
+      x-access: read
+      parameters:
+        - $ref: '#/components/parameters/limit'
+        - $ref: '#/components/parameters/offset'
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [findings, total]
+                properties:
+                  findings:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        state:
+                          type: string
+                          enum: [pop_maintenance, push_maintenance, crash_loop, full, timers_overdue, schedules_overdue, slow_consumer, lagging, paused, group_paused, dead_letters]
+                          description: >-
+                            A group has at most one finding in a queue. It is lagging five minutes after the queue's own delay has passed.
+                            A pause is listed while messages are pending, and dead letters while the newest is under an hour old.
+                        queue: {type: [string, 'null']}
+                        consumerGroup: {type: [string, 'null']}
+                        count: {type: [integer, 'null'], description: 'The messages, timers, schedules or dead letters concerned. Only the 10,000 timers and schedules of all tenants that are due first are counted.'}
+                        oldestSeconds: {type: [integer, 'null']}
+                  total: {type: integer}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/resources/timers:
+    get:
+      operationId: listAllTimers
+      summary: List the timers of all queues, by queue and key
+      tags: [Queues]
+      x-access: read
+      parameters:
+        - $ref: '#/components/parameters/queue'
+        - {name: timerKey, in: query, description: A whole key., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
+        - {name: afterQueue, in: query, description: The queue of the previous page's last timer., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
+        - {name: afterKey, in: query, description: That timer's key., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
+        - $ref: '#/components/parameters/limit'
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [timers, more]
+                properties:
+                  timers:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        queue: {type: string}
+                        timerKey: {type: string}
+                        partition: {type: string}
+                        deliverAt: {type: string, format: date-time}
+                        lastError: {type: [string, 'null']}
+                  more: {type: boolean}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/resources/queues/{queue}/leases:
+    get:
+      operationId: listLeases
+      summary: List a queue's running leases, oldest first
+      tags: [Queues]
+      x-access: read
+      parameters:
+        - $ref: '#/components/parameters/queueInPath'
+        - $ref: '#/components/parameters/limit'
+        - $ref: '#/components/parameters/offset'
+      responses:
+        '200':
+          description: One entry for each partition and group.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [leases, total]
+                properties:
+                  leases:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        partition: {type: string}
+                        consumerGroup: {type: string}
+                        messages: {type: integer}
+                        ageSeconds: {type: integer, description: Since the pop. A renewal does not reset it.}
+                        expiresAt: {type: string, format: date-time}
+                  total: {type: integer}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/consumer-groups:
     get:
@@ -1541,6 +1647,7 @@ paths:
         - $ref: '#/components/parameters/from'
         - $ref: '#/components/parameters/to'
         - $ref: '#/components/parameters/reason'
+        - $ref: '#/components/parameters/cause'
         - $ref: '#/components/parameters/count'
         - $ref: '#/components/parameters/limit'
         - $ref: '#/components/parameters/offset'
@@ -1589,6 +1696,7 @@ paths:
         - $ref: '#/components/parameters/from'
         - $ref: '#/components/parameters/to'
         - $ref: '#/components/parameters/reason'
+        - $ref: '#/components/parameters/cause'
       responses:
         '200':
           description: OK
@@ -1610,12 +1718,14 @@ paths:
       tags: [Messages and dead letters]
       x-access: read
       parameters:
+        - {name: groupBy, in: query, description: 'reason, or cause to ignore ids and numbers.', schema: {type: string, default: reason}}
         - $ref: '#/components/parameters/queue'
         - $ref: '#/components/parameters/consumerGroup'
         - $ref: '#/components/parameters/partition'
         - $ref: '#/components/parameters/from'
         - $ref: '#/components/parameters/to'
         - $ref: '#/components/parameters/reason'
+        - $ref: '#/components/parameters/cause'
         - $ref: '#/components/parameters/limit'
         - $ref: '#/components/parameters/offset'
       responses:
@@ -1635,7 +1745,9 @@ paths:
                       type: object
                       properties:
                         queue: {type: string}
-                        reason: {type: string}
+                        reason: {type: string, description: 'With groupBy=cause, an example.'}
+                        cause: {type: string, description: 'With groupBy=cause: the first line of the error, with <*> for each word that holds a digit and each e-mail address, cut to 120 characters.'}
+                        variants: {type: integer, description: 'With groupBy=cause: the number of different first lines.'}
                         count: {type: integer}
                         firstFailedAt: {type: string, format: date-time}
                         lastFailedAt: {type: string, format: date-time}
@@ -1659,6 +1771,7 @@ paths:
                 consumerGroup: {$ref: '#/components/schemas/NameOrEmpty'}
                 partition: {$ref: '#/components/schemas/NameOrEmpty'}
                 reason: {$ref: '#/components/schemas/NameOrEmpty'}
+                cause: {$ref: '#/components/schemas/NameOrEmpty'}
                 from: {$ref: '#/components/schemas/Time'}
                 to: {$ref: '#/components/schemas/Time', description: Repeat the call with the returned value until remaining is 0.}
                 limit: {type: integer, format: int64, default: 500}
@@ -3985,6 +4098,7 @@ components:
     to: {name: to, in: query, description: End of the time range., schema: {type: string}}
     partitionIdInPath: {name: partitionId, in: path, required: true, schema: {type: string}}
     transactionIdInPath: {name: transactionId, in: path, required: true, schema: {type: string}}
+    cause: {name: cause, in: query, description: 'A cause as /api/v1/dlq/reasons?groupBy=cause lists it.', schema: {$ref: '#/components/schemas/NameOrEmpty'}}
     reason: {name: reason, in: query, description: A reason as /api/v1/dlq/reasons lists it., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
     queueRequired: {name: queue, in: query, required: true, description: A queue name., schema: {$ref: '#/components/schemas/Name'}}
     idInPath: {name: id, in: path, required: true, schema: {type: string}}

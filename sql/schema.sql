@@ -702,8 +702,9 @@ create table queen.metrics_last (
 create table queen.parked_minute (
     minute timestamptz not null,
     host text not null,
-    worker int not null,   -- its process id
-    polls jsonb not null,  -- by queue id, the most that waited at once
+    worker int not null,                        -- its process id
+    polls jsonb not null,                       -- by queue id, the most that waited at once
+    latest jsonb not null default '{}'::jsonb,  -- by queue id, the last count
     primary key (minute, host, worker)
 );
 

@@ -31,6 +31,7 @@
 #include "worker/pop/pop_request.h"
 #include "worker/push/push.h"
 #include "worker/schedules/schedules.h"
+#include "worker/status/dashboard.h"
 #include "worker/status/health.h"
 #include "worker/status/host.h"
 #include "worker/status/prometheus.h"
@@ -83,6 +84,11 @@ static const struct route routes[] = {
     {"GET", "api/v1/resources/overview", ACCESS_READ, WORK_REPORT, resources_handle_overview,
      BY_QUEUE},
     {"GET", "api/v1/resources/activity", ACCESS_READ, WORK_REPORT, resources_handle_activity,
+     BY_QUEUE},
+    {"GET", "api/v1/resources/attention", ACCESS_READ, WORK_REPORT, dashboard_handle_attention,
+     BY_QUEUE},
+    {"GET", "api/v1/resources/timers", ACCESS_READ, WORK_REPORT, dashboard_handle_timers, BY_QUEUE},
+    {"GET", "api/v1/resources/queues/:/leases", ACCESS_READ, WORK_REPORT, dashboard_handle_leases,
      BY_QUEUE},
     {"GET", "api/v1/resources/namespaces", ACCESS_READ, WORK_REPORT, resources_handle_namespaces,
      BY_QUEUE},

@@ -66,6 +66,8 @@ insert into routes values
     ('overview', $$select queen.overview_v1()$$),
     ('lag of a tenant', $$select queen.scope_lag_v1()$$),
     ('activity', $$select queen.overview_activity_v1(5)$$),
+    ('attention', $$select queen.attention_v1(50, 0)$$),
+    ('leases', $$select queen.leases_list_v1('n.q', 50, 0)$$),
     ('status', $$select queen.status_v1('', '', '', '', '')$$),
     ('status of queues', $$select queen.status_queues_v1('', '', '', 50, 0)$$),
     ('status of the queue', $$select queen.status_queue_v1('n.q', 50, 0)$$),

@@ -1,4 +1,5 @@
-/* Sends the number of long polls on each queue to PostgreSQL, while there are any. */
+/* Sends the number of long polls on each queue to PostgreSQL, while there are any, and once more
+ * when the last has left. */
 #include "worker/status/parked.h"
 
 #include "pg/periodic.h"
@@ -14,6 +15,8 @@ struct parked {
     struct pg_periodic periodic;
     struct worker *w;
     char host[HOST_NAME_MAX + 1];
+    bool sent_any;   /* the last count had polls */
+    bool stored_any; /* PostgreSQL may hold such a count */
 };
 
 PG_STATEMENT(add_statement, "parked_add", "select queen.parked_add_v1($1, $2, $3, $4)", PG_TEXT,
@@ -39,7 +42,8 @@ static void parked_array(const struct table *sets, enum pg_oid element, struct p
 
 static void parked_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct parked *p = TABLE_OWNER(job, struct parked, periodic.job);
+    struct parked *p = TABLE_OWNER(job, struct parked, periodic.job);
+    p->sent_any = p->w->pop->waiting > 0;
     pg_param_text(params, slice_of(p->host));
     pg_param_int4(params, getpid());
     parked_array(&p->w->pop->sets, PG_TEXT, params);
@@ -48,13 +52,14 @@ static void parked_build(struct pg_job *job, struct pg_params *params)
 
 static uint64_t parked_skip(struct pg_job *job)
 {
-    return TABLE_OWNER(job, struct parked, periodic.job)->w->pop->waiting == 0 ? IDLE_MS : 0;
+    const struct parked *p = TABLE_OWNER(job, struct parked, periodic.job);
+    return p->w->pop->waiting == 0 && !p->stored_any ? IDLE_MS : 0;
 }
 
 static uint64_t parked_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    (void)job;
-    (void)outcome;
+    struct parked *p = TABLE_OWNER(job, struct parked, periodic.job);
+    p->stored_any = p->sent_any || outcome->status != PG_DONE;
     return INTERVAL_MS;
 }
 

@@ -5,7 +5,7 @@
 -- Returns:    the answer of GET /api/v1/resources/activity, as text
 -- Algorithm:  pushed and consumed come from offsets, so they cover every host and retention does not lower
 --             them. The list ends two minutes ago, because the keeper may not have measured later ones.
--- Tables:     queues, queue_metrics_minute, those of queue_load_v1 and backlog_history_v1 (read)
+-- Tables:     queues, queue_metrics_minute, those of queue_load_v1, parked_now_v1 and backlog_history_v1 (read)
 -- Locks:      none
 create or replace function queen.overview_activity_v1(p_minutes int, p_queue text default '')
 returns text
@@ -40,7 +40,9 @@ begin
             'queues', cardinality(c_queues), 'partitions', coalesce(sum(l.partitions), 0),
             'pushed', coalesce(sum(l.pushed), 0), 'consumed', coalesce(sum(l.consumed), 0),
             'pending', coalesce(sum(l.pending), 0), 'processing', coalesce(sum(l.processing), 0),
-            'deadLetters', coalesce(sum(l.dead), 0), 'minutes', v_minutes)::text
+            'deadLetters', coalesce(sum(l.dead), 0),
+            'waitingPolls', (select coalesce(sum(w.polls), 0) from queen.parked_now_v1() as w join unnest(c_queues) as u (id) on u.id = w.queue_id),
+            'minutes', v_minutes)::text
         from queen.queue_load_v1(c_queues) as l);
 end
 $$;

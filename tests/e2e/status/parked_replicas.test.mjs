@@ -23,8 +23,12 @@ describe('parked polls by replica', () => {
             return replicas.map(({ workerId }) => Math.max(...series.filter((p) => p.workerId === workerId).map((p) => p.parkedCount))).sort().join();
         };
         await until(async () => await peaks(queue) === '1,3' && await peaks(other) === '1', 'the workers report their polls');
+        const waiting = async () => (await c.queen.get(`/api/v1/resources/activity${query({ queue })}`)).json.waitingPolls;
+        assert.equal(await waiting(), 4);
         for (const name of [queue, other]) await c.queen.push(name, ['m']);
         await Promise.all(polls);
+        await until(async () => await c.instance.psql(`select count(distinct worker) from queen.parked_minute where latest = '{}'`) === '2', 'the workers report the end');
+        assert.equal(await waiting(), 0);
         assert.equal(await peaks(queue), '1,3');
 
         const { series: [point], bucketMinutes } = await report({ queue });

@@ -1,0 +1,79 @@
+-- attention_v1: what is wrong in the caller's queues, most urgent first.
+--
+-- Parameters: p_limit, p_offset
+-- Returns:    the answer of GET /api/v1/resources/attention, as text
+-- Algorithm:  a group gets one finding, the most urgent of its cursors. A message is late five minutes after the
+--             queue's own delays have passed. Of timers and schedules, only those that are due first are read;
+--             one that failed is due again within a minute.
+-- Tables:     queues, log_dlq, log_timers, schedules, those of why_cursors_v2, queue_load_v1 and maintenance_get_v1 (read)
+-- Locks:      none
+create or replace function queen.attention_v1(p_limit int, p_offset int)
+returns text
+language plpgsql stable
+set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
+as $$
+declare
+    c_now constant timestamptz := clock_timestamp();
+    c_due constant int := 10000;
+    c_urgency constant text[] := '{pop_maintenance, push_maintenance, crash_loop, full, timers_overdue, schedules_overdue,
+                                   slow_consumer, lagging, paused, group_paused, dead_letters}';
+begin
+    return (
+        with mine as materialized (
+            select q.* from queen.queues q where queen.scope_has_v1(q.name)
+        ), cursors as (
+            select q.name, c.consumer_group, c.pending, c.oldest,
+                   case when c.consumer_group = any (q.paused_groups) then 'group_paused'
+                        when x.crashing then 'crash_loop'
+                        when x.slow then 'slow_consumer'
+                        when c.oldest < c_now - make_interval(mins => 5, secs => greatest(q.delayed_processing, q.window_buffer, 0))
+                            then 'lagging' end as state
+            from mine q
+            cross join lateral (select * from queen.why_cursors_v2(q.id, c_now)
+                                where q.paused is not true and exists (select from queen.log_listed_v1(q.id, 0)) offset 0) as c
+            cross join lateral queen.why_crash_loop_v1(c.batch_end, c.expiries, c.expiries_since_late_ack, c.isolating) as x
+            where c.pending > 0
+        ), findings (state, queue, consumer_group, count, since) as materialized (
+            select v.state, null, null, null::numeric, null::timestamptz
+            from queen.maintenance_get_v1() as m, lateral (values ('pop_maintenance', m.pop), ('push_maintenance', m.push)) as v (state, is_on)
+            where v.is_on
+            union all
+            (select distinct on (c.name, c.consumer_group) c.state, c.name, c.consumer_group, sum(c.pending), min(c.oldest)
+             from cursors c
+             where c.state is not null
+             group by c.name, c.consumer_group, c.state
+             order by c.name, c.consumer_group, array_position(c_urgency, c.state))
+            union all
+            select v.state, q.name, null, l.pending, null
+            from queen.queue_load_v1(array(select m.id from mine m where m.paused or queen.queue_is_limited_v1(m.max_size, m.enforce))) as l
+            join mine q on q.id = l.queue_id
+            cross join lateral (values ('paused', q.paused and l.pending > 0),
+                                       ('full', queen.queue_is_limited_v1(q.max_size, q.enforce) and l.pending >= q.max_size)) as v (state, applies)
+            where v.applies
+            union all
+            select 'dead_letters', q.name, null, (select d.letters from queen.queue_dead_v1(q.id) as d), null
+            from mine q
+            cross join lateral (select d.failed_at from queen.log_dlq d where d.queue_id = any (array[q.id])
+                                order by d.queue_id, d.failed_at desc limit 1) as newest
+            where newest.failed_at > c_now - interval '1 hour'
+            union all
+            select t.state, t.queue collate "default", null, count(*), min(t.due_at)
+            from ((select 'timers_overdue' as state, x.queue, greatest(x.deliver_at, x.updated_at) as due_at from queen.log_timers x
+                   where x.visible_at <= c_now + interval '1 minute' order by x.visible_at limit c_due)
+                  union all
+                  (select 'schedules_overdue', x.queue, x.next_at from queen.schedules x
+                   where x.visible_at <= c_now + interval '1 minute' order by x.visible_at limit c_due)) as t
+            where queen.schedule_is_overdue_v1(t.due_at) and queen.scope_has_v1(t.queue)
+            group by t.state, t.queue
+        )
+        select json_build_object(
+            'findings', coalesce(json_agg(json_build_object(
+                'state', p.state, 'queue', queen.name_plain_v1(p.queue), 'consumerGroup', p.consumer_group, 'count', p.count,
+                'oldestSeconds', case when p.since is not null then queen.seconds_since_v1(p.since) end) order by p.place), '[]'),
+            'total', (select count(*) from findings))::text
+        from (select f.*, row_number() over (order by array_position(c_urgency, f.state), f.count desc, f.queue, f.consumer_group) as place
+              from findings f order by place limit p_limit offset p_offset) as p);
+end
+$$;

@@ -1,0 +1,29 @@
+-- leases_list_v1: the running leases of a queue, oldest first. It shows no lease id, with which a reader could ack.
+--
+-- Returns:    the answer of GET /api/v1/resources/queues/:queue/leases, as text; NULL if the queue does not exist
+-- Tables:     queues, those of queue_leases_v1 (read)
+-- Locks:      none
+create or replace function queen.leases_list_v1(p_queue text, p_limit int, p_offset int)
+returns text
+language plpgsql stable
+set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
+as $$
+declare
+    c_queue constant uuid := (select q.id from queen.queues q where q.name = p_queue);
+begin
+    if c_queue is null then
+        return null;
+    end if;
+    return (
+        with leases as materialized (select * from queen.queue_leases_v1(c_queue))
+        select json_build_object(
+            'leases', coalesce(json_agg(json_build_object(
+                'partition', p.partition, 'consumerGroup', p.consumer_group, 'messages', p.messages,
+                'ageSeconds', queen.seconds_since_v1(p.acquired_at), 'expiresAt', queen.time_text_v1(p.expires_at)::json)
+                order by p.acquired_at, p.partition, p.consumer_group), '[]'),
+            'total', (select count(*) from leases))::text
+        from (select * from leases l order by l.acquired_at, l.partition, l.consumer_group limit p_limit offset p_offset) as p);
+end
+$$;
