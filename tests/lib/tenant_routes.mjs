@@ -102,6 +102,10 @@ export const byQueue = {
     'GET api/v1/whoami': () => [[`${V1}/whoami`, (r) => r.confined || r.tenant !== null]],
     'GET api/v1/resources/activity': (w) => ['', `&queue=${w.queue}`]
         .map((query) => [`${V1}/resources/activity?minutes=5${query}`, (r) => r.queues === 1 && r.pushed === 3 && r.pending === 2]),
+    'GET api/v1/resources/attention': (w) => [[`${V1}/resources/attention`, (r) => r.total === 1 && r.findings[0].queue === w.queue]],
+    'GET api/v1/resources/timers': (w) => ['', `?queue=${w.queue}`, `?afterQueue=${w.queue}&afterKey=a`]
+        .map((query) => [`${V1}/resources/timers${query}`, (r) => r.timers.length === 1 && r.timers[0].queue === w.queue]),
+    'GET api/v1/resources/queues/:/leases': (w) => [[`${V1}/resources/queues/${w.queue}/leases`, w.mark]],
     'GET api/v1/resources/queue-options': () => [[`${V1}/resources/queue-options`, '"leaseTime"']],
     'GET api/v1/resources/overview': () => [[`${V1}/resources/overview`, (r) => r.queues === 1 && r.messages.total === 3 && r.lag.offset.max === 2]],
     'GET api/v1/resources/namespaces': () => [[`${V1}/resources/namespaces`, (r) => r.namespaces.length === 1 && r.namespaces[0].queues === 1]],
