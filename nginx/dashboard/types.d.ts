@@ -7,21 +7,29 @@ declare namespace Api {
     interface Load { total: number; pending: number; processing: number; deadLetter: number }
     interface Activity {
         timestamp: string; queues: number; partitions: number; pushed: number; consumed: number;
-        pending: number; processing: number; deadLetters: number;
+        pending: number; processing: number; deadLetters: number; waitingPolls: number;
         minutes: { minute: string; pushedPerSecond: number; consumedPerSecond: number; pending: number | null; processing: number | null }[];
     }
+    interface Health { database: string; schema: string; connections?: string; workers: string; flusher: string; keeper: string; storage: string }
+    interface Finding { state: string; queue: string | null; consumerGroup: string | null; count: number | null; oldestSeconds: number | null }
+    interface Lease { partition: string; consumerGroup: string; messages: number; ageSeconds: number; expiresAt: string }
+    interface Leases { leases: Lease[]; total: number }
     interface Rate { messages: number; perSeconds: number }
     interface Limits { paused?: boolean; maxConcurrency?: number | null; rateLimit?: Rate | null }
     interface Option {
         name: string; type: 'integer' | 'boolean' | 'string' | 'choice' | 'choices' | 'rate'; default: unknown; section: string; description: string;
         min?: number; max?: number; unit?: string; choices?: string[]; needsEnforce?: string; needsOption?: string;
     }
-    interface QueueRow extends Limits { name: string; partitions: number; retainedBytes: number; messages: Load; oldestSeconds: number | null }
+    interface QueueRow extends Limits {
+        id: string; name: string; partitions: number; retainedBytes: number; messages: Load; oldestSeconds: number | null;
+        pushed: number; consumed: number; waitingPolls: number; leases: number; oldestLeaseSeconds: number;
+    }
+    interface QueueList { queues: QueueRow[]; total: number; timestamp: string }
     interface Queue { totals: Load; retainedBytes: number; options: Limits & Record<string, unknown> }
     interface Partition { name: string; lastWriteAt: string | null; messages: Load; oldestSeconds: number | null }
     interface Group {
         name: string; queueName: string; partitionCursors: number; partitionsWithLag: number;
-        totalLag: number | null; maxTimeLag: number | null; subscriptionMode: string | null; paused?: boolean;
+        totalLag: number | null; maxTimeLag: number | null; subscriptionMode: string | null; paused?: boolean; queuePaused?: boolean;
     }
     interface Why {
         pending: number; deadLetters: number; maintenance: { push: boolean; pop: boolean };
@@ -70,11 +78,11 @@ declare namespace Api {
         id: string; transactionId: string | null; partitionId: string; queue: string; partition: string;
         consumerGroup: string; errorMessage: string | null; failedAt: string; data: unknown;
     }
-    interface Reason { queue: string; reason: string; count: number; firstFailedAt: string; lastFailedAt: string }
+    interface Reason { queue: string; reason: string; cause?: string; variants?: number; count: number; firstFailedAt: string; lastFailedAt: string }
     interface Replay { replayed: number; remaining: number; unreadable: number; to: string; groups: string[] }
     interface Effects { skipped: number; redelivered: number }
     interface SeekPlan extends Effects { partitions: number; leases: number }
-    interface Timer { queue: string; timerKey: string; partition: string; deliverAt: string; txn: string; lastError: string | null }
+    interface Timer { queue: string; timerKey: string; partition: string; deliverAt: string; lastError: string | null }
     interface Entry { key: string; value: unknown; version: number; expiresAt: string | null; updatedAt: string; expired: boolean }
     interface Host {
         maintenance: { push: boolean; pop: boolean }; counters: Record<string, number>;

@@ -1,5 +1,6 @@
 // What an on-call engineer does in the dashboard: remedies, search, options, pauses and schedules.
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { ageGroup } from '../lib/idle_group.mjs';
 import { startInstance } from '../lib/instance.mjs';
@@ -85,8 +86,11 @@ describe('dashboard on call', () => {
         await queen.push('loop', [...batch, 'later']);
         for (let crashes = 0; crashes < 2; crashes++) await expire(await takeSoon('loop', batch, three));
         await takeSoon('loop', batch, three);
-        await ui.visit('queue', { queue: 'loop' });
-        await ui.sees('crash loop');
+        await ui.visit('overview');
+        assert.match(await page.locator('.finding').first().innerText(), /^crash loop loop, group billing: .* block 4 messages/);
+        assert.match(await ui.row('loop').locator('[data-title^=Leases]').innerText(), /^1 \(\d+ (s|min)\)$/);
+        await ui.follow('Find the poison message');
+        await ui.sees('crash loop', page.locator('.cursor'));
         await ui.sees('Suspect batch: 3 messages from innocent');
         assert.ok(!await offers('Move to dead letters'));
         await ui.press('Show the batch');
@@ -96,7 +100,8 @@ describe('dashboard on call', () => {
 
         await ui.press('Set maxDeliveries');
         assert.deepEqual((await configureSent(() => ui.confirm('one message at a time', 'Save', 'Saved'))).options, { maxDeliveries: 2 });
-        await ui.press('End lease');
+        await ui.figure('Leases (oldest)').getByRole('link').click();
+        await ui.press('End lease', ui.row('billing'));
         assert.deepEqual(await effects(), ['0', '3']);
         await ui.confirm('processed twice', 'End lease', '3 messages will be delivered again');
         await takeSoon('loop', ['innocent'], three);
@@ -236,6 +241,19 @@ describe('dashboard on call', () => {
         assert.equal((await options(MARKUP)).leaseTime, 300);
     });
 
+    it('makes a saved maxSize work, also one that was stored without effect', async () => {
+        await queen.configure('capped', { maxSize: 1 });
+        await queen.push('capped', ['a']);
+        await ui.visit('queue', { queue: 'capped', tab: 'options' });
+        await ui.sees('not enforced', ui.figure('maxSize'));
+        await ui.press('Edit options');
+        await page.getByRole('spinbutton', { name: 'maxSize' }).fill('1');
+        await queen.configure('capped', { enforce: ['priority'] });
+        await ui.confirm('The stored value, 1, has no effect', 'Save', 'Saved');
+        assert.deepEqual((await options('capped')).enforce.sort(), ['maxSize', 'priority']);
+        assert.equal((await queen.post('/api/v1/push', { items: [{ queue: 'capped', payload: 1 }] })).status, 429);
+    });
+
     it('changes no number when the user scrolls the form', async () => {
         await ui.visit('queue', { queue: 'busy', tab: 'options' });
         await ui.press('Edit options');
@@ -272,6 +290,8 @@ describe('dashboard on call', () => {
         await queen.nothing('valve', BILLING);
         await ui.sees(/^paused$/, page.locator('article'));
         assert.ok(!await offers('Pause'));
+        await ui.follow('Groups');
+        await ui.sees('queue paused', ui.row('billing'));
         await ui.visit('queues');
         await ui.sees('paused', ui.row('valve'));
         await ui.follow('valve');
@@ -407,5 +427,15 @@ describe('dashboard on call', () => {
             await ui.follow('rare-1');
             await ui.sees('Cannot be decrypted', page.locator('pre'));
         });
+    });
+
+    it('warns of a dead keeper, and says what to do', async () => {
+        fs.writeFileSync(`${instance.runDir}/pid/keeper.stopping`, ''); // its supervisor starts no other
+        await instance.killAll('keeper');
+        await until(async () => (await queen.get('/health')).json.keeper === 'stopped', 'the keeper counts as stopped');
+        await ui.visit('overview');
+        assert.match(await page.locator('.finding').first().innerText(), /^keeper stopped/);
+        await ui.follow('What to do');
+        await ui.sees('The keeper does not run. Read its log and restart it');
     });
 });

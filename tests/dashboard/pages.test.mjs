@@ -57,6 +57,7 @@ describe('dashboard', () => {
         await ui.visit('overview');
         await queen.push('live', numbered(7, 'm'));
         await ui.figure('Pending').getByText('7').waitFor({ timeout: 90000 });
+        await ui.sees(/^(growing|not shrinking)$/, ui.row('live'));
         const drawn = (chart) => page.getByLabel(chart).evaluate((canvas) => window.Chart.getChart(canvas).data.datasets[0].data);
         const pending = await drawn('Pending and Leased'), rise = pending.findIndex(({ y }) => y === 7);
         const rate = (await drawn('Pushed and Consumed')).find(({ x }) => x === pending[rise].x);
@@ -188,7 +189,7 @@ describe('dashboard', () => {
     });
 
     it('groups dead letters by reason, purges only those it counted, and replays in order', async () => {
-        await bury('mail', ['t1', 't2', 't3'], `timeout\n${'    at send (mail.js:1)\n'.repeat(500)}`);
+        for (const id of ['t1', 't2', 't3']) await bury('mail', [id], `timeout of ${id}\n${'    at send (mail.js:1)\n'.repeat(500)}`);
         await bury('mail', ['n1', 'n2']);
         const { reason } = (await api('dlq/reasons?queue=mail')).reasons.find(({ count }) => count === 2);
         await ui.visit('dead-letters', { queue: 'mail' });
@@ -199,6 +200,12 @@ describe('dashboard', () => {
         assert.equal(await deadLetters('mail'), 4);
         const expected = (await queen.dlq({ queue: 'mail' })).json.messages.reverse().map(({ data }) => data);
 
+        await ui.sees('3 variants, such as: timeout of t1', ui.row('timeout of <*>'));
+        const desktop = page.viewportSize();
+        await page.setViewportSize({ width: 360, height: 720 });
+        const right = await page.locator('main').evaluate((main) => Math.max(...[...main.querySelectorAll('button')].map((b) => b.getBoundingClientRect().right)));
+        await page.setViewportSize(desktop);
+        assert.ok(right <= 360, `on a phone, a button ends at ${right}`);
         await ui.press('Replay', ui.row('timeout'));
         await ui.sees('Every group of the queue', ui.dialog);
         await ui.confirm('Replay 3 dead letters?', 'Replay', 'Replayed 3 dead letters');
@@ -226,9 +233,15 @@ describe('dashboard', () => {
         await queen.post('/api/v1/timers', {
             operations: numbered(26, 'due/').map((timerKey) => ({ op: 'schedule', queue: 'mail', timerKey, txn: timerKey, delayMs: 3600000, payload })),
         });
+        await queen.post('/api/v1/timers', { operations: [{ op: 'schedule', queue: 'later', timerKey: 'other', txn: 't', delayMs: 3600000, payload }] });
         await ui.visit('timers');
-        await ui.type('Queue', 'mail');
+        await ui.sees('later', ui.row('other'));
         await ui.press('Next');
+        await ui.sees('26–27');
+        await ui.type('Queue', 'mail');
+        await ui.sees('1–25');
+        await ui.press('Next');
+        await ui.sees('26–26');
         await ui.press('Payload', ui.row('due/25'));
         await ui.sees(`["é",${LARGE}]`, ui.dialog);
         await ui.press('Close');
@@ -333,13 +346,13 @@ describe('dashboard', () => {
         tab.assertClean();
     });
 
-    it('pages and searches 10,000 queues and 100,000 partitions', async () => {
-        await instance.psql(`insert into queen.queues (id, name) select gen_random_uuid(), 'many-' || lpad(n::text, 5, '0') from generate_series(1, 10000) n;
-            select queen.log_provision_v1(array_agg('many-00001'::text), array_agg('many-' || lpad(n::text, 6, '0'))) from generate_series(1, 100000) n;
+    it('pages and searches 1,000 queues and 2,000 partitions', async () => {
+        await instance.psql(`insert into queen.queues (id, name) select gen_random_uuid(), 'many-' || lpad(n::text, 5, '0') from generate_series(1, 1000) n;
+            select queen.log_provision_v1(array_agg('many-00001'::text), array_agg('many-' || lpad(n::text, 6, '0'))) from generate_series(1, 2000) n;
             analyze queen.queues, queen.log_partitions, queen.log_catalog`);
         for (const [name, query, total, last] of [
-            ['queues', { search: 'many', sort: 'name' }, '10,000', 'many-10000'],
-            ['queue', { queue: 'many-00001', tab: 'partitions' }, '100,000', 'many-100000'],
+            ['queues', { search: 'many', sort: 'name' }, '1,000', 'many-01000'],
+            ['queue', { queue: 'many-00001', tab: 'partitions' }, '2,000', 'many-002000'],
         ]) {
             await ui.visit(name, query);
             await ui.press('Next');

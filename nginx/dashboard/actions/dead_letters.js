@@ -4,13 +4,13 @@ import { count, groupName, number } from '../core/format.js';
 import { ask } from '../ui/dialog.js';
 import { facts, notice } from '../ui/parts.js';
 
-/** @typedef {{queue: string, reason?: string, consumerGroup?: string, partition?: string}} Filter */
+/** @typedef {{queue: string, reason?: string, cause?: string, consumerGroup?: string, partition?: string}} Filter */
 
 const REPLAY_WARNING = 'Every group of the queue receives a replayed message, including groups that have already processed it. '
     + 'One copy replaces the dead letters of all these groups.';
 
 /** @param {Filter} filter */
-const describe = (filter) => ({ Queue: filter.queue, Reason: filter.reason, Group: filter.consumerGroup, Partition: filter.partition });
+const describe = (filter) => ({ Queue: filter.queue, Cause: filter.cause, Reason: filter.reason, Group: filter.consumerGroup, Partition: filter.partition });
 
 /** @param {Filter} filter */
 export async function replayAll(filter) {

@@ -11,7 +11,7 @@ import { table } from '../ui/table.js';
 const SHOWN_SUSPECTS = 100;
 const LEASE_WARNING = 'A consumer may still be working on the leased messages. Its ack will be refused, so they may be processed twice.';
 
-/** @param {string} queue @param {Api.Cursor} cursor */
+/** @param {string} queue @param {Api.Cursor | Api.Lease} cursor */
 export async function endLease(queue, { consumerGroup, partition }) {
     const route = path`consumer-groups/${consumerGroup}/queues/${queue}/partitions/${partition}/end-lease`;
     const plan = await post(route, { dryRun: true });

@@ -11,7 +11,7 @@ import { field, notice } from '../ui/parts.js';
 import { loadQueue } from './queue.js';
 
 /** @returns {Promise<Api.Option[]>} */
-const describeOptions = async () => (await get('resources/queue-options')).options;
+export const describeOptions = async () => (await get('resources/queue-options')).options;
 
 /** Only an admin changes a protected queue. @param {Api.Queue['options']} options */
 export const mayConfigure = (options) => (options.protected ? isAdmin() : mayWrite());
@@ -29,7 +29,7 @@ function report(result, warning) {
  * @param {string} question.title
  * @param {import('../ui/dom.js').Content} question.body
  * @param {string} question.confirm
- * @param {() => Record<string, unknown>} question.changes
+ * @param {(current: Api.Queue['options']) => Record<string, unknown>} question.changes
  * @param {string} question.result */
 function askToConfigure(queue, stored, { title, body, confirm, changes, result }) {
     const override = stored.protected === true;
@@ -39,12 +39,11 @@ function askToConfigure(queue, stored, { title, body, confirm, changes, result }
         body: [override && notice('warn', 'This queue is protected. Confirming overrides the protection for this change.'), el('div', 'stack', body)],
         confirm: override ? `Override and ${confirm.toLowerCase()}` : confirm,
         async run() {
-            const options = changes();
-            if (Object.keys(options).length === 0) return 'Nothing was changed.';
+            if (Object.keys(changes(stored)).length === 0) return 'Nothing was changed.';
             // configure would bring back a deleted queue, and answers 200 for a protected one that it left alone.
             const current = await loadQueue(queue);
             if (current.options.protected && !override) throw new Error('The queue was protected meanwhile, and nothing was saved.');
-            const { warning } = await postWithWarning('configure', { queue, options, ...(override && { override }) });
+            const { warning } = await postWithWarning('configure', { queue, options: changes(current.options), ...(override && { override }) });
             return () => {
                 report(result, warning);
                 refresh();
@@ -77,7 +76,7 @@ export async function createQueue() {
  * @param {Record<string, unknown>} [part.proposed] */
 export async function editOptions(queue, part) {
     const [described, { options, totals }] = await Promise.all([describeOptions(), loadQueue(queue)]);
-    const { element, changes } = optionFields(described.filter(({ name }) => part?.names.includes(name) ?? true), options, part?.proposed);
+    const { element, changes } = optionFields(described, options, part);
     const purpose = part?.purpose ?? 'An empty number restores the default. '
         + `Options that delete messages, such as retention, also apply to the ${count(totals.total, 'message')} already stored.`;
     askToConfigure(queue, options, {

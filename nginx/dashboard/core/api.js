@@ -61,6 +61,13 @@ export const get = (target, query = {}, stop) => request('GET', target + queryTe
 /** For a caller that sends a part of the answer back. @param {string} target */
 export const getWithText = (target) => exchange('GET', target);
 
+/** The state of the host. An unhealthy one answers 503 with the same fields. @returns {Promise<Api.Health>} */
+export async function health() {
+    const answer = await fetch('health', { cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT_MS) }).then((response) => response.json()).catch(() => ({}));
+    if (!answer.keeper) throw new Error('The host did not report its health.');
+    return answer;
+}
+
 /** @param {string} target */
 export const exists = (target) => get(target).then(() => true, (error) => (error.status === 404 ? false : Promise.reject(error)));
 

@@ -38,6 +38,9 @@ export const localTime = (time) => new Date(time).toLocaleString('sv-SE');
 /** @param {string | null} name */
 export const groupName = (name) => (name === null || name === '__QUEUE_MODE__' ? '(no group)' : name);
 
+/** @param {number} leases @param {Figure} oldestSeconds */
+export const leasesText = (leases, oldestSeconds) => (leases > 0 ? `${number(leases)} (${duration(oldestSeconds)})` : '0');
+
 /** The limits on consuming that are set. @param {Api.Limits} limits */
 export function limitTexts({ maxConcurrency, rateLimit }) {
     return [

@@ -1,12 +1,13 @@
-// Dead letters grouped by reason, and the letters of one reason.
+// Dead letters grouped by cause or by exact reason, and the letters of one such group.
 import { purge, replayAll, replayOne } from '../actions/dead_letters.js';
 import { get } from '../core/api.js';
 import { groupName, number } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
+import { el } from '../ui/dom.js';
 import { exactFilter, listing, queueFilter } from '../ui/listing.js';
-import { buttons, heading, link, messageLink, queueLink, time } from '../ui/parts.js';
-import { payloadPreview } from '../ui/payload.js';
+import { buttons, choice, heading, link, messageLink, queueLink, time } from '../ui/parts.js';
+import { payloadPreview, textPreview } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 
 /** @import {Filter} from '../actions/dead_letters.js' */
@@ -17,24 +18,34 @@ function bulkButtons(filter, suffix = '') {
     return buttons(mayWrite() && action(`Replay${suffix}`, () => replayAll(filter)), isAdmin() && action(`Purge${suffix}`, () => purge(filter), 'danger'));
 }
 
+/** A cause with one variant is shown and selected as that reason, which has an index. A long reason was cut, so other causes may share it.
+ * @param {Api.Reason} row */
+const selector = ({ reason, cause, variants }) => (!cause || (variants === 1 && reason.length < 100) ? { reason } : { cause });
+
+/** @param {Api.Reason & {filter: Filter}} row */
+function reasonCell({ reason, variants = 1, filter }) {
+    return [link(filter.cause ?? reason, 'reason', filter), variants > 1 && el('p', 'muted', `${number(variants)} variants, such as: ${reason}`)];
+}
+
 /** @param {Record<string, string>} query */
 export function deadLettersPage(query) {
     return [
         heading('Dead letters', 'Grouped by reason. A replay keeps their order and delivers them to every group of the queue.'),
         listing({
-            filters: [queueFilter(query), exactFilter('Group', 'consumerGroup', query), exactFilter('Partition', 'partition', query)],
+            filters: [queueFilter(query), exactFilter('Group', 'consumerGroup', query), exactFilter('Partition', 'partition', query),
+                choice('Ids and numbers', 'groupBy', { cause: 'Ignore them', reason: 'Tell them apart' }, query.groupBy)],
             async load(filters, page) {
                 /** @type {{reasons: Api.Reason[], total: number}} */
                 const { reasons, total } = await get('dlq/reasons', { ...filters, ...page });
                 const filter = { queue: filters.queue, consumerGroup: filters.consumerGroup || undefined, partition: filters.partition || undefined };
                 return {
-                    rows: reasons.map((row) => ({ ...row, filter: { ...filter, queue: row.queue, reason: row.reason } })),
+                    rows: reasons.map((row) => ({ ...row, filter: { ...filter, queue: row.queue, ...selector(row) } })),
                     total,
                     above: total > 1 && bulkButtons(filter, ' all'),
                 };
             },
             render: (rows) => table(rows, [
-                ['Reason', (row) => link(row.reason, 'reason', row.filter)],
+                ['Reason', reasonCell],
                 ['Queue', (row) => queueLink(row.queue)],
                 ['Count', (row) => number(row.count), 'figure'],
                 ['First', (row) => time(row.firstFailedAt)],
@@ -47,10 +58,10 @@ export function deadLettersPage(query) {
 }
 
 /** @param {Record<string, string>} query */
-export function reasonPage({ queue, reason, consumerGroup, partition }) {
-    const filter = { queue, reason, consumerGroup, partition };
+export function reasonPage({ queue, reason, cause, consumerGroup, partition }) {
+    const filter = { queue, reason, cause, consumerGroup, partition };
     return [
-        heading(`Dead letters of ${queue}`, reason, bulkButtons(filter, ' all')),
+        heading(`Dead letters of ${queue}`, cause ?? reason, bulkButtons(filter, ' all')),
         listing({
             async load(_, page) {
                 const { messages, total } = await get('dlq', { ...filter, ...page, count: true });
@@ -61,6 +72,7 @@ export function reasonPage({ queue, reason, consumerGroup, partition }) {
                 ['Partition', (row) => row.partition],
                 ['Group', (row) => groupName(row.consumerGroup)],
                 ['Failed', (row) => time(row.failedAt)],
+                ['Error', (row) => row.errorMessage && textPreview(row.errorMessage, 'Error')],
                 ['Payload', (row) => payloadPreview(row, 'data')],
                 ['', (row) => mayWrite() && action('Replay', () => replayOne(row)), 'actions'],
             ]),

@@ -17,7 +17,8 @@ export function groupListing(query) {
             return { rows: /** @type {Api.Group[]} */ (groups), total };
         },
         render: (rows) => table(rows, [
-            ['Group', (row) => [link(groupName(row.name), 'queue', { queue: row.queueName, consumerGroup: row.name }), row.paused && [' ', badge('paused')]]],
+            ['Group', (row) => [link(groupName(row.name), 'queue', { queue: row.queueName, consumerGroup: row.name }),
+                row.paused && [' ', badge('paused')], row.queuePaused && [' ', badge('queue_paused')]]],
             ['Queue', (row) => queueLink(row.queueName)],
             ['Pending', (row) => number(row.totalLag ?? 0), 'figure'],
             ['Oldest pending', (row) => duration(row.totalLag ? row.maxTimeLag : null), 'figure'],

@@ -1,19 +1,14 @@
-// Live rates, the backlog, and the queues that have the most of it.
+// What needs attention, live rates, the backlog, and the queues that have the most of it.
 import { get } from '../core/api.js';
+import { ratesBetween, SECOND_LOOK_MS } from '../core/flow.js';
 import { number } from '../core/format.js';
 import { backlogChart } from '../ui/backlog.js';
 import { HISTORY_MINUTES, timeChart } from '../ui/chart.js';
 import { el } from '../ui/dom.js';
 import { panel } from '../ui/panel.js';
 import { card, deadLetterLink, empty, facts, heading, link } from '../ui/parts.js';
-import { pushButton, queueTable } from './queues.js';
-
-/** Messages pushed and consumed per second. Deleting a partition lowers the totals, and the rate is then unknown.
- * @param {Api.Activity} earlier @param {Api.Activity} later */
-function ratesBetween(earlier, later) {
-    const seconds = (Date.parse(later.timestamp) - Date.parse(earlier.timestamp)) / 1000;
-    return [later.pushed - earlier.pushed, later.consumed - earlier.consumed].map((grown) => (grown < 0 ? NaN : grown / seconds));
-}
+import { attention } from './attention.js';
+import { pushButton, queueTable, rowsWithFlow } from './queues.js';
 
 /** @param {Api.Activity['minutes']} minutes */
 function sinceFirstTraffic(minutes) {
@@ -46,18 +41,20 @@ function liveFigures() {
 
     const load = () => get('resources/activity', { minutes: previous ? 0 : HISTORY_MINUTES });
     return [
-        panel(load, render, { live: true, firstPauseMs: 1000 }), // a rate needs a second answer
+        panel(load, render, { live: true, firstPauseMs: SECOND_LOOK_MS }),
         el('div', 'columns', card('Messages per second', rates.element), card('Backlog', backlog.element)),
     ];
 }
 
 export function overviewPage() {
+    const withFlow = rowsWithFlow();
     return [
         heading('Overview', 'Open a queue to see what its messages are waiting for.', pushButton()),
+        attention(),
         liveFigures(),
         card('Largest backlogs', panel(
             () => get('resources/queues', { sort: 'pending', count: true, limit: 8 }),
-            ({ queues }) => (queues.length > 0 ? queueTable(queues) : empty('There are no queues yet. The first push creates one.')),
-            { live: true })),
+            (list) => (list.queues.length > 0 ? queueTable(withFlow(list)) : empty('There are no queues yet. The first push creates one.')),
+            { live: true, firstPauseMs: SECOND_LOOK_MS })),
     ];
 }

@@ -1,15 +1,17 @@
 // One queue, with a tab for each of its aspects.
-import { editLimits, editOptions, mayConfigure, setQueuePaused } from '../actions/options.js';
+import { endLease } from '../actions/head.js';
+import { describeOptions, editLimits, editOptions, mayConfigure, setQueuePaused } from '../actions/options.js';
 import { clearQueue, deleteQueue, loadQueue } from '../actions/queue.js';
 import { address } from '../core/address.js';
-import { get } from '../core/api.js';
-import { duration, number } from '../core/format.js';
+import { get, path } from '../core/api.js';
+import { dormantOptions } from '../core/enforce.js';
+import { duration, groupName, number } from '../core/format.js';
 import { isAdmin } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { listing, searchAndSort } from '../ui/listing.js';
 import { panel } from '../ui/panel.js';
-import { buttons, deadLetterLink, facts, heading, link, navLink, time } from '../ui/parts.js';
+import { badge, buttons, deadLetterLink, facts, heading, link, navLink, time } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 import { diagnosis } from './diagnosis.js';
 import { groupListing } from './groups.js';
@@ -39,10 +41,32 @@ function partitionListing({ queue, ...query }) {
 }
 
 /** @param {Record<string, string>} query */
+function leaseListing({ queue }) {
+    return listing({
+        async load(_, page) {
+            /** @type {Api.Leases} */
+            const { leases, total } = await get(path`resources/queues/${queue}/leases`, page);
+            return { rows: leases, total };
+        },
+        render: (rows) => table(rows, [
+            ['Partition', (row) => link(row.partition, 'queue', { queue, partition: row.partition, consumerGroup: row.consumerGroup })],
+            ['Group', (row) => groupName(row.consumerGroup)],
+            ['Messages', (row) => number(row.messages), 'figure'],
+            ['Running for', (row) => duration(row.ageSeconds), 'figure'],
+            ['Expires', (row) => time(row.expiresAt), 'figure'],
+            ['', (row) => isAdmin() && action('End lease', () => endLease(queue, row)), 'actions'],
+        ]),
+        nothing: 'No consumer holds a lease.',
+        live: true,
+    });
+}
+
+/** @param {Record<string, string>} query */
 function optionList({ queue }) {
-    return el('div', 'card options', panel(() => loadQueue(queue), ({ options }) => [
+    return el('div', 'card options', panel(() => Promise.all([loadQueue(queue), describeOptions()]), ([{ options }, described]) => [
         mayConfigure(options) && buttons(action('Edit options', () => editOptions(queue)), action('Edit limits', () => editLimits(queue))),
-        facts(Object.fromEntries(Object.entries(options).map(([name, value]) => [name, el('code', '', JSON.stringify(value, null, 1))]))),
+        facts(Object.fromEntries(Object.entries(options).map(([name, value]) => [name, [
+            dormantOptions(described, options).includes(name) && [badge('not_enforced'), ' '], el('code', '', JSON.stringify(value, null, 1))]]))),
     ]));
 }
 
@@ -51,6 +75,7 @@ const LINKS = [['Browse messages', 'messages'], ['Search messages', 'search'], [
 const TABS = [
     { tab: 'diagnosis', title: 'Diagnosis', render: diagnosis },
     { tab: 'groups', title: 'Groups', render: groupListing },
+    { tab: 'leases', title: 'Leases', render: leaseListing },
     { tab: 'partitions', title: 'Partitions', render: partitionListing },
     { tab: 'options', title: 'Options', render: optionList },
 ];

@@ -1,14 +1,15 @@
 // The top of a queue's page, on every tab: its figures, the history of its backlog, its pause and its limits.
 import { editLimits, mayConfigure, setQueuePaused } from '../actions/options.js';
 import { loadQueue } from '../actions/queue.js';
-import { get } from '../core/api.js';
-import { bytes, limitTexts, NONE, number } from '../core/format.js';
+import { get, path } from '../core/api.js';
+import { flowMeter, SECOND_LOOK_MS } from '../core/flow.js';
+import { bytes, leasesText, limitTexts, NONE, number } from '../core/format.js';
 import { backlogChart } from '../ui/backlog.js';
 import { HISTORY_MINUTES } from '../ui/chart.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { panel } from '../ui/panel.js';
-import { card, deadLetterLink, facts, notice } from '../ui/parts.js';
+import { card, deadLetterLink, facts, link, notice } from '../ui/parts.js';
 
 /** @param {string} queue @param {Api.Queue['options']} options */
 function restrictions(queue, options) {
@@ -21,11 +22,16 @@ function restrictions(queue, options) {
     ];
 }
 
-/** @param {string} queue @param {Api.Queue} found */
-function tiles(queue, { totals, retainedBytes }) {
+/** @param {string} queue @param {Api.Queue} found @param {Api.Activity} activity @param {Api.Leases | false} running
+ * @param {import('../core/flow.js').Flow} flow */
+function tiles(queue, { totals, retainedBytes }, activity, running, flow) {
     return facts({
+        'In / s': number(flow.inRate),
+        'Out / s': number(flow.outRate),
+        'Waiting polls': number(activity.waitingPolls),
         'Pending': number(totals.pending),
-        'Leased': number(totals.processing),
+        'Gone in': flow.goneIn,
+        'Leases (oldest)': running ? link(leasesText(running.total, running.leases[0]?.ageSeconds), 'queue', { queue, tab: 'leases' }) : '0',
         'Dead letters': deadLetterLink(totals.deadLetter, { queue }),
         'Stored': number(totals.total),
         'Size': retainedBytes > 0 ? bytes(retainedBytes) : NONE, // measured once a minute
@@ -43,23 +49,25 @@ export function queueSummary(queue, pause) {
     const backlog = backlogChart(), history = card('Backlog', backlog.element);
     /** @type {Promise<Api.Queue>} */
     let latest;
-    /** @type {number | undefined} How far the broker's clock, which times the history, is ahead of the browser's. */
-    let aheadMs;
+    const meter = flowMeter();
+    let minutes = HISTORY_MINUTES;
 
-    /** @returns {Promise<[Api.Queue, Api.Activity | false]>} */
+    /** @returns {Promise<[Api.Queue, Api.Activity, Api.Leases | false]>} */
     async function load() {
         latest = loadQueue(queue).catch(explainAbsence);
-        return [await latest, aheadMs === undefined && await get('resources/activity', { queue, minutes: HISTORY_MINUTES })];
+        const found = await latest;
+        return Promise.all([found, get('resources/activity', { queue, minutes }),
+            found.totals.processing > 0 && get(path`resources/queues/${queue}/leases`, { limit: 1 })]);
     }
 
-    /** @param {[Api.Queue, Api.Activity | false]} loaded */
-    function render([found, activity]) {
-        if (activity) aheadMs = Date.parse(activity.timestamp) - Date.now();
-        backlog.add(activity ? activity.minutes : [], Date.now() + (aheadMs ?? 0), found.totals);
+    /** @param {[Api.Queue, Api.Activity, Api.Leases | false]} loaded */
+    function render([found, activity, running]) {
+        minutes = 0;
+        backlog.add(activity.minutes, Date.parse(activity.timestamp), activity);
         pause.hidden = found.options.paused === true || !mayConfigure(found.options);
-        return el('div', 'stack', el('div', 'columns summary', tiles(queue, found), history), restrictions(queue, found.options));
+        return el('div', 'stack', el('div', 'columns summary', tiles(queue, found, activity, running, meter(activity)), history),
+            restrictions(queue, found.options));
     }
 
-    // The time that the history took must not lengthen the pause.
-    return { element: panel(load, render, { live: true, firstPauseMs: 5000 }), latest: () => latest };
+    return { element: panel(load, render, { live: true, firstPauseMs: SECOND_LOOK_MS }), latest: () => latest };
 }

@@ -2,7 +2,8 @@
 import { createQueue } from '../actions/options.js';
 import { pushMessage } from '../actions/queue.js';
 import { get } from '../core/api.js';
-import { duration, limitTexts, number } from '../core/format.js';
+import { flowMeter, SECOND_LOOK_MS } from '../core/flow.js';
+import { duration, leasesText, limitTexts, number } from '../core/format.js';
 import { mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
@@ -13,13 +14,32 @@ import { table } from '../ui/table.js';
 /** @param {string} [queue] */
 export const pushButton = (queue) => mayWrite() && button('Push a test message', () => pushMessage(queue), 'primary');
 
-/** @param {Api.QueueRow[]} queues */
+/** Gives a function that takes each new answer, and adds to its rows the flow since the earlier ones. */
+export function rowsWithFlow() {
+    /** @type {Map<string, ReturnType<typeof flowMeter>>} */
+    let meters = new Map();
+    return (/** @type {Api.QueueList} */ { queues, timestamp }) => {
+        const earlier = meters;
+        meters = new Map();
+        return queues.map((row) => {
+            const meter = earlier.get(row.id) ?? flowMeter();
+            meters.set(row.id, meter);
+            return { ...row, ...meter({ ...row, timestamp, pending: row.messages.pending }) };
+        });
+    };
+}
+
+/** @param {(Api.QueueRow & import('../core/flow.js').Flow)[]} queues */
 export function queueTable(queues) {
     return table(queues, [
         ['Queue', (row) => [queueLink(row.name), row.paused && [' ', badge('paused')], limitTexts(row).flatMap((text) => [' ', el('span', 'badge', text)])]],
+        ['In / s', (row) => number(row.inRate), 'figure'],
+        ['Out / s', (row) => number(row.outRate), 'figure'],
         ['Pending', (row) => number(row.messages.pending), 'figure'],
-        ['Oldest pending', (row) => duration(row.messages.pending > 0 ? row.oldestSeconds : null), 'figure'],
-        ['Leased', (row) => number(row.messages.processing), 'figure'],
+        ['Gone in', (row) => row.goneIn, 'figure'],
+        ['Oldest', (row) => duration(row.messages.pending > 0 ? row.oldestSeconds : null), 'figure'],
+        ['Leases (oldest)', (row) => leasesText(row.leases, row.oldestLeaseSeconds), 'figure'],
+        ['Waiting polls', (row) => number(row.waitingPolls), 'figure'],
         ['Dead letters', (row) => deadLetterLink(row.messages.deadLetter, { queue: row.name }), 'figure'],
         ['Stored', (row) => number(row.messages.total), 'figure'],
         ['Partitions', (row) => number(row.partitions), 'figure'],
@@ -28,18 +48,20 @@ export function queueTable(queues) {
 
 /** @param {Record<string, string>} query */
 export function queuesPage(query) {
+    const withFlow = rowsWithFlow();
     return [
-        heading('Queues', 'A message is pending until the slowest group has acknowledged it.',
+        heading('Queues', 'A message is pending until the slowest group has acknowledged it. Out counts it once for each group.',
             mayWrite() && action('Create a queue', createQueue), pushButton()),
         listing({
             filters: searchAndSort(query),
             async load(filters, page) {
-                const { queues, total } = await get('resources/queues', { ...filters, ...page, count: true });
-                return { rows: queues, total };
+                const list = await get('resources/queues', { ...filters, ...page, count: true });
+                return { rows: withFlow(list), total: list.total };
             },
             render: queueTable,
             nothing: 'No queues found.',
             live: true,
+            firstPauseMs: SECOND_LOOK_MS,
         }),
     ];
 }

@@ -7,6 +7,7 @@ import { el } from '../ui/dom.js';
 import { panel } from '../ui/panel.js';
 import { badge, buttons, card, facts, heading, notice } from '../ui/parts.js';
 import { table } from '../ui/table.js';
+import { hostRemedies } from './attention.js';
 
 const MAINTENANCE = {
     push: { route: 'system/maintenance', effect: 'Every host keeps new messages in its spool until you end it.' },
@@ -79,6 +80,7 @@ function databaseFigures({ database, databaseCache, tableSizes }) {
 export function systemPage() {
     return [
         heading('System', 'The host that serves this page, since its start, and the shared database.'),
+        hostRemedies(),
         isAdmin() ? panel(() => get('system/shared-state'), hostFigures, { live: true }) : notice('warn', "The host's figures need the admin role."),
         panel(() => get('analytics/postgres-stats'), databaseFigures, { live: true }),
     ];

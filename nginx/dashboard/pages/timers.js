@@ -1,9 +1,9 @@
-// The scheduled messages of a queue.
+// The scheduled messages of all queues, or of one.
 import { get, path, remove } from '../core/api.js';
 import { mayWrite } from '../core/session.js';
 import { action, ask, show } from '../ui/dialog.js';
 import { exactFilter, listing, queueFilter } from '../ui/listing.js';
-import { buttons, heading, time } from '../ui/parts.js';
+import { buttons, heading, queueLink, time } from '../ui/parts.js';
 import { codeBlock } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 
@@ -38,21 +38,21 @@ export function timersPage(query) {
         heading('Timers', 'Messages that are scheduled for later delivery.'),
         listing({
             filters: [queueFilter(query), exactFilter('Key', 'key', query)],
-            /** @returns {Promise<{rows: Api.Timer[]}>} */
             async load({ queue, key }, { limit }, after) {
-                if (!queue) return { rows: [] };
-                if (!key) return get(path`timers/${queue}`, { limit, after });
-                const timer = await get(path`timers/${queue}/${key}`);
-                return { rows: timer.found ? [timer] : [] };
+                /** @type {{timers: Api.Timer[], more: boolean}} */
+                const { timers, more } = await get('resources/timers', { queue, timerKey: key, limit, ...JSON.parse(after ?? '{}') });
+                const last = timers.at(-1);
+                return { rows: timers, nextAfter: more ? JSON.stringify({ afterQueue: last?.queue, afterKey: last?.timerKey }) : null };
             },
             render: (rows) => table(rows, [
                 ['Key', (row) => row.timerKey],
+                ['Queue', (row) => queueLink(row.queue)],
                 ['Partition', (row) => row.partition],
                 ['Due', (row) => time(row.deliverAt)],
                 ['Last error', (row) => row.lastError],
                 ['', (row) => buttons(action('Payload', () => showPayload(row)), mayWrite() && action('Cancel', () => cancel(row), 'danger')), 'actions'],
             ]),
-            nothing: 'No timers to show. Choose a queue that has some.',
+            nothing: 'No timers found.',
         }),
     ];
 }

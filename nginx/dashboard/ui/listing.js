@@ -18,10 +18,11 @@ const TYPING_PAUSE_MS = 250;
  * @param {Content} [options.filters] fields, whose values are kept in the address
  * @param {(filters: Record<string, string>, page: {limit: number, offset: number}, after?: string) => Promise<Page<Row>>} options.load
  * @param {(rows: Row[]) => Content} options.render
- * @param {string} options.nothing the text of the empty state
+ * @param {string | HTMLElement} options.nothing the empty state, or its text
  * @param {number} [options.limit]
- * @param {boolean} [options.live] */
-export function listing({ filters, load, render, nothing, limit = 25, live }) {
+ * @param {boolean} [options.live]
+ * @param {number} [options.firstPauseMs] */
+export function listing({ filters, load, render, nothing, limit = 25, live, firstPauseMs }) {
     const form = el('form', { className: 'filters', role: 'search' }, filters);
     /** @type {{offset: number, after?: string}[]} Where this page and the earlier ones start, last first. */
     let starts = [{ offset: 0 }];
@@ -45,6 +46,11 @@ export function listing({ filters, load, render, nothing, limit = 25, live }) {
                 el('button', { disabled: !more, onclick: () => turnTo([{ offset: end, after: nextAfter ?? undefined }, ...shown]) }, 'Next')));
     }
 
+    function emptyState() {
+        if (starts.length > 1) return empty('There are no more.');
+        return typeof nothing === 'string' ? empty(nothing) : nothing;
+    }
+
     form.onsubmit = (event) => event.preventDefault();
     form.oninput = () => {
         updateAddress(formValues(form));
@@ -54,8 +60,8 @@ export function listing({ filters, load, render, nothing, limit = 25, live }) {
     const element = el('div', 'card', filters && form, panel(
         () => load(formValues(form), { limit, offset: starts[0].offset }, starts[0].after),
         (page) => el('div', '', page.above,
-            page.rows.length > 0 ? render(page.rows) : empty(starts.length > 1 ? 'There are no more.' : nothing), pager(page)),
-        { live }));
+            page.rows.length > 0 ? render(page.rows) : emptyState(), pager(page)),
+        { live, firstPauseMs }));
     return element;
 }
 

@@ -1,4 +1,5 @@
 // The fields of a queue's options, made from the broker's description of each.
+import { dormantOptions, withEnforce } from '../core/enforce.js';
 import { number } from '../core/format.js';
 import { el } from './dom.js';
 
@@ -76,30 +77,41 @@ function range({ type, min = 0, max = 0 }) {
     return min > 0 ? `At least ${number(min)}.` : '';
 }
 
-/** @param {Api.Option} option */
-function explanation(option) {
-    const { description, needsEnforce, needsOption } = option;
-    return [description, range(option), needsEnforce && `Needs ${needsEnforce} under enforce.`, needsOption && `Needs ${needsOption}.`].filter(Boolean).join(' ');
+/** @param {Api.Option} option @param {unknown} stored */
+function dormantNote({ default: usual, needsEnforce }, stored) {
+    const kept = typeof stored === 'number' && stored !== usual;
+    return `${kept ? `The stored value, ${number(stored)}, has no effect. ` : ''}Saving a value adds ${needsEnforce} to enforce.`;
+}
+
+/** @param {Api.Option} option @param {string | false} note */
+function explanation(option, note) {
+    const { description, needsOption } = option;
+    return [description, range(option), note, needsOption && `Needs ${needsOption}.`].filter(Boolean).join(' ');
 }
 
 /** The broker checks the values. changes() gives only those that differ from `stored`, so that someone
- * else's change to another option survives.
- * @param {Api.Option[]} options
+ * else's change to another option survives. It takes the queue's newest options, whose enforce it extends.
+ * The field of an option without effect is empty, so that any value in it is a change.
+ * @param {Api.Option[]} described
  * @param {Record<string, unknown>} stored
- * @param {Record<string, unknown>} [proposed] values that are filled in, and count as changes */
-export function optionFields(options, stored, proposed = {}) {
+ * @param {object} [part]
+ * @param {string[]} [part.names] the options to show
+ * @param {Record<string, unknown>} [part.proposed] values that are filled in, and count as changes */
+export function optionFields(described, stored, { names, proposed = {} } = {}) {
+    const options = described.filter(({ name }) => names?.includes(name) ?? true), dormant = dormantOptions(described, stored);
     const fields = options.map((option) => {
-        const { name, type } = option, unchanged = CONTROLS[type](option, stored[name]);
+        const { name, type } = option, off = dormant.includes(name);
+        const unchanged = off ? CONTROLS[type]({ ...option, default: 'Off' }, null) : CONTROLS[type](option, stored[name]);
         const control = name in proposed ? CONTROLS[type](option, proposed[name]) : unchanged;
-        return { option, ...control, before: JSON.stringify(unchanged.read()) };
+        return { option, ...control, note: off && dormantNote(option, stored[name]), before: JSON.stringify(unchanged.read()) };
     });
     const sections = [...new Set(options.map(({ section }) => section))];
     return {
         element: el('div', 'stack', sections.map((section) => el('fieldset', '',
             sections.length > 1 && el('legend', '', section),
-            fields.filter(({ option }) => option.section === section).map(({ option, element }) => el('div', 'option',
-                el('div', '', el('code', '', option.name), el('p', 'muted', explanation(option))), element))))),
-        changes: () => Object.fromEntries(fields.filter(({ read, before }) => JSON.stringify(read()) !== before)
-            .map(({ option, read }) => [option.name, read()])),
+            fields.filter(({ option }) => option.section === section).map(({ option, element, note }) => el('div', 'option',
+                el('div', '', el('code', '', option.name), el('p', 'muted', explanation(option, note))), element))))),
+        changes: (current = stored) => withEnforce(described, current, Object.fromEntries(fields.filter(({ read, before }) => JSON.stringify(read()) !== before)
+            .map(({ option, read }) => [option.name, read()]))),
     };
 }

@@ -8,7 +8,11 @@ import { el } from './dom.js';
 /** @template Row @param {Row[]} rows @param {Column<NoInfer<Row>>[]} columns */
 export function table(rows, columns) {
     const titles = columns.map(([title, , kind = '']) => el('th', { scope: 'col', className: kind }, title));
-    const cells = (/** @type {Row} */ row) => columns.map(([, cell, kind = '']) => el('td', kind, cell(row) ?? NONE));
+    const cells = (/** @type {Row} */ row) => columns.map(([title, cell, kind = '']) => {
+        const element = el('td', kind, cell(row) ?? NONE);
+        element.dataset.title = title; // a narrow screen shows it in place of the head
+        return element;
+    });
     return el('div', 'scroll', el('table', '',
         el('thead', '', el('tr', '', titles)),
         el('tbody', '', rows.map((row) => el('tr', '', cells(row))))));

@@ -1,0 +1,47 @@
+// What needs attention, in words, each with the page that has its remedy.
+import { count, duration } from './format.js';
+
+/** @typedef {{tone: 'bad' | 'warn', title: string, subject?: string, text: string, remedy: string, page: string, query?: import('./address.js').Query}} Advice */
+
+const DOCTOR = 'Run queenctl doctor on the host.';
+
+/** @param {string} kind @param {string} state */
+const restart = (kind, state) => `The ${kind} ${state === 'stalled' ? 'is frozen' : 'does not run'}. Read its log and restart it; queenctl status lists the processes.`;
+
+/** The faults of the host that serves the page. @param {Api.Health} health @returns {Advice[]} */
+export function hostAdvice({ database, schema, connections, workers, keeper, flusher, storage }) {
+    /** @type {[boolean, Advice['tone'], string, string, string][]} */
+    const checks = [
+        [database !== 'connected', 'bad', 'database down', 'PostgreSQL does not answer, so nothing is delivered.', `Start PostgreSQL, or correct QUEEN_DATABASE_URL. ${DOCTOR}`],
+        [database === 'connected' && schema !== 'ready', 'bad', `schema ${schema}`, 'This host cannot use the database.', DOCTOR],
+        [database === 'connected' && connections !== undefined, 'bad', `connections ${connections}`, 'A process of this host gets no connection to PostgreSQL.', DOCTOR],
+        [storage === 'full', 'bad', 'disk full', 'Pushes are refused.', 'Delete or clear queues, purge dead letters, turn on retention, or add space.'],
+        [keeper !== 'running', 'bad', `keeper ${keeper}`, 'This host fires no timers or schedules, runs no retention and does not drain its spool.', restart('keeper', keeper)],
+        [workers === 'stalled', 'bad', 'worker stalled', 'A worker of this host does not answer its requests.', restart('worker', workers)],
+        [flusher !== 'running', 'warn', `flusher ${flusher}`, 'This host cannot combine acks, so they may be slower.', restart('flusher', flusher)],
+    ];
+    return checks.filter(([applies]) => applies).map(([, tone, title, text, remedy]) => ({ tone, title, text, remedy, page: 'system' }));
+}
+
+/** @param {Api.Finding} finding @returns {Advice} */
+export function queueAdvice({ state, queue, consumerGroup, count: amount, oldestSeconds }) {
+    const messages = count(amount ?? 0, 'message'), age = duration(oldestSeconds);
+    const subject = [queue, consumerGroup !== '__QUEUE_MODE__' && consumerGroup && `group ${consumerGroup}`].filter(Boolean).join(', ');
+    const overdue = (/** @type {string} */ noun) => `${count(amount ?? 0, noun)} overdue, by up to ${age}. Check that a keeper runs and that firing is on.`;
+    /** @type {Record<string, [Advice['tone'], string, string, string?]>} */
+    const advice = {
+        pop_maintenance: ['bad', 'No consumer receives messages.', 'End maintenance', 'system'],
+        push_maintenance: ['bad', 'New messages wait in the spool.', 'End maintenance', 'system'],
+        crash_loop: ['bad', `Leases keep expiring, and block ${messages}.`, 'Find the poison message'],
+        full: ['bad', `Pushes are refused, with ${messages} pending.`, 'Make room'],
+        timers_overdue: ['bad', overdue('timer'), 'Show the timers', 'timers'],
+        schedules_overdue: ['bad', overdue('schedule'), 'Show the schedules', 'schedules'],
+        slow_consumer: ['warn', 'Acks arrive after the lease has ended, so work is done twice.', 'See the remedy'],
+        lagging: ['warn', `Up to ${age} behind, with ${messages} in late partitions.`, 'See why'],
+        paused: ['warn', `Nothing is delivered, with ${messages} pending.`, 'Resume the queue'],
+        group_paused: ['warn', `Nothing is delivered, with ${messages} pending.`, 'Resume the group'],
+        dead_letters: ['warn', `${count(amount ?? 0, 'dead letter')}, the newest from the last hour.`, 'Replay or purge', 'dead-letters'],
+    };
+    const [tone, text, remedy, page = 'queue'] = advice[state] ?? ['warn', '', 'See why']; // a newer host may know more states
+    return { tone, title: state.replaceAll('_', ' '), subject, text, remedy, page, query: { queue, consumerGroup } };
+}

@@ -1,0 +1,41 @@
+// What needs attention: the faults of the host that serves the page, then those of the queues.
+import { get, health } from '../core/api.js';
+import { hostAdvice, queueAdvice } from '../core/findings.js';
+import { session } from '../core/session.js';
+import { el } from '../ui/dom.js';
+import { listing } from '../ui/listing.js';
+import { panel } from '../ui/panel.js';
+import { link, notice } from '../ui/parts.js';
+
+/** @param {import('../core/findings.js').Advice} advice @param {import('../ui/dom.js').Content} remedy */
+function finding({ tone, title, subject, text }, remedy) {
+    return el('article', 'finding', el('p', '', el('span', `badge ${tone}`, title), subject && el('strong', '', ` ${subject}:`), ` ${text}`), remedy);
+}
+
+/** @param {import('../core/findings.js').Advice} advice */
+function remedyLink({ page, query, remedy }, text = remedy) {
+    return page === 'system' && !session.caller?.operator ? el('span', 'muted', 'Tell the operator.') : link(text, page, query);
+}
+
+/** The host answers without the database, so it has a panel of its own. */
+export function attention() {
+    const card = listing({
+        async load(_, page) {
+            /** @type {{findings: Api.Finding[], total: number}} */
+            const { findings, total } = await get('resources/attention', page);
+            return { rows: findings.map(queueAdvice), total };
+        },
+        render: (rows) => rows.map((advice) => finding(advice, remedyLink(advice))),
+        nothing: el('p', 'muted', 'No queue needs attention.'),
+        limit: 6,
+        live: true,
+    });
+    card.prepend(el('h2', '', 'Needs attention'),
+        panel(health, (host) => hostAdvice(host).map((advice) => finding(advice, remedyLink(advice, 'What to do'))), { live: true }));
+    return Object.assign(card, { role: 'region', ariaLabel: 'Needs attention' });
+}
+
+/** The host's faults with their remedies, which are commands. */
+export function hostRemedies() {
+    return panel(health, (host) => hostAdvice(host).map(({ tone, text, remedy }) => notice(tone, `${text} ${remedy}`)), { live: true });
+}

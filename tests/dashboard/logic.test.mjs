@@ -1,0 +1,73 @@
+// The dashboard's modules that need no browser.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { dormantOptions, withEnforce } from '../../nginx/dashboard/core/enforce.js';
+import { hostAdvice, queueAdvice } from '../../nginx/dashboard/core/findings.js';
+import { flowMeter } from '../../nginx/dashboard/core/flow.js';
+
+describe('advice', () => {
+    const healthy = { database: 'connected', schema: 'ready', workers: 'running', keeper: 'running', flusher: 'running', storage: 'unwatched' };
+    const titles = (faults) => hostAdvice({ ...healthy, ...faults }).map(({ title }) => title);
+
+    it("names each of the host's faults, and a lost database only once", () => {
+        assert.deepEqual(titles({}), []);
+        assert.deepEqual(titles({ database: 'disconnected', schema: 'unknown', connections: 'failing' }), ['database down']);
+        assert.deepEqual(titles({ schema: 'outdated', connections: 'exhausted', storage: 'full', keeper: 'stalled', workers: 'stalled', flusher: 'stopped' }),
+            ['schema outdated', 'connections exhausted', 'disk full', 'keeper stalled', 'worker stalled', 'flusher stopped']);
+    });
+
+    it('leads to the page with the remedy, also from a state that it does not know', () => {
+        const pages = { crash_loop: 'queue', timers_overdue: 'timers', schedules_overdue: 'schedules', dead_letters: 'dead-letters', pop_maintenance: 'system', new: 'queue' };
+        for (const [state, expected] of Object.entries(pages)) {
+            const { page, query, subject } = queueAdvice({ state, queue: 'q', consumerGroup: '__QUEUE_MODE__', count: 1, oldestSeconds: 9 });
+            assert.deepEqual([page, query, subject], [expected, { queue: 'q', consumerGroup: '__QUEUE_MODE__' }, 'q']);
+        }
+    });
+});
+
+describe('enforce', () => {
+    const described = (host = []) => [{ name: 'leaseTime' }, { name: 'enforce', default: host }, { name: 'maxSize', needsEnforce: 'maxSize' },
+        { name: 'retryDelay', needsEnforce: 'retryDelay' }, { name: 'retryBackoff', needsEnforce: 'retryDelay' }];
+
+    for (const [what, host, stored, changes, expected] of [
+        ['adds each word once', [], {}, { retryDelay: 5, retryBackoff: 2, maxSize: 9 }, ['maxSize', 'retryDelay']],
+        ["keeps the queue's words", ['retryDelay'], { enforce: ['priority'] }, { retryBackoff: 2 }, ['priority', 'retryDelay']],
+        ["keeps the host's words", ['priority'], {}, { maxSize: 9 }, ['priority', 'maxSize']],
+        ['keeps the words that the user ticked', [], {}, { maxSize: 9, enforce: ['priority'] }, ['priority', 'maxSize']],
+        ['goes on following a host that has the word', ['maxSize'], {}, { maxSize: 9 }, undefined],
+        ['adds nothing for other options or an emptied one', [], { maxSize: 9 }, { leaseTime: 5, retryDelay: null }, undefined],
+        ['leaves out a word that the user removed', [], { enforce: ['maxSize'] }, { maxSize: 9, enforce: [] }, []],
+    ]) {
+        it(what, () => assert.deepEqual(withEnforce(described(host), stored, changes), { ...changes, ...(expected && { enforce: expected }) }));
+    }
+
+    it('tells which options have no effect', () => {
+        assert.deepEqual(dormantOptions(described(['maxSize']), {}), ['retryDelay', 'retryBackoff']);
+        assert.deepEqual(dormantOptions(described(['maxSize']), { enforce: ['retryDelay'] }), ['maxSize']);
+    });
+});
+
+describe('flow', () => {
+    /* A look is [second, pushed, consumed, pending]. */
+    function after(...looks) {
+        const meter = flowMeter();
+        return Object.values(looks.map(([second, pushed, consumed, pending]) => (
+            meter({ timestamp: new Date(second * 1000).toISOString(), pushed, consumed, pending }))).at(-1));
+    }
+
+    it('knows nothing after one look', () => assert.deepEqual(after([0, 9, 0, 9]), [NaN, NaN, '–']));
+
+    it('takes the time left from the backlog, since several groups add to the rate out', () => {
+        assert.deepEqual(after([0, 1300, 0, 1300], [10, 1350, 450, 1200]), [5, 45, '2 min']);
+        assert.deepEqual(after([0, 9, 0, 9], [10, 19, 30, 19]), [1, 3, 'growing']);
+        assert.deepEqual(after([0, 9, 0, 9], [10, 9, 0, 9]), [0, 0, 'not shrinking']);
+        assert.deepEqual(after([0, 9, 0, 9], [9, 9, 9, 0]), [0, 1, '–']);
+    });
+
+    it('forgets what is older than a minute, unless it is the last look', () => {
+        assert.deepEqual(after([0, 0, 0, 0], [5, 900, 0, 900], [35, 900, 300, 600], [65, 900, 600, 300]), [0, 10, '30 s']);
+        assert.deepEqual(after([0, 0, 0, 0], [900, 900, 900, 0]), [1, 1, '–']);
+    });
+
+    it('shows no rate when a deletion has lowered the totals', () => assert.deepEqual(after([0, 9, 9, 0], [5, 1, 1, 0]), [NaN, NaN, '–']));
+});
