@@ -13,12 +13,13 @@ export function dashboardPages({ queue, partition, group, partitionId, transacti
   const messages = (filter) => [`messages?${filter}${PAGE}&from=1970-01-01T00:00:00.000Z`];
   const statuses = ['pending', 'processing', 'completed', 'dead_letter'];
   return {
-    'overview': ['whoami', 'resources/activity?minutes=13', 'resources/queues?sort=pending&count=true&limit=8'],
+    'overview': ['whoami', 'resources/attention?limit=6&offset=0', 'resources/activity?minutes=13', 'resources/queues?sort=pending&count=true&limit=8'],
     'queues': [`resources/queues?${BY_PENDING}`],
     'queue: diagnosis': diagnosis(''),
     'queue: diagnosis of a group': diagnosis(`consumerGroup=${group}&`),
     'queue: diagnosis of a partition': diagnosis(`partition=${partition}&`),
     'queue: groups': tab(`consumer-groups?queue=${queue}&${BY_PENDING}`),
+    'queue: leases': tab(`resources/queues/${queue}/leases?${PAGE}`),
     'queue: partitions': tab(`resources/partitions?queue=${queue}&${BY_PENDING}`),
     'queue: partitions by name': tab(`resources/partitions?queue=${queue}&${BY_NAME}`),
     'queue: search for a partition': tab(`resources/partitions?queue=${queue}&search=${partition}&${BY_PENDING}`),
@@ -31,9 +32,9 @@ export function dashboardPages({ queue, partition, group, partitionId, transacti
     'a message': [`messages/${partitionId}/${transactionId}`, `traces/${partitionId}/${transactionId}`],
     'traces': [`traces/names?${PAGE}`],
     'a trace': [`traces/by-name/order?${PAGE}`],
-    'dead letters': [`dlq/reasons?${PAGE}`],
+    'dead letters': [`dlq/reasons?groupBy=cause&${PAGE}`],
     'dead letters of a reason': [`dlq?queue=${queue}&reason=failed&${PAGE}&count=true`],
-    'timers': [`timers/${queue}?limit=25`],
+    'timers': ['resources/timers?limit=25'],
     'key/value': ['resources/kv/namespaces'],
     'key/value: a namespace': [['resources/kv/list', { namespace: 'orders', prefix: '', limit: 25 }]],
     'system': ['system/shared-state', 'analytics/postgres-stats'],
