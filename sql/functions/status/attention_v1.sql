@@ -16,6 +16,7 @@ set jit = off
 as $$
 declare
     c_now constant timestamptz := clock_timestamp();
+    c_late constant timestamptz := c_now - interval '5 minutes';
     c_due constant int := 10000;
     c_urgency constant text[] := '{pop_maintenance, push_maintenance, crash_loop, full, timers_overdue, schedules_overdue,
                                    slow_consumer, lagging, paused, group_paused, dead_letters}';
@@ -28,7 +29,8 @@ begin
                    case when c.consumer_group = any (q.paused_groups) then 'group_paused'
                         when x.crashing then 'crash_loop'
                         when x.slow then 'slow_consumer'
-                        when c.oldest < c_now - make_interval(mins => 5, secs => greatest(q.delayed_processing, q.window_buffer, 0))
+                        when c.oldest < c_late and (select h.delayed_until is null
+                                                    from queen.claim_hold_v1(null, c_late, q, c.pending, c.oldest) as h)
                             then 'lagging' end as state
             from mine q
             cross join lateral (select * from queen.why_cursors_v2(q.id, c_now)
