@@ -103,7 +103,7 @@ export const byQueue = {
     'GET api/v1/resources/activity': (w) => ['', `&queue=${w.queue}`]
         .map((query) => [`${V1}/resources/activity?minutes=5${query}`, (r) => r.queues === 1 && r.pushed === 3 && r.pending === 2]),
     'GET api/v1/resources/attention': (w) => [[`${V1}/resources/attention`, (r) => r.total === 1 && r.findings[0].queue === w.queue]],
-    'GET api/v1/resources/timers': (w) => ['', `?queue=${w.queue}`, `?afterQueue=${w.queue}&afterKey=a`]
+    'GET api/v1/resources/timers': (w) => ['', `?queue=${w.queue}`, `?queue=${w.queue}&afterQueue=${w.queue}&afterKey=a`]
         .map((query) => [`${V1}/resources/timers${query}`, (r) => r.timers.length === 1 && r.timers[0].queue === w.queue]),
     'GET api/v1/resources/queues/:/leases': (w) => [[`${V1}/resources/queues/${w.queue}/leases`, w.mark]],
     'GET api/v1/resources/queue-options': () => [[`${V1}/resources/queue-options`, '"leaseTime"']],
