@@ -5,7 +5,7 @@ import { duration, NONE } from './format.js';
 /** @typedef {{inRate: number, outRate: number, goneIn: string}} Flow A rate is NaN while it is unknown. */
 
 /** A rate needs two looks, so the second comes early. */
-export const SECOND_LOOK_MS = 1000;
+export const SECOND_LOOK_MS = 2000;
 const WINDOW_SECONDS = 60;
 
 /** @param {Look} earlier @param {Look} later */
