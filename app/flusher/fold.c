@@ -6,14 +6,15 @@
 struct fold_key {
     const struct ack_record *record;
     struct slice group;
+    bool continues; /* only a row that the record continues will do */
 };
 
-/* Whether the record continues the row. */
 static bool fold_key_equal(const struct table_node *node, const void *key)
 {
     const struct fold_row *row = TABLE_OWNER(node, const struct fold_row, by_key);
     const struct fold_key *k = key;
-    return (uint32_t)(row->acked_before + row->message_count) == k->record->acked_before &&
+    return (!k->continues ||
+            (uint32_t)(row->acked_before + row->message_count) == k->record->acked_before) &&
            uuid_equal(&row->partition_id, &k->record->partition_id) &&
            uuid_equal(&row->lease_id, &k->record->lease_id) && slice_equal(row->group, k->group);
 }
@@ -51,7 +52,8 @@ static struct fold_row *fold_row_new(struct fold_batch *b, const struct fold_key
     const char *scope = key->group.p + key->group.n, *hashes = scope + key->record->scope_length;
     row->scope = arena_copy(&b->arena, (struct slice){scope, key->record->scope_length});
     row->hashes = arena_copy(&b->arena, (struct slice){hashes, key->record->hashes_length});
-    row->next_queue = arena_copy(&b->arena, (struct slice){hashes + row->hashes.n, key->record->queue_length});
+    row->next_queue =
+        arena_copy(&b->arena, (struct slice){hashes + row->hashes.n, key->record->queue_length});
     row->next_lease_id = key->record->next_lease_id;
     row->next_seconds = key->record->next_seconds;
     row->queue = 0;
@@ -65,9 +67,20 @@ static struct fold_row *fold_row_new(struct fold_batch *b, const struct fold_key
     return row;
 }
 
+static size_t fold_group_length(const struct ack_record *record, struct slice tail)
+{
+    return tail.n - record->scope_length - record->hashes_length - record->queue_length;
+}
+
+bool fold_has_lease(const struct fold_batch *b, const struct ack_record *record, struct slice tail)
+{
+    struct fold_key key = {record, {tail.p, fold_group_length(record, tail)}, false};
+    return table_find(&b->by_key, fold_key_hash(&key), &key) != NULL;
+}
+
 bool fold_add(struct fold_batch *b, const struct ack_record *record, struct slice tail)
 {
-    struct fold_key key = {record, {tail.p, tail.n - record->scope_length - record->hashes_length - record->queue_length}};
+    struct fold_key key = {record, {tail.p, fold_group_length(record, tail)}, true};
     uint64_t hash = fold_key_hash(&key);
     bool alone = record->hashes_length > 0 || record->queue_length > 0;
     struct table_node *node = alone ? NULL : table_find(&b->by_key, hash, &key);

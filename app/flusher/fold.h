@@ -51,6 +51,9 @@ void fold_batch_free(struct fold_batch *b);
 /* Adds the record. False when it needs a new row and the batch is full: nothing was added. */
 MUST_CHECK bool fold_add(struct fold_batch *b, const struct ack_record *record, struct slice tail);
 
+/* Whether the batch has an ack of the record's partition, group and lease. */
+bool fold_has_lease(const struct fold_batch *b, const struct ack_record *record, struct slice tail);
+
 typedef void fold_answer(const struct fold_waiter *waiter, enum ack_verdict verdict, void *owner);
 
 /* Calls answer() for everybody who waits for row `index` (0 is the first) and forgets them, so that

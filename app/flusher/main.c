@@ -20,6 +20,7 @@ enum {
     SHARDS_MAX = 64, /* as QUEEN_ACK_FUSION_SHARDS allows */
     SWEEP_MS = 5000, /* slots of processes that died */
     SUMMARY_MS = 10000,
+    LOCK_MS = 200,   /* for a cursor: the other acks of its statement wait with it */
     DRAIN_MS = 8000, /* a stopping flusher waits so long for PostgreSQL and slow workers */
     /* Acks without a verdict, at most: some 50 MB. Beyond, nothing is read until it is half. */
     PENDING_MAX = 200000,
@@ -222,7 +223,8 @@ static bool flusher_start(struct flusher *f, struct err *err)
     struct pg_lane_config lane = {.name = "flusher",
                                   .conninfo = s->database_url,
                                   .connections = (int)s->flusher_connections,
-                                  .statement_timeout_ms = (uint64_t)s->statement_timeout_ms};
+                                  .statement_timeout_ms = (uint64_t)s->statement_timeout_ms,
+                                  .lock_timeout_ms = LOCK_MS};
     f->shared.lane = pg_lane_new(f->loop, &lane);
     f->shard_count = (size_t)s->ack_fusion_shards;
     for (size_t i = 0; i < f->shard_count; i++)

@@ -17,7 +17,8 @@ enum record_result record_next(struct slice *bytes, uint32_t worker_slots, struc
     memcpy(out, bytes->p, sizeof *out);
     *tail = (struct slice){bytes->p + sizeof *out, length - sizeof *out};
     *bytes = (struct slice){bytes->p + length, bytes->n - length};
-    if ((size_t)out->group_length + out->scope_length + out->hashes_length + out->queue_length != tail->n ||
+    if ((size_t)out->group_length + out->scope_length + out->hashes_length + out->queue_length !=
+            tail->n ||
         out->hashes_length % TXN_HASH_SIZE != 0 || out->worker_slot >= worker_slots ||
         out->worker_generation == 0 || out->batch_end < 0 || out->message_count > INT32_MAX ||
         out->acked_before > INT32_MAX - out->message_count)

@@ -7,13 +7,14 @@
 
 #include <string.h>
 
-#define LOCK_NOT_AVAILABLE "55P03" /* log_ack_multi_v2's lock_timeout */
+#define LOCK_NOT_AVAILABLE "55P03" /* the lane's lock timeout */
 
 /* ordinal counts from 1 in input order, whatever the order of execution. */
 PG_STATEMENT(ack_multi, "ack_multi",
              "select ordinal, partition, lease_seconds, base_offset, created_at, blob, more"
              " from queen.log_ack_multi_v2($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)",
-             PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4);
+             PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_INT4_ARRAY,
+             PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4);
 
 PG_STATEMENT(ack_completed, "ack_completed",
              "select ordinal, released, queue from queen.log_ack_completed_v1($1, $2, $3, $4, $5)",
@@ -28,8 +29,8 @@ void shard_add(struct shard *s, const struct ack_record *record, struct slice ta
 {
     struct fold_batch *b = TAILQ_LAST(&s->batches, fold_batch_list);
     bool by_hash = record->hashes_length > 0;
-    while (b != NULL && b->by_hash != by_hash)
-        b = TAILQ_PREV(b, fold_batch_list, link);
+    while (b != NULL && b->by_hash != by_hash) /* it must not overtake an ack of its own lease */
+        b = fold_has_lease(b, record, tail) ? NULL : TAILQ_PREV(b, fold_batch_list, link);
     bool sealed = b == shard_first(s) && s->sealed;
     s->shared->pending++;
     if (b != NULL && !sealed && fold_add(b, record, tail))
@@ -75,7 +76,8 @@ static void shard_build(struct pg_job *job, struct pg_params *params)
         PG_ARRAY(params, PG_INT8, end - from, rows[i]->batch_end);
         PG_ARRAY(params, PG_INT4, end - from, rows[i]->message_count);
         PG_ARRAY(params, PG_INT4, end - from, rows[i]->acked_before);
-        PG_ARRAY_IF(params, PG_TEXT, end - from, rows[i]->next_queue.n > 0, lease_text(&rows[i]->next_lease_id, text));
+        PG_ARRAY_IF(params, PG_TEXT, end - from, rows[i]->next_queue.n > 0,
+                    lease_text(&rows[i]->next_lease_id, text));
         PG_ARRAY(params, PG_TEXT, end - from, rows[i]->next_queue);
         PG_ARRAY(params, PG_INT4, end - from, rows[i]->next_seconds);
         pg_param_int4(params, GRANT_MOST_BYTES);
@@ -86,7 +88,10 @@ static void shard_answer(const struct fold_waiter *w, enum ack_verdict verdict, 
 {
     struct shard *s = owner;
     s->shared->pending--;
-    struct verdict_record record = {.ticket = w->ticket, .worker_generation = w->worker_generation, .verdict = (uint16_t)verdict, .queue = w->row->queue};
+    struct verdict_record record = {.ticket = w->ticket,
+                                    .worker_generation = w->worker_generation,
+                                    .verdict = (uint16_t)verdict,
+                                    .queue = w->row->queue};
     verdict_send(s->shared->verdicts, w->worker_slot, record, w->row->grant);
 }
 
@@ -136,7 +141,8 @@ static void shard_answer_range(struct shard *s, enum ack_verdict verdict)
 }
 
 /* The row's grant is valid until `grant` is used again. */
-static enum ack_verdict positional_verdict(const PGresult *r, int i, struct fold_row *row, struct buf *grant)
+static enum ack_verdict positional_verdict(const PGresult *r, int i, struct fold_row *row,
+                                           struct buf *grant)
 {
     buf_clear(grant);
     for (int column = 1; column < PQnfields(r) && !pg_is_null(r, i, column); column++)
@@ -165,8 +171,8 @@ static void shard_committed(struct shard *s, const PGresult *r)
         if (ordinal < 1 || (size_t)ordinal > end - from)
             continue;
         size_t index = from + (size_t)ordinal - 1;
-        enum ack_verdict verdict =
-            b->by_hash ? hash_verdict(r, i, b->rows[index]) : positional_verdict(r, i, b->rows[index], &grant);
+        enum ack_verdict verdict = b->by_hash ? hash_verdict(r, i, b->rows[index])
+                                              : positional_verdict(r, i, b->rows[index], &grant);
         (void)fold_answer_row(b, index, verdict, shard_answer, s);
     }
     buf_free(&grant);

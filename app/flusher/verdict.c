@@ -23,7 +23,7 @@ struct verdict_writer {
     uint32_t slot;
     struct buf queue; /* struct verdict_record, each with its grant, from `sent` on */
     size_t sent;      /* bytes */
-    size_t queued;     /* verdicts */
+    size_t queued;    /* verdicts */
 };
 
 struct verdict_box {
@@ -167,9 +167,11 @@ static void verdict_compact(struct verdict_writer *w)
     w->sent = 0;
 }
 
-void verdict_send(struct verdict_box *box, uint32_t worker_slot, struct verdict_record record, struct slice grant)
+void verdict_send(struct verdict_box *box, uint32_t worker_slot, struct verdict_record record,
+                  struct slice grant)
 {
-    if (worker_slot >= box->count || slot_generation(box->shm, worker_slot) != record.worker_generation)
+    if (worker_slot >= box->count ||
+        slot_generation(box->shm, worker_slot) != record.worker_generation)
         return;
     struct verdict_writer *w = &box->writers[worker_slot];
     if (w->queued >= VERDICTS_QUEUED_MAX) {

@@ -19,7 +19,8 @@ void verdict_box_free(struct verdict_box *box);
 /* Queues one verdict; it is written at the end of the loop's round, or when the worker's FIFO has
  * room again. Dropped when the worker is gone (its slot has another generation, nobody reads its
  * FIFO) or lets too many pile up: a worker that gets no verdict asks PostgreSQL itself. */
-void verdict_send(struct verdict_box *box, uint32_t worker_slot, struct verdict_record record, struct slice grant);
+void verdict_send(struct verdict_box *box, uint32_t worker_slot, struct verdict_record record,
+                  struct slice grant);
 
 bool verdict_box_empty(const struct verdict_box *box);
 

@@ -30,7 +30,7 @@ struct ack_record {
     uint16_t group_length; /* 0..512 */
     uint16_t scope_length;
     uint16_t hashes_length; /* bytes; 0 = a positional ack */
-    uint16_t queue_length; /* 0 = no pop follows */
+    uint16_t queue_length;  /* 0 = no pop follows */
 };
 #define ACK_RECORD_MAX PIPE_BUF
 

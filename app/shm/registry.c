@@ -13,7 +13,7 @@
 enum { REGISTRY_SWEEP_MS = 5000, RING_SHARE = 16 /* one part in so many of a shard */ };
 
 #define ENTRY_NONE UINT32_MAX
-#define RING_NONE UINT64_MAX
+#define RING_NONE  UINT64_MAX
 
 /* XXH3-128 of partition id and group. An entry is handed out only for the right lease id as well,
  * so that two keys of one hash could at worst replace each other. */
@@ -98,7 +98,10 @@ struct shard_visit {
 
 static struct shard_visit shard_enter(struct shm *shm, struct registry_shard *s)
 {
-    struct shard_visit v = {.shard = s, .entries = shard_entries(shm, s), .capacity = shm->shard_entries, .ring_size = shm->shard_size / RING_SHARE};
+    struct shard_visit v = {.shard = s,
+                            .entries = shard_entries(shm, s),
+                            .capacity = shm->shard_entries,
+                            .ring_size = shm->shard_size / RING_SHARE};
     v.ring = (char *)s + shm->shard_size - v.ring_size;
     v.emptied = shm_lock(&s->lock) == SHM_OWNER_DIED;
     if (v.emptied)
@@ -260,9 +263,10 @@ void registry_put(struct shm *shm, const struct uuid *partition_id, struct slice
 
 /* Whether the ack is recognised, and then how many messages it completes. */
 static bool entry_matches(const struct shard_visit *v, const struct registry_entry *e,
-                            const struct txn_hash *fingerprint, struct slice hashes, uint32_t *count)
+                          const struct txn_hash *fingerprint, struct slice hashes, uint32_t *count)
 {
-    bool whole = e->acked == 0 && memcmp(&e->batch.fingerprint, fingerprint, sizeof *fingerprint) == 0;
+    bool whole =
+        e->acked == 0 && memcmp(&e->batch.fingerprint, fingerprint, sizeof *fingerprint) == 0;
     *count = whole ? e->batch.message_count : (uint32_t)(hashes.n / TXN_HASH_SIZE);
     return whole || ring_continues(v, e, hashes);
 }

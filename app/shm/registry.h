@@ -16,7 +16,7 @@ struct registry_batch {
     struct txn_hash fingerprint; /* of the distinct delivered hashes */
     uint64_t expires_mono_ms;    /* lease + 10 s; memory bound, not correctness */
     uint64_t queue;              /* table_hash(queue name, ""): who to wake when it is released */
-    bool single;                 /* a first delivery of one small message: a pop may follow its ack */
+    bool single; /* a first delivery of one small message: a pop may follow its ack */
 };
 
 /* The part of a batch that an ack completes. */
@@ -37,8 +37,8 @@ MUST_CHECK bool registry_take(struct shm *shm, const struct uuid *partition_id, 
                               const struct uuid *lease_id, const struct txn_hash *fingerprint,
                               struct registry_batch *out);
 
-/* The same for an ack that may also name, in order, the messages after those acked so far. The entry
- * is removed with the batch's last message. */
+/* The same for an ack that may also name, in order, the messages after those acked so far. The
+ * entry is removed with the batch's last message. */
 MUST_CHECK bool registry_take_part(struct shm *shm, const struct uuid *partition_id,
                                    struct slice group, const struct uuid *lease_id,
                                    const struct txn_hash *fingerprint, struct slice hashes,

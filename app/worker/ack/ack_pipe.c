@@ -55,9 +55,9 @@ static void ack_commit_again(struct ack_group *g)
     ack_commit_here(g);
 }
 
-/* The flusher is gone or stuck: what it had not answered may be committed or not. Advancing the
- * cursor to the same place again under the same lease is answered as the first time, so this worker
- * asks for every open ticket itself. */
+/* The flusher is gone or stuck: what it had not answered may be committed or not. An ack that
+ * no longer advances its cursor takes the hash path, which answers repeats. So this worker asks for
+ * every open ticket itself. */
 static void ack_pipe_lost(struct ack_pipe *pipe)
 {
     loop_unwatch(pipe->w->loop, &pipe->out);
@@ -123,7 +123,8 @@ static void ack_ticket_late(struct loop_timer *timer)
 }
 
 /* False if it is too large. */
-static bool ack_record_write(const struct ack_group *g, char message[ACK_RECORD_MAX], size_t *length)
+static bool ack_record_write(const struct ack_group *g, char message[ACK_RECORD_MAX],
+                             size_t *length)
 {
     const struct worker *w = g->request->w;
     const struct pop_call *next = g->piggyback.call;
@@ -174,7 +175,9 @@ bool ack_pipe_send(struct ack_group *g)
         pop_piggyback_offer(&g->piggyback, w, g->queue, g->request->consumer_group,
                             &g->partition_id, g->part.upto + 1);
     g->ticket = ++pipe->next_ticket;
-    enum fifo_result result = ack_record_write(g, message, &length) ? fifo_write(pipe->out_fd, message, length) : FIFO_FULL;
+    enum fifo_result result = ack_record_write(g, message, &length)
+                                  ? fifo_write(pipe->out_fd, message, length)
+                                  : FIFO_FULL;
     if (result != FIFO_DONE) {
         pop_piggyback_end(&g->piggyback, (struct slice){0});
         if (result == FIFO_GONE)

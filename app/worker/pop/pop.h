@@ -10,7 +10,7 @@
 enum pop_state {
     POP_IDLE,     /* being handled right now */
     POP_QUEUED,   /* waits for a connection to claim with */
-    POP_AWAITING,     /* waits for an ack to ride on: pop_piggyback.h */
+    POP_AWAITING, /* waits for an ack to ride on: pop_piggyback.h */
     POP_CLAIMING, /* its claim is on its way */
     POP_PARKED,   /* waits for a wake-up, in its set */
 };
@@ -52,7 +52,7 @@ struct pop_call {
     struct request *r; /* NULL: the client left, or was answered, while the claim was on its way */
     enum pop_state state;    /* only pop_call_move() changes this and the next */
     struct fair_entry entry; /* in the list of its state: a line, a set or held calls */
-    uint64_t arrival; /* while held: how many were held before it */
+    uint64_t arrival;        /* while held: how many were held before it */
     unsigned misses;     /* partitions that the board named for it and had nothing */
     size_t bytes;        /* of its answer, if a claim found that too large (pop_size.h); else 0 */
     struct pop_set *set; /* only with wait */
@@ -67,7 +67,7 @@ struct pop_call {
     bool commits_late; /* autoAck by way of a lease, so auto_ack is false: pop_encrypted.h */
     int32_t batch, partitions; /* 0: SQL chooses (autopilot) */
     bool default_batch;        /* autopilot, but batch is the default: SQL may deliver less */
-    bool chose_partitions; /* autopilot, but a batch of one leaves SQL nothing to choose */
+    bool chose_partitions;     /* autopilot, but a batch of one leaves SQL nothing to choose */
     int32_t lease_seconds;
     int32_t width; /* partitions, when the group conflates */
     enum pop_wish conflation;

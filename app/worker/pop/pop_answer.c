@@ -39,7 +39,7 @@ void pop_call_free(struct pop_call *call)
 {
     struct worker *w = call->w;
     loop_timer_cancel(w->loop, &call->deadline_timer);
-    bool was_queued = call->state == POP_QUEUED || call->state == POP_AWAITING;
+    bool was_queued = call->state == POP_QUEUED;
     pop_call_move(call, POP_IDLE, NULL, false);
     if (was_queued && call->set != NULL)
         pop_park_unprobed(call->set); /* the set goes on looking with another call */

@@ -25,7 +25,7 @@ static void group_release(struct piggyback_group *group, uint64_t arrivals)
 {
     struct pop_call *call;
     while ((call = FAIR_FIRST(&group->held, struct pop_call)) != NULL && call->arrival < arrivals)
-        pop_call_queue(call, &group->engine->named, false);
+        pop_call_claim(call);
 }
 
 static void group_overdue(struct loop_timer *timer)
@@ -63,7 +63,6 @@ bool pop_piggyback_hold(struct pop_call *call)
         return false;
     if (group->held.length == 0)
         loop_timer_set(w->loop, &group->limit, loop_now_ms(w->loop) + PACER_OVERLAP_MS);
-    pop_call_begin(call);
     call->arrival = group->arrivals++;
     pop_call_move(call, POP_AWAITING, &group->held, false);
     return true;
@@ -87,13 +86,10 @@ void pop_piggyback_offer(struct piggyback *p, struct worker *w, uint64_t queue, 
     p->partition = *partition;
     p->offset = offset;
     struct pop_call *call = pop_park_first(w->pop, key);
-    bool parked = call != NULL && call_may_ride(call);
-    if (!parked)
+    if (call == NULL || !call_may_ride(call))
         call = FAIR_FIRST(&p->group->held, struct pop_call);
     if (call == NULL || !slice_equal(call->group, group))
         return;
-    if (parked)
-        pop_call_begin(call);
     pop_call_move(call, POP_CLAIMING, NULL, false);
     p->call = call;
 }
@@ -115,10 +111,13 @@ void pop_piggyback_end(struct piggyback *p, struct slice grant)
 {
     if (p->group == NULL)
         return;
-    if (p->call != NULL && grant.n > 0)
-        piggyback_deliver(p, grant);
-    else if (p->call != NULL)
-        pop_call_again(p->call, &p->group->engine->named);
+    if (p->call != NULL) {
+        pop_call_begin(p->call); /* only now, so that a slow flusher keeps no other poll parked */
+        if (grant.n > 0)
+            piggyback_deliver(p, grant);
+        else
+            pop_call_again(p->call, &p->group->engine->named);
+    }
     group_leave(p);
 }
 

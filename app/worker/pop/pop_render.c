@@ -150,7 +150,7 @@ static void pop_register(struct pop_rendering *p, int row)
     bool consecutive = conflated < 0 && first + (int64_t)count - 1 == batch.batch_end;
     struct uuid key = scope_registry_key(call->scope, &id);
     registry_put(call->w->shm, &key, call->group, &batch,
- consecutive ? buf_slice(&p->hashes) : (struct slice){0});
+                 consecutive ? buf_slice(&p->hashes) : (struct slice){0});
 }
 
 /* Does the answer tell the policy, and which one? Discovery tells it only to who asked. */

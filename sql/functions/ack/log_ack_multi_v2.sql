@@ -14,8 +14,7 @@
 --             its batch, or if the cursor remembers more than a plain first delivery.
 -- Tables:     log_consumers (update), queues, consumer_groups_metadata, log_partitions, log_segments (read)
 -- Locks, in order: log_consumers FOR NO KEY UPDATE ascending by (partition_id, consumer_group). (The plan is a
---             nested loop over the sorted inputs.) Fails with 55P03 where one would be waited for long: the
---             others must not wait with it. Then those of log_renew_acked_v1.
+--             nested loop over the sorted inputs.) Then those of log_renew_acked_v1.
 create or replace function queen.log_ack_multi_v2(p_pids uuid[], p_groups text[], p_workers text[], p_ends bigint[], p_counts int[],
                                                   p_before int[], p_next_workers text[] default null, p_next_queues text[] default null,
                                                   p_next_seconds int[] default null, p_most_bytes int default null)
@@ -29,7 +28,6 @@ set enable_mergejoin = off
 set enable_memoize = off
 set plan_cache_mode = force_generic_plan
 set jit = off
-set lock_timeout = '200ms'
 as $$
 #variable_conflict use_column
 declare

@@ -21,7 +21,7 @@ begin
         return v_result;
     end if;
     raise no_data_found;
-exception when no_data_found or lock_not_available then
+exception when no_data_found then
     return null;
 end
 $$;

@@ -9,7 +9,7 @@ const PURGES = [
     'log_passed_purge_v1(1000, 3600)',
     'request_outcomes_purge_v1(10000, 900)',
 ];
-const STATISTICS_TABLES = 'metrics|stats|queue_usage|backlog'; // the keeper writes these at any moment
+const STATISTICS_TABLES = 'metrics|stats|queue_usage|backlog|parked'; // the hosts write these at any moment
 
 /* With these settings, the keeper deletes no messages between two calls of passHours(). */
 export const CLOCK_SETTINGS = { RETENTION_INTERVAL: '86400000', QUEEN_PARTITION_CLEANUP_ENABLED: 'false', QUEEN_REQUEST_ID_WINDOW_S: '3600' };

@@ -58,6 +58,40 @@ static void test_busy_shard_accumulates(void **state)
     assert_int_equal(counters().flusher_commits, 2); /* carried over */
 }
 
+/* An ack by hash that PostgreSQL will not find. */
+static void worker_send_hash(uint64_t ticket, unsigned n)
+{
+    struct ack_record record = {.length = sizeof record + 16,
+                                .worker_slot = slot.index,
+                                .worker_generation = slot.generation,
+                                .ticket = ticket,
+                                .partition_id = partition(n),
+                                .lease_id = lease(n),
+                                .hashes_length = 16};
+    char message[sizeof record + 16] = {0};
+    memcpy(message, &record, sizeof record);
+    assert_int_equal(fifo_write(ack_fd, message, sizeof message), FIFO_DONE);
+}
+
+/* Acks by hash share a statement, unless one would overtake an ack by offset of its own lease. */
+static void test_acks_of_a_lease_keep_their_order(void **state)
+{
+    (void)state;
+    make_leases(1, 1);
+    flusher_up();
+    PGconn *lock = lock_partition(1);
+    worker_send(1, 1, 1);
+    await_blocked_flush();
+    worker_send_hash(2, 2);
+    worker_send_as(ack_fd, &slot, 3, 3, 3, SLICE_LITERAL(""));
+    worker_send_hash(4, 4);
+    worker_send_hash(5, 3);
+    PQfinish(lock);
+    worker_await(5);
+    assert_int_equal(flusher_end(SIGTERM), 0);
+    assert_int_equal(counters().flusher_commits, 4); /* 1; 2 and 4; 3; 5 */
+}
+
 /* A row that PostgreSQL cannot even read makes it refuse the statement: its neighbours commit. */
 static void test_bad_row_fails_alone(void **state)
 {
@@ -182,6 +216,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_verdict_follows_the_commit, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_busy_shard_accumulates, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_acks_of_a_lease_keep_their_order, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_bad_row_fails_alone, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_broken_connection_is_settled, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_postgres_crash, set_up, tear_down),

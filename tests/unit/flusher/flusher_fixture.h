@@ -298,6 +298,7 @@ static inline void suite_begin(int argc, char **argv)
     apply("sql/functions/*/*.sql");
     /* Tests hold locks for as long as they like. */
     (void)postgres_ask(&pg, "alter function queen.log_ack_multi_v2 set lock_timeout = 0");
+    (void)postgres_ask(&pg, "alter function queen.log_ack_completed_v1 set lock_timeout = 0");
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);
 }

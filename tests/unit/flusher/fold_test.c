@@ -88,8 +88,8 @@ static void test_what_does_not_fold(void **state)
     (void)state;
     struct fold_batch *b = fold_batch_new();
     add(b, record(1, 5, 100, 1), GROUP);
-    add(b, after(10, record(1, 6, 200, 2)), GROUP);                 /* another lease */
-    add(b, after(10, record(2, 5, 300, 3)), GROUP);                 /* another partition, same lease */
+    add(b, after(10, record(1, 6, 200, 2)), GROUP); /* another lease */
+    add(b, after(10, record(2, 5, 300, 3)), GROUP); /* another partition, same lease */
     add(b, after(10, record(1, 5, 400, 4)), SLICE_LITERAL("billing2")); /* another group */
     add(b, after(10, record(1, 5, 500, 5)), (struct slice){NULL, 0});
     assert_int_equal(b->count, 5);
