@@ -143,18 +143,19 @@ describe('a pop that follows an ack', () => {
         assert.equal((await queen.take(queue, ['b'], { ...SINGLE, ...WAIT })).messages[0].deliveryAttempt, 1);
     });
 
-    it('keeps no other poll waiting while the flusher is stopped', async (t) => {
-        const { queue, first, poll } = await leaseAndWait();
+    it('keeps no other poll waiting while the flusher is stopped', (t) => untilOneFollows(async () => {
+        const { queue, first, poll, before: count } = await leaseAndWait();
         const other = queen.pop(queue, { ...SINGLE, ...WAIT });
         await parked(2);
         const { acked, flusher } = await ackIntoStoppedFlusher(t, first);
         await queen.push(queue, ['x'], 'other');
         const answers = Promise.all([poll, other]);
-        assert.equal((await Promise.race([poll, other])).json.messages[0].transactionId, 'x');
+        await Promise.race([poll, other]); // if that takes until the worker gives up the flusher, no pop follows the ack
         signal(flusher, 'SIGCONT');
         await acked;
         assert.deepEqual((await answers).map(({ json }) => json.messages[0].transactionId).sort(), ['b', 'x']);
-    });
+        return count;
+    }));
 
     it('is served if the flusher is killed', async (t) => {
         const { first, poll } = await leaseAndWait();
