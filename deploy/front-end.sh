@@ -70,7 +70,7 @@ share_requests() {
 
 # Sets features: the names of the template's optional lines that apply, and ssl: the parameters of listen for TLS.
 find_features() {
-    local built module
+    local built module access_log=${QUEEN_ACCESS_LOG:-}
     features=(NONE)
     built=$(nginx -V 2>&1)
     for module in proxy uwsgi scgi; do
@@ -83,7 +83,7 @@ find_features() {
         features+=(HTTP2) ssl=' ssl'
     fi
     if [ "${QUEEN_RATE_LIMIT:-0}" -gt 0 ]; then features+=(RATE); fi
-    if grep -qixE 'true|1|yes|on' <<<"${QUEEN_ACCESS_LOG:-}"; then features+=(ACCESSLOG); fi
+    if [[ ${access_log,,} =~ ^(true|1|yes|on)$ ]]; then features+=(ACCESSLOG); fi
 }
 
 # render DIRECTORY

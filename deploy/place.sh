@@ -1,14 +1,15 @@
 # shellcheck shell=bash
 # Where an instance lives and as whom it runs. Sourced by queen.sh and private-postgres.sh (bash).
 #
-# place_find DIR     sets RUN to the directory that DIR stands for; false when there is none yet
+# place_find DIR     sets RUN to the directory that DIR, a real path, stands for; false when there is none yet
 # place_make DIR     the same, making it; dies when it cannot
 # as_user COMMAND    runs a command as the instance's user. What that user can write is neither run, nor
 #                    read as shell, nor written to by root: a program that was taken over must stay that user.
-# put_program FILE NAME  copies a program into $RUN/bin
+# put_program NAME   copies a program from stdin into $RUN/bin
+# remove FILE...     as the instance's user; starts no process if none of them exists
 # within SECONDS COMMAND  repeats a command until it succeeds; false when it does not in that time
 # log_end NAME LINES  the last lines of a component's log, if that is a file
-# processes_of PREFIX  pids whose stderr is a file that begins with PREFIX: what this instance started
+# processes_of PREFIX [PID]  pids whose stderr is a file that begins with PREFIX: what this instance started; false when there is none
 
 die() {
     echo "$(basename "$0"): $*" >&2
@@ -18,16 +19,16 @@ die() {
 PATH=$PATH:/usr/sbin:/sbin
 export PATH
 
-AS_USER=() PRODUCT_USER=''
+AS_USER=() PRODUCT_USER='' PRODUCT_UID=''
 run_as() { # for root; false when there is no such user
-    local account group
+    local account
     [ "$1" != "$PRODUCT_USER" ] || return 0
     account=$(getent passwd "$1") || return 1
     PRODUCT_USER=$1
     # libpq looks in HOME for certificates and passwords, and gives TLS up when it may not.
-    IFS=: read -r _ _ _ group _ HOME _ <<<"$account"
+    IFS=: read -r _ _ PRODUCT_UID PRODUCT_GID _ HOME _ <<<"$account"
     export HOME
-    AS_USER=(setpriv "--reuid=$PRODUCT_USER" "--regid=$group" --init-groups --)
+    AS_USER=(setpriv "--reuid=$PRODUCT_USER" "--regid=$PRODUCT_GID" --init-groups --)
 }
 
 # user_name UID: the number itself for a user without an account, as containers have them.
@@ -37,7 +38,7 @@ user_name() {
 
 # PostgreSQL refuses root, and nothing of the product needs it.
 if [ $EUID -ne 0 ]; then
-    PRODUCT_USER=$(user_name $EUID)
+    PRODUCT_USER=$(user_name $EUID) PRODUCT_UID=$EUID PRODUCT_GID=$(id -g)
 elif ! run_as queen && ! run_as postgres; then
     die "neither a user 'queen' nor 'postgres' exists: run deploy/install-dependencies.sh first"
 fi
@@ -48,12 +49,21 @@ as_user() {
 
 # shellcheck disable=SC2016
 put_program() {
-    as_user sh -c 'cat >"$1.new" && chmod 0755 "$1.new" && mv -f "$1.new" "$1"' sh "$RUN/bin/$2" <"$1"
+    as_user sh -c 'cat >"$1.new" && chmod 0755 "$1.new" && mv -f "$1.new" "$1"' sh "$RUN/bin/$1"
+}
+
+remove() {
+    local file
+    for file; do
+        [[ -e $file || -L $file ]] || continue
+        as_user rm -f "$@"
+        return
+    done
 }
 
 # Gives a start room on a full disk. The keeper makes the file again (app/keeper/headroom.c).
 release_ballast() {
-    as_user rm -f "$RUN/postgres/ballast"
+    remove "$RUN/postgres/ballast"
 }
 
 within() {
@@ -68,18 +78,18 @@ within() {
 # A marker tells a run directory from a directory that somebody named by mistake.
 PLACE_MARKER=queen-instance
 
-# The user of the instance in RUN. A volume may belong to somebody else, so the marker's owner counts.
+# Sets RUN_UID, and OWNER: the user of the instance in RUN. A volume may belong to somebody else, so the marker's owner counts.
 place_owner() {
-    local uid
-    uid=$(stat -c %u "$RUN")
+    RUN_UID=$(stat -c %u "$RUN")
+    local uid=$RUN_UID
     # Root does not trust a marker that the directory's owner may have put there.
     [[ $EUID -eq 0 && $uid -ne 0 ]] || uid=$(stat -c %u "$RUN/$PLACE_MARKER")
-    user_name "$uid"
+    OWNER=$PRODUCT_USER
+    [ "$uid" = "$PRODUCT_UID" ] || OWNER=$(user_name "$uid")
 }
 
 place_find() {
-    local dir
-    dir=$(realpath -m -- "$1")
+    local dir=$1
     RUN=$dir
     if [ -r "$dir/where" ]; then
         RUN=$(cat "$dir/where")
@@ -89,10 +99,9 @@ place_find() {
     fi
     [ ! -d "$RUN" ] || [ -x "$RUN" ] || die "user $PRODUCT_USER may not look into $RUN"
     [ -e "$RUN/$PLACE_MARKER" ] || return 1
-    local owner
-    owner=$(place_owner)
-    if [ $EUID -eq 0 ] && [ "$owner" != root ]; then
-        run_as "$owner" || true # root works on anybody's instance, as its user
+    place_owner
+    if [ $EUID -eq 0 ] && [ "$OWNER" != root ]; then
+        run_as "$OWNER" || true # root works on anybody's instance, as its user
     fi
 }
 
@@ -113,16 +122,18 @@ place_claim() {
 }
 
 place_make() {
-    place_find "$1" || place_create "$1"
-    [ "$(place_owner)" = "$PRODUCT_USER" ] ||
-        die "$RUN belongs to user $(place_owner), not to $PRODUCT_USER: use another QUEEN_RUN_DIR"
+    if ! place_find "$1"; then
+        place_create "$1"
+        place_owner
+    fi
+    [ "$OWNER" = "$PRODUCT_USER" ] ||
+        die "$RUN belongs to user $OWNER, not to $PRODUCT_USER: use another QUEEN_RUN_DIR"
     # The mode of somebody else's volume cannot be changed, so each file in it is private instead.
-    as_user test -O "$RUN" || umask 077
+    [ "$RUN_UID" = "$PRODUCT_UID" ] || umask 077
 }
 
 place_create() {
-    local dir base
-    dir=$(realpath -m -- "$1")
+    local dir=$1 base
     mkdir -p -- "$dir" || die "cannot make the run directory $dir"
     [ ! -e "$dir/where" ] || die "this instance and its data were in $RUN, which is gone: remove $dir/where to begin with nothing"
     [ -w "$dir" ] || die "user $PRODUCT_USER must be able to write in the run directory $dir"
@@ -156,28 +167,31 @@ log_end() {
 }
 
 # Root in a container lacks CAP_SYS_PTRACE (number 19), without which it sees only its own descriptors.
-SEES_ALL_PROCESSES=$((0x$(awk '/^CapEff/ { print $2 }' /proc/self/status) >> 19 & 1))
+[[ $(</proc/$$/status) =~ CapEff:.([0-9a-f]+) ]]
+SEES_ALL_PROCESSES=$((0x${BASH_REMATCH[1]} >> 19 & 1))
 
 processes_of() {
-    local finder=(find) found pattern=$1 special
-    [ "$SEES_ALL_PROCESSES" -eq 1 ] || finder=(as_user find)
+    local finder=(find) found pattern=$1 special among=("/proc/${2:-}")
+    [ $# -eq 2 ] || among=(/proc/[0-9]*)
+    [ "$SEES_ALL_PROCESSES" -eq 1 ] || finder=("${AS_USER[@]}" find)
     for special in \\ '*' '?' '['; do pattern=${pattern//"$special"/"\\$special"}; done
-    found=$("${finder[@]}" /proc/[0-9]*/fd/2 -maxdepth 0 -lname "$pattern*" -printf '%h\n' 2>/dev/null) || true
-    [ -z "$found" ] || echo "${found//[!0-9$'\n']/}"
+    found=$(exec "${finder[@]}" "${among[@]/%//fd/2}" -maxdepth 0 -lname "$pattern*" -printf '%h\n' 2>/dev/null) || true
+    [ -n "$found" ] && echo "${found//[!0-9$'\n']/}"
 }
 
-# is_among PID LINES
-is_among() {
-    [[ $'\n'$2$'\n' == *$'\n'"$1"$'\n'* ]]
+# find_supervisor NAME: sets supervisor to the pid of a component's supervisor; false when none runs.
+find_supervisor() {
+    supervisor=
+    [ -f "$RUN/pid/$1.supervisor" ] && read -r supervisor 2>/dev/null <"$RUN/pid/$1.supervisor" &&
+        [[ $supervisor =~ ^[0-9]+$ ]] && processes_of "$RUN/log/$1.log" "$supervisor" >/dev/null
 }
 
-# any_holds_stderr PID...: far cheaper than processes_of, which looks at every process of the machine.
-any_holds_stderr() {
+# await_end UNTIL PID...: at most until SECONDS is past UNTIL. Far cheaper than processes_of, which looks at every process of the machine.
+await_end() {
     local pid
-    for pid; do
-        [ ! -L "/proc/$pid/fd/2" ] || return 0
+    for pid in "${@:2}"; do
+        while [[ $SECONDS -le $1 && -L /proc/$pid/fd/2 ]]; do sleep 0.03; done
     done
-    return 1
 }
 
 # start_component NAME SIGNAL COMMAND...: under a supervisor that survives this script. The caller
@@ -185,7 +199,7 @@ any_holds_stderr() {
 # ignores signals, which a shell cannot undo for itself.
 start_component() {
     local name=$1
-    as_user rm -f "$RUN/pid/$name.stopping"
+    remove "$RUN/pid/$name.stopping"
     # shellcheck disable=SC2016
     "${AS_USER[@]}" sh -c 'exec >>"$0" 2>&1; exec "$@"' "$RUN/log/$name.log" \
         setsid env --default-signal "$RUN/bin/supervise.sh" "$RUN" "$@" </dev/null >/dev/null 2>&1 9>&- &
@@ -193,23 +207,23 @@ start_component() {
 
 # stop_begin NAME SIGNAL: tells a component's supervisor to stop it, or, when that one is gone, the
 # processes it left. stop_end NAME SECONDS: waits, then kills what is left.
+declare -A TOLD_TO_STOP
 stop_begin() {
     local name=$1 signal=$2 supervisor pids
-    pids=$(processes_of "$RUN/log/$name.log")
-    [ -n "$pids" ] || return 0
-    as_user touch "$RUN/pid/$name.stopping" || true
-    supervisor=$(cat "$RUN/pid/$name.supervisor" 2>/dev/null || true)
-    if [ -n "$supervisor" ] && is_among "$supervisor" "$pids"; then
+    [ ! -d "$RUN/pid" ] || as_user touch "$RUN/pid/$name.stopping" || true
+    if find_supervisor "$name"; then
         kill -TERM "$supervisor" 2>/dev/null || true
-    else
+        TOLD_TO_STOP[$name]=$supervisor
+    elif pids=$(processes_of "$RUN/log/$name.log"); then
         # shellcheck disable=SC2086
         kill -"$signal" $pids 2>/dev/null || true
     fi
 }
 
 stop_end() {
-    local name=$1 until=$((SECONDS + $2)) pids
-    while pids=$(processes_of "$RUN/log/$name.log") && [ -n "$pids" ]; do
+    local name=$1 until=$((SECONDS + $2)) pids=${TOLD_TO_STOP[$1]:-}
+    # shellcheck disable=SC2086
+    while await_end $until $pids; pids=$(processes_of "$RUN/log/$name.log"); do
         if [ $SECONDS -gt $until ]; then
             echo "$name did not stop within $2 s: killing it" >&2
             # shellcheck disable=SC2086
@@ -217,8 +231,6 @@ stop_end() {
             until=$((SECONDS + 2))
         fi
         sleep 0.02
-        # shellcheck disable=SC2086
-        while [ $SECONDS -le $until ] && any_holds_stderr $pids; do sleep 0.05; done
     done
-    as_user rm -f "$RUN/pid/$name.supervisor" "$RUN/pid/$name.pid"
+    remove "$RUN/pid/$name.supervisor" "$RUN/pid/$name.pid"
 }

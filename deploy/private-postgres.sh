@@ -6,7 +6,7 @@
 # DIR/where names. Prints the connection string. A supervisor restarts the server when it dies.
 # For systemd: run becomes the server itself, and wait returns once the database can be used.
 set -euo pipefail
-here=$(dirname "$(realpath "$0")")
+here=$(realpath "$0") && here=${here%/*}
 # shellcheck source=deploy/place.sh
 . "$here/place.sh"
 
@@ -19,13 +19,11 @@ usage() {
 # The newest installed server, at least version 14; an existing cluster needs its own version.
 find_programs() {
     local version wanted=''
-    [ -r "$pg/data/PG_VERSION" ] && wanted=$(cat "$pg/data/PG_VERSION")
-    for version in $(find /usr/lib/postgresql -mindepth 1 -maxdepth 1 -printf '%f\n' 2>/dev/null | sort -rn); do
+    [ -r "$pg/data/PG_VERSION" ] && wanted=$(<"$pg/data/PG_VERSION")
+    for version in ${wanted:-$(find /usr/lib/postgresql -mindepth 1 -maxdepth 1 -printf '%f\n' 2>/dev/null | sort -rn)}; do
         [[ $version =~ ^[0-9]+$ && $version -ge 14 && -x /usr/lib/postgresql/$version/bin/postgres ]] || continue
-        if [ -z "$wanted" ] || [ "$version" = "$wanted" ]; then
-            bin=/usr/lib/postgresql/$version/bin
-            return 0
-        fi
+        bin=/usr/lib/postgresql/$version/bin
+        return 0
     done
     if [ -z "$wanted" ] && command -v postgres >/dev/null && command -v initdb >/dev/null; then
         version=$(postgres --version | sed 's/[^0-9]*\([0-9]*\).*/\1/')
@@ -46,22 +44,25 @@ resources() {
 
 # Written at every start, so that a new version's settings reach an existing cluster.
 write_settings() {
-    local workers=${QUEEN_WORKERS:-2} per_worker memory_mb='' cores=0 buffers_mb=256 name value
+    local workers=$((10#${QUEEN_WORKERS:-2})) slots=$((10#${QUEEN_WORKER_SLOTS:-64})) compression=lz4 per_worker memory_mb='' cores=0 buffers_mb=256 name value
     while read -r name value; do
         case $name in memory_mb) memory_mb=$value ;; cores) cores=$value ;; esac
     done <<<"$(resources)"
     [ -z "$memory_mb" ] || buffers_mb=$((memory_mb < 128 ? 16 : memory_mb < 2048 ? memory_mb / 8 : 256))
     per_worker=$((${QUEEN_PUSH_CONNECTIONS:-2} + ${QUEEN_POP_CONNECTIONS:-2} + ${QUEEN_ACK_CONNECTIONS:-2} + ${QUEEN_ADMIN_CONNECTIONS:-1} + ${QUEEN_KV_CONNECTIONS:-1} + ${QUEEN_TRANSACTION_CONNECTIONS:-2} + ${QUEEN_STREAMS_CONNECTIONS:-1} + ${QUEEN_REPORT_CONNECTIONS:-1}))
     # Room for `queenctl scale` up to one worker a core, and at least eight, as far as there are slots.
-    workers=$(printf '%s\n' "$workers" "$cores" 8 | sort -n | tail -n 1)
-    workers=$(printf '%s\n' "$workers" "${QUEEN_WORKER_SLOTS:-64}" | sort -n | sed -n 1p)
+    workers=$((workers > cores ? workers : cores))
+    workers=$((workers > 8 ? workers : 8))
+    workers=$((workers < slots ? workers : slots))
+    # PostgreSQL 15 can do better than its own compression, which holds commits up after a checkpoint.
+    as_user "$bin/postgres" -D "$pg/data" -C wal_compression -c config_file=/dev/null -c wal_compression=lz4 >/dev/null 2>&1 || compression=on
     # Twice the workers' share: a restarted worker may connect before the old one's sessions ended.
     as_user tee "$pg/data/queen.conf" >/dev/null <<END
 # Written by private-postgres.sh at every start: changes belong into postgresql.auto.conf (ALTER SYSTEM).
 listen_addresses = ''
 unix_socket_directories = '$pg'
 unix_socket_permissions = 0700
-max_connections = $((60 + 2 * 10#$workers * per_worker))
+max_connections = $((60 + 2 * workers * per_worker))
 fsync = on
 synchronous_commit = on
 full_page_writes = on
@@ -69,7 +70,7 @@ shared_buffers = ${buffers_mb}MB
 max_wal_size = 2GB
 min_wal_size = 1GB
 checkpoint_timeout = 10min
-wal_compression = on
+wal_compression = $compression
 autovacuum = on
 logging_collector = off
 log_destination = stderr
@@ -80,18 +81,14 @@ log_error_verbosity = terse
 log_checkpoints = off
 timezone = UTC
 log_timezone = UTC
+# The keeper shrinks the WAL there as the disk fills (app/keeper/headroom.c).
+include_if_exists '../headroom.conf'
 END
-    # PostgreSQL 15 can do better than its own compression, which holds commits up after a checkpoint.
-    if as_user "$bin/postgres" -D "$pg/data" -C wal_compression -c wal_compression=lz4 >/dev/null 2>&1; then
-        echo 'wal_compression = lz4' | as_user tee -a "$pg/data/queen.conf" >/dev/null
-    fi
-    # The keeper shrinks the WAL there as the disk fills (app/keeper/headroom.c).
-    echo "include_if_exists '../headroom.conf'" | as_user tee -a "$pg/data/queen.conf" >/dev/null
 }
 
 make_cluster() {
-    as_user mkdir -p -m 0700 "$pg"
     [ -e "$pg/data/PG_VERSION" ] && return 0
+    as_user mkdir -p -m 0700 "$pg"
     # Into another name first: an interrupted initdb leaves no half cluster. Every commit waits while a
     # new WAL segment is written full of zeros: 40 to 80 ms for the usual 16 MB.
     as_user rm -rf "$pg/data.new" "$RUN/log/initdb.log"
@@ -106,15 +103,16 @@ answers() {
 }
 
 # Looking for the socket costs less than asking.
-listens_and_answers() {
-    compgen -G "$pg/.s.PGSQL.*" >/dev/null && answers
+count_databases() {
+    compgen -G "$pg/.s.PGSQL.*" >/dev/null &&
+        databases=$(PGCONNECT_TIMEOUT=3 as_user "$bin/psql" -X -h "$pg" -U queen -d postgres -Atc "select count(*) from pg_database where datname = 'queen'" 2>/dev/null)
 }
 
 prepare() {
     place_make "$1"
     pg=$RUN/postgres
     find_programs
-    as_user mkdir -p "$RUN/bin" "$RUN/log" "$RUN/pid"
+    [[ -d $RUN/bin && -d $RUN/log && -d $RUN/pid ]] || as_user mkdir -p "$RUN/bin" "$RUN/log" "$RUN/pid"
 }
 
 run() {
@@ -127,28 +125,29 @@ run() {
 
 start() {
     prepare "$1"
-    if [ -n "$(processes_of "$RUN/log/postgres.log")" ] && [ -e "$RUN/pid/postgres.supervisor" ]; then
+    if [ -e "$RUN/pid/postgres.supervisor" ] && processes_of "$RUN/log/postgres.log" >/dev/null; then
         : # started earlier; it may still be coming up
     else
         release_ballast
         make_cluster
         write_settings
-        put_program "$here/supervise.sh" supervise.sh
+        cmp -s "$here/supervise.sh" "$RUN/bin/supervise.sh" || put_program supervise.sh <"$here/supervise.sh"
         # What a killed server left in postmaster.pid may be another process's number by now. The
         # supervisor has made sure that no server of ours runs; one started by hand is respected.
         # shellcheck disable=SC2016
         start_component postgres INT sh -c '
-            pid=$(head -n 1 "$1/postmaster.pid" 2>/dev/null)
+            pid=; read -r pid 2>/dev/null <"$1/postmaster.pid"
             [ -n "$pid" ] && [ "$(readlink "/proc/$pid/cwd")" != "$1" ] && rm -f "$1/postmaster.pid" "$1"/../.s.PGSQL.*.lock
-            rm -f "$1/../ballast"
+            [ ! -e "$1/../ballast" ] || rm -f "$1/../ballast"
             exec "$2/postgres" -D "$1"' postgres "$pg/data" "$bin"
     fi
     await_database
 }
 
 await_database() {
-    within 60 listens_and_answers || die "PostgreSQL does not answer; the end of $RUN/log/postgres.log: $(log_end postgres 5)"
-    if [ "$(as_user "$bin/psql" -X -h "$pg" -U queen -d postgres -Atc "select count(*) from pg_database where datname = 'queen'")" = 0 ]; then
+    local databases
+    within 60 count_databases || die "PostgreSQL does not answer; the end of $RUN/log/postgres.log: $(log_end postgres 5)"
+    if [ "$databases" = 0 ]; then
         as_user "$bin/psql" -X -q -h "$pg" -U queen -d postgres -c 'create database queen'
     fi
     conninfo
@@ -162,7 +161,7 @@ stop() {
     place_find "$1" || return 0
     # A server that was killed together with its supervisor has left shared memory, which only a
     # start removes.
-    if [ -z "$(processes_of "$RUN/log/postgres.log")" ]; then
+    if ! processes_of "$RUN/log/postgres.log" >/dev/null; then
         [ -e "$RUN/postgres/data/postmaster.pid" ] || return 0
         start "$1" >/dev/null
     fi

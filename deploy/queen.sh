@@ -12,8 +12,8 @@
 #
 # Settings come from the environment and the file that QUEEN_CONFIG names (docs/configuration.md).
 set -euo pipefail
-here=$(dirname "$(realpath "$0")")
-checkout=$(dirname "$here")
+here=$(realpath "$0") && here=${here%/*}
+checkout=${here%/*}
 # shellcheck source=deploy/place.sh
 . "$here/place.sh"
 # shellcheck source=deploy/settings.sh
@@ -123,21 +123,18 @@ healthy() {
     fi
 }
 
-# Whether the instance lacks its token keys, but not its database. It keeps asking for them.
-awaits_token_keys() {
-    bundled_nginx_wanted && [[ $(http_get /health) == *'"schema":"ready"'*'"tokenKeys":"missing"'* ]]
-}
+# The instance lacks its token keys, but not its database. It keeps asking for them.
+AWAITS_TOKEN_KEYS='"schema":"ready".*"tokenKeys":"missing"'
+health= # the answer of /health by which the instance counted as started
 
 explain_token_keys() {
-    awaits_token_keys || return 0
+    bundled_nginx_wanted && [[ ${health:-$(http_get /health)} =~ $AWAITS_TOKEN_KEYS ]] || return 0
     echo "warning: not healthy until the token keys arrive; Queen asks for them every 5 s" >&2
     log_end worker 1000 | grep -E 'cannot load JWT_JWKS_URL|JWT_JWKS_URL lists' | tail -n 1 >&2 || true
 }
 
 # Too many workers for the database are no reason to stop them: migrate has warned, and /health tells.
-short_of_connections() {
-    bundled_nginx_wanted && [[ $(http_get /health) == *'"connections":"exhausted"'* ]]
-}
+SHORT_OF_CONNECTIONS='"connections":"exhausted"'
 
 # The pool and the keeper make these files once they are running. The health of a container is for its
 # probes to judge: a restart would not bring back a database or a key set.
@@ -145,8 +142,10 @@ started() {
     [[ -e $RUN/scale && -p $RUN/timers.fifo ]] || return 1
     if [ -n "$serving" ]; then
         answering
+    elif bundled_nginx_wanted; then
+        health=$(http_get /health -w '\n%{http_code}') && [[ $health == *$'\n'200 || $health =~ $AWAITS_TOKEN_KEYS|$SHORT_OF_CONNECTIONS ]]
     else
-        healthy || awaits_token_keys || short_of_connections
+        healthy
     fi
 }
 
@@ -184,17 +183,15 @@ copy_programs() {
             -C "$here" supervise.sh front-end.sh -C "$checkout" nginx | as_user tar -x -C "$RUN/bin"
     fi
     # queenctl with this instance's settings, as its user: the shared memory is that user's.
-    as_user rm -f "$RUN/bin/queenctl"
-    as_user tee "$RUN/bin/queenctl" >/dev/null <<END
+    put_program queenctl <<END
 #!/bin/bash
 if [ \$EUID -eq 0 ]; then
     export HOME='${HOME:-}'
-    exec setpriv --reuid=$PRODUCT_USER --regid=$(as_user id -g) --init-groups -- '$RUN/bin/queenctl' "\$@"
+    exec setpriv --reuid=$PRODUCT_USER --regid=$PRODUCT_GID --init-groups -- '$RUN/bin/queenctl' "\$@"
 fi
 . '$RUN/environment'
 exec '$RUN/bin/queenctl.program' "\$@"
 END
-    as_user chmod 0755 "$RUN/bin/queenctl"
 }
 
 # A socket for another user's nginx lies in a directory of its own, and inherits that one's group.
@@ -203,7 +200,7 @@ make_socket_directory() {
     [ -n "${QUEEN_SOCKET:-}$group" ] || return 0
     directory=${QUEEN_SOCKET%/*}
     if [ ! -e "$directory" ]; then
-        install -d -m 2750 -o "$PRODUCT_USER" -g "${group:-$(as_user id -g)}" "$directory" ||
+        install -d -m 2750 -o "$PRODUCT_USER" -g "${group:-$PRODUCT_GID}" "$directory" ||
             die "QUEEN_SOCKET: cannot make $directory${group:+ for QUEEN_SOCKET_GROUP=$group}"
     fi
     as_user test -w "$directory" || die "QUEEN_SOCKET: user $PRODUCT_USER must be able to write in $directory"
@@ -266,7 +263,9 @@ finish_relay() {
 
 # Opening a FIFO that no relay reads would wait forever.
 remove_log_fifos() {
-    [ ! -d "$RUN/log" ] || as_user find "$RUN/log/" -type p -delete
+    local file fifos=()
+    for file in "$RUN"/log/*; do [[ ! -p $file || -L $file ]] || fifos+=("$file"); done
+    remove "${fifos[@]}"
 }
 
 start_programs() {
@@ -316,12 +315,11 @@ start_failed() {
 
 # Whether each program has a supervisor, which starts it again when it ends.
 supervised() {
-    local name names='worker flusher keeper'
+    local name supervisor names='worker flusher keeper'
     bundled_nginx_wanted && names+=' nginx'
     grep -qF "host=$RUN/postgres" "$RUN/environment" 2>/dev/null && names+=' postgres'
     for name in $names; do
-        [ ! -e "$RUN/pid/$name.stopping" ] && [ -s "$RUN/pid/$name.supervisor" ] &&
-            is_among "$(cat "$RUN/pid/$name.supervisor")" "$(processes_of "$RUN/log/$name.log")" || return 1
+        [ ! -e "$RUN/pid/$name.stopping" ] && find_supervisor "$name" || return 1
     done
 }
 
@@ -383,7 +381,7 @@ start() {
     wait $!
     [ -z "$serving" ] || await_database
     # The programs of a release work with the schema of the next one: hosts are upgraded one by one.
-    as_user rm -f "$RUN/log/migrate.log" "$RUN/scale" "$RUN/timers.fifo"
+    remove "$RUN/log/migrate.log" "$RUN/scale" "$RUN/timers.fifo"
     if ! as_user "$RUN/bin/queenctl.program" migrate --allow-newer 2>&1 | as_user tee "$RUN/log/migrate.log" >/dev/null; then
         cat "$RUN/log/migrate.log" >&2
         [ -n "$private" ] || die "queenctl migrate failed on the database that QUEEN_DATABASE_URL names"
@@ -423,7 +421,7 @@ start() {
 stop() {
     stop_begin nginx QUIT
     local tenths=20
-    while [ $tenths -gt 0 ] && [ -n "$(processes_of "$RUN/log/nginx.log")" ] && port_is_used; do
+    while [ $tenths -gt 0 ] && port_is_used && processes_of "$RUN/log/nginx.log" >/dev/null; do
         sleep 0.1
         tenths=$((tenths - 1))
     done
@@ -439,7 +437,7 @@ stop() {
     if [ -e "$RUN/bin/queenctl" ] && [ -r "$RUN/environment" ]; then
         instance_queenctl shm-remove --force || true
     fi
-    as_user rm -f "$RUN"/*.sock "$RUN"/*.fifo "$RUN/nginx.pid"
+    remove "$RUN"/*.sock "$RUN"/*.fifo "$RUN/nginx.pid"
 }
 
 up() {
@@ -468,8 +466,7 @@ down() {
     fi
     lock
     local was
-    was=$(processes_of "$RUN/log/")
-    [ -n "$was" ] || refuse_foreign_pool
+    was=$(processes_of "$RUN/log/") || refuse_foreign_pool
     adopt_address
     stop
     if [ -n "$was" ]; then echo "stopped ($RUN)"; else echo "was not running ($RUN)"; fi
@@ -511,7 +508,7 @@ status() {
     adopt_address
     local name pids
     for name in $COMPONENTS; do
-        pids=$(processes_of "$RUN/log/$name.log" | tr '\n' ' ')
+        pids=$(processes_of "$RUN/log/$name.log" | tr '\n' ' ') || true
         printf '%-9s %s\n' "$name" "${pids:-not running}"
     done
     if healthy; then

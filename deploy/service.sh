@@ -19,7 +19,7 @@ check_values() {
 }
 
 migrate() {
-    place_make "$RUN"
+    place_make "$(realpath -m -- "$RUN")"
     check_values
     # What an earlier start left can go, unless this is a later attempt and the workers are running.
     if flock -n "$RUN/pool.lock" true; then

@@ -40,9 +40,10 @@ rest() {
 # Everything but the two supervisors whose stderr is our log. The look-out's own processes have another.
 left_behind() {
     exec 2>/dev/null
-    find /proc/[0-9]*/fd/2 -maxdepth 0 ! -lname $'*\n*' -printf '%h %l\n' | LOG=$log SELF=$$ STANDBY=$STANDBY_PID awk '
-        { split($1, part, "/"); target = substr($0, length($1) + 2) }
-        index(target, ENVIRON["LOG"]) == 1 && part[3] != ENVIRON["SELF"] && part[3] != ENVIRON["STANDBY"] { print part[3] }'
+    pattern=$log
+    for special in \\ '*' '?' '['; do pattern=${pattern//"$special"/"\\$special"}; done
+    cd /proc && pids=([0-9]*) &&
+        exec find "${pids[@]/%//fd/2}" -maxdepth 0 -lname "$pattern*" ! -path "$$/*" ! -path "$STANDBY_PID/*" -printf '%h\n'
 }
 
 # Two seconds are enough for what lost its supervisor, but a PostgreSQL that stops in good order may have
@@ -51,7 +52,8 @@ left_behind() {
 sweep() {
     tries=0 patience=20
     [ "$name" = postgres ] && patience=600
-    while left=$(left_behind) && [ -n "$left" ]; do
+    while left=$(left_behind); [ -n "$left" ]; do
+        left=${left//\/fd/}
         if [ $tries -eq 0 ]; then
             note "ending what was left behind:" $left
             kill -s "$signal" $left 2>/dev/null
@@ -73,7 +75,7 @@ while ! over; do
     keep_standby "$@"
     sweep "$@"
     over && break
-    started=$(cut -d. -f1 /proc/uptime)
+    IFS=. read -r started _ </proc/uptime
     setpriv --pdeathsig "$signal" -- "$@" &
     child=$!
     echo $child >"$run/pid/$name.pid"
@@ -87,7 +89,8 @@ while ! over; do
     status=$?
     child=''
     over && break
-    lived=$(($(cut -d. -f1 /proc/uptime) - started))
+    IFS=. read -r ended _ </proc/uptime
+    lived=$((ended - started))
     if [ $lived -ge 5 ]; then pause=0; fi
     note "ended with status $status after $lived s: starting it again in $((pause * 100)) ms"
     for ((rests = 0; rests < pause; rests++)); do
