@@ -34,7 +34,7 @@ run_packages=(
     util-linux
 )
 test_packages=(
-    chromium
+    chromium-headless-shell
     clang-format
     clang-tidy
     faketime
@@ -157,7 +157,8 @@ present() {
     nginx-light) PATH=$PATH:/usr/sbin command -v nginx ;;
     nodejs) command -v node && [ "$(node -p 'parseInt(process.versions.node)')" -ge 18 ] ;;
     postgresql) [[ $purpose == run && -n ${QUEEN_DATABASE_URL:-} ]] || newest_postgres || postgres_on_path ;;
-    chromium | clang-format | clang-tidy | curl | jq | make | npm | multiwatch | spawn-fcgi) command -v "$1" ;;
+    chromium-headless-shell) command -v "$1" || { ! has_apt && command -v chromium; } ;;
+    clang-format | clang-tidy | curl | jq | make | npm | multiwatch | spawn-fcgi) command -v "$1" ;;
     *) installed "$1" ;;
     esac >/dev/null 2>&1
 }

@@ -4,7 +4,8 @@ import { execSync } from 'node:child_process';
 import { chromium } from 'playwright-core';
 
 export function launch() {
-    const executablePath = process.env.QUEEN_TEST_CHROMIUM || execSync('command -v chromium', { encoding: 'utf8' }).trim();
+    // The shell has the same engine without the browser around it, and takes half the CPU time.
+    const executablePath = process.env.QUEEN_TEST_CHROMIUM || execSync('command -v chromium-headless-shell || command -v chromium', { encoding: 'utf8' }).trim();
     return chromium.launch({
         executablePath,
         args: ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync'],
