@@ -1,8 +1,10 @@
 // What the tests of installation and operation share: a directory, a certificate, and curl.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
+import http from 'node:http';
 import os from 'node:os';
 import path from 'node:path';
+import { text as readText } from 'node:stream/consumers';
 import { run } from '../../lib/instance.mjs';
 
 export const isRoot = process.getuid() === 0;
@@ -37,12 +39,23 @@ export async function curl(url, ...options) {
     return { status: Number(status), version, type, text: output.slice(0, end) };
 }
 
-/* Pushes, pops and acks one message. */
+/* As curl() without options, and also on a connection of its own, but without a process. */
+function send(url, body) {
+    return new Promise((resolve) => {
+        const fail = (error) => resolve({ status: 0, text: error.message });
+        http.request(url, { method: body ? 'POST' : 'GET', agent: false }, (response) => {
+            readText(response).then((text) => resolve({ status: response.statusCode, text }), fail);
+        }).on('error', fail).end(body);
+    });
+}
+
+/* Pushes, pops and acks one message. options: for curl. */
 export async function assertRoundTrip(base, queue, ...options) {
-    const post = (route, body) => curl(`${base}/api/v1/${route}`, '-d', JSON.stringify(body), ...options);
+    const call = options.length === 0 ? send : (url, body) => curl(url, ...body ? ['-d', body] : [], ...options);
+    const post = (route, body) => call(`${base}/api/v1/${route}`, JSON.stringify(body));
     const pushed = await post('push', { items: [{ queue, payload: { queue } }] });
     assert.equal(pushed.status, 201, `the push got ${pushed.status} ${pushed.text}`);
-    const popped = await curl(`${base}/api/v1/pop/queue/${encodeURIComponent(queue)}?wait=true`, ...options);
+    const popped = await call(`${base}/api/v1/pop/queue/${encodeURIComponent(queue)}?wait=true`);
     assert.equal(popped.status, 200, `the pop got ${popped.status} ${popped.text}, after the push ${pushed.text}`);
     const [{ data, transactionId, partitionId, leaseId }] = JSON.parse(popped.text).messages;
     assert.deepEqual(data, { queue });
