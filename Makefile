@@ -16,6 +16,10 @@ CFLAGS  := -O0 -g -fno-omit-frame-pointer -fsanitize=$(SANITIZE) -fno-sanitize-r
 endif
 CPPFLAGS := -D_GNU_SOURCE -Iapp $(if $(PG_INC),-isystem $(PG_INC)) -I$(BUILD)
 ALL_CFLAGS := -std=c17 $(WARN) $(CFLAGS) -pthread -MMD -MP
+ifdef SANITIZE
+# -O0 compiles soonest, but the model of the dedup index runs these files millions of times.
+$(patsubst %,$(BUILD)/%.o,app/shm/dedup app/shm/dedup_tables app/base/table app/log/txn_hash tests/unit/shm/dedup_model_test): ALL_CFLAGS += -O1
+endif
 LDLIBS  := -Wl,--as-needed -lpq -lzstd -lxxhash -lfcgi -lssl -lcrypto -lcurl -ljson-c -luuid -lsystemd -lrt
 
 # $(call show,VERB) before a command prints a short line in its place, $(Q) nothing. V=1 shows all.
