@@ -8,7 +8,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { freePort, run, signal } from './instance.mjs';
-import { until } from './queen.mjs';
+import { until } from './wait.mjs';
 
 export const postgresBin = fs.readdirSync('/usr/lib/postgresql').sort((a, b) => b - a)
     .map((version) => `/usr/lib/postgresql/${version}/bin`).find((bin) => fs.existsSync(`${bin}/postgres`));
@@ -101,10 +101,22 @@ class Postgres {
     }
 }
 
+const initdb = (data) => tool('initdb', '-D', data, '-U', 'queen', '-A', 'trust', '-E', 'UTF8', '--no-locale', '--no-sync');
+
+/* Resolves to a directory with the result of initdb in data/, which any user can copy in a tenth of the time. The caller removes it. */
+export async function makeBareCluster() {
+    const dir = serverDirectory();
+    await initdb(path.join(dir, 'data'));
+    await run('chmod', ['-R', 'a+rX', dir]);
+    return dir;
+}
+
 /* settings: additions to postgresql.conf. The superuser is queen. */
 export async function startPostgres(settings = {}) {
     const server = new Postgres(await freePort());
-    await tool('initdb', '-D', server.data, '-U', 'queen', '-A', 'trust', '-E', 'UTF8', '--no-locale', '--no-sync');
+    const bare = process.env.QUEEN_TEST_BARE_CLUSTER; // set by the pool
+    await (bare ? run('cp', ['-r', path.join(bare, 'data'), server.data], unprivileged) : initdb(server.data));
+    fs.chmodSync(server.data, 0o700);
     const all = { listen_addresses: '127.0.0.1', unix_socket_directories: '', fsync: 'off', ...settings };
     fs.appendFileSync(path.join(server.data, 'postgresql.conf'), Object.entries(all).map(([name, value]) => `${name} = '${value}'\n`).join(''));
     await server.ctl('start');

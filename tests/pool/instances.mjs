@@ -1,4 +1,4 @@
-// What the pool provides to test files: a migrated cluster to copy, and running instances with default settings.
+// What the pool provides to test files: a bare and a migrated cluster to copy, and running instances with default settings.
 import fs from 'node:fs';
 import { makeEmptyCluster } from '../lib/empty_cluster.mjs';
 import { startInstance } from '../lib/instance.mjs';
@@ -6,6 +6,8 @@ import { startInstance } from '../lib/instance.mjs';
 export class Instances {
     /** @type {Promise<string> | undefined} */
     #emptyCluster;
+    /** @type {Promise<string> | undefined} */
+    #bareCluster;
     /** @type {import('../lib/instance.mjs').Instance[]} */
     #idle = [];
 
@@ -31,8 +33,20 @@ export class Instances {
         }
     }
 
+    /**
+     * Where PostgreSQL is not Debian's, there is no bare cluster, and the job runs initdb.
+     * @returns {Promise<NodeJS.ProcessEnv>} for a job that starts servers itself
+     */
+    async lendBareCluster() {
+        const postgres = await import('../lib/postgres.mjs').catch(() => undefined);
+        if (!postgres?.postgresBin || process.env.PG_BINDIR) return {};
+        return { QUEEN_TEST_BARE_CLUSTER: await (this.#bareCluster ??= postgres.makeBareCluster()), PG_BINDIR: postgres.postgresBin };
+    }
+
     async close() {
         await Promise.all(this.#idle.map((instance) => instance.stop()));
-        await this.#emptyCluster?.then((directory) => fs.rmSync(directory, { recursive: true }), () => {});
+        for (const cluster of [this.#emptyCluster, this.#bareCluster]) {
+            await cluster?.then((directory) => fs.rmSync(directory, { recursive: true }), () => {});
+        }
     }
 }

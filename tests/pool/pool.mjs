@@ -16,6 +16,7 @@ import { Instances } from './instances.mjs';
  * @property {boolean} [background] it only computes, and no timeout can fail it
  * @property {Job} [needs] a job that must have passed; the pool adds it
  * @property {'shared' | 'own'} [instance] which kind of instance it uses
+ * @property {boolean} [startsPostgres] whether it may start servers without an instance
  * @property {boolean} [showsOutput] also when it passes
  * @property {() => void} [passed]
  *
@@ -76,8 +77,9 @@ class Pool {
      */
     async #execute(job) {
         if (job.needs && !this.#passed.get(job.needs)) return notRun(`${job.needs.name} failed`);
+        const bare = job.startsPostgres ? await this.#instances.lendBareCluster() : {};
         const run = (env = {}) => runCommand(job.command, {
-            env: { ...process.env, ...job.env, ...env },
+            env: { ...process.env, ...job.env, ...bare, ...env },
             lowPriority: Boolean(job.background) && [...this.#running.keys(), ...this.#waiting].some((other) => !other.background && this.#isReady(other)),
             limitSeconds: job.background ? BACKGROUND_LIMIT_SECONDS : LIMIT_SECONDS,
             signal: this.#interruption.signal,

@@ -44,7 +44,7 @@ function unitJobs(suite, directory, ...variables) {
     const command = ['make', '-s', `--jobs=${CORES}`, `BUILD=${directory}`, ...variables, 'unit-programs'];
     const needs = { name: `build ${directory}/unit`, suite: 'build', background: true, command };
     return filesIn('tests/unit', '_test.c').map((file) => `${directory}/unit/${path.basename(file, '.c')}`)
-        .map((program) => ({ name: program, suite, needs, command: [program] }));
+        .map((program) => ({ name: program, suite, needs, command: [program], startsPostgres: true }));
 }
 
 /** @type {Record<string, (suite: string) => Job[]>} */

@@ -16,6 +16,7 @@ export function testFileJob(file, options, suite) {
         suite,
         command: [process.execPath, ...options, file],
         instance: /useQueen\(\)|shared: true/.test(source) ? 'shared' : /useQueen|startInstance/.test(source) ? 'own' : undefined,
+        startsPostgres: source.includes('startPostgres('),
     };
 }
 

@@ -64,7 +64,12 @@ static inline void postgres_make(struct postgres *pg)
         exit(2);
     (void)snprintf(pg->conninfo, sizeof pg->conninfo, "host=%s user=queen dbname=postgres",
                    pg->dir);
-    postgres_run(pg, "initdb -D %s/data --auth=trust -U queen -N --no-instructions", pg->dir);
+    if (getenv("QUEEN_TEST_BARE_CLUSTER") != NULL) { /* by the pool of tests/pool/ */
+        postgres_run(pg, "cp -r \"$QUEEN_TEST_BARE_CLUSTER/data\" %s", pg->dir);
+        postgres_run(pg, "chmod 0700 %s/data", pg->dir);
+    } else {
+        postgres_run(pg, "initdb -D %s/data --auth=trust -U queen -N --no-instructions", pg->dir);
+    }
     postgres_start(pg);
 }
 
