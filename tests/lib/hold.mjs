@@ -20,6 +20,8 @@ export async function hold(instance, statement) {
 
 export const CURSORS = 'lock table queen.log_consumers in exclusive mode';
 
-/* Until so many statements wait for a lock in PostgreSQL. */
-export const blocked = (instance, count) => until(async () => Number(await instance.psql(
-    "select count(*) from pg_stat_activity where wait_event_type = 'Lock' and application_name like 'queen-%'")) >= count, `${count} statements are blocked`);
+/* How many statements wait for a lock in PostgreSQL. */
+export const countBlocked = async (instance) => Number(await instance.psql(
+    "select count(*) from pg_stat_activity where wait_event_type = 'Lock' and application_name like 'queen-%'"));
+
+export const blocked = (instance, count) => until(async () => await countBlocked(instance) >= count, `${count} statements are blocked`);

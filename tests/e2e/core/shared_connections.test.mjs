@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
-import { blocked, hold } from '../../lib/hold.mjs';
+import { blocked, countBlocked, hold } from '../../lib/hold.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
 describe('calls that share a connection', () => {
@@ -107,8 +107,11 @@ describe('calls that share a connection', () => {
             const [free, ...held] = await Promise.all([leased(), leased(), leased(), leased()]);
             const release = await hold(c.instance, held.map(({ lock }) => lock).join('; '));
             t.after(release);
+            const timeouts = () => c.instance.log('postgres').split('due to lock timeout').length;
+            const earlier = timeouts();
             const calls = held.map(settle);
-            await blocked(c.instance, 2);
+            // Both connections wait only until the first tries have given up, which a busy machine can miss.
+            await until(async () => await countBlocked(c.instance) >= 2 || timeouts() >= earlier + held.length, 'the calls have met the locks');
             const succeeded = ({ json, text }) => assert.equal([json].flat()[0].success, true, text);
             succeeded(await settle(free));
             await release();
