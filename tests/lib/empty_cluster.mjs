@@ -4,6 +4,8 @@ import os from 'node:os';
 import path from 'node:path';
 import { checkout, run } from './instance.mjs';
 
+const CATALOGS = ['attrdef', 'attribute', 'class', 'constraint', 'depend', 'description', 'index', 'proc', 'trigger', 'type'].map((name) => `pg_${name}`);
+
 /* Resolves to a run directory that holds nothing else. The caller removes it. */
 export async function makeEmptyCluster() {
     const runDir = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), 'queen-empty-')));
@@ -11,6 +13,8 @@ export async function makeEmptyCluster() {
     try {
         const QUEEN_DATABASE_URL = (await cluster('start')).trim();
         await run(`${checkout}/build/bin/queenctl`, ['migrate'], { env: { ...process.env, QUEEN_DATABASE_URL } });
+        // Or every copy would do this work. Queen's own tables stay without statistics, as after a first start.
+        await run('psql', ['-Xq', '-d', QUEEN_DATABASE_URL, '-c', `vacuum (freeze, analyze) ${CATALOGS}`]);
     } finally {
         await cluster('stop');
     }
