@@ -245,9 +245,8 @@ describe('life of an instance', () => {
     });
 
     it("the banner's commands show a message without creating a cursor", { timeout: 120000 }, async (t) => {
-        const instance = await startInstance({ workers: 1 });
+        const instance = await startInstance({ workers: 1, up: false });
         t.after(() => instance.stop());
-        await instance.down();
         const [push, look] = (await instance.up()).match(/curl .*/g);
         await run('sh', ['-c', push]);
         assert.deepEqual(JSON.parse(await run('sh', ['-c', look])).messages.map((m) => m.data), [{ total: 30 }]);
@@ -255,9 +254,8 @@ describe('life of an instance', () => {
     });
 
     it('run stops everything on SIGINT and on SIGTERM, also what was killed', { timeout: 120000 }, async () => {
-        const instance = await startInstance();
+        const instance = await startInstance({ up: false });
         try {
-            await instance.down();
             for (const stop of ['SIGINT', 'SIGTERM']) {
                 const child = spawn(script, ['run'], { env: instance.env, stdio: ['ignore', 'pipe', 'pipe'] });
                 let output = '';

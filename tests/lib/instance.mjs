@@ -150,8 +150,8 @@ export class Instance {
     }
 }
 
-/* options: workers, env (settings of the programs), port (default: a free one), shared. */
-export async function startInstance({ workers = 2, env = {}, port, shared = false } = {}) {
+/* options: workers, env (settings of the programs), port (default: a free one), shared, up (false: the caller starts it). */
+export async function startInstance({ workers = 2, env = {}, port, shared = false, up = true } = {}) {
     if (shared && process.env.QUEEN_TEST_URL && process.env.QUEEN_TEST_RUN_DIR) {
         return new Instance({ url: process.env.QUEEN_TEST_URL, runDir: process.env.QUEEN_TEST_RUN_DIR, env: { ...process.env }, owned: false });
     }
@@ -168,7 +168,7 @@ export async function startInstance({ workers = 2, env = {}, port, shared = fals
     });
     try {
         await copyEmptyCluster(instance);
-        await instance.up();
+        if (up) await instance.up();
     } catch (error) {
         await instance.stop().catch(() => {});
         throw error;
