@@ -15,7 +15,7 @@ enum {
 
 #define MS   UINT64_C(1000)
 #define SOON (20 * MS) /* claims and questions are normally answered within */
-#define PATIENCE (100 * MS) /* of a ready partition, while others are leased again */
+#define PATIENCE (250 * MS) /* of a ready partition, while others are leased again */
 
 struct board_head {
     _Atomic uint64_t doubted; /* of every list */

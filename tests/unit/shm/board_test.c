@@ -461,10 +461,10 @@ static void test_a_partition_continues_until_another_has_waited(void **state)
     served(A, 1, 0, false);
     assert_false(may_continue(1)); /* nothing is left there */
     push(1, 1);
-    pass_ms(200);
+    pass_ms(300);
     assert_true(may_continue(1));
     push(2, 0);
-    pass_ms(90);
+    pass_ms(240);
     assert_true(may_continue(1));
     answer(A, clock_mono_us(), 2, 1, -1); /* naming it again does not restart its wait */
     pass_ms(20);
