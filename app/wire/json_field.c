@@ -3,6 +3,7 @@
 
 #include "wire/timestamp.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -94,16 +95,28 @@ bool json_field_optional_body(struct slice text, const struct json_field *fields
            json_field_pick(body, fields, count, err);
 }
 
+/* Finds dryRun, dry_run, "dry run" and the like at the start of a word. */
+static bool mentions_dry_run(struct slice text)
+{
+    for (size_t i = 0; i + strlen("dryrun") <= text.n; i++) {
+        if (strncasecmp(text.p + i, "dry", 3) != 0 ||
+            (i > 0 && isalpha((unsigned char)text.p[i - 1])))
+            continue;
+        size_t run = isalpha((unsigned char)text.p[i + 3]) ? i + 3 : i + 4;
+        if (run + 3 <= text.n && strncasecmp(text.p + run, "run", 3) == 0)
+            return true;
+    }
+    return false;
+}
+
 bool json_field_lenient_body(struct slice text, const struct json_field *fields, size_t count,
                              struct err *err)
 {
-    static const char flag[] = "dry";
     struct json_value body;
     if (json_field_optional_document(text, &body, NULL) && body.type == JSON_OBJECT)
         return json_field_pick(body, fields, count, err);
-    for (size_t i = 0; i + strlen(flag) <= text.n; i++)
-        if (strncasecmp(text.p + i, flag, strlen(flag)) == 0)
-            return err_set(err, "it may ask for a dry run, but is not a JSON object");
+    if (mentions_dry_run(text))
+        return err_set(err, "it may ask for a dry run, but is not a JSON object");
     input_warn("the body was ignored: it is not a JSON object");
     return json_field_pick(EMPTY_OBJECT, fields, count, err);
 }

@@ -271,20 +271,18 @@ static const struct {
     void (*call)(const struct route_call *c);
     struct change_rule rule;
 } change_rules[] = {
-    {group_handle_pause, {TARGET_MANY, true}},
-    {group_handle_resume, {TARGET_MANY, true}},
-    {group_handle_seek_queue, {TARGET_MANY, true}},
-    {group_handle_seek_partition, {TARGET_MANY, true}},
-    {group_handle_subscription, {TARGET_MANY, false}},
-    {lease_handle_end, {TARGET_MANY, true}},
+    {group_handle_pause, {TARGET_MESSAGES, true}},
+    {group_handle_resume, {TARGET_MESSAGES, true}},
+    {group_handle_seek_queue, {TARGET_MESSAGES, true}},
+    {group_handle_seek_partition, {TARGET_MESSAGES, true}},
+    {group_handle_subscription, {TARGET_QUEUES, false}},
+    {lease_handle_end, {TARGET_MESSAGES, true}},
     {dlq_handle_bulk_replay, {TARGET_NONE, true}},
-    {dlq_handle_replay, {TARGET_MESSAGE, false}},
-    {dlq_handle_retry, {TARGET_MESSAGE, false}},
-    {message_handle_dead_letter, {TARGET_MESSAGE, false}},
-    {ephemeral_handle_reset, {TARGET_MANY, false}},
-    {maintenance_handle_set, {TARGET_MANY, false}},
-    {maintenance_handle_pop_set, {TARGET_MANY, false}},
-    {switches_handle_set, {TARGET_MANY, false}},
+    {message_handle_dead_letter, {TARGET_GROUPS, false}},
+    {ephemeral_handle_reset, {TARGET_MESSAGES, false}},
+    {maintenance_handle_set, {TARGET_QUEUES, false}},
+    {maintenance_handle_pop_set, {TARGET_QUEUES, false}},
+    {switches_handle_set, {TARGET_QUEUES, false}},
 };
 
 static enum change_conditions route_conditions(const struct route *route)
@@ -293,9 +291,11 @@ static enum change_conditions route_conditions(const struct route *route)
         route->call == kv_handle_batch || route->call == schedules_handle_put ||
         route->call == schedules_handle_delete)
         return CONDITIONS_READ;
+    if (route->call == configure_handle || route->call == ephemeral_handle_configure ||
+        route->call == timers_handle_batch)
+        return CONDITIONS_REFUSED_UPSERT;
     bool is_action = route->work == WORK_CONTROL || route->work == WORK_BULK ||
-                     route->work == WORK_WATCH || route->call == timers_handle_batch ||
-                     route->call == timers_handle_cancel;
+                     route->work == WORK_WATCH || route->call == timers_handle_cancel;
     return is_action && route->call != status_handle_refresh ? CONDITIONS_REFUSED
                                                              : CONDITIONS_IGNORED;
 }

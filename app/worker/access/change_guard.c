@@ -10,11 +10,16 @@
 static const char dry_runs[] = " dryrun validateonly ";
 static const char flag_conditions[] = " ifempty ifunused ifnotexists ifabsent nx ";
 static const char version_conditions[] = " ifmatch ifnonematch ifversion expectedversion ";
-static const char groups[] = " consumergroup consumergroups group groups leaseid ";
-static const char parts[] =
-    " queue queues queuename partition partitions partitionname partitionid namespace task tenant"
-    " host transactionid transactionids limit max offset from to before after olderthan where"
-    " filter until duration seconds ttl ttlseconds ";
+static const char *const selectors[] = {
+    [TARGET_GROUPS] = " consumergroup consumergroups group groups leaseid ",
+    [TARGET_PARTITIONS] = " partition partitions partitionname partitionid ",
+    [TARGET_MESSAGES] = " queue queues queuename tenant host transactionid transactionids offset"
+                        " from to before after olderthan where filter until ",
+    [TARGET_QUEUES] = " namespace task "};
+/* These select among messages too, but 0 means no limit. */
+static const char amounts[] = " limit max duration seconds ttl ttlseconds ";
+static const char *const path_fields[ROUTE_MAX_NAMES] = {
+    " consumergroup group ", " queue queuename ", " partition partitionname "};
 static const char words_for_no[] = " false 0 no off ";
 
 enum { WORD_SIZE = 24 };
@@ -50,10 +55,21 @@ static bool selects_part(const struct guard *g, const char *word, struct slice v
         slice_is(value, "{}"))
         return false;
     for (size_t i = 0; i < ROUTE_MAX_NAMES; i++)
-        if (slice_equal(value, g->names[i]))
+        if (slice_equal(value, g->names[i]) && strstr(path_fields[i], word) != NULL)
             return false;
-    return strstr(groups, word) != NULL ||
-           (g->rule.target == TARGET_MANY && strstr(parts, word) != NULL);
+    for (size_t target = TARGET_GROUPS; target <= g->rule.target; target++)
+        if (strstr(selectors[target], word) != NULL)
+            return true;
+    return g->rule.target >= TARGET_MESSAGES && strstr(amounts, word) != NULL && !says_no(value);
+}
+
+static bool repeats_body(struct request *r, struct slice name, struct slice value)
+{
+    struct json_value body, field;
+    const struct json_field fields[] = {{arena_cstr(request_arena(r), name), &field}};
+    return json_field_document(request_body(r), &body, NULL) &&
+           json_field_peek(body, JSON_FIELDS(fields), NULL) && json_present(field) &&
+           slice_equal(json_prose(field, request_arena(r)), value);
 }
 
 static bool may_ignore(const struct input_screen *screen, struct slice name, struct slice value,
@@ -92,7 +108,9 @@ bool change_guard_admit(const struct route_call *c, struct change_rule rule)
             continue;
         if (rule.target != TARGET_NONE && uri_decode(value, true, input->arena, &decoded))
             value = decoded;
-        if (!may_ignore(&g->screen, name, value, &err)) {
+        /* What repeats the body is obeyed or refused there. */
+        if (!may_ignore(&g->screen, name, value, &err) &&
+            !(rule.target != TARGET_NONE && repeats_body(c->r, name, value))) {
             request_answer_error(c->r, 400, "query parameter %s", err.text);
             return false;
         }
@@ -123,10 +141,10 @@ bool change_guard_admit_headers(struct request *r, enum change_conditions condit
         struct slice tags = request_header(r, headers[i]);
         if (tags.n == 0)
             continue;
-        /* "Delete it if it exists" is what every deletion does. */
-        bool holds_nothing_back =
-            i == 0 && slice_is(tags, "*") && slice_is(request_head(r)->method, "DELETE");
-        if (conditions == CONDITIONS_REFUSED && !holds_nothing_back) {
+        /* Nothing here has an entity tag, so a tag never matches, and "*" matches what exists. */
+        bool any = slice_is(tags, "*");
+        bool holds = i == 0 ? any && conditions != CONDITIONS_REFUSED_UPSERT : !any;
+        if (conditions != CONDITIONS_IGNORED && !holds) {
             request_answer_error(r, 400,
                                  "%s is not supported here, so nothing was changed; keys and "
                                  "schedules obey it, and configure has \"mode\":\"create\"",

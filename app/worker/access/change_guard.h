@@ -9,13 +9,20 @@
 
 /* What a route does with If-Match and If-None-Match. */
 enum change_conditions {
-    CONDITIONS_REFUSED,
-    CONDITIONS_IGNORED, /* with a warning: the path names nothing that they could refer to */
+    CONDITIONS_REFUSED,        /* unless they hold for everything that exists */
+    CONDITIONS_REFUSED_UPSERT, /* the same, but the route creates what does not exist */
+    CONDITIONS_IGNORED,        /* with a warning: the path names nothing that they could refer to */
     CONDITIONS_READ,
 };
 
-/* What a caller might expect to select a part of. */
-enum change_target { TARGET_NONE, TARGET_MESSAGE, TARGET_MANY };
+/* What a caller might expect to select among. Each value includes those before it. */
+enum change_target {
+    TARGET_NONE,
+    TARGET_GROUPS,
+    TARGET_PARTITIONS,
+    TARGET_MESSAGES,
+    TARGET_QUEUES
+};
 
 struct change_rule {
     enum change_target target;
@@ -25,7 +32,8 @@ struct change_rule {
 /* These return false if the request was refused and answered. */
 MUST_CHECK bool change_guard_admit_headers(struct request *r, enum change_conditions conditions);
 
-/* Checks the query now, and each field that the handler's json_field_pick() does not know. */
+/* Checks the query now, and each field that the handler's json_field_pick() does not know.
+ * The names in the path must be a group, a queue and a partition in this order, or ids. */
 MUST_CHECK bool change_guard_admit(const struct route_call *c, struct change_rule rule);
 
 /* For a route with a dry run: whether the body's field or the query asks for one. */

@@ -185,8 +185,14 @@ static bool seek_target(struct request *r, bool empty_is_end, struct slice *time
     struct json_value to_end, time, dry;
     const struct json_field fields[] = {{"toEnd", &to_end}, {"timestamp", &time}, {"dryRun", &dry}};
     *timestamp = (struct slice){"", 0};
-    if (empty_is_end && request_body(r).n == 0)
+    if (empty_is_end && request_body(r).n == 0) {
+        struct slice asked = {0};
+        if (uri_param_text(input_current()->query, "timestamp", request_arena(r), &asked, NULL) &&
+            asked.n > 0)
+            return err_set(err, "timestamp belongs in the body, so nothing was changed; a seek "
+                                "without a body skips to the end");
         return change_guard_read_dry_run((struct json_value){0}, dry_run, err);
+    }
     bool end = false;
     if (!json_field_body(request_body(r), JSON_FIELDS(fields), err) ||
         !json_field_bool(to_end, "toEnd", &end, err) ||

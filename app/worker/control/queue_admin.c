@@ -9,6 +9,7 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/access/audit.h"
+#include "worker/access/change_guard.h"
 #include "worker/access/gate.h"
 #include "worker/core/queue_list.h"
 #include "worker/wait/wake.h"
@@ -125,11 +126,25 @@ static bool configure_read(struct request *r, struct slice *name, struct slice *
     return true;
 }
 
+static bool configure_pauses(struct request *r)
+{
+    struct json_value body, options, paused;
+    const struct json_field fields[] = {{"options", &options}, {"paused", &paused}};
+    return json_field_document(request_body(r), &body, NULL) &&
+           json_field_peek(body, JSON_FIELDS(fields), NULL) &&
+           (options.type != JSON_OBJECT || json_field_peek(options, JSON_FIELDS(fields), NULL)) &&
+           paused.type == JSON_TRUE;
+}
+
 void configure_handle(const struct route_call *c)
 {
     struct request *r = c->r;
     struct err err;
     struct slice name, body;
+    /* It would pause every group and partition. */
+    if (configure_pauses(r) &&
+        !change_guard_admit(c, (struct change_rule){.target = TARGET_PARTITIONS}))
+        return;
     if (!configure_read(r, &name, &body, &err)) {
         request_answer_error(r, 400, "bad body: %s", err.text);
         return;

@@ -66,17 +66,55 @@ describe('input that narrows a change', () => {
 
     it('a selector that the route lacks is refused, unless it repeats the path', async () => {
         const queue = unique(), group = `consumer-groups/g/queues/${queue}`;
-        await deadLetters(c.queen, queue, ['a']);
-        const [letter] = (await c.queen.dlq({ queue })).json.messages;
+        await c.queen.push(queue, ['a']);
         for (const [route, body, name] of [
             [`${group}/pause`, { partition: 'p' }, 'partition'], [`${group}/pause?seconds=60`, {}, 'seconds'],
             [`${group}/seek`, { toEnd: true, partition: 'p' }, 'partition'], [`${group}/partitions/Default/end-lease`, { leaseId: ZERO_UUID }, 'leaseId'],
             ['consumer-groups/g/subscription', { subscriptionTimestamp: 'now', queue }, 'queue'], ['ephemeral/reset', { queue, partition: 'p' }, 'partition'],
-            ['system/maintenance/pop', { enabled: false, queue }, 'queue'], [`dlq/${letter.id}/replay`, { consumerGroup: 'g' }, 'consumerGroup'],
+            ['system/maintenance/pop', { enabled: false, queue }, 'queue'], ['system/maintenance/pop', { enabled: false, task: 't' }, 'task'],
         ]) await refused(route, body, name);
         const harmless = await send(`${group}/pause?_=1&dryRun=false`, { queue, consumerGroup: 'g', partition: '', comment: 'deploy' });
         assert.equal(harmless.json.changed, true);
         assert.match(harmless.headers['queen-warning'], /comment/);
+    });
+
+    for (const [what, request] of Object.entries({
+        'a time in the query of a seek without a body': (queue, group) => [`${group}/partitions/Default/seek?timestamp=2026-03-01`, undefined, 'timestamp'],
+        'a group in a configure that pauses': (queue) => ['configure', { queue, consumerGroup: 'g', options: { paused: true } }, 'consumerGroup'],
+        'a partition in a configure that pauses': (queue) => ['configure?partition=p', { queue, paused: true }, 'partition'],
+        'a queue named like the group': (queue) => [`consumer-groups/${queue}/subscription`, { subscriptionTimestamp: 'now', queue }, 'queue'],
+        'a partition named like the queue': (queue, group) => [`${group}/seek`, { toEnd: true, partition: queue }, 'partition'],
+        'a query that contradicts the body': (queue) => ['ephemeral/reset?queue=other', { queue }, 'queue'],
+        'offset 0 in a seek': (queue, group) => [`${group}/partitions/Default/seek?offset=0`, undefined, 'offset'],
+        'If-Match: * where a queue may be created': (queue) => ['configure', { queue }, 'If-Match', { 'If-Match': '*' }],
+    })) {
+        it(`${what} is refused`, async () => {
+            const [queue, group] = await filled();
+            await refused(...request(queue, group));
+            await c.queen.take(queue, ['a'], G);
+        });
+    }
+
+    it('input that narrows nothing is served', async () => {
+        const [queue, group] = await filled(), labels = { namespace: 'n', task: 't', limit: 0 }, failures = [];
+        const dead = unique();
+        await deadLetters(c.queen, dead, ['x', 'y']);
+        const [x, y] = (await c.queen.dlq({ queue: dead })).json.messages;
+        const batch = await c.queen.take(queue, ['a'], G);
+        for (const [route, body, headers] of [
+            [`ephemeral/reset?queue=${queue}`, { queue }],
+            [`messages/${batch.json.partitionId}/a/dlq?consumerGroup=g`, { consumerGroup: 'g', endLease: true }],
+            [`messages/${x.partitionId}/${x.transactionId}/retry`, x], [`dlq/${y.id}/replay`, y],
+            [`${group}/seek`, { toEnd: true, ...labels }], [`${group}/pause`, { ...labels, group: 'g', queueName: queue }],
+            [`${group}/pause`, {}, { 'If-Match': '*' }], [`${group}/seek`, { toEnd: true }, { 'If-Match': '*' }],
+            ['configure', { queue, consumerGroup: 'g', options: { leaseTime: 60 } }, { 'If-None-Match': '"abc"' }],
+            ['configure', { queue, namespace: 'n', paused: true, ttl: 60 }],
+            [`${group}/resume`, 'laundry run'],
+        ]) {
+            const answer = await send(route, body, headers);
+            if (answer.status !== 200) failures.push(`${route}: ${answer.text}`);
+        }
+        assert.deepEqual(failures, []);
     });
 
     it('a condition in a header is refused by an action, and reported by a push', async () => {
