@@ -79,7 +79,8 @@ declare namespace Api {
         consumerGroup: string; errorMessage: string | null; failedAt: string; data: unknown;
     }
     interface Reason { queue: string; reason: string; cause?: string; variants?: number; count: number; firstFailedAt: string; lastFailedAt: string }
-    interface Replay { replayed: number; remaining: number; unreadable: number; to: string; groups: string[] }
+    interface Replay { replayed: number; remaining: number; unreadable: number; to: string; next?: string; groups: string[] }
+    interface LeaseEnd extends Effects { ended: boolean; exhausted?: { outcome: 'dead_letter' | 'dropped'; certain: boolean } }
     interface Effects { skipped: number; redelivered: number }
     interface SeekPlan extends Effects { partitions: number; leases: number }
     interface Timer { queue: string; timerKey: string; partition: string; deliverAt: string; lastError: string | null }

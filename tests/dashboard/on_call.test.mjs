@@ -107,6 +107,16 @@ describe('dashboard on call', () => {
         await takeSoon('loop', ['innocent'], three);
     });
 
+    it('says that ending the last delivery makes a dead letter', async () => {
+        await queen.configure('last', { maxDeliveries: 1 });
+        await queen.push('last', ['a']);
+        await queen.take('last', ['a'], BILLING);
+        await ui.visit('queue', { queue: 'last' });
+        await ui.press('End lease');
+        assert.deepEqual(await effects(), ['0', '0']);
+        await ui.confirm('becomes a dead letter', 'End lease', 'Ended the lease. 1 message has used up maxDeliveries and becomes a dead letter.');
+    });
+
     it('dead-letters a leased head, with the count of the batch that is leased by then', async () => {
         await queen.push('stuck', ['a', 'b', 'c']);
         const first = await queen.take('stuck', ['a'], BILLING);

@@ -11,19 +11,36 @@ import { table } from '../ui/table.js';
 const SHOWN_SUSPECTS = 100;
 const LEASE_WARNING = 'A consumer may still be working on the leased messages. Its ack will be refused, so they may be processed twice.';
 
+/** The answer's `redelivered` includes the exhausted message. @param {Api.LeaseEnd} answer */
+const deliveredAgain = ({ redelivered, exhausted }) => redelivered - (exhausted ? 1 : 0);
+
+/** @param {Api.LeaseEnd} answer */
+function describeLoss({ exhausted }) {
+    if (!exhausted) return '';
+    return `1 message has used up maxDeliveries and ${exhausted.outcome === 'dropped' ? 'is dropped' : 'becomes a dead letter'}.`
+        + (exhausted.certain ? '' : ' Only a pop for several messages would still receive it.');
+}
+
 /** @param {string} queue @param {Api.Cursor | Api.Lease} cursor */
 export async function endLease(queue, { consumerGroup, partition }) {
     const route = path`consumer-groups/${consumerGroup}/queues/${queue}/partitions/${partition}/end-lease`;
+    /** @type {Api.LeaseEnd} */
     const plan = await post(route, { dryRun: true });
     if (!plan.ended) throw new Error('The lease has already ended.');
     ask({
         title: `End the lease of ${groupName(consumerGroup)} on ${partition}?`,
-        body: [cursorEffects(plan), notice('warn', `${LEASE_WARNING} The lease counts as expired, also for maxDeliveries.`)],
+        body: [
+            cursorEffects({ skipped: plan.skipped, redelivered: deliveredAgain(plan) }),
+            notice('warn', describeLoss(plan) || `${LEASE_WARNING} The lease counts as expired, also for maxDeliveries.`),
+        ],
         confirm: 'End lease',
         danger: true,
         async run() {
-            const { ended, redelivered } = await post(route, {});
-            return ended ? `Ended the lease. ${count(redelivered, 'message')} will be delivered again.` : 'The lease had already ended.';
+            /** @type {Api.LeaseEnd} */
+            const result = await post(route, {});
+            if (!result.ended) return 'The lease had already ended.';
+            const again = deliveredAgain(result);
+            return ['Ended the lease.', again > 0 && `${count(again, 'message')} will be delivered again.`, describeLoss(result)].filter(Boolean).join(' ');
         },
     });
 }
