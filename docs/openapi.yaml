@@ -1787,8 +1787,9 @@ paths:
                 reason: {$ref: '#/components/schemas/NameOrEmpty'}
                 cause: {$ref: '#/components/schemas/NameOrEmpty'}
                 from: {$ref: '#/components/schemas/Time'}
-                to: {$ref: '#/components/schemas/Time', description: Repeat the call with the returned value until remaining is 0.}
+                to: {$ref: '#/components/schemas/Time', description: Repeat the call with the returned value until remaining is 0. A date alone means the start of that day.}
                 limit: {type: integer, format: int64, default: 500}
+                startAt: {type: string, format: uuid, description: The `next` of the previous step.}
                 dryRun: {type: boolean}
       responses:
         '200':
@@ -1803,7 +1804,8 @@ paths:
                   dryRun: {type: boolean}
                   replayed: {type: integer, description: Matching dead letters that were removed.}
                   copies: {type: integer, description: Messages that were pushed for them.}
-                  remaining: {type: integer}
+                  remaining: {type: integer, description: 'After a step by cause, at most `limit`. A dry run counts all.'}
+                  next: {type: string, format: uuid, description: Where the next step of a replay by cause starts.}
                   unreadable: {type: integer}
                   to: {type: string, format: date-time}
                   groups: {type: array, items: {type: string}}
@@ -4115,7 +4117,7 @@ components:
       description: Only messages in this state.
       schema: {type: string, enum: [pending, processing, completed, dead_letter]}
     from: {name: from, in: query, description: Start of the time range. A time series covers up to ten years., schema: {type: string}}
-    to: {name: to, in: query, description: 'End of the time range, inclusive. A date alone includes that day, except in a deletion.', schema: {type: string}}
+    to: {name: to, in: query, description: 'End of the time range, inclusive. A date alone includes that day, except in a purge of dead letters and in their listing with count=true and limit=1.', schema: {type: string}}
     partitionIdInPath: {name: partitionId, in: path, required: true, schema: {type: string}}
     transactionIdInPath: {name: transactionId, in: path, required: true, schema: {type: string}}
     cause: {name: cause, in: query, description: 'A cause as /api/v1/dlq/reasons?groupBy=cause lists it.', schema: {$ref: '#/components/schemas/NameOrEmpty'}}

@@ -23,7 +23,8 @@ struct input_screen {
 struct input {
     struct arena *arena; /* holds the warnings */
     bool body_unread;
-    bool exact_times; /* an ambiguous time is an error, because a deletion depends on it */
+    bool exact_times;   /* an ambiguous time is an error, because a deletion depends on it */
+    bool date_is_start; /* a date in `to` excludes its day, because a change depends on it */
     const struct input_screen *screen; /* NULL: every field may be ignored */
     struct slice query;
     uint64_t parameters_read;                 /* one bit for each position in the query */

@@ -386,11 +386,6 @@ static void warn_about_guess(const struct scan *s, const char *name, int64_t wal
     input_warn("%s was read as %s: %s", name, iso, s->guess);
 }
 
-static bool is_for_deletion(void)
-{
-    return input_current() != NULL && input_current()->exact_times;
-}
-
 /* Of *s, it reads ends_range and sets guess and date_alone. */
 static bool read_time(struct slice text, const char *name, struct scan *s, int64_t *wall_us,
                       struct err *err)
@@ -403,7 +398,7 @@ static bool read_time(struct slice text, const char *name, struct scan *s, int64
         struct scan scan = {.p = plain.p, .ends_range = s->ends_range};
         if (parse_word(plain, wall_us) || parse_epoch(plain.p, wall_us) ||
             parse_calendar(&scan, wall_us)) {
-            if (scan.guess != NULL && is_for_deletion())
+            if (scan.guess != NULL && input_current() != NULL && input_current()->exact_times)
                 return err_set(err, "%s is ambiguous; use ISO 8601 (2026-03-01T12:00:00Z)", name);
             warn_about_guess(&scan, name, *wall_us);
             if (scan.label.n > 0 && input_current() != NULL)
@@ -424,13 +419,6 @@ bool timestamp_parse(struct slice text, const char *name, int64_t *wall_us, stru
     return read_time(text, name, &(struct scan){0}, wall_us, err);
 }
 
-bool timestamp_is_date(struct slice text)
-{
-    struct scan s = {0};
-    int64_t wall_us;
-    return read_time(text, "", &s, &wall_us, NULL) && s.date_alone;
-}
-
 static bool is_rfc_3339(const char *text)
 {
     if (fnmatch("[0-9]??[0-9]-[01]?-[0-3]?T[0-2]?:[0-5]?:[0-5][0-9]*", text, 0) != 0 ||
@@ -447,7 +435,8 @@ bool timestamp_normalize(const char *name, struct arena *arena, struct slice *te
     char iso[CLOCK_ISO_SIZE];
     int64_t wall_us = 0;
     bool is_end = strcmp(name, "to") == 0;
-    struct scan s = {.ends_range = is_end && !is_for_deletion()};
+    bool date_is_start = input_current() != NULL && input_current()->date_is_start;
+    struct scan s = {.ends_range = is_end && !date_is_start};
     if (text->n == 0)
         return true;
     if (!read_time(*text, name, &s, &wall_us, err))
@@ -459,6 +448,8 @@ bool timestamp_normalize(const char *name, struct arena *arena, struct slice *te
         *text = arena_copy(arena, slice_of(iso));
     }
     if (s.date_alone && is_end && !s.ends_range)
-        input_warn("to was read as %.*s: " TIMESTAMP_DELETION_NOTE, SLICE_ARGS(*text));
+        input_warn("to was read as %.*s: a purge, its count and a replay stop at the start of a "
+                   "date; add a time of day to include that day",
+                   SLICE_ARGS(*text));
     return true;
 }

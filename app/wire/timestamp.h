@@ -7,21 +7,15 @@
 
 #include <stdint.h>
 
-#define TIMESTAMP_DELETION_NOTE                                                                    \
-    "a deletion stops at the start of a date; add a time of day to include that day"
-
 /* Gives microseconds since 1970, in the years 1 to 9999. A time without a zone is UTC. An ambiguous
  * form gets PostgreSQL's reading and a warning. The error names the field and the accepted forms.
  * For the main thread only: see time_zone_convert(). */
 MUST_CHECK bool timestamp_parse(struct slice text, const char *name, int64_t *wall_us,
                                 struct err *err);
 
-/* Whether the text is a date without a time of day. */
-bool timestamp_is_date(struct slice text);
-
 /* Rewrites *text as RFC 3339, for SQL and for answers. Empty text stays unchanged, and so does
  * RFC 3339 within the years 1 to 9999. A field named "to" ends a range, so a date alone means its
- * last microsecond, except in a deletion (input.exact_times). */
+ * last microsecond, unless input.date_is_start. */
 MUST_CHECK bool timestamp_normalize(const char *name, struct arena *arena, struct slice *text,
                                     struct err *err);
 

@@ -96,4 +96,9 @@ select pg_temp.buffers() as small \gset
 select pg_temp.grow(101, 3000) \g /dev/null
 select cmp_ok(pg_temp.buffers(), '<', 1.2 * :small, 'thirty times the timers and dead letters cost the same');
 
+select count(pg_temp.timer(q, 'k' || n, '-1 hour')) from pg_temp.theirs('overdue') as q, generate_series(1, 10000) as n \g /dev/null
+insert into queen.schedules (queue, key, every_seconds, partition, payload, next_at)
+select q, 's' || n, 60, 'p', '1', now() - interval '1 hour' from pg_temp.theirs('overdue') as q, generate_series(1, 10000) as n;
+select alike(pg_temp.findings(), '%timers_overdue unborn 1, schedules_overdue unborn 1%', 'a neighbour''s overdue work hides nothing');
+
 select * from finish();

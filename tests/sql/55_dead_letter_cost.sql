@@ -16,6 +16,7 @@ returns void language sql as $$
            '1', p_error, to_timestamp(n)
     from generate_series(p_from, p_to) as n $$;
 create function pg_temp.grow(p_from int, p_to int) returns void language sql as $$
+    select set_config('test.late', (800 + p_to)::text, false); -- an offset near the end
     select pg_temp.fail('q', 'p', 'g', 'common', 1000 + p_from, 1000 + p_to);
     select queen.log_provision_v1(array_agg('q'::text), array_agg('idle' || n)) from generate_series(p_from / 4 + 1, p_to / 4) as n $$;
 
@@ -59,6 +60,9 @@ insert into calls values
 
 insert into calls values
     ('the count of a queue', $$select sign(queen.dlq_count_v1('q', '', '', null, null, ''))$$, 1),
+    ('the plan of a replay by cause', $$select count(transaction_id) from queen.dlq_replay_plan_v2('q', '', 'p', null, null, '', 50, 'common')$$, 50),
+    ('a later plan of a replay by cause', $$select count(transaction_id) from queen.dlq_replay_plan_v2('q', '', '', null, null, '', 50, 'common',
+        md5('qp' || current_setting('test.late'))::uuid)$$, 50),
     ('the plan of a replay', $$select count(id) from queen.dlq_replay_plan_v2('q', '', '', null, null, '', 50)$$, 50);
 
 create function pg_temp.buffers() returns numeric language sql as $$

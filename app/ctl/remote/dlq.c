@@ -1,7 +1,6 @@
 /* The commands that change dead letters: dlq replay and purge. */
 #include "ctl/remote/commands.h"
 #include "ctl/remote/terminal.h"
-#include "wire/timestamp.h"
 
 enum { REPLAY_STEP = 1000 };
 
@@ -78,17 +77,6 @@ static bool purge_counted(struct client *client, const struct options *options)
     return client_call(client, "DELETE", NULL);
 }
 
-/* The listing that counts would include the whole of a date, and the deletion must not. */
-static void purge_bound_date(struct client *client, const char *to)
-{
-    struct slice start = slice_of(to != NULL ? to : "");
-    if (!timestamp_is_date(start) || !timestamp_normalize("--to", &client->arena, &start, NULL))
-        return;
-    to = arena_cstr(&client->arena, start);
-    client_parameter(client, "to", to);
-    terminal_note("--to was read as %s: " TIMESTAMP_DELETION_NOTE ".", to);
-}
-
 bool command_dlq_purge(struct client *client, const struct options *options)
 {
     /* A broker without this route would ignore the filters of a purge. */
@@ -96,7 +84,6 @@ bool command_dlq_purge(struct client *client, const struct options *options)
     if (!client_call(client, "GET", NULL) || !client_require_queue(client, options->queue))
         return false;
     client_path(client, "dlq?count=true&limit=1&queue=:", options->queue);
-    purge_bound_date(client, options->value[OPT_TO]);
     client_filters(client, options);
     if (!client_call(client, "GET", NULL))
         return false;

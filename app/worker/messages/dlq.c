@@ -146,8 +146,6 @@ void dlq_handle_list(const struct route_call *c)
     struct slice path, query;
     struct admin_call *call = admin_call_new(c->w, r, &list_statement, dlq_build);
     uri_split(request_head(r)->target, &path, &query);
-    if (!dlq_read_filters(call, query))
-        return;
     if (!listing_read_page(r, query, DLQ_DEFAULT_LIMIT, &call->number[0], &call->number[1]))
         return;
     struct err err;
@@ -155,6 +153,10 @@ void dlq_handle_list(const struct route_call *c)
     call->render = dlq_render;
     if (!uri_param_bool(query, "count", &count, &err))
         input_warn("count was ignored: it must be true or false");
+    /* queenctl purges up to the one dead letter that this request finds. */
+    input_current()->date_is_start = count && call->number[0] == 1;
+    if (!dlq_read_filters(call, query))
+        return;
     if (count)
         admin_call_next(call, &count_statement, count_build, count_render);
     else
@@ -216,7 +218,7 @@ void dlq_handle_purge(const struct route_call *c)
     struct request *r = c->r;
     struct slice path, query;
     struct admin_call *call = admin_call_new(c->w, r, &purge_statement, purge_build);
-    input_current()->exact_times = true;
+    input_current()->exact_times = input_current()->date_is_start = true;
     uri_split(request_head(r)->target, &path, &query);
     if (!dlq_read_filters(call, query))
         return;

@@ -15,8 +15,9 @@ enum { BULK_DEFAULT_LIMIT = 500, BULK_MAX_LIMIT = 1000 };
 
 PG_STATEMENT(plan_statement, "dlq_replay_plan",
              "select " DLQ_LETTER_SQL ", partition_id, replayable, unreadable, upto, groups"
-             " from queen.dlq_replay_plan_v2(" DLQ_FILTER_SQL ", $8, " DLQ_CAUSE_SQL ")",
-             DLQ_FILTER_TYPES, PG_INT4);
+             " from queen.dlq_replay_plan_v2(" DLQ_FILTER_SQL ", $8, " DLQ_CAUSE_SQL
+             ", p_start_at => $9)",
+             DLQ_FILTER_TYPES, PG_INT4, PG_UUID);
 
 enum { PLAN_PARTITION = LETTER_COLUMNS, PLAN_REPLAYABLE, PLAN_UNREADABLE, PLAN_UPTO, PLAN_GROUPS };
 
@@ -29,8 +30,11 @@ struct bulk {
     struct admin_call admin; /* text[] holds the filters */
     int64_t limit;
     bool dry_run;
+    struct uuid start_at; /* all zeros: at the first dead letter */
     /* The current plan, in the request's arena. */
     int64_t replayable, unreadable, upto_us;
+    bool has_next;
+    struct uuid next;
     struct slice groups; /* a JSON array */
     struct uuid *ids;    /* of the dead letters; the first copy_count of them are pushed */
     struct store_message *copies;
@@ -50,6 +54,10 @@ static int bulk_answer(const struct bulk *bulk, struct buf *body)
                bulk->letter_count, (long long)bulk->replayable - (long long)bulk->letter_count,
                (long long)bulk->unreadable);
     json_write_time(body, bulk->upto_us);
+    if (bulk->has_next) {
+        BUF_PUT_LITERAL(body, ",\"next\":");
+        json_write_uuid(body, &bulk->next);
+    }
     buf_printf(body, ",\"copies\":%zu,\"groups\":", bulk->copy_count);
     buf_put_slice(body, bulk->groups);
     BUF_PUT_LITERAL(body, ",\"note\":\"Every consumer group of the queue receives a replayed "
@@ -63,6 +71,7 @@ static void plan_build(struct pg_job *job, struct pg_params *params)
     const struct bulk *bulk = TABLE_OWNER(job, struct bulk, admin.pg.job);
     dlq_bind_filters(&bulk->admin, params);
     pg_param_int4(params, bulk->dry_run ? 0 : (int32_t)bulk->limit);
+    pg_param_uuid(params, &bulk->start_at);
 }
 
 static void step_build(struct pg_job *job, struct pg_params *params)
@@ -122,6 +131,9 @@ static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *
     bulk->replayable = pg_get_int8(r, 0, PLAN_REPLAYABLE);
     bulk->unreadable = pg_get_int8(r, 0, PLAN_UNREADABLE);
     bulk->upto_us = pg_get_time_us(r, 0, PLAN_UPTO);
+    bulk->has_next = !pg_is_null(r, 0, LETTER_ID);
+    if (bulk->has_next)
+        bulk->next = pg_get_uuid(r, 0, LETTER_ID);
     bulk->groups = arena_copy(request_arena(admin->r), pg_get_bytes(r, 0, PLAN_GROUPS));
     bulk->letter_count = (size_t)PQntuples(r) - 1;
     bulk->copy_count = bulk->segment_count = 0;
@@ -178,9 +190,9 @@ static int bulk_read(struct bulk *bulk, struct err *err)
 {
     struct request *r = bulk->admin.r;
     struct slice path, query;
-    struct json_value body, limit, dry_run, filters[DLQ_FILTERS];
-    struct json_field fields[DLQ_FILTERS + 2] = {[DLQ_FILTERS] = {"limit", &limit},
-                                                 {"dryRun", &dry_run}};
+    struct json_value body, limit, dry_run, start_at, filters[DLQ_FILTERS];
+    struct json_field fields[DLQ_FILTERS + 3] = {
+        [DLQ_FILTERS] = {"limit", &limit}, {"dryRun", &dry_run}, {"startAt", &start_at}};
     for (size_t i = 0; i < DLQ_FILTERS; i++)
         fields[i] = (struct json_field){dlq_filters[i], &filters[i]};
     uri_split(request_head(r)->target, &path, &query);
@@ -189,12 +201,18 @@ static int bulk_read(struct bulk *bulk, struct err *err)
         return 400;
     }
     bulk->limit = BULK_DEFAULT_LIMIT;
+    input_current()->date_is_start = true;
     if (!json_field_document(request_body(r), &body, err) ||
         !json_field_peek(body, JSON_FIELDS(fields), err) ||
         !bulk_fields_known(body, JSON_FIELDS(fields), request_arena(r), err) ||
         !json_field_int(limit, "limit", &bulk->limit, err) ||
         !json_field_bool(dry_run, "dryRun", &bulk->dry_run, err)) {
         (void)err_prefix(err, "bad body");
+        return 400;
+    }
+    if (json_present(start_at) &&
+        !uuid_read(json_prose(start_at, request_arena(r)), &bulk->start_at)) {
+        (void)err_set(err, "bad body: startAt must be the id that a step returned as next");
         return 400;
     }
     bulk->limit = input_clamp("limit", bulk->limit, 1, BULK_MAX_LIMIT);

@@ -22,14 +22,13 @@ export async function replayAll(filter) {
         body: [facts({ ...describe(filter), 'Delivered to': plan.groups.map(groupName).join(', ') }), notice('warn', REPLAY_WARNING)],
         confirm: 'Replay',
         async run(_, progress) {
-            /** @type {Api.Replay} */
-            let step;
+            let step = plan;
             do {
-                step = await post('dlq/replay', { ...filter, to: plan.to });
+                step = await post('dlq/replay', { ...filter, to: plan.to, startAt: step.next });
                 replayed += step.replayed;
             } while (step.remaining > 0 && step.replayed > 0 && progress(`Replayed ${number(replayed)} of ${number(plan.remaining)}…`));
             return `Replayed ${count(replayed, 'dead letter')}.`
-                + (step.remaining > 0 ? ` Left: ${number(step.remaining)}.` : '')
+                + (step.remaining > 0 ? ` Left: ${number(Math.max(step.remaining, plan.remaining - replayed))}.` : '')
                 + (step.unreadable > 0 ? ` Left without a readable payload: ${number(step.unreadable)}.` : '');
         },
     });

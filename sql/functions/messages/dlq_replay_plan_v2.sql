@@ -2,18 +2,22 @@
 --
 -- Parameters: p_queue .. p_reason, p_cause  as for dlq_matching_v1, except that p_to is never later than now
 --             p_limit              dead letters to take; 0 for a dry run. Other matches of their originals are added.
+--             p_start_at           the step skips what precedes this dead letter, if it still exists
 -- Returns:    no row if the queue does not exist. Otherwise first a row with the columns up to `groups`:
 --                 replayable, unreadable  matching dead letters with and without a payload
 --                 upto                    the p_to that was applied
 --                 groups                  the queue's consumer groups, as a JSON array
---             then a row with the other columns for each dead letter of the step. Those to push come first,
+--             A cause has no index, so a step by cause counts only itself and one further step as replayable.
+--             The first row's `id` is then where that step starts.
+--             Then a row with the other columns for each dead letter of the step. Those to push come first,
 --             one for each original, by partition id and offset; the others have no payload.
 --             A step ends once it holds 4 MiB.
 -- Algorithm:  the step is the start of the index log_dlq_replayable. As in dlq_matching_v1, the orders select the indexes.
 -- Tables:     log_dlq, queues, consumer_groups_metadata (read); those of dlq_count_v1 and dlq_pending_copy_v1
 -- Locks:      none
 create or replace function queen.dlq_replay_plan_v2(p_queue text, p_group text, p_partition text, p_from timestamptz,
-                                                    p_to timestamptz, p_reason text, p_limit int, p_cause text default '')
+                                                    p_to timestamptz, p_reason text, p_limit int, p_cause text default '',
+                                                    p_start_at uuid default null)
 returns table (replayable bigint, unreadable bigint, upto timestamptz, groups text,
                partition_id uuid, id uuid, message_id uuid, transaction_id bytea, payload bytea)
 language plpgsql
@@ -31,20 +35,26 @@ declare
     v_upto constant timestamptz := least(p_to, greatest(clock_timestamp(), (
         select d.failed_at from queen.log_dlq d where d.queue_id = any (array[v_queue]) order by d.queue_id, d.failed_at desc limit 1)));
     v_partition constant uuid := (select q.partition_id from queen.dlq_queues_v1(p_queue, p_partition) as q);
+    v_looks_ahead constant boolean := p_cause <> '' and p_limit > 0;
+    v_start record;
 begin
     if v_queue is null then
         return;
     end if;
+    select d.partition_id, d."offset" into v_start from queen.log_dlq d where d.id = p_start_at and d.queue_id = v_queue;
     return query
     with matching as not materialized (
         select d.* from queen.log_dlq d
         where d.queue_id = any (array[v_queue]) and (coalesce(p_partition, '') = '' or d.partition_id = v_partition)
           and queen.dlq_selects_v1(row(d.*), p_group, p_from, v_upto, p_reason, p_cause)
+    ), onward as not materialized (
+        select m.* from matching m
+        where m.payload is not null
+          and (v_start.partition_id is null or (m.partition_id, m."offset") >= (v_start.partition_id, v_start."offset"))
     ), originals as (
         select distinct on (d.partition_id, origin) d.*, queen.dlq_origin_v1(d.partition_id, d."offset") as origin
         from (select m.id, m.partition_id, m."offset", length(m.payload) as bytes
-              from matching m where m.payload is not null
-              order by m.queue_id, m.partition_id, m."offset", m.failed_at limit p_limit) as d
+              from onward m order by m.queue_id, m.partition_id, m."offset", m.failed_at limit p_limit) as d
         order by d.partition_id, origin, d."offset", d.id
     ), placed as (
         select o.*, row_number() over w as place, sum(o.bytes) over w - o.bytes as bytes_before
@@ -58,13 +68,17 @@ begin
         cross join unnest(queen.dlq_of_origin_v1(o.partition_id, o.origin)) as letter (id)
         cross join lateral (select * from queen.log_dlq e where e.id = letter.id limit 1) as d
         where o.bytes_before < c_step_bytes and queen.dlq_selects_v1(row(d.*), p_group, p_from, v_upto, p_reason, p_cause)
+    ), ahead as (
+        select m.id from onward m where v_looks_ahead and m.id not in (select s.id from step s)
+        order by m.queue_id, m.partition_id, m."offset", m.failed_at limit p_limit
     )
     select t.replayable, t.unreadable, v_upto, t.groups, t.partition_id, t.id, t.message_id, t.transaction_id, t.payload
     from (select 0 as place,
-                 queen.dlq_count_v1(p_queue, p_group, p_partition, p_from, v_upto, p_reason, p_cause) - count(*) as replayable,
+                 case when v_looks_ahead then (select count(*) from step) + (select count(*) from ahead)
+                      else queen.dlq_count_v1(p_queue, p_group, p_partition, p_from, v_upto, p_reason, p_cause) - count(*) end as replayable,
                  count(*) as unreadable,
                  coalesce(queen.dlq_receivers_v1(p_queue), '[]') as groups,
-                 null::uuid as partition_id, null::uuid as id, null::uuid as message_id,
+                 null::uuid as partition_id, (select a.id from ahead a limit 1) as id, null::uuid as message_id,
                  null::bytea as transaction_id, null::bytea as payload
           from (select from matching m where m.payload is null order by m.queue_id, m."offset") as without_payload
           union all

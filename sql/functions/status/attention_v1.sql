@@ -3,7 +3,7 @@
 -- Parameters: p_limit, p_offset
 -- Returns:    the answer of GET /api/v1/resources/attention, as text
 -- Algorithm:  a group gets one finding, the most urgent of its cursors. A message is late five minutes after the
---             queue's own delays have passed. Of timers and schedules, only those that are due first are read;
+--             queue's own delays have passed. Of timers and schedules, only the caller's that are due first count;
 --             one that failed is due again within a minute.
 -- Tables:     queues, log_dlq, log_timers, schedules, those of why_cursors_v2, queue_load_v1 and maintenance_get_v1 (read)
 -- Locks:      none
@@ -63,11 +63,11 @@ begin
             union all
             select t.state, t.queue collate "default", null, count(*), min(t.due_at)
             from ((select 'timers_overdue' as state, x.queue, greatest(x.deliver_at, x.updated_at) as due_at from queen.log_timers x
-                   where x.visible_at <= c_now + interval '1 minute' order by x.visible_at limit c_due)
+                   where x.visible_at <= c_now + interval '1 minute' and queen.scope_has_v1(x.queue) order by x.visible_at limit c_due)
                   union all
                   (select 'schedules_overdue', x.queue, x.next_at from queen.schedules x
-                   where x.visible_at <= c_now + interval '1 minute' order by x.visible_at limit c_due)) as t
-            where queen.schedule_is_overdue_v1(t.due_at) and queen.scope_has_v1(t.queue)
+                   where x.visible_at <= c_now + interval '1 minute' and queen.scope_has_v1(x.queue) order by x.visible_at limit c_due)) as t
+            where queen.schedule_is_overdue_v1(t.due_at)
             group by t.state, t.queue
         )
         select json_build_object(

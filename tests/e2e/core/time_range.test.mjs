@@ -37,7 +37,7 @@ describe('the range of times', () => {
         for (const route of SERIES) assert.deepEqual(await range(route, { to: FIRST }), { from: FIRST, to: FIRST }, route);
     });
 
-    it('includes the day of a date that ends it, except in a deletion', async () => {
+    it('includes the day of a date that ends it, except in a deletion, its count or a replay', async () => {
         for (const route of SERIES) {
             assert.deepEqual(await range(route, { from: '2026-03-29 Europe/Rome', to: '2026-03-29 Europe/Rome' }),
                 { from: '2026-03-28T23:00:00.000000Z', to: '2026-03-29T21:59:59.999999Z' }, route);
@@ -47,10 +47,12 @@ describe('the range of times', () => {
         const day = (await ok(c.queen.dlq({ queue }))).messages[0].failedAt.slice(0, 10), days = { queue, from: '2020-01-01', to: day };
         for (const route of ['dlq', 'messages']) assert.equal((await ok(c.queen.get(`/api/v1/${route}${query(days)}`))).messages.length, 1, route);
         assert.equal((await ok(c.queen.get(`/api/v1/messages/search${query({ ...days, text: 'a' })}`))).messages.length, 1);
-        assert.equal((await ok(c.queen.post('/api/v1/dlq/replay', { ...days, from: day, dryRun: true }))).remaining, 1);
+        const count = await c.queen.get(`/api/v1/dlq${query({ count: true, limit: 1, ...days })}`);
+        const replay = await c.queen.post('/api/v1/dlq/replay', days);
         const purge = await c.queen.request('DELETE', `/api/v1/dlq${query(days)}`);
-        assert.equal(purge.json.deleted, 0);
-        assert.match(purge.headers['queen-warning'], new RegExp(`to was read as ${day}T00:00:00.*add a time of day`));
+        assert.deepEqual([count.json.total, replay.json.replayed, purge.json.deleted], [0, 0, 0]);
+        for (const { headers } of [count, replay, purge]) assert.match(headers['queen-warning'], new RegExp(`to was read as ${day}T00:00:00.*add a time of day`));
+        await ok(c.queen.post('/api/v1/dlq/replay', { queue, to: '03/01/2026' })); // only a deletion refuses an ambiguous time
     });
 
     it('holds for a seek and a subscription', async () => {

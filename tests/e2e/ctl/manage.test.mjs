@@ -46,8 +46,8 @@ describe('queenctl configure, search and schedule', { concurrency: 4 }, () => {
         await deadLetters(c.queen, queue, ['a']);
         const day = (await c.queen.dlq({ queue })).json.messages[0].failedAt.slice(0, 10);
         assert.equal((await json(['dlq', 'list', queue, '--from', day, '--to', day])).messages.length, 1);
-        const { out, err } = await ctl(['dlq', 'purge', queue, '--to', day, '--yes']);
-        assert.match(err + out, /a deletion stops at the start of a date[^]*Deleted 0/);
+        const { out, err } = await ctl(['dlq', 'purge', queue, '--to', day, '--yes'], { warns: true });
+        assert.match(err + out, /stop at the start of a date[^]*Deleted 0/);
     });
 
     it('resume names what is still paused', async () => {

@@ -51,7 +51,9 @@ describe('dead letters in bulk', { concurrency: 4 }, () => {
             for (const more of [{}, { consumerGroup: 'g' }, { partition: 'Default' }]) assert.equal(await count({ queue, cause, ...more }), letters);
         }
         assert.equal((await c.queen.dlq({ queue, cause: declined })).json.messages.length, 2);
-        assert.deepEqual([(await replay({ queue, cause: silent, limit: 2 })).remaining, (await replay({ queue, cause: silent })).replayed], [1, 1]);
+        const first = await replay({ queue, cause: silent, limit: 2 }), last = await replay({ queue, cause: silent, startAt: first.next });
+        assert.deepEqual([first.remaining, typeof first.next, last.replayed, last.remaining, last.next], [1, 'string', 1, 0, undefined]);
+        assert.match((await c.queen.post('/api/v1/dlq/replay', { queue, startAt: 7 })).json.error, /startAt must be/);
         assert.deepEqual((await pop(queue)).messages.map((m) => m.data.t), ['b', 'd', 'e']);
         assert.equal((await c.queen.request('DELETE', `/api/v1/dlq?queue=${queue}&cause=${encodeURIComponent(declined)}`)).json.deleted, 2);
         assert.deepEqual((await report('')).json.reasons.map(({ reason }) => reason), ['no answer']);
