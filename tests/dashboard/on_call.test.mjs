@@ -115,6 +115,7 @@ describe('dashboard on call', () => {
         await ui.press('End lease');
         assert.deepEqual(await effects(), ['0', '0']);
         await ui.confirm('becomes a dead letter', 'End lease', 'Ended the lease. 1 message has used up maxDeliveries and becomes a dead letter.');
+        assert.deepEqual(ui.faults.splice(0).map((warning) => warning.includes('last delivery')), [true, true]);
     });
 
     it('dead-letters a leased head, with the count of the batch that is leased by then', async () => {

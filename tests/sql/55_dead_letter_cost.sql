@@ -16,7 +16,6 @@ returns void language sql as $$
            '1', p_error, to_timestamp(n)
     from generate_series(p_from, p_to) as n $$;
 create function pg_temp.grow(p_from int, p_to int) returns void language sql as $$
-    select set_config('test.late', (800 + p_to)::text, false); -- an offset near the end
     select pg_temp.fail('q', 'p', 'g', 'common', 1000 + p_from, 1000 + p_to);
     select queen.log_provision_v1(array_agg('q'::text), array_agg('idle' || n)) from generate_series(p_from / 4 + 1, p_to / 4) as n $$;
 
@@ -60,9 +59,6 @@ insert into calls values
 
 insert into calls values
     ('the count of a queue', $$select sign(queen.dlq_count_v1('q', '', '', null, null, ''))$$, 1),
-    ('the plan of a replay by cause', $$select count(transaction_id) from queen.dlq_replay_plan_v2('q', '', 'p', null, null, '', 50, 'common')$$, 50),
-    ('a later plan of a replay by cause', $$select count(transaction_id) from queen.dlq_replay_plan_v2('q', '', '', null, null, '', 50, 'common',
-        md5('qp' || current_setting('test.late'))::uuid)$$, 50),
     ('the plan of a replay', $$select count(id) from queen.dlq_replay_plan_v2('q', '', '', null, null, '', 50)$$, 50);
 
 create function pg_temp.buffers() returns numeric language sql as $$
@@ -86,14 +82,32 @@ create function pg_temp.flat(p_when text) returns setof text language sql as $$
               format('%s, %s: %s buffers, then %s', s.what, p_when, s.buffers, l.buffers))
     from small s join pg_temp.costs() as l using (what) $$;
 
+-- A cause is computed for each row that is read, so rows are counted. Without p_offset, the step is the first.
+create function pg_temp.rows_by_cause(p_offset int default null) returns numeric language plpgsql as $$
+declare
+    c_count constant text := $q$select sum(pg_stat_get_xact_tuples_returned(oid)) from pg_class where relname like 'log\_dlq%'$q$;
+    v_before numeric;
+    v_after numeric;
+begin
+    execute c_count into v_before;
+    perform queen.dlq_replay_plan_v2('q', '', '', null, null, '', 50, 'common', md5('qp' || p_offset)::uuid);
+    execute c_count into v_after;
+    return v_after - v_before;
+end $$;
+
 select pg_temp.grow(1, 2000) \g /dev/null
 select pg_temp.upkeep();
 select queen.log_sweep_v1(500, 20); -- raises the floor
 insert into small select * from pg_temp.costs();
+select pg_temp.rows_by_cause() as by_cause \gset
 select pg_temp.grow(2001, 20000) \g /dev/null
 select pg_temp.upkeep();
 select queen.log_sweep_v1(500, 20); -- raises the floor
 select pg_temp.flat('without statistics');
+select cmp_ok(pg_temp.rows_by_cause(), '<', 1.5 * :by_cause, 'the first step of a replay by cause reads no more rows');
+select cmp_ok(pg_temp.rows_by_cause(20000), '<', 1.5 * :by_cause, 'nor does a late one');
+select is((select min(convert_from(transaction_id, 'utf8')) from queen.dlq_replay_plan_v2('q', '', '', null, null, '', 50, 'common', md5('qp20000')::uuid)),
+          't20000', 'which starts at the given dead letter');
 analyze queen.log_dlq, queen.log_partitions, queen.queues, queen.message_traces, queen.message_trace_names;
 select pg_temp.flat('with fresh statistics');
 

@@ -13,8 +13,8 @@ static const char version_conditions[] = " ifmatch ifnonematch ifversion expecte
 static const char *const selectors[] = {
     [TARGET_GROUPS] = " consumergroup consumergroups group groups leaseid ",
     [TARGET_PARTITIONS] = " partition partitions partitionname partitionid ",
-    [TARGET_MESSAGES] = " queue queues queuename tenant host transactionid transactionids offset"
-                        " from to before after olderthan where filter until ",
+    [TARGET_MESSAGES] = (" queue queues queuename tenant host transactionid transactionids offset"
+                         " from to before after olderthan where filter until "),
     [TARGET_QUEUES] = " namespace task "};
 /* These select among messages too, but 0 means no limit. */
 static const char amounts[] = " limit max duration seconds ttl ttlseconds ";
