@@ -82,14 +82,32 @@ create function pg_temp.flat(p_when text) returns setof text language sql as $$
               format('%s, %s: %s buffers, then %s', s.what, p_when, s.buffers, l.buffers))
     from small s join pg_temp.costs() as l using (what) $$;
 
+-- A cause is computed for each row that is read, so rows are counted. Without p_offset, the step is the first.
+create function pg_temp.rows_by_cause(p_offset int default null) returns numeric language plpgsql as $$
+declare
+    c_count constant text := $q$select sum(pg_stat_get_xact_tuples_returned(oid)) from pg_class where relname like 'log\_dlq%'$q$;
+    v_before numeric;
+    v_after numeric;
+begin
+    execute c_count into v_before;
+    perform queen.dlq_replay_plan_v2('q', '', '', null, null, '', 50, 'common', md5('qp' || p_offset)::uuid);
+    execute c_count into v_after;
+    return v_after - v_before;
+end $$;
+
 select pg_temp.grow(1, 2000) \g /dev/null
 select pg_temp.upkeep();
 select queen.log_sweep_v1(500, 20); -- raises the floor
 insert into small select * from pg_temp.costs();
+select pg_temp.rows_by_cause() as by_cause \gset
 select pg_temp.grow(2001, 20000) \g /dev/null
 select pg_temp.upkeep();
 select queen.log_sweep_v1(500, 20); -- raises the floor
 select pg_temp.flat('without statistics');
+select cmp_ok(pg_temp.rows_by_cause(), '<', 1.5 * :by_cause, 'the first step of a replay by cause reads no more rows');
+select cmp_ok(pg_temp.rows_by_cause(20000), '<', 1.5 * :by_cause, 'nor does a late one');
+select is((select min(convert_from(transaction_id, 'utf8')) from queen.dlq_replay_plan_v2('q', '', '', null, null, '', 50, 'common', md5('qp20000')::uuid)),
+          't20000', 'which starts at the given dead letter');
 analyze queen.log_dlq, queen.log_partitions, queen.queues, queen.message_traces, queen.message_trace_names;
 select pg_temp.flat('with fresh statistics');
 
