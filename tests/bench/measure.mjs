@@ -33,9 +33,9 @@ async function counters(instance) {
     return JSON.parse(await instance.queenctl('status', '--json')).counters;
 }
 
-/* PostgreSQL counts its statements. modules: what it loads besides. */
-async function startMeasured({ modules = [], ...options }) {
-    const instance = await startInstance(options);
+/* PostgreSQL counts its statements. modules: what it loads besides. start: the startInstance() of another checkout. */
+async function startMeasured({ modules = [], start = startInstance, ...options }) {
+    const instance = await start(options);
     try {
         await instance.psql(`alter system set shared_preload_libraries = ${['pg_stat_statements', ...modules]}`);
         await instance.psql('alter system set max_connections = 200'); // the baselines have clients of their own

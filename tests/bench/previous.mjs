@@ -11,18 +11,21 @@ import { line, median, round } from './report.mjs';
 const FIGURES = { rate: 'msg/s', microseconds: 'CPU µs/msg', walBytes: 'WAL B/msg' };
 const HEADER = ['load', ...Object.values(FIGURES).flatMap((unit) => [`ratio of ${unit}`, 'current (previous)'])];
 
+/** The options of its instances. A release also brings its scripts and its nginx configuration. */
 async function previousBuild() {
-  if (process.env.QUEEN_BENCH_PREVIOUS) return path.resolve(process.env.QUEEN_BENCH_PREVIOUS);
+  if (process.env.QUEEN_BENCH_PREVIOUS) return { env: { QUEEN_BUILD_DIR: path.resolve(process.env.QUEEN_BENCH_PREVIOUS) } };
   const reason = skipWithout(RELEASES.at(-1), 'without QUEEN_BENCH_PREVIOUS, the comparison');
   if (reason) throw new Error(reason);
-  return path.join(await buildRelease(RELEASES.at(-1), '-O2'), 'build');
+  const tree = await buildRelease(RELEASES.at(-1), '-O2');
+  const { startInstance } = await import(path.join(tree, 'tests/lib/instance.mjs'));
+  return { start: startInstance, env: { QUEEN_BUILD_DIR: path.join(tree, 'build') } };
 }
 
-/** @param {string} name @param {number} seconds @param {Record<string, string>} env */
-async function runBuild(name, seconds, env) {
-  const results = await onInstance({ env }, (instance) => runLoads(name, seconds, instance));
+/** @param {string} name @param {number} seconds @param {object} options */
+async function runBuild(name, seconds, options) {
+  const results = await onInstance(options, (instance) => runLoads(name, seconds, instance));
   for (const loads of [autopilotLoads, batchedLoads]) {
-    await onInstance({ env }, async (instance) => {
+    await onInstance(options, async (instance) => {
       for await (const [load, step, measured] of loads(instance, seconds)) results[load] = perMessage(step, measured);
     });
   }
@@ -31,10 +34,10 @@ async function runBuild(name, seconds, env) {
 
 /** @param {{seconds: number}} context */
 export async function previous({ seconds }) {
-  const env = { QUEEN_BUILD_DIR: await previousBuild() };
+  const options = await previousBuild();
   const pairs = [];
   for (let i = 0; i < RUNS; i++) {
-    pairs.push({ before: await runBuild('previous', seconds, env), now: await runBuild('current', seconds, {}) });
+    pairs.push({ before: await runBuild('previous', seconds, options), now: await runBuild('current', seconds, {}) });
   }
   for (const load of Object.keys(pairs[0].now)) {
     const cells = Object.keys(FIGURES).flatMap((figure) => {

@@ -33,14 +33,22 @@ static void group_overdue(struct loop_timer *timer)
     group_release(TABLE_OWNER(timer, struct piggyback_group, limit), UINT64_MAX);
 }
 
+static void group_watch(struct piggyback_group *group)
+{
+    struct loop *loop = group->engine->w->loop;
+    loop_timer_set(loop, &group->limit, loop_now_ms(loop) + PACER_OVERLAP_MS);
+}
+
 static void group_leave(struct piggyback *p)
 {
     struct piggyback_group *group = p->group;
     p->group = NULL;
     p->call = NULL;
     group_release(group, --group->in_flight == 0 ? UINT64_MAX : p->arrivals);
-    if (group->in_flight > 0)
+    if (group->in_flight > 0) {
+        group_watch(group);
         return;
+    }
     loop_timer_cancel(group->engine->w->loop, &group->limit);
     fair_close(&group->engine->piggybacks, &group->held);
 }
@@ -62,7 +70,7 @@ bool pop_piggyback_hold(struct pop_call *call)
     if (group == NULL)
         return false;
     if (group->held.length == 0)
-        loop_timer_set(w->loop, &group->limit, loop_now_ms(w->loop) + PACER_OVERLAP_MS);
+        group_watch(group);
     call->arrival = group->arrivals++;
     pop_call_move(call, POP_AWAITING, &group->held, false);
     return true;
