@@ -30,6 +30,7 @@ struct fold_batch *fold_batch_new(void)
 {
     struct fold_batch *b = mem_alloc(sizeof *b);
     b->count = b->waiting = 0;
+    b->leases = false;
     b->by_key = (struct table){.equal = fold_key_equal};
     b->arena = (struct arena){0};
     return b;
@@ -54,6 +55,7 @@ static struct fold_row *fold_row_new(struct fold_batch *b, const struct fold_key
     row->hashes = arena_copy(&b->arena, (struct slice){hashes, key->record->hashes_length});
     row->next_queue =
         arena_copy(&b->arena, (struct slice){hashes + row->hashes.n, key->record->queue_length});
+    b->leases |= row->next_queue.n > 0;
     row->next_lease_id = key->record->next_lease_id;
     row->next_seconds = key->record->next_seconds;
     row->queue = 0;

@@ -39,6 +39,7 @@ struct fold_batch {
     uint64_t deadline_ms;         /* this too */
     struct fold_row *rows[FOLD_ROWS_MAX];
     bool by_hash;   /* the owner keeps the two kinds of ack apart */
+    bool leases;    /* some ack is followed by a pop */
     size_t count;   /* rows */
     size_t waiting; /* waiters without an answer */
     struct table by_key;

@@ -11,8 +11,12 @@
 
 /* ordinal counts from 1 in input order, whatever the order of execution. */
 PG_STATEMENT(ack_multi, "ack_multi",
+             "select ordinal from queen.log_ack_multi_v2($1, $2, $3, $4, $5, $6)", PG_UUID_ARRAY,
+             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY);
+
+PG_STATEMENT(ack_lease, "ack_lease",
              "select ordinal, partition, lease_seconds, base_offset, created_at, blob, more"
-             " from queen.log_ack_multi_v2($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)",
+             " from queen.log_ack_lease_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)",
              PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_INT4_ARRAY,
              PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4);
 
@@ -31,7 +35,9 @@ void shard_add(struct shard *s, const struct ack_record *record, struct slice ta
     bool by_hash = record->hashes_length > 0;
     while (b != NULL && b->by_hash != by_hash) /* it must not overtake an ack of its own lease */
         b = fold_has_lease(b, record, tail) ? NULL : TAILQ_PREV(b, fold_batch_list, link);
-    bool sealed = b == shard_first(s) && s->sealed;
+    /* The statement of a batch is chosen before its rows are fixed. */
+    bool sealed = b != NULL && b == shard_first(s) &&
+                  (s->sealed || (s->busy && record->queue_length > 0 && !b->leases));
     s->shared->pending++;
     if (b != NULL && !sealed && fold_add(b, record, tail))
         return;
@@ -76,6 +82,8 @@ static void shard_build(struct pg_job *job, struct pg_params *params)
         PG_ARRAY(params, PG_INT8, end - from, rows[i]->batch_end);
         PG_ARRAY(params, PG_INT4, end - from, rows[i]->message_count);
         PG_ARRAY(params, PG_INT4, end - from, rows[i]->acked_before);
+    }
+    if (job->statement == &ack_lease) {
         PG_ARRAY_IF(params, PG_TEXT, end - from, rows[i]->next_queue.n > 0,
                     lease_text(&rows[i]->next_lease_id, text));
         PG_ARRAY(params, PG_TEXT, end - from, rows[i]->next_queue);
@@ -97,7 +105,8 @@ static void shard_answer(const struct fold_waiter *w, enum ack_verdict verdict, 
 
 static void shard_submit(struct shard *s)
 {
-    s->job.statement = shard_first(s)->by_hash ? &ack_completed : &ack_multi;
+    const struct fold_batch *b = shard_first(s);
+    s->job.statement = b->by_hash ? &ack_completed : b->leases ? &ack_lease : &ack_multi;
     s->job.deadline_ms = shard_first(s)->deadline_ms;
     pg_lane_submit(s->shared->lane, &s->job);
 }

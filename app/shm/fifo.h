@@ -44,7 +44,7 @@ enum ack_verdict {
 };
 
 /* Flusher to worker. Followed by a grant if the next lease was made: the columns of
- * log_ack_multi_v2 from partition to more, each as grant_put() writes it. */
+ * log_ack_lease_v1 after its ordinal, each as grant_put() writes it. */
 struct verdict_record {
     uint64_t ticket;
     uint32_t worker_generation;

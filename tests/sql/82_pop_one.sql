@@ -1,12 +1,13 @@
--- log_pop_one_v1 against its authority, log_pop_serve_v1.
+-- log_pop_one_v1 and log_pop_batch_v1 against their authority, log_pop_serve_v1.
 begin;
 \ir helpers.psql
 select no_plan();
 
--- Claims a batch of each partition for the group named like the function. Partition a is named twice.
+-- Claims a batch of each partition for the group named like the function or the one it stands for. Partition a is named twice.
 create function pg_temp.claim(p_function text, p_size int, p_queue text default 'q') returns text language sql as $$
     select pg_temp.rows(format($q$select * from queen.%I('{1,2,3}', %L, %L, %L, '{0,77,0}', '{w,w,w}', '{f,f,f}', %L) order by 1, 9$q$,
-        p_function, array[pg_temp.pid('q', 'a'), pg_temp.pid('q', 'b'), pg_temp.pid('q', 'a')],
+        case when p_function = 'log_pop_one_v1' and p_size > 1 then 'log_pop_batch_v1' else p_function end,
+        array[pg_temp.pid('q', 'a'), pg_temp.pid('q', 'b'), pg_temp.pid('q', 'a')],
         array_fill(p_function, '{3}'), array_fill(p_size, '{3}'), array_fill(p_queue, '{3}'))) $$;
 
 create function pg_temp.compare(p_rounds int) returns int language plpgsql as $$
@@ -23,7 +24,7 @@ begin
     for i in 1 .. p_rounds loop
         perform pg_temp.configure('q', (select jsonb_object_agg(o, case when random() < 0.08 then 900 else 0 end) from unnest(c_options) as o));
         perform pg_temp.push('q', p, array[i || 'x', i || 'y']) from unnest('{a,b}'::text[]) as p where i = 1 or random() < 0.5;
-        v_size := 1 + floor(random() * 4);
+        v_size := greatest(floor(random() * 5), 1);
         assert pg_temp.claim(c_groups[1], v_size, 'another queue') is null;
         v_answer := pg_temp.claim(c_groups[1], v_size);
         assert v_answer is not distinct from pg_temp.claim(c_groups[2], v_size), 'the answers differ in round ' || i;
@@ -47,10 +48,13 @@ select cmp_ok(pg_temp.compare(120), '>', 40, 'random claims get the same rows an
 select pg_temp.push('plain', 'p', '{a,b}'), pg_temp.push('plain', 'p', '{c,d}'), pg_temp.pop('plain', 'w', 1), pg_temp.ack('plain', 'w', 'a:completed') \g /dev/null
 set local track_functions = 'all';
 select is((select string_agg(pg_temp.served(blob, start_idx, take), ' ' order by base_offset)
-           from queen.log_pop_one_v1('{1}', array[pg_temp.pid('plain')], '{g}', '{2}', '{0}', '{w}', '{f}', '{plain}')),
+           from queen.log_pop_batch_v1('{1}', array[pg_temp.pid('plain')], '{g}', '{2}', '{0}', '{w}', '{f}', '{plain}')),
           'b c', 'a batch spans segments');
-select is((select string_agg(funcname, ' ') from pg_stat_xact_user_functions where funcname ~ '^log_p(op|lain)_'),
-          'log_pop_one_v1', 'a first delivery does not need the authority');
+select pg_temp.ack('plain', 'w', 'c:completed') \g /dev/null
+select is((select pg_temp.served(blob, start_idx, take)
+           from queen.log_pop_one_v1('{1}', array[pg_temp.pid('plain')], '{g}', '{1}', '{0}', '{w}', '{f}', '{plain}')), 'd', 'a single message');
+select is((select string_agg(funcname, ' ' order by funcname) from pg_stat_xact_user_functions where funcname ~ '^log_p(op|lain)_'),
+          'log_pop_batch_v1 log_pop_one_v1', 'a first delivery does not need the authority');
 
 select * from finish();
 rollback;

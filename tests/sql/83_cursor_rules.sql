@@ -15,7 +15,7 @@ create function pg_temp.prepare(p_queue text) returns uuid language sql as $$
 create function pg_temp.after_ack(p_queue text, p_id uuid) returns bytea language sql as $$
     select queen.log_cursors_ensure_v1(array[p_id], '{g}');
     update queen.log_consumers set committed = -2, batch_end = -1, worker_id = 'v', lease_expires_at = 'infinity' where partition_id = p_id;
-    select blob from queen.log_ack_multi_v2(array[p_id], '{g}', '{v}', '{-1}', '{1}', '{0}', '{w}', array[p_queue], '{0}', 99) $$;
+    select blob from queen.log_ack_lease_v1(array[p_id], '{g}', '{v}', '{-1}', '{1}', '{0}', '{w}', array[p_queue], '{0}', 99) $$;
 
 -- The paths that deliver or offer a message, each from a queue of its own. $1 is the queue, $2 its partition.
 create function pg_temp.delivering(p_prefix text) returns text language plpgsql as $$
@@ -31,6 +31,7 @@ begin
         ('discover', $q$queen.log_pop_discover_v1($1, '', 'g', 1, 1, 0, 'w', false, 'all', '') where take > 0$q$),
         ('ready', $q$queen.log_pop_ready_v1(array[$1], '{g}', 9) where ready <> '{}'$q$),
         ('one', $q$queen.log_pop_one_v1('{1}', array[$2], '{g}', '{1}', '{0}', '{w}', '{f}', array[$1])$q$),
+        ('batch', $q$queen.log_pop_batch_v1('{1}', array[$2], '{g}', '{9}', '{0}', '{w}', '{f}', array[$1])$q$),
         ('serve', $q$queen.log_pop_serve_v1('{1}', array[$2], '{g}', '{9}', '{0}', '{w}', '{f}')$q$),
         ('newest', $q$queen.log_pop_serve_newest_v1('{1}', array[$2], '{g}', '{0}', '{w}', '{f}')$q$),
         ('ack', $q$pg_temp.after_ack($1, $2) as r where r is not null$q$),
@@ -46,7 +47,7 @@ begin
 end $$;
 
 set local track_functions = 'all';
-select is(pg_temp.delivering('open-'), 'any auto pinned discover ready one serve newest ack push', 'every path delivers');
+select is(pg_temp.delivering('open-'), 'any auto pinned discover ready one batch serve newest ack push', 'every path delivers');
 select is(pg_temp.ack('open-any', 'w', 'a:completed'), 'done released acked=1', 'an ack by hash');
 select ok((select released from queen.log_ack_completed_v1(array[pg_temp.pid('open-one')], '{g}', '{w}', pg_temp.hashes('{a}'), '{""}')), 'a fused ack');
 select ok((select m.ok from queen.log_ack_multi_v1(array[pg_temp.pid('open-serve')], '{g}', '{0}', '{w}', '{1}') as m), 'a positional ack');
@@ -90,7 +91,7 @@ end $$;
 select is(pg_temp.delivering('shut-'), '', 'no path delivers from a closed queue');
 select is(pg_temp.pop('shut-any', 'w'), 'wait 3600000', 'a poll waits until the hold ends');
 select is((select entry::json ->> 'state' from queen.why_queue_v1('shut-any', '', '', 9, 0) offset 1), 'shut', 'why names the hold');
-select is(pg_temp.delivering('other-'), 'any auto pinned discover ready one serve newest ack push', 'other queues still deliver');
+select is(pg_temp.delivering('other-'), 'any auto pinned discover ready one batch serve newest ack push', 'other queues still deliver');
 
 select * from finish();
 rollback;

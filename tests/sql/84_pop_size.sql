@@ -31,6 +31,8 @@ select is(pg_temp.rows($$select take from queen.log_pop_discover_v1('ns', '', 'f
 select pg_temp.pop('ns.q', 'w', p_group => 'one', p_partition => 'small');
 select is(pg_temp.rows(format($$select take from queen.log_pop_one_v1('{1}', array[%L]::uuid[], '{one}', '{1}', '{0}', '{w}', '{f}', '{ns.q}', 1255)$$,
                               pg_temp.pid('ns.q', 'big'))), '(-1256)', 'a claim of one message');
+select is(pg_temp.rows(format($$select take < 0 from queen.log_pop_batch_v1('{1}', array[%L]::uuid[], '{one}', '{2}', '{0}', '{w}', '{f}', '{ns.q}', 1300)$$,
+                              pg_temp.pid('ns.q', 'big'))), '(t)', 'a claim of one partition');
 select is(pg_temp.moved('one'), 'small', 'leaves its cursor alone');
 
 select is(pg_temp.rows($$select sum(take), max(batch_end) from queen.log_pop_multi_v1('{ns.q}', '{big}', '{cut}', '{9}', '{1}',

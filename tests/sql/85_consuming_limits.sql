@@ -38,6 +38,7 @@ begin
         ('newest', $q$pg_temp.pop($1, 'w') as r where r = 'p1:e'$q$),
         ('discover', $q$pg_temp.discover($1, 1, 1) as r where r is not null$q$),
         ('ready', $q$queen.log_pop_ready_v1(array[$1], '{g}', 9) where ready <> '{}'$q$),
+        ('batch', $q$queen.log_pop_batch_v1('{1}', array[$2], '{g}', '{9}', '{0}', '{w}', '{f}', array[$1])$q$),
         ('one', $q$queen.log_pop_one_v1('{1}', array[$2], '{g}', '{1}', '{0}', '{w}', '{f}', array[$1])$q$),
         ('serve', $q$queen.log_pop_serve_v1('{1}', array[$2], '{g}', '{9}', '{0}', '{w}', '{f}', array[$1])$q$),
         ('push', $q$queen.log_push_lease_v1(array[$2], array[(queen.group_seek_v2('g', $1, 'p1', true, null)).cursors::int],
@@ -54,7 +55,7 @@ begin
     return v_names;
 end $$;
 select is(pg_temp.delivering('other-', $$select queen.group_pause_v1('other', $1, true)$$),
-          'any auto pinned autopilot newest discover ready one serve push', 'the pause of another group stops no path');
+          'any auto pinned autopilot newest discover ready batch one serve push', 'the pause of another group stops no path');
 select is(pg_temp.delivering('queue-', $$select pg_temp.configure($1, '{"paused": true}')$$), '', 'no path delivers from a paused queue');
 select is(pg_temp.delivering('group-', $$select queen.group_pause_v1('g', $1, true)$$), '', 'nor to a paused group');
 select is(pg_temp.delivering('cap-', $$select pg_temp.pop($1, 'x', p_partition => 'p2'), pg_temp.configure($1, '{"maxConcurrency": 1}')$$),

@@ -1,4 +1,4 @@
--- log_ack_multi_v2 against its authorities: log_ack_by_hash_v1, followed by log_pop_serve_v1 for the next lease.
+-- log_ack_multi_v2 and log_ack_lease_v1 against their authorities: log_ack_by_hash_v1, followed by log_pop_serve_v1 for the next lease.
 begin;
 \ir helpers.psql
 select no_plan();
@@ -15,6 +15,8 @@ declare
     v_id uuid;
     v_cursor queen.log_consumers;
     v_upto bigint;
+    v_counts int[];
+    v_before int[];
     v_next text;
     v_ack record;
     v_seen text[];
@@ -35,9 +37,16 @@ begin
         end if;
         v_upto := least(v_cursor.committed + 1 + floor(random() * 2), v_cursor.batch_end);
         v_next := case when random() < 0.5 then 'next' || i end;
-        select * into v_ack
-        from queen.log_ack_multi_v2(array[v_id], '{fast}', array[v_cursor.worker_id], array[v_upto], array[(v_upto - v_cursor.committed)::int],
-                                    array[(v_cursor.committed + 1 - v_cursor.attempt_offset)::int], array[v_next], '{q}', '{77}', 4000);
+        v_counts := array[v_upto - v_cursor.committed];
+        v_before := array[v_cursor.committed + 1 - v_cursor.attempt_offset];
+        if v_next is null and i % 2 = 0 then
+            select a.released, null::bytea as blob into v_ack
+            from queen.log_ack_multi_v2(array[v_id], '{fast}', array[v_cursor.worker_id], array[v_upto], v_counts, v_before) as a;
+        else
+            select v_upto = v_cursor.batch_end as released, a.* into v_ack
+            from queen.log_ack_lease_v1(array[v_id], '{fast}', array[v_cursor.worker_id], array[v_upto], v_counts, v_before,
+                                        array[v_next], '{q}', '{77}', 4000) as a;
+        end if;
         if not found then
             assert v_next is not null, 'an ack is left out in round ' || i;
             v_seen := v_seen || 'left out'::text;
@@ -66,7 +75,7 @@ begin
     perform pg_temp.push(p_queue, 'p', '{a,b,c}'), pg_temp.pop(p_queue, 'w', 1);
     execute p_change using p_queue;
     return (select coalesce(pg_temp.served(a.blob, 1, 1), 'nothing')
-            from queen.log_ack_multi_v2(array[pg_temp.pid(p_queue)], '{g}', array[p_worker], '{0}', '{1}', array[p_before],
+            from queen.log_ack_lease_v1(array[pg_temp.pid(p_queue)], '{g}', array[p_worker], '{0}', '{1}', array[p_before],
                                         '{next}', array[coalesce(p_named, p_queue)], '{0}', p_most) as a);
 end $$;
 select is(pg_temp.follow('plain'), 'b', 'the next message is leased');
@@ -82,6 +91,9 @@ from unnest(array['{"paused":true}', '{"maxConcurrency":5}', '{"rateLimit":{"mes
 select is(pg_temp.follow('expired', 'select pg_temp.expire($1)'), null, 'an expired lease acks nothing');
 select is(pg_temp.follow('foreign', p_worker => 'x'), null, 'nor does another lease');
 select is(pg_temp.follow('gap', p_before => 1), null, 'nor does an ack that does not continue where the cursor stands');
+select is((select count(*) from (values ('expired', 'w', 0), ('foreign', 'x', 0), ('gap', 'w', 1)) as t (queue, worker, before),
+                 queen.log_ack_multi_v2(array[pg_temp.pid(t.queue)], '{g}', array[t.worker], '{0}', '{1}', array[t.before])),
+          0::bigint, 'nor do these without a pop');
 
 -- Acks a and b in a transaction, with p_end as the hint. Answers with the way that it took, and the cursor.
 create function pg_temp.step(p_queue text, p_end bigint) returns text language plpgsql as $$

@@ -1,5 +1,5 @@
 /* A pop of one message that rides on an ack: the update that ends the ack's lease grants the pop
- * the partition's next message (log_ack_multi_v2). That saves a statement and a write of the
+ * the partition's next message (log_ack_lease_v1). That saves a statement and a write of the
  * cursor.
  *
  * The pop must be waiting when the ack leaves for the flusher. Either it is parked, or it has

@@ -31,12 +31,15 @@ PG_STATEMENT(ready_statement, "ready",
              " order by claim, rank, base_offset",
              PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
              PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_INT4, PG_TEXT_ARRAY);
-PG_STATEMENT(one_statement, "ready_one",
-             "select claim, " POP_SERVED_COLUMNS ", rank"
-             " from queen.log_pop_one_v1($1, $2, $3, $4, $5, $6, $7, $8, $9)"
-             " order by claim, rank, base_offset",
-             PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
-             PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_INT4);
+#define SIMPLE_STATEMENT(variable, name, function)                                                 \
+    PG_STATEMENT(variable, name,                                                                   \
+                 "select claim, " POP_SERVED_COLUMNS ", rank"                                      \
+                 " from queen." function "($1, $2, $3, $4, $5, $6, $7, $8, $9)"                    \
+                 " order by claim, rank, base_offset",                                             \
+                 PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,        \
+                 PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_INT4)
+SIMPLE_STATEMENT(one_statement, "ready_one", "log_pop_one_v1");
+SIMPLE_STATEMENT(batch_statement, "ready_batch", "log_pop_batch_v1");
 enum { READY_RANK = POP_MORE + 1 };
 
 PG_STATEMENT(look_statement, "ready_look",
@@ -219,13 +222,15 @@ static void look_fire(struct pop_engine *engine)
 
 /* --- claims --- */
 
-/* Whether each call leases as much as it asks for of one partition. */
-static bool claim_is_simple(const struct ready_claim *claim)
+/* The cheapest one that serves all its calls. */
+static const struct pg_statement *claim_statement(const struct ready_claim *claim)
 {
-    for (size_t i = 0; i < claim->count; i++)
-        if (claim->calls[i]->default_batch || claim->calls[i]->auto_ack)
-            return false;
-    return claim->names == claim->count;
+    bool simple = claim->names == claim->count, singles = true;
+    for (size_t i = 0; i < claim->count; i++) {
+        simple &= !claim->calls[i]->default_batch && !claim->calls[i]->auto_ack;
+        singles &= claim->calls[i]->batch == 1;
+    }
+    return !simple ? &ready_statement : singles ? &one_statement : &batch_statement;
 }
 
 static void claim_build(struct pg_job *job, struct pg_params *params)
@@ -447,7 +452,7 @@ static void ready_fire(struct loop_task *task)
         }
         WORKER_COUNT(w, pop_claims, claim->count);
         claim->engine = w->pop;
-        claim->job.statement = claim_is_simple(claim) ? &one_statement : &ready_statement;
+        claim->job.statement = claim_statement(claim);
         claim->job.build = claim_build;
         claim->job.done = claim_done;
         pacer_started(&line->pacer);

@@ -9,8 +9,8 @@
 --             next_ms: in how many milliseconds there may be others; 0 = there are now, or the group is
 --             not registered yet; NULL = nothing else is pending, or ready is NULL for good.
 --             reached: the p_after that goes on; NULL = nothing is left to look at
--- Algorithm:  log_pop_pending_v2. Where nothing is claimable, or the list is untidy, log_pop_wait_v1 says
---             when to ask again, and mends what it mends for the pops that ask PostgreSQL themselves.
+-- Algorithm:  log_pop_pending_v2. Where it finds something to mend, log_pop_wait_v1 does that as it does
+--             for the pops that ask PostgreSQL themselves, and says when to ask again.
 --             Hosts keep p_after as a time, so a position travels as microseconds since 1970.
 -- Tables:     those of log_pop_wait_v1
 -- Locks:      those of log_pop_wait_v1
@@ -28,15 +28,17 @@ set jit = off
 as $$
 #variable_conflict use_column
 declare
+    c_soon constant int := 20; -- ms, as in log_pop_wait_v1
     v_now constant timestamptz := clock_timestamp();
 begin
     return query
     select u.ord::int, r.ids[1 : p_limit],
            case when m.conflation is null or g.cursors_from is null or (cardinality(r.ids) > p_limit and u.after is null) then 0
-                when r.untidy or (r.ids = '{}' and r.upto is null)
+                when r.untidy or (r.ids = '{}' and r.upto is null and (r.emptied or g.seeding))
                     then queen.log_pop_wait_v1(array[q.id], null, u.consumer_group, r.after, r.upto)
                 when g.seeding and r.ids is not null then 100
-                when r.next_at is not null then least(ceil(1000 * extract(epoch from r.next_at - v_now)), 2147483647)::int end,
+                when r.next_at is not null
+                    then least(greatest(ceil(1000 * extract(epoch from r.next_at - v_now)), case when r.ids = '{}' then c_soon end), 2147483647)::int end,
            timestamptz 'epoch' + r.upto * interval '1 microsecond'
     from unnest(p_queues, p_groups, p_after) with ordinality as u (queue, consumer_group, after, ord)
     left join queen.queues q on q.name = u.queue
@@ -52,6 +54,7 @@ begin
             select coalesce(array_agg(k.partition_id order by k.claimable_at, k.partition_id)
                                 filter (where k.claimable_at < v_now), '{}') as ids,
                    min(k.claimable_at) filter (where k.claimable_at >= v_now) as next_at,
+                   bool_or(k.behind and k.claimable_at is null) as emptied,
                    queen.log_pop_is_untidy_v1(count(*) filter (where k.missing), count(*) filter (where k.finished)) as untidy
             from queen.log_pop_pending_v2(array[q.id], null, u.consumer_group, v_now, a.after,
                                           coalesce(w.upto, 9223372036854775807)) as k) as k

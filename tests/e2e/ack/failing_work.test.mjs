@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
-import { assertError, unique, useQueen } from '../../lib/queen.mjs';
+import { assertError, ERROR_LEASE, unique, useQueen } from '../../lib/queen.mjs';
 
 const HOUR = 3600000;
 const PAUSED = { enforce: ['retryDelay'], retryDelay: HOUR };
@@ -140,6 +140,16 @@ describe('failing work', { concurrency: 4 }, () => {
         const queue = await make(['poison', 'a'], { maxDeliveries: 1, leaseTime: 1 });
         await c.queen.take(queue, ['poison'], { batch: 1 });
         await c.queen.take(queue, ['a'], { batch: 1 }, { waitMs: 20000 });
+    });
+
+    it('a late nack is not taken for the dead letter that its pop has filed', async () => {
+        const queue = await make(['m'], { dedupWindowSeconds: 0, maxDeliveries: 1, retryLimit: 0, deadLetterQueue: true });
+        const pop = { consumerGroup: 'g', batch: 1 };
+        await c.queen.push(queue, ['m']);
+        await (await c.queen.take(queue, ['m'], { ...pop, leaseSeconds: 1 })).expired();
+        const copy = await c.queen.take(queue, ['m'], pop, { waitMs: 30000 });
+        await c.queen.post(`/api/v1/consumer-groups/g/queues/${queue}/seek`, { toEnd: true });
+        assert.equal((await copy.ack([['m', 'failed']]))[0].error, ERROR_LEASE);
     });
 
     it('priority orders the queues of a discovery pop', async () => {

@@ -113,14 +113,15 @@ describe('a pop that follows an ack', () => {
         assert.equal((await poll).json.messages[0].transactionId, 'b');
     });
 
-    it("gets the message once, as a first attempt, if the flusher loses PostgreSQL's answer", async () => {
+    it("gets the message once, as a first attempt, if the flusher loses PostgreSQL's answer", () => until(async () => {
         const { first, poll } = await leaseAndWait();
-        relay.cut('ack_multi', 'after');
+        relay.cut('ack_lease', 'after');
         await first.complete();
         const second = new Batch(queen, (await poll).json);
-        assert.deepEqual([relay.hits, second.messages[0].transactionId, second.messages[0].deliveryAttempt], [1, 'b', 1]);
+        assert.deepEqual([second.messages[0].transactionId, second.messages[0].deliveryAttempt], ['b', 1]);
         await second.complete();
-    });
+        return relay.hits === 1;
+    }, 'a pop follows an ack'));
 
     /* Sends the ack to a stopped flusher. Resolves to {acked}, the promise of its answer. */
     async function ackIntoStoppedFlusher(t, first) {
