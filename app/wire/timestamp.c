@@ -447,7 +447,8 @@ bool timestamp_normalize(const char *name, struct arena *arena, struct slice *te
         clock_iso_utc(wall_us, iso);
         *text = arena_copy(arena, slice_of(iso));
     }
-    if (s.date_alone && is_end && !s.ends_range)
+    /* A day that has not begun holds nothing that could be left out. */
+    if (s.date_alone && is_end && !s.ends_range && wall_us <= clock_wall_us())
         input_warn("to was read as %.*s: a purge, its count and a replay stop at the start of a "
                    "date; add a time of day to include that day",
                    SLICE_ARGS(*text));

@@ -34,7 +34,7 @@ select is(pg_temp.history('still'), '- 5/0 5/0 5/0 - 5/0 5/0 5/0', 'a backlog th
 select is((select count(*) from queen.backlog_changes c join queen.queues q on q.id = c.queue_id where q.name = 'still'), 1::bigint, 'takes no further rows');
 select is(pg_temp.history(), '- 8/0 8/2 6/0 - 6/0 9/0 5/0', 'all queues');
 select is(queen.overview_activity_v1(0, 'busy')::jsonb - 'timestamp' - 'consumed',
-          '{"queues":1,"partitions":1,"pushed":8,"pending":2,"processing":0,"deadLetters":0,"minutes":[]}', 'the live totals of one queue');
+          '{"queues":1,"partitions":1,"pushed":8,"pending":2,"processing":0,"deadLetters":0,"waitingPolls":0,"minutes":[]}', 'the live totals of one queue');
 select is(queen.overview_activity_v1(0, 'none')::jsonb -> 'queues', '0', 'an unknown queue');
 
 \set tenant 11111111-1111-1111-1111-111111111111

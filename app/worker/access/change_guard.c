@@ -92,6 +92,16 @@ static bool may_ignore(const struct input_screen *screen, struct slice name, str
     return true;
 }
 
+/* Newer clients send `where` beside other selectors, and it is the one that they must hear of. */
+static bool may_ignore_filter(const struct guard *g, struct request *r, struct err *err)
+{
+    struct json_value body, where;
+    const struct json_field fields[] = {{"where", &where}};
+    return !json_field_document(request_body(r), &body, NULL) ||
+           !json_field_peek(body, JSON_FIELDS(fields), NULL) || where.type != JSON_STRING ||
+           may_ignore(&g->screen, SLICE_LITERAL("where"), json_prose(where, request_arena(r)), err);
+}
+
 bool change_guard_admit(const struct route_call *c, struct change_rule rule)
 {
     struct input *input = input_current();
@@ -101,6 +111,10 @@ bool change_guard_admit(const struct route_call *c, struct change_rule rule)
     *g = (struct guard){.screen = {may_ignore}, .rule = rule};
     memcpy(g->names, c->names, sizeof g->names);
     input->screen = &g->screen;
+    if (rule.target != TARGET_NONE && !may_ignore_filter(g, c->r, &err)) {
+        request_answer_error(c->r, 400, "bad body: %s", err.text);
+        return false;
+    }
     for (const char *p = input->query.p;
          input->query.n > 0 && uri_pair(&p, input->query.p + input->query.n, &name, &value);) {
         struct slice decoded;

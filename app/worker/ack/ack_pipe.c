@@ -55,9 +55,9 @@ static void ack_commit_again(struct ack_group *g)
     ack_commit_here(g);
 }
 
-/* The flusher is gone or stuck: what it had not answered may be committed or not. An ack that
- * no longer advances its cursor takes the hash path, which answers repeats. So this worker asks for
- * every open ticket itself. */
+/* The flusher is gone or stuck: what it had not answered may be committed or not. This worker's
+ * own statements answer a repeat as they answered the first try, so it asks for every open ticket
+ * itself. */
 static void ack_pipe_lost(struct ack_pipe *pipe)
 {
     loop_unwatch(pipe->w->loop, &pipe->out);

@@ -1,13 +1,13 @@
-/* A recognised ack, committed by this worker instead of the flusher. */
+/* A recognised whole batch, committed by this worker instead of the flusher. Its function also
+ * answers repeats. A part of a batch takes the hash path. */
 #include "worker/ack/ack.h"
 
 #include "pg/result.h"
 
-PG_STATEMENT(
-    positional_statement, "ack_at",
-    "select ordinal from queen.log_ack_multi_v2(array[$1], array[$2], array[$3], array[$4],"
-    " array[$5], array[$6])",
-    PG_UUID, PG_TEXT, PG_TEXT, PG_INT8, PG_INT4, PG_INT4);
+PG_STATEMENT(positional_statement, "ack_at",
+             "select ok from queen.log_ack_multi_v1(array[$1], array[$2], array[$4], array[$3],"
+             " array[$5], true)",
+             PG_UUID, PG_TEXT, PG_TEXT, PG_INT8, PG_INT4);
 
 static void ack_positional_build(struct pg_job *job, struct pg_params *params)
 {
@@ -19,7 +19,6 @@ static void ack_positional_build(struct pg_job *job, struct pg_params *params)
     pg_param_text(params, (struct slice){lease, UUID_TEXT_SIZE});
     pg_param_int8(params, g->part.upto);
     pg_param_int4(params, (int32_t)g->part.count);
-    pg_param_int4(params, (int32_t)g->part.before);
 }
 
 static void ack_positional_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -29,9 +28,9 @@ static void ack_positional_done(struct pg_job *job, const struct pg_outcome *out
         ack_group_give_up(g, outcome, ACK_FLUSH_FAILED);
         return;
     }
-    if (PQntuples(outcome->result) == 1) {
-        WORKER_COUNT(g->request->w, ack_positional, g->whole);
-        ack_group_committed(g, g->releases);
+    if (PQntuples(outcome->result) == 1 && pg_get_bool(outcome->result, 0, 0)) {
+        WORKER_COUNT(g->request->w, ack_positional, 1);
+        ack_group_committed(g, true);
         return;
     }
     WORKER_COUNT(g->request->w, ack_rejected, 1);
@@ -40,5 +39,8 @@ static void ack_positional_done(struct pg_job *job, const struct pg_outcome *out
 
 void ack_positional_start(struct ack_group *g)
 {
-    pg_call_run(&g->pg, &positional_statement, ack_positional_build, ack_positional_done);
+    if (g->whole)
+        pg_call_run(&g->pg, &positional_statement, ack_positional_build, ack_positional_done);
+    else
+        ack_hash_start(g);
 }

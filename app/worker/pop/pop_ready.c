@@ -25,7 +25,7 @@ enum {
     READY_LOOK_LIMIT = 2000, /* partitions that an answer looks at, and names at most */
 };
 
-PG_STATEMENT(ready_statement, "ready",
+PG_STATEMENT(ready_statement, "ready_serve",
              "select claim, " POP_SERVED_COLUMNS ", rank"
              " from queen.log_pop_serve_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, p_chosen => $10)"
              " order by claim, rank, base_offset",
@@ -39,7 +39,7 @@ PG_STATEMENT(ready_statement, "ready",
                  PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,        \
                  PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_INT4)
 SIMPLE_STATEMENT(one_statement, "ready_one", "log_pop_one_v1");
-SIMPLE_STATEMENT(batch_statement, "ready_batch", "log_pop_batch_v1");
+SIMPLE_STATEMENT(batch_statement, "ready", "log_pop_batch_v1");
 enum { READY_RANK = POP_MORE + 1 };
 
 PG_STATEMENT(look_statement, "ready_look",

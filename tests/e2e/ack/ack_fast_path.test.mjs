@@ -94,7 +94,7 @@ describe('ack fast path', () => {
             assert.deepEqual(await ack('c'), [[true, false, true]]);
             assert.deepEqual(await ack('d', 'e'), [[true, true, false], [true, true, false]]);
         });
-        if (registry()) assert.ok(alone() ? moved.ack_in_order === 2 : moved.ack_in_order >= 2, JSON.stringify(moved));
+        if (registry() && fusion()) assert.ok(alone() ? moved.ack_in_order === 2 : moved.ack_in_order >= 2, JSON.stringify(moved));
         await c.queen.take(queue, ['f']);
     });
 

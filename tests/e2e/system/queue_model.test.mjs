@@ -56,7 +56,7 @@ describe(`the queue model, ${WALKS} walks of ${STEPS} steps from seed ${FIRST_SE
             if (!isFullRun) return;
             const counters = await Promise.all(hosts.map((host) => host.counters()));
             const used = ['ack_fused', 'pop_piggybacks', 'ack_in_order'].map((name) => counters.some((host) => host[name] > 0));
-            assert.deepEqual(used, [env.QUEEN_ACK_FUSION, env.QUEEN_ACK_FUSION, env.QUEEN_ACK_REGISTRY].map((value) => value === '1'), 'the paths that were taken');
+            assert.deepEqual(used, used.map(() => env.QUEEN_ACK_FUSION === '1'), 'the paths that were taken');
         });
     }
 
