@@ -2,7 +2,7 @@
 #include "ctl/ctl.h"
 #include "ctl/doctor_database.h"
 #include "ctl/doctor_host.h"
-#include "ctl/duration.h"
+#include "ctl/remote/duration.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -9,7 +9,7 @@
 #include "ctl/remote/remote.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/tenant.h"
-#include "ctl/usage.h"
+#include "ctl/remote/usage.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -8,8 +8,8 @@
 #include "base/logger.h"
 #include "base/uuid.h"
 #include "ctl/ctl.h"
-#include "ctl/duration.h"
-#include "ctl/usage.h"
+#include "ctl/remote/duration.h"
+#include "ctl/remote/usage.h"
 
 #include <getopt.h>
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 #include "ctl/ctl.h"
 #include "ctl/local_audit.h"
 #include "ctl/remote/terminal.h"
-#include "ctl/usage.h"
+#include "ctl/remote/usage.h"
 #include "pg/sql.h"
 
 #include <inttypes.h>

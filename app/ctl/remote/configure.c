@@ -1,12 +1,12 @@
 /* queenctl configure: shows or sets a queue's options, by the broker's table of options. */
 #include "base/exit_code.h"
-#include "ctl/duration.h"
 #include "ctl/remote/columns.h"
 #include "ctl/remote/commands.h"
+#include "ctl/remote/duration.h"
 #include "ctl/remote/pause.h"
 #include "ctl/remote/queue_options.h"
 #include "ctl/remote/terminal.h"
-#include "ctl/usage.h"
+#include "ctl/remote/usage.h"
 #include "wire/json_write.h"
 #include "wire/utf8.h"
 

@@ -1,9 +1,9 @@
 /* The table of options, and their validation. */
 #include "ctl/remote/options.h"
 
-#include "ctl/duration.h"
+#include "ctl/remote/duration.h"
 #include "ctl/remote/terminal.h"
-#include "ctl/usage.h"
+#include "ctl/remote/usage.h"
 #include "wire/json.h"
 #include "wire/utf8.h"
 

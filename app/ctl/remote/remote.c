@@ -4,7 +4,7 @@
 #include "base/exit_code.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/terminal.h"
-#include "ctl/usage.h"
+#include "ctl/remote/usage.h"
 
 #include <limits.h>
 #include <locale.h>

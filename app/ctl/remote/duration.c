@@ -1,5 +1,5 @@
 /* The units of durations, and their parser. */
-#include "ctl/duration.h"
+#include "ctl/remote/duration.h"
 
 #include <ctype.h>
 #include <stdlib.h>

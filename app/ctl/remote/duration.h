@@ -1,6 +1,6 @@
 /* Durations and relative times on the command line. */
-#ifndef CTL_DURATION_H
-#define CTL_DURATION_H
+#ifndef CTL_REMOTE_DURATION_H
+#define CTL_REMOTE_DURATION_H
 
 #include "base/err.h"
 

@@ -1,5 +1,5 @@
 /* Finds the command, action or option that a user probably meant. */
-#include "ctl/usage.h"
+#include "ctl/remote/usage.h"
 
 #include "base/spelling.h"
 #include "ctl/remote/terminal.h"

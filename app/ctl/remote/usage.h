@@ -1,6 +1,6 @@
 /* Says what is wrong with a word of the command line. */
-#ifndef CTL_USAGE_H
-#define CTL_USAGE_H
+#ifndef CTL_REMOTE_USAGE_H
+#define CTL_REMOTE_USAGE_H
 
 #include "base/slice.h"
 
