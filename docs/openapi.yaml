@@ -1004,6 +1004,7 @@ paths:
                         ageSeconds: {type: integer, description: Since the pop. A renewal does not reset it.}
                         expiresAt: {type: string, format: date-time}
                   total: {type: integer}
+        '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/consumer-groups:
     get:
@@ -1732,7 +1733,7 @@ paths:
       tags: [Messages and dead letters]
       x-access: read
       parameters:
-        - {name: groupBy, in: query, description: 'reason, or cause to ignore ids and numbers.', schema: {type: string, default: reason}}
+        - {name: groupBy, in: query, description: 'reason, or cause to ignore ids and numbers.', schema: {type: string, default: reason, pattern: '^[^\x00]*$', maxLength: 512}}
         - $ref: '#/components/parameters/queue'
         - $ref: '#/components/parameters/consumerGroup'
         - $ref: '#/components/parameters/partition'
