@@ -4345,6 +4345,9 @@ components:
         task: {$ref: '#/components/schemas/NameOrEmpty'}
         leaseTime: {type: integer, format: int32}
         retryLimit: {type: integer, format: int32}
+        profile: {type: string, enum: [none, jobs]}
+        spread: {type: integer, minimum: 0, maximum: 4096}
+        retryMode: {type: string, enum: [inOrder, later]}
         retryScope: {type: string, enum: [batch, message]}
         maxDeliveries: {type: integer, minimum: 0, maximum: 1000000}
         enforce: {type: array, maxItems: 3, items: {type: string, enum: [retryDelay, maxSize, priority]}}

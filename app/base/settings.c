@@ -100,6 +100,10 @@ static bool settings_check_queue_defaults(const struct settings *s, struct err *
             return err_set(err,
                            "QUEEN_DEFAULT_ENFORCE: \"%.*s\" is not retryDelay, maxSize or priority",
                            SLICE_ARGS(word));
+    word = slice_of(s->default_profile);
+    if (!slice_is(word, "none") && !slice_is(word, "jobs"))
+        return err_set(err, "QUEEN_DEFAULT_PROFILE=\"%s\": expected none or jobs",
+                       s->default_profile);
     word = slice_of(s->default_retry_scope);
     return slice_is(word, "batch") || slice_is(word, "message") ||
            err_set(err, "QUEEN_DEFAULT_RETRY_SCOPE=\"%s\": expected batch or message",

@@ -39,6 +39,8 @@ static void session_sql_defaults(struct buf *sql, const struct settings *s)
         buf_printf(sql, ", set_config('queen.enforce', '%s', pooled)", s->default_enforce);
     if (strcmp(s->default_retry_scope, "message") == 0)
         BUF_PUT_LITERAL(sql, ", set_config('queen.retry_scope', 'message', pooled)");
+    if (strcmp(s->default_profile, "jobs") == 0)
+        BUF_PUT_LITERAL(sql, ", set_config('queen.profile', 'jobs', pooled)");
     if (s->default_max_deliveries > 0)
         buf_printf(sql, ", set_config('queen.max_deliveries', '%d', pooled)",
                    (int)s->default_max_deliveries);

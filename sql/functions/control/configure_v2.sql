@@ -14,6 +14,7 @@
 --             them too: clients always send them, also when nobody set them. So in a merge an empty one
 --             removes only the label that the name gives. A value of
 --             the wrong type or range is refused with SQLSTATE 22023; nothing is written.
+--             A profile supplies other defaults. When it changes, options at their old default take the new one.
 --             A protected queue keeps its options, unless an admin sends override. That may stand among the
 --             options too, because the client libraries can send nothing beside them.
 -- Tables:     queues (insert, update), group_usage (read)
@@ -33,6 +34,10 @@ declare
     v_new jsonb;
     v_spec record;
     v_value jsonb;
+    v_profile jsonb;
+    v_defaults jsonb;
+    v_old_defaults jsonb;
+    v_dormant boolean;
     v_id uuid;
 begin
     if v_mode not in ('merge', 'replace', 'create') then
@@ -46,11 +51,20 @@ begin
         on conflict (name) do nothing;
         if found then
             v_mode := 'replace';
+            v_profile := to_jsonb(queen.host_default_v1('profile'));
         elsif v_mode = 'create' then
             raise exception '% already exists', c_title using errcode = '42710';
         end if;
         select to_jsonb(q), q.id into v_old, v_id from queen.queues q where q.name = p_queue for update;
     end loop;
+
+    v_profile := coalesce(v_options -> 'profile', v_profile, v_old -> 'profile');
+    v_options := queen.configure_meant_v1(v_options, v_profile #>> '{}') || jsonb_build_object('profile', v_profile);
+    v_defaults := queen.profile_defaults_v1(v_profile #>> '{}');
+    v_old_defaults := queen.profile_defaults_v1(v_old ->> 'profile');
+    -- A profile must not start to delete unconsumed messages, by a period that has had no effect so far.
+    v_dormant := v_defaults ? 'retention_enabled' and v_mode = 'merge' and not v_options ?| '{retentionEnabled,retentionSeconds}'
+                 and v_old -> 'retention_enabled' = 'false' and v_old -> 'retention_seconds' <> '0';
 
     v_new := v_old;
     for v_spec in select * from queen.queue_options_v1() loop
@@ -60,10 +74,13 @@ begin
                 or v_old ->> v_spec.col = queen.queue_default_label_v1(p_queue, v_spec.option)) then
             v_value := p_body -> v_spec.option;
         end if;
-        continue when v_value is null and (v_mode = 'merge' or v_spec.is_kept);
+        continue when v_value is null and (v_mode = 'merge' or v_spec.is_kept)
+                      and (v_defaults -> v_spec.col is not distinct from v_old_defaults -> v_spec.col
+                           or v_old -> v_spec.col <> coalesce(v_old_defaults -> v_spec.col, v_spec.default_value)
+                           or (v_dormant and v_spec.col = 'retention_enabled'));
         v_value := case when v_value <> 'null' then queen.configure_value_v1(v_spec, v_value)
                         when v_spec.is_label then to_jsonb(queen.queue_default_label_v1(p_queue, v_spec.option))
-                        else v_spec.default_value end;
+                        else coalesce(v_defaults -> v_spec.col, v_spec.default_value) end;
         v_new := v_new || jsonb_build_object(v_spec.col, v_value);
     end loop;
 
@@ -98,6 +115,11 @@ begin
                                             jsonb_populate_record(null::queen.queues, v_new));
     warnings := coalesce(warnings, to_jsonb(array(select c_title || ': ' || w from unnest(weakened) as w))
                                    || queen.configure_ignored_v1(p_body, answer -> 'options'));
+    if v_dormant and 'profile' = any (changed) then
+        warnings := warnings || to_jsonb(format(
+            'the profile has left retentionEnabled off, because retentionSeconds would then delete unconsumed messages after %s s',
+            v_old -> 'retention_seconds'));
+    end if;
     -- A group keeps only the deliveries of its current window, because a longer record would cost every pop.
     if (v_new -> 'rate_limit' ->> 'perSeconds')::int > (v_old -> 'rate_limit' ->> 'perSeconds')::int
        and exists (select from queen.group_usage u where u.queue_id = v_id and u.spent <> '{}') then

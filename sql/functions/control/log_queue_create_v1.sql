@@ -1,19 +1,33 @@
--- log_queue_create_v1: creates the queues of these names that do not exist, with column defaults.
+-- log_queue_create_v1: creates the queues of these names that do not exist, with column defaults and the host's profile.
 --
 -- Parameters: p_names       queue names; NULL and empty ones are passed over
 -- Returns:    nothing
--- Tables:     queues (insert)
+-- Tables:     queues (insert, update)
 -- Locks, in order: the inserted queues rows, ascending by name.
 create or replace function queen.log_queue_create_v1(p_names text[])
 returns void
-language sql
+language plpgsql
 as $$
-    insert into queen.queues (id, name, namespace, task)
-    select queen.uuid_v7_v1(), n.name,
-           queen.queue_default_label_v1(n.name, 'namespace'), queen.queue_default_label_v1(n.name, 'task')
-    from (select distinct u.name from unnest(p_names) as u (name)) as n
-    where n.name <> ''
-      and not exists (select 1 from queen.queues q where q.name = n.name)
-    order by n.name
-    on conflict (name) do nothing;
+declare
+    c_defaults constant jsonb := queen.profile_defaults_v1(queen.host_default_v1('profile'));
+    v_ids uuid[];
+begin
+    with created as (
+        insert into queen.queues (id, name, namespace, task)
+        select queen.uuid_v7_v1(), n.name,
+               queen.queue_default_label_v1(n.name, 'namespace'), queen.queue_default_label_v1(n.name, 'task')
+        from (select distinct u.name from unnest(p_names) as u (name)) as n
+        where n.name <> ''
+          and not exists (select 1 from queen.queues q where q.name = n.name)
+        order by n.name
+        on conflict (name) do nothing
+        returning id
+    )
+    select array_agg(c.id) into v_ids from created c;
+    if v_ids is not null and c_defaults <> '{}' then
+        execute format('update queen.queues set (%1$s) = (select %1$s from jsonb_populate_record(null::queen.queues, $1)) where id = any ($2)',
+                       (select string_agg(quote_ident(k), ', ') from jsonb_object_keys(c_defaults) as k))
+        using c_defaults, v_ids;
+    end if;
+end
 $$;

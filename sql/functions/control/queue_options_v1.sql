@@ -29,6 +29,12 @@ as $$
            o ->> 'needs_enforce', o ->> 'needs_option', o ? 'is_unused', o ->> 'instead', o ->> 'section',
            o ->> 'description', place
     from jsonb_array_elements('[
+        {"option": "profile", "col": "profile", "section": "Delivery",
+         "type": "choice", "unset": "none", "choices": ["none", "jobs"], "is_kept": true,
+         "description": "jobs changes the defaults of other options to suit background jobs, which run in any order."},
+        {"option": "spread", "col": "spread", "section": "Delivery",
+         "type": "integer", "unset": 0, "low": 0, "high": 4096, "unit": "partitions", "refuse": true,
+         "description": "Messages for the partition Default are spread over this many partitions; 0 turns that off."},
         {"option": "leaseTime", "col": "lease_time", "section": "Delivery",
          "type": "integer", "default": 300, "low": 1, "unit": "seconds",
          "description": "An unacknowledged batch is delivered again after this time."},
@@ -57,6 +63,9 @@ as $$
         {"option": "retryLimit", "col": "retry_limit", "section": "Failures",
          "type": "integer", "default": 3, "low": 0, "unit": "retries",
          "description": "A failing message becomes a dead letter after this many redeliveries."},
+        {"option": "retryMode", "col": "retry_mode", "section": "Failures",
+         "type": "choice", "unset": "inOrder", "choices": ["inOrder", "later"],
+         "description": "A failed message holds up its partition, or steps aside and returns after retryDelay."},
         {"option": "retryScope", "col": "retry_scope", "section": "Failures",
          "type": "choice", "unset": "batch", "choices": ["batch", "message"],
          "description": "retryLimit counts the failures of a whole batch, or those of each message."},
