@@ -5,6 +5,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { postgresBin } from '../lib/postgres.mjs';
 import { chart } from './chart.mjs';
+import { JOB_LOAD } from './jobs.mjs';
 import { DELAYED, LOADS, QUEEN } from './loads.mjs';
 import { AFTERMATH_SECONDS } from './million.mjs';
 import { LEASE_SECONDS, RENEW_MS } from './neighbour.mjs';
@@ -104,6 +105,22 @@ ${markdown(['load', 'cores', 'memory, MiB', 'WAL bytes per message'], rows)}
 `;
 }
 
+function backgroundJobs(results) {
+  const { jobs, emptyJobs, consumers, quickMs, slowMs, steadyPerSecond } = JOB_LOAD;
+  return `## Background jobs
+
+${consumers} consumers in one Node process work off a backlog, from a queue with \`profile: "jobs"\` and from graphile-worker on the same PostgreSQL. Each figure is the median of ${RUNS} alternating runs.
+
+- Of the ${show(jobs)} **mixed jobs**, 1% take ${slowMs / 1000} s and the others ${quickMs} ms, and 5% fail once. Queen's consumers pop one job at a time. Each system retries after its default pause.
+- graphile-worker batches its completions and fetches 500 jobs at once, except in the row "one at a time". **In batches**, Queen's consumers pop and ack up to 500 of ${show(emptyJobs)} jobs.
+
+${results.table('Jobs', 4)}
+
+A job waits while an earlier one of its partition runs. This is how long the quick jobs waited in one run, with mixed jobs arriving at ${steadyPerSecond} a second:
+
+${results.table('Waits of jobs', 4)}`;
+}
+
 function manyPartitions(results) {
   const [size] = results.rows('Migration');
   if (!size) return '## Many idle partitions\n\nNot measured in this run.';
@@ -163,6 +180,8 @@ Each load alternates with its reference in runs of ${SECONDS} s, with one worker
 as the median of ${RUNS} such pairs. The row about renewals compares CPU time instead, so lower is better there.
 
 ${results.table('Patterns')}
+
+${backgroundJobs(results)}
 
 ${manyPartitions(results)}
 

@@ -1,6 +1,7 @@
 // The parts of the benchmark, by the names that QUEEN_BENCH_ONLY takes.
 import { baselines } from './baselines.mjs';
 import { ceiling } from './ceiling.mjs';
+import { jobs } from './jobs.mjs';
 import { delayedLoads, latency, queenLoads } from './loads.mjs';
 import { million } from './million.mjs';
 import { overload } from './overload.mjs';
@@ -14,7 +15,7 @@ import { mixed } from './soak.mjs';
 import { standby } from './standby.mjs';
 
 const ALTERNATING = { queen: queenLoads, ...peers, delay: delayedLoads, latency };
-const PAIRED = { security, ...patterns, million, overload, standby, ceiling }; // each alternates with its own reference
+const PAIRED = { security, ...patterns, million, overload, standby, ceiling, jobs }; // each alternates with its own reference
 
 /** The runs behind docs/performance.md, in order. `queen:2` is the second run of the part `queen`. */
 export const PUBLISHED = [
@@ -23,7 +24,7 @@ export const PUBLISHED = [
 ];
 
 /** The seconds that a published part gets beyond the usual limit. */
-export const EXTRA_SECONDS = { snapshot: SNAPSHOT_SECONDS.at(-1), million: 900, overload: 600 };
+export const EXTRA_SECONDS = { snapshot: SNAPSHOT_SECONDS.at(-1), million: 900, overload: 600, jobs: 300 };
 
 export const PARTS = {
   ...ALTERNATING,
