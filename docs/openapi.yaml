@@ -159,6 +159,7 @@ paths:
                   default: completed
                   description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed.
                 error: {type: string, description: The reason kept with a dead letter.}
+                delaySeconds: {$ref: '#/components/schemas/AckDelay'}
                 consumerGroup: {$ref: '#/components/schemas/Name'}
                 answer: {type: string, enum: [counts]}
       responses:
@@ -281,6 +282,7 @@ paths:
                             default: completed
                             description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed.
                           error: {type: string, description: The reason kept with a dead letter.}
+                          delaySeconds: {$ref: '#/components/schemas/AckDelay'}
                           consumerGroup: {$ref: '#/components/schemas/Name'}
                 requiredLeases: {type: array, items: {type: string}}
                 kv:
@@ -542,6 +544,7 @@ paths:
                   partitionsReady: {type: integer}
                   conflation: {type: boolean}
                   effectivePending: {type: integer}
+                  waitingRetries: {type: integer, description: 'Retries that wait for their time, if there are any. pending includes them, and no partition does.'}
                   effectiveReady: {type: integer}
                   partitions:
                     type: array
@@ -623,6 +626,8 @@ paths:
                         lastActiveAt: {type: [string, 'null'], format: date-time}
                         holdsBack: {type: integer}
                         holdsRetention: {type: boolean}
+                        waitingRetries: {type: integer, description: 'Retries that wait for their time, if there are any. pending includes them.'}
+                        nextRetryAt: {type: string, format: date-time}
                         paused: {type: boolean}
                         idle: {type: boolean, description: Offer to remove a group only if this is true.}
                         redeliveredIfRemoved: {type: integer}
@@ -1601,7 +1606,7 @@ paths:
             schema:
               type: object
               properties:
-                {}
+                onlyFailedGroup: {$ref: '#/components/schemas/OnlyFailedGroup'}
       responses:
         '200':
           description: OK
@@ -1791,6 +1796,7 @@ paths:
                 to: {$ref: '#/components/schemas/Time', description: Repeat the call with the returned value until remaining is 0. A date alone means the start of that day.}
                 limit: {type: integer, format: int64, default: 500}
                 startAt: {type: string, format: uuid, description: The `next` of the previous step.}
+                onlyFailedGroup: {$ref: '#/components/schemas/OnlyFailedGroup'}
                 dryRun: {type: boolean}
       responses:
         '200':
@@ -4191,6 +4197,8 @@ components:
       additionalProperties: true
     Text: {type: string, pattern: '^[^\x00]*$'}
     Name: {type: string, minLength: 1, maxLength: 512, pattern: '^[^\x00]*$'}
+    AckDelay: {type: number, description: 'With failed or retry: the message returns after this time, in place of the queue''s pause. A value outside 0 to 31,536,000 is moved into that range.'}
+    OnlyFailedGroup: {type: boolean, description: 'Only the group of the dead letter receives the copy. That group must be subscribed, and no destination may be given.'}
     NameOrEmpty: {type: string, maxLength: 512, pattern: '^[^\x00]*$'}
     EphemeralName: {type: string, minLength: 1, maxLength: 512, pattern: '^[^\x00-\x1f]*$'}
     EphemeralNameOrEmpty: {type: string, maxLength: 512, pattern: '^[^\x00-\x1f]*$'}
@@ -4280,6 +4288,7 @@ components:
         leaseId: {type: string}
         consumerGroup: {type: string}
         deliveryAttempt: {type: integer}
+        lastError: {type: string, description: 'Of a retry that has stepped aside. Its partition is the original one, but partitionId and offset are those of the retry partition.'}
         queue: {type: string}
     Batch:
       type: object
@@ -4314,6 +4323,7 @@ components:
           default: completed
           description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed.
         error: {type: string, description: The reason kept with a dead letter.}
+        delaySeconds: {$ref: '#/components/schemas/AckDelay'}
         consumerGroup: {$ref: '#/components/schemas/Name'}
     AckAnswer:
       anyOf:
@@ -4467,6 +4477,7 @@ components:
       properties:
         queue: {$ref: '#/components/schemas/Name'}
         partition: {$ref: '#/components/schemas/Name'}
+        onlyFailedGroup: {$ref: '#/components/schemas/OnlyFailedGroup'}
       description: Where the message goes; by default, where it came from.
     Replay:
       type: object

@@ -47,6 +47,9 @@ create table queen.queues (
     reopened_at timestamptz,                          -- when a pause last ended, or a limit was raised or removed
     removed_groups text[] not null default '{}',      -- groups whose old cursors the cleanup has yet to delete
     cleared_before bigint,                            -- segments below this epoch are cleared, and the cleanup has yet to delete them
+    profile text,                                     -- jobs or none; configure stores its defaults in the other columns
+    spread int,                                       -- partitions for the messages of Default; 0 = off
+    retry_mode text,                                  -- inOrder or later
     primary key (id),
     unique (name)
 );

@@ -141,7 +141,8 @@ static const struct command commands[] = {
      "reasons counts them by reason. add takes a group's next message, and --end-lease if it is "
      "leased.\n"
      "Filters: --group, --partition, --reason, --from TIME, --to TIME; --limit, --offset.\n"
-     "Every consumer group of the queue receives a replayed message again.",
+     "Every consumer group of the queue receives a replayed message again,\n"
+     "or with --only-failed-group only the group of the dead letter.",
      remote_command},
     {TASK_REPAIR, "seek",
      "QUEUE --group GROUP --to start|end|TIME [--partition NAME] [--dry-run] [--yes]",

@@ -23,6 +23,7 @@ void attributes_append(struct buf *out, const struct attributes *attributes)
     attributes_append_member(out, "\"producerSub\":", attributes->producer);
     attributes_append_member(out, "\"headers\":", attributes->headers);
     attributes_append_member(out, "\"replayOf\":", attributes->replay_of);
+    attributes_append_member(out, "\"retry\":", attributes->retry);
     out->n--; /* the last comma */
     BUF_PUT_LITERAL(out, "}\n");
 }
@@ -39,14 +40,15 @@ struct slice attributes_split(struct slice stored, struct attributes *out)
     if (stored.n - payload_n < start_n || memcmp(trailer, TRAILER_START, start_n) != 0)
         return stored;
     struct slice text = {trailer + start_n, stored.n - payload_n - start_n};
-    struct json_value object, trace_id, producer, headers, replay_of;
+    struct json_value object, trace_id, producer, headers, replay_of, retry;
     const struct json_field fields[] = {{"traceId", &trace_id},
                                         {"producerSub", &producer},
                                         {"headers", &headers},
-                                        {"replayOf", &replay_of}};
+                                        {"replayOf", &replay_of},
+                                        {"retry", &retry}};
     if (!json_validate(text, &object, NULL) ||
         !json_pick(object, fields, sizeof fields / sizeof *fields, NULL))
         return stored;
-    *out = (struct attributes){trace_id.raw, producer.raw, headers.raw, replay_of.raw};
+    *out = (struct attributes){trace_id.raw, producer.raw, headers.raw, replay_of.raw, retry.raw};
     return (struct slice){stored.p, payload_n};
 }

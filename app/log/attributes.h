@@ -16,12 +16,13 @@
 struct attributes {
     struct slice trace_id, producer, headers;
     struct slice replay_of; /* the ids of the message that this one is a replayed copy of */
+    struct slice retry;     /* see retry.h */
 };
 
 static inline bool attributes_any(const struct attributes *attributes)
 {
     return attributes->trace_id.n + attributes->producer.n + attributes->headers.n > 0 ||
-           attributes->replay_of.n > 0;
+           attributes->replay_of.n + attributes->retry.n > 0;
 }
 
 /* Appends the trailer, or nothing if there are no attributes. */

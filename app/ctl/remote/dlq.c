@@ -14,6 +14,8 @@ static bool replay_call(struct client *client, const struct options *options, co
     for (size_t i = 0; i < sizeof filters / sizeof *filters; i++)
         json_tree_add_text(body, options_parameter(filters[i]), options->value[filters[i]]);
     json_tree_add_text(body, "to", to);
+    if (options->value[OPT_ONLY_FAILED_GROUP])
+        json_tree_add_bool(body, "onlyFailedGroup", true);
     if (limit == 0)
         json_tree_add_bool(body, "dryRun", true);
     else
@@ -49,7 +51,9 @@ bool command_dlq_replay(struct client *client, const struct options *options)
     terminal_note("Messages to skip: 0. To deliver again: up to %lld to each group.", wanted);
     if (unreadable > 0)
         terminal_note("Dead letters that stay because they have no payload: %lld.", unreadable);
-    if (wanted > 0)
+    if (wanted > 0 && options->value[OPT_ONLY_FAILED_GROUP])
+        terminal_note("%s", answer_text(&client->arena, plan, "note"));
+    else if (wanted > 0)
         terminal_note("%s Groups: %s", answer_text(&client->arena, plan, "note"),
                       answer_text(&client->arena, plan, "groups"));
     bool dry_run = options->value[OPT_DRY_RUN];

@@ -29,6 +29,7 @@ static const struct {
     [OPT_GROUP] = {"group", "consumerGroup", .letter = 'g'},
     [OPT_PARTITION] = {"partition", "partition", .letter = 'p'},
     [OPT_REASON] = {"reason", .parameter = "reason"},
+    [OPT_ONLY_FAILED_GROUP] = {"only-failed-group", .flag = true},
     [OPT_FROM] = {"from", .parameter = "from"},
     [OPT_TO] = {"to", .parameter = "to"},
     [OPT_SEARCH] = {"search", .parameter = "search"},

@@ -16,6 +16,7 @@ enum option_id {
     OPT_GROUP,
     OPT_PARTITION,
     OPT_REASON,
+    OPT_ONLY_FAILED_GROUP,
     OPT_FROM,
     OPT_TO,
     OPT_SEARCH,

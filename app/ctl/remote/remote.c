@@ -51,7 +51,10 @@ static const struct remote {
     {"schedule", "delete", command_schedule_delete, {2, 2, CHANGE, 0}},
     {"dlq", "list", command_dlq_list, {0, 1, LETTERS | PAGE, 0}},
     {"dlq", "reasons", command_dlq_reasons, {0, 1, LETTERS | PAGE, 0}},
-    {"dlq", "replay", command_dlq_replay, {1, 1, LETTERS | CHANGE | OPT(LIMIT), 0}},
+    {"dlq",
+     "replay",
+     command_dlq_replay,
+     {1, 1, LETTERS | CHANGE | OPT(LIMIT) | OPT(ONLY_FAILED_GROUP), 0}},
     {"dlq", "purge", command_dlq_purge, {1, 1, LETTERS | CHANGE, 0}},
     {"dlq", "add", command_dlq_add, {1, 1, CHANGE | OPT(REASON) | OPT(END_LEASE), CURSOR}},
 };

@@ -9,6 +9,7 @@
 enum {
     ACK_MAX_ITEMS = 100000, /* bounds the memory of one request */
     ACK_RUNNING_MAX = 1000, /* groups of one request at a time */
+    ACK_MAX_DELAY_SECONDS = 365 * 86400,
 };
 
 enum ack_status ack_status_of(struct json_value v, struct slice text)
@@ -29,13 +30,35 @@ enum ack_status ack_status_of(struct json_value v, struct slice text)
     return ACK_FAILED;
 }
 
+void ack_delay_read(struct json_value v, struct arena *arena, struct ack_item *item)
+{
+    struct err err;
+    double seconds = 0;
+    item->delay_ms = -1;
+    if (!json_present(v))
+        return;
+    if (item->status != ACK_FAILED && item->status != ACK_RETRY) {
+        input_warn("delaySeconds was ignored: it needs the status failed or retry");
+    } else if (!json_field_number(v, "delaySeconds", arena, &seconds, &err)) {
+        input_warn("%s, so it was ignored", err.text);
+    } else if (seconds < 0) {
+        input_warn("delaySeconds was raised to the minimum, 0");
+        item->delay_ms = 0;
+    } else if (seconds > ACK_MAX_DELAY_SECONDS) {
+        input_warn("delaySeconds was lowered to the maximum, %d", ACK_MAX_DELAY_SECONDS);
+        item->delay_ms = (int64_t)ACK_MAX_DELAY_SECONDS * 1000;
+    } else {
+        item->delay_ms = (int64_t)(seconds * 1000 + 0.999);
+    }
+}
+
 bool ack_lease_is_plausible(struct slice lease)
 {
     return lease.n <= ACK_MAX_LEASE_BYTES && (lease.n == 0 || memchr(lease.p, 0, lease.n) == NULL);
 }
 
 struct ack_fields {
-    struct json_value transaction_id, partition_id, status, lease_id, reason;
+    struct json_value transaction_id, partition_id, status, lease_id, reason, delay;
 };
 
 /* One partition may be spelled in two ways. */
@@ -104,6 +127,7 @@ static bool ack_parse_item(struct ack_request *ack, struct table *table, struct 
                                         {"status", &f.status},
                                         {"leaseId", &f.lease_id},
                                         {"error", &f.reason},
+                                        {"delaySeconds", &f.delay},
                                         {"consumerGroup", NULL},
                                         {"answer", NULL}};
     /* Only a single ack has the last two beside the other fields. */
@@ -126,6 +150,7 @@ static bool ack_parse_item(struct ack_request *ack, struct table *table, struct 
         key.partition = (struct uuid){0};
     item->hash = txn_hash_of(item->transaction_id);
     item->status = ack_status_of(f.status, status);
+    ack_delay_read(f.delay, arena, item);
     item->group = ack_group_get(ack, table, &key);
     item->group->all_completed &= item->status == ACK_COMPLETED;
     item->group->count++;

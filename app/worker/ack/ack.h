@@ -10,6 +10,10 @@
  * is a string. */
 enum ack_status ack_status_of(struct json_value v, struct slice text);
 
+/* Reads delaySeconds into an item that has its status. A wrong value only gets a warning, because a
+ * refused nack would hold its message until the lease expires. */
+void ack_delay_read(struct json_value v, struct arena *arena, struct ack_item *item);
+
 /* A lease id that a text column could hold; none that this server minted is longer. */
 enum { ACK_MAX_LEASE_BYTES = 128 };
 bool ack_lease_is_plausible(struct slice lease);
@@ -24,6 +28,9 @@ void ack_positional_start(struct ack_group *g);
  */
 struct dead_letter ack_dead_letter_of(const struct uuid *partition_id, struct slice group,
                                       int64_t offset, struct ack_item *const *items, size_t count);
+/* After the commit: counts and logs the dead letters of the items that are marked dlq. */
+void ack_dead_letters_filed(struct worker *w, struct request *r, const struct uuid *partition_id,
+                            struct slice group, struct ack_item *const *items, size_t count);
 /* Files the dead letter at the offset; then ends the group. */
 void ack_dead_letter_start(struct ack_group *g, int64_t offset);
 

@@ -94,6 +94,18 @@ struct dead_letter ack_dead_letter_of(const struct uuid *partition_id, struct sl
     return letter;
 }
 
+void ack_dead_letters_filed(struct worker *w, struct request *r, const struct uuid *partition_id,
+                            struct slice group, struct ack_item *const *items, size_t count)
+{
+    uint64_t filed = 0;
+    for (size_t i = 0; i < count; i++)
+        filed += items[i]->dlq;
+    if (filed == 0)
+        return;
+    struct dead_letter letter = ack_dead_letter_of(partition_id, group, -1, items, count);
+    dead_letter_filed(&letter, filed, w, r);
+}
+
 void ack_dead_letter_start(struct ack_group *g, int64_t offset)
 {
     g->poison = ack_dead_letter_of(&g->partition_id, g->request->consumer_group, offset, g->items,

@@ -6,7 +6,7 @@
 /* SQL keeps 500 characters, and each has at most four bytes. */
 enum { ACK_ERROR_MAX_BYTES = 2000 };
 
-static struct slice ack_error_cut(struct slice text)
+struct slice ack_error_cut(struct slice text)
 {
     if (text.n <= ACK_ERROR_MAX_BYTES)
         return text;
@@ -16,24 +16,49 @@ static struct slice ack_error_cut(struct slice text)
     return text;
 }
 
-void ack_errors_write(struct buf *json, struct ack_item *const *items, size_t count)
+static void ack_key_write(struct buf *json, const struct ack_item *item)
+{
+    buf_putc(json, '"');
+    for (size_t at = 0; at < TXN_HASH_SIZE; at++)
+        buf_printf(json, "%02x", item->hash.bytes[at]);
+    BUF_PUT_LITERAL(json, "\":");
+}
+
+static void ack_delays_write(struct buf *json, struct ack_item *const *items, size_t count)
+{
+    size_t written = 0;
+    BUF_PUT_LITERAL(json, "\"delays\":{");
+    for (size_t i = 0; i < count; i++) {
+        if (items[i]->delay_ms < 0)
+            continue;
+        if (written++ > 0)
+            buf_putc(json, ',');
+        ack_key_write(json, items[i]);
+        buf_printf(json, "%llde-3", (long long)items[i]->delay_ms);
+    }
+    buf_putc(json, '}');
+}
+
+void ack_errors_write(struct buf *json, struct ack_item *const *items, size_t count,
+                      const struct ack_aside *aside)
 {
     bool first = true;
-    buf_putc(json, '{');
+    BUF_PUT_LITERAL(json, "{\"asides\":[");
+    buf_put_slice(json, aside->json);
+    BUF_PUT_LITERAL(json, "],");
+    ack_delays_write(json, items, count);
     for (size_t i = 0; i < count; i++) {
         const struct ack_item *item = items[i];
         if (item->status == ACK_COMPLETED || item->reason.n == 0)
             continue;
         struct slice text = ack_error_cut(item->reason);
         if (first) { /* as for a dead letter, it stands in for a nack without a text */
-            BUF_PUT_LITERAL(json, "\"\":");
+            BUF_PUT_LITERAL(json, ",\"\":");
             json_write_string(json, text);
             first = false;
         }
-        BUF_PUT_LITERAL(json, ",\"");
-        for (size_t at = 0; at < TXN_HASH_SIZE; at++)
-            buf_printf(json, "%02x", item->hash.bytes[at]);
-        BUF_PUT_LITERAL(json, "\":");
+        buf_putc(json, ',');
+        ack_key_write(json, item);
         json_write_string(json, text);
     }
     buf_putc(json, '}');
@@ -46,7 +71,7 @@ void ack_errors_bind(const struct ack_group *g, struct pg_params *params)
         return;
     }
     struct buf json = {0};
-    ack_errors_write(&json, g->items, g->count);
+    ack_errors_write(&json, g->items, g->count, &g->aside);
     pg_param_text(params, buf_slice(&json));
     buf_free(&json);
 }

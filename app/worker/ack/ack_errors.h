@@ -1,11 +1,16 @@
-/* The error texts of nacks, on their way to the cursor's last error. */
+/* What nacks bring besides their status: error texts, delays, and the copies of ack_aside.h. */
 #ifndef WORKER_ACK_ERRORS_H
 #define WORKER_ACK_ERRORS_H
 
 #include "worker/ack/ack_group.h"
+#include "worker/ack/ack_tokens.h"
+
+/* The start of an error text, as much as a cursor or a retry keeps. */
+struct slice ack_error_cut(struct slice text);
 
 /* Appends p_errors of log_ack_by_hash_v1 for the items of one cursor, as a JSON object. */
-void ack_errors_write(struct buf *json, struct ack_item *const *items, size_t count);
+void ack_errors_write(struct buf *json, struct ack_item *const *items, size_t count,
+                      const struct ack_aside *aside);
 
 /* Binds the same as a text, or NULL if the group has no nack. */
 void ack_errors_bind(const struct ack_group *g, struct pg_params *params);

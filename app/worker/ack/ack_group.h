@@ -4,7 +4,7 @@
 
 #include "log/txn_hash.h"
 #include "shm/registry.h"
-#include "worker/core/dead_letter.h"
+#include "worker/ack/ack_aside.h"
 #include "worker/pop/pop_piggyback.h"
 
 enum ack_status { ACK_COMPLETED, ACK_FAILED, ACK_RETRY, ACK_DLQ };
@@ -15,6 +15,7 @@ struct ack_item {
     struct txn_hash hash;
     enum ack_status status;
     struct slice reason;     /* why it failed; empty = none */
+    int64_t delay_ms;        /* until it is delivered again; -1 = the queue decides */
     struct ack_group *group; /* NULL in a transaction */
     /* The answer. */
     bool success, lease_released, dlq, noop;
@@ -45,6 +46,7 @@ struct ack_group {
     struct piggyback piggyback;
     int32_t conflated; /* undelivered messages that this ack retires too; -1 = not conflated */
     struct dead_letter poison;
+    struct ack_aside aside;
 };
 
 struct ack_request {

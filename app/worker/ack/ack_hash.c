@@ -5,12 +5,9 @@
 #include "base/logger.h"
 #include "pg/result.h"
 #include "shm/registry.h"
-#include "wire/hex.h"
 #include "wire/json.h"
 #include "worker/ack/ack_errors.h"
 #include "worker/ack/ack_restore.h"
-
-#include <stdlib.h>
 
 PG_STATEMENT(hash_statement, "ack_by_hash",
              "select queen.log_ack_by_hash_v1(queen.scope_partition_v1($1), $2, $3, $4, $5, true,"
@@ -33,37 +30,9 @@ static void ack_hash_build(struct pg_job *job, struct pg_params *params)
     ack_errors_bind(g, params);
 }
 
-/* A JSON array of 32-digit hex tokens as sorted hashes, to search in. */
-struct ack_tokens {
-    struct txn_hash *hashes;
-    size_t count;
-};
-
-static struct ack_tokens ack_read_tokens(struct ack_group *g, struct json_value list)
-{
-    struct ack_tokens t = {0};
-    struct json_value token;
-    if (list.type != JSON_ARRAY)
-        return t;
-    t.hashes = arena_alloc(request_arena(g->request->r), list.raw.n / 2);
-    struct json_iter it = json_iterate(list);
-    while (json_next(&it, &token)) {
-        if (token.raw.n == 2 * TXN_HASH_SIZE + 2 &&
-            hex_decode((struct slice){token.raw.p + 1, 2 * TXN_HASH_SIZE}, t.hashes[t.count].bytes))
-            t.count++;
-    }
-    qsort(t.hashes, t.count, sizeof *t.hashes, txn_hash_compare);
-    return t;
-}
-
-static bool ack_tokens_have(const struct ack_tokens *t, const struct txn_hash *hash)
-{
-    return t->count > 0 &&
-           bsearch(hash, t->hashes, t->count, sizeof *t->hashes, txn_hash_compare) != NULL;
-}
-
 struct ack_hash_answer {
     struct json_value ok, error, released, dlq, off, noop, stale, unresolved, dead, conflated, gaps;
+    struct json_value needs, aside;
 };
 
 static bool ack_hash_read(struct slice text, struct ack_hash_answer *a, struct err *err)
@@ -79,16 +48,20 @@ static bool ack_hash_read(struct slice text, struct ack_hash_answer *a, struct e
                                         {"unresolvedHashes", &a->unresolved},
                                         {"dlqHashes", &a->dead},
                                         {"conflated", &a->conflated},
-                                        {"gaps", &a->gaps}};
+                                        {"gaps", &a->gaps},
+                                        {"needs", &a->needs},
+                                        {"aside", &a->aside}};
     return json_validate(text, &whole, err) &&
            json_pick(whole, fields, sizeof fields / sizeof *fields, err);
 }
 
 static void ack_hash_verdicts(struct ack_group *g, const struct ack_hash_answer *a)
 {
-    struct ack_tokens noop = ack_read_tokens(g, a->noop), stale = ack_read_tokens(g, a->stale);
-    struct ack_tokens unresolved = ack_read_tokens(g, a->unresolved);
-    struct ack_tokens dead = ack_read_tokens(g, a->dead);
+    struct arena *arena = request_arena(g->request->r);
+    struct ack_tokens noop = ack_tokens_read(arena, a->noop);
+    struct ack_tokens stale = ack_tokens_read(arena, a->stale);
+    struct ack_tokens unresolved = ack_tokens_read(arena, a->unresolved);
+    struct ack_tokens dead = ack_tokens_read(arena, a->dead);
     bool released = a->released.type == JSON_TRUE || a->dlq.type == JSON_TRUE;
     for (size_t i = 0; i < g->count; i++) {
         struct ack_item *item = g->items[i];
@@ -141,6 +114,12 @@ static void ack_hash_done(struct pg_job *job, const struct pg_outcome *outcome)
         ack_restore_start(g->request->w, g->request->r, &g->pg, a.gaps.raw, ack_hash_restored);
         return;
     }
+    if (a.needs.type == JSON_OBJECT) {
+        struct ack_cursor cursor = {g->partition_id, g->items, g->count, &g->aside};
+        ack_aside_start(g->request->w, g->request->r, &g->pg, cursor, a.needs.raw,
+                        ack_hash_restored);
+        return;
+    }
     if (a.ok.type != JSON_TRUE && g->pg.unsettled) {
         /* An earlier try may have released the lease, and others had it since. */
         g->request->unknown = true;
@@ -161,6 +140,10 @@ static void ack_hash_done(struct pg_job *job, const struct pg_outcome *outcome)
         ack_dead_letter_start(g, poison);
         return;
     }
+    if (a.aside.type == JSON_TRUE)
+        ack_dead_letters_filed(g->request->w, g->request->r, &g->partition_id,
+                               g->request->consumer_group, g->items, g->count);
+    ack_aside_committed(g->request->w, &g->aside);
     if (a.released.type == JSON_TRUE)
         ack_group_released(g, !g->all_completed || g->lease_text.n == 0);
     ack_group_done(g);

@@ -3,21 +3,24 @@
  * request removed one of its dead letters in between, it is read again. */
 #include "worker/messages/dlq.h"
 
+#include "base/clock.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/access/audit.h"
 #include "worker/access/key_guard.h"
 #include "worker/push/push.h"
+#include "worker/timers/timer_ops.h"
 #include "worker/wait/wake.h"
 
 enum { BULK_DEFAULT_LIMIT = 500, BULK_MAX_LIMIT = 1000 };
 
-PG_STATEMENT(plan_statement, "dlq_replay_plan",
-             "select " DLQ_LETTER_SQL ", partition_id, replayable, unreadable, upto, groups"
-             " from queen.dlq_replay_plan_v2(" DLQ_FILTER_SQL ", $8, " DLQ_CAUSE_SQL
-             ", p_start_at => $9)",
-             DLQ_FILTER_TYPES, PG_INT4, PG_UUID);
+PG_STATEMENT(
+    plan_statement, "dlq_replay_plan",
+    "select " DLQ_LETTER_SQL ", partition_id, replayable, unreadable, upto, groups"
+    " from queen.dlq_replay_plan_v2(" DLQ_FILTER_SQL ", $8, " DLQ_CAUSE_SQL
+    ", p_start_at => $9, p_each => $10) as l" DLQ_TARGET_SQL("$10 and l.payload is not null"),
+    DLQ_FILTER_TYPES, PG_INT4, PG_UUID, PG_BOOL);
 
 enum { PLAN_PARTITION = LETTER_COLUMNS, PLAN_REPLAYABLE, PLAN_UNREADABLE, PLAN_UPTO, PLAN_GROUPS };
 
@@ -26,11 +29,17 @@ PG_STATEMENT(step_statement, "dlq_replay_step",
              " p_partition_ids => $4, p_ids => $5, p_message_ids => $6)",
              STORE_FRAMES_TYPES, PG_UUID_ARRAY, PG_UUID_ARRAY, PG_UUID_ARRAY);
 
+PG_STATEMENT(retry_statement, "dlq_retry_step",
+             "select queen.dlq_retry_step_v1(" STORE_FRAMES_ARGS ","
+             " p_txns => $4, p_ids => $5, p_message_ids => $6)",
+             STORE_FRAMES_TYPES, PG_BYTEA_ARRAY, PG_UUID_ARRAY, PG_UUID_ARRAY);
+
 struct bulk {
     struct admin_call admin; /* text[] holds the filters */
     int64_t limit;
     bool dry_run;
-    struct uuid start_at; /* all zeros: at the first dead letter */
+    bool only_failed_group; /* each copy is then a segment of its own */
+    struct uuid start_at;   /* all zeros: at the first dead letter */
     /* The current plan, in the request's arena. */
     int64_t replayable, unreadable, upto_us;
     bool has_next;
@@ -60,6 +69,11 @@ static int bulk_answer(const struct bulk *bulk, struct buf *body)
     }
     buf_printf(body, ",\"copies\":%zu,\"groups\":", bulk->copy_count);
     buf_put_slice(body, bulk->groups);
+    if (bulk->only_failed_group) {
+        BUF_PUT_LITERAL(body, ",\"note\":\"Only the group of a dead letter receives its message "
+                              "again.\"}");
+        return 200;
+    }
     BUF_PUT_LITERAL(body, ",\"note\":\"Every consumer group of the queue receives a replayed "
                           "message again, including groups that already completed it. "
                           "One copy replaces the dead letters of all these groups.\"}");
@@ -72,13 +86,17 @@ static void plan_build(struct pg_job *job, struct pg_params *params)
     dlq_bind_filters(&bulk->admin, params);
     pg_param_int4(params, bulk->dry_run ? 0 : (int32_t)bulk->limit);
     pg_param_uuid(params, &bulk->start_at);
+    pg_param_bool(params, bulk->only_failed_group);
 }
 
 static void step_build(struct pg_job *job, struct pg_params *params)
 {
     const struct bulk *bulk = TABLE_OWNER(job, struct bulk, admin.pg.job);
     store_bind_frames(push_store(bulk->admin.w), bulk->segments, bulk->segment_count, params);
-    PG_ARRAY(params, PG_UUID, bulk->segment_count, &bulk->partition_ids[i]);
+    if (bulk->only_failed_group)
+        PG_ARRAY(params, PG_BYTEA, bulk->copy_count, bulk->copies[i].transaction_id);
+    else
+        PG_ARRAY(params, PG_UUID, bulk->segment_count, &bulk->partition_ids[i]);
     PG_ARRAY(params, PG_UUID, bulk->letter_count, &bulk->ids[i]);
     PG_ARRAY(params, PG_UUID, bulk->copy_count, &bulk->copies[i].id);
 }
@@ -90,6 +108,10 @@ static int step_render(struct admin_call *admin, const PGresult *r, struct buf *
         admin->pg.once = false;
         admin_call_next(admin, &plan_statement, plan_build, plan_render);
         return 0;
+    }
+    if (bulk->only_failed_group) {
+        timer_tell_keeper(admin->w, clock_mono_ms());
+        return bulk_answer(bulk, body);
     }
     WORKER_COUNT(admin->w, push_messages, bulk->copy_count);
     wake_send(admin->w, table_hash(admin->text[DLQ_FILTER_QUEUE], (struct slice){0}), 0, 0);
@@ -113,7 +135,8 @@ static void bulk_gather(struct bulk *bulk, const PGresult *r)
         *copy = dlq_replay_message(admin, admin->text[DLQ_FILTER_QUEUE], r, row);
         struct uuid partition_id = pg_get_uuid(r, row, PLAN_PARTITION);
         size_t n = bulk->segment_count;
-        if (n == 0 || !uuid_equal(&partition_id, &bulk->partition_ids[n - 1])) {
+        if (n == 0 || bulk->only_failed_group ||
+            !uuid_equal(&partition_id, &bulk->partition_ids[n - 1])) {
             bulk->partition_ids[n] = partition_id;
             bulk->segments[bulk->segment_count++].list = copy;
         }
@@ -145,7 +168,8 @@ static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *
                               bulk->copies[i].payload))
             return 0;
     admin->pg.once = true; /* retrying a committed step would go on to the next, beyond the limit */
-    admin_call_next(admin, &step_statement, step_build, step_render);
+    admin_call_next(admin, bulk->only_failed_group ? &retry_statement : &step_statement, step_build,
+                    step_render);
     return 0;
 }
 
@@ -190,9 +214,11 @@ static int bulk_read(struct bulk *bulk, struct err *err)
 {
     struct request *r = bulk->admin.r;
     struct slice path, query;
-    struct json_value body, limit, dry_run, start_at, filters[DLQ_FILTERS];
-    struct json_field fields[DLQ_FILTERS + 3] = {
-        [DLQ_FILTERS] = {"limit", &limit}, {"dryRun", &dry_run}, {"startAt", &start_at}};
+    struct json_value body, limit, dry_run, start_at, only, filters[DLQ_FILTERS];
+    struct json_field fields[DLQ_FILTERS + 4] = {[DLQ_FILTERS] = {"limit", &limit},
+                                                 {"dryRun", &dry_run},
+                                                 {"startAt", &start_at},
+                                                 {"onlyFailedGroup", &only}};
     for (size_t i = 0; i < DLQ_FILTERS; i++)
         fields[i] = (struct json_field){dlq_filters[i], &filters[i]};
     uri_split(request_head(r)->target, &path, &query);
@@ -206,6 +232,7 @@ static int bulk_read(struct bulk *bulk, struct err *err)
         !json_field_peek(body, JSON_FIELDS(fields), err) ||
         !bulk_fields_known(body, JSON_FIELDS(fields), request_arena(r), err) ||
         !json_field_int(limit, "limit", &bulk->limit, err) ||
+        !json_field_bool(only, "onlyFailedGroup", &bulk->only_failed_group, err) ||
         !json_field_bool(dry_run, "dryRun", &bulk->dry_run, err)) {
         (void)err_prefix(err, "bad body");
         return 400;

@@ -19,21 +19,22 @@
 enum { REPLAY_ID_SIZE = sizeof REPLAY_ID_PREFIX - 1 + UUID_TEXT_SIZE };
 
 PG_STATEMENT(read_statement, "dlq_read",
-             "select " DLQ_LETTER_SQL ", queue, partition, consumer_group"
-             " from queen.dlq_read_v2($1, $2, $3)",
-             PG_UUID, PG_UUID, PG_BYTEA);
+             "select " DLQ_LETTER_SQL ", l.queue, l.partition, consumer_group, t.partition"
+             " from queen.dlq_read_v2($1, $2, $3) as l" DLQ_TARGET_SQL("$4"),
+             PG_UUID, PG_UUID, PG_BYTEA, PG_BOOL);
 
 PG_STATEMENT(move_statement, "dlq_move",
              "select result, off, letter_id, message_id, queen.dlq_receivers_v1($15[1], $20)"
              " from queen.dlq_move_v2(" STORE_SINGLE_ARGS ", p_id => $18, p_message_id => $19)",
              STORE_TYPES, PG_UUID, PG_UUID, PG_TEXT);
 
-enum { READ_QUEUE = LETTER_COLUMNS, READ_PARTITION, READ_GROUP };
+enum { READ_QUEUE = LETTER_COLUMNS, READ_PARTITION, READ_GROUP, READ_RETRY_PARTITION };
 enum { MOVE_RESULT, MOVE_OFFSET, MOVE_LETTER_ID, MOVE_MESSAGE_ID, MOVE_OTHER_GROUPS };
 
 struct replay {
     struct admin_call admin;
     bool by_id; /* else by address */
+    bool only_failed_group;
     struct slice asked_id;
     struct uuid id; /* of the row; by address: known once it was read */
     struct slice partition_id_text, transaction_id;
@@ -91,6 +92,10 @@ static void replay_fail(struct admin_call *admin, const struct pg_outcome *outco
     struct buf body = {0};
     if (storage_failed(admin->w, admin->r, &admin->pg, outcome))
         return;
+    if (!replay->moving && strcmp(outcome->sqlstate, "22023") == 0) { /* dlq_retry_target_v1 */
+        admin_call_fail(admin, outcome);
+        return;
+    }
     bool unknown = replay->moving && (admin->pg.unsettled || outcome->status == PG_UNKNOWN);
     bool passing = outcome->status == PG_NOT_SENT || pg_outcome_may_pass(outcome);
     if (!passing)
@@ -150,14 +155,15 @@ static int move_render(struct admin_call *admin, const PGresult *r, struct buf *
     } else if (moved) {
         WORKER_COUNT(admin->w, push_messages, 1);
         wake_send(admin->w, table_hash(replay->queue, (struct slice){0}),
-                  table_hash(replay->partition, (struct slice){0}), 0);
+                  table_hash(retry_source(replay->partition), (struct slice){0}), 0);
     }
     BUF_PUT_LITERAL(body, "{\"success\":true");
     replay_write_text(body, "result", result);
     replay_write_text(body, "queue", scope_plain_name(replay->queue));
-    replay_write_text(body, "partition", replay->partition);
+    replay_write_text(body, "partition", retry_source(replay->partition));
     replay_write_text(body, "consumerGroup", replay->group);
-    if (moved && !shares_copy && !pg_is_null(r, 0, MOVE_OTHER_GROUPS)) {
+    if (moved && !shares_copy && !replay->only_failed_group &&
+        !pg_is_null(r, 0, MOVE_OTHER_GROUPS)) {
         BUF_PUT_LITERAL(body, ",\"otherGroups\":");
         buf_put_slice(body, pg_get_bytes(r, 0, MOVE_OTHER_GROUPS));
     }
@@ -197,15 +203,21 @@ struct store_message dlq_replay_message(const struct admin_call *call, struct sl
                                         const PGresult *r, int row)
 {
     struct arena *arena = request_arena(call->r);
-    struct buf original = {0};
+    struct buf original = {0}, origin = {0}, retry = {0};
     replay_write_original(&original, r, row);
+    if (!pg_is_null(r, row, LETTER_ORIGIN)) {
+        json_write_string(&origin, pg_get_bytes(r, row, LETTER_ORIGIN));
+        retry_write(&(struct retry){.origin = buf_slice(&origin)}, &retry);
+    }
     struct store_message message = {
         .id = uuid_v7_ordered(),
         .transaction_id = replay_transaction_id(arena, pg_get_uuid(r, row, LETTER_ID)),
         .payload = payload_reseal(call->w, arena, queue, pg_get_bytes(r, row, LETTER_PAYLOAD),
-                                  buf_slice(&original))};
+                                  buf_slice(&original), buf_slice(&retry))};
     message.hash = txn_hash_of(message.transaction_id);
     buf_free(&original);
+    buf_free(&origin);
+    buf_free(&retry);
     return message;
 }
 
@@ -238,7 +250,9 @@ static int read_render(struct admin_call *admin, const PGresult *r, struct buf *
     replay->id = pg_get_uuid(r, 0, LETTER_ID);
     if (replay->queue.n == 0)
         replay->queue = arena_copy(arena, pg_get_bytes(r, 0, READ_QUEUE));
-    if (replay->partition.n == 0)
+    if (!pg_is_null(r, 0, READ_RETRY_PARTITION))
+        replay->partition = arena_copy(arena, pg_get_bytes(r, 0, READ_RETRY_PARTITION));
+    else if (replay->partition.n == 0)
         replay->partition = arena_copy(arena, pg_get_bytes(r, 0, READ_PARTITION));
     replay->group = arena_copy(arena, pg_get_bytes(r, 0, READ_GROUP));
     replay->has_original_id = !pg_is_null(r, 0, LETTER_TRANSACTION_ID);
@@ -266,6 +280,7 @@ static void read_build(struct pg_job *job, struct pg_params *params)
         pg_param_uuid(params, &replay->partition_id);
         pg_param_bytea(params, replay->transaction_id);
     }
+    pg_param_bool(params, replay->only_failed_group);
 }
 
 bool dlq_replay_paused(struct worker *w, struct request *r)
@@ -325,10 +340,17 @@ static int replay_body(struct replay *replay, struct err *err)
     static const char expected[] =
         "bad body: expected {} or {\"queue\":\"...\",\"partition\":\"...\"}";
     struct arena *arena = request_arena(replay->admin.r);
-    struct json_value queue, partition;
-    const struct json_field fields[] = {{"queue", &queue}, {"partition", &partition}};
+    struct json_value queue, partition, only;
+    const struct json_field fields[] = {
+        {"queue", &queue}, {"partition", &partition}, {"onlyFailedGroup", &only}};
     if (!json_field_optional_body(request_body(replay->admin.r), JSON_FIELDS(fields), err)) {
         (void)err_prefix(err, "%s", expected);
+        return 400;
+    }
+    if (!json_field_bool(only, "onlyFailedGroup", &replay->only_failed_group, err))
+        return 400;
+    if (replay->only_failed_group && (json_present(queue) || json_present(partition))) {
+        (void)err_set(err, "onlyFailedGroup cannot be combined with queue or partition");
         return 400;
     }
     int status = replay_destination(arena, "queue", queue, &replay->queue, err);
@@ -360,11 +382,14 @@ void dlq_handle_retry(const struct route_call *c)
     struct err err;
     if (storage_refuses(c->w, c->r))
         return;
-    if (!json_field_lenient_body(request_body(c->r), NULL, 0, &err)) {
+    struct json_value only;
+    const struct json_field fields[] = {{"onlyFailedGroup", &only}};
+    struct replay *replay = replay_new(c->w, c->r);
+    if (!json_field_lenient_body(request_body(c->r), JSON_FIELDS(fields), &err) ||
+        !json_field_bool(only, "onlyFailedGroup", &replay->only_failed_group, &err)) {
         request_answer_error(c->r, 400, "bad body: %s", err.text);
         return;
     }
-    struct replay *replay = replay_new(c->w, c->r);
     replay->partition_id_text = partition_id;
     replay->transaction_id = c->names[1];
     replay_start(replay, uuid_read(partition_id, &replay->partition_id));

@@ -33,7 +33,8 @@ struct pop_rendering {
     struct buf lost;   /* struct pop_run of the partition's messages that cannot be read */
 };
 
-static void pop_render_tail(struct pop_rendering *p, int row)
+/* retry: NULL for a message that is none. */
+static void pop_render_tail(struct pop_rendering *p, int row, const struct retry *retry)
 {
     const struct pop_call *call = p->call;
     struct buf *tail = &p->tail;
@@ -42,21 +43,25 @@ static void pop_render_tail(struct pop_rendering *p, int row)
     BUF_PUT_LITERAL(tail, ",\"partitionId\":");
     json_write_uuid(tail, &id);
     BUF_PUT_LITERAL(tail, ",\"partition\":");
-    json_write_string(tail, pg_get_bytes(p->r, row, POP_PARTITION));
+    json_write_string(tail, retry_source(pg_get_bytes(p->r, row, POP_PARTITION)));
     BUF_PUT_LITERAL(tail, ",\"leaseId\":\"");
     if (!call->auto_ack && !call->commits_late)
         buf_put(tail, call->lease_text, UUID_TEXT_SIZE);
     BUF_PUT_LITERAL(tail, "\",\"consumerGroup\":");
     json_write_string(tail, call->group);
     BUF_PUT_LITERAL(tail, ",\"deliveryAttempt\":");
-    buf_put_int(tail, pg_get_int4(p->r, row, POP_ATTEMPT));
+    buf_put_int(tail, pg_get_int4(p->r, row, POP_ATTEMPT) + (retry != NULL ? retry->attempts : 0));
+    if (retry != NULL && retry->error.n > 0) {
+        BUF_PUT_LITERAL(tail, ",\"lastError\":");
+        buf_put_slice(tail, retry->error);
+    }
     BUF_PUT_LITERAL(tail, ",\"queue\":");
     json_write_string(tail, scope_plain_name(pg_get_bytes(p->r, row, POP_QUEUE)));
     buf_putc(tail, '}');
 }
 
-static void pop_render_message(struct pop_rendering *p, const struct frame *f, int64_t offset,
-                               const char created[CLOCK_ISO_SIZE])
+static void pop_render_message(struct pop_rendering *p, int row, const struct frame *f,
+                               int64_t offset, const char created[CLOCK_ISO_SIZE])
 {
     struct buf *out = p->body;
     if (p->messages++ > 0)
@@ -76,6 +81,9 @@ static void pop_render_message(struct pop_rendering *p, const struct frame *f, i
     buf_put(out, created, CLOCK_ISO_SIZE - 1);
     BUF_PUT_LITERAL(out, "\",\"offset\":");
     buf_put_int(out, offset);
+    struct retry retry;
+    if (payload.attributes.retry.n > 0 && retry_read(payload.attributes.retry, &retry))
+        pop_render_tail(p, row, &retry); /* its partition holds only retries */
     buf_put_slice(out, buf_slice(&p->tail));
 }
 
@@ -109,7 +117,7 @@ static void pop_render_segment(struct pop_rendering *p, int row)
         }
         if (i < start)
             continue;
-        pop_render_message(p, &frame, base + i, created);
+        pop_render_message(p, row, &frame, base + i, created);
         struct txn_hash hash = txn_hash_of(frame.transaction_id);
         buf_put(&p->hashes, &hash, sizeof hash);
     }
@@ -222,7 +230,7 @@ static void pop_render_head(struct pop_rendering *p, int first)
     BUF_PUT_LITERAL(out, "{\"success\":true,\"queue\":");
     json_write_string(out, scope_plain_name(call->queue));
     BUF_PUT_LITERAL(out, ",\"partition\":");
-    json_write_string(out, pg_get_bytes(p->r, first, POP_PARTITION));
+    json_write_string(out, retry_source(pg_get_bytes(p->r, first, POP_PARTITION)));
     BUF_PUT_LITERAL(out, ",\"partitionId\":");
     json_write_uuid(out, &id);
     BUF_PUT_LITERAL(out, ",\"leaseId\":\"");
@@ -246,7 +254,7 @@ ssize_t pop_render(struct pop_call *call, const PGresult *r, int first, int last
         buf_put(&leased, &id, sizeof id);
         buf_clear(&p.lost);
         buf_clear(&p.hashes);
-        pop_render_tail(&p, row);
+        pop_render_tail(&p, row, NULL);
         for (; row < last; row++) {
             struct uuid next = pg_get_uuid(r, row, POP_PARTITION_ID);
             if (!uuid_equal(&id, &next))

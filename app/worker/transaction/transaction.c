@@ -183,6 +183,33 @@ static void restored(struct pg_call *call, const struct pg_outcome *failure)
         run(t);
 }
 
+/* Makes the copies for the next cursor, and runs the transaction again after the last. */
+static void copy_asides(struct pg_call *call, const struct pg_outcome *failure)
+{
+    struct transaction *t = TABLE_OWNER(call, struct transaction, pg);
+    struct json_value needs, ack;
+    int64_t place;
+    if (failure != NULL || !json_next(&t->needs, &needs)) {
+        restored(call, failure);
+        return;
+    }
+    if (!json_pick(needs, &(struct json_field){"ack", &ack}, 1, NULL) || !json_int64(ack, &place) ||
+        place < 0 || (size_t)place >= t->cursor_count)
+        die("log_transaction_acks_v1 asks for the copies of a cursor that it does not name");
+    struct txn_cursor *c = t->cursors[place];
+    struct ack_cursor cursor = {c->partition_id, c->acks, c->count, &c->aside};
+    ack_aside_start(t->w, t->r, call, cursor, needs.raw, copy_asides);
+}
+
+static void need_asides(struct transaction *t, struct slice detail)
+{
+    struct json_value list;
+    if (!json_validate(arena_copy(request_arena(t->r), detail), &list, NULL))
+        die("log_transaction_acks_v1 asks for copies with something else than JSON");
+    t->needs = json_iterate(list);
+    copy_asides(&t->pg, NULL);
+}
+
 static void group_pushes(struct transaction *t)
 {
     t->groups = push_items_group(request_arena(t->r), t->pushes, t->push_count, &t->group_count);
@@ -251,6 +278,8 @@ static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
         need_dead_letters(t, detail);
     else if (slice_is(state, "QT006"))
         ack_restore_start(t->w, t->r, &t->pg, detail, restored);
+    else if (slice_is(state, "QT008"))
+        need_asides(t, detail);
     else if (slice_is(state, "QT001") && transaction_skip_duplicate_links(t, detail))
         run_without_duplicates(t);
     else

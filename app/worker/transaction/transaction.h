@@ -24,6 +24,7 @@ struct txn_cursor {
     bool recognised; /* the acks are the whole batch: */
     struct registry_batch batch;
     struct slice batch_lease; /* its lease id as the request spells it */
+    struct ack_aside aside;
 };
 
 /* One flattened operation: a pushed item or an ack. */
@@ -93,6 +94,7 @@ struct transaction {
     struct txn_dead_letter *dead_letters;
     size_t dead_count, dead_cap;
     size_t dead_read; /* those from here on are being read */
+    struct json_iter needs; /* of log_ack_aside_v1, for the cursors whose copies are not made yet */
 };
 
 static inline struct transaction *transaction_of_member(struct batch_member *member)

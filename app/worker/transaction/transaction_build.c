@@ -134,7 +134,7 @@ static void build_errors(const struct transaction *t, struct pg_params *params)
     struct buf json = {0};
     for (size_t i = 0; i < t->cursor_count; i++) {
         buf_putc(&json, i == 0 ? '[' : ',');
-        ack_errors_write(&json, t->cursors[i]->acks, t->cursors[i]->count);
+        ack_errors_write(&json, t->cursors[i]->acks, t->cursors[i]->count, &t->cursors[i]->aside);
     }
     buf_putc(&json, ']');
     pg_param_text(params, buf_slice(&json));

@@ -188,13 +188,14 @@ static bool parse_ack(struct txn_parse *p, struct json_value op, size_t index)
     struct transaction *t = p->t;
     struct ack_item *ack = &t->acks[t->ack_count++];
     struct txn_entry *entry = &t->entries[t->entry_count];
-    struct json_value transaction_id, partition_id, status, group, lease_id, reason;
+    struct json_value transaction_id, partition_id, status, group, lease_id, reason, delay;
     const struct json_field fields[] = {{"transactionId", &transaction_id},
                                         {"partitionId", &partition_id},
                                         {"status", &status},
                                         {"consumerGroup", &group},
                                         {"leaseId", &lease_id},
                                         {"error", &reason},
+                                        {"delaySeconds", &delay},
                                         {"type", NULL}};
     struct slice partition = {0}, status_text = {0}, lease = SLICE_LITERAL("");
     struct txn_cursor_key key = {0};
@@ -214,6 +215,7 @@ static bool parse_ack(struct txn_parse *p, struct json_value op, size_t index)
         return refuse(p->refusal, refused, "operations[%zu]: %s", index, err.text);
     ack->hash = txn_hash_of(ack->transaction_id);
     ack->status = ack_status_of(status, status_text);
+    ack_delay_read(delay, p->arena, ack);
     json_field_prose(reason, p->arena, &ack->reason);
     entry->ack = ack;
     name_lease(p, lease);

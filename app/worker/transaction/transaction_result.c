@@ -3,9 +3,10 @@
 
 #include "wire/hex.h"
 #include "wire/json_write.h"
+#include "worker/ack/ack_tokens.h"
 #include "worker/core/observe.h"
-#include "worker/wait/wake.h"
 #include "worker/kv/kv_audit.h"
+#include "worker/wait/wake.h"
 
 #include <stdio.h>
 
@@ -93,19 +94,11 @@ static size_t entry_of_push(const struct transaction *t, const struct push_item 
     return 0;
 }
 
-/* A hash as SQL writes it: 32 hex digits in quotes. */
-static bool read_hash(struct json_value token, struct txn_hash *hash)
-{
-    *hash = (struct txn_hash){{0}};
-    return token.type == JSON_STRING && token.raw.n == 2 * TXN_HASH_SIZE + 2 &&
-           hex_decode((struct slice){token.raw.p + 1, 2 * TXN_HASH_SIZE}, hash->bytes);
-}
-
 static size_t entry_of_ack(const struct transaction *t, const struct txn_cursor *c,
                            struct json_value token)
 {
     struct txn_hash hash;
-    bool named = read_hash(token, &hash);
+    bool named = ack_token_read(token, &hash);
     for (size_t i = c->first; named && i < t->entry_count; i++)
         if (t->entries[i].cursor == c && memcmp(&t->entries[i].ack->hash, &hash, sizeof hash) == 0)
             return i;
@@ -258,14 +251,6 @@ static void note_pushes(struct transaction *t, struct json_value pushes)
     }
 }
 
-/* The dead-lettered message of a cursor, if there is one. */
-static bool dead_hash(struct json_value list, struct txn_hash *hash)
-{
-    struct json_value token;
-    struct json_iter it = json_iterate(list);
-    return json_next(&it, &token) && read_hash(token, hash);
-}
-
 static void note_acks(struct transaction *t, struct json_iter *it)
 {
     struct worker *w = t->w;
@@ -274,20 +259,16 @@ static void note_acks(struct transaction *t, struct json_iter *it)
     for (size_t at = 0; at < t->cursor_count; at++) {
         struct txn_cursor *c = t->cursors[at];
         struct slice name;
-        struct txn_hash hash;
         struct uuid lease;
         struct err err;
         if (!json_next(it, &element) || !json_pick(element, fields, 3, &err) ||
             !json_string(queue, request_arena(t->r), &name, &err))
             die("log_transaction_wire_v2 does not say what came of cursor %zu", at);
-        bool dead = dead_hash(dlq, &hash);
+        struct ack_tokens dead = ack_tokens_read(request_arena(t->r), dlq);
         for (size_t i = 0; i < c->count; i++)
-            c->acks[i]->dlq = dead && memcmp(&c->acks[i]->hash, &hash, sizeof hash) == 0;
-        if (dead) {
-            struct dead_letter letter =
-                ack_dead_letter_of(&c->partition_id, c->group, -1, c->acks, c->count);
-            dead_letter_filed(&letter, 1, w, t->r);
-        }
+            c->acks[i]->dlq = ack_tokens_have(&dead, &c->acks[i]->hash);
+        ack_dead_letters_filed(w, t->r, &c->partition_id, c->group, c->acks, c->count);
+        ack_aside_committed(w, &c->aside);
         struct uuid key = scope_registry_key(t->pg.job.scope, &c->partition_id);
         if (!c->recognised && w->settings.ack_registry)
             registry_drop(w->shm, &key, c->group, uuid_read(c->lease, &lease) ? &lease : NULL);

@@ -2,12 +2,19 @@
 import { get, path, post, remove } from '../core/api.js';
 import { count, groupName, number } from '../core/format.js';
 import { ask } from '../ui/dialog.js';
+import { el } from '../ui/dom.js';
 import { facts, notice } from '../ui/parts.js';
 
 /** @typedef {{queue: string, reason?: string, cause?: string, consumerGroup?: string, partition?: string}} Filter */
 
 const REPLAY_WARNING = 'Every group of the queue receives a replayed message, including groups that have already processed it. '
     + 'One copy replaces the dead letters of all these groups.';
+
+/** A choice that hides what holds only for a replay to all groups. @param {HTMLElement[]} forAll */
+function receivers(...forAll) {
+    const box = el('input', { type: 'checkbox', onchange: () => forAll.forEach((part) => (part.hidden = box.checked)) });
+    return { element: el('div', 'stack', forAll, el('label', 'tick', box, 'Only to the group that failed')), choice: () => box.checked && { onlyFailedGroup: true } };
+}
 
 /** @param {Filter} filter */
 const describe = (filter) => ({ Queue: filter.queue, Cause: filter.cause, Reason: filter.reason, Group: filter.consumerGroup, Partition: filter.partition });
@@ -16,15 +23,16 @@ const describe = (filter) => ({ Queue: filter.queue, Cause: filter.cause, Reason
 export async function replayAll(filter) {
     /** @type {Api.Replay} */
     const plan = await post('dlq/replay', { ...filter, dryRun: true });
+    const { element, choice } = receivers(el('div', '', facts({ 'Delivered to': plan.groups.map(groupName).join(', ') }), notice('warn', REPLAY_WARNING)));
     let replayed = 0;
     ask({
         title: `Replay ${count(plan.remaining, 'dead letter')}?`,
-        body: [facts({ ...describe(filter), 'Delivered to': plan.groups.map(groupName).join(', ') }), notice('warn', REPLAY_WARNING)],
+        body: [facts(describe(filter)), element],
         confirm: 'Replay',
         async run(_, progress) {
             let step = plan;
             do {
-                step = await post('dlq/replay', { ...filter, to: plan.to, startAt: step.next });
+                step = await post('dlq/replay', { ...filter, ...choice(), to: plan.to, startAt: step.next });
                 replayed += step.replayed;
             } while (step.remaining > 0 && step.replayed > 0 && progress(`Replayed ${number(replayed)} of ${number(plan.remaining)}…`));
             return `Replayed ${count(replayed, 'dead letter')}.`
@@ -36,12 +44,13 @@ export async function replayAll(filter) {
 
 /** @param {Api.DeadLetter} letter */
 export function replayOne({ id, queue, transactionId }) {
+    const { element, choice } = receivers(el('div', '', notice('warn', REPLAY_WARNING)));
     ask({
         title: 'Replay 1 dead letter?',
-        body: [facts({ Queue: queue, Message: transactionId }), notice('warn', REPLAY_WARNING)],
+        body: [facts({ Queue: queue, Message: transactionId }), element],
         confirm: 'Replay',
         async run() {
-            await post(path`dlq/${id}/replay`, {});
+            await post(path`dlq/${id}/replay`, { ...choice() });
             return 'Replayed 1 dead letter.';
         },
     });

@@ -4,8 +4,10 @@
 --             p_worker   lease id; '' = lease-less: the lease is not validated
 --             p_hashes   16-byte hashes; p_statuses: completed, failed, retry, dlq; aligned
 --             p_restores the caller can restore purged hashes; otherwise their ids are unresolved
---             p_errors   the error texts of the nacks, by hash in hex; under "", the one for a nack without its own
+--             p_errors   the error texts of the nacks, by hash in hex; under "", the one for a nack without its own.
+--                        "delays" has their delaySeconds in the same way, and "asides" is for log_ack_aside_v1.
 -- Returns:    {"ok":false,"gaps"}: nothing has changed; restore these (log_restore_read_v1) and call again.
+--             {"ok":false,"needs"}: the same, of log_ack_aside_v1. If it has decided, the answer has "aside":true.
 --             {"ok":false,"error"} or {"ok":true,"leaseReleased","dlq","off","acked","repeat",
 --             "noopHashes","staleHashes","unresolvedHashes","dlqHashes"[,"dropped"][,"conflated"][,"doubted"]}; the lists hold
 --             32-digit hex tokens. dlq:true keeps the lease and hands the poison at "off" to the
@@ -44,11 +46,14 @@ declare
     v_off bigint;            -- of the signal
     v_max_ok bigint;
     v_named bigint;
+    v_offsets bigint[];
+    v_aside jsonb;
+    v_delay interval;        -- that the signal asks for
     v_passed bigint;         -- the last offset that this call completes
     v_new bigint;
     v_lists jsonb;
     v_dead jsonb;
-    v_queue queen.queues;    -- read only for a failure
+    v_queue queen.queues;    -- read only for a nack
     v_pause interval := '0';
     v_limit int;
     v_dlq_on boolean;
@@ -82,8 +87,8 @@ begin
     end if;
 
     v_high := case when v_repeat then v_row.released_end when queen.lease_is_live_v1(v_row, v_now) then v_row.batch_end end;
-    select r.signal, r.signal_offset, r.upto, r.lists, r.dead, r.gap, r.named
-    into v_signal, v_off, v_max_ok, v_lists, v_dead, v_gap, v_named
+    select r.signal, r.signal_offset, r.upto, r.lists, r.dead, r.gap, r.named, r.offsets
+    into v_signal, v_off, v_max_ok, v_lists, v_dead, v_gap, v_named, v_offsets
     from queen.log_ack_resolve_v1(v_row, v_cursor + 1, v_high, p_worker <> '', p_hashes, p_statuses) as r;
     if v_gap is not null and p_restores then
         return jsonb_build_object('ok', false, 'gaps', jsonb_build_array(v_gap));
@@ -95,6 +100,7 @@ begin
             when v_row.released_signal is null then v_signal is null and (
                 v_max_ok = v_row.released_upto or (v_max_ok is not null and v_row.lease_conflated))
             when v_off is distinct from v_row.released_offset then false
+            when v_row.released_signal = 'aside' then v_signal is not null
             when v_row.released_signal = 'dlq' then v_signal in ('failed', 'dlq')
             when v_row.released_signal = 'dropped' then v_signal = 'failed'
             else v_signal = v_row.released_signal and coalesce(v_max_ok, v_cursor) = v_row.released_upto
@@ -123,8 +129,18 @@ begin
     if (v_row.sizing).renew_at < v_now and (v_signal is not null or v_new > v_row.committed) then
         perform queen.log_renew_acked_v1(array[p_partition_id], array[p_group], array[v_row.worker_id]);
     end if;
-    if v_signal in ('failed', 'dlq') then
+    if v_signal is not null then
         select * into v_queue from queen.log_queue_of_v1(p_partition_id);
+        v_delay := make_interval(secs => (p_errors -> 'delays' -> (v_dead ->> 0))::float8);
+    end if;
+    -- A host of the previous release cannot make the copies, so its nacks are retried in order.
+    if v_queue.retry_mode = 'later' and p_errors ? 'asides' and not v_row.lease_conflated then
+        v_aside := queen.log_ack_aside_v1(v_row, v_queue, v_cursor + 1, p_worker, p_hashes, p_statuses, v_offsets, p_errors, v_now);
+        if v_aside is not null then
+            return case when v_aside ? 'needs' then v_aside else v_result || '{"leaseReleased":true,"aside":true}' || v_aside end;
+        end if;
+    end if;
+    if v_signal in ('failed', 'dlq') then
         v_limit := v_queue.retry_limit;
         v_dlq_on := v_queue.dead_letter_queue or v_queue.dlq_after_max_retries;
         v_row.batch_retry_count := queen.retry_budget_used_v1(v_queue, v_row, v_off);
@@ -155,8 +171,10 @@ begin
             v_row.batch_retry_count := 0;    -- retention has deleted the message, so no retry follows
         else
             v_row.batch_retry_count := v_row.batch_retry_count + 1;
-            v_pause := queen.retry_pause_v1(v_queue, v_row.batch_retry_count);
+            v_pause := coalesce(v_delay, queen.retry_pause_v1(v_queue, v_row.batch_retry_count));
         end if;
+    elsif v_signal = 'retry' then
+        v_pause := coalesce(case when v_off >= (select p.log_start from queen.log_partition_v1(p_partition_id) as p) then v_delay end, '0');
     elsif v_signal is null and v_new >= v_row.batch_end then
         if v_row.lease_conflated then
             v_result := v_result || jsonb_build_object('conflated', v_new - v_row.committed - 1);
@@ -167,8 +185,8 @@ begin
         set committed = v_new, total_consumed = c.total_consumed + v_new - v_row.committed,
             batch_retry_count = case when v_row.batch_end is null and v_new >= v_row.released_end then 0
                                      else c.batch_retry_count end,
-            released_at = case when v_new >= c.failed_offset and c.released_at > v_now then v_now else c.released_at end,
-            last_change = case when v_new >= c.failed_offset and c.released_at > v_now and c.worker_id is null
+            released_at = case when v_new >= queen.cursor_paused_for_v1(c) and c.released_at > v_now then v_now else c.released_at end,
+            last_change = case when v_new >= queen.cursor_paused_for_v1(c) and c.released_at > v_now and c.worker_id is null
                                then nextval('queen.log_cursor_changes') else c.last_change end,
             generation = greatest(c.generation, c.total_consumed / 32)
         where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation
@@ -186,7 +204,7 @@ begin
         = (select * from queen.cursor_released_v1(v_row, v_now + v_pause, p_worker, v_cursor + 1, v_new,
                                                   v_new - v_row.committed, v_signal, v_off)),
         last_change = nextval('queen.log_cursor_changes'),
-        released_pauses = case when v_signal = 'failed' then v_pause > interval '0' else c.released_pauses end,
+        released_pauses = case when v_signal in ('failed', 'retry') then v_pause > interval '0' else c.released_pauses end,
         failed_offset = v_row.failed_offset, last_error = queen.nack_error_v1(v_row.last_error, v_new)
     where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;
     return v_result || jsonb_build_object('leaseReleased', true);

@@ -10,6 +10,7 @@
 --             lists: noopHashes, staleHashes and unresolvedHashes; and doubted, if an id that is open in the
 --                    batch was taken for a repeat
 --             dead: the signal's hash, as a list
+--             offsets: by item; NULL = no open message
 --             gap: a result of log_hash_gap_v1. Those purged hashes could change all of the above.
 -- Algorithm:  an id means its lowest open message, unless log_ack_drop_repeats_v1 objects. In a conflated batch,
 --             the id of the newest message means that one. An id that is completed n times means n messages.
@@ -19,7 +20,8 @@
 create or replace function queen.log_ack_resolve_v1(p_cursor queen.log_consumers, p_low bigint, p_high bigint,
                                                     p_leased boolean, p_hashes bytea[], p_statuses text[],
                                                     out signal text, out signal_offset bigint, out upto bigint,
-                                                    out lists jsonb, out dead jsonb, out gap jsonb, out named bigint)
+                                                    out lists jsonb, out dead jsonb, out gap jsonb, out named bigint,
+                                                    out offsets bigint[])
 language plpgsql stable
 as $$
 declare
@@ -80,6 +82,7 @@ begin
         end if;
     end if;
 
+    offsets := v_offsets;
     select case when u.status in ('retry', 'dlq') then u.status else 'failed' end, u.off,
            jsonb_build_array(encode(u.hash, 'hex'))
     into signal, signal_offset, dead

@@ -5,7 +5,7 @@
 --             p_limit, p_offset  of its partitions, by name; the sums are over all
 -- Returns:    the answer of GET /api/v1/resources/queues/:queue/depth (contract 2, section 1), as text;
 --             NULL = no such queue
--- Tables:     queues, consumer_groups_metadata, those of queue_idle_v1 and partition_load_v2 (read)
+-- Tables:     queues, consumer_groups_metadata, those of queue_idle_v1, partition_load_v2 and retries_waiting_v1 (read)
 -- Locks:      none
 create or replace function queen.queue_depth_v1(p_queue text, p_group text, p_limit int, p_offset int)
 returns text
@@ -14,20 +14,22 @@ set enable_seqscan = off
 set enable_bitmapscan = off
 set jit = off
 as $$
-    select json_build_object(
-        'queue', queen.name_plain_v1(q.name), 'group', nullif(p_group, ''), 'pending', s.pending, 'processing', s.processing,
+    select queen.json_extend_v1(json_build_object(
+        'queue', queen.name_plain_v1(q.name), 'group', nullif(p_group, ''), 'pending', s.pending + w.retries, 'processing', s.processing,
         'ready', s.ready, 'partitionsPending', s.partitions_pending, 'partitionsReady', s.partitions_ready,
         'conflation', c.conflates,
-        'effectivePending', case when c.conflates then s.partitions_pending else s.pending end,
+        'effectivePending', case when c.conflates then s.partitions_pending else s.pending end + w.retries,
         'effectiveReady', case when c.conflates then s.partitions_ready else s.ready end,
         'partitions', (select coalesce(json_agg(json_build_object(
                                   'partition', p.partition, 'pending', p.pending, 'processing', p.processing,
                                   'ready', p.pending - p.processing) order by p.partition), '[]')
                        from queen.log_catalog_page_v1(q.id, '', p_limit, p_offset) as k,
-                            queen.partition_load_v2(k.id, nullif(p_group, '')) as p))::text
+                            queen.partition_load_v2(k.id, nullif(p_group, '')) as p)),
+        case when w.retries > 0 then json_build_object('waitingRetries', w.retries) end)::text
     from queen.queues q
     left join queen.consumer_groups_metadata m on m.queue_id = q.id and m.consumer_group = p_group
     cross join lateral (select queen.group_conflates_v1(m) as conflates) as c
+    cross join lateral (select coalesce(sum(r.waiting), 0) as retries from queen.retries_waiting_v1(q, p_group) as r) as w
     cross join lateral (
         select sum(t.pending) as pending, sum(t.processing) as processing, sum(t.pending - t.processing) as ready,
                sum(t.partitions_pending) as partitions_pending, sum(t.partitions_ready) as partitions_ready

@@ -51,6 +51,8 @@ as $$
          'returns would receive again or miss.'),
         ('full', 'The queue holds as many pending messages as maxSize allows, so pushes are refused with 429.',
          'Get the group that holds the queue back moving, or raise maxSize.'),
+        ('retries_waiting', 'Failed or postponed messages have stepped aside, and return when their pause ends.',
+         'Fix the cause of the failures and wait. They are listed as timers, and cancelling one drops its message.'),
         ('schedules_overdue', 'A schedule of this queue is overdue: its tick has not been pushed.',
          'Check that a keeper runs, that timersFireEnabled is on and that the disk is not full. '
          'If the schedule has a lastError, correct that.');

@@ -51,6 +51,8 @@ begin
         select c.*, case when row_number() over w = 1 then c.pending - lead(c.pending) over w end as holds_back
         from queen.why_cursors_v2(v_queue.id, v_now) as c
         window w as (partition by c.partition_id order by c.pending desc)
+    ), retries as materialized (
+        select * from queen.retries_waiting_v1(v_queue, '')
     ), counted as (
         select c.consumer_group, 1 as cursors, c.pending, least(c.pending, 1) as partitions_pending, c.leased_until, c.oldest,
                c.active_at, c.holds_back, c.lease_expires_at, c.ready_at
@@ -59,6 +61,8 @@ begin
         select i.consumer_group, i.cursors, i.pending, i.partitions_pending, null,
                case when i.pending > 0 then queen.queue_idle_oldest_v1(v_queue.id) end, i.active_at, null, null, null
         from queen.groups_idle_v1(v_queue.id) as i
+        union all
+        select r.consumer_group, 1, r.waiting, 0, null, null, null, null, null, null from retries r
         union all -- a paused group is shown even if it has no cursor
         select p.name, 1, 0, 0, null, null, null, null, null, null from unnest(v_queue.paused_groups) as p (name)
     ), by_group as materialized (
@@ -92,7 +96,8 @@ begin
     ), entries (place, entry, head, created_at, base_offset, blob) as (
         select 0, json_build_object(
             'queue', queen.name_plain_v1(v_queue.name),
-            'pending', coalesce(v_load.pending, 0), 'deadLetters', coalesce(v_load.dead, 0),
+            'pending', coalesce(v_load.pending, 0) + (select coalesce(sum(r.waiting), 0) from retries r),
+            'deadLetters', coalesce(v_load.dead, 0),
             'maintenance', json_build_object('push', v_maintenance.push, 'pop', v_maintenance.pop),
             'paused', v_queue.paused is true, 'maxConcurrency', nullif(v_queue.max_concurrency, 0), 'rateLimit', v_queue.rate_limit,
             'maxDeliveries', v_summary.max_deliveries, 'maxSize', v_summary.max_size, 'full', v_summary.is_full,
@@ -100,7 +105,7 @@ begin
             'heldBackBy', (select g.consumer_group from by_group g where g.pending > 0
                            order by g.pending desc, g.consumer_group limit 1),
             'groups', (
-                select coalesce(json_agg(json_build_object(
+                select coalesce(json_agg(queen.json_extend_v1(json_build_object(
                     'name', g.consumer_group, 'queueMode', g.consumer_group = '__QUEUE_MODE__', 'pending', g.pending,
                     'partitionsPending', g.partitions_pending, 'leases', g.leases,
                     'oldestSeconds', queen.seconds_since_v1(g.oldest), 'lastActiveAt', queen.time_text_v1(g.active_at)::json,
@@ -109,7 +114,9 @@ begin
                         and g.oldest < v_now - make_interval(secs => v_queue.completed_retention_seconds)) is true,
                     'paused', (g.consumer_group = any (v_queue.paused_groups)) is true, 'idle', g.idle,
                     'redeliveredIfRemoved', coalesce(r.redelivered, 0),
-                    'skippedIfRemoved', coalesce(r.skipped, 0), 'removalExact', r.exact is not false)
+                    'skippedIfRemoved', coalesce(r.skipped, 0), 'removalExact', r.exact is not false),
+                    (select json_build_object('waitingRetries', w.waiting, 'nextRetryAt', queen.time_text_v1(w.next_at)::json)
+                     from retries w where w.consumer_group = g.consumer_group))
                     order by g.pending desc, g.consumer_group), '[]')
                 from by_group g left join queen.why_removals_v1(v_queue.id, p_metadata) as r using (consumer_group)),
             'total', (select count(*) from behind)), null, null, null, null

@@ -12,7 +12,8 @@ as $$
            case when queen.queue_is_limited_v1(p_queue.max_size, p_queue.enforce) then p_queue.max_size end, s.is_full, s.schedules,
            (select coalesce(json_agg(a order by a.state), '[]') from queen.why_advice_v1() as a
             where a.state in (case when s.is_full then 'full' end, case when p_queue.paused then 'paused' end,
-                              case when (s.schedules ->> 'overdue')::int > 0 then 'schedules_overdue' end))
+                              case when (s.schedules ->> 'overdue')::int > 0 then 'schedules_overdue' end,
+                              case when exists (select from queen.retries_waiting_v1(p_queue, '')) then 'retries_waiting' end))
     from (select exists (select from queen.queue_room_look_v1(array[p_queue.name], '{1}', '{0}', '{}', '{}')) as is_full,
                  queen.schedules_summary_v1(p_queue.name) as schedules
           offset 0) as s;

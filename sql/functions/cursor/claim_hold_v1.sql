@@ -6,7 +6,7 @@
 --             ends_at   when the hold ends, or when the last one ended; claims serve the earliest first
 --             due_upto  a batch takes only messages that were pushed up to this time
 --             leased_until, paused_until, delayed_until  each wait alone; NULL unless it is in force
--- Algorithm:  a retry pause is a released_at in the future, before a message whose failed ack began a pause.
+-- Algorithm:  a retry pause is a released_at in the future, before a message whose nack began a pause.
 --             A window ends windowBuffer after its first message,
 --             so that a busy partition does not starve, or when it has 100 messages.
 --             Other times lie in the future only after the clock was set back, and hold nothing.
@@ -33,8 +33,9 @@ as $$
            nullif(greatest(h.delay_end, h.window_end, p_now), p_now)
     from (select queen.lease_is_live_v1(p_cursor, p_now) as leased,
                  queen.claim_pause_v1(p_queue, p_cursor.consumer_group) as halt,
-                 p_cursor.released_at > p_now and p_cursor.released_signal = 'failed' and p_cursor.released_pauses
-                     and p_cursor.batch_retry_count > 0 and (p_cursor.committed >= p_cursor.failed_offset) is not true as paused,
+                 p_cursor.released_at > p_now and p_cursor.released_pauses
+                     and (p_cursor.released_signal = 'retry' or (p_cursor.released_signal = 'failed' and p_cursor.batch_retry_count > 0))
+                     and (p_cursor.committed >= queen.cursor_paused_for_v1(p_cursor)) is not true as paused,
                  case when p_queue.delayed_processing > 0
                       then p_oldest + make_interval(secs => p_queue.delayed_processing) end as delay_end,
                  case when p_queue.window_buffer > 0 and p_pending < 100

@@ -64,7 +64,7 @@ begin
                              and k.queue_id = v_entry.id and k.name > coalesce(v_entry.after, '')
                            order by k.name)) as named
                     cross join lateral queen.log_partition_v1(named.id) as x
-                    where greatest(x.last_created_at, x.last_write_at) >= v_entry.since
+                    where greatest(x.last_created_at, x.last_write_at) >= v_entry.since and queen.retry_reader_v1(x.name) is null
                     limit v_entry.most + 1) as t) as p;
         v_bytes := v_bytes + coalesce(octet_length(v_rows), 0);
         v_results := v_results || format(

@@ -33,7 +33,7 @@ begin
         most := v_room.messages;
     end if;
     if p_partition is not null then
-        return query select k.id, most from queen.log_catalog_named_v1(p_queue_id, p_partition) as k;
+        return query select k.id, most from queen.log_pop_named_v1(p_queue_id, p_partition, p_group) as k (id);
         return;
     end if;
 

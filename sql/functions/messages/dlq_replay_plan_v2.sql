@@ -3,6 +3,7 @@
 -- Parameters: p_queue .. p_reason, p_cause  as for dlq_matching_v1, except that p_to is never later than now
 --             p_limit              dead letters to take; 0 for a dry run. Other matches of their originals are added.
 --             p_start_at           the step skips what precedes this dead letter, if it still exists
+--             p_each               every dead letter is pushed, also those that share an original
 -- Returns:    no row if the queue does not exist. Otherwise first a row with the columns up to `groups`:
 --                 replayable, unreadable  matching dead letters with and without a payload
 --                 upto                    the p_to that was applied
@@ -17,7 +18,7 @@
 -- Locks:      none
 create or replace function queen.dlq_replay_plan_v2(p_queue text, p_group text, p_partition text, p_from timestamptz,
                                                     p_to timestamptz, p_reason text, p_limit int, p_cause text default '',
-                                                    p_start_at uuid default null)
+                                                    p_start_at uuid default null, p_each boolean default false)
 returns table (replayable bigint, unreadable bigint, upto timestamptz, groups text,
                partition_id uuid, id uuid, message_id uuid, transaction_id bytea, payload bytea)
 language plpgsql
@@ -62,12 +63,13 @@ begin
         window w as (order by o.partition_id, o."offset")
     ), step as (
         select d.*, o.place,
-               d.id = o.id and bool_or(queen.dlq_pending_copy_v1(d.partition_id, d.consumer_group, d."offset") is null)
-                               over (partition by o.place) as pushed
+               p_each or (d.id = o.id and bool_or(queen.dlq_pending_copy_v1(d.partition_id, d.consumer_group, d."offset") is null)
+                                          over (partition by o.place)) as pushed
         from placed o
         cross join unnest(queen.dlq_of_origin_v1(o.partition_id, o.origin)) as letter (id)
         cross join lateral (select * from queen.log_dlq e where e.id = letter.id limit 1) as d
         where o.bytes_before < c_step_bytes and queen.dlq_selects_v1(row(d.*), p_group, p_from, v_upto, p_reason, p_cause)
+          and not (p_each and d.payload is null)
     ), ahead as (
         select m.id from onward m where v_looks_ahead and m.id not in (select s.id from step s)
         order by m.queue_id, m.partition_id, m."offset", m.failed_at limit p_limit

@@ -47,6 +47,7 @@ begin
                        x.last_offset >= k.wanted + p_budgets[u.rank] as more
                 from queen.log_partition_v1(u.id) as x
                 where k.wanted between x.log_start and x.last_offset and x.last_created_at <= v_now
+                  and queen.retry_reader_v1(x.name) is null
                 offset 0) as p
             cross join lateral queen.log_plain_claim_v1(p.queue_id, p_queues[u.rank], p_groups[u.rank], p_lease_seconds[u.rank]) as q
             cross join lateral (

@@ -35,7 +35,7 @@ as $$
         union all
         select o.id, null from unnest(p_only) as o (id) where p_partition is null and not r.restricted and p_only is not null
         union all
-        select k.id, null from queen.log_catalog_named_v1(q.id, p_partition) as k where p_partition is not null and not r.restricted
+        select k.id, null from queen.log_pop_named_v1(q.id, p_partition, p_group) as k (id) where p_partition is not null and not r.restricted
         union all
         select distinct o.partition_id, o.most from queen.log_pop_offer_v1(q.id, p_partition, p_group, p_now, p_want) as o
         where r.restricted) as listed

@@ -19,7 +19,7 @@
 --             is asked again, for the cursor may have moved before it was locked. Then, in the same
 --             statement: autoAck commits what is delivered, else the batch is leased.
 --             A partition that maxDeliveries (lease_expiries_v1) or autopilot (lease_sizing_v1) isolates is served only
---             as the first of its claim, and uses up its budget. Autopilot shortens no batch that the client has
+--             as the first of its claim, and uses up its budget. A retry partition always is. Autopilot shortens no batch that the client has
 --             set. An exhausted message is leased with take = 0, for log_dlq_exhausted_v1.
 --             A cursor that changed after the statement began is skipped like a locked one, and
 --             what was pushed in between is not in the batch, nor counted by `more`.
@@ -55,7 +55,7 @@ begin
     end if;
     return query
     with cursors as materialized (
-        select u.claim, u.rank, q.name as queue, p.id, p.name, p.last_offset, u.consumer_group,
+        select u.claim, u.rank, q.name as queue, p.id, p.name, p.last_offset, u.consumer_group, queen.retry_reader_v1(p.name) as reader,
                p_budgets[u.claim]::bigint as budget, least(p_budgets[u.claim], p_caps[u.rank])::bigint as cap,
                p_workers[u.claim] as worker, p_auto_ack[u.claim] as auto_ack,
                queen.lease_seconds_v1(q, p_lease_seconds[u.claim]) as lease_seconds, hold.due_upto,
@@ -95,8 +95,8 @@ begin
                least(s.end_offset + 1, k.wanted + i.cap) - greatest(s.base_offset, k.wanted) as frames
         from cursors k
         cross join lateral (
-            select coalesce((k.expiries).single_upto, (k.sizing).alone_upto, (k.sizing).batch_limit) is not null as alone,
-                   case when (k.expiries).single_upto is not null then 1
+            select coalesce((k.expiries).single_upto, (k.sizing).alone_upto, (k.sizing).batch_limit, k.reader) is not null as alone,
+                   case when coalesce((k.expiries).single_upto, k.reader) is not null then 1
                         when p_chosen[k.claim] is distinct from 'batch' then k.cap
                         when (k.sizing).alone_upto is not null then 1
                         else least(k.cap, (k.sizing).batch_limit) end as cap

@@ -28,8 +28,8 @@ begin
     v_cursors := array(select c from queen.log_cursors_lock_v1(v_ids, v_groups) as c);
     update queen.log_consumers c
     set batch_retry_count = case when c.failed_offset > p_end then c.batch_retry_count else 0 end,
-        released_at = case when c.failed_offset <= p_end and c.released_at > now() then now() else c.released_at end,
-        last_change = case when c.failed_offset <= p_end and c.released_at > now() and c.worker_id is null
+        released_at = case when queen.cursor_paused_for_v1(c) <= p_end and c.released_at > now() then now() else c.released_at end,
+        last_change = case when queen.cursor_paused_for_v1(c) <= p_end and c.released_at > now() and c.worker_id is null
                            then nextval('queen.log_cursor_changes') else c.last_change end
     from unnest(v_cursors) as l, queen.log_cursor_row_v1(p_partition_id, l.consumer_group) as r
     where c.ctid = r.place and c.committed < p_end;

@@ -1,4 +1,4 @@
--- retry_pause_v1: how long a partition stays closed to a group after a failed ack.
+-- retry_pause_v1: how long a failed message waits for its retry.
 --
 -- Parameters: p_retry  which retry follows, from 1
 -- Algorithm:  retryDelay, multiplied by retryBackoff for each further retry. retryDelayMax caps only the
@@ -7,7 +7,8 @@ create or replace function queen.retry_pause_v1(p_queue queen.queues, p_retry in
 returns interval
 language sql stable
 as $$
-    select interval '1 millisecond' * case when not queen.queue_enforces_v1(p_queue.enforce, 'retryDelay') then 0
+    select interval '1 millisecond' * case when not queen.queue_enforces_v1(p_queue.enforce, 'retryDelay')
+                                                and p_queue.retry_mode is distinct from 'later' then 0
         else least(p_queue.retry_delay * power(coalesce(p_queue.retry_backoff, 1), least(p_retry - 1, 31)),
                    greatest(p_queue.retry_delay, coalesce(p_queue.retry_delay_max, 300000))) end;
 $$;

@@ -60,6 +60,8 @@ begin
                    string_agg(k.hash, ''::bytea order by k.deliver_at, k.timer_key) as hashes,
                    string_agg(k.blob, ''::bytea order by k.deliver_at, k.timer_key) as blob
             from taken k
+            where queen.retry_reader_v1(k.partition) is null -- the retries of a removed group are dropped
+               or exists (select from queen.log_groups g where g.id = queen.retry_reader_v1(k.partition))
             group by k.queue, k.partition
         )
         select array_agg(s.queue), array_agg(s.partition), array_agg(s.count), array_agg(s.hashes), array_agg(s.blob)
@@ -71,7 +73,7 @@ begin
 
     if v_queues is not null then
         return query
-        select s.*, null::bigint, null::timestamptz
+        select s.queue, queen.retry_source_v1(s.partition), s.fired, null::bigint, null::timestamptz
         from queen.log_timers_store_v1(v_queues, v_partitions, v_counts, v_hashes, v_blobs) as s;
     end if;
     return query

@@ -15,7 +15,7 @@
 -- Returns:    per cursor, in order: {"queue","released":bool,"dlq":[hex]}; NULL when there are none
 -- Raises:     QT002 "<text>" with {"ack":place from 0[,"hash":hex]} as DETAIL: an ack that the contract
 --             refuses; QT003 with [{"ack","off","hash"}] as DETAIL: dead letters whose snapshot was not given;
---             QT006 with the gaps of log_ack_by_hash_v1 as DETAIL
+--             QT006 with the gaps of log_ack_by_hash_v1 as DETAIL; QT008 with its needs, each with "ack"
 -- Algorithm:  tries log_transaction_batches_v1. Otherwise it locks all cursors; then resolves the lease of each: its own; else, when the request names
 --             leases, the row's live holder if it is among them; else none. Under a lease, every message must
 --             still be open or in log_passed, so that a step commits once.
@@ -68,6 +68,7 @@ declare
     v_at int;
     v_missing jsonb := '[]';
     v_gaps jsonb[];
+    v_needs jsonb[];
     v_result jsonb;
 begin
     if (cardinality(p_groups), cardinality(p_workers), cardinality(p_ends), cardinality(p_counts),
@@ -182,6 +183,10 @@ begin
             v_gaps := v_gaps || (v_answer -> 'gaps' -> 0);
             continue;
         end if;
+        if v_answer ? 'needs' then
+            v_needs := v_needs || (v_answer -> 'needs' || jsonb_build_object('ack', i - 1));
+            continue;
+        end if;
         if v_answer -> 'ok' <> 'true' or (v_answer -> 'repeat' = 'true' and v_answer -> 'noopHashes' <> '[]') then
             raise exception '%', coalesce(v_answer ->> 'error', c_lease) using errcode = 'QT002',
                 detail = jsonb_build_object('ack', i - 1)::text;
@@ -202,7 +207,9 @@ begin
         end if;
         v_passes := v_passes or (v_answer ->> 'off')::bigint > (v_cursors[i]).committed + 1;
         v_released[i] := v_answer -> 'leaseReleased' = 'true' or v_answer -> 'dlq' = 'true';
-        if v_answer -> 'dlq' = 'true' then
+        if v_answer ? 'aside' then
+            v_dead[i] := v_answer -> 'dlqHashes';
+        elsif v_answer -> 'dlq' = 'true' then
             v_dead[i] := v_answer -> 'dlqHashes';
             select d.at::int into v_at
             from unnest(p_dead_acks, p_dead_offsets) with ordinality as d (ack, off, at)
@@ -219,6 +226,9 @@ begin
     end loop;
     if v_gaps is not null then
         raise exception 'purged hashes' using errcode = 'QT006', detail = to_jsonb(v_gaps)::text;
+    end if;
+    if v_needs is not null then
+        raise exception 'nacks without a copy' using errcode = 'QT008', detail = to_jsonb(v_needs)::text;
     end if;
     if v_missing <> '[]' then
         raise exception 'dead letters without a snapshot' using errcode = 'QT003', detail = v_missing::text;

@@ -36,7 +36,7 @@ begin
         from lacking l
         cross join lateral (select x.id from queen.log_catalog x where x.id = l.id for key share skip locked) as k
         cross join lateral queen.log_partition_v1(k.id) as p
-        where p.queue_id = p_group.queue_id
+        where p.queue_id = p_group.queue_id and coalesce(queen.retry_reader_v1(p.name), p_group.id) = p_group.id
     ), made as (
         insert into queen.log_consumers (partition_id, consumer_group, committed)
         select p.id, p_group.consumer_group, p.committed from placed p

@@ -1,0 +1,30 @@
+-- dlq_retry_target_v1: where a replay with onlyFailedGroup sends a dead letter.
+--
+-- Returns:    no row if it is gone. partition: its group's retry partition; origin: as for retry_schedule_v1
+-- Raises:     22023 if its group has no subscription, so that nobody would receive the copy
+-- Tables:     log_dlq, log_catalog, queues, log_groups, consumer_groups_metadata (read)
+-- Locks:      none
+create or replace function queen.dlq_retry_target_v1(p_id uuid)
+returns table (queue text, group_id bigint, partition text, origin text)
+language plpgsql stable
+set enable_seqscan = off
+as $$
+declare
+    v_letter record;
+begin
+    select d.queue_id, d.partition_id, d.consumer_group, d."offset" into v_letter from queen.log_dlq d where d.id = p_id;
+    if not found then
+        return;
+    end if;
+    select g.id into group_id from queen.log_groups g join queen.consumer_groups_metadata m using (queue_id, consumer_group)
+    where g.queue_id = v_letter.queue_id and g.consumer_group = v_letter.consumer_group and g.cursors_from is not null;
+    if not found then
+        raise exception 'onlyFailedGroup: the group "%" does not read the queue now. Start its consumer first, or select other dead letters.',
+            left(v_letter.consumer_group, 64) using errcode = '22023';
+    end if;
+    return query
+    select n.queue, group_id, queen.retry_prefix_v1(group_id) || queen.retry_source_v1(n.partition),
+           v_letter.partition_id || ':' || v_letter."offset"
+    from queen.partition_names_v1(v_letter.partition_id) as n;
+end
+$$;

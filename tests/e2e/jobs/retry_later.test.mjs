@@ -1,0 +1,301 @@
+// retryMode "later", delaySeconds on an ack, and replays to the group that failed.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { describe, it } from 'node:test';
+import { assertError, Batch, query, unique, until, useQueen } from '../../lib/queen.mjs';
+
+const HOUR = 3600;
+const A = { consumerGroup: 'a', subscriptionMode: 'all' };
+const B = { consumerGroup: 'b', subscriptionMode: 'all' };
+const WAIT = { waitMs: 20000 };
+
+// Without the fallback poll, a missing wake-up fails the test.
+const c = useQueen({ env: { QUEEN_FALLBACK_POLL_MS: '60000', QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32) } });
+
+async function make(messages, options, partition) {
+    const queue = unique();
+    await c.queen.configure(queue, { retryMode: 'later', retryDelay: 0, ...options });
+    await c.queen.push(queue, messages, partition);
+    return queue;
+}
+const letters = async (queue) => (await c.queen.dlq({ queue })).json.messages;
+const depth = async (queue, group) => (await c.queen.get(`/api/v1/resources/queues/${queue}/depth${query({ group })}`)).json;
+const waits = async (queue) => JSON.parse(await c.instance.psql(
+    `select coalesce(json_agg(extract(epoch from deliver_at - created_at) order by deliver_at), '[]') from queen.log_timers where queue = '${queue}'`));
+const item = ({ transactionId, partitionId, leaseId, consumerGroup }, status, rest) => ({ transactionId, partitionId, leaseId, consumerGroup, status, ...rest });
+
+/* Makes the queue's waiting retries due, and wakes the keeper with a timer of another queue. */
+async function hasten(queue) {
+    await c.instance.psql(`update queen.log_timers set deliver_at = now(), visible_at = now() where queue = '${queue}'`);
+    await until(async () => {
+        await c.queen.post('/api/v1/timers', [{ op: 'schedule', queue: 'alarm', timerKey: 'k', txn: 'k', delayMs: 0, payload: btoa('1') }]);
+        return (await waits(queue)).length === 0;
+    }, 'the retries are fired');
+}
+
+/* Completes `count` messages, and resolves to the ids of each delivery. */
+async function deliveries(queue, count, parameters) {
+    const batches = [];
+    while (batches.flat().length < count) {
+        const answer = await c.queen.pop(queue, { wait: true, timeout: 20000, batch: 100, partitions: 10, ...parameters });
+        assert.equal(answer.status, 200, `after ${batches}`);
+        await new Batch(c.queen, answer.json).complete();
+        batches.push(answer.json.messages.map((m) => m.transactionId));
+    }
+    return batches;
+}
+
+describe('retryMode later', { concurrency: 4 }, () => {
+    it('lets the partition go on, and returns the message to its group alone', async () => {
+        const queue = unique();
+        await c.queen.configure(queue, { retryMode: 'later', retryDelay: 1000 * HOUR });
+        const traceId = '0193f0a0-0000-7000-8000-000000000001';
+        await c.queen.pushItems([{ queue, partition: 'p', transactionId: 'x', payload: { n: 1 }, traceId, headers: { h: 'v' } }]);
+        await c.queen.push(queue, ['y'], 'p');
+        await (await c.queen.take(queue, ['x', 'y'], { ...B, batch: 5 })).complete();
+        const first = await c.queen.take(queue, ['x', 'y'], { ...A, batch: 5 });
+        const [result] = await first.ack([['x', 'failed', 'line 1\n"line 2"']]);
+        assert.deepEqual([result.success, result.leaseReleased, result.dlq], [true, true, false]);
+        await (await c.queen.take(queue, ['y'], { ...A, batch: 5 })).complete();
+        await c.queen.nothing(queue, A);
+
+        await hasten(queue);
+        for (const other of [B, { ...B, batch: 5, partitions: 5 }, { ...B, autoAck: true }]) await c.queen.nothing(queue, other);
+        assert.deepEqual(await deliveries(queue, 2, { consumerGroup: 'late', subscriptionMode: 'all' }), [['x', 'y']]);
+        await c.queen.nothing(queue, { consumerGroup: 'late' });
+        assert.deepEqual([(await depth(queue, 'a')).pending, (await depth(queue, 'b')).pending, (await depth(queue)).pending], [1, 0, 1]);
+        const again = await c.queen.take(queue, ['x'], A, WAIT);
+        const kept = ({ id, data, traceId: trace, headers, partition }) => ({ id, data, trace, headers, partition });
+        assert.deepEqual(kept(again.messages[0]), kept(first.messages[0]));
+        assert.deepEqual([again.json.partition, again.messages[0].deliveryAttempt, again.messages[0].lastError], ['p', 2, 'line 1\n"line 2"']);
+        await again.complete();
+        assert.equal((await depth(queue)).pending, 0);
+        const changed = await c.queen.post('/api/v1/partitions/changed', { entries: [{ queue }] });
+        assert.deepEqual(changed.json.entries[0].partitions.map((p) => p.name), ['p']);
+    });
+
+    it('counts retries for each message, and ends in one dead letter at the place of the original', async () => {
+        const queue = await make(['ok', 'x'], { retryLimit: 2 }, 'p');
+        await (await c.queen.take(queue, ['ok'], { ...A, batch: 1 })).complete();
+        let origin;
+        for (let attempt = 1; attempt <= 3; attempt++) {
+            const batch = await c.queen.take(queue, ['x'], A, WAIT);
+            origin ??= batch.partitionId;
+            assert.equal(batch.messages[0].deliveryAttempt, attempt);
+            for (let repeat = 0; repeat < 2; repeat++) {
+                const [{ success, dlq }] = await batch.ack([['x', 'failed', `try ${attempt}`]]);
+                assert.deepEqual([success, dlq], [true, attempt === 3]);
+            }
+        }
+        assert.deepEqual((await letters(queue)).map((l) => [l.transactionId, l.partitionId, l.partition, l.errorMessage, l.retryCount, l.data]),
+            [['x', origin, 'p', 'try 3', 2, { t: 'x' }]]);
+        assert.equal(await c.instance.psql(`select "offset" from queen.log_dlq where partition_id = '${origin}'`), '1');
+        assert.deepEqual([await waits(queue), (await depth(queue)).pending], [[], 0]);
+        await c.queen.post('/api/v1/dlq/replay', { queue });
+        const [copy] = (await c.queen.pop(queue, A)).json.messages;
+        assert.deepEqual([copy.deliveryAttempt, copy.lastError], [1, undefined]);
+    });
+
+    it('pauses grow, and differ between messages', async () => {
+        const ids = ['1', '2', '3', '4', '5'];
+        const queue = await make(ids, { retryDelay: 100000, retryBackoff: 10, retryDelayMax: 10000000 });
+        await (await c.queen.take(queue, ids, { batch: 5 })).ack(ids.map((id) => [id, 'failed']));
+        const first = await waits(queue);
+        assert.ok(first.every((s) => s >= 100 && s < 130) && new Set(first).size === 5, String(first));
+        await hasten(queue);
+        const { json } = await c.queen.pop(queue, { wait: true });
+        await c.queen.ack(item(json.messages[0], 'failed'));
+        const [second] = await waits(queue);
+        assert.ok(second >= 1000 && second < 1255, String(second));
+    });
+
+    it('obeys every item of a batch, and delivers the retries one at a time', async () => {
+        const ids = [...'abcdefgh'];
+        const queue = await make(ids, { retryDelay: 1000 * HOUR });
+        const results = await (await c.queen.take(queue, ids, { batch: 8 })).ack(
+            [['a'], ['b', 'failed'], ['c'], ['d', 'dlq', 'bad'], ['e', 'dlq'], ['g', 'failed']]);
+        assert.deepEqual(results.map((r) => r.dlq), [false, false, false, true, true, false]);
+        assert.deepEqual((await letters(queue)).map((l) => l.transactionId).sort(), ['d', 'e']);
+        // f was not named, so it is neither lost nor charged.
+        assert.deepEqual((await deliveries(queue, 2)).flat().sort(), ['f', 'h']);
+        await hasten(queue);
+        assert.deepEqual((await deliveries(queue, 2)).sort(), [['b'], ['g']]);
+    });
+
+    it('delivers retries singly from the ready board too', async () => {
+        const ids = Array.from({ length: 30 }, (_, i) => `m${i}`);
+        const queue = await make(ids);
+        await (await c.queen.take(queue, ids, { batch: 30 })).ack(ids.map((id) => [id, 'failed']));
+        assert.equal((await deliveries(queue, 30, { partitions: 1 })).length, 30);
+    });
+
+    it('keeps a retry without a delay in its place', async () => {
+        const queue = await make(['a', 'b', 'c']);
+        await (await c.queen.take(queue, ['a', 'b', 'c'], { batch: 3 })).ack([['a', 'retry'], ['b', 'failed'], ['c']]);
+        await c.queen.take(queue, ['a', 'b', 'c'], { batch: 3 });
+    });
+
+    it('drops a message at its last failure if dead letters are off', async () => {
+        const queue = await make(['a', 'b'], { retryLimit: 0, deadLetterQueue: false, dlqAfterMaxRetries: false });
+        await (await c.queen.take(queue, ['a', 'b'], { batch: 2 })).ack([['a', 'failed'], ['b', 'dlq']]);
+        assert.deepEqual([(await letters(queue)).map((l) => l.transactionId), (await depth(queue)).pending], [['b'], 0]);
+    });
+
+    it('steps aside with its transaction, or not at all', async () => {
+        const queue = await make(['a', 'b'], { retryDelay: 1000 * HOUR }), next = unique();
+        await c.queen.push(queue, ['c'], 'other');
+        const { messages } = (await c.queen.pop(queue, { batch: 3, partitions: 2 })).json;
+        const acks = messages.map((m) => ({ type: 'ack', ...item(m, m.transactionId === 'b' ? 'dlq' : 'failed') }));
+        const run = (transactionId) => c.queen.post('/api/v1/transaction', { operations: [...acks, { type: 'push', items: [{ queue: next, transactionId, payload: 1 }] }] });
+        await c.queen.push(next, ['taken']);
+        assert.equal((await run('taken')).json.success, false);
+        assert.deepEqual([await waits(queue), await letters(queue)], [[], []]);
+        const { json } = await run('free');
+        assert.deepEqual(json.results.filter((r) => r.dlq).map((r) => r.transactionId), ['b']);
+        await hasten(queue);
+        assert.deepEqual((await deliveries(queue, 2)).sort(), [['a'], ['c']]);
+    });
+
+    it('returns to a poll that names its partition, also under a limit', async () => {
+        for (const limit of [{}, { maxConcurrency: 1 }]) {
+            const queue = await make(['x'], { retryDelay: 100, ...limit }, 'p');
+            const pop = () => c.queen.popPartition(queue, 'p', { ...A, wait: true, timeout: 20000 });
+            const [first] = (await pop()).json.messages;
+            const [again] = await Promise.all([pop(), c.queen.ack(item(first, 'failed'))]);
+            assert.equal(again.json.messages[0].id, first.id);
+            await c.queen.ack(item(again.json.messages[0], 'retry'));
+            const name = await c.instance.psql(`select name from queen.log_catalog where id = '${again.json.partitionId}'`);
+            assert.equal((await c.queen.popPartition(queue, name, B)).status, 204);
+        }
+    });
+
+    it('is pending for depth, why and search while it waits', async () => {
+        const queue = await make(['x'], { retryDelay: 1000 * HOUR });
+        await (await c.queen.take(queue, ['x'], B)).complete();
+        await (await c.queen.take(queue, ['x'], A)).ack([['x', 'failed']]);
+        const { pending, ready, waitingRetries } = await depth(queue, 'a');
+        assert.deepEqual([pending, ready, waitingRetries, (await depth(queue, 'b')).pending, (await depth(queue)).pending], [1, 0, 1, 0, 1]);
+        const why = (await c.queen.get(`/api/v1/resources/queues/${queue}/why`)).json;
+        assert.deepEqual([why.pending, why.findings.map((f) => f.state), why.groups.map((g) => [g.name, g.pending, g.waitingRetries])],
+            [1, ['retries_waiting'], [['a', 1, 1], ['b', 0, undefined]]]);
+        const { messages } = (await c.queen.get(`/api/v1/messages/search${query({ queue, transactionId: 'x' })}`)).json;
+        assert.deepEqual(messages[0].groups, [{ name: 'a', state: 'retrying' }, { name: 'b', state: 'completed' }]);
+    });
+
+    it('a seek leaves retries alone; a clear and the removal of the group drop them', async () => {
+        const queue = await make(['x']);
+        const fail = async (rest) => c.queen.ack(item((await c.queen.take(queue, ['x'], A, WAIT)).messages[0], 'failed', rest));
+        const rewind = async () => assert.equal((await c.queen.post(`/api/v1/consumer-groups/a/queues/${queue}/seek`, { timestamp: '2020-01-01T00:00:00Z' })).status, 200);
+        await fail();
+        await deliveries(queue, 1, A);
+        await rewind();
+        assert.equal((await depth(queue, 'a')).pending, 1);
+        await fail({ delaySeconds: HOUR });
+        await c.queen.request('DELETE', `/api/v1/consumer-groups/a/queues/${queue}`);
+        await hasten(queue);
+        await fail({ delaySeconds: HOUR });
+        await c.queen.nothing(queue, A);
+        assert.equal((await c.queen.request('DELETE', `/api/v1/queues/${queue}/clear`)).status, 200);
+        assert.deepEqual(await waits(queue), []);
+    });
+
+    it('keeps a payload encrypted, and copies a large one', async () => {
+        const queue = await make(['x'], { encryptionEnabled: true, retryDelay: 1000 * HOUR });
+        const payload = randomBytes(1500000).toString('hex');
+        await c.queen.pushItems([{ queue, transactionId: 'large', payload }]);
+        await (await c.queen.take(queue, ['x', 'large'], { batch: 2 })).ack([['x', 'failed', 'e'.repeat(100000)], ['large', 'failed']]);
+        assert.equal(await c.instance.psql(`select count(*) from queen.log_timers where queue = '${queue}' and position('"t":' in blob) > 0`), '0');
+        await hasten(queue);
+        const data = {};
+        for (let i = 0; i < 2; i++) {
+            const answer = await c.queen.pop(queue, { wait: true });
+            assert.equal(answer.status, 200, answer.text);
+            const [message] = answer.json.messages;
+            data[message.transactionId] = [message.data, message.lastError];
+            await c.queen.ack(item(message, 'completed'));
+        }
+        assert.deepEqual(data, { x: [{ t: 'x' }, 'e'.repeat(2000)], large: [payload, undefined] });
+    });
+
+    it('takes thousands of nacks in one call, also of messages whose hashes are purged', async () => {
+        const ids = Array.from({ length: 2000 }, (_, i) => `m${i}`);
+        const queue = await make(ids, { retryDelay: 1000 * HOUR });
+        const batch = await c.queen.take(queue, ids, { batch: 2000 });
+        await c.instance.psql(`delete from queen.log_txns where partition_id = '${batch.partitionId}';
+            update queen.log_partitions set txns_start = last_offset + 1, oldest_txn_at = null where id = '${batch.partitionId}'`);
+        assert.ok((await batch.ack(ids.map((id) => [id, 'failed', 'down']))).every((r) => r.success));
+        assert.equal((await depth(queue)).waitingRetries, 2000);
+    });
+});
+
+describe('delaySeconds of an ack', { concurrency: 4 }, () => {
+    for (const retryMode of ['inOrder', 'later']) {
+        for (const status of ['failed', 'retry']) {
+            it(`postpones a ${status} under ${retryMode}`, async () => {
+                const queue = await make(['x', 'y'], { retryMode, retryLimit: 1 });
+                const first = await c.queen.take(queue, ['x'], { batch: 1 });
+                const began = Date.now();
+                await first.ack([['x', status]], { delaySeconds: 0.4 });
+                if (retryMode === 'later') assert.deepEqual((await deliveries(queue, 1, { batch: 1 })), [['y']]);
+                const second = await c.queen.take(queue, ['x'], { batch: 1 }, WAIT);
+                assert.ok(Date.now() - began >= 400);
+                assert.equal(second.messages[0].deliveryAttempt, 2);
+                const { json } = await c.queen.post('/api/v1/transaction', { operations: [{ type: 'ack', ...item(second.messages[0], 'failed', { delaySeconds: HOUR }) }] });
+                assert.equal(json.results[0].dlq, status === 'failed', 'only failed uses a retry');
+                if (status === 'retry') await c.queen.nothing(queue);
+            });
+        }
+    }
+
+    it('warns about a value that it cannot obey', async () => {
+        const queue = await make(['x'], { retryMode: 'inOrder' });
+        for (const [status, delaySeconds, warning] of [['retry', 'soon', /delaySeconds.*ignored/], ['retry', -1, /raised/], ['completed', 5, /needs the status/]]) {
+            const answer = await c.queen.ack(item((await c.queen.take(queue, ['x'])).messages[0], status, { delaySeconds }));
+            assert.equal(answer.json[0].success, true);
+            assert.match(answer.headers['queen-warning'], warning);
+        }
+    });
+});
+
+describe('a replay with onlyFailedGroup', { concurrency: 4 }, () => {
+    const only = { onlyFailedGroup: true };
+    const ways = {
+        'by id': (queue, letter) => c.queen.post(`/api/v1/dlq/${letter.id}/replay`, only),
+        'by filter': (queue) => c.queen.post('/api/v1/dlq/replay', { queue, consumerGroup: 'a', ...only }),
+        'by queenctl': (queue) => c.instance.queenctl('dlq', 'replay', queue, '--group', 'a', '--only-failed-group', '--yes', '--url', c.instance.url),
+    };
+    async function dead() {
+        const queue = await make(['x'], { retryMode: 'inOrder' }, 'p');
+        for (const group of [B, A]) await (await c.queen.take(queue, ['x'], group)).ack([['x', 'dlq']]);
+        return [queue, (await letters(queue)).find((l) => l.consumerGroup === 'a')];
+    }
+    const replayed = async (queue, group) => (await c.queen.pop(queue, { ...group, wait: true, timeout: 20000 })).json.messages;
+
+    for (const [name, replay] of Object.entries(ways)) {
+        it(`${name} reaches no other group, and leaves its dead letter`, async () => {
+            const [queue, letter] = await dead();
+            await replay(queue, letter);
+            const [copy] = await replayed(queue, A);
+            assert.deepEqual([copy.data, copy.partition, copy.replayOf.transactionId, copy.deliveryAttempt], [{ t: 'x' }, 'p', 'x', 1]);
+            await c.queen.nothing(queue, B);
+            await c.queen.ack(item(copy, 'dlq'));
+            assert.deepEqual((await letters(queue)).map((l) => `${l.consumerGroup} ${l.partition}`).sort(), ['a p', 'b p']);
+        });
+    }
+
+    it('gives each group that failed its own copy', async () => {
+        const [queue] = await dead();
+        const { json } = await c.queen.post('/api/v1/dlq/replay', { queue, ...only });
+        assert.deepEqual([json.replayed, json.copies, json.remaining], [2, 2, 0]);
+        for (const group of [A, B]) await c.queen.ack(item((await replayed(queue, group))[0], 'completed'));
+        assert.equal((await depth(queue)).pending, 0);
+    });
+
+    it('keeps the dead letter of a removed group, and takes no destination', async () => {
+        const [queue, letter] = await dead();
+        assertError(await c.queen.post(`/api/v1/dlq/${letter.id}/replay`, { ...only, partition: 'q' }), 400, /onlyFailedGroup/);
+        await c.queen.request('DELETE', `/api/v1/consumer-groups/a/queues/${queue}`);
+        for (const way of ['by id', 'by filter']) assertError(await ways[way](queue, letter), 400, /group "a" does not read/);
+        assert.equal((await letters(queue)).length, 2);
+    });
+});
