@@ -91,6 +91,23 @@ describe('a flooded line of large bodies', () => {
         for (let i = 0; i < 60; i++) fs.writeFileSync(`${c.instance.runDir}/nginx/marks/flooded.${Math.floor(Date.now() / 10000) + i}.${line}`, '');
         for (let i = 0; i < limit + 2; i++) assert.equal(await begin(), i < limit ? 100 : 429);
     });
+
+    it('has nginx test no mark for an ack or pop, and one for a small write', async () => {
+        // nginx logs each test of a link that leads to itself.
+        const loop = `${c.instance.runDir}/nginx/loop`, conf = `${c.instance.runDir}/nginx.conf`;
+        fs.symlinkSync(loop, loop);
+        fs.writeFileSync(conf, fs.readFileSync(conf, 'utf8').replaceAll(/-f \$queen_\w+_file/g, `-f ${loop}`));
+        signal(c.instance.pids().nginx, 'SIGHUP');
+        const send = (route) => c.queen.post(`/api/v1/${route}`, {}, { headers, agent: false });
+        const tests = (route) => c.instance.log('nginx').split('\n').filter((text) => text.includes(loop) && text.includes(`/api/v1/${route} `)).length;
+        await until(async () => await send('kv') && tests('kv') > 0, 'nginx has read its configuration');
+        const routes = ['ack', 'ack/batch', 'pop/queue/q', 'push'];
+        await until(async () => {
+            for (const route of routes) await send(route);
+            return tests('push') > 0;
+        }, 'a push is logged');
+        assert.deepEqual(routes.map(tests), [0, 0, 0, 1]);
+    });
 });
 
 describe('a full line in one of two workers', () => {
