@@ -58,8 +58,10 @@ install-help:
 	$(Q)install -D -m 644 -t "$(DESTDIR)$(PREFIX)/share/man/man1" docs/queenctl.1
 	$(Q)install -D -m 644 deploy/queenctl.bash "$(DESTDIR)$(PREFIX)/share/bash-completion/completions/queenctl"
 
+# The tests of earlier releases use this file with their own docs, which have no recipes.
 install-docs:
 	$(Q)install -D -m 644 -t "$(TO_DOC)" docs/*.md docs/openapi.yaml docs/*.png
+	$(Q)$(if $(wildcard docs/recipes),install -D -m 644 -t "$(TO_DOC)/recipes" docs/recipes/*.md)
 	$(Q)install -D -m 644 -t "$(TO_DOC)/examples" docs/examples/*.mjs docs/examples/*.php docs/examples/*.py
 
 .PHONY: deb test-package

@@ -3,7 +3,7 @@ info:
   title: Queen HTTP API
   version: v1
   description: |
-    The routes and fields of the broker. api.md has the rules, the limits and the other input forms that are accepted.
+    The routes and fields of the broker. api.md is an introduction. The rules that several routes share are in the descriptions of their tags.
 
     With authentication on, x-access names the access that a route needs (security.md). With tenancy on, the token or the
     X-Queen-Tenant header names the tenant.
@@ -11,6 +11,103 @@ info:
     In a request, null counts as absent, except in payloads, values, expect and where stated. Answers may gain fields.
     In a request, maxLength counts bytes of UTF-8.
     Every answer has an X-Request-Id header and Cache-Control no-store. Queen-Warning reports input that was ignored or adjusted.
+
+    ## Limits
+
+    api.md lists the main limits. In addition:
+    | What | Limit |
+    |---|---|
+    | Request headers | 16 KiB each in the bundled nginx. The target and the headers that Queen reads may have 64 KiB together. More gets 431. |
+    | Queue, partition and group names | 1 to 512 bytes. nginx refuses a path that climbs above the root, such as a queue named `../../../..`. |
+    | One pop | 10,000 messages or 64 MiB; 250 partitions on a large queue |
+    | Poll timeout | Lowered to `QUEEN_POP_MAX_TIMEOUT_MS` (300 s). nginx's read timeout must be longer. |
+    | Stream state | Keys of 2,048 bytes. A read of more than 100,000 rows or 64 MiB gets 413, because clients do not page. |
+    | Criteria of a search | 1,024 bytes each; 100 messages in a step |
+    | Key and `cron` of a schedule | 512 bytes each |
+    | Paused groups of a queue | 1,000 |
+    | Listing without `limit` | 10,000 rows, also for the partitions in a queue's detail. Sums cover all rows. |
+
+    The body limit also applies to what a binary body unpacks to, and to what a request's links copy.
+
+    ## Bodies
+
+    - A body is JSON in UTF-8, whatever its `Content-Type`. A byte order mark is skipped.
+    - UTF-16, UTF-32 and compressed bodies are refused with a 400 that names the encoding.
+    - Field names match in any letter case: `"Status"` is `"status"`. If both are sent, the exact spelling wins. The exact spelling twice is a 400.
+    - Query parameters and queue options match only as spelled. So do values: `Orders` and `orders` are two queues.
+    - `null` counts as absent, except as a payload, a stored value or a queue option, where it restores the default.
+    - `[]` counts as `{}` in an optional body or field, because PHP writes an empty object that way.
+    - Payloads are stored byte for byte. Their keys are never checked.
+
+    | Field | Accepted | Otherwise |
+    |---|---|---|
+    | `seconds` of a lease extension | `600` or `"600"`; a fraction is rounded up. Without it, or without a body, 60. | 60 with a warning, also for a broken body |
+    | `options` of `configure` | An object. If it is absent, `null` or `[]`, options are read from the top level. | Counts as absent, with a warning |
+    | A queue option | Numbers and booleans, also in quotes and inside `rateLimit` | 400 |
+    | `commitOnDelivery` and `count` in a query | `true`, `false`, `1` or `0` | Ignored, with a warning |
+    | Other booleans | `true` or `false`; in a query also `1` or `0` | 400 |
+    | `status` of an ack | `completed` (also `success`, `acked`, `ok`), `failed`, `retry`, `dlq` | Counts as `failed`, with a warning |
+    | `error` of an ack | Any JSON value. NUL is stored as U+FFFD. | |
+    | The group of a queue's `depth` | `group=` or `consumerGroup=` | |
+
+    ## Warnings
+
+    | Cause | Example |
+    |---|---|
+    | A field, option, query parameter or body that the route does not use | `lease_time`; `consumerGroup` inside an item of a batch ack |
+    | A number outside its range | `"leaseTime":-1`, `limit=0` |
+    | An option without effect, set to neither its default nor 0 | `"ttl":60`; `retentionSeconds` without `retentionEnabled` |
+    | A configure call that weakens a queue, or would change a protected one | `encryptionEnabled was turned off` |
+    | An unknown word that has a fallback | `subscriptionMode=latest` counts as `all` |
+    | A query parameter with several values | `batch=1&batch=2` uses the last |
+
+    Key/value routes refuse a query string instead.
+
+    A warning does not change the status or the body. An answer has at most eight, and their wording may change.
+    The defaults of the client libraries raise none, except in such a configure call. The libraries do not show the header, so each warning is also logged as
+    `input ignored or adjusted`, with the path and the request id, under the log's rate limit.
+
+    ## Dry runs, conditions and selectors
+
+    A route that changes something never ignores input that would have narrowed the change. If it cannot obey, it answers 400 and changes nothing.
+
+    | Input | Refused |
+    |---|---|
+    | `dryRun`, in the body or the query | By a route without a dry run. A lease extension ignores it. |
+    | A condition such as `ifNotExists` or `expectedVersion` | By every route but a lease extension. Keys take `expect`. |
+    | `If-Match`, `If-None-Match` | By `configure`, timers, deletions and other actions, if the condition could fail. These have no entity tags, so `If-None-Match` with a tag passes, and so does `If-Match: *` where nothing is created. Keys and schedules obey them. A push or ack ignores them with a warning. |
+    | A selector such as `partition`, `queue` or `until` | By a pause, seek, reset, maintenance switch or similar action that has no such field, unless it repeats the path or the body. A `configure` that pauses refuses a group or partition. |
+
+    ## Deletions
+
+    A `DELETE` takes its filters from the query. Any other parameter or body field is a 400 if it might have been meant to narrow the deletion,
+    such as `olderThan=7d`, `dryRun=true` or a misspelled filter. The following are ignored with a warning.
+
+    | Kind | Examples |
+    |---|---|
+    | Cache busters and transport options | `_=1`, `nocache`, `pretty`, `timeout=5` |
+    | Flags that hold nothing back | `force=true`, `confirm=yes`, `dryRun=false` |
+    | Annotations | `comment`, `requestId`; `reason`, except in a purge of dead letters, where it is a filter |
+    | A field that is `null`, or repeats the path or the query | `{"queue":"orders"}` when deleting `orders` |
+
+    The body of a `DELETE` may have 16 KiB. The `DELETE` of a key reads `expect` from its body, and that of a timer reads `txn`.
+
+    ## HTTP
+
+    - **204 is bare**: no body, no `Content-Length`, no `Content-Type`. Long polls end within their own timeout; the clients add 5 s to it.
+    - **Connections may idle**: nginx closes an idle connection after 90 s. The clients close theirs after 4 to 30 s, so they never reuse one that nginx is closing.
+    - **A `Content-Type` on GET and DELETE** without a body is normal. An unexpected body gets a warning, or 400 if it might narrow a `DELETE`.
+    - **Headers for balancers and affinity** are not needed: every worker serves every partition. `X-Queen-Tenant` is used for tenancy.
+    - **Typed clients** (Rust, Go) fail on a missing key or an unknown status word. Identity keys are strings, `""` when there is no value; times are `YYYY-MM-DDTHH:MM:SS.ffffffZ`.
+    - Path segments are decoded after routing, so `a%2Fb` is one name. A group called `lagging` has no detail page.
+    - A client's `X-Request-Id` is kept if it consists of 1 to 128 letters, digits and `_.:@=+/-`.
+    - CORS preflight requests need no token. Errors that nginx answers itself carry no CORS headers.
+
+    ## Durability
+
+    When a database connection breaks, the broker retries for up to `QUEEN_REQUEST_TIMEOUT_MS`. Its own retries never apply a write twice.
+    An answer that a write is already done, such as a repeated ack or the deletion of an absent key, waits for the synchronous standbys as
+    the write would. Reads do not wait: after a restart of the primary, they may show an unacknowledged write that a failover then removes.
 servers:
   - url: http://localhost:6632
 security:
@@ -19,23 +116,433 @@ security:
 tags:
   - name: Messaging
   - name: Queues
+    description: |
+      queues.md introduces the options. These are their finer rules.
+
+      ## Retries
+
+      A waiting poll is served when the pause ends. A seek ends the pause early. If retention deletes the failed message, the pause ends and the retry count returns to zero.
+      There is no pause after a `retry` ack, an expired lease or a dead letter.
+      When autopilot chooses the batch, retries count as with `"retryScope":"message"`, because each message is its own batch after a failure.
+
+      ## maxDeliveries
+
+      1. When N leases have expired and the cursor has not moved, each pop returns only one message of that batch. This includes pops of several partitions.
+      2. When N leases of one such message have expired, the next pop makes it a dead letter. If dead letters are off, the message is dropped.
+      3. After the last message of that batch, pops return full batches again. A seek, a clear or a dead letter by request also ends the search and resets the count.
+
+      Consumers that pop with `batch=1` start at step 2, and so does autopilot after the first expiry. Every expired lease counts, even if the consumer was only slower than `leaseTime`.
+      Leases that expired before the option was set count for step 1, but not for step 2. A lease that an admin ends counts as expired.
+      The option does not apply to `autoAck` pops, which hold no lease, or to conflating groups, which move on when a newer message arrives.
+
+      ## Pauses
+
+      Once the call has answered, no new claim delivers, on any host. A pop that PostgreSQL was already serving may still arrive.
+      The two pauses are independent, so a group receives messages only when both are lifted. The answer to a resume names what is left, in `queuePaused` or `pausedGroups`.
+
+      | During a pause | |
+      |---|---|
+      | Pops of every kind | Get nothing. A long poll stays parked, and a pop by namespace or task is served from its other queues. |
+      | Leases | Can be renewed and acked, and expire as usual |
+      | Pushes, transactions, timers, seeks | Continue |
+      | Retention and `maxSize` | Still apply, so a long pause can lose old messages or fill the queue |
+      | `fetch`, listings and search | Still read messages, because they consume nothing |
+      | Stream queries | Get no messages, but still close the windows of partitions that they have finished |
+
+      - A group can be paused before its first pop. That pop still subscribes it, and decides where it starts.
+      - The pause of a group survives a seek and the deletion of the group, so running consumers do not start again by themselves. It ends with `resume`, or when the queue is deleted.
+      - The listings of groups show `"paused":true`, also for a group without cursors. `GET /api/v1/consumer-groups` adds `"queuePaused":true` in a paused queue.
+      - An unknown queue gets 404. A queue can have 1,000 paused groups; a further one gets 400.
+
+      ## maxConcurrency and rateLimit
+
+      | | `maxConcurrency` | `rateLimit` |
+      |---|---|---|
+      | Counts | Partitions with a live lease | Messages delivered in the last `perSeconds`, including redeliveries |
+      | A pop that asks for more | Gets fewer partitions | Gets a shorter batch |
+      | Room returns | When a lease ends in any way, but not with an ack that keeps the lease | As deliveries leave the window. A failed message is not refunded. |
+      | `autoAck` pops | Need a free place, but do not keep it | Count |
+      | Conflating groups | Count | Count one message for each partition |
+      | Setting or lowering it | Existing leases count, and none is ended. | Only deliveries made under a `rateLimit` count. They are judged by the new values at once. A longer period may miss those that had left the old one, and `configure` warns about that. |
+
+      A message can count for up to a sixtieth longer than `perSeconds`. Deleting a group with its subscription resets its rate.
+
+      A pop by namespace or task applies the limits of each queue to that queue alone, and passes over those without room. `fetch` is not limited.
+
+      The claims of a limited group take turns, and each reads the group's leases. So do not set a limit that is not needed, however high.
+      Up to 200 partitions with work are served oldest first. A larger backlog is served in rounds, so that no pop reads all of it.
+      A round visits each partition once, and partitions that get work meanwhile wait for the next.
+
+      Consumers that name their partition compete for the room. Each worker prefers the poll that has waited longest, but there is no order between hosts:
+      the host that receives an ack usually fills the place. Spread such consumers' requests over all hosts, or pop without a partition.
+
+      ### Polls that wait for room
+
+      A long poll that a pause or a limit blocks sends no claims to PostgreSQL, even while messages arrive. It wakes on any host when the pause is lifted, the limit changes,
+      a lease of its group ends or the rate allows a message again. If such a wake-up is lost, the keeper repeats it within `QUEEN_FALLBACK_POLL_MS`. As a last resort, waiting polls claim once a minute.
+      To find lost wake-ups, the keeper reads the groups of all queues with `maxConcurrency` once per interval, but only while a poll on its host is blocked.
+
+      A poll by namespace or task still claims after each push, because a push can create a queue that it should read.
+
+      ## maxSize
+
+      `maxSize` limits the queue's `pending` count: the messages, leased or not, that the slowest group of each partition has not completed.
+      A push or transaction that does not fit is refused whole, with 429, `Retry-After: 1` and the code `queue_full`.
+      A request with more than `maxSize` messages for the queue can never fit, and gets 413.
+
+      PostgreSQL checks the size in the transaction that stores the messages, so the limit holds for any number of producers, workers and hosts.
+      Room that an ack has made is free as soon as the ack is answered.
+      A request that lacks room only because of earlier ones waits for them, because they may be duplicates.
+
+      | Writer | When the queue is full |
+      |---|---|
+      | Push or transaction | Refused. So is a duplicate, because the size is checked before deduplication. |
+      | Transaction that also acks a message of that queue | Accepted, so that a consumer which pushes to its own queue can still drain it. |
+      | Timers, replayed dead letters, stream sinks, `queen.push`, the spool's drain | Never refused, because nobody could send them again. They count towards the size. |
+
+      Writes to one limited queue take turns, and concurrent requests share a commit. The check reads the queue's partitions that have work, but no idle ones.
+
+      Once a queue has been full or locked for a second, each worker keeps about 16 MiB of pushes and as much of transactions waiting for it.
+      A request counts as its body plus 16 KiB. A full queue also keeps at most 32 of each.
+      The others get 429. Requests for other queues do not wait behind them, and a waiting request is dropped when its client leaves.
+
+      | If the size cannot be checked | Answer |
+      |---|---|
+      | The queue or one of its partitions is locked | Requests wait, and get 503 `timeout` after `QUEEN_REQUEST_TIMEOUT_MS`. Those beyond the 16 MiB get 429 `overloaded`. |
+      | PostgreSQL is unreachable, or push maintenance is on | Each worker spools up to `maxSize` messages of the queue, and then answers 429 until its spool has drained. The queue can exceed its limit by that much. A worker that started during an outage knows no limits. |
+
+      A worker learns of a new limit before `configure` answers, unless it cannot reach the database in time. Until it does, PostgreSQL still enforces the limit.
+      But a push to several queues may then be stored in part: the items for the full queue are reported as `failed`.
+
+      A configure call for a limited queue takes a second, so that every worker knows the limit when it returns.
+
+      ## Priorities
+
+      A pop by `namespace` or `task` serves the queue with the highest `priority` first. A queue that does not enforce its priority counts as 0.
+      The order is strict: a busy queue can starve the ones below it.
+
+      ## Counts and listings
+
+      - `pending` counts the messages after the slowest group's cursor, leased ones included; without a group, all stored messages. Delete an unused group to
+        stop it from holding the count up. Depth with `group=` is that group's own.
+
+      `resources/queues`, `resources/partitions` and `consumer-groups` take these parameters besides `limit` and `offset`:
+
+      | Parameter | Effect |
+      |---|---|
+      | `search` | Keeps names that contain the text, ignoring case (of ASCII letters only, if the database has the C locale). |
+      | `sort=pending` | Puts the largest backlog first. This reads every selected partition. |
+      | `count=true` | Adds `total`, and to queues and partitions their message counts and `oldestSeconds`. `consumer-groups` then answers `{groups, total}`. |
+      | `queue`, `consumerGroup` | Select by exact name: partitions by queue, groups by either. |
   - name: Consumer groups
+    description: |
+      - `POST /api/v1/consumer-groups/:group/queues/:queue/pause` and `resume` work for any group name, also `__QUEUE_MODE__` and one that has never popped.
+        A repeat answers `changed: false`. The pause outlasts the deletion of the group.
+      - A seek does not register a group. The group's first pop keeps the position.
+      - A changed `subscriptionTimestamp` applies when the group's cursors are next created, after a deletion with `deleteMetadata=false`.
+      - If PostgreSQL's clock is set back, no group skips a message. Leases, retry pauses, delays, rate limits and timers end later by the length of the step.
+      - In a queue with more than 500 partitions, a new group finds its old messages in steps, and receives the first ones meanwhile.
+        If it starts from a past time, its `pending` is too low until the last step.
+
+      ## What an action skips or redelivers
+
+      With `?counts=true`, each action that moves a cursor answers with `skipped` and `redelivered`. `end-lease` and `endLease` always do, and need no parameter.
+      A change of a subscription's time moves none.
+
+      | Action | `skipped` | `redelivered` | To know beforehand |
+      |---|---|---|---|
+      | Seek | Messages that it passes | Settled messages that it goes back over | `dryRun` |
+      | Removal of a group | `skippedIfRemoved` | `redeliveredIfRemoved` | `why` |
+      | Clear | Messages that were still pending | 0 | `pending` of the queue or partition |
+      | Dead letter by request | 1 | The rest of a lease that it ended | `batchSize` in `why`, minus 1 |
+      | End of a lease | 0 | Its unsettled messages | `dryRun` |
+
+      A seek and a removal also end leases, whose messages are not counted as redelivered. The replay of one dead letter lists the `otherGroups` that receive it too, if there are any.
+
+      With `"dryRun":true` in its body, a seek changes nothing. It answers how many messages would be `skipped` and `redelivered`, how many `leases` would end,
+      and how many `newCursors` it would create.
   - name: Messages and dead letters
+    description: |
+      ## Filters
+
+      The listing, `reasons`, the purge and the replay share the filters `queue`, `consumerGroup`, `partition`, `reason`, `cause`, `from` and `to`. A reason is the first line of
+      the error, cut to 120 characters, or `(no reason)`. The listing's `total` is the length of the page; with `count=true` it is the number of all matches.
+      A page costs the same however many dead letters there are, unless it combines two of `consumerGroup`, `partition` and `reason`. `reasons` and a filtered count read every match.
+      `reasons?groupBy=cause` merges errors that differ only in ids, numbers and e-mail addresses, into a `cause` such as `order <*> timed out`.
+      That filter has no index: a count reads all dead letters that the other filters select.
+      A step of a replay by cause therefore counts at most `limit` as `remaining`. Send its `next` as the `startAt` of the following step, so that nothing is read again.
+
+      Dead letters and traces do not expire unless `QUEEN_DLQ_RETENTION_DAYS` or `QUEEN_TRACE_RETENTION_DAYS` is set. Both apply to all queues and tenants.
+
+      ## Replays
+
+      A replay appends a copy of the message to its partition, so every group receives it. The copy has a new `id` and the `transactionId` `dlq:<dead letter's id>`.
+      `replayOf` keeps the ids of the first message, even after several replays. Replaying a dead letter without a payload gets 409.
+
+      If a message failed in both `billing` and `audit`, each group has a dead letter. Replaying the one of `billing` brings the copy to `audit` too.
+      These rules keep `audit` from receiving a second copy:
+
+      - The replay also removes the dead letter of `audit`, even if the filters did not select it. The same goes for dead letters of earlier copies of the message.
+      - A group keeps its dead letter if it might not receive the copy: it conflates, was deleted, or has its cursor beyond the end of the partition.
+      - A request to replay the removed dead letter, by its id or by partition and transaction id, succeeds once and pushes nothing.
+        It answers `moved`, and `replayedAs` names the existing copy with the status `duplicate`.
+      - A replay also pushes nothing if an earlier copy is still ahead of the group's cursor. It does push if `retentionSeconds` or `maxWaitTimeSeconds` could delete that copy.
+
+      The copy expires like any message. If one of those two options deletes it before `audit` has read it, `audit` has neither the message nor a dead letter.
+
+      A replay to another queue or partition makes one copy for each dead letter, and removes no other dead letters.
   - name: Traces
+    description: |
+      Traces outlive their queue, but are then no longer listed by name. The listings ignore `search`, `from` and `to`, with a warning.
+      With tenancy on, a trace for an unknown partition gets 404.
   - name: Key/value and locks
+    description: |
+      - Values are stored byte for byte.
+      - A key's version always rises, even across deletion, so it can serve as a fencing token.
+      - `check` compares a key with `expect` (0 = absent) and changes nothing. When it holds, other writers of the key wait until the call or transaction commits.
+      - One call may write a key once and read it any number of times. Reads of many keys see the call's writes.
+      - `expect: null` is refused, so that a lost condition cannot become an unconditional write.
+      - `incr` handles numbers of up to 4,000 characters with a three-digit exponent. Anything else fails with `type`.
+      - Deletes and timer cancels still work while `/api/v1/system/kv-timers` has the feature switched off.
+
+      ## Conditional writes
+
+      `PUT` and `DELETE` of `/api/v1/kv/:ns/:key` honour two headers. The `ETag` of a key is its version in quotes.
+
+      | Header | The write happens if |
+      |---|---|
+      | `If-Match: "12"`, or a list such as `"12", "15"` | the key has one of these versions |
+      | `If-Match: *` | the key exists |
+      | `If-None-Match: *` | the key does not exist |
+      | `If-None-Match: "12"`, or a list | the key has none of these versions |
+
+      Otherwise the answer is 412 `precondition_failed`, with the current `ETag` if the key exists. The check and the write are atomic.
+
+      - A weak tag, `W/"12"`, counts like a strong one, because a proxy that compresses an answer weakens its `ETag`.
+      - If the body has `expect`, both must hold. The header is checked first, and a lost `expect` still answers 200.
+      - A malformed header gets 400, and so does either header on a batch or transaction that writes keys. Use `expect` there.
+      - Reads ignore both headers. A header with an empty value counts as absent, because nginx does not pass it on.
+
+      ## Locks and semaphores
+
+      - A permit is the key `<name>#<slot>` in the namespace `queen-locks`. `limit` (up to 1,024) makes the lock a semaphore; all its users must send the same limit.
+      - `token` is a fencing token: it rises with each holder and each renewal. A renewal invalidates the previous token.
+      - The last renewal can be repeated with the previous token. Each repeat returns a higher token, and the permit has at least `ttlSeconds` to live.
+        If a delayed repeat replaces your token, that token still renews and releases the permit, but its `guard` fails until you renew. This covers 16 repeats.
+      - A refused renewal or release has the reason `lost` and lists the `holders`.
+      - `renew` and `release` find the permit by its token, so `slot` is optional.
+      - **Tokens can fall after a failover to an asynchronous standby**, or after a restore. The latest permits may be lost and their tokens issued again,
+        so two processes can hold one lock. Use synchronous replication if tokens fence an outside resource.
+      - Put the answer's `guard` into a transaction's `kv` to commit only while you hold the lock.
+      - An `owner` that acquires again gets its permit back with `already: true`, the same token and at least `ttlSeconds` to live. Use this to recover
+        from a lost answer, and give each process an owner of its own.
+      - An acquire does not wait for the holder. The up to 64 operations of a call succeed or fail independently.
   - name: Timers
+    description: |
+      - The payload must be JSON, sent as base64; a transaction also takes plain JSON. `payloadZstd` is unpacked on arrival and read back as plain base64. `encrypted: true` is refused.
+        In an answer, `encrypted` says whether the payload is encrypted at rest.
+      - A page of the timer listing ends after 64 MiB of stored messages, with `truncated: true`.
+      - Timer messages skip deduplication. A later push with the same id is a duplicate.
+      - A timer fires in one transaction, so `claimed` is always false.
+      - If its message cannot be stored, the timer is retried without limit, after 1 s and doubling up to a minute. `lastError` has the reason.
+      - A cancel that loses the race against the firing or another cancel reports `too_late`.
+      - Deleting a queue deletes its timers.
+      - A write-only token can schedule timers. A `cancel` in its batch gets 403.
   - name: Schedules
+    description: |
+      recipes/delays-and-schedules.md describes cron expressions. Any kind of space may separate their fields.
+
+      | Route | Result |
+      |---|---|
+      | `PUT /api/v1/schedules/:queue/:key` | Creates or replaces the schedule. `created` and `changed` say what happened. |
+      | `GET /api/v1/schedules/:queue/:key` | The schedule, or 404 |
+      | `DELETE /api/v1/schedules/:queue/:key` | `deleted` says whether there was one. No tick is stored after the answer. |
+      | `GET /api/v1/schedules`, `GET /api/v1/schedules/:queue` | A page of `limit` schedules (100, at most 1,000), which also ends after 4 MiB of payloads. Repeat with `after` set to `nextAfter` until that is null. |
+
+      | Field | Meaning |
+      |---|---|
+      | `cron`, `timezone` | A cron expression, and a name from tzdata. The default is `UTC`. `EST` and `MST` have no summer time, and `Etc/GMT+5` is UTC-5; such names get a warning. |
+      | `everySeconds` | An interval instead, from 1 to 315,360,000. It counts from the whole second at which it was set. |
+      | `payload` | Any JSON, up to `QUEEN_TIMERS_MAX_PAYLOAD_BYTES`. Its bytes are kept as sent. |
+      | `partition`, `headers` | Optional, as in a push |
+
+      An application can PUT its schedules at every start. The same `cron` and `timezone`, or the same `everySeconds`, keeps the rhythm, even if the payload changes.
+      Another timing starts at the PUT. A tick that is already due is pushed in either case, with the new payload, and a new timing then counts from that tick.
+
+      PUT and DELETE obey `If-Match` and `If-None-Match` as for keys, so `If-None-Match: *` only creates. GET and PUT return the `ETag`, which ticks do not change.
+
+      ## Ticks
+
+      - Each tick is pushed exactly once, on any number of hosts and through crashes. It does not depend on the dedup window.
+      - Its `transactionId` is the key and the time, such as `daily@2027-01-04T01:30:00.000000Z`. Its `producerSub` is that of the PUT.
+      - After downtime, the latest missed time stands for all of them.
+      - PostgreSQL's clock decides. If it is set back, the schedule waits until the clock reaches its next tick.
+      - A tick does not wait until the previous one is consumed.
+      - Schedules fire in the order of their times, whatever their tenant. While timers are due as well, a keeper gives those at least half of its time.
+      - The first tick creates the queue. Deleting a queue or a tenant deletes its schedules.
+
+      ## When a schedule does not fire
+
+      A tick that is over five seconds late shows in `overdueSince`, and in the queue's `why`. Ticks count in the metrics of timers, and follow their rules:
+
+      | Situation | Effect |
+      |---|---|
+      | The queue is full or paused, or push maintenance is on | The tick is stored. |
+      | `timersFire` is off in `/api/v1/system/kv-timers`, no keeper runs, or the disk is exhausted | Ticks wait. |
+      | `timersSchedule` is off, or the disk is full | A PUT that would change something gets 503 or 507. |
+      | The host lacks the time zone or the key, PostgreSQL refuses the message, or its partition stays locked for a second | `lastError` has the reason and `attempts` the count. The keeper tries again after 1 s, doubling up to a minute. Each try of a locked partition delays other ticks and timers by up to 2 s. |
+
+      ## Encryption
+
+      On an encrypted queue, the stored payload and every tick are encrypted. A host without the key refuses the PUT, but can fire an encrypted schedule.
+
+      A schedule from before encryption was enabled stays plain until its next tick or PUT. Only a host with the key fires that tick.
+      After a key rotation, the next tick or PUT on such a host moves the schedule to the new key. So PUT schedules that fire rarely before you remove the old key.
+
+      A tick never decrypts a schedule. After you turn off a queue's encryption or run `queenctl forget-key`, its schedules and their new ticks stay encrypted until you PUT them again.
+      Do that before you remove the key, or consumers cannot read the ticks.
   - name: Reads without a lease
+    description: |
+      - `fetch` moves no cursor, and ignores delays and pop maintenance. It waits up to `maxWaitMs` (at most 30 s) for `minBytes` of payload.
+      - A call has up to 1,024 entries and returns about 64 MiB at most. An entry returns up to 10,000 records.
+      - The call's `maxBytes` counts payloads in entry order and is exceeded by at most one record. An entry's `maxBytes` counts compressed segments and always allows one.
+      - After `OFFSET_OUT_OF_RANGE`, resume at `logStartOffset`. An unknown partition of an existing queue reads as empty.
+      - To follow a queue, read all pages of `partitions/changed` and send its `safeTime` as the next `since`. A partition may be reported again without a change.
+        If PostgreSQL's clock is set back, no write is missed. Until the clock has caught up, every round reports all partitions written since the step.
+      - `safeTimeDegraded` means that the broker cannot see other database roles' transactions. `safeTime` is then five minutes ago. Granting `pg_read_all_stats` to the broker's role ends this.
   - name: Ephemeral queues
+    description: |
+      Ephemeral queues live in unlogged PostgreSQL tables, so all hosts see the same queue. A crash or failover of PostgreSQL empties them, but declared options survive.
+
+      ## Options
+
+      `POST /api/v1/ephemeral/configure` declares a queue. An option that is left out keeps its value, and `null` restores the default.
+
+      | Option | Default | Meaning |
+      |---|---|---|
+      | `maxLength`, `maxBytes` | 10,000, 16 MiB | Bounds over all partitions of the queue. There is no bound over all queues. |
+      | `policy` | `reject` | `reject` refuses a whole push that does not fit, with 429 `queue_full`. `dropOldest` makes room. |
+      | `ttlSeconds` | 0 | Older messages are dropped; 0 = never. |
+      | `leaseSeconds` | 30 | Time until an unacknowledged message is delivered again |
+      | `retryLimit` | 5 | Deliveries, including the first, before a message is dropped for the group; 0 acts like 1. There are no dead letters. |
+      | `windowBuffer` | off | `{"count","ms"}`: a waiting pop returns when `count` messages or a full batch are ready, or the oldest is `ms` old. |
+
+      A push or pop creates an undeclared queue with these defaults. It is deleted, with its messages, after five minutes without a push, pop or ack
+      (`QUEEN_EPHEMERAL_IMPLICIT_IDLE_S`).
+
+      ## Delivery
+
+      - Messages are delivered oldest first and leased one by one, so several consumers can work on one partition. An ack covers only its own message.
+      - A pop subscribes its group to the partition it names, or to the whole queue. A new group starts with what the queue still holds.
+      - A message is deleted when every subscribed group has finished it. For fan-out, let each group pop once before the first push.
+      - A group that stops reading holds messages until the queue is reset or deleted. Use `dropOldest` or `ttlSeconds` where groups come and go.
+        A subscription to one partition ends when the partition is empty and the group has been away for the idle time above.
+      - `attempts` is 1 on the first delivery.
+
+      | Outcome of an ack | Meaning |
+      |---|---|
+      | `acked` | The message is completed, or it was dropped because attempt number `retryLimit` failed. |
+      | `redelivered` | The status was `failed` or `retry`, and the message comes again. |
+      | `stale` | The id is from before a reset, deletion or crash. |
+      | `unknown` | The group has no such open message. |
+
+      ## Limits
+
+      - Messages have only a payload. There is no deduplication, so a repeated push is stored twice.
+      - The routes answer 503 while PostgreSQL is unreachable. The spool and maintenance mode do not apply.
+      - Calls on one queue run one at a time, over the connections of `QUEEN_KV_CONNECTIONS`.
+      - A host with `QUEEN_ENCRYPTION_KEY` encrypts every ephemeral payload. On a host that lacks the key, a pop gets 503 `decryption_failed` and consumes nothing,
+        and a push is refused.
   - name: Streams
+    description: |
+      - `claim` leases partitions that the group has read to the end, so that only one runner closes their windows. A cycle that acks the lease with `count: 0`
+        ends it and leaves the cursor. Other partitions report `busy` (leased), `backlog` (unread messages) or `missing` (no cursor).
+      - A failed cycle applies nothing and reports no results.
+      - `push_results` has one element per item, in order. `baseOffset` is the message's offset, or the original's for a duplicate.
+      - A sink message without `queue` gets 400. A missing payload is `{}`.
+      - A sink message with `"link":{"offset","transactionId"}` is a link from the cycle's partition, or from its `partitionId`. A payload or id of its own replaces the source's.
+        With a payload, a missing source only gets a warning; without one, the cycle fails. The payload is encrypted if the source was and the host has a key.
+      - `release_lease: false` never moves the cursor past the leased batch. `count` defaults to the whole batch, and `ack_result.count` is the number completed.
+      - Repeating a committed cycle fails with `invalid or expired lease`. With `release_lease: false` the lease is still live, so read the state before repeating a cycle
+        after `outcome_unknown`.
+      - State values are stored byte for byte. `key_prefix` has no wildcards. `windowEnd` is read as a double.
   - name: Status
+    description: |
+      - A figure that nothing measures is `null` in JSON and absent from Prometheus, never 0. Examples are `failed` messages and requests per queue.
+      - Keepers write the time series once a minute. A host that crashes loses up to a minute of counts. `workerId` names an instance by its run directory.
+      - `analytics/queue-parked-replicas` gives the most long polls that waited at once on each queue in each worker. Workers count them every five seconds.
+        Here `workerId` is a process id. Polls by namespace or task, fetches and ephemeral queues are not counted.
+      - `ingested`, `processed` and `status/analytics` are derived from offsets, so they include timers, `autoAck` and stream cycles.
+      - The overview's bytes, segment counts and lags are refreshed once a minute, from a sample above 10,000 table pages or 100,000 cursors. `statsAge` gives their age,
+        and `POST /api/v1/stats/refresh` refreshes them.
+      - Host-wide `avgLagMs` is the age of messages at delivery. Per queue, it and `maxLagMs` are the age of each cursor's oldest unconsumed message.
+      - In Prometheus, per-queue pops and acks both count consumed messages, and `queen_queue_pop_lag_milliseconds` disappears after five idle minutes.
+        Dead letters are counted once a minute. Purging the time series does not lower the `queen_cluster_*` totals.
+      - Listings read a row per partition. They use their own connections (`QUEEN_REPORT_CONNECTIONS`), so they do not delay other requests.
   - name: System
 paths:
   /api/v1/push:
     post:
       operationId: push
       summary: Push messages
-      description: Also takes a binary body that begins with QPB1, which can ask for counts instead of results. See "Binary bodies" in api.md.
+      description: |
+        Also takes a binary body that begins with QPB1, which can ask for counts instead of results.
+
+        - An item of a push, transaction or stream cycle, and a timer, may have `headers` (an object of strings) and a `traceId` (a UUID). Pops and listings
+          return them, and they survive the spool, dead-lettering and replay. A message without headers has no `headers` member.
+        - Header names are folded to lower case. They are 1 to 64 characters of `a-z0-9._-` and must not begin with `queen-`. A number or boolean is kept as text, and `null` counts as absent.
+          An invalid `traceId`, and a header that is invalid, repeated or beyond the limits, is left out with a `Queen-Warning`; the message is stored.
+        - When one request repeats a `transactionId` for a partition, the first item is stored and the others report `duplicate`, even with deduplication off.
+          An empty id counts as absent.
+        - A push that cannot reach PostgreSQL is written to the host's spool and reports `buffered`. This happens after `QUEEN_PUSH_SPOOL_AFTER_MS` when no
+          connection is up, and at `QUEEN_REQUEST_TIMEOUT_MS` otherwise. `failed` means that the spool could not take it either.
+        - A push that was sent to PostgreSQL without an answer gets 503 `timeout`. It is not spooled, because it may already be stored.
+        - Later pushes to the partition stay behind the spooled ones on the same host.
+        - Spooled messages are deduplicated when the spool drains, so a duplicate also reports `buffered`.
+        - Draining recreates a queue that was deleted in the meantime. A message that was being stored during the deletion may arrive twice.
+        - Records that PostgreSQL refuses permanently and damaged spool files move to `failed/` in the spool directory. `failedCount` counts these files.
+          `bufferHealthy` is false while a worker cannot write to the spool.
+        - Transactions and timers are never spooled, and push maintenance does not divert them.
+        - A `duplicate` has the first message's id. Results have no `offset`.
+        - The ids that Queen gives to the messages of one push ascend, because stream runners sort a batch by `createdAt` and `id`.
+
+        ## Order and the spool
+
+        On one host, a push sent after a `buffered` answer is stored behind that message. This holds after maintenance, an outage and a restart.
+
+        | While a partition has spooled messages | Behaviour |
+        |---|---|
+        | Push | Waits up to 2 s for them to drain, then joins the spool and answers `buffered`. The wait lets the spool empty under steady load. |
+        | Transaction or stream cycle that pushes to it | Waits up to `QUEEN_REQUEST_TIMEOUT_MS`, then answers 503 and changes nothing. |
+        | Other partitions | Usually unaffected. After a restart with a non-empty spool, every partition waits. |
+
+        `bufferedMessages` in `GET /api/v1/system/maintenance` is 0 when the answering host's spool is empty.
+        Timers and dead-letter replays do not wait for the spool. Nor do transactions and stream cycles while push maintenance is on.
+        A spool file that cannot be read, or that was moved to `failed/`, holds nothing back.
+
+        ## Binary bodies
+
+        The Python and Rust clients can send a push or a transaction in a binary form. Queen unpacks it and applies the rules of JSON items, so it saves
+        bandwidth but no work on the server. A body that cannot be read gets 400 `bad_body`.
+
+        A binary body waits for its turn like a JSON body with the same items. Its unpacked bytes, its messages and its answer then count against `QUEEN_WORKER_MEMORY_MB`; without room, the answer is 429.
+        If the queue names and ids that the answer repeats exceed both that setting and `QUEEN_MAX_BODY_BYTES`, the request gets 413. Send fewer messages, or use flag 2.
+
+        Integers are little-endian. `s8`, `s16` and `s32` are bytes that follow their length, which has that many bits.
+
+        | Part | Layout |
+        |---|---|
+        | Push | `QPB1`, a flag byte, a u32 number of groups, the groups |
+        | Transaction | `QTB1`, a flag byte (0 or 2), s32 JSON without the pushes, a u32 number of groups, the groups as with flag 8 |
+        | Group | s16 queue, s16 partition, a u32 number of messages, the messages |
+        | Message | s32 JSON payload |
+        | Flag 1 | After the flag byte come a u32 size and one zstd frame with the rest. |
+        | Flag 2 | A push answers `{count, queued, duplicate, error}`, where buffered messages count as queued. A transaction answers `pushed`, `duplicate` and `acked`, and lists only its key/value, timer and position results. |
+        | Flag 4 | Each message begins with an s16 `transactionId`. An empty one counts as absent. |
+        | Flag 8, not with 1 | A group's messages are one s32 zstd frame that states its size. Inside, each is an s32 of: a byte (0 or 8), the 16-byte message id, s16 `transactionId`, s16 headers if that byte is 8, the payload. |
+        | Headers | A u16 count, then an s8 name and an s16 value for each |
+
+        A transaction's results list its JSON operations first, then the binary pushes. A pop with `frames=true` is answered in JSON, which the clients accept.
       tags: [Messaging]
       x-access: write
       requestBody:
@@ -57,6 +564,44 @@ paths:
     get:
       operationId: pop
       summary: Lease messages of a queue
+      description: |
+        These rules apply to all three pop routes.
+
+        - During a database outage, a pop with `wait=true` gets 204 at its deadline. Any other pop gets 503 with `timeout` in the text.
+        - If the client disconnects during a claim, or the claim ends over two seconds after the poll's deadline, the lease is released without counting an attempt.
+        - The partition that has waited longest is served first. With `batch=1`, a pop may instead get the next message of a partition that is being acked, until another has waited 250 ms. If more than 2,000 partitions have work, they are scanned in parts of that size in turn, and the order holds within a part.
+        - A message pushed through another host normally wakes a poll at once. Behind a transaction pooler, and for some acks on another host, it takes up to
+          `QUEEN_FALLBACK_POLL_MS`. Other hosts learn of a host's first waiting poll within a second, or within five after a keeper restart.
+        - A pop that a pause, `maxConcurrency` or `rateLimit` holds back is answered like one on an empty queue. `rateLimit` can also shorten a batch.
+        - Messages of a damaged or missing segment become dead letters without a payload.
+        - A batch ends early at 64 MiB of messages, and at 4 MiB when many pops are served at a time.
+
+        **`minPopWaitTime`** counts from the moment the first message became available, and adds up the messages of all partitions. A held poll is served
+        50 ms before it could no longer claim. A conflating pop is never held.
+
+        **Conflation** needs a named group: `conflation=true` without one gets 400.
+
+        - `autoAck=true` on a conflating group delivers the newest message and commits everything up to it.
+        - An ack of any message in the leased span completes the batch if it carries the lease id. Without the id, it moves the cursor to that message only.
+        - The answer for a conflated batch always has `conflated`, even when it is 0.
+        - A discovery pop serves each queue by its own policy. If the policies differ, the answer omits `conflation` and, if the pop sent that parameter, sets `conflationConflict`.
+        - During an outage, an empty answer echoes the policy that the pop asked for.
+
+        **Autopilot** chooses `batch` and `partitions` by these rules. For a named group on the queue route, the answer has the chosen upper limits in `autopilot`.
+
+        | When | The broker |
+        |---|---|
+        | A group starts, or has caught up | Gives each pop one partition, with up to 1,000 of its messages |
+        | Batches take less than a second | Doubles the partitions, up to 64, but never beyond the consumer's share of those that are ready |
+        | Batches take longer | Gives the next pop about a second of work, and at least one partition |
+        | The consumer acks | Renews the lease in all its partitions. It expires `leaseTime` after the last ack, or up to a second later. |
+        | A message fails | Delivers the rest of that partition's batch one message at a time. Unless `retryLimit` is 0, only a message that keeps failing becomes a dead letter. |
+        | A lease expires | Delivers one message, then doubles the batch up to what the consumer finishes in two thirds of the lease. Each partition learns this by itself. |
+
+        - A `batch` or `partitions` that the pop sets is kept. With both set, none of these rules applies.
+        - A pop with `autoAck` does not show when its work ends, so it counts as quick.
+        - Pops without a group, of a named partition, or by namespace or task get one partition and up to 200 messages. The last three rules apply to them if they leave out `batch`.
+        - A group with `maxConcurrency` or `rateLimit` usually gets one partition for each pop. Autopilot does not apply to a conflating group.
       tags: [Messaging]
       x-access: read-write
       parameters:
@@ -141,6 +686,26 @@ paths:
     post:
       operationId: ack
       summary: Acknowledge a message and those before it
+      description: |
+        These rules apply to both ack routes. `"answer":"counts"` replaces the result array with counts, where `error` is the first refusal.
+
+        - By default, the retry budget (`retryLimit`) belongs to the batch, not to each message.
+        - `leaseReleased` is true on each successful item of the call that released the lease. `dlq` is true only on the message that became a dead letter.
+        - Repeating the call that released a cursor's last lease gives the same answer.
+        - If the flusher dies, the worker commits the ack itself. `outcome_unknown` means that PostgreSQL is unreachable, or that another consumer has held the lease since.
+        - A delivered message can be acknowledged at any age. If retention deletes it while it is leased, a copy is kept for its ack until at most 15 minutes after the lease.
+        - An empty `consumerGroup` gets 400.
+
+        **An id can occur twice** in a partition when deduplication is off or its window has passed. Each mention then means the lowest open message with that id.
+        If the id is already settled in the batch, the ack may be a repeat, so it counts only if it skips no message:
+
+        | Batch | Acks | Result |
+        |---|---|---|
+        | `a b a` | `a`, `b`, `a` | The batch is complete. |
+        | `a b a` | `a`, `a` | The second ack is a `noop`; `b a` stay open. |
+        | `a a` | `a`, `a` | The batch is complete. A repeat would look the same, so acknowledge such a batch in one call. |
+
+        Without a `leaseId`, this rule covers the ids of the last 1,000 settled messages too, unless the batch was redelivered after an expiry or a `retry`.
       tags: [Messaging]
       x-access: read-write
       requestBody:
@@ -224,7 +789,58 @@ paths:
     post:
       operationId: commitTransaction
       summary: Commit acks, pushes, keys, timers and positions together
-      description: Also takes a binary body that begins with QTB1. See "Binary bodies" in api.md.
+      description: |
+        Also takes a binary body that begins with QTB1; the push operation describes it.
+
+        A transaction is atomic, its dead letters included. An empty `operations` succeeds. A *step* is a transaction that acks a message and writes its results.
+
+        | Status | Meaning |
+        |---|---|
+        | 200 | Committed, or rolled back because of the stored state (`success: false` with a `reason`) |
+        | 400, 413 | The request is malformed or too large. |
+        | 403 | It uses something that is not allowed or is switched off. |
+        | 503 `timeout` | PostgreSQL is unreachable, and nothing was done. |
+        | 503 `outcome_unknown` | It may have committed. |
+
+        - With status 200, the `error` of a rollback starts with `QTXN transaction rolled back:`, or with `QDUP` for a duplicate, and then explains it.
+        - An ack uses its own `leaseId`, which must be live. Without one, it uses the partition's live lease if `requiredLeases` or another ack names it.
+        - A step that acks under a lease commits once. It is rolled back with `ack_rejected` if the lease has ended or the message is already settled.
+          The exception is a batch such as `a a`, where a repeat is taken for the second message's step.
+        - The steps and plain acks of one batch may arrive in any order. A message that the ack or dead letter of a later one has passed still gets its own step, once.
+          That holds also if the lease has ended meanwhile, until an hour after it would have expired.
+        - With `positions`, or without acks, every lease in `requiredLeases` must be live. Otherwise only the leases of the acks are checked.
+        - A position ends its partition's lease, so send one for each batch. Under a lease, it is also refused on a cursor of the same group that the pop could have
+          leased, if that cursor was leased, moved or in a retry pause after the pop.
+        - A transaction that only acks can be repeated while its lease is live. The one that released the lease can be repeated too, if it named only open messages
+          and its lease is in `requiredLeases` alone.
+        - A transaction that names no lease tolerates acks of settled messages, so its repeat commits again. Acks of an `autoAck` pop are also tolerated beside a live lease.
+        - A push of a `transactionId` that is already stored rolls the transaction back as `duplicate`. After a lost answer, this shows that the first try committed.
+
+        ## Links
+
+        A `link` operation copies a stored message into another queue, with its `id`, `transactionId`, payload, `traceId`, headers and `replayOf`.
+        Its `producerSub` is the caller. The copy takes its own space and has its own retention.
+
+        ```json
+        {"type":"link","queue":"audit","partition":"customer-42","from":{"queue":"orders","partition":"customer-42","offset":7,"transactionId":"order-1001"},"headers":{"by":"billing"}}
+        ```
+
+        - `from` has an `offset`, and either `partitionId` or `queue` and `partition`. Both partitions default to `Default`. `consumerGroup` is allowed, but offsets are the same for every group.
+        - The link's `headers` replace those of the same name. An encrypted message stays encrypted.
+        - If the target already has that `transactionId`, the result has `duplicate: true`. Unlike with a push, the transaction still commits.
+        - The transaction is rolled back with `source_gone` if there is no such message that the caller may see, and with `source_mismatch` if it has another `transactionId`.
+
+        ## Positions
+
+        `positions` moves cursors after the acks and in the same commit, and ends their leases.
+
+        | field | meaning |
+        |---|---|
+        | `queue` | Required. An unknown queue rolls the transaction back with `queue_not_found`. |
+        | `consumerGroup` | Required. A new group is registered under `subscriptionMode`; its first pop decides whether it conflates. |
+        | `partition` | `Default` if absent; created if needed. |
+        | `offset` | Required: the next offset to read. One beyond the end skips future messages. `null` returns to the start of the subscription. |
+        | `metadata` | Up to 4,096 bytes of text, shown by `GET /api/v1/consumer-groups/:group`. |
       tags: [Messaging]
       x-access: read-write
       requestBody:
@@ -354,7 +970,43 @@ paths:
     post:
       operationId: configureQueue
       summary: Create a queue or change its options
-      description: A NUL character in the options gets 400, also in an unknown one. Without an options object, this holds for the whole body.
+      description: |
+        A NUL character in the options gets 400, also in an unknown one. Without an options object, this holds for the whole body.
+
+        - `paused`, `maxConcurrency` and `rateLimit` change only when a call names them, even with `"mode":"replace"`. `null` unsets each, and `false` or `0` turns it off.
+          A `rateLimit` needs both `messages` and `perSeconds`, and any other field in it gets 400. The listing of queues shows the three only while they are in effect.
+        - `configure` with `"mode":"create"` answers 409 if the queue exists, and changes nothing. A repeat after a lost answer gets that 409 too.
+
+        ## Protected queues
+
+        Every `create()` of the JavaScript, Python and PHP clients sends `leaseTime`, `retryLimit`, `priority`, `delayedProcessing`, `windowBuffer`, `maxSize`,
+        `retentionSeconds`, `completedRetentionSeconds` and `encryptionEnabled`, even if the caller did not set them.
+
+        | Call on a protected queue | Result |
+        |---|---|
+        | By an admin, with `"override":true` | Applied. The queue stays protected, unless the call resets `protected` or omits it with `"mode":"replace"`. |
+        | Any other that would change an option, including `override` from another role | 200 with the stored options and a warning. Nothing changes. |
+        | One that would change nothing | 200 without a warning |
+        | One with an invalid value | 400, as on any queue |
+
+        - Whoever may configure a queue may protect it. With authentication off, every caller is an admin, so `override` alone is enough.
+        - `override` may also stand among the `options`, where the client libraries can send it. It is not stored, and has no effect on other queues.
+        - Protection covers the options only. An admin can still clear or delete the queue, and the next push then creates it with the defaults.
+          Other roles keep their rights to its messages and groups. An ephemeral queue of the same name is a separate queue and cannot be protected.
+        - During a rolling upgrade, a host of an earlier release cannot change a protected queue, even for an admin.
+
+        ## Weakened options
+
+        A call that weakens a queue gets a warning for each of these changes. Its `queue.configure` line in the audit log lists them as `weakened`, without a rate limit.
+
+        | Option | Change |
+        |---|---|
+        | `encryptionEnabled`, `protected` | Turned off |
+        | `retentionSeconds`, `completedRetentionSeconds`, `maxWaitTimeSeconds` | Turned off or raised, which keeps messages longer; lowered, which deletes them sooner |
+        | `maxSize` | Turned off or raised |
+
+        Only values in effect count. `"retentionEnabled":false` turns off the first two periods, and an `enforce` without `maxSize` turns off the limit.
+        For a queue without `enforce`, the answering host's `QUEEN_DEFAULT_ENFORCE` decides.
       tags: [Queues]
       x-access: read-write
       requestBody:
@@ -494,6 +1146,7 @@ paths:
     delete:
       operationId: deleteQueue
       summary: Delete a queue
+      description: This takes the same short time at any size. The keeper then removes the data in small steps.
       tags: [Queues]
       x-access: admin
       parameters:
@@ -558,6 +1211,75 @@ paths:
     get:
       operationId: explainQueue
       summary: Explain why messages are waiting
+      description: |
+        `why` takes no lease and creates no cursor. Its answer describes the queue, its groups and the partitions that are behind.
+
+        | Of the queue | Meaning |
+        |---|---|
+        | `paused`, `maxConcurrency`, `rateLimit`, `maxDeliveries`, `maxSize` | The options in effect. A limit that is off or not enforced is null. |
+        | `full` | `maxSize` is reached, so a push of one message gets 429. |
+        | `schedules` | The `count` of its schedules, up to 1,000, how many are `overdue`, and `nextAt` |
+        | `findings` | An `explanation` and a `remedy` for each `state` of the whole queue: `full`, `paused`, `schedules_overdue` |
+        | `heldBackBy` | The group with the largest backlog |
+
+        | Of each of `groups` | Meaning |
+        |---|---|
+        | `holdsBack` | How far the queue's `pending` would fall if the group were removed |
+        | `holdsRetention` | It keeps `completedRetentionSeconds` from deleting messages. |
+        | `lastActiveAt` | Its last lease, release or seek. A group in a retry pause counts as active now. |
+        | `paused` | The group itself is paused. |
+        | `idle`, `redeliveredIfRemoved`, `skippedIfRemoved` | See "Idle groups" below. |
+
+        `partitions` has an entry for each partition and group with a backlog, failing ones first, then the oldest. Select them with `consumerGroup`, `partition`,
+        `limit` (20, at most 100) and `offset`. An entry has the `head` message, its `attempts`, `retriesUsed` of `retryLimit`, an `explanation`, a `remedy` and a `state`:
+
+        | `state` | The head message |
+        |---|---|
+        | `maintenance` | is held by pop maintenance |
+        | `paused`, `group_paused` | is held because the queue or the group is paused |
+        | `crash_loop` | is in a batch whose leases keep expiring |
+        | `leased` | is with a consumer until `leasedUntil` |
+        | `retry_pause` | failed, and waits until `pausedUntil` |
+        | `delayed`, `window_buffer` | is held by `delayedProcessing` or `windowBuffer` until `delayedUntil` |
+        | `max_concurrency` | waits until one of the group's leases ends |
+        | `rate_limit` | is held by `rateLimit` until `limitedUntil` |
+        | `lease_expired` | is ready again, because its lease expired |
+        | `retrying` | is ready again, because it was not completed |
+        | `waiting` | is ready, and no consumer has taken it |
+
+        `head` has only `offset` and `createdAt` if its segment is unreadable or the answer is already very large.
+
+        `lastError` has the `error` of the last nack that gave one, its time `at`, and the `offset` of the nacked message. The text is cut to 500 characters, and is
+        not encrypted. It is null again once that message is settled, or after a seek. Until then, the message's detail lists it in `lastErrors`.
+
+        ## Crash loops
+
+        A partition is in `crash_loop` once two leases have expired at the same head, whether or not a consumer holds it now. `expiries` counts them, and `batchSize` is
+        the number of unsettled messages in the last delivery. Any message of the lease may be the cause, so `suspects` gives their offsets `from` and `to`, and how many
+        `otherPartitions` the lease covers. The head is the only suspect if `headOnly` is true.
+
+        Set `maxDeliveries` on the queue. It takes effect in a running loop, and finds the message by delivering the batch one message at a time.
+        Messages that share a crashing process with it can be dead-lettered too, if they are still in progress at every crash.
+
+        If an ack or a transaction arrives after its lease has expired, the consumer is alive. The entry then has `"slowConsumer":true` and is no `crash_loop`, until a batch ends in time
+        or two more leases expire without such an ack. Raise `leaseTime`, renew the lease or pop a smaller batch. `maxDeliveries` would make dead letters of healthy messages.
+
+        ## Idle groups
+
+        A consumer that pops after its group was removed starts again as at its first pop. So `why`, `queenctl` and the dashboard suggest removal only for a group that is `idle`:
+        a message has been ready for it for an hour, and in that hour it has had no lease, ack, seek, pause or limit.
+        It must also have been inactive on the queues of the same namespace or task that have a higher priority.
+        Queen does not record empty polls, so a consumer that runs less than once an hour, or waits on one quiet partition, also looks idle.
+        So does one that has not reconnected yet after an outage of over an hour.
+
+        | Subscription | `redeliveredIfRemoved` | `skippedIfRemoved` |
+        |---|---|---|
+        | `all` | Every stored message that it has consumed | 0 |
+        | `new` | 0 | Its backlog |
+        | From a time, or any with `deleteMetadata=false` | The consumed messages since the subscription's time | Its backlog from before that time |
+
+        A conflating group receives at most one message of each partition again. `why?deleteMetadata=false` gives the figures for a removal that keeps the subscription.
+        If over 500 consumed partitions hold messages from before the subscription's time, `removalExact` is false and `redeliveredIfRemoved` is an upper bound.
       tags: [Queues]
       x-access: read
       parameters:
@@ -683,6 +1405,12 @@ paths:
     delete:
       operationId: clearQueue
       summary: Delete the messages of a queue
+      description: |
+        - Clearing a queue keeps its groups, dead letters and dedup history. It commits up to 50 partitions or 500 stored batches at a time, so pushes continue, and those that arrive meanwhile may be dropped too.
+          It goes on if the client leaves. After a 503, a part may be cleared: send it again.
+        - In a queue with more than 5,000 partitions, a clear and the deletion of a group take effect at once, and the keeper deletes the data afterwards. Later pushes are kept, and the group's name can be used again.
+          Until the keeper is done, `GET /api/v1/resources/queues/:queue` has a `cleanup` with `partitionsDone` and `partitions`. Meanwhile the pops of that queue or group are slower,
+          listings and searches may show cleared messages, and an earlier lease may still be acked. `?counts=true` reads every partition that has a backlog, and gives the figures of `why` for a group.
       tags: [Queues]
       x-access: admin
       parameters:
@@ -750,6 +1478,7 @@ paths:
     get:
       operationId: listQueueOptions
       summary: Describe the options of a queue
+      description: The defaults include the answering host's settings.
       tags: [Queues]
       x-access: read
       responses:
@@ -767,6 +1496,7 @@ paths:
     get:
       operationId: listNamespaces
       summary: List namespaces
+      description: The clients call it `admin.getNamespaces()`.
       tags: [Queues]
       x-access: read
       parameters:
@@ -799,6 +1529,7 @@ paths:
     get:
       operationId: listTasks
       summary: List tasks
+      description: The clients call it `admin.getTasks()`.
       tags: [Queues]
       x-access: read
       parameters:
@@ -872,6 +1603,9 @@ paths:
     get:
       operationId: getActivity
       summary: Show recent activity
+      description: |
+        `minutes` of history end two minutes ago. Their `pending` and `processing` are those of a minute's last measurement, and `null` if it had none.
+        `pushed` and `consumed` are running totals at `timestamp`. `queue` narrows the whole answer to one queue. A deleted queue leaves the history.
       tags: [Queues]
       x-access: read
       parameters:
@@ -1069,6 +1803,7 @@ paths:
     get:
       operationId: getGroup
       summary: Show the cursors of a group, by queue name
+      description: An unknown group gives `{}`.
       tags: [Consumer groups]
       x-access: read
       parameters:
@@ -1299,6 +2034,10 @@ paths:
     post:
       operationId: endLease
       summary: Let a lease expire now
+      description: |
+        The answer says whether a lease was `ended`, and how many messages are `redelivered`. The lease expires at once, which counts towards `maxDeliveries`.
+        Acks and renewals under it are refused in that partition, but its consumer is not stopped and may finish the work a second time.
+        Without a live lease, it answers `ended: false`. If the expiry uses up `maxDeliveries`, `exhausted` and a warning say so, also in a dry run.
       tags: [Consumer groups]
       x-access: admin
       parameters:
@@ -1340,6 +2079,11 @@ paths:
     get:
       operationId: listMessages
       summary: List messages
+      description: |
+        - A message's status follows the cursor of consumers without a group or, if there is none, the slowest group.
+        - A page of messages reads at most 64 MB of segments; further entries show `payloadAvailable: false`. `to` is exact. An unknown `status` lists nothing.
+          A time window that ended long ago is slow on many partitions.
+        - An `offset` above 10,000 gets 400. `from` and `to` reach older messages.
       tags: [Messages and dead letters]
       x-access: read
       parameters:
@@ -1406,9 +2150,63 @@ paths:
     get:
       operationId: searchMessages
       summary: Search for messages, one step at a time
-      description: >-
+      description: |
         At least one of transactionId, header and text is required, and a message must match all that are given.
-        Repeat the call with cursor set to next until that is null. See search.md.
+        Repeat the call with cursor set to next until that is null.
+
+        | Parameter | Matches |
+        |---|---|
+        | `transactionId` | Every message with exactly this id, and its replayed copies. This is the fastest search, because stored hashes rule out most segments within the dedup window. |
+        | `header` | `NAME` or `NAME:VALUE`. The name may have any letter case, and ends at the first colon. The value must be exact, and may contain colons. |
+        | `text` | A part of the payload's JSON text, in any letter case. Escapes are decoded, so `josé` finds `"Jos\u00e9"`. Keys and numbers match too. White space beside `{ } [ ] : ,` is ignored, so `"order":4711` finds `"order": 4711`. Other white space and accents must be as stored. |
+        | `queue`, `partition` | Only this queue or partition. Without `queue`, all queues of the caller's tenant and `queues` claim are searched. |
+        | `from`, `to` | The time of the push, inclusive |
+        | `limit` | At most this many hits in one answer: 1 to 100, by default 50 |
+        | `cursor` | `next` of the previous answer |
+
+        Timers that have not fired and ephemeral queues are not searched. A replayed dead letter is a hit of its own,
+        and its `replayOf` names the original. If it was replayed to another queue or partition, the original's id finds it only after the dedup window;
+        `text` and `header` find it at once.
+
+        The broker does not log what you search for, and sends PostgreSQL only the hash of an id. If nginx fails a request, its error log quotes the whole query.
+
+        ## Steps
+
+        One call is one step, and may find nothing. Repeat it with the same parameters and `cursor` until `next` is null. Any host can continue a search.
+
+        A step reads about 10,000 rows or 4 MiB of unpacked messages at most. A larger segment is a step of its own. A step also ends when its hits reach 2 MiB.
+        A whole search takes at least 80 steps for every 100,000 partitions that hold messages, so give `partition` if you know it.
+
+        The messages of the last hour come first, and then the older ones. Each of the two rounds takes the partitions in turn, from their newest message back.
+        Messages that are pushed after the first step are left out, and no hit is repeated.
+
+        | Field | Meaning, for all steps so far |
+        |---|---|
+        | `progress.scanned` | Messages looked at |
+        | `progress.total` | An estimate of the messages to look at. With thousands of partitions it rises during the first steps, and `counting` is true meanwhile. |
+        | `unreadable.encrypted` | Payloads that `text` could not be compared with, because this host cannot decrypt them. Ids and headers need no key. |
+        | `unreadable.damaged` | Messages that could not be read at all |
+
+        If either `unreadable` count is above 0, the search may have missed a message.
+
+        ## Hits
+
+        `inLog` is false if retention has removed the message and only its dead letter is left.
+        A payload of over 256 KiB is searched but not shown: `data` is null, `dataOmitted` is true, and `dataBytes` is its stored size.
+
+        `groups` has at most 50 entries, and `moreGroups` says whether there are others. Groups with a dead letter come first.
+
+        | `state` | Meaning |
+        |---|---|
+        | `pending` | The message waits for delivery. |
+        | `processing` | A consumer holds a lease on it. |
+        | `retrying` | It has failed or its lease has expired, and it will be delivered again. |
+        | `completed` | The group has acked it, or set a position past it. |
+        | `dead_letter` | The group has a dead letter of it, with this `dlqId` and `reason`. |
+        | `skipped` | The group started later, or a seek, a clear or retention moved it past the message. |
+
+        A message also shows as `completed` if it was dropped or conflated, or if its dead letter was deleted or replayed. So can one that retention removed
+        unread. A cursor remembers the last eight ranges that seeks and clears skipped, until a position moves it; older skips can show as `completed` too.
       tags: [Messages and dead letters]
       x-access: read
       parameters:
@@ -1482,6 +2280,8 @@ paths:
     get:
       operationId: getMessage
       summary: Show a message
+      description: |
+        `lastErrors` is present only while some group is retrying the message.
       tags: [Messages and dead letters]
       x-access: read
       parameters:
@@ -1564,6 +2364,7 @@ paths:
     delete:
       operationId: deleteDeadLetter
       summary: Delete the dead letters of a message
+      description: A message without dead letters gets 404.
       tags: [Messages and dead letters]
       x-access: read-write
       parameters:
@@ -1588,6 +2389,7 @@ paths:
     post:
       operationId: retryMessage
       summary: Replay the newest dead letter of a message
+      description: During push maintenance, this gets 503.
       tags: [Messages and dead letters]
       x-access: read-write
       parameters:
@@ -1612,6 +2414,9 @@ paths:
     post:
       operationId: deadLetterMessage
       summary: Dead-letter the next message of a group
+      description: |
+        This takes only the next unleased message of the body's `consumerGroup`. Without a group, it is refused on a queue that only named groups consume.
+        With `"endLease":true`, which needs the admin role, it ends a live lease and files the message in one transaction. A refused request ends no lease.
       tags: [Messages and dead letters]
       x-access: read-write
       parameters:
@@ -1652,6 +2457,7 @@ paths:
     get:
       operationId: listDeadLetters
       summary: List dead letters
+      description: A page of more than 128 MiB gets 413, as does such a page of traces.
       tags: [Messages and dead letters]
       x-access: read
       parameters:
@@ -1701,6 +2507,7 @@ paths:
     delete:
       operationId: purgeDeadLetters
       summary: Delete matching dead letters
+      description: This deletes every match, 10,000 per transaction. `limit`, `offset` and filters in the body get 400.
       tags: [Messages and dead letters]
       x-access: admin
       parameters:
@@ -1770,6 +2577,15 @@ paths:
     post:
       operationId: replayDeadLetters
       summary: Replay matching dead letters
+      description: |
+        A replay needs `queue`. One call moves up to `limit` dead letters (500, at most 1,000) or about 4 MiB to the end of their partitions, in their original order and in
+        one transaction. Repeat it until `remaining` is 0, passing the first answer's `to` so that messages that fail again are left alone. Repeated and concurrent calls
+        replay each dead letter once. Those without a payload stay and are counted in `unreadable`.
+        With a filter, each call counts the remaining matches, so a larger `limit` helps when there are very many dead letters.
+
+        **Every group of the queue receives a replayed message again**; the answer lists them in `groups`. `replayed` counts matching dead letters, and `copies` the messages
+        pushed for them. The dead letters of one message share a copy and move in the same call, so `replayed` can exceed `limit`.
+        An unknown field gets 400. During push maintenance, a replay gets 503.
       tags: [Messages and dead letters]
       x-access: read-write
       requestBody:
@@ -1970,6 +2786,7 @@ paths:
     post:
       operationId: applyKv
       summary: Run key/value operations atomically
+      description: A condition that is not met answers 200. A value over 64 KiB gets 413.
       tags: [Key/value and locks]
       x-access: read-write
       requestBody:
@@ -2333,7 +3150,7 @@ paths:
               required: [payload]
               oneOf: [{required: [cron]}, {required: [everySeconds]}]
               properties:
-                cron: {type: string, maxLength: 512, description: Five fields. See schedules.md.}
+                cron: {type: string, maxLength: 512, description: Five fields. See recipes/delays-and-schedules.md.}
                 timezone: {type: string, default: UTC, description: The tzdata name of the zone in which cron is read.}
                 everySeconds: {type: integer, minimum: 1, maximum: 315360000}
                 payload: {}
@@ -2387,6 +3204,7 @@ paths:
     post:
       operationId: fetch
       summary: Read messages from given offsets
+      description: A message that is damaged or cannot be decrypted gives 500.
       tags: [Reads without a lease]
       x-access: read
       requestBody:
@@ -2554,6 +3372,7 @@ paths:
     post:
       operationId: pushEphemeral
       summary: Push messages, all or none
+      description: A full queue answers 429 `queue_full` without `Retry-After`.
       tags: [Ephemeral queues]
       x-access: write
       requestBody:
@@ -2590,6 +3409,7 @@ paths:
     get:
       operationId: popEphemeral
       summary: Lease messages
+      description: Without messages, the answer is 200 with an empty list.
       tags: [Ephemeral queues]
       x-access: read-write
       parameters:
@@ -2828,6 +3648,7 @@ paths:
     post:
       operationId: registerQuery
       summary: Register a stream query
+      description: Another `config_hash` under the same name gets 409, unless `reset` is true.
       tags: [Streams]
       x-access: read-write
       requestBody:
@@ -3049,6 +3870,27 @@ paths:
     get:
       operationId: getHealth
       summary: Check the broker and its database
+      description: |
+        `GET /health` answers 200 when the database is connected, the schema is ready, no token keys are missing and every lane of the host can get a connection, and 503 otherwise.
+
+        One lane without a connection is enough, even if pushes and pops still work. Hosts share PostgreSQL's limit, so they can all answer 503 at once, and a
+        balancer or a Kubernetes Service then sends traffic to none. Leave spare connections, and use `GET /status` or `queen alive` as the liveness probe.
+
+        | Field | Values |
+        |---|---|
+        | `database` | `connected`, or `disconnected` without an answer in 2 s. The check uses any idle connection, so a slow call does not delay it. |
+        | `schema` | `ready`; `missing` or `outdated` (run `queenctl migrate`); `forbidden` (run `queenctl grant`); `unknown` while disconnected |
+        | `tokenKeys` | Only with `JWT_ENABLED`: `ready`, or `missing` while the worker has no key to verify tokens. `missing` gives 503 until the key set arrives. |
+        | `connections` | Only while a lane can get none: `exhausted` if PostgreSQL has none left, otherwise `failing`. Lanes keep trying, so the host recovers without traffic. |
+        | `workers`, `flusher`, `keeper` | `running`, `stalled` (no heartbeat for 3 s) or `stopped`. `workers` is `stalled` if one of them is. They do not affect the status code. |
+        | `storage` | `ok`, `full`, `unknown` or `unwatched`. It does not affect the status code. |
+
+        | `storage` | Meaning |
+        |---|---|
+        | `ok` | The disk has room |
+        | `full` | Free space has fallen to the reserve, or PostgreSQL reports a full disk |
+        | `unknown` | A watched directory cannot be read |
+        | `unwatched` | The database is not the private cluster, and `QUEEN_DATA_DIR` is not set |
       tags: [Status]
       x-access: public
       responses:
@@ -3096,6 +3938,8 @@ paths:
     get:
       operationId: getCaller
       summary: Show the role and tenant of the caller
+      description: |
+        `confined` means that the token has a `queues` claim, and `operator` that it may call routes that span tenants.
       tags: [Status]
       x-access: read
       responses:
@@ -3119,6 +3963,7 @@ paths:
     get:
       operationId: getMetrics
       summary: Show the figures of this host
+      description: The clients call it `admin.metrics()`.
       tags: [Status]
       x-access: public
       responses:
@@ -3176,6 +4021,7 @@ paths:
     get:
       operationId: getStatus
       summary: Show throughput and totals
+      description: The clients call it `admin.getStatus()`.
       tags: [Status]
       x-access: read
       parameters:
@@ -3287,6 +4133,7 @@ paths:
     get:
       operationId: listQueueStatus
       summary: List queues with message counts
+      description: The clients call it `admin.getQueueStats()`.
       tags: [Status]
       x-access: read
       parameters:
@@ -3329,6 +4176,7 @@ paths:
     get:
       operationId: getQueueStatus
       summary: Show the status of a queue
+      description: The clients call it `admin.getQueueDetail()`.
       tags: [Status]
       x-access: read
       parameters:
@@ -3390,6 +4238,7 @@ paths:
     get:
       operationId: getMessageSeries
       summary: Count messages over time
+      description: The clients call it `admin.getAnalytics()`.
       tags: [Status]
       x-access: read
       parameters:
@@ -3443,6 +4292,7 @@ paths:
     get:
       operationId: getSystemSeries
       summary: Show CPU and memory over time
+      description: The clients call it `admin.getSystemMetrics()`.
       tags: [Status]
       x-access: read
       parameters:
@@ -3510,6 +4360,7 @@ paths:
     get:
       operationId: getWorkerSeries
       summary: Show requests over time
+      description: The clients call it `admin.getWorkerMetrics()`.
       tags: [Status]
       x-access: read
       parameters:
@@ -3588,6 +4439,7 @@ paths:
     get:
       operationId: getPostgresStats
       summary: Show PostgreSQL statistics
+      description: The clients call it `admin.getPostgresStats()`.
       tags: [Status]
       x-access: read
       responses:
@@ -3849,6 +4701,7 @@ paths:
     post:
       operationId: refreshStats
       summary: Refresh the cached statistics
+      description: The clients call it `admin.refreshConsumerStats()`.
       tags: [System]
       x-access: admin
       responses:
@@ -3881,6 +4734,7 @@ paths:
     get:
       operationId: getPushMaintenance
       summary: Show push maintenance
+      description: The clients call it `admin.getMaintenanceMode()`.
       tags: [System]
       x-access: admin
       responses:
@@ -3932,6 +4786,7 @@ paths:
     get:
       operationId: getPopMaintenance
       summary: Show pop maintenance
+      description: The clients call it `admin.getPopMaintenanceMode()`.
       tags: [System]
       x-access: admin
       responses:
@@ -3949,6 +4804,7 @@ paths:
     post:
       operationId: setPopMaintenance
       summary: Pause or resume pops
+      description: The clients call it `admin.setPopMaintenanceMode()`.
       tags: [System]
       x-access: admin
       requestBody:
@@ -4202,7 +5058,34 @@ components:
       oneOf:
         - required: [ttlSeconds]
         - {required: [forever], properties: {forever: {const: true}}, additionalProperties: true}
-    Time: {anyOf: [{type: string, description: 'RFC 3339, or another form that api.md lists.'}, {type: number}]}
+    Time:
+      anyOf: [{type: string}, {type: number}]
+      description: |
+        These forms apply to a seek's `timestamp`, to `subscriptionTimestamp` and `subscriptionFrom`, and to `from` and `to` of listings and reports.
+        A date alone in `to` includes that day. In a purge or replay of dead letters it means the start of the day, with a warning.
+        So it does in `GET /api/v1/dlq?count=true&limit=1`, the count that precedes a purge.
+        A time without a zone is UTC. A local time that a clock change skips or repeats gets the later of its two readings.
+
+        | Form | Examples |
+        |---|---|
+        | ISO 8601 | `2026-03-01T12:00:00.5+02:00`, `2026-03-01 10:00`, `2026-03-01`, `20260301T100000Z` |
+        | Epoch seconds (9 or 10 digits) or milliseconds (12 or 13), as a number or text | `1772359200`, `"1772359200000"` |
+        | An offset after `GMT` or `UTC`; plus is east | `2026-03-01 12:00:00 GMT+02:00` is 10:00 UTC |
+        | An offset whose `+` became a space in a URL | `2026-03-01T12:00:00 02:00` |
+        | In any letter case, a tzdata name, also an old one such as `US/Eastern`, or an abbreviation that PostgreSQL knows (`CST` is American, `BST` British) | `2026-03-01 11:00 Europe/Rome`, `2026-03-01 11:00 CET` |
+        | An English month name | `Sun, 01 Mar 2026 10:00:00 GMT`, `March 1, 2026 10:00 AM` |
+        | The year last | `12/25/2026`, `25.12.2026`, `3/1/2026, 10:00:00 AM` |
+        | A Julian day | `J2461101` |
+        | Words | `now`, `today`, `yesterday 10:00`, `tomorrow`, `epoch` or `0`, `infinity`, `-infinity` |
+
+        An ambiguous time is read as PostgreSQL reads it, and a warning shows the result. The month comes first, so `05.01.2026` is 1 May. A purge of dead letters refuses such a time.
+        An abbreviation is a fixed offset, so `EST` on a date in summer gets a warning. A two-digit year lies between 1970 and 2069, and `IST` is Israel's +02:00. A time outside the years 1 to 9999 counts as the nearest one inside.
+
+        A seek answers with `targetTimestamp`: an RFC 3339 time as it was sent, and any other form as it was understood, in UTC.
+
+        `subscriptionFrom` also takes `now-<milliseconds>`, and `all`, `beginning` or `earliest` for the whole history.
+        An invalid value, including `infinity`, is a 400 for a group that is not registered yet. For a registered group, or without a group, it is ignored with a warning.
+        In a pop by namespace or task, one registration on a matching queue is enough, and `subscriptionMode` applies to the other queues.
     Headers:
       type: object
       additionalProperties: {type: string}
@@ -4670,7 +5553,7 @@ components:
           properties:
             ms: {type: integer, minimum: 0, maximum: 2147483647}
             count: {type: integer, minimum: 0, maximum: 2147483647}
-      description: queues.md explains each option. In a request, null restores the default.
+      description: The tag Ephemeral queues explains each option. In a request, null restores the default.
     Gauge:
       type: object
       properties:

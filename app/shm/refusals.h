@@ -5,7 +5,7 @@
 
 #include "shm/shm.h"
 
-/* What a request does for the backlog; see docs/reliability.md. */
+/* What a request does for the backlog; see worker/admission/README.md. */
 enum request_class {
     CLASS_SETTLING,  /* acks, and renewals of leases and locks */
     CLASS_PRODUCING, /* pushes, transactions and other writes */

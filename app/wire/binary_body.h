@@ -1,4 +1,4 @@
-/* Reads the binary bodies of a push (QPB1) and a transaction (QTB1); docs/clients.md has the
+/* Reads the binary bodies of a push (QPB1) and a transaction (QTB1); docs/openapi.yaml has the
  * layout. It checks the structure only. Names, ids and payloads are returned as they were sent. */
 #ifndef WIRE_BINARY_BODY_H
 #define WIRE_BINARY_BODY_H

@@ -1,4 +1,4 @@
-/* Reads the JSON that clients send: the body, its members and their values (docs/api.md).
+/* Reads the JSON that clients send: the body, its members and their values (docs/openapi.yaml).
  * JSON that the product wrote itself is read with wire/json.h. */
 #ifndef WIRE_JSON_FIELD_H
 #define WIRE_JSON_FIELD_H

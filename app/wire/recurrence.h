@@ -1,5 +1,5 @@
 /* The times of a schedule: a cron expression in a time zone, or a fixed interval. Times are seconds
- * since 1970. docs/schedules.md has the rules for daylight saving. */
+ * since 1970. docs/recipes/delays-and-schedules.md has the rules for daylight saving. */
 #ifndef WIRE_RECURRENCE_H
 #define WIRE_RECURRENCE_H
 

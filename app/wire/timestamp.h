@@ -1,4 +1,4 @@
-/* Reads the times that people send. docs/api.md lists the accepted forms. */
+/* Reads the times that people send. docs/openapi.yaml lists the accepted forms. */
 #ifndef WIRE_TIMESTAMP_H
 #define WIRE_TIMESTAMP_H
 

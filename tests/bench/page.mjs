@@ -99,7 +99,7 @@ ${markdown(['load', 'cores', 'memory, MiB', 'WAL bytes per message'], rows)}
 - **Batch first.** Most of the cost is per request, not per message.
 - **Use at least as many partitions as consumers in a group.** A partition has one lease per group at a time.
 - **Send requests concurrently.** Concurrent requests share commits; a single client waits for one commit per request. Writes to the same key do not share a commit.
-- **Keep the default of one worker per two cores** until a worker fills a core. Each worker opens its own database connections; see [Scaling](operations.md#scaling).
+- **Keep the default of one worker per two cores** until a worker fills a core. Each worker opens its own database connections; see [Scaling](scaling.md).
 - **Avoid long transactions on the primary.** An open snapshot, such as that of \`pg_dump\`, keeps old row versions until it ends. The database grows meanwhile, and ephemeral queues slow down.
 `;
 }

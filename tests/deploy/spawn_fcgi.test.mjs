@@ -1,11 +1,12 @@
-// Workers under plain `spawn-fcgi -F N`, which points their stderr at /dev/null.
+// The pool, and plain workers, under spawn-fcgi, which points their stderr at /dev/null.
 // An ordinary instance supplies the database, the programs and an nginx configuration to copy.
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import { after, describe, it } from 'node:test';
-import { freePort, signal } from '../lib/instance.mjs';
+import { checkout, freePort, run, signal } from '../lib/instance.mjs';
+import { blocksOf } from '../lib/markdown.mjs';
 import { Queen, until, useQueen } from '../lib/queen.mjs';
 
 const read = (file) => (fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : '');
@@ -36,13 +37,14 @@ describe('plain spawn-fcgi', () => {
         return hosts.at(-1);
     }
 
-    async function startFront({ dir, env, pids }) {
+    async function startFront({ dir, env, pids }, socket = `${dir}/worker.sock`) {
         const { runDir } = c.instance;
         const port = await freePort();
         fs.mkdirSync(`${dir}/nginx`);
         const includes = fs.readdirSync(`${runDir}/nginx`).filter((name) => name.endsWith('.conf')).map((name) => `nginx/${name}`);
         for (const file of ['nginx.conf', ...includes]) {
-            fs.writeFileSync(`${dir}/${file}`, read(`${runDir}/${file}`).replaceAll(runDir, dir).replaceAll(`:${c.instance.port}`, `:${port}`));
+            const text = read(`${runDir}/${file}`).replaceAll(`${runDir}/worker.sock`, socket);
+            fs.writeFileSync(`${dir}/${file}`, text.replaceAll(runDir, dir).replaceAll(`:${c.instance.port}`, `:${port}`));
         }
         pids.push(spawn('nginx', ['-e', 'stderr', '-c', `${dir}/nginx.conf`, '-g', 'daemon off; master_process off;'], { env, stdio: 'ignore' }).pid);
         const queen = new Queen({ url: `http://127.0.0.1:${port}` });
@@ -62,8 +64,50 @@ describe('plain spawn-fcgi', () => {
         for (const pid of host.pids.slice(0, 4)) await logged(`${host.dir}/queen.log`, new RegExp(`INFO queen-\\w+\\[${pid}\\]`));
     });
 
+    it('starts, scales and stops the pool with the commands of docs/scaling.md', async (t) => {
+        // An installation in one directory. Only root can change the user.
+        const dir = fs.mkdtempSync(`${os.tmpdir()}/queen-spawn-`);
+        const isRoot = process.getuid() === 0;
+        const local = (text) => (isRoot ? text : text.replace(/runuser -u queen -- |-o queen -g www-data /g, ''))
+            .replaceAll('/var/lib/queen', dir).replace(/\/(?:usr\/)?(lib|etc|run)\/queen\b(?!-)/g, `${dir}/$1`);
+        const host = { dir, env: { PATH: `${dir}/lib:${process.env.PATH}:/usr/sbin` }, pids: [] };
+        hosts.push(host);
+        for (const folder of ['lib', 'etc']) fs.mkdirSync(`${dir}/${folder}`);
+        for (const name of ['queen-pool', 'queen-worker', 'queen-flusher', 'queen-keeper']) fs.copyFileSync(program(name), `${dir}/lib/${name}`);
+        fs.copyFileSync(program('queenctl.program'), `${dir}/lib/queenctl`);
+        fs.writeFileSync(`${dir}/lib/defaults.env`, local(read(`${checkout}/deploy/installed.env`)));
+        fs.writeFileSync(`${dir}/etc/queen.env`, `QUEEN_DATABASE_URL=host=${c.instance.runDir}/postgres user=queen dbname=queen\nQUEEN_NGINX=false\nQUEEN_WORKERS=1\n`);
+        if (isRoot) await run('chown', ['queen:', dir]);
+
+        const shell = (text) => run('bash', ['-ec', local(text)], { env: host.env, cwd: '/' });
+        const [start, scale, stop] = blocksOf('docs/scaling.md').filter((block) => block.language === 'sh').map((block) => block.text);
+        const alive = async () => [...(await shell('queenctl status')).matchAll(/(worker|flusher|keeper) +pid +(\d+) +alive/g)];
+        const running = (kinds) => until(async () => (await alive()).map(([, kind]) => kind).sort().join() === kinds.join(), `${kinds} run`);
+
+        await shell(start);
+        const [pool, ...loops] = await Promise.all(['pool', 'flusher', 'keeper'].map(async (name) => {
+            await logged(`${dir}/${name}.pid`, /\d/);
+            return Number(read(`${dir}/${name}.pid`));
+        }));
+        host.pids.push(pool, ...loops.map((pid) => -pid));
+        const queen = await startFront(host, `${dir}/run/worker.sock`);
+        t.after(() => queen.close());
+        await running(['flusher', 'keeper', 'worker']);
+        await shell(scale);
+        await running(['flusher', 'keeper', ...Array(4).fill('worker')]);
+        await queen.push('scaled', ['a']);
+        await (await queen.take('scaled', ['a'])).complete();
+
+        await shell('queenctl scale 1 && queenctl reload');
+        await running(['flusher', 'keeper', 'worker']);
+        await logged(`${dir}/queen.log`, /queen-pool/);
+        const started = [pool, ...loops, ...(await alive()).map((match) => match[2])];
+        await shell(stop);
+        await until(() => !started.some((pid) => fs.existsSync(`/proc/${pid}/exe`)), 'every program has ended');
+    });
+
     it('logs to a chosen file and follows its rotation', async () => {
-        const { dir, pids } = spawnWorkers(1, (run) => ({ QUEEN_LOG_OUTPUT: `${run}/chosen.log` }));
+        const { dir, pids } = spawnWorkers(1, (runDir) => ({ QUEEN_LOG_OUTPUT: `${runDir}/chosen.log` }));
         await logged(`${dir}/chosen.log`, /serving/);
         fs.renameSync(`${dir}/chosen.log`, `${dir}/chosen.log.1`);
         signal(pids, 'SIGTERM');

@@ -1,4 +1,4 @@
-/* The audit log: who deleted or changed what. docs/monitoring.md describes its lines.
+/* The audit log: who deleted or changed what. README.md describes its lines.
  *
  * A handler opens a record once it has accepted the input, and before it starts the statement. A
  * dry run opens none. Its render() calls audit_done() if the change was made. Failures need no

@@ -1,5 +1,5 @@
 /* Decides when a request starts, before its body is read: at once, after a wait in the line of its
- * tenant and route, or never. docs/reliability.md describes the design. */
+ * tenant and route, or never. README.md describes the design. */
 #ifndef WORKER_ADMISSION_H
 #define WORKER_ADMISSION_H
 

@@ -1,5 +1,5 @@
 /* The worker's memory for answers of pops and fetches that nginx has not taken yet.
- * docs/operations.md states the bound that follows from it. */
+ * README.md states the bound that follows from it. */
 #ifndef WORKER_ANSWER_ROOM_H
 #define WORKER_ANSWER_ROOM_H
 

@@ -1,4 +1,4 @@
-/* The limits on the bytes of pops. docs/operations.md states the memory that follows from them. */
+/* The limits on the bytes of pops. ../admission/README.md states the memory that follows. */
 #include "worker/pop/pop_size.h"
 
 #include "worker/admission/answer_room.h"

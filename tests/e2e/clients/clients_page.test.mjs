@@ -1,4 +1,4 @@
-// docs/clients.md: every route of its tables exists, with that method.
+// docs/routes.md: every route of its tables exists, with that method.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -8,9 +8,9 @@ import { unique, useQueen, ZERO_UUID } from '../../lib/queen.mjs';
 
 const ROW = /^\| .* \| `(GET|POST|PUT|DELETE) (\/\S+)` \| /;
 
-describe('the page about clients', () => {
+describe('the page of routes', () => {
     const c = useQueen();
-    const routes = fs.readFileSync(path.join(checkout, 'docs/clients.md'), 'utf8').split('\n').map((l) => ROW.exec(l)).filter(Boolean);
+    const routes = fs.readFileSync(path.join(checkout, 'docs/routes.md'), 'utf8').split('\n').map((l) => ROW.exec(l)).filter(Boolean);
 
     it('has its tables', () => assert.ok(routes.length > 50, `${routes.length} routes found`));
 

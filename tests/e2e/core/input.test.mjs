@@ -1,4 +1,4 @@
-// Input as people send it: the result of the clean form, a 400 that says why, or a warning (docs/api.md).
+// Input as people send it: the result of the clean form, a 400 that says why, or a warning (docs/openapi.yaml).
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { brotliCompressSync, deflateSync, gzipSync } from 'node:zlib';

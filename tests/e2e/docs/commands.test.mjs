@@ -1,10 +1,12 @@
-// Runs the commands of the README and the introductory pages, as a reader would paste them.
+// Runs the commands of the README, the recipes and the page on queues, as a reader would paste them.
 //
 // The sh blocks of a page run in order in one bash. A block must print exactly the text block that
 // follows it, or nothing if none does. Only the broker's address is replaced.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import fs from 'node:fs';
+import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { checkout, run, startInstance } from '../../lib/instance.mjs';
 import { blocksOf, proseOf, readPage } from '../../lib/markdown.mjs';
@@ -13,13 +15,24 @@ import { answer, hangUp, routeOf, startRelay } from './relay.mjs';
 
 const ADDRESS = 'http://127.0.0.1:6632';
 const END_OF_BLOCK = '--- end of block\n';
+const PROGRAMS = path.resolve(checkout, process.env.QUEEN_BUILD_DIR ?? 'build', 'bin');
+const RECIPES = fs.readdirSync(`${checkout}/docs/recipes`).map((file) => path.basename(file, '.md'));
 
-/* Every block of these pages by language, so that none can drop out of the test unnoticed. '' is a diagram. */
+/* Every block of these pages by language, so that none can drop out of the test unnoticed. */
 const PAGES = {
-    'README.md': { sh: 4, text: 2, python: 1 },
-    'docs/concepts.md': { '': 1, sh: 2, text: 2 },
-    'docs/transactions.md': { sh: 9, text: 8, sql: 2 },
+    'README.md': { sh: 3, text: 1 },
     'docs/queues.md': { sh: 5, text: 5 },
+    'docs/recipes/README.md': { sh: 1 },
+    'docs/recipes/delays-and-schedules.md': { sh: 3, text: 3 },
+    'docs/recipes/exactly-once.md': { sh: 2, text: 2, python: 1 },
+    'docs/recipes/fan-out.md': { sh: 3, text: 3 },
+    'docs/recipes/jobs.md': { sh: 4, text: 4 },
+    'docs/recipes/locks-and-kv.md': { sh: 5, text: 5 },
+    'docs/recipes/ordered-events.md': { sh: 2, text: 2 },
+    'docs/recipes/sql-outbox.md': { sql: 2 },
+    'docs/recipes/streams.md': { sh: 2, text: 1 },
+    'docs/recipes/traces.md': { sh: 1, text: 1 },
+    'docs/recipes/webhooks.md': { sh: 3, text: 3 },
 };
 
 /* The sh blocks, each with the output that the page shows for it. */
@@ -31,13 +44,16 @@ function commandsOf(page) {
     });
 }
 
+/* Each recipe starts with the functions of the recipes' index. */
+const recipeOf = (name) => [...commandsOf('docs/recipes/README.md'), ...commandsOf(`docs/recipes/${name}.md`)];
+
 /* Starts bash on the blocks, in a process group that ends with the test. */
 function paste(t, blocks, url) {
     const script = blocks.map((block) => `${block.text}[ $? = 0 ] || echo 'the block at line ${block.line} failed' >&2\n`)
         .map((text) => `${text}printf %s '${END_OF_BLOCK}'\n`).join('');
     assert.doesNotMatch(script.replaceAll(ADDRESS, ''), /6632|localhost|:\/\//, 'an address that the test cannot replace');
     const child = spawn('bash', ['-u', '-c', script.replaceAll(ADDRESS, url)],
-        { env: { PATH: process.env.PATH }, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
+        { env: { PATH: `${PROGRAMS}:${process.env.PATH}`, QUEENCTL_URL: url }, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
     const shell = { stdout: '', stderr: '', ended: false, outputs: () => shell.stdout.split(END_OF_BLOCK) };
     for (const stream of ['stdout', 'stderr']) child[stream].on('data', (part) => (shell[stream] += part));
     shell.closed = once(child, 'close').then(() => (shell.ended = true));
@@ -79,6 +95,8 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
         });
     }
 
+    it('lists every recipe', () => assert.deepEqual(RECIPES.filter((name) => !PAGES[`docs/recipes/${name}.md`]), []));
+
     // `make -n test` would run the recipe's "+" line, so the targets are looked up in make's database.
     it('README.md: the make commands name targets and settings that exist', async () => {
         const database = await run('make', ['-C', checkout, '-np', 'help'], { env: { PATH: process.env.PATH } });
@@ -89,16 +107,14 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
         }
     });
 
-    it('README.md: push, pop, ack and retention', async (t) => {
+    it('README.md: a first job', async (t) => {
         // The last block needs PyPI, so tests/clients/examples.test.mjs runs it.
         assert.match(commandsOf('README.md').at(-1).text, /pip install/);
         await assertOutputs(t, commandsOf('README.md').slice(1, -1), instance.url);
         assert.equal(await pending('orders', 'billing'), 0);
-        const { options } = (await queen.get('/api/v1/resources/queues/orders')).json;
-        assert.deepEqual([options.retentionEnabled, options.completedRetentionSeconds], [true, 24 * 3600]);
     });
 
-    describe('docs/concepts.md: the consumer loop', () => {
+    describe('the consumer loop of the recipe ordered-events', () => {
         /* Runs the page until the loop ends. reply(route) may return an answer that replaces the broker's. */
         async function consume(t, reply) {
             await queen.delete('invoices');
@@ -109,20 +125,20 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
                 send?.(response);
                 return send !== undefined;
             });
-            const shell = paste(t, commandsOf('docs/concepts.md'), url);
+            const shell = paste(t, recipeOf('ordered-events'), url);
             await until(() => shell.ended, () => `the loop ends, after ${routes} and ${shell.stdout}`, 60000);
             return { shell, routes };
         }
 
         it('outlasts empty polls and outages, prints what the page shows, and stops at a 4xx', async (t) => {
             const faults = [answer(204), answer(503, { error: 'timeout' }), hangUp];
-            const [push, loop] = commandsOf('docs/concepts.md');
+            const [, push, loop] = recipeOf('ordered-events');
             const acks = loop.output.trimEnd().split('\n').length;
             const { shell } = await consume(t, (route, earlier) => {
                 if (route !== 'pop') return undefined;
                 return earlier.filter((r) => r === 'ack').length >= acks ? answer(403, { error: 'forbidden' }) : faults.shift();
             });
-            assert.deepEqual(shell.outputs(), [push.output, loop.output, '']);
+            assert.deepEqual(shell.outputs(), ['', push.output, loop.output, '']);
             assert.match(shell.stderr, /^curl: .*\n\{"error":"forbidden"\}403\n$/);
             assert.equal(await pending('invoices', 'billing'), 0);
             assert.deepEqual((await queen.dlq({ queue: 'invoices' })).json.messages.map((m) => m.transactionId), ['invoice-2']);
@@ -143,16 +159,26 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
         }
     });
 
-    it('docs/transactions.md: a transaction, a timer and a lock', async (t) => {
-        await assertOutputs(t, commandsOf('docs/transactions.md'), instance.url);
-        assert.equal(await pending('payments', 'shop'), 0);
-        assert.deepEqual(await payloads('receipts'), [{ paid: 30 }]);
-        assert.deepEqual(await payloads('reports'), [{ rows: 12 }]);
-        assert.equal((await queen.get('/api/v1/timers/reminders/cart-8')).json.found, false);
+    /* What a recipe must leave behind, besides printing what its page shows. */
+    const EFFECTS = {
+        'delays-and-schedules': async () => assert.equal((await queen.get('/api/v1/timers/reminders/cart-8')).json.found, false),
+        'exactly-once': async () => assert.deepEqual([await pending('payments', 'shop'), await payloads('receipts')], [0, [{ paid: 30 }]]),
+        'locks-and-kv': async () => assert.deepEqual(await payloads('nightly-reports'), [{ rows: 12 }]),
+        streams: async () => assert.equal(await pending('readings', 'streams.usage'), 0),
+    };
+    const WITH_OWN_TEST = ['README', 'ordered-events', 'sql-outbox'];
+
+    describe('the recipe', { concurrency: 3 }, () => {
+        for (const name of RECIPES.filter((recipe) => !WITH_OWN_TEST.includes(recipe))) {
+            it(name, async (t) => {
+                await assertOutputs(t, recipeOf(name), instance.url);
+                await EFFECTS[name]?.();
+            });
+        }
     });
 
-    it('docs/transactions.md: a push from SQL, under a role with only the listed grants', async () => {
-        const [push, grants] = blocksOf('docs/transactions.md').filter((block) => block.language === 'sql');
+    it('the recipe sql-outbox, under a role with only the listed grants', async () => {
+        const [push, grants] = blocksOf('docs/recipes/sql-outbox.md');
         await instance.psql('create role shop; create table public.orders (id int, customer text); grant insert on public.orders to shop');
         await instance.psql(grants.text);
         await instance.psql(`set role shop; set search_path = public; ${push.text}`);
@@ -160,8 +186,10 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
         assert.deepEqual(json.messages.map((m) => [m.transactionId, m.data]), [['order-42', { id: 42 }]]);
     });
 
-    it('docs/queues.md: options, pauses, limits and an ephemeral queue', async (t) => {
+    it('docs/queues.md: options, retention, pauses and an ephemeral queue', async (t) => {
         await assertOutputs(t, commandsOf('docs/queues.md'), instance.url);
+        const { options } = (await queen.get('/api/v1/resources/queues/emails')).json;
+        assert.deepEqual([options.retentionEnabled, options.completedRetentionSeconds], [true, 24 * 3600]);
     });
 
     it('none of them raised a warning about its input', () => {

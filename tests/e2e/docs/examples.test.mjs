@@ -132,18 +132,19 @@ describe('the consumer examples', { timeout: 240000 }, () => {
 });
 
 describe('the manual', () => {
-    it('shows ten lines of orders.py in the README', () => {
-        const { text } = blocksOf('README.md').find((block) => block.language === 'python');
+    it('shows ten lines of orders.py in a recipe', () => {
+        const { text } = blocksOf('docs/recipes/exactly-once.md').find((block) => block.language === 'python');
         assert.equal(text.trimEnd().split('\n').length, 10);
         assert.ok(readPage('docs/examples/orders.py').includes(`\n${text}`));
     });
 
-    it('is installed with the examples that it links', async (t) => {
+    it('is installed with its recipes and the examples that it links', async (t) => {
         const stage = fs.mkdtempSync(`${checkout}/build/docs-`);
         t.after(() => fs.rmSync(stage, { recursive: true }));
         await run('make', ['-C', checkout, 'install-docs', `DESTDIR=${stage}`, 'PREFIX=/usr'], { env: { PATH: process.env.PATH } });
         assert.deepEqual(fs.readdirSync(`${stage}/usr/share/doc/queen/examples`).map((name) => `examples/${name}`).sort(),
             relativeLinksOf('docs/concepts.md').filter((link) => link.startsWith('examples/')).sort());
+        assert.deepEqual(fs.readdirSync(`${stage}/usr/share/doc/queen/recipes`), fs.readdirSync(`${checkout}/docs/recipes`));
     });
 
     it('names the tested version of the Python client', () => {

@@ -35,4 +35,10 @@ describe('the links of', () => {
         const manual = pagesBelow('docs').filter((page) => path.dirname(page) === 'docs');
         assert.deepEqual(manual.filter((page) => !linked.includes(page)), []);
     });
+
+    it('docs/recipes/README.md reach every recipe', () => {
+        const index = 'docs/recipes/README.md';
+        const linked = [index, ...relativeLinksOf(index).map((link) => targetOf(index, link).file)];
+        assert.deepEqual(pagesBelow('docs/recipes').filter((page) => !linked.includes(page)), []);
+    });
 });
