@@ -1,4 +1,4 @@
--- push: pushes a message of the default tenant as part of the caller's transaction (docs/transactions.md).
+-- push: pushes a message of the default tenant as part of the caller's transaction (docs/recipes/sql-outbox.md).
 --
 -- Applications call this and push_as, so their names have no version and their parameters must not change.
 create or replace function queen.push(queue text, partition text, payload anycompatible,
