@@ -34,6 +34,7 @@ declare
     v_new jsonb;
     v_spec record;
     v_value jsonb;
+    v_sent jsonb;
     v_profile jsonb;
     v_defaults jsonb;
     v_old_defaults jsonb;
@@ -59,6 +60,7 @@ begin
     end loop;
 
     v_profile := coalesce(v_options -> 'profile', v_profile, v_old -> 'profile');
+    v_sent := v_options;
     v_options := queen.configure_meant_v1(v_options, v_profile #>> '{}') || jsonb_build_object('profile', v_profile);
     v_defaults := queen.profile_defaults_v1(v_profile #>> '{}');
     v_old_defaults := queen.profile_defaults_v1(v_old ->> 'profile');
@@ -115,6 +117,10 @@ begin
                                             jsonb_populate_record(null::queen.queues, v_new));
     warnings := coalesce(warnings, to_jsonb(array(select c_title || ': ' || w from unnest(weakened) as w))
                                    || queen.configure_ignored_v1(p_body, answer -> 'options'));
+    warnings := warnings || to_jsonb(array(
+        select format('%s stays %s: with a profile, the default that create() of a client sends does not change it; send it alone', s.key, answer -> 'options' -> s.key)
+        from jsonb_each(v_sent) as s
+        where not v_options ? s.key and s.value <> answer -> 'options' -> s.key));
     if v_dormant and 'profile' = any (changed) then
         warnings := warnings || to_jsonb(format(
             'the profile has left retentionEnabled off, because retentionSeconds would then delete unconsumed messages after %s s',

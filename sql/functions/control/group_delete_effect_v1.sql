@@ -2,7 +2,8 @@
 --
 -- Parameters: p_restart  as group_restart_v1 returns it
 -- Algorithm:  a conflating group receives only a partition's newest message, which is a repeat only if it had consumed it.
--- Tables:     consumer_groups_metadata, log_partitions, log_consumers, those of log_cursor_start_v1 (read)
+--             The group's retries are dropped, so they count as skipped.
+-- Tables:     log_timers, consumer_groups_metadata, log_partitions, log_consumers, those of log_cursor_start_v1 (read)
 -- Locks:      none
 create or replace function queen.group_delete_effect_v1(p_group queen.log_groups, p_partition_ids uuid[], p_restart timestamptz,
                                                         out skipped bigint, out redelivered bigint)
@@ -26,7 +27,9 @@ begin
     left join lateral queen.log_cursor_v1(u.id, p_group.consumer_group) as c on c.epoch >= p_group.id
     cross join lateral (select coalesce(c.committed, queen.log_cursor_start_v1(row(p.*), p_group.cursors_from, p_group.cursors_epoch)) as committed
                         offset 0) as s
-    cross join lateral queen.group_move_v1(row(p.*), s.committed, queen.log_cursor_start_v1(row(p.*), p_restart)) as m
-    where c.partition_id is not null or p_group.cursors_from is not null;
+    cross join lateral queen.group_move_v1(row(p.*), s.committed, case when queen.retry_reader_v1(p.name) is null then queen.log_cursor_start_v1(row(p.*), p_restart)
+                                                else p.last_offset end) as m
+    where (c.partition_id is not null or p_group.cursors_from is not null) and coalesce(queen.retry_reader_v1(p.name), p_group.id) = p_group.id;
+    skipped := skipped + (select count(*) from queen.queues q, queen.retry_timers_v1(q.name, p_group.id) where q.id = p_group.queue_id);
 end
 $$;

@@ -52,7 +52,9 @@ begin
           from queen.log_catalog_page_v1(v_queue, p_from, p_step + 1) with ordinality as k (id, name, place)
           where p_partition = ''
           union all
-          select k.id, k.name, 1 from queen.log_catalog_named_v1(v_queue, p_partition) as k) as t;
+          select k.id, k.name, 1
+          from (select '' union all select queen.retry_prefix_v1(g.id) from queen.log_groups g where g.queue_id = v_queue) as n (prefix),
+               queen.log_catalog_named_v1(v_queue, n.prefix || nullif(p_partition, '')) as k) as t;
     if v_ids is null then
         cleared := case when v_queue is not null and (p_partition = '' or v_retries > 0) then v_retries end;
         skipped := v_retries;

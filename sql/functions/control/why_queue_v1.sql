@@ -96,8 +96,7 @@ begin
     ), entries (place, entry, head, created_at, base_offset, blob) as (
         select 0, json_build_object(
             'queue', queen.name_plain_v1(v_queue.name),
-            'pending', coalesce(v_load.pending, 0) + (select coalesce(sum(r.waiting), 0) from retries r),
-            'deadLetters', coalesce(v_load.dead, 0),
+            'pending', coalesce(v_load.pending, 0), 'deadLetters', coalesce(v_load.dead, 0),
             'maintenance', json_build_object('push', v_maintenance.push, 'pop', v_maintenance.pop),
             'paused', v_queue.paused is true, 'maxConcurrency', nullif(v_queue.max_concurrency, 0), 'rateLimit', v_queue.rate_limit,
             'maxDeliveries', v_summary.max_deliveries, 'maxSize', v_summary.max_size, 'full', v_summary.is_full,

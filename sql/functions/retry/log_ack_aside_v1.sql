@@ -5,7 +5,8 @@
 -- Returns:    NULL if the first nack is a retry without a delay, which ends the lease as in any queue. Otherwise
 --             {"ok":false,"needs":{"limit","attempt","messages":[{"off","status"[,"hash"]}]}}: nothing has
 --             changed; call again with the messages' copies as "asides" (ack_aside.h). Or {"off","acked","dlqHashes"}.
--- Algorithm:  a message that precedes a nack and was not completed steps aside too, without a pause or a failure.
+-- Algorithm:  as in any queue, only a completion below the first nack stands for the messages before it. Any other
+--             message that the cursor passes unnamed steps aside too, without a pause or a failure.
 --             A copy with a blob gets a timer, whose pause is up to a quarter longer than retry_pause_v1, so that
 --             jobs which failed together do not return together. Any other becomes a dead letter or is dropped.
 -- Tables:     log_consumers (update), log_partitions, log_groups (read), log_failures (insert), those of
@@ -23,7 +24,7 @@ declare
     c_group_id constant bigint := queen.log_group_id_v1(p_queue.id, p_cursor.consumer_group);
     v_messages jsonb;
     v_first bigint;      -- the lowest nack
-    v_done bigint;       -- the highest completed message
+    v_done bigint;       -- the highest completed message below it
     v_upto bigint;
     v_message record;
     v_signal text := 'aside';
@@ -39,7 +40,7 @@ begin
         where (i.off < (select min(r.off) from items r where r.status = 'retry' and not c_delays ? r.hash)) is not false
     ), span as (
         select min(c.off) filter (where c.status <> 'completed') as first, max(c.off) as upto,
-               coalesce(max(c.off) filter (where c.status = 'completed'), p_from - 1) as done
+               coalesce(max(c.off) filter (where c.off < (select min(n.off) from counted n where n.status <> 'completed')), p_from - 1) as done
         from counted c
     )
     select s.first, s.done, s.upto,

@@ -122,6 +122,37 @@ describe('retryMode later', { concurrency: 4 }, () => {
         assert.deepEqual((await deliveries(queue, 2)).sort(), [['b'], ['g']]);
     });
 
+    it('loses no running message between a nack and a completion', async () => {
+        const queue = await make(['a', 'b', 'c'], { retryDelay: 1000 * HOUR });
+        await (await c.queen.take(queue, ['a', 'b', 'c'], { batch: 3 })).ack([['a', 'failed'], ['c']]);
+        assert.deepEqual(await deliveries(queue, 1), [['b']]);
+    });
+
+    it('counts a message once, and as pending for maxSize, however often it fails', async () => {
+        const queue = await make(['x'], { retryDelay: 1000 * HOUR, retryLimit: 1, enforce: ['maxSize'], maxSize: 1 }, 'p');
+        const totals = async () => {
+            const { total, pending, completed, deadLetter } = (await c.queen.get(`/api/v1/resources/queues/${queue}`)).json.totals;
+            return [total, pending, completed, deadLetter];
+        };
+        await (await c.queen.take(queue, ['x'], A)).ack([['x', 'failed']]);
+        assert.deepEqual(await totals(), [1, 1, 0, 0]);
+        assert.equal((await c.queen.pushItems([{ queue, payload: 1 }])).status, 429);
+        const { groups } = (await c.queen.get(`/api/v1/resources/queues/${queue}/why`)).json;
+        assert.deepEqual([groups[0].skippedIfRemoved, groups[0].redeliveredIfRemoved], [1, 1]);
+        await hasten(queue);
+        assert.deepEqual(await totals(), [1, 1, 0, 0]);
+        await (await c.queen.take(queue, ['x'], A, WAIT)).ack([['x', 'failed']]);
+        assert.deepEqual(await totals(), [1, 0, 0, 1]);
+    });
+
+    it('is cleared with its partition', async () => {
+        const queue = await make(['x'], { retryDelay: 1000 * HOUR }, 'p');
+        await (await c.queen.take(queue, ['x'])).ack([['x', 'failed']]);
+        await hasten(queue);
+        await c.queen.request('DELETE', `/api/v1/queues/${queue}/clear?partition=p`);
+        await c.queen.nothing(queue);
+    });
+
     it('delivers retries singly from the ready board too', async () => {
         const ids = Array.from({ length: 30 }, (_, i) => `m${i}`);
         const queue = await make(ids);

@@ -7,6 +7,7 @@ import { describe, it } from 'node:test';
 import { startInstance } from '../../lib/instance.mjs';
 import { CLOCK_SETTINGS } from '../../lib/model/clock.mjs';
 import { REQUIRED_CASES } from '../../lib/model/coverage.mjs';
+import { JOB_CASES, walkJobs } from '../../lib/model/jobs.mjs';
 import { runWalks } from '../../lib/model/walk.mjs';
 import { Queen } from '../../lib/queen.mjs';
 
@@ -71,4 +72,13 @@ describe(`the queue model, ${WALKS} walks of ${STEPS} steps from seed ${FIRST_SE
         test.diagnostic(Object.keys(counts).sort().map((name) => `${name} ${counts[name]}`).join('; '));
         assert.deepEqual(REQUIRED_CASES.filter((name) => !counts[name]), []);
     });
+});
+
+describe('the model of a job queue', () => {
+    it('agrees with the server', () => withTwoHosts({ QUEEN_FALLBACK_POLL_MS: '100' }, async (hosts) => {
+        for (let seed = FIRST_SEED; seed < FIRST_SEED + WALKS / DEFAULT_WALKS; seed++) {
+            const seen = await walkJobs(hosts, seed, STEPS);
+            if (seed === 1 && STEPS >= DEFAULT_STEPS) assert.deepEqual(JOB_CASES.filter((name) => !seen.has(name)), []);
+        }
+    }));
 });
