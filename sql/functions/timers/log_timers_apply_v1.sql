@@ -2,7 +2,8 @@
 --
 -- Parameters: p_ops         schedule, reschedule (both one upsert on (queue, timer key)) or cancel
 --             p_queues, p_keys, p_partitions  names, checked by the caller
---             p_delays_us   microseconds from now to the delivery; not positive = at once
+--             p_delays_us   microseconds from now to the delivery; negative = minus its time in microseconds since 1970.
+--                           A time that has passed means now.
 --             p_txns, p_message_ids, p_hashes, p_blobs  the message: transaction id, id, hash, segment of
 --                           one frame. All of these are NULL for a cancel.
 --             p_now         NULL = the transaction's start
@@ -49,7 +50,8 @@ begin
         deliver_at := null;
         txn := null;
         if v_op.op in ('schedule', 'reschedule') then
-            deliver_at := v_now + greatest(p_delays_us[v_op.ord], 0) * interval '1 microsecond';
+            deliver_at := greatest(v_now, case when p_delays_us[v_op.ord] < 0 then timestamptz 'epoch' else v_now end
+                                          + abs(p_delays_us[v_op.ord]) * interval '1 microsecond');
             txn := p_txns[v_op.ord];
             insert into queen.log_timers as t (queue, timer_key, partition, deliver_at, visible_at, txn, message_id,
                                                hash, blob, created_at, updated_at)
