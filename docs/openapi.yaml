@@ -4597,22 +4597,28 @@ components:
       required: [op, queue, timerKey]
       anyOf:
         - {properties: {op: {enum: [cancel]}}, additionalProperties: true}
-        - {required: [delayMs, txn, payload], properties: {op: {enum: [schedule, reschedule]}}, additionalProperties: true}
+        - {$ref: '#/components/schemas/TimerSetting'}
       properties:
         op: {type: string, enum: [schedule, reschedule, cancel]}
         queue: {$ref: '#/components/schemas/Name'}
         timerKey: {$ref: '#/components/schemas/Name'}
         partition: {$ref: '#/components/schemas/Name', default: Default}
         delayMs: {type: number}
-        txn: {type: string, minLength: 1, maxLength: 1024, description: The transaction id of the message.}
+        delaySeconds: {type: number}
+        deliverAt: {$ref: '#/components/schemas/Time', description: A time that has passed means now.}
+        data: {description: 'Any JSON, in place of payload.'}
+        txn: {type: string, minLength: 1, maxLength: 1024, description: The transaction id of the message. The default is its id.}
         payloadZstd: {type: boolean}
         traceId: {type: string}
         headers: {$ref: '#/components/schemas/Headers'}
         payload:
-          type: string
-          contentEncoding: base64
-          contentMediaType: application/json
-          pattern: '^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/][AQgw]==|[A-Za-z0-9+/]{2}[AEIMQUYcgkosw048]=)?$'
+          description: A string is base64 of JSON. Any other value is the message itself.
+          anyOf:
+            - type: string
+              contentEncoding: base64
+              contentMediaType: application/json
+              pattern: '^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/][AQgw]==|[A-Za-z0-9+/]{2}[AEIMQUYcgkosw048]=)?$'
+            - {type: [object, array, number, boolean, 'null']}
     TransactionTimer:
       type: object
       description: A transaction may name a timer once.
@@ -4620,21 +4626,30 @@ components:
       allOf: [{anyOf: [{required: [timerKey]}, {required: [key]}]}]
       anyOf:
         - {properties: {op: {enum: [cancel]}}, additionalProperties: true}
-        - {required: [delayMs, txn, payload], properties: {op: {enum: [schedule, reschedule]}}, additionalProperties: true}
-        - {required: [delaySeconds, txn, payload], properties: {op: {enum: [schedule, reschedule]}}, additionalProperties: true}
+        - {$ref: '#/components/schemas/TimerSetting'}
       properties:
         op: {type: string, enum: [schedule, reschedule, cancel]}
         queue: {$ref: '#/components/schemas/Name'}
         timerKey: {$ref: '#/components/schemas/Name'}
         partition: {$ref: '#/components/schemas/Name', default: Default}
         delayMs: {type: number}
-        txn: {type: string, minLength: 1, maxLength: 1024, description: The transaction id of the message.}
+        delaySeconds: {type: number}
+        deliverAt: {$ref: '#/components/schemas/Time', description: A time that has passed means now.}
+        data: {description: 'Any JSON, in place of payload.'}
+        txn: {type: string, minLength: 1, maxLength: 1024, description: The transaction id of the message. The default is its id.}
         payloadZstd: {type: boolean}
         traceId: {type: string}
         headers: {$ref: '#/components/schemas/Headers'}
         payload: {description: 'JSON, plain or as base64.'}
         key: {$ref: '#/components/schemas/Name', description: Another name for timerKey.}
-        delaySeconds: {type: number}
+    TimerSetting:
+      type: object
+      description: A timer needs a message, and either a delay or a time.
+      properties: {op: {enum: [schedule, reschedule]}}
+      additionalProperties: true
+      allOf:
+        - anyOf: [{required: [payload]}, {required: [data]}]
+        - oneOf: [{anyOf: [{required: [delayMs]}, {required: [delaySeconds]}]}, {required: [deliverAt]}]
     TimerResult:
       type: object
       properties:

@@ -64,7 +64,7 @@ function stored(w, operation) {
         ['leaseId requiredLeases', [w.leaseId]], ['id', [w.letterId]], ['query_id', [w.queryId]],
         ['ns', ['ns']], ['key keys timerKey', [{ Timers: 't', Schedules: 's' }[operation.tags[0]] ?? 'k']],
         ['name', [operation.tags.includes('Traces') ? 'flow' : 'lock']],
-        ['from to since timestamp subscriptionFrom subscriptionTimestamp', TIMES], ['payload', [PAYLOAD]],
+        ['from to since timestamp deliverAt subscriptionFrom subscriptionTimestamp', TIMES], ['payload', [PAYLOAD]],
         ['cron', ['0 0 29 2 *', '30 2 1 1 *']], ['timezone', ['UTC', 'Europe/Berlin']], ['text', ['mark']], ['header', ['a:b']],
     ].flatMap(([names, values]) => names.split(' ').map((name) => [name, values])));
 }

@@ -7,6 +7,7 @@
 #include "wire/base64.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
+#include "wire/timestamp.h"
 #include "worker/access/audit.h"
 #include "worker/access/gate.h"
 #include "worker/access/key_guard.h"
@@ -17,11 +18,12 @@
 #include <unistd.h>
 #include <zstd.h>
 
-#define TIMERS_BAD "timers_bad_request"
+#define TIMERS_BAD   "timers_bad_request"
+#define PAYLOAD_RULE "a string in payload is base64 of JSON; send a plain string as data"
 
 struct timer_members {
-    struct json_value op, queue, timer_key, key, partition, delay_ms, delay_seconds, txn, payload,
-        payload_zstd, encrypted, trace_id, headers;
+    struct json_value op, queue, timer_key, key, partition, delay_ms, delay_seconds, deliver_at,
+        txn, payload, data, payload_zstd, encrypted, trace_id, headers;
 };
 
 struct timer_parse {
@@ -39,20 +41,39 @@ static bool timer_bad(const struct timer_parse *p, const char *reason, const cha
     return refusal_set(p->refusal, 400, TIMERS_BAD, reason, "operation %zu: %s", p->index, text);
 }
 
-/* "QTIMER op 3: timerKey is required": the texts that existing clients know. */
-static bool timer_bad_op(const struct timer_parse *p, const char *text)
+/* "QTIMER op 3: timerKey is required": the reasons that existing clients know. */
+static bool timer_bad_op(const struct timer_parse *p, const char *known, const char *text)
 {
     char reason[128];
-    (void)snprintf(reason, sizeof reason, "QTIMER op %zu: %s", p->index, text);
-    return refusal_set(p->refusal, 400, TIMERS_BAD, reason, "%s", "");
+    (void)snprintf(reason, sizeof reason, "QTIMER op %zu: %s", p->index, known);
+    return timer_bad(p, reason, text);
+}
+
+static bool timer_bad_field(const struct timer_parse *p, const char *known, const char *field,
+                            const char *expected, struct json_value v)
+{
+    struct err err;
+    if (v.type == JSON_ABSENT)
+        (void)err_set(&err, "%s is missing; it must be %s", field, expected);
+    else
+        (void)err_set(&err, "%s must be %s, found %.*s", field, expected, INPUT_QUOTE(v.raw));
+    return timer_bad_op(p, known, err.text);
+}
+
+static bool timer_string(const struct timer_parse *p, const char *field, struct json_value v,
+                         struct slice *out)
+{
+    struct err err;
+    return json_field_string(v, field, p->arena, out, &err) ||
+           timer_bad(p, "timers_bad_op", err.text);
 }
 
 static bool timer_refuse_server_owned(const struct timer_parse *p, struct json_value element)
 {
-    static const char *const names[] = {"producerSub",  "producer_sub", "messageId",  "message_id",
-                                        "tenant",       "tenantId",     "tenant_id",  "deliverAt",
-                                        "deliver_at",   "attempts",     "claimToken", "claim_token",
-                                        "claimedUntil", "delay_seconds"};
+    static const char *const names[] = {
+        "producerSub", "producer_sub", "messageId",    "message_id", "tenant",
+        "tenantId",    "tenant_id",    "deliver_at",   "attempts",   "claimToken",
+        "claim_token", "claimedUntil", "delay_seconds"};
     struct json_value key, value;
     for (struct json_iter it = json_iterate(element); json_next_member(&it, &key, &value);) {
         struct slice name;
@@ -62,14 +83,14 @@ static bool timer_refuse_server_owned(const struct timer_parse *p, struct json_v
         if (name.n > 0 && *name.p == '_')
             return timer_bad(p, "timers_server_owned_field",
                              "a field whose name begins with _ cannot be supplied");
-        bool owned = !p->rider && slice_is(name, "delaySeconds");
+        bool owned = false;
         for (size_t i = 0; i < sizeof names / sizeof *names; i++)
             owned |= slice_is(name, names[i]);
         if (owned) {
             char text[96];
             (void)snprintf(text, sizeof text, "field %.*s is server-owned and cannot be supplied",
                            name.n > 32 ? 32 : (int)name.n, name.p);
-            return timer_bad_op(p, text);
+            return timer_bad_op(p, text, "leave that field out");
         }
     }
     return true;
@@ -80,12 +101,10 @@ static bool timer_name(const struct timer_parse *p, const char *field, struct js
                        const char *required, struct slice *out)
 {
     struct err err;
-    if (v.type != JSON_STRING)
-        return timer_bad_op(p, required);
-    if (!json_string(v, p->arena, out, &err))
-        return timer_bad(p, "timers_bad_op", err.text);
-    if (out->n == 0)
-        return timer_bad_op(p, required);
+    if (v.type != JSON_STRING || v.raw.n == 2)
+        return timer_bad_field(p, required, field, "a non-empty string", v);
+    if (!timer_string(p, field, v, out))
+        return false;
     int status = scope_field(p->scope, field, out, &err);
     if (status != 0)
         return refusal_set(p->refusal, status, status == 413 ? "payload_too_large" : TIMERS_BAD,
@@ -93,49 +112,76 @@ static bool timer_name(const struct timer_parse *p, const char *field, struct js
     return true;
 }
 
+/* After the message has its id, which stands in for a missing txn as it does in a push. */
 static bool timer_txn(const struct timer_parse *p, struct json_value v, struct timer_op *op)
 {
-    struct err err;
-    if (!json_present(v) && op->cancel)
+    if (!json_present(v)) {
+        char id[UUID_TEXT_SIZE];
+        uuid_format(&op->message_id, id);
+        if (!op->cancel)
+            op->txn = arena_copy(p->arena, (struct slice){id, sizeof id});
         return true;
-    if (v.type != JSON_STRING)
-        return timer_bad_op(p, "txn is required");
-    if (!json_string(v, p->arena, &op->txn, &err))
-        return timer_bad(p, "timers_bad_op", err.text);
-    if (op->txn.n == 0 && !op->cancel)
-        return timer_bad_op(p, "txn is required");
+    }
+    if (v.type != JSON_STRING || (v.raw.n == 2 && !op->cancel))
+        return timer_bad_field(p, "txn is required", "txn", "a non-empty string or left out", v);
+    if (!timer_string(p, "txn", v, &op->txn))
+        return false;
     if (op->txn.n > TRANSACTION_ID_MAX_BYTES)
         return timer_bad(p, "timers_bad_op", "txn has more than 1024 bytes");
     return true;
 }
 
-static bool timer_number(const struct timer_parse *p, struct json_value v, double *out)
+/* field names the time in the request. */
+static bool timer_set_delay(const struct timer_parse *p, const char *field, double ms,
+                            struct timer_op *op)
 {
-    if (v.type != JSON_NUMBER)
-        return false;
-    *out = strtod(arena_cstr(p->arena, v.raw), NULL); /* the grammar was validated */
-    return true;
-}
-
-static bool timer_delay(const struct timer_parse *p, const struct timer_members *m,
-                        struct timer_op *op)
-{
-    double ms = 0, seconds = 0;
-    if (json_present(m->delay_ms) ? !timer_number(p, m->delay_ms, &ms)
-                                  : !timer_number(p, m->delay_seconds, &seconds))
-        return refusal_set(p->refusal, 400, TIMERS_BAD, "timers_delay_required",
-                           "operation %zu: delayMs (a number of milliseconds) is required",
-                           p->index);
-    if (!json_present(m->delay_ms))
-        ms = seconds * 1000;
     if (ms > (double)p->w->settings.timers_max_horizon_s * 1000)
         return refusal_set(p->refusal, 403, "timer_horizon_exceeded", "timers_horizon",
-                           "operation %zu: the limit is %lld s from now", p->index,
+                           "operation %zu: %s: the limit is %lld s from now", p->index, field,
                            (long long)p->w->settings.timers_max_horizon_s);
     op->delay_us = ms <= 0 ? 0 : (int64_t)(ms * 1000);
     if (ms > 0 && (double)op->delay_us < ms * 1000)
         op->delay_us++; /* a fraction of a microsecond: never early */
     return true;
+}
+
+static bool timer_deliver_at(const struct timer_parse *p, struct json_value v, struct timer_op *op)
+{
+    struct err err;
+    struct slice text;
+    if (!json_field_time(v, "deliverAt", p->arena, &text, &err) ||
+        !timestamp_parse(text, "deliverAt", &op->deliver_us, &err))
+        return timer_bad(p, "timers_bad_op", err.text);
+    return timer_set_delay(p, "deliverAt", (double)(op->deliver_us - clock_wall_us()) / 1000, op);
+}
+
+static bool timer_time(const struct timer_parse *p, struct json_value element,
+                       const struct timer_members *m, struct timer_op *op)
+{
+    bool in_ms = json_present(m->delay_ms);
+    const char *field = in_ms ? "delayMs" : "delaySeconds";
+    struct json_value delay = in_ms ? m->delay_ms : m->delay_seconds, exact;
+    if (!json_present(delay))
+        return json_present(m->deliver_at)
+                   ? timer_deliver_at(p, m->deliver_at, op)
+                   : timer_bad(p, "timers_delay_required",
+                               "delayMs, delaySeconds or deliverAt is required");
+    if (delay.type != JSON_NUMBER)
+        return refusal_set(p->refusal, 400, TIMERS_BAD, "timers_delay_required",
+                           "operation %zu: %s must be a number, found %.*s", p->index, field,
+                           INPUT_QUOTE(delay.raw));
+    if (json_present(m->deliver_at)) {
+        /* Programs rely on it that another letter case is ignored beside a delay. */
+        if (json_pick(element, &(struct json_field){"deliverAt", &exact}, 1, NULL) &&
+            json_present(exact))
+            return refusal_set(p->refusal, 400, TIMERS_BAD, "timers_bad_op",
+                               "operation %zu: give %s or deliverAt, not both", p->index, field);
+        input_warn("deliverAt was ignored: the timer has %s", field);
+    }
+    if (in_ms && json_present(m->delay_seconds))
+        input_warn("delaySeconds was ignored: the timer has delayMs");
+    double amount = strtod(arena_cstr(p->arena, delay.raw), NULL); /* the grammar was validated */
+    return timer_set_delay(p, field, in_ms ? amount : amount * 1000, op);
 }
 
 /* Unpacks what a client packed, up to the limit; NULL: corrupt or too large. */
@@ -178,7 +224,7 @@ static bool timer_payload_decode(const struct timer_parse *p, struct slice text,
     size_t limit = (size_t)p->w->settings.timers_max_payload_bytes;
     bool ok = base64_decode(text, &bytes) ||
               refusal_set(p->refusal, 400, TIMERS_BAD, "timers_payload_not_base64",
-                          "operation %zu: payload is not base64", p->index);
+                          "operation %zu: payload is not base64: " PAYLOAD_RULE, p->index);
     if (ok && packed)
         ok = timer_payload_unpack(p, &bytes);
     if (ok && bytes.n > limit)
@@ -187,7 +233,7 @@ static bool timer_payload_decode(const struct timer_parse *p, struct slice text,
                          bytes.n, limit);
     if (ok && bytes.n > 0 && !json_validate(buf_slice(&bytes), &value, &err))
         ok = refusal_set(p->refusal, 400, TIMERS_BAD, "timers_payload_not_json",
-                         "operation %zu: payload: %s", p->index, err.text);
+                         "operation %zu: payload: %s (" PAYLOAD_RULE ")", p->index, err.text);
     if (ok)
         op->payload = arena_copy(p->arena, value.raw);
     buf_free(&bytes);
@@ -202,30 +248,32 @@ static bool timer_payload(const struct timer_parse *p, const struct timer_member
     bool packed = false;
     if (json_present(m->encrypted) && m->encrypted.type != JSON_FALSE)
         return timer_bad(p, "timers_encrypted_conflict",
-                         "an encrypted payload is not accepted: encryption is the server's");
+                         "encrypted must be false or left out: encryption is the server's");
     if (!json_field_bool(m->payload_zstd, "payloadZstd", &packed, &err))
         return timer_bad(p, "timers_bad_op", err.text);
-    if (m->payload.type == JSON_ABSENT || (!p->rider && m->payload.type == JSON_NULL))
-        return refusal_set(p->refusal, 400, TIMERS_BAD, "timers_payload_required",
-                           "operation %zu: payload is required", p->index);
+    bool in_data = m->payload.type == JSON_ABSENT;
+    if (in_data && m->data.type == JSON_ABSENT)
+        return timer_bad(p, "timers_payload_required", "payload or data is required");
+    if (!in_data && json_present(m->data))
+        input_warn("data was ignored: the timer has a payload");
     if (m->payload.type == JSON_STRING) {
-        if (!json_string(m->payload, p->arena, &text, &err))
-            return timer_bad(p, "timers_bad_op", err.text);
+        if (!timer_string(p, "payload", m->payload, &text))
+            return false;
         if (timer_payload_decode(p, text, packed, op))
             return true;
         bool other_text = strcmp(p->refusal->reason, "timers_payload_not_base64") == 0 ||
                           strcmp(p->refusal->reason, "timers_payload_not_json") == 0;
         if (!p->rider || packed || !other_text)
             return false;
-    } else if (!p->rider) {
-        return refusal_set(p->refusal, 400, TIMERS_BAD, "timers_payload_not_base64",
-                           "operation %zu: payload must be a base64 string, found %s", p->index,
-                           json_type_name(m->payload.type));
+    } else if (packed) {
+        input_warn("payloadZstd applies only to a base64 payload and was ignored");
     }
-    op->payload = m->payload.raw;
-    if (op->payload.n > (size_t)p->w->settings.timers_max_payload_bytes)
+    op->payload = in_data ? m->data.raw : m->payload.raw;
+    size_t limit = (size_t)p->w->settings.timers_max_payload_bytes;
+    if (op->payload.n > limit)
         return refusal_set(p->refusal, 413, "payload_too_large", "timers_payload_too_large",
-                           "operation %zu: the payload has %zu bytes", p->index, op->payload.n);
+                           "operation %zu: %s has %zu bytes, the limit is %zu", p->index,
+                           in_data ? "data" : "the payload", op->payload.n, limit);
     return true;
 }
 
@@ -243,6 +291,8 @@ static bool timer_op_parse(const struct timer_parse *p, struct json_value elemen
                                         {"txn", &m.txn},
                                         {"payload", &m.payload},
                                         {"delaySeconds", &m.delay_seconds},
+                                        {"deliverAt", &m.deliver_at},
+                                        {"data", &m.data},
                                         {"traceId", &m.trace_id},
                                         {"headers", &m.headers},
                                         {"encrypted", &m.encrypted},
@@ -256,7 +306,8 @@ static bool timer_op_parse(const struct timer_parse *p, struct json_value elemen
     if (m.op.type != JSON_STRING || !json_string(m.op, p->arena, &op->name, &err) ||
         !(slice_is(op->name, "schedule") || slice_is(op->name, "reschedule") ||
           slice_is(op->name, "cancel")))
-        return timer_bad_op(p, "unknown operation");
+        return timer_bad_field(p, "unknown operation", "op", "schedule, reschedule or cancel",
+                               m.op);
     op->cancel = slice_is(op->name, "cancel");
     if (op->cancel && !gate_allows(p->w->gate, p->r, ACCESS_READ_WRITE))
         return refusal_set(p->refusal, 403, GATE_FORBIDDEN, "timers_cancel_forbidden",
@@ -267,6 +318,8 @@ static bool timer_op_parse(const struct timer_parse *p, struct json_value elemen
                            "operation %zu: queue is required", p->index);
     if (p->rider && !json_present(m.timer_key))
         m.timer_key = m.key;
+    if (!op->cancel)
+        op->message_id = uuid_v7_ordered();
     if (!timer_name(p, "queue", m.queue, "queue is required", &op->queue) ||
         !timer_name(p, "timerKey", m.timer_key, "timerKey is required", &op->key) ||
         !timer_txn(p, m.txn, op))
@@ -278,11 +331,10 @@ static bool timer_op_parse(const struct timer_parse *p, struct json_value elemen
         !timer_name(p, "partition", m.partition, "partition, when present, must be non-empty",
                     &op->partition))
         return false;
-    if (!timer_delay(p, &m, op) || !timer_payload(p, &m, op))
+    if (!timer_time(p, element, &m, op) || !timer_payload(p, &m, op))
         return false;
     struct attributes attributes = payload_read_attributes(p->r, m.trace_id, m.headers);
     op->payload = payload_seal(p->w, p->arena, op->queue, op->payload, &attributes);
-    op->message_id = uuid_v7_ordered();
     op->hash = txn_hash_of(op->txn);
     return true;
 }
@@ -366,7 +418,8 @@ void timer_ops_bind(struct worker *w, struct timer_ops *ops, struct pg_params *p
     PG_ARRAY(params, PG_TEXT, ops->count, op[i].queue);
     PG_ARRAY(params, PG_TEXT, ops->count, op[i].key);
     PG_ARRAY_IF(params, PG_TEXT, ops->count, !op[i].cancel, op[i].partition);
-    PG_ARRAY_IF(params, PG_INT8, ops->count, !op[i].cancel, op[i].delay_us);
+    PG_ARRAY_IF(params, PG_INT8, ops->count, !op[i].cancel,
+                op[i].deliver_us > 0 ? -op[i].deliver_us : op[i].delay_us);
     PG_ARRAY_IF(params, PG_BYTEA, ops->count, !op[i].cancel, op[i].txn);
     PG_ARRAY_IF(params, PG_UUID, ops->count, !op[i].cancel, &op[i].message_id);
     PG_ARRAY_IF(params, PG_BYTEA, ops->count, !op[i].cancel,

@@ -15,7 +15,8 @@ struct timer_op {
     struct slice name; /* "schedule", "reschedule" or "cancel" */
     struct slice queue, key;
     struct slice partition, txn; /* txn of a cancel: what was sent, p = NULL when nothing was */
-    int64_t delay_us;            /* not negative */
+    int64_t delay_us;            /* not negative; with deliver_us, by the clock of this host */
+    int64_t deliver_us;          /* deliverAt, since 1970; not positive: the delay decides */
     struct uuid message_id;
     struct txn_hash hash;
     struct slice payload; /* from payload_seal(); in the arena or the request */
@@ -34,8 +35,8 @@ enum { TIMER_MAX_OPS = 256, TIMER_PARAMS = 9 };
     PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_BYTEA_ARRAY,     \
         PG_UUID_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY
 
-/* array: of operations, from a validated text. rider: `key`, `delaySeconds` and a payload that is
- * plain JSON are understood too (a string that is base64 of JSON is taken as that). */
+/* array: of operations, from a validated text. rider: `key` is understood too, and a string in
+ * `payload` that is not base64 of JSON is taken as it is. */
 MUST_CHECK bool timer_ops_parse(struct worker *w, struct json_value array, bool rider,
                                 struct request *r, struct timer_ops *out, struct refusal *refusal);
 

@@ -147,14 +147,13 @@ describe('timers', () => {
         await refused(op({ timerKey: undefined, key: 'k' }), 400, bad, 'QTIMER op 1: timerKey is required');
         await refused(op({ partition: '' }), 400, bad, 'QTIMER op 1: partition, when present, must be non-empty');
         await refused(op({ txn: '' }), 400, bad, 'QTIMER op 1: txn is required');
-        await refused(op({ txn: undefined }), 400, bad, 'QTIMER op 1: txn is required');
         for (const delayMs of [undefined, '5', {}]) await refused(op({ delayMs }), 400, bad, 'timers_delay_required');
         await refused(op({ payload: undefined }), 400, bad, 'timers_payload_required');
-        for (const payload of ['a', 'ab=c', '****', 'YQ', 'YR==', { a: 1 }]) await refused(op({ payload }), 400, bad, 'timers_payload_not_base64');
+        for (const payload of ['a', 'ab=c', '****', 'YQ', 'YR==']) await refused(op({ payload }), 400, bad, 'timers_payload_not_base64');
         await refused(op({ payload: base64('not json') }), 400, bad, 'timers_payload_not_json');
         await refused(op({ encrypted: true }), 400, bad, 'timers_encrypted_conflict');
         await refused(op({ _x: 1 }), 400, bad, 'timers_server_owned_field');
-        for (const field of ['producerSub', 'messageId', 'tenant', 'deliverAt', 'delaySeconds', 'attempts'])
+        for (const field of ['producerSub', 'messageId', 'tenant', 'attempts'])
             await refused(op({ [field]: 1 }), 400, bad, `QTIMER op 1: field ${field} is server-owned and cannot be supplied`);
         await refused(op({ timerKey: 'good' }), 400, bad, 'QTIMER a (queue, timerKey) appears more than once in one call');
         await refused(post(c, Array.from({ length: 257 }, (_, i) => timer(queue, `k${i}`))), 400, bad, 'timers_too_many_ops');
@@ -168,6 +167,50 @@ describe('timers', () => {
         assert.deepEqual((await c.queen.post('/api/v1/timers', [])).json, { results: [] });
         await one('DELETE', queue, 'k');
     });
+
+    for (const [route, member] of [['timers', 'operations'], ['transaction', 'timers']]) {
+        const send = (queue, ...members) => c.queen.post(`/api/v1/${route}`,
+            `{"${member}":[${members.map((text, i) => `{"op":"schedule","queue":"${queue}","timerKey":"k${i}",${text}}`).join()}]}`);
+
+        it(`${route}: plain JSON, an absolute time and no txn`, async () => {
+            const queue = unique('t');
+            const soon = new Date(Date.now() + 300).toISOString();
+            const answer = await send(queue,
+                `"deliverAt":"${soon}","payload":{"big":12345678901234567890}`, '"deliverAt":"1969-01-01T00:00:00Z","payload":null',
+                '"deliverAt":1000000000000,"data":"MQ=="', '"delaySeconds":0.01,"payload":"MQ=="', '"delayMs":0,"data":[false]');
+            assert.deepEqual([answer.status, answer.headers['queen-warning']], [200, undefined], answer.text);
+            const { results } = answer.json;
+            assert.ok(results.every((r) => r.txn === r.messageId && r.deliverAt > '2020'));
+            const messages = await drain(c, queue, 5);
+            assertOnce(messages, results);
+            assert.deepEqual(results.slice(1).map((r) => messages.find((m) => m.id === r.messageId).data), [null, 'MQ==', 1, [false]]);
+
+            const day = new Date(Date.now() + 3 * 86400000).toISOString().slice(0, 10);
+            const later = await send(queue, `"deliverAt":"${day}T12:00:00.123457+02:00","payload":{"big":12345678901234567890}`);
+            assert.equal(later.json.results[0].deliverAt, `${day}T10:00:00.123457Z`);
+            assert.equal(Buffer.from((await one('GET', queue, 'k0')).json.payload, 'base64').toString(), '{"big":12345678901234567890}');
+            await one('DELETE', queue, 'k0');
+        });
+
+        it(`${route}: an error or a warning names the field`, async () => {
+            const queue = unique('t');
+            for (const [members, status, text] of [
+                ['"data":1', 400, /delayMs, delaySeconds or deliverAt is required/], ['"delayMs":0', 400, /payload or data is required/],
+                ['"data":1,"delaySeconds":"5"', 400, /delaySeconds must be a number/], ['"data":1,"deliverAt":"soon"', 400, /deliverAt does not parse/],
+                ['"data":1,"deliverAt":""', 400, /deliverAt does not parse/], ['"data":1,"deliverAt":"9999-01-01"', 403, /deliverAt: the limit is 7776000 s/],
+                ['"data":1,"delayMs":0,"deliverAt":"now"', 400, /delayMs or deliverAt, not both/], ['"data":1,"delayMs":0,"txn":7', 400, /txn must be a non-empty string.*found 7/],
+                ['"data":1,"delayMs":0,"partition":"\\ud800"', 400, /operation 0: .*partition/], [`"delayMs":0,"data":"${'x'.repeat(1 << 20)}"`, 413, /data has 1048578 bytes, the limit is 1048576/],
+            ]) {
+                const answer = await send(queue, members);
+                assert.equal(answer.status, status, answer.text);
+                assert.match(answer.text, text);
+            }
+            assert.match((await c.queen.post(`/api/v1/${route}`, { [member]: [{ queue }] })).text, /op is missing; it must be schedule, reschedule or cancel/);
+            const both = await send(queue, '"delayMs":0,"DeliverAt":"9999-01-01","payload":"MQ==","data":2');
+            assert.match(both.headers['queen-warning'], /deliverAt was ignored.*data was ignored/);
+            assert.deepEqual((await drain(c, queue, 1)).map((m) => m.data), [1]);
+        });
+    }
 
     it('a parked consumer gets the message, with the promised id, at its time', async (t) => {
         const queue = unique('t');
