@@ -54,6 +54,7 @@ create index queues_capped on queues (id) where max_concurrency > 0;
 create index queues_clearing on queues (id) where cleared_before is not null;
 create index queues_encrypted on queues (id) where encryption_enabled;
 create index queues_limited on queues (id) where max_size > 0;
+create index queues_spread on queues (id) where spread > 0;
 create index queues_namespace on queues (namespace);
 create index queues_reopened on queues (reopened_at) where reopened_at is not null;
 create index queues_task on queues (task);

@@ -18,6 +18,7 @@
 #include "keeper/stuck.h"
 #include "keeper/timers.h"
 #include "keeper/upkeep.h"
+#include "pg/session.h"
 #include "pg/supply.h"
 
 #include <errno.h>
@@ -82,6 +83,7 @@ static bool keeper_start(struct keeper *k, struct err *err)
 {
     if (!logger_load_settings(&k->settings, err))
         return false;
+    session_use_default_profile(&k->settings);
     if (*k->settings.encryption_key != '\0') {
         k->cipher = cipher_new(&k->settings, err);
         if (k->cipher == NULL)

@@ -3,6 +3,7 @@
  * only costs another read. */
 #include "keeper/outbox.h"
 
+#include "log/spread.h"
 #include "pg/periodic.h"
 #include "pg/result.h"
 
@@ -17,18 +18,28 @@ struct outbox {
     struct pg_periodic drain;
     struct spool_batch batch;
     struct buf ids, repeats; /* int64_t, as outbox_store_v1 takes them */
+    struct buf partitions;   /* struct slice, aligned with ids; in the batch's arena */
     bool notified;           /* since the last read began */
 };
 
 PG_STATEMENT(read_statement, "outbox_read",
-             "select id, message_id, queue, partition, transaction_id, payload, dedups"
+             "select id, message_id, queue, partition, transaction_id, payload, dedups, spread"
              " from queen.outbox_read_v1()");
-enum { ROW_ID, ROW_MESSAGE_ID, ROW_QUEUE, ROW_PARTITION, ROW_TXN, ROW_PAYLOAD, ROW_DEDUPS };
+enum {
+    ROW_ID,
+    ROW_MESSAGE_ID,
+    ROW_QUEUE,
+    ROW_PARTITION,
+    ROW_TXN,
+    ROW_PAYLOAD,
+    ROW_DEDUPS,
+    ROW_SPREAD
+};
 
 PG_STATEMENT(move_statement, "outbox_store",
              "select " STORE_COLUMNS " from queen.outbox_store_v1(" STORE_TELL_ARGS
-             ", p_ids => $18, p_repeats => $19)",
-             STORE_TYPES, PG_INT8_ARRAY, PG_INT8_ARRAY);
+             ", p_ids => $18, p_repeats => $19, p_spread_to => $20)",
+             STORE_TYPES, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_TEXT_ARRAY);
 
 static void outbox_gather(struct outbox *o, const PGresult *r)
 {
@@ -39,12 +50,18 @@ static void outbox_gather(struct outbox *o, const PGresult *r)
                                       .partition = pg_get_bytes(r, row, ROW_PARTITION),
                                       .transaction_id = pg_get_bytes(r, row, ROW_TXN),
                                       .payload = pg_get_bytes(r, row, ROW_PAYLOAD)};
-        if (spool_batch_add(&o->batch, &record))
+        struct txn_hash hash = txn_hash_of(record.transaction_id);
+        record.partition =
+            spread_partition(&o->batch.arena, arena_copy(&o->batch.arena, record.partition),
+                             pg_get_int4(r, row, ROW_SPREAD), &hash);
+        if (spool_batch_add(&o->batch, &record)) {
             buf_put(&o->ids, &id, sizeof id);
-        else if (pg_get_bool(r, row, ROW_DEDUPS))
+            buf_put(&o->partitions, &record.partition, sizeof record.partition);
+        } else if (pg_get_bool(r, row, ROW_DEDUPS)) {
             buf_put(&o->repeats, &id, sizeof id);
-        else
+        } else {
             return; /* a segment holds an id once: the repeat starts the next batch */
+        }
     }
 }
 
@@ -61,6 +78,8 @@ static void move_build(struct pg_job *job, struct pg_params *params)
     store_bind(o->keeper->store, o->batch.views, o->batch.count, &request_id, false, params);
     put_ids(&o->ids, params);
     put_ids(&o->repeats, params);
+    const struct slice *partitions = (const void *)o->partitions.p;
+    PG_ARRAY(params, PG_TEXT, o->partitions.n / sizeof *partitions, partitions[i]);
 }
 
 static void outbox_committed(const struct outbox *o, const PGresult *r)
@@ -97,6 +116,7 @@ static uint64_t read_done(struct pg_job *job, const struct pg_outcome *outcome)
     spool_batch_clear(&o->batch);
     buf_clear(&o->ids);
     buf_clear(&o->repeats);
+    buf_clear(&o->partitions);
     if (outcome->status != PG_DONE)
         return FAILED_PAUSE_MS;
     if (PQntuples(outcome->result) == 0)
@@ -140,5 +160,6 @@ void outbox_free(struct outbox *outbox)
     spool_batch_clear(&outbox->batch);
     buf_free(&outbox->ids);
     buf_free(&outbox->repeats);
+    buf_free(&outbox->partitions);
     free(outbox);
 }

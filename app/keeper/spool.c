@@ -3,7 +3,8 @@
  * beside what is known already.
  *
  * A worker without a key may have spooled plain text for an encrypted queue, because it could not
- * ask the database. So each batch first asks which of its queues are encrypted. */
+ * ask the database. So each batch first asks which of its queues are encrypted. A worker may not
+ * have known the option spread either, so the batch also asks for that. */
 #include "keeper/spool.h"
 
 #include "base/logger.h"
@@ -38,6 +39,7 @@ struct spool {
     size_t sent_count;
     int64_t horizon;     /* every record that was durable at this stamp is in an open file */
     bool retry;          /* an earlier try of this batch may have committed */
+    bool checked;        /* its messages stay in the segments that they are in */
     bool alone;          /* one segment a transaction: some segment is refused */
     bool failing;        /* logged already */
     uint64_t refused_ms; /* since then segments of this batch are refused; 0 = none */
@@ -48,8 +50,9 @@ struct spool {
     struct spool_writer failed;
 };
 
-PG_STATEMENT(check_statement, "spool_check", "select queen.queues_need_key_among_v1($1)",
-             PG_TEXT_ARRAY);
+PG_STATEMENT(check_statement, "spool_check",
+             "select needs_key, spread, dedups from queen.spool_queues_v1($1)", PG_TEXT_ARRAY);
+enum { CHECK_NEEDS_KEY, CHECK_SPREAD, CHECK_DEDUPS };
 
 PG_STATEMENT(store_statement, "spool_store",
              "select " STORE_COLUMNS " from queen.log_push_multi_v1(" STORE_TELL_ARGS ")",
@@ -156,18 +159,29 @@ static void batch_send(struct spool *spool)
     slot_count(&spool->keeper->slot.counters->spool_drained, b->records);
     spool_files_commit(&spool->files);
     spool_batch_clear(b);
-    spool->retry = spool->alone = false;
+    spool->retry = spool->checked = spool->alone = false;
     if (spool->failing)
         logger_info("spool", "draining again");
     spool->failing = false;
     spool_look_again(spool, 0);
 }
 
+/* A retry passes over every partition that has its request id. After a restart, the option spread
+ * may give such a partition other messages, so the id depends on that option. */
+static struct uuid batch_request_id(const struct spool *spool)
+{
+    struct uuid id = spool->files.batch_id;
+    for (size_t i = 0; i < sizeof(uint32_t); i++)
+        id.bytes[sizeof id.bytes - 1 - i] ^= (uint8_t)(spool->batch.spread_digest >> (8 * i));
+    return id;
+}
+
 static void store_build(struct pg_job *job, struct pg_params *params)
 {
     struct spool *spool = TABLE_OWNER(job, struct spool, store);
     spool_batch_view(&spool->batch, spool->sent, spool->sent_count);
-    store_bind(spool->keeper->store, spool->batch.views, spool->sent_count, &spool->files.batch_id,
+    struct uuid request_id = batch_request_id(spool);
+    store_bind(spool->keeper->store, spool->batch.views, spool->sent_count, &request_id,
                spool->retry, params);
 }
 
@@ -270,6 +284,18 @@ static void check_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_TEXT, b->count, b->segments[i]->queue);
 }
 
+/* Returns whether the batch has changed. */
+static bool batch_spread(struct spool *spool, const PGresult *r)
+{
+    struct spool_batch *b = &spool->batch;
+    spool->checked = true;
+    for (int row = 0; row < PQntuples(r); row++)
+        spool_batch_spread(b, b->segments[row], pg_get_int4(r, row, CHECK_SPREAD),
+                           pg_get_bool(r, row, CHECK_DEDUPS));
+    spool->sent = mem_realloc(spool->sent, b->count * sizeof(struct batch_segment *));
+    return b->spread_digest != 0;
+}
+
 /* What cannot be encrypted is put aside. Waiting for the key would hold up all other queues. */
 static void check_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
@@ -280,9 +306,14 @@ static void check_done(struct pg_job *job, const struct pg_outcome *outcome)
         spool_failing(spool, outcome->text);
         return;
     }
+    if (!spool->checked && batch_spread(spool, outcome->result)) {
+        pg_lane_submit(spool->lane, &spool->check); /* for the new segments */
+        return;
+    }
     for (int row = 0; row < PQntuples(outcome->result); row++) {
-        struct batch_segment *s = spool->batch.segments[pg_get_int4(outcome->result, row, 0)];
-        if (!s->settled && !spool_batch_seal(&spool->batch, s, spool->keeper->cipher) &&
+        struct batch_segment *s = spool->batch.segments[row];
+        if (pg_get_bool(outcome->result, row, CHECK_NEEDS_KEY) && !s->settled &&
+            !spool_batch_seal(&spool->batch, s, spool->keeper->cipher) &&
             !segment_save(spool, s, "it is encrypted, and this host has no QUEEN_ENCRYPTION_KEY"))
             return;
     }
@@ -314,7 +345,6 @@ static void spool_next_batch(struct spool *spool)
             spool_failing(spool, err.text);
         return;
     }
-    spool->sent = mem_realloc(spool->sent, spool->batch.count * sizeof(struct batch_segment *));
     /* A full disk must not keep the spool from being emptied: without the journal, a crash now
      * leaves it to the dedup windows to tell what is stored. */
     if (!spool_files_plan(&spool->files, &err))

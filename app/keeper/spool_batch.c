@@ -2,6 +2,7 @@
 #include "keeper/spool_batch.h"
 
 #include "log/attributes.h"
+#include "log/spread.h"
 
 #include <stdlib.h>
 
@@ -55,31 +56,68 @@ static struct batch_segment *segment_of(struct spool_batch *b, const struct spoo
     return s;
 }
 
-bool spool_batch_add(struct spool_batch *b, const struct spool_record *r)
+/* False if the segment has this transaction id already. */
+static bool segment_claim_id(struct spool_batch *b, const struct batch_segment *s,
+                             struct txn_hash of_id)
 {
-    struct batch_segment *s = segment_of(b, r);
-    struct batch_id key = {.segment = s, .hash = txn_hash_of(r->transaction_id)};
+    struct batch_id key = {.segment = s, .hash = of_id};
     uint64_t hash;
     memcpy(&hash, key.hash.bytes, sizeof hash);
-    hash ^= table_hash(r->queue, r->partition); /* one id may go to many partitions */
+    hash ^= table_hash(s->queue, s->partition); /* one id may go to many partitions */
     b->ids.equal = id_equal;
     if (table_find(&b->ids, hash, &key) != NULL)
         return false;
     struct batch_id *id = arena_alloc(&b->arena, sizeof *id);
     *id = key;
     table_insert(&b->ids, &id->node, hash);
-    struct store_message message = {.transaction_id = arena_copy(&b->arena, r->transaction_id),
-                                    .payload = arena_copy(&b->arena, r->payload),
-                                    .id = r->message_id,
-                                    .hash = key.hash};
+    return true;
+}
+
+static void segment_add_item(struct batch_segment *s, struct batch_item item)
+{
     if (s->count == s->cap) {
         s->cap = s->cap == 0 ? 16 : 2 * s->cap;
         s->items = mem_realloc(s->items, s->cap * sizeof *s->items);
     }
-    s->items[s->count++] = (struct batch_item){message, r->time_us};
+    s->items[s->count++] = item;
+}
+
+bool spool_batch_add(struct spool_batch *b, const struct spool_record *r)
+{
+    struct batch_segment *s = segment_of(b, r);
+    struct txn_hash hash = txn_hash_of(r->transaction_id);
+    if (!segment_claim_id(b, s, hash))
+        return false;
+    struct store_message message = {.transaction_id = arena_copy(&b->arena, r->transaction_id),
+                                    .payload = arena_copy(&b->arena, r->payload),
+                                    .id = r->message_id,
+                                    .hash = hash};
+    segment_add_item(s, (struct batch_item){message, r->time_us});
     b->records++;
     b->bytes += store_message_bytes(&message);
     return true;
+}
+
+/* A segment holds an id once. So a repeat that is no duplicate stays in Default. */
+void spool_batch_spread(struct spool_batch *b, struct batch_segment *s, int32_t spread, bool dedups)
+{
+    if (spread <= 0 || !slice_is(s->partition, DEFAULT_PARTITION))
+        return;
+    size_t left = 0;
+    for (size_t i = 0; i < s->count; i++) {
+        const struct txn_hash *hash = &s->items[i].message.hash;
+        struct spool_record place = {.queue = s->queue,
+                                     .partition =
+                                         spread_partition(&b->arena, s->partition, spread, hash)};
+        struct batch_segment *target = segment_of(b, &place);
+        if (segment_claim_id(b, target, *hash))
+            segment_add_item(target, s->items[i]);
+        else if (!dedups)
+            s->items[left++] = s->items[i];
+    }
+    s->count = left;
+    s->settled = left == 0;
+    b->spread_digest = b->spread_digest * 8191 + (uint64_t)spread;
 }
 
 static const struct store_message *item_message(const void *items, size_t i)

@@ -30,6 +30,7 @@ struct spool_batch {
     struct store_segment *views; /* see spool_batch_view() */
     struct table ids; /* every (partition, transaction id) of it */
     size_t records, bytes;
+    uint64_t spread_digest; /* of what spool_batch_spread() has done; 0 = nothing */
 };
 
 /* Zero-initialise to start. Empties it again. */
@@ -39,6 +40,11 @@ void spool_batch_clear(struct spool_batch *b);
  * transaction id for this partition: whether it is a duplicate is decided after the first one is
  * committed, since it depends on the queue's dedup window. */
 MUST_CHECK bool spool_batch_add(struct spool_batch *b, const struct spool_record *record);
+
+/* Moves the items of a segment for Default to the segments of their partitions, which it adds to
+ * the batch if need be. No segment may have been sent. dedups: the queue has a dedup window. */
+void spool_batch_spread(struct spool_batch *b, struct batch_segment *s, int32_t spread,
+                        bool dedups);
 
 /* Sets b->views to these segments of the batch, for the statement that stores them. */
 void spool_batch_view(struct spool_batch *b, struct batch_segment *const *segments, size_t count);

@@ -14,6 +14,7 @@ enum { COLUMN_SERVER, COLUMN_POOLED, COLUMN_READ_ONLY, COLUMN_CROWDED };
 enum { CHANNELS_MAX = 8 };
 
 static const struct settings *queue_defaults;
+static bool creates_job_queues;
 static const char *channels[CHANNELS_MAX]; /* on which this process has listened */
 static size_t channel_count;
 
@@ -27,8 +28,14 @@ static void channel_note(const char *channel)
     channels[channel_count++] = channel;
 }
 
+void session_use_default_profile(const struct settings *settings)
+{
+    creates_job_queues = strcmp(settings->default_profile, "jobs") == 0;
+}
+
 void session_use_queue_defaults(const struct settings *settings)
 {
+    session_use_default_profile(settings);
     queue_defaults = settings;
 }
 
@@ -39,8 +46,6 @@ static void session_sql_defaults(struct buf *sql, const struct settings *s)
         buf_printf(sql, ", set_config('queen.enforce', '%s', pooled)", s->default_enforce);
     if (strcmp(s->default_retry_scope, "message") == 0)
         BUF_PUT_LITERAL(sql, ", set_config('queen.retry_scope', 'message', pooled)");
-    if (strcmp(s->default_profile, "jobs") == 0)
-        BUF_PUT_LITERAL(sql, ", set_config('queen.profile', 'jobs', pooled)");
     if (s->default_max_deliveries > 0)
         buf_printf(sql, ", set_config('queen.max_deliveries', '%d', pooled)",
                    (int)s->default_max_deliveries);
@@ -75,6 +80,8 @@ static void session_sql(struct buf *sql, const PGconn *pg, unsigned lock_timeout
     if (!session_commit_level_is_explicit(pg))
         BUF_PUT_LITERAL(sql, ", case when current_setting('synchronous_commit') in ('off', 'on')"
                              " then set_config('synchronous_commit', 'on', pooled) end");
+    if (creates_job_queues)
+        BUF_PUT_LITERAL(sql, ", set_config('queen.profile', 'jobs', pooled)");
     if (queue_defaults != NULL)
         session_sql_defaults(sql, queue_defaults);
     buf_printf(sql, " from (select pg_backend_pid() <> %d as pooled) s", PQbackendPID(pg));

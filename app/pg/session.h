@@ -22,6 +22,8 @@ struct session {
 /* Makes this process's sessions carry the host's defaults of queue options, for host_default_v1.
  * Call it before the first connection; the settings must stay valid. */
 void session_use_queue_defaults(const struct settings *settings);
+/* The same for the profile alone, which applies when a queue is created. */
+void session_use_default_profile(const struct settings *settings);
 
 /* Sends the set-up of a new connection; channel is for LISTEN and may be NULL. Returns as
  * PQsendQuery() does. Only an extra one is checked for `crowded`.

@@ -15,12 +15,13 @@ struct held_call {
 };
 
 /* Where no host had a key, an old list is enough: otherwise a slow poll would hold up the writes
- * of deployments that use no encryption. */
+ * of deployments that use no encryption. A host with a key waits for its first list too, because
+ * that brings the option spread. */
 bool key_guard_can_decide(const struct worker *w)
 {
     if (queue_list_key_is_elsewhere(w))
         return queue_list_age(w->encrypted_queues) == LIST_CURRENT;
-    return worker_has_key(w) || queue_list_age(w->encrypted_queues) != LIST_UNREAD;
+    return queue_list_age(w->encrypted_queues) != LIST_UNREAD;
 }
 
 static void held_call_look(struct loop_timer *timer)

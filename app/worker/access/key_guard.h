@@ -11,7 +11,7 @@
 
 #define KEY_GUARD_TIMEOUT_TEXT "the database is not available"
 
-/* Whether the worker knows which queues it must refuse. */
+/* Whether the worker knows which queues it must refuse, and which it must spread. */
 bool key_guard_can_decide(const struct worker *w);
 
 /* Calls start() as soon as the worker can decide. If the call's deadline passes or its client

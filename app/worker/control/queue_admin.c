@@ -23,6 +23,7 @@ PG_STATEMENT(configure_statement, "configure",
              " and queen.options_enforce_v1(answer -> 'options', 'maxSize')"
              ", case when 'paused' = any (changed)"
              " then coalesce(answer -> 'options' ->> 'paused', 'false') else '' end"
+             ", queen.queue_spread_v1($1), coalesce((answer -> 'options' ->> 'spread')::int, 0)"
              " from queen.configure_v2($1, $2::jsonb, $3)",
              PG_TEXT, PG_TEXT, PG_BOOL);
 enum {
@@ -36,6 +37,8 @@ enum {
     CONFIGURE_KEY_SEEN,
     CONFIGURE_LIMITED,
     CONFIGURE_PAUSED,
+    CONFIGURE_OLD_SPREAD, /* a stable function sees the queue as the statement found it */
+    CONFIGURE_SPREAD,
 };
 
 static void configure_build(struct pg_job *job, struct pg_params *params)
@@ -70,6 +73,14 @@ static void configure_audit(struct admin_call *call, const PGresult *r)
     audit_done(call->audit, count);
 }
 
+/* Another call may have made the same change a moment ago. */
+static bool configure_spread_is_new(const struct admin_call *call, const PGresult *r)
+{
+    int32_t spread = pg_get_int4(r, 0, CONFIGURE_SPREAD);
+    return spread != pg_get_int4(r, 0, CONFIGURE_OLD_SPREAD) ||
+           spread != queue_list_spread(call->w->spread_queues, call->text[0]);
+}
+
 static int configure_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     /* The next pop sees the new options (contract 2, section 1). */
@@ -82,7 +93,7 @@ static int configure_render(struct admin_call *call, const PGresult *r, struct b
         request_warn(call->r,
                      "encryptionEnabled needs QUEEN_ENCRYPTION_KEY: nothing is encrypted%s",
                      key_in_use ? " on this host, so it refuses messages for the queue" : "");
-    if (pg_get_bool(r, 0, CONFIGURE_LIMITED) ||
+    if (pg_get_bool(r, 0, CONFIGURE_LIMITED) || configure_spread_is_new(call, r) ||
         (key_in_use && (encrypted || pg_get_bool(r, 0, CONFIGURE_ENCRYPTION_CHANGED)))) {
         queue_list_confirm(call->w, call->r, pg_get_bytes(r, 0, CONFIGURE_ANSWER));
         return 0;
@@ -163,10 +174,12 @@ void configure_handle(const struct route_call *c)
     admin_call_start(call);
 }
 
-PG_STATEMENT(delete_statement, "queue_delete",
-             "select existed, messages, timers from queen.queue_delete_v2($1, $2, $3, $4)", PG_TEXT,
-             PG_BYTEA, PG_BYTEA, PG_BYTEA);
-enum { DELETE_EXISTED, DELETE_MESSAGES, DELETE_TIMERS };
+PG_STATEMENT(
+    delete_statement, "queue_delete",
+    "select existed, messages, timers, queen.queue_spread_v1($1) <> queen.spread_default_v1()"
+    " from queen.queue_delete_v2($1, $2, $3, $4)",
+    PG_TEXT, PG_BYTEA, PG_BYTEA, PG_BYTEA);
+enum { DELETE_EXISTED, DELETE_MESSAGES, DELETE_TIMERS, DELETE_CHANGES_SPREAD };
 
 static void delete_build(struct pg_job *job, struct pg_params *params)
 {
@@ -204,7 +217,10 @@ static int delete_render(struct admin_call *call, const PGresult *r, struct buf 
     if (!existed)
         BUF_PUT_LITERAL(body, ",\"message\":\"Queue not found, nothing was deleted\"");
     buf_putc(body, '}');
-    return 200;
+    if (!pg_get_bool(r, 0, DELETE_CHANGES_SPREAD))
+        return 200;
+    queue_list_confirm(call->w, call->r, buf_slice(body)); /* a push may create it again */
+    return 0;
 }
 
 void queue_handle_delete(const struct route_call *c)

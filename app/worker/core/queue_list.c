@@ -12,7 +12,7 @@ enum { POLL_MS = QUEUE_LIST_TRUST_MS / 4 };
 
 struct listed_queue {
     uint64_t hash;
-    int64_t max_size;
+    int64_t value; /* of the list's option */
 };
 
 struct queue_list {
@@ -20,11 +20,12 @@ struct queue_list {
     int64_t digest;               /* 0 before the first answer */
     struct listed_queue *entries; /* by hash; a collision only lists one queue more */
     size_t count;
+    int64_t fallback; /* the value of every other queue */
 };
 
-enum { LIST_LIMITED, LIST_ENCRYPTED, LISTS };
+enum { LIST_LIMITED, LIST_ENCRYPTED, LIST_SPREAD, LISTS };
 
-/* One statement brings both lists. */
+/* One statement brings all lists. */
 struct list_poll {
     struct pg_periodic periodic;
     struct pg_step step;
@@ -34,13 +35,15 @@ struct list_poll {
 
 #define POLL_SQL(encrypted)                                                                        \
     "select 0, digest, name, max_size from queen.queues_limited_v2($1)"                            \
-    " union all select 1, digest, name, 0 from queen." encrypted "($2)"
+    " union all select 1, digest, name, 0 from queen." encrypted "($2)"                            \
+    " union all select 2, digest, name, spread from queen.queues_spread_v1($3)"
 
-PG_STATEMENT(keyed_statement, "queue_lists", POLL_SQL("queues_encrypted_v1"), PG_INT8, PG_INT8);
-PG_STATEMENT(keyless_statement, "queue_lists_keyless", POLL_SQL("queues_need_key_v1"), PG_INT8,
+PG_STATEMENT(keyed_statement, "queue_lists", POLL_SQL("queues_encrypted_v1"), PG_INT8, PG_INT8,
              PG_INT8);
+PG_STATEMENT(keyless_statement, "queue_lists_keyless", POLL_SQL("queues_need_key_v1"), PG_INT8,
+             PG_INT8, PG_INT8);
 
-enum { POLL_LIST, POLL_DIGEST, POLL_NAME, POLL_MAX_SIZE };
+enum { POLL_LIST, POLL_DIGEST, POLL_NAME, POLL_VALUE };
 
 static int hash_compare(const void *left, const void *right)
 {
@@ -73,7 +76,9 @@ static void poll_update_list(struct queue_list *list, int which, const PGresult 
         if (!pg_is_null(result, row, POLL_NAME))
             list->entries[list->count++] = (struct listed_queue){
                 table_hash(pg_get_bytes(result, row, POLL_NAME), (struct slice){0}),
-                pg_get_int8(result, row, POLL_MAX_SIZE)};
+                pg_get_int8(result, row, POLL_VALUE)};
+        else if (!pg_is_null(result, row, POLL_VALUE))
+            list->fallback = pg_get_int8(result, row, POLL_VALUE);
     }
     if (replaced)
         qsort(list->entries, list->count, sizeof *list->entries, hash_compare);
@@ -102,6 +107,7 @@ void queue_lists_start(struct worker *w)
                                .step = {statement, poll_build, poll_done, NULL}};
     w->limited_queues = &poll->lists[LIST_LIMITED];
     w->encrypted_queues = &poll->lists[LIST_ENCRYPTED];
+    w->spread_queues = &poll->lists[LIST_SPREAD];
     /* The ack lane has only short statements, so the poll rarely waits there. */
     pg_periodic_start(&poll->periodic, w->loop, w->ack_lane);
 }
@@ -117,7 +123,13 @@ static const struct listed_queue *queue_list_find(const struct queue_list *list,
 int64_t queue_list_max_size(const struct queue_list *list, struct slice queue)
 {
     const struct listed_queue *entry = queue_list_find(list, queue);
-    return entry != NULL ? entry->max_size : 0;
+    return entry != NULL ? entry->value : 0;
+}
+
+int64_t queue_list_spread(const struct queue_list *list, struct slice queue)
+{
+    const struct listed_queue *entry = queue_list_find(list, queue);
+    return entry != NULL ? entry->value : list->fallback;
 }
 
 bool queue_list_has(const struct queue_list *list, struct slice queue)

@@ -10,11 +10,14 @@
 
 enum { QUEUE_LIST_TRUST_MS = 1000 };
 
-/* Sets w->limited_queues and w->encrypted_queues. */
+/* Sets w->limited_queues, w->spread_queues and w->encrypted_queues. */
 void queue_lists_start(struct worker *w);
 
 /* The maxSize of a queue (a stored name) in the last answer of w->limited_queues; 0 = none. */
 int64_t queue_list_max_size(const struct queue_list *list, struct slice queue);
+
+/* The option spread of a queue in the last answer of w->spread_queues; 0 = none. */
+int64_t queue_list_spread(const struct queue_list *list, struct slice queue);
 
 /* Whether the queue was in the last answer. */
 bool queue_list_has(const struct queue_list *list, struct slice queue);

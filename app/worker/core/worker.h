@@ -61,6 +61,7 @@ struct worker {
     struct segment_unpacker *unpacker;
     struct cipher *cipher;
     struct queue_list *limited_queues;   /* maxSize is in effect */
+    struct queue_list *spread_queues;    /* spread differs from that of a new queue */
     struct queue_list *encrypted_queues; /* without a key: those that other hosts encrypt */
     struct buf sealing;                  /* scratch: the payload being sealed */
     struct buf hashes;              /* scratch: transaction hashes of the segment being written */

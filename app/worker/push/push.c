@@ -112,9 +112,19 @@ static void push_submit(struct push_request *push)
         push_fusion_add(w, &groups[i]);
 }
 
+static void push_arrange(struct push_request *push)
+{
+    struct arena *arena = request_arena(push->r);
+    push_items_spread(push->w, arena, push->items, push->count);
+    push_items_mark_repeats(arena, push->items, push->count);
+    push->groups = push_items_group(arena, push->items, push->count, &push->group_count);
+}
+
 static void push_gate_done(struct push_gate *gate, enum push_gate_result result)
 {
     struct push_request *push = TABLE_OWNER(gate, struct push_request, gate);
+    if (gate->unspread)
+        push_arrange(push);
     struct push_demand demand = {.groups = push->groups, .group_count = push->group_count};
     if (push_items_lack_key(push->w, push->r, push->items, push->count))
         return;
@@ -163,7 +173,6 @@ void push_handle(const struct route_call *c)
         push_answer(push);
         return;
     }
-    push_items_mark_repeats(request_arena(r), push->items, push->count);
-    push->groups = push_items_group(request_arena(r), push->items, push->count, &push->group_count);
+    push_arrange(push);
     push_follow_spool(push);
 }

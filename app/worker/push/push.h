@@ -79,6 +79,11 @@ MUST_CHECK int push_item_parse(struct worker *w, struct request *r, struct json_
 /* Checks the item's queue and partition, and replaces the queue by its stored name. */
 MUST_CHECK int push_item_address(struct request *r, struct push_item *item, struct err *err);
 
+/* Gives the pending items for Default their partitions, if their queue has the option spread. They
+ * must be identified. Call it again after a push_gate that was `unspread`. */
+void push_items_spread(const struct worker *w, struct arena *arena, struct push_item *items,
+                       size_t count);
+
 /* Checks and hashes the transaction id. An empty one becomes the text of the message id. */
 MUST_CHECK bool push_item_identify(struct arena *arena, struct push_item *item, struct err *err);
 

@@ -5,6 +5,7 @@
 #include "shm/spool_order.h"
 #include "worker/access/key_guard.h"
 #include "worker/admission/admission.h"
+#include "worker/core/queue_list.h"
 
 enum { GATE_POLL_MS = 20 };
 
@@ -39,6 +40,7 @@ void push_gate_wait(struct push_gate *gate, struct worker *w, struct request *r,
 {
     if (!spool_order_reached(w->shm, gate->stamp))
         admission_rest(r);
+    gate->unspread = queue_list_age(w->spread_queues) == LIST_UNREAD;
     gate->w = w;
     gate->deadline_ms = deadline_ms;
     gate->done = done;

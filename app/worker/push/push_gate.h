@@ -1,5 +1,5 @@
 /* Holds a request back until the spooled messages of its partitions are in the log, and until
- * the worker knows which queues it must refuse (key_guard.h).
+ * the worker knows which queues it must refuse or spread (key_guard.h).
  *
  * A request waits only for what was acknowledged before it arrived. It adds nothing to the spool
  * while it waits, so the spool empties under steady load. */
@@ -22,6 +22,7 @@ struct push_gate {
     struct loop_timer timer;
     int64_t stamp; /* that the drain must reach: shm/spool_order.h */
     bool stores;   /* the request has messages for the key guard */
+    bool unspread; /* it began to wait before the worker knew the option spread */
     uint64_t deadline_ms;
     void (*done)(struct push_gate *gate, enum push_gate_result result);
 };

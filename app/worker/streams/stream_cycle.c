@@ -333,11 +333,19 @@ static void cycle_done(struct pg_job *job, const struct pg_outcome *outcome)
     cycle_give_up(c, outcome);
 }
 
+static void cycle_arrange_sinks(struct cycle *c)
+{
+    push_items_spread(c->w, request_arena(c->r), c->sinks.items, c->sinks.count);
+    stream_sinks_group(&c->sinks, request_arena(c->r));
+}
+
 static void cycle_gate_done(struct push_gate *gate, enum push_gate_result result)
 {
     struct cycle *c = TABLE_OWNER(gate, struct cycle, gate);
     if (push_items_lack_key(c->w, c->r, c->sinks.items, c->sinks.count))
         return;
+    if (gate->unspread)
+        cycle_arrange_sinks(c);
     if (result == GATE_TIMEOUT)
         cycle_unavailable(c->r, "timeout",
                           key_guard_can_decide(c->w) ? GATE_TIMEOUT_TEXT : KEY_GUARD_TIMEOUT_TEXT);
@@ -347,7 +355,7 @@ static void cycle_gate_done(struct push_gate *gate, enum push_gate_result result
 
 static void cycle_start(struct cycle *c)
 {
-    stream_sinks_group(&c->sinks, request_arena(c->r));
+    cycle_arrange_sinks(c);
     for (size_t i = 0; i < c->sinks.segment_count; i++)
         push_gate_add(&c->gate, c->w, c->sinks.segments[i].queue, c->sinks.segments[i].partition);
     push_gate_wait(&c->gate, c->w, c->r, c->pg.job.deadline_ms, cycle_gate_done);

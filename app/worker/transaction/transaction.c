@@ -191,6 +191,16 @@ static void group_pushes(struct transaction *t)
     t->limit.demand.group_count = t->group_count;
 }
 
+static void arrange_pushes(struct transaction *t)
+{
+    push_items_spread(t->w, request_arena(t->r), t->pushes, t->push_count);
+    push_items_mark_repeats(request_arena(t->r), t->pushes, t->push_count);
+    for (const struct push_item *item = t->pushes; item < t->pushes + t->push_count; item++)
+        if (item->link == NULL && item->leader != NULL && item->leader->link != NULL)
+            item->leader->link->stands_for_push = true;
+    group_pushes(t);
+}
+
 void transaction_renew_id(struct transaction *t)
 {
     t->id = uuid_v7();
@@ -293,6 +303,8 @@ static void gate_done(struct push_gate *gate, enum push_gate_result result)
     if (push_items_lack_key(t->w, t->r, t->pushes, t->push_count) ||
         timer_ops_lack_key(t->w, t->r, &t->timers))
         return;
+    if (gate->unspread)
+        arrange_pushes(t);
     transaction_member_init(t);
     if (result == GATE_TIMEOUT)
         failed(t, &(struct pg_outcome){.status = PG_NOT_SENT, .text = GATE_TIMEOUT_TEXT});
@@ -315,11 +327,7 @@ static void open_audits(struct transaction *t)
 static void start(struct transaction *t)
 {
     open_audits(t);
-    push_items_mark_repeats(request_arena(t->r), t->pushes, t->push_count);
-    for (const struct push_item *item = t->pushes; item < t->pushes + t->push_count; item++)
-        if (item->link == NULL && item->leader != NULL && item->leader->link != NULL)
-            item->leader->link->stands_for_push = true;
-    group_pushes(t);
+    arrange_pushes(t);
     for (size_t i = 0; i < t->cursor_count && t->w->settings.ack_registry; i++)
         recognise(t, t->cursors[i]);
     for (size_t i = 0; i < t->group_count; i++)

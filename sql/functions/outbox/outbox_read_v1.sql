@@ -5,7 +5,7 @@
 -- Locks:      none
 create or replace function queen.outbox_read_v1()
 returns table (id bigint, message_id uuid, queue text, partition text, transaction_id text, payload text,
-               dedups boolean)
+               dedups boolean, spread int)
 language plpgsql stable
 set enable_seqscan = off
 as $$
@@ -14,7 +14,8 @@ declare
 begin
     return query
     select o.id, o.message_id, o.queue, o.partition, o.transaction_id, o.payload,
-           coalesce((select q.dedup_window_seconds > 0 from queen.queues q where q.name = o.queue), true)
+           coalesce((select q.dedup_window_seconds > 0 from queen.queues q where q.name = o.queue), true),
+           case when o.partition = 'Default' then queen.queue_spread_v1(o.queue) else 0 end
     from (select x.*, sum(octet_length(x.payload)) over (order by x.id) - octet_length(x.payload) as before
           from queen.outbox x where x.id >= c_first order by x.id limit 1000) as o
     where o.before < 8 << 20 and not (select m.push from queen.maintenance_get_v1() as m)

@@ -3,6 +3,7 @@
 -- Parameters: p_queues .. p_tell  as log_push_multi_v1: the packed rows
 --             p_ids      those rows
 --             p_repeats  rows left out because they repeat the transaction id of one of those
+--             p_spread_to  aligned with p_ids: the partition that each row was packed for; NULL = its own
 -- Returns:    as log_push_multi_v1; no rows if another keeper or an earlier try has moved any of them
 -- Algorithm:  a segment with duplicates is not stored. Only its duplicates are deleted, and the keeper's next
 --             read finds the rest.
@@ -12,7 +13,7 @@ create or replace function queen.outbox_store_v1(
     p_queues text[], p_partitions text[], p_counts int[], p_hashes bytea[], p_verified bigint[], p_blobs bytea[],
     p_request_id uuid, p_retry boolean, p_verified_from bigint[], p_verified_ids uuid[], p_verified_at timestamptz[],
     p_unverified_at timestamptz[], p_suspect_segments int[], p_suspect_items int[], p_suspect_counts int[],
-    p_suspect_offsets bigint[], p_tell int, p_ids bigint[], p_repeats bigint[])
+    p_suspect_offsets bigint[], p_tell int, p_ids bigint[], p_repeats bigint[], p_spread_to text[] default null)
 returns table (ordinal int, status int, partition_id uuid, base_offset bigint, created_at timestamptz,
                dup_index int[], dup_offset bigint[], accepted boolean, told bytea, unknown_at timestamptz,
                behind boolean)
@@ -37,8 +38,10 @@ begin
             p_verified_ids, p_verified_at, p_unverified_at, p_suspect_segments, p_suspect_items, p_suspect_counts,
             p_suspect_offsets, p_tell)
     ), items as materialized (
-        select o.id, o.queue, o.partition, row_number() over (partition by o.queue, o.partition order by o.id) - 1 as item
-        from queen.outbox o where o.id = any (p_ids)
+        select r.*, row_number() over (partition by r.queue, r.partition order by r.id) - 1 as item
+        from (select o.id, o.queue, coalesce(u.partition, o.partition) as partition
+              from unnest(p_ids, p_spread_to) as u (id, partition)
+              cross join lateral (select * from queen.outbox x where x.id = u.id limit 1) as o) as r
     ), kept as (
         select i.id
         from pushed s

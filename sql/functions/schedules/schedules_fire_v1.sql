@@ -45,7 +45,7 @@ begin
         from unnest(v_ordinals, v_places) as t (i, place)
         where s.ctid = t.place
           and (t.i <> all (c_need_key) or p_payloads[t.i] is not null or substr(s.payload, 1, 1) = c_envelope)
-        returning s.queue, s.partition, s.key, s.last_tick_at, t.i
+        returning s.queue, queen.spread_partition_v1(s.queue, s.partition, p_hashes[t.i]) as partition, s.key, s.last_tick_at, t.i
     ), segments as (
         select a.queue, a.partition, sum(p_counts[a.i])::int as count,
                string_agg(p_hashes[a.i], ''::bytea order by a.last_tick_at, a.key) as hashes,

@@ -13,7 +13,7 @@
 --             put together, are a blob. At most 64 KiB are put together, or one larger timer: log_segment_size_v1
 --             knows the first frame only, and a segment has a largest size. No duplicates are looked for (data-plane detail, C24): a timer is a
 --             promise of its own, whatever else has its transaction id.
--- Tables:     log_timers (delete), system_state (read), those of log_timers_store_v1
+-- Tables:     log_timers (delete), queues, system_state (read), those of log_timers_store_v1
 -- Locks, in order: log_timers rows (never waiting), those of log_timers_store_v1
 -- (Keepers of the release before go on with its log_timers_due_v1 and log_timers_fire_v1, which stay.)
 create or replace function queen.log_timers_fire_v2(p_limit int, p_from timestamptz default null, p_ahead_ms int default null)
@@ -54,7 +54,8 @@ begin
             where s.upto <= 65536 or s.upto = s.size
         ), taken as (
             delete from queen.log_timers t where t.ctid = any (array(select d.place from few d))
-            returning t.queue, t.timer_key, t.partition, t.deliver_at, t.hash, t.blob
+            returning t.queue, t.timer_key, queen.spread_partition_v1(t.queue, t.partition, t.hash) as partition,
+                      t.deliver_at, t.hash, t.blob
         ), segments as (
             select k.queue, k.partition, count(*)::int as count,
                    string_agg(k.hash, ''::bytea order by k.deliver_at, k.timer_key) as hashes,
