@@ -4,6 +4,7 @@
 #include "worker/messages/dlq.h"
 
 #include "base/logger.h"
+#include "log/spread.h"
 #include "pg/retry.h"
 #include "shm/maintenance.h"
 #include "wire/json_field.h"
@@ -12,6 +13,7 @@
 #include "worker/access/key_guard.h"
 #include "worker/call/admin.h"
 #include "worker/core/payload.h"
+#include "worker/core/queue_list.h"
 #include "worker/push/push.h"
 #include "worker/wait/wake.h"
 
@@ -236,6 +238,7 @@ static int read_render(struct admin_call *admin, const PGresult *r, struct buf *
         return 409;
     }
     replay->id = pg_get_uuid(r, 0, LETTER_ID);
+    bool redirected = replay->queue.n > 0 || replay->partition.n > 0;
     if (replay->queue.n == 0)
         replay->queue = arena_copy(arena, pg_get_bytes(r, 0, READ_QUEUE));
     if (replay->partition.n == 0)
@@ -245,6 +248,10 @@ static int read_render(struct admin_call *admin, const PGresult *r, struct buf *
     if (replay->has_original_id)
         replay->original_id = arena_copy(arena, pg_get_bytes(r, 0, LETTER_TRANSACTION_ID));
     replay->copy = dlq_replay_message(admin, replay->queue, r, 0);
+    if (redirected)
+        replay->partition = spread_partition(
+            arena, replay->partition, queue_list_spread(admin->w->spread_queues, replay->queue),
+            &replay->copy.hash);
     if (key_guard_refuses(admin->w, admin->r, replay->queue, replay->copy.payload))
         return 0;
     replay->request_id = uuid_v7();
