@@ -247,10 +247,13 @@ paths:
                         required: [type, items]
                         properties:
                           type: {type: string, enum: [push]}
-                          items: {type: array, items: {$ref: '#/components/schemas/SinkItem'}}
+                          items: {type: array, items: {$ref: '#/components/schemas/TransactionItem'}}
                       - type: object
                         required: [type, queue]
+                        allOf: [{$ref: '#/components/schemas/Delay'}]
                         properties:
+                          delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
+                          deliverAt: {$ref: '#/components/schemas/DeliverAt'}
                           type: {type: string, enum: [push]}
                           queue: {$ref: '#/components/schemas/Name'}
                           payload: {}
@@ -4217,16 +4220,48 @@ components:
       properties:
         id: {type: string}
         transactionId: {type: string}
+    DelaySeconds:
+      type: [number, 'null']
+      maximum: 7776000
+      description: >-
+        Makes the item a timer whose key is its transactionId. 0 is no delay, and a negative number means now.
+        QUEEN_TIMERS_MAX_HORIZON_S sets the maximum.
+    DeliverAt: {$ref: '#/components/schemas/Time', description: 'The same with a time, within the same limit. One that has passed means now.'}
+    Delay:
+      type: object
+      description: An item has a delay or a time, not both. Its transactionId must then be a timer's key, and its payload fit a timer.
+      additionalProperties: true
+      not: {required: [delaySeconds, deliverAt]}
+      anyOf:
+        - {not: {anyOf: [{required: [delaySeconds]}, {required: [deliverAt]}]}}
+        - {properties: {transactionId: {$ref: '#/components/schemas/NameOrEmpty'}}, additionalProperties: true}
     PushItem:
       type: object
       required: [queue, payload]
+      allOf: [{$ref: '#/components/schemas/Delay'}]
       properties:
+        delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
+        deliverAt: {$ref: '#/components/schemas/DeliverAt'}
         queue: {$ref: '#/components/schemas/Name'}
         payload: {}
         partition: {$ref: '#/components/schemas/Name', default: Default}
         transactionId: {$ref: '#/components/schemas/TransactionId', description: The deduplication key; generated when absent.}
         traceId: {type: string}
         headers: {$ref: '#/components/schemas/Headers'}
+    TransactionItem:
+      type: object
+      required: [queue]
+      allOf: [{$ref: '#/components/schemas/Delay'}]
+      properties:
+        queue: {$ref: '#/components/schemas/Name'}
+        payload: {}
+        data: {description: Another name for payload.}
+        partition: {$ref: '#/components/schemas/Name', default: Default}
+        transactionId: {$ref: '#/components/schemas/TransactionId', description: The deduplication key; generated when absent.}
+        traceId: {type: string}
+        headers: {$ref: '#/components/schemas/Headers'}
+        delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
+        deliverAt: {$ref: '#/components/schemas/DeliverAt'}
     SinkItem:
       type: object
       required: [queue]
@@ -4239,7 +4274,7 @@ components:
         transactionId: {$ref: '#/components/schemas/TransactionId', description: The deduplication key; generated when absent.}
         traceId: {type: string}
         headers: {$ref: '#/components/schemas/Headers'}
-        link: {$ref: '#/components/schemas/LinkSource', description: Only in a stream cycle. Its partition is the cycle's by default.}
+        link: {$ref: '#/components/schemas/LinkSource', description: Its partition is the cycle's by default.}
     LinkSource:
       type: object
       description: A stored message that is copied with its ids and headers.

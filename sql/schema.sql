@@ -54,9 +54,9 @@ create index queues_capped on queues (id) where max_concurrency > 0;
 create index queues_clearing on queues (id) where cleared_before is not null;
 create index queues_encrypted on queues (id) where encryption_enabled;
 create index queues_limited on queues (id) where max_size > 0;
-create index queues_spread on queues (id) where spread > 0;
 create index queues_namespace on queues (namespace);
 create index queues_reopened on queues (reopened_at) where reopened_at is not null;
+create index queues_spread on queues (id) where spread > 0;
 create index queues_task on queues (task);
 create trigger log_queue_deleted after delete on queues for each row execute function log_queue_deleted_v1();
 create trigger queue_limits_changed before update on queues for each row when (old.paused is distinct from new.paused or old.paused_groups is distinct from new.paused_groups or old.max_concurrency is distinct from new.max_concurrency or old.rate_limit is distinct from new.rate_limit) execute function queue_limits_changed_v1();
@@ -382,6 +382,7 @@ create table queen.outbox (
     payload text not null,
     pushed_at timestamptz not null default statement_timestamp(),
     pushed_by xid8 default pg_current_xact_id(),          -- the transaction that pushed the row
+    deliver_at timestamptz,                               -- NULL = no delay; otherwise the row becomes a timer
     primary key (id)
 );
 create index outbox_pushed_by on outbox (pushed_by) where pushed_by is not null;
@@ -490,9 +491,21 @@ create table queen.log_timers (
     last_error text,
     created_at timestamptz not null,
     updated_at timestamptz not null,
+    pushed boolean not null default false,  -- made by a push with a delay, so its fire leaves a receipt
     primary key (queue, timer_key)
 );
 create index log_timers_visible on log_timers (visible_at);
+
+-- A delayed push that was delivered, so that a repeat is a duplicate. Rows of a deleted queue are out of reach, and expire.
+create table queen.push_receipts (
+    queue_id uuid not null,
+    digest bytea not null,  -- of the partition and the timer's key (push_digest_v1)
+    message_id uuid not null,
+    delivered_at timestamptz not null,
+    kept_until timestamptz not null,
+    primary key (queue_id, digest)
+);
+create index push_receipts_expiry on push_receipts (kept_until);
 
 -- A message that recurs. schedules_fire_v1 advances the row in the transaction that stores the tick,
 -- if the row is still the version that the keeper read.

@@ -1,13 +1,16 @@
 /* The drain reads the oldest rows, packs them, and stores and deletes them in one statement. It
  * keeps no state between rounds, so a crash, a lost answer or a race with another host's keeper
- * only costs another read. */
+ * only costs another read. Rows with a delay become timers, in a statement before that one. */
 #include "keeper/outbox.h"
 
+#include "base/clock.h"
 #include "log/spread.h"
 #include "pg/periodic.h"
 #include "pg/result.h"
+#include "shm/fifo.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 enum { FAILED_PAUSE_MS = 500 };
 #define FAILURE "cannot drain, still trying"
@@ -17,14 +20,17 @@ struct outbox {
     struct hints *hints;
     struct pg_periodic drain;
     struct spool_batch batch;
-    struct buf ids, repeats; /* int64_t, as outbox_store_v1 takes them */
-    struct buf partitions;   /* struct slice, aligned with ids; in the batch's arena */
-    bool notified;           /* since the last read began */
+    struct buf ids, repeats;       /* int64_t, as outbox_store_v1 takes them */
+    struct buf partitions;         /* struct slice, aligned with ids; in the batch's arena */
+    struct store_segment *delayed; /* one message each; in the batch's arena */
+    struct buf delayed_ids;        /* int64_t, aligned with those */
+    bool notified;                 /* since the last read began */
 };
 
-PG_STATEMENT(read_statement, "outbox_read",
-             "select id, message_id, queue, partition, transaction_id, payload, dedups, spread"
-             " from queen.outbox_read_v1()");
+PG_STATEMENT(
+    read_statement, "outbox_read",
+    "select id, message_id, queue, partition, transaction_id, payload, dedups, spread, delayed"
+    " from queen.outbox_read_v1(true)");
 enum {
     ROW_ID,
     ROW_MESSAGE_ID,
@@ -33,7 +39,8 @@ enum {
     ROW_TXN,
     ROW_PAYLOAD,
     ROW_DEDUPS,
-    ROW_SPREAD
+    ROW_SPREAD,
+    ROW_DELAYED
 };
 
 PG_STATEMENT(move_statement, "outbox_store",
@@ -41,8 +48,25 @@ PG_STATEMENT(move_statement, "outbox_store",
              ", p_ids => $18, p_repeats => $19, p_spread_to => $20)",
              STORE_TYPES, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_TEXT_ARRAY);
 
+PG_STATEMENT(delay_statement, "outbox_delay",
+             "select queen.outbox_delay_v1(" STORE_FRAMES_ARGS ", p_ids => $4)", STORE_FRAMES_TYPES,
+             PG_INT8_ARRAY);
+
+static void outbox_add_delayed(struct outbox *o, int64_t id, const struct spool_record *record)
+{
+    struct arena *arena = &o->batch.arena;
+    struct store_message *message = arena_alloc(arena, sizeof *message);
+    *message = (struct store_message){.transaction_id = arena_copy(arena, record->transaction_id),
+                                      .payload = arena_copy(arena, record->payload),
+                                      .id = record->message_id,
+                                      .hash = txn_hash_of(record->transaction_id)};
+    o->delayed[o->delayed_ids.n / sizeof id] = (struct store_segment){.list = message, .count = 1};
+    buf_put(&o->delayed_ids, &id, sizeof id);
+}
+
 static void outbox_gather(struct outbox *o, const PGresult *r)
 {
+    o->delayed = arena_zarray(&o->batch.arena, (size_t)PQntuples(r), sizeof *o->delayed);
     for (int row = 0; row < PQntuples(r); row++) {
         int64_t id = pg_get_int8(r, row, ROW_ID);
         struct spool_record record = {.message_id = pg_get_uuid(r, row, ROW_MESSAGE_ID),
@@ -50,6 +74,10 @@ static void outbox_gather(struct outbox *o, const PGresult *r)
                                       .partition = pg_get_bytes(r, row, ROW_PARTITION),
                                       .transaction_id = pg_get_bytes(r, row, ROW_TXN),
                                       .payload = pg_get_bytes(r, row, ROW_PAYLOAD)};
+        if (pg_get_bool(r, row, ROW_DELAYED)) {
+            outbox_add_delayed(o, id, &record);
+            continue;
+        }
         struct txn_hash hash = txn_hash_of(record.transaction_id);
         record.partition =
             spread_partition(&o->batch.arena, arena_copy(&o->batch.arena, record.partition),
@@ -104,6 +132,38 @@ static uint64_t move_done(struct pg_job *job, const struct pg_outcome *outcome)
 
 static const struct pg_step move_step = {&move_statement, move_build, move_done, FAILURE};
 
+static void delay_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct outbox *o = TABLE_OWNER(job, struct outbox, drain.job);
+    store_bind_frames(o->keeper->store, o->delayed, o->delayed_ids.n / sizeof(int64_t), params);
+    put_ids(&o->delayed_ids, params);
+}
+
+/* As a worker does. A hint that gets lost costs one fallback interval. */
+static void outbox_tell_timers(const struct outbox *o, int64_t wait_ms)
+{
+    struct timer_record record = {clock_mono_ms() + (uint64_t)(wait_ms > 0 ? wait_ms : 0)};
+    char path[PATH_MAX];
+    fifo_path_timers(o->keeper->settings.run_dir, path, sizeof path);
+    int fd = fifo_open_writer(path);
+    if (fd < 0)
+        return;
+    (void)!fifo_write(fd, &record, sizeof record);
+    (void)close(fd);
+}
+
+static uint64_t delay_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct outbox *o = TABLE_OWNER(job, struct outbox, drain.job);
+    if (outcome->status != PG_DONE)
+        return FAILED_PAUSE_MS;
+    if (!pg_is_null(outcome->result, 0, 0))
+        outbox_tell_timers(o, pg_get_int8(outcome->result, 0, 0));
+    return o->batch.count > 0 ? pg_periodic_continue(&o->drain, &move_step) : 0;
+}
+
+static const struct pg_step delay_step = {&delay_statement, delay_build, delay_done, FAILURE};
+
 static void read_build(struct pg_job *job, struct pg_params *params)
 {
     (void)params;
@@ -117,12 +177,13 @@ static uint64_t read_done(struct pg_job *job, const struct pg_outcome *outcome)
     buf_clear(&o->ids);
     buf_clear(&o->repeats);
     buf_clear(&o->partitions);
+    buf_clear(&o->delayed_ids);
     if (outcome->status != PG_DONE)
         return FAILED_PAUSE_MS;
     if (PQntuples(outcome->result) == 0)
         return o->notified ? 0 : (uint64_t)o->keeper->settings.fallback_poll_ms;
     outbox_gather(o, outcome->result);
-    return pg_periodic_continue(&o->drain, &move_step);
+    return pg_periodic_continue(&o->drain, o->delayed_ids.n > 0 ? &delay_step : &move_step);
 }
 
 static const struct pg_step read_step = {&read_statement, read_build, read_done, FAILURE};
@@ -161,5 +222,6 @@ void outbox_free(struct outbox *outbox)
     buf_free(&outbox->ids);
     buf_free(&outbox->repeats);
     buf_free(&outbox->partitions);
+    buf_free(&outbox->delayed_ids);
     free(outbox);
 }

@@ -29,6 +29,8 @@ const CHECKS = ['not_a_server_error', 'status_code_conformance', 'content_type_c
 const BEYOND_SCHEMA = [
     // The grammar of times, and the content of a timer's payload
     'does not parse as a time', 'is ambiguous', 'timers_payload_not_json', 'the payload is not zstd',
+    // A time's distance from now
+    'deliverAt: the limit is',
     // The grammar of cron and of a header to search for, the names of zones, and values that only an earlier answer can supply
     '"cron', '"timezone', 'its name is empty', 'cursor is damaged', 'after is not the nextAfter',
     // NUL at any depth of an unknown queue option

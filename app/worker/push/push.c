@@ -6,6 +6,7 @@
 #include "wire/json_tree.h"
 #include "worker/admission/admission.h"
 #include "worker/push/push_binary.h"
+#include "worker/push/push_delay.h"
 #include "worker/push/push_spool.h"
 #include "worker/push/push_whole.h"
 
@@ -120,20 +121,28 @@ static void push_arrange(struct push_request *push)
     push->groups = push_items_group(arena, push->items, push->count, &push->group_count);
 }
 
+static void push_store_groups(struct push_request *push)
+{
+    struct push_demand demand = {.groups = push->groups, .group_count = push->group_count};
+    if (push->group_count == 0)
+        push_answer(push);
+    else if (push_room_limited(push->w, &demand) != NULL)
+        push_whole_add(push);
+    else
+        push_submit(push);
+}
+
+/* Delayed items go first. They cannot be spooled, so in an outage the whole request is refused. */
 static void push_gate_done(struct push_gate *gate, enum push_gate_result result)
 {
     struct push_request *push = TABLE_OWNER(gate, struct push_request, gate);
     if (gate->unspread)
         push_arrange(push);
-    struct push_demand demand = {.groups = push->groups, .group_count = push->group_count};
     if (push_items_lack_key(push->w, push->r, push->items, push->count))
         return;
     push->maintenance = result == GATE_MAINTENANCE;
     push->spools = result != GATE_OPEN;
-    if (push_room_limited(push->w, &demand) != NULL)
-        push_whole_add(push);
-    else
-        push_submit(push);
+    push_delays_store(push, push_store_groups);
 }
 
 /* A push waits this long for the drain, and then joins the spool. It must be well above the
@@ -150,6 +159,7 @@ static void push_follow_spool(struct push_request *push)
         until_ms = push->deadline_ms;
     for (size_t i = 0; i < push->group_count; i++)
         push_gate_add(&push->gate, w, push->groups[i].queue, push->groups[i].partition);
+    push->gate.stores = true; /* delayed items are in no group */
     push_gate_wait(&push->gate, w, push->r, until_ms, push_gate_done);
 }
 

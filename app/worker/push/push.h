@@ -2,7 +2,8 @@
  *
  *   parse    push.c, with push_item.c, push_binary.c and push_gate.c
  *   gather   push_fusion.c by partition, or push_limit.c for queues with maxSize
- *   store    push_flush.c or push_whole.c, or push_spool.c while PostgreSQL is away
+ *   store    push_flush.c or push_whole.c, or push_spool.c while PostgreSQL is away;
+ *            before those, push_delay.c for items with a delay
  *   answer   push_answer.c */
 #ifndef WORKER_PUSH_H
 #define WORKER_PUSH_H
@@ -15,15 +16,17 @@
 
 enum push_status {
     PUSH_PENDING,
+    PUSH_DELAYED,   /* pending, but bound for a timer and in no group */
     PUSH_QUEUED,    /* committed */
     PUSH_DUPLICATE, /* message.id is the original's; all zero when its segment is gone */
     PUSH_BUFFERED,  /* durable in the spool */
-    PUSH_FAILED,    /* stored nowhere; request->failure says why */
+    PUSH_FAILED,    /* stored nowhere; request->failure says why, unless it has a timer */
     PUSH_UNKNOWN,   /* the deadline passed before it could be settled whether it is stored */
 };
 
 struct push_request;
 struct push_link;
+struct timer_op;
 
 /* One item of a request. In the request's arena; slices point into its body. */
 struct push_item {
@@ -34,6 +37,7 @@ struct push_item {
     int64_t offset;           /* in a stream cycle: where it, or its original, is stored */
     struct push_item *leader; /* the request's first item of the same id and partition, or NULL */
     struct push_link *link;   /* NULL unless it copies a stored message */
+    struct timer_op *timer;   /* NULL unless it has a delay */
 };
 
 struct push_request {

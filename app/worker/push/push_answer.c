@@ -3,6 +3,7 @@
 
 #include "wire/json_write.h"
 #include "worker/core/observe.h"
+#include "worker/push/push_delay.h"
 
 static void push_write_item(struct buf *out, size_t index, const struct push_item *item,
                             const char *failure)
@@ -28,7 +29,7 @@ static void push_write_item(struct buf *out, size_t index, const struct push_ite
     buf_putc(out, '"');
     if (status == PUSH_FAILED) {
         BUF_PUT_LITERAL(out, ",\"error\":");
-        json_write_string(out, slice_of(failure));
+        json_write_string(out, slice_of(id->timer != NULL ? PUSH_KEY_TAKEN : failure));
     }
     buf_putc(out, '}');
 }
@@ -88,9 +89,11 @@ void push_answer(struct push_request *push)
         push_write_counts(&body, push->count, tally);
     else
         push_write_items(&body, push);
-    int status = push->maintenance && tally[PUSH_FAILED] > 0 ? 500 : 201;
+    bool only_keys_taken = push->failure[0] == '\0';
+    int status = push->maintenance && tally[PUSH_FAILED] > 0 && !only_keys_taken ? 500 : 201;
     if (tally[PUSH_FAILED] > 0)
-        observe_failure(push->r, status, slice_of(push->failure));
+        observe_failure(push->r, status,
+                        slice_of(only_keys_taken ? PUSH_KEY_TAKEN : push->failure));
     request_answer(push->r, status, NULL, (struct slice){0}, &body);
 }
 

@@ -5,6 +5,7 @@
 #include "wire/json_field.h"
 #include "worker/access/key_guard.h"
 #include "worker/core/payload.h"
+#include "worker/push/push_delay.h"
 #include "worker/push/push_link.h"
 
 bool push_items_lack_key(struct worker *w, struct request *r, const struct push_item *items,
@@ -36,13 +37,20 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
 {
     struct arena *arena = request_arena(r);
     struct json_value queue, partition, payload, data, id, transaction_id, trace_id, headers, link;
+    struct json_value delay_seconds, deliver_at;
+    bool sink = origin == PUSH_SINK;
     const struct json_field fields[] = {
-        {"queue", &queue},      {"partition", &partition},
-        {"payload", &payload},  {"transactionId", &transaction_id},
-        {"traceId", &trace_id}, {"headers", &headers},
-        {"data", &data},        {origin == PUSH_SINK ? "messageId" : "type", &id},
-        {"link", &link}};
-    size_t count = origin == PUSH_ROUTE ? 6 : origin == PUSH_SINK ? 9 : 8;
+        {"queue", &queue},
+        {"partition", &partition},
+        {"payload", &payload},
+        {"transactionId", &transaction_id},
+        {"traceId", &trace_id},
+        {"headers", &headers},
+        {sink ? "messageId" : "delaySeconds", sink ? &id : &delay_seconds},
+        {sink ? "link" : "deliverAt", sink ? &link : &deliver_at},
+        {"data", &data},
+        {"type", NULL}};
+    size_t count = origin == PUSH_ROUTE ? 8 : sink ? 9 : 10;
     if (!json_field_next_pick(at, fields, count, err))
         return 400;
     if (origin == PUSH_SINK && !json_present(payload) && data.type != JSON_ABSENT)
@@ -83,5 +91,8 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
         if (item->message.transaction_id.n == 0) /* it gets the source's */
             return 0;
     }
-    return push_item_identify(arena, item, err) ? 0 : 400;
+    if (!push_item_identify(arena, item, err))
+        return 400;
+    return sink ? 0
+                : push_delay_parse(w, arena, delay_seconds, deliver_at, payload.raw.n, item, err);
 }

@@ -12,7 +12,7 @@
 
 struct timer_op {
     bool cancel;       /* else schedule */
-    struct slice name; /* "schedule", "reschedule" or "cancel" */
+    struct slice name; /* "schedule", "reschedule", "cancel", or "push" for a delayed item */
     struct slice queue, key;
     struct slice partition, txn; /* txn of a cancel: what was sent, p = NULL when nothing was */
     int64_t delay_us;            /* not negative; with deliver_us, by the clock of this host */
@@ -25,6 +25,7 @@ struct timer_op {
 
 struct timer_ops {
     size_t count;
+    size_t pushed; /* so many at the end are delayed items, which have no result of their own */
     struct timer_op *list; /* in the arena */
     uint64_t bound_ms; /* clock_mono_ms() when they went to PostgreSQL: delays count from there */
 };

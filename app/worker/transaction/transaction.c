@@ -11,6 +11,7 @@
 #include "worker/admission/admission.h"
 #include "worker/kv/kv_audit.h"
 #include "worker/push/push_binary.h"
+#include "worker/push/push_delay.h"
 
 #include <stdio.h>
 
@@ -305,6 +306,7 @@ static void gate_done(struct push_gate *gate, enum push_gate_result result)
         return;
     if (gate->unspread)
         arrange_pushes(t);
+    push_delays_collect(request_arena(t->r), t->pushes, t->push_count, &t->timers);
     transaction_member_init(t);
     if (result == GATE_TIMEOUT)
         failed(t, &(struct pg_outcome){.status = PG_NOT_SENT, .text = GATE_TIMEOUT_TEXT});
@@ -332,7 +334,7 @@ static void start(struct transaction *t)
         recognise(t, t->cursors[i]);
     for (size_t i = 0; i < t->group_count; i++)
         push_gate_add(&t->gate, t->w, t->groups[i].queue, t->groups[i].partition);
-    t->gate.stores |= timer_ops_schedule(&t->timers);
+    t->gate.stores |= t->push_count > 0 || timer_ops_schedule(&t->timers);
     push_gate_wait(&t->gate, t->w, t->r, t->pg.job.deadline_ms, gate_done);
 }
 

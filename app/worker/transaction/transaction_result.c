@@ -4,8 +4,9 @@
 #include "wire/hex.h"
 #include "wire/json_write.h"
 #include "worker/core/observe.h"
-#include "worker/wait/wake.h"
 #include "worker/kv/kv_audit.h"
+#include "worker/push/push_delay.h"
+#include "worker/wait/wake.h"
 
 #include <stdio.h>
 
@@ -189,6 +190,34 @@ static void duplicate_text(const struct transaction *t, struct slice detail, str
         arena_cstr(request_arena(t->r), scope_plain_name(item->queue)), (long long)item->offset);
 }
 
+/* False if the detail is not about a delayed item. */
+static bool delayed_refusal(const struct transaction *t, struct slice detail,
+                            struct txn_refusal *refusal)
+{
+    struct json_value whole, timer, status;
+    const struct json_field fields[] = {{"timer", &timer}, {"status", &status}};
+    int64_t place;
+    if (!json_validate(detail, &whole, NULL) || !json_pick(whole, fields, 2, NULL) ||
+        !json_int64(timer, &place))
+        return false;
+    if (place < 0 || (size_t)place >= t->timers.count)
+        die("log_transaction_wire_v2 names a timer that was not sent");
+    const struct timer_op *op = &t->timers.list[place];
+    const struct push_item *item = t->pushes;
+    while (item < t->pushes + t->push_count && !uuid_equal(&item->message.id, &op->message_id))
+        item++;
+    if (slice_is(status.raw, "\"taken\"")) {
+        (void)snprintf(refusal->reason, sizeof refusal->reason, "timer_key_taken");
+        (void)err_set(&refusal->text, "operation %zu: " PUSH_KEY_TAKEN, entry_of_push(t, item));
+    } else {
+        (void)err_set(&refusal->text,
+                      "operation %zu: duplicate: a delayed item with this transactionId was "
+                      "pushed already",
+                      entry_of_push(t, item));
+    }
+    return true;
+}
+
 void transaction_refused(struct transaction *t, struct slice state, struct slice error,
                          struct slice detail)
 {
@@ -204,7 +233,8 @@ void transaction_refused(struct transaction *t, struct slice state, struct slice
     }
     if (slice_is(state, "QT001")) {
         (void)snprintf(refusal.reason, sizeof refusal.reason, "duplicate");
-        duplicate_text(t, detail, &refusal.text);
+        if (!delayed_refusal(t, detail, &refusal))
+            duplicate_text(t, detail, &refusal.text);
     } else {
         (void)snprintf(refusal.reason, sizeof refusal.reason, "ack_rejected");
         ack_text(t, detail, error, &refusal.text);
@@ -361,13 +391,19 @@ static void write_kv(const struct transaction *t, struct json_iter *it, struct b
     }
 }
 
+/* The elements of the request's `timers`. */
+static size_t timer_riders(const struct transaction *t)
+{
+    return t->timers.count - t->timers.pushed;
+}
+
 static void write_timers(const struct transaction *t, struct json_iter *it, struct buf *body)
 {
     struct json_value element, status, deliver, txn;
     const struct json_field fields[] = {
         {"status", &status}, {"deliverUs", &deliver}, {"txn", &txn}};
     struct arena *arena = request_arena(t->r);
-    for (size_t i = 0; i < t->timers.count; i++) {
+    for (size_t i = 0; i < timer_riders(t); i++) {
         struct slice word, hex, id = {0};
         struct err err;
         int64_t deliver_us = 0;
@@ -385,6 +421,8 @@ static void write_timers(const struct transaction *t, struct json_iter *it, stru
         timer_op_write(&t->timers.list[i], word, deliver_us, id, body);
         buf_putc(body, '}');
     }
+    for (size_t i = 0; i < t->timers.pushed; i++)
+        (void)json_next(it, &element);
 }
 
 static void note_positions(const struct transaction *t)
@@ -400,7 +438,7 @@ static void note_positions(const struct transaction *t)
 static void write_positions(const struct transaction *t, struct buf *body)
 {
     for (size_t i = 0; i < t->positions.count; i++) {
-        write_rider_head(body, t->entry_count + t->kv.count + t->timers.count + i, i, "position");
+        write_rider_head(body, t->entry_count + t->kv.count + timer_riders(t) + i, i, "position");
         BUF_PUT_LITERAL(body, "\"success\":true}");
     }
 }
@@ -411,7 +449,8 @@ static void answer_committed(struct transaction *t, struct committed *c)
     note_acks(t, &c->acks);
     note_positions(t);
     WORKER_COUNT(t->w, kv_operations, t->kv.count);
-    WORKER_COUNT(t->w, timer_operations, t->timers.count);
+    WORKER_COUNT(t->w, timer_operations, timer_riders(t));
+    WORKER_COUNT(t->w, push_messages, t->timers.pushed);
 
     buf_reserve(&body, t->entry_count * 192 + 128);
     BUF_PUT_LITERAL(&body, "{\"transactionId\":");

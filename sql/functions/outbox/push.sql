@@ -1,15 +1,24 @@
 -- push: pushes a message of the default tenant as part of the caller's transaction (docs/transactions.md).
 --
--- Applications call this and push_as, so their names have no version and their parameters must not change.
+-- Applications call this and push_as, so their names have no version. A new parameter needs a migration that keeps their grants.
 create or replace function queen.push(queue text, partition text, payload anycompatible,
-                                      transaction_id text default null)
+                                      transaction_id text default null, delay_seconds float8 default null,
+                                      deliver_at timestamptz default null)
 returns uuid
 language plpgsql
 security definer
 set search_path = pg_catalog, pg_temp
 as $$
 begin
-    return queen.push_as(queen.tenant_default_v1()::uuid, queue, partition, payload, transaction_id);
+    return queen.push_as(queen.tenant_default_v1()::uuid, queue, partition, payload, transaction_id,
+                         delay_seconds, deliver_at);
 end
 $$;
-revoke execute on function queen.push(text, text, anycompatible, text) from public;
+-- Only if this file has created the function: otherwise the grants are the operator's.
+do $$
+begin
+    if (select p.proacl is null from pg_proc p where p.oid = 'queen.push(text, text, anycompatible, text, float8, timestamptz)'::regprocedure) then
+        revoke execute on function queen.push(text, text, anycompatible, text, float8, timestamptz) from public;
+    end if;
+end
+$$;

@@ -3,10 +3,11 @@
 -- Parameters: payload  json, jsonb or text. Other types are refused before any cast, because a cast may be
 --                      the caller's code, and would run here with the owner's rights.
 -- Returns:    the message id
--- Tables:     queues (read), outbox (insert)
+-- Tables:     queues, log_timers, system_state (read), outbox (insert)
 -- Locks:      none but the new row
 create or replace function queen.push_as(tenant uuid, queue text, partition text, payload anycompatible,
-                                         transaction_id text default null)
+                                         transaction_id text default null, delay_seconds float8 default null,
+                                         deliver_at timestamptz default null)
 returns uuid
 language plpgsql
 security definer
@@ -14,6 +15,9 @@ set search_path = pg_catalog, pg_temp
 as $$
 declare
     c_id constant uuid := queen.uuid_v7_v1();
+    c_deliver_at constant timestamptz := queen.outbox_deliver_at_v1(delay_seconds, deliver_at);
+    v_partition text;
+    v_transaction_id text;
     v_queue text;
     v_payload text;
 begin
@@ -33,13 +37,32 @@ begin
     if current_setting('queen.storage_full', true) = 'on' then
         raise exception 'storage_full: the disk is nearly full' using errcode = '53100';
     end if;
-    insert into queen.outbox (message_id, queue, partition, transaction_id, payload)
-    values (c_id, v_queue, queen.outbox_field_v1('partition', coalesce(partition, 'Default'), 512),
-            queen.outbox_field_v1('transaction_id', coalesce(nullif(transaction_id, ''), c_id::text), 1024), v_payload);
+    v_partition := queen.outbox_field_v1('partition', coalesce(partition, 'Default'), 512);
+    v_transaction_id := queen.outbox_field_v1('transaction_id', coalesce(nullif(transaction_id, ''), c_id::text),
+                                              case when c_deliver_at is null then 1024 else 512 end);
+    if c_deliver_at is not null then
+        if not queen.switch_is_on_v1('timers_schedule_enabled') then
+            raise exception 'timers_disabled: scheduling of timers is switched off' using errcode = 'QS001';
+        end if;
+        if exists (select from queen.log_timers t where t.queue = v_queue and t.timer_key = v_transaction_id
+                                                    and not (t.pushed and t.partition = v_partition)) then
+            raise exception 'transaction_id "%" is the key of a waiting timer for another partition or message',
+                v_transaction_id using errcode = '22023';
+        end if;
+    end if;
+    insert into queen.outbox (message_id, queue, partition, transaction_id, payload, deliver_at)
+    values (c_id, v_queue, v_partition, v_transaction_id, v_payload, c_deliver_at);
     if current_setting('queen.notify', true) is distinct from 'off' then
         notify queen_outbox;
     end if;
     return c_id;
 end
 $$;
-revoke execute on function queen.push_as(uuid, text, text, anycompatible, text) from public;
+-- Only if this file has created the function: otherwise the grants are the operator's.
+do $$
+begin
+    if (select p.proacl is null from pg_proc p where p.oid = 'queen.push_as(uuid, text, text, anycompatible, text, float8, timestamptz)'::regprocedure) then
+        revoke execute on function queen.push_as(uuid, text, text, anycompatible, text, float8, timestamptz) from public;
+    end if;
+end
+$$;

@@ -1,9 +1,9 @@
--- request_outcomes_purge_v1: one bounded step of forgetting the outcomes of requests.
+-- request_outcomes_purge_v1: one bounded step of forgetting the outcomes of requests, and the receipts of delayed pushes.
 --
--- Parameters: p_max_rows; p_window_s  how long they are kept
+-- Parameters: p_max_rows; p_window_s  how long outcomes are kept
 -- Returns:    rows deleted
--- Tables:     request_outcomes (delete)
--- Locks:      request_outcomes rows, never waiting
+-- Tables:     request_outcomes, push_receipts (delete)
+-- Locks:      their rows, never waiting
 create or replace function queen.request_outcomes_purge_v1(p_max_rows int, p_window_s int)
 returns bigint
 language sql
@@ -16,6 +16,11 @@ as $$
                                limit p_max_rows
                                for update skip locked)
         returning 1
+    ), expired as (
+        delete from queen.push_receipts r
+        where r.ctid = any (array(select x.ctid from queen.push_receipts x where x.kept_until < now()
+                                  order by x.kept_until limit p_max_rows for update skip locked))
+        returning 1
     )
-    select count(*) from gone;
+    select (select count(*) from gone) + (select count(*) from expired);
 $$;

@@ -1,6 +1,6 @@
 -- log_timers_apply_v1: schedules and cancels timers in the caller's transaction.
 --
--- Parameters: p_ops         schedule, reschedule (both one upsert on (queue, timer key)) or cancel
+-- Parameters: p_ops         schedule, reschedule (both one upsert on (queue, timer key)), cancel, or push (log_timer_push_v1)
 --             p_queues, p_keys, p_partitions  names, checked by the caller
 --             p_delays_us   microseconds from now to the delivery; negative = minus its time in microseconds since 1970.
 --                           A time that has passed means now.
@@ -8,12 +8,13 @@
 --                           one frame. All of these are NULL for a cancel.
 --             p_now         NULL = the transaction's start
 -- Returns:    per operation its ordinal (1-based), status (scheduled, rescheduled, cancelled, absent,
---             too_late), deliver_at and the transaction id of the timer
--- Raises:     22023 on misaligned arrays, an unknown operation, a timer named twice; QS001
+--             too_late), deliver_at and the transaction id of the timer. A push is scheduled, taken, or a duplicate
+--             whose txn has the 16 bytes of the first message's id.
+-- Raises:     22023 on misaligned arrays, an unknown operation, a timer named twice but by pushes; QS001
 --             timers_disabled when the switch for scheduling is off (cancels alone still work)
 -- Algorithm:  in (queue, timer key) byte order. A timer that a cancel sees but cannot get, since a fire
 --             or another call had it first, is too_late; one that is not there is absent.
--- Tables:     log_timers (read, insert, update, delete), system_state (read)
+-- Tables:     log_timers (read, insert, update, delete), system_state (read), those of log_timer_push_v1
 -- Locks, in order: log_timers rows ascending by (queue, timer_key). Only kv rows may be held before.
 create or replace function queen.log_timers_apply_v1(p_ops text[], p_queues text[], p_keys text[],
                                                      p_partitions text[], p_delays_us bigint[],
@@ -28,35 +29,43 @@ declare
     v_count int := cardinality(p_ops);
     v_op record;
     v_seen boolean;
+    v_first uuid;
 begin
     if (cardinality(p_queues), cardinality(p_keys), cardinality(p_partitions), cardinality(p_delays_us),
         cardinality(p_txns), cardinality(p_message_ids), cardinality(p_hashes), cardinality(p_blobs))
        <> (v_count, v_count, v_count, v_count, v_count, v_count, v_count, v_count) then
         raise exception 'QTIMER misaligned arrays' using errcode = '22023';
     end if;
-    if exists (select 1 from unnest(p_queues, p_keys) as u (queue, key) group by u.queue, u.key having count(*) > 1) then
+    if exists (select 1 from unnest(p_ops, p_queues, p_keys) as u (op, queue, key)
+               group by u.queue, u.key having count(*) > 1 and bool_or(u.op <> 'push')) then
         raise exception 'QTIMER a (queue, timerKey) appears more than once in one call' using errcode = '22023';
     end if;
-    if p_ops && array['schedule', 'reschedule'] and not queen.switch_is_on_v1('timers_schedule_enabled') then
+    if p_ops && array['schedule', 'reschedule', 'push'] and not queen.switch_is_on_v1('timers_schedule_enabled') then
         raise exception 'timers_disabled: scheduling of timers is switched off' using errcode = 'QS001';
     end if;
 
     for v_op in
-        select u.ord::int as ord, u.op, u.queue, u.key
-        from unnest(p_ops, p_queues, p_keys) with ordinality as u (op, queue, key, ord)
-        order by u.queue collate "C", u.key collate "C"
+        select u.*
+        from unnest(p_ops, p_queues, p_keys, p_partitions, p_delays_us, p_txns, p_message_ids, p_hashes, p_blobs)
+             with ordinality as u (op, queue, key, partition, delay_us, txn, message_id, hash, blob, ord)
+        order by u.queue collate "C", u.key collate "C", u.ord
     loop
         ordinal := v_op.ord;
-        deliver_at := null;
+        deliver_at := case when v_op.op <> 'cancel'
+                           then greatest(v_now, case when v_op.delay_us < 0 then timestamptz 'epoch' else v_now end
+                                                + abs(v_op.delay_us) * interval '1 microsecond') end;
         txn := null;
-        if v_op.op in ('schedule', 'reschedule') then
-            deliver_at := greatest(v_now, case when p_delays_us[v_op.ord] < 0 then timestamptz 'epoch' else v_now end
-                                          + abs(p_delays_us[v_op.ord]) * interval '1 microsecond');
-            txn := p_txns[v_op.ord];
+        if v_op.op = 'push' then
+            v_first := queen.log_timer_push_v1(v_op.queue, v_op.key, v_op.partition, deliver_at, v_op.txn,
+                                               v_op.message_id, v_op.hash, v_op.blob);
+            status := case when v_first = v_op.message_id then 'scheduled' when v_first is null then 'taken' else 'duplicate' end;
+            txn := case when status = 'duplicate' then uuid_send(v_first) end;
+        elsif v_op.op in ('schedule', 'reschedule') then
+            txn := v_op.txn;
             insert into queen.log_timers as t (queue, timer_key, partition, deliver_at, visible_at, txn, message_id,
                                                hash, blob, created_at, updated_at)
-            values (v_op.queue, v_op.key, p_partitions[v_op.ord], deliver_at, deliver_at, txn,
-                    p_message_ids[v_op.ord], p_hashes[v_op.ord], p_blobs[v_op.ord], v_now, v_now)
+            values (v_op.queue, v_op.key, v_op.partition, deliver_at, deliver_at, txn,
+                    v_op.message_id, v_op.hash, v_op.blob, v_now, v_now)
             on conflict (queue, timer_key) do update
             set partition = excluded.partition, deliver_at = excluded.deliver_at,
                 visible_at = excluded.visible_at, txn = excluded.txn, message_id = excluded.message_id,

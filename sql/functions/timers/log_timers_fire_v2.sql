@@ -13,8 +13,8 @@
 --             put together, are a blob. At most 64 KiB are put together, or one larger timer: log_segment_size_v1
 --             knows the first frame only, and a segment has a largest size. No duplicates are looked for (data-plane detail, C24): a timer is a
 --             promise of its own, whatever else has its transaction id.
--- Tables:     log_timers (delete), queues, system_state (read), those of log_timers_store_v1
--- Locks, in order: log_timers rows (never waiting), those of log_timers_store_v1
+-- Tables:     log_timers (delete), queues, system_state (read), those of log_timers_store_v1 and push_receipts_add_v1
+-- Locks, in order: log_timers rows (never waiting), those of log_timers_store_v1, those of push_receipts_add_v1
 -- (Keepers of the release before go on with its log_timers_due_v1 and log_timers_fire_v1, which stay.)
 create or replace function queen.log_timers_fire_v2(p_limit int, p_from timestamptz default null, p_ahead_ms int default null)
 returns table (queue text, partition text, fired bigint, next_us bigint, resume_at timestamptz)
@@ -37,6 +37,9 @@ declare
     v_counts int[];
     v_hashes bytea[];
     v_blobs bytea[];
+    v_receipt_queues text[];
+    v_digests bytea[];
+    v_message_ids uuid[];
 begin
     if v_next is not null and not queen.switch_is_on_v1('timers_fire_enabled') then
         v_next := null;
@@ -55,7 +58,8 @@ begin
         ), taken as (
             delete from queen.log_timers t where t.ctid = any (array(select d.place from few d))
             returning t.queue, t.timer_key, queen.spread_partition_v1(t.queue, t.partition, t.hash) as partition,
-                      t.deliver_at, t.hash, t.blob
+                      t.deliver_at, t.hash, t.blob, t.message_id,
+                      case when t.pushed then queen.push_digest_v1(t.partition, t.timer_key) end as digest
         ), segments as (
             select k.queue, k.partition, count(*)::int as count,
                    string_agg(k.hash, ''::bytea order by k.deliver_at, k.timer_key) as hashes,
@@ -63,9 +67,9 @@ begin
             from taken k
             group by k.queue, k.partition
         )
-        select array_agg(s.queue), array_agg(s.partition), array_agg(s.count), array_agg(s.hashes), array_agg(s.blob)
-        into v_queues, v_partitions, v_counts, v_hashes, v_blobs
-        from segments s;
+        select s.*, r.* into v_queues, v_partitions, v_counts, v_hashes, v_blobs, v_receipt_queues, v_digests, v_message_ids
+        from (select array_agg(queue), array_agg(partition), array_agg(count), array_agg(hashes), array_agg(blob) from segments) as s,
+             (select array_agg(queue), array_agg(digest), array_agg(message_id) from taken where digest is not null) as r;
         select t.visible_at into v_next from queen.log_timers t
         where t.visible_at between v_first and v_until order by t.visible_at limit 1;
     end if;
@@ -74,6 +78,9 @@ begin
         return query
         select s.*, null::bigint, null::timestamptz
         from queen.log_timers_store_v1(v_queues, v_partitions, v_counts, v_hashes, v_blobs) as s;
+    end if;
+    if v_digests is not null then
+        perform queen.push_receipts_add_v1(v_receipt_queues, v_digests, v_message_ids);
     end if;
     return query
     select null::text, null::text, coalesce((select sum(c) from unnest(v_counts) as c), 0)::bigint,

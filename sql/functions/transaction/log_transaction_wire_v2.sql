@@ -14,7 +14,8 @@
 --             "pushes":[{id,base,atUs,accepted,unknownUs,behind}],"acks":[as of log_transaction_acks_v1]}, in the order of the parameters
 -- Raises:     as kv_apply_v1, log_timers_apply_v1, log_transaction_acks_v1; QT001 with
 --             {"push":place from 0,"index":item in it,"off","all"} as DETAIL when a pushed id is inside its window.
---             "all" has [push, index, off] of every such id;
+--             "all" has [push, index, off] of every such id. For a timer of the kind push, DETAIL is
+--             {"timer":place from 0,"status":duplicate or taken,"all":[]};
 --             QT005 when a transaction with positions, or without acks, has lost a lease;
 --             QT007 when maxSize leaves no room, or applies to a queue although p_limit_queues is empty
 -- Algorithm:  the parts, in lock order; the record of the outcome is written with them.
@@ -59,11 +60,16 @@ begin
     if cardinality(p_timer_ops) > 0 then
         select jsonb_agg(jsonb_build_object('status', t.status, 'txn', encode(t.txn, 'hex'),
                                             'deliverUs', (extract(epoch from t.deliver_at) * 1000000)::bigint)
-                         order by t.ordinal)
-        into v_timers
+                         order by t.ordinal),
+               jsonb_agg(jsonb_build_object('timer', t.ordinal - 1, 'status', t.status, 'all', '[]'::jsonb) order by t.ordinal)
+                   filter (where t.status in ('duplicate', 'taken')) -> 0
+        into v_timers, v_again
         from queen.log_timers_apply_v1(p_timer_ops, p_timer_queues, p_timer_keys, p_timer_partitions,
                                        p_timer_delays_us, p_timer_txns, p_timer_ids, p_timer_hashes,
                                        p_timer_blobs, null) as t;
+        if v_again is not null then
+            raise exception 'a delayed transactionId is in use' using errcode = 'QT001', detail = v_again::text;
+        end if;
     end if;
 
     if cardinality(p_limit_queues) > 0 then

@@ -191,7 +191,10 @@ const SECOND_RELEASE_DATA = {
     async 'grants on queen.push and queen.push_as'() {
         const sql = (text) => queen.instance.psql(text);
         await sql('create role shop; grant usage on schema queen to shop; grant execute on function queen.push, queen.push_as to shop');
+        await sql("create function public.notify_shop() returns uuid return queen.push('wrapped', 'p', '1'::text, 't0')");
         return async () => {
+            await sql('set role shop; select public.notify_shop()');
+            await take('wrapped', ['t0']);
             await sql(`set role shop; select queen.push('granted', 'p', '1', 't0'), queen.push_as('${TENANT.headers['X-Queen-Tenant']}', 'granted', 'p', '1')`);
             await take('granted', ['t0']);
         };

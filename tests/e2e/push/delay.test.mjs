@@ -1,0 +1,201 @@
+// Pushed items with delaySeconds or deliverAt: over HTTP, in transactions and from SQL.
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import path from 'node:path';
+import { describe, it } from 'node:test';
+import { useFarHost } from '../../lib/far_host.mjs';
+import { blocked, hold } from '../../lib/hold.mjs';
+import { checkout, run } from '../../lib/instance.mjs';
+import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
+
+const WAIT = { waitMs: 20000 };
+const HOUR = { delaySeconds: 3600 };
+const SOON = { delaySeconds: 0.05 };
+const item = (queue, transactionId, more = HOUR) => ({ queue, transactionId, payload: { t: transactionId }, ...more });
+const statuses = (results) => results.map((result) => result.status);
+
+describe('delayed pushes', () => {
+    // Without the fallback poll, only a hint wakes the keeper in time.
+    const settings = { workers: 1, env: {
+        QUEEN_FALLBACK_POLL_MS: '60000', QUEEN_TENANCY_HEADER: 'true', QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32), QUEEN_PUSH_SPOOL_AFTER_MS: '0',
+    } };
+    const c = useQueen(settings);
+    const far = useFarHost(c, { workers: 1, env: { ...settings.env, QUEEN_REQUEST_TIMEOUT_MS: '4000' } });
+    const sql = (text) => c.instance.psql(text);
+    const timer = async (queue, key, options) => (await c.queen.get(`/api/v1/timers/${queue}/${key}`, options)).json;
+    const waiting = async (queue) => Number(await sql(`select count(*) from queen.log_timers where queue = '${queue}'`));
+    const transact = async (items, more) => (await c.queen.post('/api/v1/transaction', { operations: [{ type: 'push', items }], ...more })).json;
+    const drained = () => until(async () => await sql('select count(*) from queen.outbox') === '0', 'the outbox is empty');
+    async function push(...items) {
+        const answer = await c.queen.pushItems(items);
+        assert.equal(answer.status, 201, answer.text);
+        return answer.json;
+    }
+
+    it('waits as a timer that a repeat does not move, until it is cancelled', async () => {
+        const queue = unique();
+        const deliverAt = new Date(Date.now() + 86400000).toISOString();
+        const first = await push(item(queue, 'a'), item(queue, 'now', { delaySeconds: 0 }), item(queue, 'b', { deliverAt }),
+            item(queue, 'a'), item(queue, 'null', { delaySeconds: null, deliverAt: null }));
+        assert.deepEqual(statuses(first), ['queued', 'queued', 'queued', 'duplicate', 'queued']);
+        await (await c.queen.take(queue, ['now', 'null'], { batch: 10 })).complete();
+        const before = await timer(queue, 'a');
+        assert.equal(Date.parse(before.deliverAt) - Date.parse(before.createdAt), 3600000);
+        assert.equal(Date.parse((await timer(queue, 'b')).deliverAt), Date.parse(deliverAt));
+        const [repeat] = await push(item(queue, 'a', SOON));
+        assert.deepEqual([repeat.status, repeat.message_id], ['duplicate', first[0].message_id]);
+        assert.deepEqual(await timer(queue, 'a'), before);
+        assert.equal((await c.queen.request('DELETE', `/api/v1/timers/${queue}/a`)).json.status, 'cancelled');
+        assert.deepEqual(statuses(await push(item(queue, 'a', SOON))), ['queued']);
+        await c.queen.take(queue, ['a'], { batch: 10 }, WAIT);
+    });
+
+    it('arrives whole, and is a duplicate for the dedup window from then on', async () => {
+        const queue = unique();
+        await c.queen.configure(queue, { encryptionEnabled: true, spread: 4 });
+        const sent = item(queue, 'a', { ...SOON, traceId: randomUUID(), headers: { kind: 'mail' } });
+        const [first] = await push(sent);
+        const batch = await c.queen.take(queue, ['a'], {}, WAIT);
+        const [m] = batch.messages;
+        assert.deepEqual([m.id, m.data, m.traceId, m.headers], [first.message_id, sent.payload, sent.traceId, sent.headers]);
+        assert.match(m.partition, /^Default-[0-3]$/);
+        assert.equal((await c.queen.get(`/api/v1/messages/${m.partitionId}/a`)).json.isEncrypted, true);
+        await batch.complete();
+        for (const repeat of await Promise.all([sent, item(queue, 'a', { deliverAt: '2020-01-01' }), item(queue, 'a', {})].map((i) => push(i))))
+            assert.deepEqual([repeat[0].status, repeat[0].message_id], ['duplicate', first.message_id]);
+        assert.equal(await waiting(queue), 0);
+        const mine = `where message_id = '${first.message_id}'`;
+        await sql(`update queen.push_receipts set delivered_at = delivered_at - interval '61 min', kept_until = kept_until - interval '61 min' ${mine}`);
+        assert.deepEqual(statuses(await push(item(queue, 'a'))), ['queued']);
+        await sql('select queen.request_outcomes_purge_v1(1000, 3600)');
+        assert.equal(await sql(`select count(*) from queen.push_receipts ${mine}`), '0');
+    });
+
+    it('is no duplicate for another tenant, or after its queue was deleted', async () => {
+        const queue = unique();
+        await push(item(queue, 'a', SOON));
+        await c.queen.take(queue, ['a'], {}, WAIT);
+        const tenant = { headers: { 'X-Queen-Tenant': randomUUID() } };
+        assert.deepEqual(statuses((await c.queen.post('/api/v1/push', { items: [item(queue, 'a')] }, tenant)).json), ['queued']);
+        assert.deepEqual([(await timer(queue, 'a', tenant)).found, (await timer(queue, 'a')).found], [true, false]);
+        await c.queen.delete(queue);
+        assert.deepEqual(statuses(await push(item(queue, 'a'))), ['queued']);
+    });
+
+    it('a repeat that meets the fire of the first is a duplicate', async () => {
+        const queue = unique();
+        await push(item(queue, 'a'));
+        const release = await hold(c.instance, 'select pg_advisory_xact_lock(1)');
+        const fire = sql(`update queen.log_timers set visible_at = now() where queue = '${queue}';
+            select from queen.log_timers_fire_v2(10); select pg_advisory_xact_lock(1)`);
+        await until(async () => await sql("select count(*) from pg_stat_activity where wait_event = 'advisory'") === '1', 'the fire waits');
+        const repeat = push(item(queue, 'a'));
+        await blocked(c.instance, 1);
+        await release();
+        await fire;
+        assert.deepEqual([statuses(await repeat), await waiting(queue)], [['duplicate'], 0]);
+    });
+
+    it('a key that another timer has fails only that item', async () => {
+        const queue = unique();
+        await c.queen.post('/api/v1/timers', [{ op: 'schedule', queue, timerKey: 'set', data: 1, ...HOUR }]);
+        const results = await push(item(queue, 'a'), item(queue, 'a', { ...HOUR, partition: 'p' }), item(queue, 'set'), item(queue, 'b'));
+        assert.deepEqual(statuses(results), ['queued', 'failed', 'failed', 'queued']);
+        assert.match(results[1].error, /key of a waiting timer/);
+        assert.equal((await timer(queue, 'a')).partition, 'Default');
+        assert.equal((await transact([item(queue, 'set')])).reason, 'timer_key_taken');
+    });
+
+    it('refuses a bad value, and stores nothing of the request', async () => {
+        const queue = unique();
+        for (const [more, status, pattern] of [
+            [{ delaySeconds: 'soon' }, 400, /items\[1\].*delaySeconds must be a number/],
+            [{ delaySeconds: 1e30 }, 400, /delaySeconds: the limit is 7776000 s/],
+            [{ deliverAt: 'soon' }, 400, /deliverAt/],
+            [{ deliverAt: '' }, 400, /deliverAt/],
+            [{ deliverAt: '9000-01-01' }, 400, /deliverAt: the limit is 7776000 s/],
+            [{ delaySeconds: 1, deliverAt: '2020-01-01' }, 400, /not both/],
+            [{ ...HOUR, transactionId: 'a\0' }, 400, /transactionId of a delayed item/],
+            [{ ...HOUR, transactionId: 'x'.repeat(513) }, 413, /transactionId.*limit is 512/],
+            [{ ...HOUR, payload: 'x'.repeat(1 << 20) }, 413, /payload.*limit is 1048576/],
+        ]) assertError(await c.queen.pushItems([item(queue, 'a', {}), item(queue, 'b', more)]), status, pattern);
+        await c.queen.nothing(queue);
+    });
+
+    it('takes thousands among ordinary items', async () => {
+        const queue = unique();
+        const items = Array.from({ length: 4000 }, (_, i) => item(queue, `m${i}`, i % 4 === 0 ? {} : HOUR));
+        const first = await push(...items), again = await push(...items);
+        assert.ok(first.every((r, i) => r.status === 'queued' && again[i].status === 'duplicate' && again[i].message_id === r.message_id));
+        assert.equal(await waiting(queue), 3000);
+    });
+
+    it('commits with its transaction, which a duplicate rolls back', async () => {
+        const queue = unique();
+        await c.queen.push(queue, ['seed'], 'p');
+        const done = await transact([item(queue, 'late'), item(queue, 'now', {}), item(queue, 'soon', SOON), item(queue, 'late')], {
+            timers: [{ op: 'schedule', queue, timerKey: 'rider', data: 1, ...HOUR }],
+            positions: [{ queue, partition: 'p', consumerGroup: 'g', offset: 1 }],
+        });
+        assert.deepEqual(done.results.map((r) => [r.index, r.type, r.duplicate ?? r.timerKey]),
+            [[0, 'push', undefined], [1, 'push', undefined], [2, 'push', undefined], [3, 'push', true], [4, 'timer', 'rider'], [5, 'position', undefined]]);
+        assert.equal((await timer(queue, 'late')).messageId, done.results[0].messageId);
+        await until(async () => await waiting(queue) === 2, 'the early one fires');
+        for (const id of ['late', 'soon']) {
+            const refused = await transact([item(queue, 'new'), item(queue, id), item(queue, 'other', {})]);
+            assert.equal(refused.reason, 'duplicate');
+            assert.match(refused.error, /^QDUP.*operation 1/);
+        }
+        assert.equal((await transact([item(queue, 'new'), item(queue, 'now', {})])).reason, 'duplicate');
+        assert.equal(await waiting(queue), 2);
+        const stored = (await c.queen.popPartition(queue, 'Default', { batch: 10 })).json.messages;
+        assert.deepEqual(stored.map((m) => m.transactionId), ['now', 'soon']);
+    });
+
+    it('transactions that share a commit each get their own results', async () => {
+        const queue = unique();
+        const answers = await Promise.all(Array.from({ length: 40 }, (_, i) => transact([item(queue, `m${i % 30}`)],
+            { timers: [{ op: 'schedule', queue, timerKey: `rider${i}`, txn: `t${i}`, data: 1, ...HOUR }] })));
+        answers.forEach((answer, i) => assert.equal(answer.success ? answer.results[1].txn : answer.reason, answer.success ? `t${i}` : 'duplicate'));
+        assert.equal(await waiting(queue), 60);
+    });
+
+    it('queen.push takes a delay or a time, and loses no message whose key is taken', async () => {
+        const queue = unique();
+        const call = (id, more, partition = 'null') => `queen.push('${queue}', ${partition}, '1', '${id}', ${more})`;
+        const ids = await sql(`select ${call('late', 'delay_seconds => 3600')}, ${call('soon', "deliver_at => now() + interval '0.2 s'")},
+            ${call('now', '0')}, ${call('late', '1')}, ${call('late', '3600', "'p'")}, ${call('late', '3600', "'p'")}`);
+        await until(async () => await waiting(queue) === 2 && await sql('select count(*) from queen.outbox') === '0', 'the early one fires');
+        assert.equal((await timer(queue, 'late')).messageId, ids.split('|')[0]);
+        await sql(`select ${call('soon', '0.01')}`);
+        await drained();
+        assert.equal(await sql(`select string_agg(partition, ' ' order by timer_key) from queen.log_timers where queue = '${queue}'`), 'Default p');
+        await c.queen.take(queue, ['now', 'soon'], { batch: 10 });
+        for (const [text, error] of [
+            [call('late', '1', "'other'"), /key of a waiting timer/], [call('x', '1, now()'), /not both/],
+            [call('x', "'NaN'"), /delay_seconds: the limit/], [call('x', "null, 'infinity'"), /deliver_at: the limit/],
+            [call('x'.repeat(513), '1'), /transaction_id has 513 bytes/],
+        ]) await assert.rejects(sql(`select ${text}`), error);
+        assert.match(await sql(`begin; select ${call('x', '5')}; select 'old keeper: ' || count(*) from queen.outbox_read_v1(); rollback`), /old keeper: 0/);
+    });
+
+    it('a retry after a lost answer is queued once', async () => {
+        const queue = unique();
+        await far.queen.pushItems([item(queue, 'prepares')]);
+        far.relay.cut('push_delayed', 'after');
+        const answer = await far.queen.pushItems([item(queue, 'late'), item(queue, 'prepares')]);
+        assert.deepEqual([far.relay.hits, statuses(answer.json), await waiting(queue)], [1, ['queued', 'duplicate'], 2]);
+    });
+
+    it('while PostgreSQL is away, refuses the whole request', async () => {
+        const queue = unique();
+        const postgres = (command) => run(path.join(checkout, 'deploy/private-postgres.sh'), [command, c.instance.runDir], { env: c.instance.env });
+        const items = [item(queue, 'now', {}), item(queue, 'late')];
+        await postgres('stop');
+        const refused = await far.queen.pushItems(items);
+        await postgres('start');
+        assert.deepEqual([refused.status, refused.headers['retry-after']], [503, '1']);
+        await push(items[1]);
+        await c.queen.nothing(queue);
+    });
+});
