@@ -122,6 +122,7 @@ static const struct command commands[] = {
      "--items reads push items, arrays, pretty-printed JSON and the --json output of\n"
      "dlq list, tail and search. --from-item N starts at the Nth item of the first line.\n"
      "--id-prefix makes ids from line numbers, so that a repeated run is deduplicated.\n"
+     "--delay 10m or --at TIME makes each message wait as a timer.\n"
      "--new-ids ignores the ids in the input. It waits 30 s for a full queue, or --max-wait "
      "SECONDS.",
      remote_command},

@@ -46,6 +46,8 @@ static const struct {
     [OPT_YES] = {"yes", .flag = true, .letter = 'y'},
     [OPT_FROM_ITEM] = {"from-item", .min = 1, .max = INT32_MAX},
     [OPT_NEW_IDS] = {"new-ids", .flag = true},
+    [OPT_DELAY] = {"delay", .max = INT32_MAX, .seconds = true},
+    [OPT_AT] = {.name = "at"},
     [OPT_MAX_WAIT] = {"max-wait", .max = INT32_MAX, .seconds = true},
     [OPT_END_LEASE] = {"end-lease", .flag = true},
     [OPT_OVERRIDE] = {"override", .flag = true},
@@ -177,6 +179,9 @@ bool options_parse(const struct syntax *syntax, int argc, char **argv, struct op
         return terminal_error("--interval needs --watch");
     if (out->value[OPT_FROM_ITEM] != NULL && out->value[OPT_ITEMS] == NULL)
         return terminal_error("--from-item needs --items");
+    if (out->value[OPT_DELAY] != NULL && out->value[OPT_AT] != NULL)
+        return terminal_error("give --delay or --at, not both");
+    options_resolve_time(&out->value[OPT_AT], out->at);
     options_resolve_time(&out->value[OPT_FROM], out->from);
     options_resolve_time(&out->value[OPT_TO], out->to);
     int count = argc - optind;

@@ -34,6 +34,8 @@ enum option_id {
     /* Known only to the commands that take them, so that no abbreviation becomes ambiguous. */
     OPT_FROM_ITEM,
     OPT_NEW_IDS,
+    OPT_DELAY,
+    OPT_AT,
     OPT_MAX_WAIT,
     OPT_END_LEASE,
     OPT_OVERRIDE,
@@ -57,7 +59,8 @@ struct options {
     const char *queue;            /* the first argument, or NULL */
     char *const *arguments;       /* those after it */
     int argument_count;
-    char from[CLOCK_ISO_SIZE], to[CLOCK_ISO_SIZE]; /* what `value` points to for a relative time */
+    /* What `value` points to for a relative time. */
+    char from[CLOCK_ISO_SIZE], to[CLOCK_ISO_SIZE], at[CLOCK_ISO_SIZE];
 };
 
 struct syntax {

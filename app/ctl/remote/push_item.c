@@ -119,6 +119,21 @@ static void item_write_content(const struct shape *shape, struct buf *out)
     }
 }
 
+/* An item's own delay or time wins. */
+static void item_write_delay(const struct options *options, const struct shape *shape,
+                             struct buf *out)
+{
+    if (shape->kind == SHAPE_ITEM &&
+        (answer_has(shape->value, "delaySeconds") || answer_has(shape->value, "deliverAt")))
+        return;
+    if (options->value[OPT_DELAY] != NULL)
+        buf_printf(out, ",\"delaySeconds\":%lld", (long long)options_number(options, OPT_DELAY, 0));
+    if (options->value[OPT_AT] != NULL) {
+        BUF_PUT_LITERAL(out, ",\"deliverAt\":");
+        json_write_string(out, slice_of(options->value[OPT_AT]));
+    }
+}
+
 bool push_item_add(struct push_batch *batch, const struct options *options,
                    const struct shape *shape, struct place place)
 {
@@ -148,6 +163,7 @@ bool push_item_add(struct push_batch *batch, const struct options *options,
     else if (!item_write_letter_id(batch->client, options, shape, &item))
         buf_put_slice(&item, shape->transaction_id.raw);
     item_write_content(shape, &item);
+    item_write_delay(options, shape, &item);
     buf_putc(&item, '}');
     bool added = push_batch_add(batch, buf_slice(&item), place, keeps_id && item_is_copy(shape));
     buf_free(&item);

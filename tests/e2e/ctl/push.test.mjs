@@ -19,6 +19,15 @@ describe('queenctl push', { concurrency: 4 }, () => {
     const popAll = (queue, partition = 'Default') => c.queen.popPartition(queue, partition, { ...G, consumerGroup: unique(), batch: 5000 });
     const stored = async (queue, field = 'data', partition = undefined) => (await popAll(queue, partition)).json.messages.map((m) => m[field]);
 
+    it('--delay and --at make timers, unless an item has its own delay', async () => {
+        const queue = unique();
+        await pushItems(queue, '{"transactionId":"flag","payload":1} {"transactionId":"own","payload":2,"delaySeconds":600}', ['--delay', '2h']);
+        await ctl(['push', queue, '--at', '+3h', '--id-prefix', 'at'], { input: '3' });
+        const hours = async (key) => Math.round((Date.parse((await c.queen.get(`/api/v1/timers/${queue}/${key}`)).json.deliverAt) - Date.now()) / 3600000);
+        assert.deepEqual(await Promise.all(['own', 'flag', 'at1'].map(hours)), [0, 2, 3]);
+        assert.match((await ctl(['push', queue, '--at', '+1h', '--delay', '1'], { input: '1', code: 2 })).err, /not both/);
+    });
+
     it('without --items stores each line whole, and names the flag once', async () => {
         const source = unique();
         await deadLetters(c.queen, source, ['a']);
