@@ -195,6 +195,7 @@ const SECOND_RELEASE_DATA = {
         return async () => {
             await sql('set role shop; select public.notify_shop()');
             await take('wrapped', ['t0']);
+            await sql('drop function public.notify_shop, queen.push_without_delay');
             await sql(`set role shop; select queen.push('granted', 'p', '1', 't0'), queen.push_as('${TENANT.headers['X-Queen-Tenant']}', 'granted', 'p', '1')`);
             await take('granted', ['t0']);
         };
