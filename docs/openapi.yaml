@@ -864,10 +864,13 @@ paths:
                         required: [type, items]
                         properties:
                           type: {type: string, enum: [push]}
-                          items: {type: array, items: {$ref: '#/components/schemas/SinkItem'}}
+                          items: {type: array, items: {$ref: '#/components/schemas/TransactionItem'}}
                       - type: object
                         required: [type, queue]
+                        allOf: [{$ref: '#/components/schemas/Delay'}]
                         properties:
+                          delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
+                          deliverAt: {$ref: '#/components/schemas/DeliverAt'}
                           type: {type: string, enum: [push]}
                           queue: {$ref: '#/components/schemas/Name'}
                           payload: {}
@@ -5108,16 +5111,48 @@ components:
       properties:
         id: {type: string}
         transactionId: {type: string}
+    DelaySeconds:
+      type: [number, 'null']
+      maximum: 7776000
+      description: >-
+        Makes the item a timer whose key is its transactionId. 0 is no delay, and a negative number means now.
+        QUEEN_TIMERS_MAX_HORIZON_S sets the maximum.
+    DeliverAt: {$ref: '#/components/schemas/Time', description: 'The same with a time, within the same limit. One that has passed means now.'}
+    Delay:
+      type: object
+      description: An item has a delay or a time, not both. Its transactionId must then be a timer's key, and its payload fit a timer.
+      additionalProperties: true
+      not: {required: [delaySeconds, deliverAt]}
+      anyOf:
+        - {not: {anyOf: [{required: [delaySeconds]}, {required: [deliverAt]}]}}
+        - {properties: {transactionId: {$ref: '#/components/schemas/NameOrEmpty'}}, additionalProperties: true}
     PushItem:
       type: object
       required: [queue, payload]
+      allOf: [{$ref: '#/components/schemas/Delay'}]
       properties:
+        delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
+        deliverAt: {$ref: '#/components/schemas/DeliverAt'}
         queue: {$ref: '#/components/schemas/Name'}
         payload: {}
         partition: {$ref: '#/components/schemas/Name', default: Default}
         transactionId: {$ref: '#/components/schemas/TransactionId', description: The deduplication key; generated when absent.}
         traceId: {type: string}
         headers: {$ref: '#/components/schemas/Headers'}
+    TransactionItem:
+      type: object
+      required: [queue]
+      allOf: [{$ref: '#/components/schemas/Delay'}]
+      properties:
+        queue: {$ref: '#/components/schemas/Name'}
+        payload: {}
+        data: {description: Another name for payload.}
+        partition: {$ref: '#/components/schemas/Name', default: Default}
+        transactionId: {$ref: '#/components/schemas/TransactionId', description: The deduplication key; generated when absent.}
+        traceId: {type: string}
+        headers: {$ref: '#/components/schemas/Headers'}
+        delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
+        deliverAt: {$ref: '#/components/schemas/DeliverAt'}
     SinkItem:
       type: object
       required: [queue]
@@ -5130,7 +5165,7 @@ components:
         transactionId: {$ref: '#/components/schemas/TransactionId', description: The deduplication key; generated when absent.}
         traceId: {type: string}
         headers: {$ref: '#/components/schemas/Headers'}
-        link: {$ref: '#/components/schemas/LinkSource', description: Only in a stream cycle. Its partition is the cycle's by default.}
+        link: {$ref: '#/components/schemas/LinkSource', description: Its partition is the cycle's by default.}
     LinkSource:
       type: object
       description: A stored message that is copied with its ids and headers.
@@ -5495,22 +5530,28 @@ components:
       required: [op, queue, timerKey]
       anyOf:
         - {properties: {op: {enum: [cancel]}}, additionalProperties: true}
-        - {required: [delayMs, txn, payload], properties: {op: {enum: [schedule, reschedule]}}, additionalProperties: true}
+        - {$ref: '#/components/schemas/TimerSetting'}
       properties:
         op: {type: string, enum: [schedule, reschedule, cancel]}
         queue: {$ref: '#/components/schemas/Name'}
         timerKey: {$ref: '#/components/schemas/Name'}
         partition: {$ref: '#/components/schemas/Name', default: Default}
         delayMs: {type: number}
-        txn: {type: string, minLength: 1, maxLength: 1024, description: The transaction id of the message.}
+        delaySeconds: {type: number}
+        deliverAt: {$ref: '#/components/schemas/Time', description: A time that has passed means now.}
+        data: {description: 'Any JSON, in place of payload.'}
+        txn: {type: string, minLength: 1, maxLength: 1024, description: The transaction id of the message. The default is its id.}
         payloadZstd: {type: boolean}
         traceId: {type: string}
         headers: {$ref: '#/components/schemas/Headers'}
         payload:
-          type: string
-          contentEncoding: base64
-          contentMediaType: application/json
-          pattern: '^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/][AQgw]==|[A-Za-z0-9+/]{2}[AEIMQUYcgkosw048]=)?$'
+          description: A string is base64 of JSON. Any other value is the message itself.
+          anyOf:
+            - type: string
+              contentEncoding: base64
+              contentMediaType: application/json
+              pattern: '^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/][AQgw]==|[A-Za-z0-9+/]{2}[AEIMQUYcgkosw048]=)?$'
+            - {type: [object, array, number, boolean, 'null']}
     TransactionTimer:
       type: object
       description: A transaction may name a timer once.
@@ -5518,21 +5559,30 @@ components:
       allOf: [{anyOf: [{required: [timerKey]}, {required: [key]}]}]
       anyOf:
         - {properties: {op: {enum: [cancel]}}, additionalProperties: true}
-        - {required: [delayMs, txn, payload], properties: {op: {enum: [schedule, reschedule]}}, additionalProperties: true}
-        - {required: [delaySeconds, txn, payload], properties: {op: {enum: [schedule, reschedule]}}, additionalProperties: true}
+        - {$ref: '#/components/schemas/TimerSetting'}
       properties:
         op: {type: string, enum: [schedule, reschedule, cancel]}
         queue: {$ref: '#/components/schemas/Name'}
         timerKey: {$ref: '#/components/schemas/Name'}
         partition: {$ref: '#/components/schemas/Name', default: Default}
         delayMs: {type: number}
-        txn: {type: string, minLength: 1, maxLength: 1024, description: The transaction id of the message.}
+        delaySeconds: {type: number}
+        deliverAt: {$ref: '#/components/schemas/Time', description: A time that has passed means now.}
+        data: {description: 'Any JSON, in place of payload.'}
+        txn: {type: string, minLength: 1, maxLength: 1024, description: The transaction id of the message. The default is its id.}
         payloadZstd: {type: boolean}
         traceId: {type: string}
         headers: {$ref: '#/components/schemas/Headers'}
         payload: {description: 'JSON, plain or as base64.'}
         key: {$ref: '#/components/schemas/Name', description: Another name for timerKey.}
-        delaySeconds: {type: number}
+    TimerSetting:
+      type: object
+      description: A timer needs a message, and either a delay or a time.
+      properties: {op: {enum: [schedule, reschedule]}}
+      additionalProperties: true
+      allOf:
+        - anyOf: [{required: [payload]}, {required: [data]}]
+        - oneOf: [{anyOf: [{required: [delayMs]}, {required: [delaySeconds]}]}, {required: [deliverAt]}]
     TimerResult:
       type: object
       properties:

@@ -29,6 +29,8 @@ const CHECKS = ['not_a_server_error', 'status_code_conformance', 'content_type_c
 const BEYOND_SCHEMA = [
     // The grammar of times, and the content of a timer's payload
     'does not parse as a time', 'is ambiguous', 'timers_payload_not_json', 'the payload is not zstd',
+    // A time's distance from now
+    'deliverAt: the limit is',
     // The grammar of cron and of a header to search for, the names of zones, and values that only an earlier answer can supply
     '"cron', '"timezone', 'its name is empty', 'cursor is damaged', 'after is not the nextAfter',
     // NUL at any depth of an unknown queue option
@@ -64,7 +66,7 @@ function stored(w, operation) {
         ['leaseId requiredLeases', [w.leaseId]], ['id', [w.letterId]], ['query_id', [w.queryId]],
         ['ns', ['ns']], ['key keys timerKey', [{ Timers: 't', Schedules: 's' }[operation.tags[0]] ?? 'k']],
         ['name', [operation.tags.includes('Traces') ? 'flow' : 'lock']],
-        ['from to since timestamp subscriptionFrom subscriptionTimestamp', TIMES], ['payload', [PAYLOAD]],
+        ['from to since timestamp deliverAt subscriptionFrom subscriptionTimestamp', TIMES], ['payload', [PAYLOAD]],
         ['cron', ['0 0 29 2 *', '30 2 1 1 *']], ['timezone', ['UTC', 'Europe/Berlin']], ['text', ['mark']], ['header', ['a:b']],
     ].flatMap(([names, values]) => names.split(' ').map((name) => [name, values])));
 }

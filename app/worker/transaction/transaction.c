@@ -11,6 +11,7 @@
 #include "worker/admission/admission.h"
 #include "worker/kv/kv_audit.h"
 #include "worker/push/push_binary.h"
+#include "worker/push/push_delay.h"
 
 #include <stdio.h>
 
@@ -218,6 +219,16 @@ static void group_pushes(struct transaction *t)
     t->limit.demand.group_count = t->group_count;
 }
 
+static void arrange_pushes(struct transaction *t)
+{
+    push_items_spread(t->w, request_arena(t->r), t->pushes, t->push_count);
+    push_items_mark_repeats(request_arena(t->r), t->pushes, t->push_count);
+    for (const struct push_item *item = t->pushes; item < t->pushes + t->push_count; item++)
+        if (item->link == NULL && item->leader != NULL && item->leader->link != NULL)
+            item->leader->link->stands_for_push = true;
+    group_pushes(t);
+}
+
 void transaction_renew_id(struct transaction *t)
 {
     t->id = uuid_v7();
@@ -322,6 +333,9 @@ static void gate_done(struct push_gate *gate, enum push_gate_result result)
     if (push_items_lack_key(t->w, t->r, t->pushes, t->push_count) ||
         timer_ops_lack_key(t->w, t->r, &t->timers))
         return;
+    if (gate->unspread)
+        arrange_pushes(t);
+    push_delays_collect(request_arena(t->r), t->pushes, t->push_count, &t->timers);
     transaction_member_init(t);
     if (result == GATE_TIMEOUT)
         failed(t, &(struct pg_outcome){.status = PG_NOT_SENT, .text = GATE_TIMEOUT_TEXT});
@@ -344,16 +358,12 @@ static void open_audits(struct transaction *t)
 static void start(struct transaction *t)
 {
     open_audits(t);
-    push_items_mark_repeats(request_arena(t->r), t->pushes, t->push_count);
-    for (const struct push_item *item = t->pushes; item < t->pushes + t->push_count; item++)
-        if (item->link == NULL && item->leader != NULL && item->leader->link != NULL)
-            item->leader->link->stands_for_push = true;
-    group_pushes(t);
+    arrange_pushes(t);
     for (size_t i = 0; i < t->cursor_count && t->w->settings.ack_registry; i++)
         recognise(t, t->cursors[i]);
     for (size_t i = 0; i < t->group_count; i++)
         push_gate_add(&t->gate, t->w, t->groups[i].queue, t->groups[i].partition);
-    t->gate.stores |= timer_ops_schedule(&t->timers);
+    t->gate.stores |= t->push_count > 0 || timer_ops_schedule(&t->timers);
     push_gate_wait(&t->gate, t->w, t->r, t->pg.job.deadline_ms, gate_done);
 }
 
