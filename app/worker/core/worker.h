@@ -94,6 +94,8 @@ enum { STATUS_CLIENT_LEFT = 499 };
 /* Checks a queue, partition or group name: 1 to 512 bytes, UTF-8, no NUL. Returns 0, or the HTTP
  * status (400, 413) with err naming the field, the limit and what was found. */
 MUST_CHECK int name_check(const char *field, struct slice name, struct err *err);
+/* The same for a partition that a message is sent to. */
+MUST_CHECK int name_check_destination(struct slice partition, struct err *err);
 
 /* The stricter rule of locks and ephemeral queues: at most max_bytes, and no control character. */
 MUST_CHECK bool name_check_printable(const char *field, struct slice name, size_t max_bytes,

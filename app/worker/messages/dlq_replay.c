@@ -338,7 +338,8 @@ static int replay_destination(struct arena *arena, const char *field, struct jso
         (void)err_set(err, "%s override must be a non-empty name", field);
         return 400;
     }
-    return name_check(field, *out, err);
+    return strcmp(field, "partition") == 0 ? name_check_destination(*out, err)
+                                           : name_check(field, *out, err);
 }
 
 /* Reads the optional body; the HTTP status of its refusal, or 0. */

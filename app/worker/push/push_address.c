@@ -7,7 +7,7 @@
 int push_item_address(struct request *r, struct push_item *item, struct err *err)
 {
     int status = scope_queue(scope_of(r), "queue", &item->queue, err);
-    return status != 0 ? status : name_check("partition", item->partition, err);
+    return status != 0 ? status : name_check_destination(item->partition, err);
 }
 
 void push_items_spread(const struct worker *w, struct arena *arena, struct push_item *items,

@@ -20,13 +20,13 @@ const RECIPES = fs.readdirSync(`${checkout}/docs/recipes`).map((file) => path.ba
 
 /* Every block of these pages by language, so that none can drop out of the test unnoticed. */
 const PAGES = {
-    'README.md': { sh: 3, text: 1 },
+    'README.md': { sh: 3, text: 1, console: 1 },
     'docs/queues.md': { sh: 5, text: 5 },
     'docs/recipes/README.md': { sh: 1 },
     'docs/recipes/delays-and-schedules.md': { sh: 3, text: 3 },
     'docs/recipes/exactly-once.md': { sh: 2, text: 2, python: 1 },
     'docs/recipes/fan-out.md': { sh: 3, text: 3 },
-    'docs/recipes/jobs.md': { sh: 4, text: 4 },
+    'docs/recipes/jobs.md': { sh: 3, text: 3, php: 1, ini: 1 },
     'docs/recipes/locks-and-kv.md': { sh: 5, text: 5 },
     'docs/recipes/ordered-events.md': { sh: 2, text: 2 },
     'docs/recipes/sql-outbox.md': { sql: 2 },

@@ -145,6 +145,18 @@ describe('retryMode later', { concurrency: 4 }, () => {
         assert.deepEqual(await totals(), [1, 0, 0, 1]);
     });
 
+    it('lets no client write to a retry partition', async () => {
+        const message = { queue: unique(), partition: '__RETRY_7__p', payload: { n: 1 } };
+        assertError(await c.queen.pushItems([message]), 400, /reserved for retries/);
+        for (const answer of [
+            await c.queen.post('/api/v1/timers', [{ op: 'schedule', timerKey: 'k', delayMs: 0, ...message }]),
+            await c.queen.request('PUT', `/api/v1/schedules/${message.queue}/k`, { body: JSON.stringify({ everySeconds: 60, partition: message.partition, payload: 1 }) }),
+        ]) assert.match(answer.text, /reserved for retries/);
+        await assert.rejects(c.instance.psql(`select queen.push('${message.queue}', '${message.partition}', '1'::json)`), /reserved for retries/);
+        await c.queen.push(message.queue, ['a'], '__RETRY_p');
+        await c.queen.take(message.queue, ['a']);
+    });
+
     it('is cleared with its partition', async () => {
         const queue = await make(['x'], { retryDelay: 1000 * HOUR }, 'p');
         await (await c.queen.take(queue, ['x'])).ack([['x', 'failed']]);

@@ -8,7 +8,7 @@ import { until } from '../wait.mjs';
 const GROUPS = ['a', 'b', 'c'];
 const RETRY_LIMIT = 2;
 const DELAY_SECONDS = 0.05;
-const WEIGHTS = { push: 20, pushAgain: 5, pop: 45, settle: 45, abandon: 3, replay: 5, respread: 0.2, kill: 0.7 };
+const WEIGHTS = { push: 4, pushAgain: 4, pop: 35, settle: 50, abandon: 3, replay: 5, respread: 0.2, kill: 0.7 };
 const OUTCOMES = ['completed', 'completed', 'completed', 'failed', 'failed', 'failed', 'retry', 'dlq'];
 
 export const JOB_CASES = ['delayed push', 'duplicate', 'retry delivered', 'postponed', 'retries used up', 'replayed', 'several nacks',
@@ -173,12 +173,13 @@ class JobWalk {
 
     async finish() {
         const inState = (...states) => [...this.jobs].filter(([, job]) => states.includes(job.state)).map(([key]) => key).sort();
-        await until(async () => {
-            for (const group of GROUPS) {
-                for (await this.pop(group); this.leases.length > 0; await this.pop(group)) while (this.leases.length > 0) await this.settle();
+        for (const group of GROUPS) {
+            const open = () => inState('pending').filter((key) => key.startsWith(`${group} `));
+            while (this.leases.length > 0 || open().length > 0) {
+                if (this.leases.length > 0) await this.settle();
+                else await until(() => this.pop(group).then(() => this.leases.length > 0), `one of these is delivered: ${open()}`);
             }
-            return inState('pending', 'leased').length === 0;
-        }, 'every job is completed or dead in each group');
+        }
         assert.deepEqual((await this.letters()).map((l) => `${l.consumerGroup} ${l.data.id}`).sort(), inState('dead'));
         assert.equal((await this.call('GET', `/resources/queues/${this.queue}/depth`)).json.pending, 0);
     }
