@@ -43,12 +43,13 @@ apt_install_stopped() {
     } || return 1
     apt_step 'unpacking and configuring packages' install "$@" || return 1
     # Not to be started at the next boot either: a package's service has the package's name,
-    # except nginx-light's and etcd-server's.
+    # except nginx-light's, php-fpm's and etcd-server's.
     command -v systemctl >/dev/null || return 0
     local package
     for package in "$@"; do
         case $package in
         nginx-light) systemctl -q disable nginx || true ;;
+        php-fpm) systemctl -q disable "$(basename /lib/systemd/system/php*-fpm.service)" || true ;;
         etcd-server) systemctl -q disable etcd || true ;;
         patroni | pgbouncer | postgresql | prometheus | *-server) systemctl -q disable "$package" || true ;;
         esac

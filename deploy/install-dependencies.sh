@@ -49,6 +49,7 @@ test_packages=(
     npm
     openssl
     php-cli
+    php-fpm
     shellcheck
     prometheus
     systemd
@@ -156,6 +157,7 @@ present() {
     case $1 in
     nginx-light) PATH=$PATH:/usr/sbin command -v nginx ;;
     nodejs) command -v node && [ "$(node -p 'parseInt(process.versions.node)')" -ge 18 ] ;;
+    php-fpm) PATH=$PATH:/usr/sbin compgen -c php-fpm ;;
     postgresql) [[ $purpose == run && -n ${QUEEN_DATABASE_URL:-} ]] || newest_postgres || postgres_on_path ;;
     chromium-headless-shell) command -v "$1" || { ! has_apt && command -v chromium; } ;;
     clang-format | clang-tidy | curl | jq | make | npm | multiwatch | spawn-fcgi) command -v "$1" ;;
