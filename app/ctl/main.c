@@ -10,6 +10,7 @@
 #include "ctl/remote/terminal.h"
 #include "ctl/tenant.h"
 #include "ctl/remote/usage.h"
+#include "ctl/work/work.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -125,6 +126,15 @@ static const struct command commands[] = {
      "--new-ids ignores the ids in the input. It waits 30 s for a full queue, or --max-wait "
      "SECONDS.",
      remote_command},
+    {TASK_MESSAGES, "work", "QUEUE --group GROUP [--concurrency N] (--post URL | -- COMMAND...)",
+     "Run a queue's jobs, by calling a URL or a command.\n"
+     "The payload is the request body or standard input. Ids, attempt and headers arrive as\n"
+     "Queen-Job-* headers or QUEEN_JOB_* variables. A 2xx or exit code 0 completes the job.\n"
+     "429 or 503 with Retry-After postpones it. Anything else fails it, and so does\n"
+     "--timeout SECONDS (1h; 0 = none). An unreachable URL uses up no retries.\n"
+     "--secret-file FILE or QUEENCTL_WORK_SECRET signs the requests.\n"
+     "SIGTERM lets running jobs finish; a second one ends them.",
+     work_command},
     {TASK_MESSAGES, "schedule",
      "list [QUEUE] [--limit N] [--after CURSOR] | show|set|delete QUEUE KEY",
      "List, show, set or delete recurring messages.\n"
@@ -279,7 +289,7 @@ static const struct {
     {"send", "push"},         {"replay", "dlq replay"},
     {"version", "--version"}, {"purge", "clear or dlq purge"},
     {"rm", "delete"},         {"remove", "delete"},
-    {"drop", "delete"},
+    {"drop", "delete"},       {"consume", "work"},
 };
 
 static const struct command *command_find(const char *name)
@@ -338,10 +348,24 @@ static bool is_help(const char *word)
     return strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0;
 }
 
+static bool command_is_remote(const struct command *command)
+{
+    return command->run == remote_command || command->run == work_command;
+}
+
+/* What follows "--" in queenctl work belongs to the user's command. */
+static bool command_ends_with_help(const struct command *command, int argc, char **argv)
+{
+    for (int i = 1; command->run == work_command && i < argc; i++)
+        if (strcmp(argv[i], "--") == 0)
+            return false;
+    return strcmp(argv[argc - 1], "--help") == 0;
+}
+
 static int command_show_help(const struct command *command)
 {
     command_help(stdout, command);
-    if (command->run == remote_command)
+    if (command_is_remote(command))
         (void)printf("\nCommon options:\n%s", remote_options);
     return CTL_OK;
 }
@@ -350,8 +374,8 @@ static int command_run(const struct command *command, int argc, char **argv)
 {
     struct settings settings = {0};
     struct err err;
-    bool remote = command->run == remote_command;
-    if ((argc == 2 && is_help(argv[1])) || (remote && strcmp(argv[argc - 1], "--help") == 0))
+    bool remote = command_is_remote(command);
+    if ((argc == 2 && is_help(argv[1])) || (remote && command_ends_with_help(command, argc, argv)))
         return command_show_help(command);
     if (command->run != exec_command && command->run != resources_command && !remote &&
         (!settings_load(&settings, &err) || !instance_become_owner(&settings, &err) ||

@@ -64,6 +64,11 @@ static const char *client_setting(const struct options *options, enum option_id 
     return options->value[id] != NULL ? options->value[id] : settings_env(variable);
 }
 
+const char *client_authorities(const struct options *options)
+{
+    return client_setting(options, OPT_CACERT, "QUEENCTL_CACERT");
+}
+
 static void client_local_url(struct buf *url)
 {
     struct err err;
@@ -114,7 +119,7 @@ bool client_open(struct client *client, const struct options *options)
                            client_setting(options, OPT_TOKEN, "QUEENCTL_TOKEN")) ||
         !client_add_header(client, "X-Queen-Tenant:", tenant))
         return false;
-    const char *authorities = client_setting(options, OPT_CACERT, "QUEENCTL_CACERT");
+    const char *authorities = client_authorities(options);
     if (authorities != NULL)
         curl_easy_setopt(client->curl, CURLOPT_CAINFO, authorities);
     curl_easy_setopt(client->curl, CURLOPT_HTTPHEADER, client->headers);
@@ -140,6 +145,16 @@ void client_close(struct client *client)
     buf_free(&client->target);
     buf_free(&client->received);
     arena_free(&client->arena);
+}
+
+struct slice client_url(const struct client *client)
+{
+    return buf_slice(&client->base);
+}
+
+void client_set_timeout(struct client *client, int64_t ms)
+{
+    curl_easy_setopt(client->curl, CURLOPT_TIMEOUT_MS, (long)ms);
 }
 
 static void client_put_encoded(struct client *client, const char *text)

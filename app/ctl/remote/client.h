@@ -28,6 +28,15 @@ struct client {
 MUST_CHECK bool client_open(struct client *client, const struct options *options);
 void client_close(struct client *client);
 
+/* The broker's address, as --url takes it. */
+struct slice client_url(const struct client *client);
+
+/* The file of --cacert or its variable, or NULL. */
+const char *client_authorities(const struct options *options);
+
+/* Limits each later request to this time. */
+void client_set_timeout(struct client *client, int64_t ms);
+
 /* Starts a request to a path below /api/v1/. Each ':' is replaced by the next argument, encoded. */
 void client_path(struct client *client, const char *pattern, ...);
 

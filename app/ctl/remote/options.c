@@ -58,6 +58,10 @@ static const struct {
     [OPT_PAYLOAD] = {"payload", .json = true},
     [OPT_HEADERS] = {"headers", .json = true},
     [OPT_AFTER] = {"after", .parameter = "after"},
+    [OPT_CONCURRENCY] = {"concurrency", .min = 1, .max = 1000},
+    [OPT_POST] = {.name = "post"},
+    [OPT_TIMEOUT] = {"timeout", .max = 7 * 86400, .seconds = true},
+    [OPT_SECRET_FILE] = {.name = "secret-file"},
 };
 
 static bool options_parse_number(int id, const char *value, int64_t *number)
@@ -83,7 +87,7 @@ static bool options_check_value(int id, const char *value)
     /* An unset shell variable must not turn a filter into "everything". */
     if (*value == '\0')
         return terminal_error("--%s is empty", known[id].name);
-    if (id != OPT_CACERT && !utf8_valid(slice_of(value)))
+    if (id != OPT_CACERT && id != OPT_SECRET_FILE && !utf8_valid(slice_of(value)))
         return terminal_error("--%s is not valid UTF-8", known[id].name);
     if (id == OPT_SORT && strcmp(value, "name") != 0 && strcmp(value, "pending") != 0)
         return terminal_error("--sort must be name or pending");

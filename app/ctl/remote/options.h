@@ -46,6 +46,10 @@ enum option_id {
     OPT_PAYLOAD,
     OPT_HEADERS,
     OPT_AFTER,
+    OPT_CONCURRENCY,
+    OPT_POST,
+    OPT_TIMEOUT,
+    OPT_SECRET_FILE,
     OPT_COUNT,
 };
 

@@ -12,7 +12,7 @@
 
 enum { PROGRESS_LOG_MS = 5000, REPLACEMENT_CHARACTER = 0xfffd };
 
-static bool progress_visible;
+static _Atomic bool progress_visible;
 
 /* Takes the first character off non-empty text. */
 static uint32_t terminal_next(struct slice *text)

@@ -12,6 +12,7 @@ import { deadLetters, manyDeadLetters, upTo } from '../../lib/dead_letters.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
 import { finish, jsonLines, start } from './program.mjs';
+import { startHandler, startWorker } from './worker.mjs';
 
 const G = { consumerGroup: 'g', subscriptionMode: 'all', batch: 1 };
 
@@ -163,7 +164,7 @@ describe('queenctl over HTTP', { concurrency: 4 }, () => {
 describe('a broker with tokens, tenants, encryption and limited history', () => {
     const c = useQueen({ workers: 1, env: {
         JWT_ENABLED: 'true', JWT_SECRET: SECRET, QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32), QUEEN_TENANCY_HEADER: 'true',
-        QUEEN_DLQ_RETENTION_DAYS: '7', QUEEN_TRACE_RETENTION_DAYS: '2', RETENTION_INTERVAL: '200',
+        QUEEN_DLQ_RETENTION_DAYS: '7', QUEEN_TRACE_RETENTION_DAYS: '2', RETENTION_INTERVAL: '200', DEFAULT_SUBSCRIPTION_MODE: 'new',
     } });
     const ctl = async (args, options) => finish(c, args, { env: { QUEENCTL_TOKEN: await sign({ role: 'admin' }) }, ...options });
     const admin = async () => bearer(await sign({ role: 'admin' }));
@@ -220,5 +221,23 @@ describe('a broker with tokens, tenants, encryption and limited history', () => 
         const left = `select (select string_agg(error, ',' order by error) from queen.log_dlq where consumer_group = 'aged'),
                              (select string_agg(data, ',') from queen.message_traces)`;
         await until(async () => await c.instance.psql(left) === '1,5|1', 'only the young rows are left');
+    });
+
+    it("work gets its tenant's earlier jobs, and outlasts a restart of the broker during a job", async (t) => {
+        const queue = unique(), handler = await startHandler(t, ({ body }, response) => String(body) === '1' || response.end());
+        const env = { QUEENCTL_TOKEN: await sign({ role: 'admin' }), QUEENCTL_TENANT: randomUUID() };
+        await finish(c, ['work', queue, '-g', 'g', '--concurrency', '3', '--token', await sign({ role: 'read-only' }), '--', 'true'], { code: 4 });
+        await ctl(['push', queue], { input: '"of another tenant"' });
+        await ctl(['configure', queue, 'encryptionEnabled=true'], { env });
+        await ctl(['push', queue], { input: '1\n2', env });
+        const QUEENCTL_TOKEN = await sign({ role: 'read-write', tenant: env.QUEENCTL_TENANT });
+        const worker = startWorker(t, c, queue, ['--post', handler.url], { env: { QUEENCTL_TOKEN } });
+        await handler.called(1);
+        await c.instance.down();
+        handler.calls[0].response.end();
+        await worker.says(/waiting for the broker/);
+        await c.instance.up();
+        assert.deepEqual((await worker.done(2)).map((report) => [report.outcome, report.ackError]), [['completed', undefined], ['completed', undefined]]);
+        assert.deepEqual(handler.calls.map(({ body }) => String(body)), ['1', '2']);
     });
 });

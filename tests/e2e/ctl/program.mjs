@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import path from 'node:path';
 import { checkout } from '../../lib/instance.mjs';
 
-const PATH = `${path.resolve(checkout, process.env.QUEEN_BUILD_DIR ?? 'build', 'bin')}:${process.env.PATH}`;
+export const PATH = `${path.resolve(checkout, process.env.QUEEN_BUILD_DIR ?? 'build', 'bin')}:${process.env.PATH}`;
 
 /* Starts a program. `out` and `err` grow while it runs; `ended` resolves to the same object with `code`. */
 export function start(c, args, { program = 'queenctl', env = {} } = {}) {

@@ -1,0 +1,53 @@
+/* One delivered message on its way through a handler, and what became of it. */
+#ifndef CTL_WORK_JOB_H
+#define CTL_WORK_JOB_H
+
+#include "base/buf.h"
+#include "wire/json.h"
+
+#include <stdatomic.h>
+
+/* How much of a handler's output becomes the job's error. */
+enum { JOB_OUTPUT_BYTES = 1000 };
+
+enum job_outcome {
+    JOB_COMPLETED,
+    JOB_FAILED,
+    JOB_POSTPONED, /* for delay_s */
+    JOB_UNSTARTED, /* the handler never saw it */
+    JOB_STOPPED,   /* the worker is stopping, or has lost the lease */
+};
+
+struct job {
+    struct arena arena;
+    struct json_value message; /* as the pop gave it, in the arena */
+    int64_t lease_s;
+    atomic_bool lease_lost; /* the only member that changes beside a running handler */
+
+    /* The handler's result. */
+    enum job_outcome outcome;
+    struct buf error; /* any bytes; empty for a completed job */
+    int64_t delay_s;
+};
+
+void job_free(struct job *job);
+
+/* The payload's JSON, byte for byte. */
+struct slice job_payload(const struct job *job);
+
+/* Whether its handler should be ended. */
+bool job_is_cancelled(const struct job *job);
+
+/* Sets the outcome, and begins the error. */
+void job_end(struct job *job, enum job_outcome outcome, const char *format, ...) PRINTF_LIKE(3, 4);
+
+/* Appends to `kept` what still belongs to the start of an output. */
+void job_keep_output(struct buf *kept, struct slice more);
+
+/* Appends the start of the output to the error, if there is any. */
+void job_quote_output(struct job *job, struct slice output);
+
+/* The first JOB_OUTPUT_BYTES of a text, without a part of a character. */
+struct slice job_text_start(struct slice text);
+
+#endif

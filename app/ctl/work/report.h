@@ -1,0 +1,16 @@
+/* The line that tells what became of a job. */
+#ifndef CTL_WORK_REPORT_H
+#define CTL_WORK_REPORT_H
+
+#include "ctl/work/job.h"
+
+struct report {
+    uint64_t duration_ms;
+    bool dead;             /* the job became a dead letter */
+    const char *ack_error; /* why the broker did not confirm the outcome, or NULL */
+};
+
+/* JSON goes to standard output, and text to standard error. */
+void report_job(struct job *job, const struct report *report, bool json);
+
+#endif

@@ -1,0 +1,198 @@
+/* Follows a command to its end: copies its output, and ends its process group when time is up. */
+#include "ctl/work/runner.h"
+
+#include "ctl/work/attributes.h"
+#include "ctl/work/deadline.h"
+#include "ctl/work/spawn.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/ioctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum {
+    KILL_AFTER_MS = 3000, /* from SIGTERM to SIGKILL */
+    TICK_MAX_MS = 100,    /* how late an exit, a timeout or a cancellation may be noticed */
+    CHUNK_BYTES = 16384,
+};
+
+struct run {
+    const struct runner *runner;
+    struct spawned process; /* an output is -1 after its end */
+    struct buf kept[SPAWN_OUTPUTS];
+    int tick_ms;
+};
+
+static void run_close_output(struct run *run, int which)
+{
+    if (run->process.output[which] >= 0)
+        close(run->process.output[which]);
+    run->process.output[which] = -1;
+}
+
+/* Returns the bytes read. The job does not depend on whether anybody takes the copy. */
+static ssize_t run_copy_chunk(struct run *run, int which)
+{
+    char chunk[CHUNK_BYTES];
+    ssize_t length = read(run->process.output[which], chunk, sizeof chunk);
+    if (length <= 0) {
+        run_close_output(run, which);
+        return 0;
+    }
+    job_keep_output(&run->kept[which], (struct slice){chunk, (size_t)length});
+    int fd = which == SPAWN_STDOUT ? run->runner->stdout_fd : STDERR_FILENO;
+    for (ssize_t at = 0; at < length;) {
+        ssize_t written = write(fd, chunk + at, (size_t)(length - at));
+        if (written >= 0)
+            at += written;
+        else if (errno != EAGAIN || poll(&(struct pollfd){fd, POLLOUT, 0}, 1, -1) < 0)
+            break;
+    }
+    return length;
+}
+
+/* Waits for output, for one tick at most. An exit follows the end of the output closely, so the
+ * ticks start short. */
+static void run_copy_output(struct run *run)
+{
+    struct pollfd watched[SPAWN_OUTPUTS];
+    for (int i = 0; i < SPAWN_OUTPUTS; i++)
+        watched[i] = (struct pollfd){.fd = run->process.output[i], .events = POLLIN};
+    int ready = poll(watched, SPAWN_OUTPUTS, run->tick_ms);
+    run->tick_ms = ready > 0 ? 1 : run->tick_ms * 2 < TICK_MAX_MS ? run->tick_ms * 2 : TICK_MAX_MS;
+    for (int i = 0; ready > 0 && i < SPAWN_OUTPUTS; i++)
+        if (watched[i].revents != 0)
+            run_copy_chunk(run, i);
+}
+
+/* Takes only what the pipes hold now, because a child that was left behind may write for ever. */
+static void run_finish_output(struct run *run)
+{
+    for (int i = 0; i < SPAWN_OUTPUTS; i++) {
+        int left = 0;
+        if (run->process.output[i] >= 0)
+            ioctl(run->process.output[i], FIONREAD, &left);
+        while (left > 0 && run->process.output[i] >= 0)
+            left -= (int)run_copy_chunk(run, i);
+        run_close_output(run, i);
+    }
+}
+
+/* The process stays a zombie, so that nobody else can get the id of its group. */
+static bool run_has_exited(const struct run *run)
+{
+    siginfo_t info = {0};
+    return waitid(P_PID, (id_t)run->process.pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0 ||
+           info.si_pid != 0;
+}
+
+/* Open pipes show that children of the command are still cleaning up. */
+static void run_end_group(struct run *run)
+{
+    const int *output = run->process.output;
+    uint64_t kill_ms = clock_mono_ms() + KILL_AFTER_MS;
+    kill(-run->process.pid, SIGTERM);
+    while (clock_mono_ms() < kill_ms &&
+           (output[SPAWN_STDOUT] >= 0 || output[SPAWN_STDERR] >= 0 || !run_has_exited(run)))
+        run_copy_output(run);
+    kill(-run->process.pid, SIGKILL);
+    kill(run->process.pid, SIGKILL); /* it may have joined another group */
+}
+
+/* Standard error comes first, so that much ordinary output cannot hide the reason. */
+static void run_quote_output(struct run *run, struct job *job)
+{
+    struct buf both = {0};
+    buf_put_slice(&both, slice_trim(buf_slice(&run->kept[SPAWN_STDERR])));
+    if (both.n > 0)
+        buf_putc(&both, '\n');
+    buf_put_slice(&both, buf_slice(&run->kept[SPAWN_STDOUT]));
+    job_quote_output(job, buf_slice(&both));
+    buf_free(&both);
+}
+
+static void run_follow(struct run *run, struct job *job)
+{
+    int64_t timeout_s = run->runner->handler.timeout_s;
+    uint64_t end_ms =
+        timeout_s > 0 ? clock_mono_ms() + (uint64_t)timeout_s * SECOND_MS : UINT64_MAX;
+    bool cancelled = false, late = false;
+    while (!cancelled && !late && !run_has_exited(run)) {
+        cancelled = job_is_cancelled(job);
+        late = clock_mono_ms() >= end_ms;
+        if (cancelled || late)
+            run_end_group(run);
+        else
+            run_copy_output(run);
+    }
+    int status = 0;
+    if (waitpid(run->process.pid, &status, 0) < 0)
+        die("waitpid: %s", strerror(errno));
+    run_finish_output(run);
+    if (cancelled)
+        job_end(job, JOB_STOPPED, "the command was ended");
+    else if (late)
+        job_end(job, JOB_FAILED, "timed out after %lld s", (long long)timeout_s);
+    else if (WIFSIGNALED(status))
+        job_end(job, JOB_FAILED, "killed by signal %d", WTERMSIG(status));
+    else if (WEXITSTATUS(status) != 0)
+        job_end(job, JOB_FAILED, "exit code %d", WEXITSTATUS(status));
+    else
+        job->outcome = JOB_COMPLETED;
+    if (job->outcome == JOB_FAILED)
+        run_quote_output(run, job);
+}
+
+static bool runner_explain(const struct runner *runner, int error, struct err *err)
+{
+    return err_set(err, "cannot start %s: %s%s", *runner->argv, strerror(error),
+                   error == ENOEXEC ? " (a script needs a #! line)" : "");
+}
+
+static void runner_run(const struct handler *handler, struct job *job)
+{
+    struct run run = {.runner = (const struct runner *)handler, .tick_ms = 1};
+    struct buf variables = {0};
+    struct err err;
+    const char *end = NULL;
+    attributes_list(job, ATTRIBUTE_VARIABLE, &variables);
+    buf_put_slice(&variables, buf_slice(&run.runner->inherited));
+    buf_put(&variables, &end, sizeof end);
+    int error = spawn_start(run.runner->argv, (char *const *)(void *)variables.p, job_payload(job),
+                            &run.process);
+    buf_free(&variables);
+    if (error != 0) {
+        runner_explain(run.runner, error, &err);
+        job_end(job, JOB_UNSTARTED, "%s", err.text);
+        return;
+    }
+    run_follow(&run, job);
+    for (int i = 0; i < SPAWN_OUTPUTS; i++)
+        buf_free(&run.kept[i]);
+}
+
+static bool runner_probe(const struct handler *handler, struct err *err)
+{
+    const struct runner *runner = (const struct runner *)handler;
+    int error = spawn_find(*runner->argv);
+    return error == 0 || runner_explain(runner, error, err);
+}
+
+void runner_open(struct runner *runner, char *const *argv, int stdout_fd)
+{
+    runner->handler.run = runner_run;
+    runner->handler.probe = runner_probe;
+    runner->argv = argv;
+    runner->stdout_fd = stdout_fd;
+    for (char **variable = environ; *variable != NULL; variable++)
+        if (strncmp(*variable, ATTRIBUTE_VARIABLE_PREFIX, strlen(ATTRIBUTE_VARIABLE_PREFIX)) != 0)
+            buf_put(&runner->inherited, variable, sizeof *variable);
+    (void)signal(SIGCHLD, SIG_DFL); /* if it is ignored, exit codes are lost */
+}
+
+void runner_close(struct runner *runner)
+{
+    buf_free(&runner->inherited);
+}

@@ -1,0 +1,19 @@
+/* The handler that runs a command for each job. */
+#ifndef CTL_WORK_RUNNER_H
+#define CTL_WORK_RUNNER_H
+
+#include "ctl/work/handler.h"
+
+struct runner {
+    struct handler handler;
+    char *const *argv;
+    int stdout_fd;        /* where the command's standard output is copied to */
+    struct buf inherited; /* a `char *` for each variable */
+};
+
+/* `runner` starts zeroed. Commands get the environment as it is now, so call this before a client
+ * adds the broker's settings file, with its passwords. */
+void runner_open(struct runner *runner, char *const *argv, int stdout_fd);
+void runner_close(struct runner *runner);
+
+#endif
