@@ -41,12 +41,15 @@ install-nginx:
 	$(call show,installing,$(TO_SHARE))set -e; for file in nginx/*.conf nginx/*.template nginx/examples/*.conf; do \
 	    $(call install_text,$$file,$(TO_SHARE)/$$file); done
 
+# It runs users' commands, so it gets neither the broker's user nor the rest of common.conf.
+WORK_UNIT := deploy/systemd/queen-work@.service
 install-systemd:
-	$(call show,installing,$(DESTDIR)$(UNITDIR))set -e; for file in deploy/systemd/queen.*; do \
+	$(call show,installing,$(DESTDIR)$(UNITDIR))set -e; for file in deploy/systemd/queen.* $(WORK_UNIT); do \
 	    $(call install_text,$$file,$(DESTDIR)$(UNITDIR)/$${file##*/}); done
-	$(Q)set -e; for file in deploy/systemd/*.service; do \
+	$(Q)set -e; for file in $(filter-out $(WORK_UNIT),$(wildcard deploy/systemd/*.service)); do \
 	    $(call install_text,$$file deploy/systemd/common.conf,$(DESTDIR)$(UNITDIR)/$${file##*/}); done
 	$(Q)$(call install_text,deploy/systemd/sysusers.conf,$(TO_SYSUSERS))
+	$(Q)install -d "$(DESTDIR)$(SYSCONFDIR)/queen/work"
 
 install-settings:
 	$(Q)test -e "$(TO_SETTINGS)" || $(call install_text,deploy/queen.env,$(TO_SETTINGS),640)

@@ -74,7 +74,7 @@ describe('an installed Queen', { timeout: 300000 }, () => {
         const complete = async (...words) => (await run('bash', ['-c',
             'source "$0"; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _queenctl "$1" "${@: -1}" "${@: -2:1}"; echo -n "${COMPREPLY[@]}"',
             `${prefix}/share/bash-completion/completions/queenctl`, `${prefix}/bin/queenctl`, ...words])).split(' ');
-        assert.deepEqual(await complete('w'), ['why']);
+        assert.deepEqual(await complete('w'), ['why', 'work']);
         assert.deepEqual(await complete('dlq', 're'), ['reasons', 'replay']);
         assert.deepEqual(await complete('tenant', 'i'), ['id']);
         assert.deepEqual(await complete('token', '--role', 'o'), ['operator']);
@@ -93,6 +93,18 @@ describe('an installed Queen', { timeout: 300000 }, () => {
             const report = await run('systemd-analyze', ['security', '--offline=true', '--threshold=29', `${units}/queen-${service}.service`]);
             t.diagnostic(report.trim().split('\n').at(-1));
         }
+    });
+
+    it("the work unit runs the arguments of its instance's file, apart from the broker", async (t) => {
+        assert.deepEqual(['User', 'PartOf', 'DynamicUser', 'KillMode', 'EnvironmentFile'].map((name) => directive('work@', name)),
+            [undefined, undefined, 'yes', 'mixed', `${prefix}/etc/queen/work/%i.env`]);
+        assert.ok(fs.statSync(`${prefix}/etc/queen/work`).isDirectory());
+        const broker = http.createServer((_, response) => response.writeHead(401).end('{"error":"no token"}')).listen(0, '127.0.0.1');
+        t.after(() => broker.close());
+        await once(broker, 'listening');
+        const ARGUMENTS = /ARGUMENTS=(.*)/.exec(fs.readFileSync(`${units}/queen-work@.service`, 'utf8'))[1];
+        const options = { env: { ...env, ARGUMENTS, QUEENCTL_URL: `http://127.0.0.1:${broker.address().port}` }, cwd: '/', ...await asUser('nobody') };
+        await assert.rejects(run('sh', ['-c', directive('work@', 'ExecStart')], options), /working on mail for the group senders.*no token/s);
     });
 
     it("the units' commands start, report readiness, serve, reload and stop", async () => {
