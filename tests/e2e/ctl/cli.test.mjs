@@ -226,12 +226,12 @@ describe('a broker with tokens, tenants, encryption and limited history', () => 
     it("work gets its tenant's earlier jobs, and outlasts a restart of the broker during a job", async (t) => {
         const queue = unique(), handler = await startHandler(t, ({ body }, response) => String(body) === '1' || response.end());
         const env = { QUEENCTL_TOKEN: await sign({ role: 'admin' }), QUEENCTL_TENANT: randomUUID() };
+        for (const route of ['system/maintenance', 'system/maintenance/pop']) await post(route, { enabled: false });
         await finish(c, ['work', queue, '-g', 'g', '--concurrency', '3', '--token', await sign({ role: 'read-only' }), '--', 'true'], { code: 4 });
         await ctl(['push', queue], { input: '"of another tenant"' });
         await ctl(['configure', queue, 'encryptionEnabled=true'], { env });
         await ctl(['push', queue], { input: '1\n2', env });
-        const QUEENCTL_TOKEN = await sign({ role: 'read-write', tenant: env.QUEENCTL_TENANT });
-        const worker = startWorker(t, c, queue, ['--post', handler.url], { env: { QUEENCTL_TOKEN } });
+        const worker = startWorker(t, c, queue, ['--post', handler.url], { env: { ...env, QUEENCTL_TOKEN: await sign({ role: 'read-write' }) } });
         await handler.called(1);
         await c.instance.down();
         handler.calls[0].response.end();
