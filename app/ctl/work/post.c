@@ -101,7 +101,7 @@ static void exchange_close(struct exchange *exchange)
     buf_free(&exchange->retry_after);
 }
 
-static CURLcode exchange_send(struct exchange *exchange, const struct post *post,
+static CURLcode exchange_post(struct exchange *exchange, const struct post *post,
                               const struct buf *lines)
 {
     CURL *curl = exchange->curl;
@@ -126,6 +126,23 @@ static CURLcode exchange_send(struct exchange *exchange, const struct post *post
     CURLcode result = curl_easy_perform(curl);
     curl_slist_free_all(headers);
     return result;
+}
+
+/* libcurl parses the system's whole bundle of authorities for each connection, which takes tens of
+ * milliseconds. Its folder of authorities is read only as needed, so that is tried alone first. */
+static CURLcode exchange_send(struct exchange *exchange, const struct post *post,
+                              const struct buf *lines)
+{
+    exchange_open(exchange, post);
+    if (post->authorities != NULL)
+        return exchange_post(exchange, post, lines);
+    curl_easy_setopt(exchange->curl, CURLOPT_CAINFO, NULL);
+    CURLcode result = exchange_post(exchange, post, lines);
+    if (result != CURLE_PEER_FAILED_VERIFICATION && result != CURLE_SSL_CACERT_BADFILE)
+        return result;
+    curl_easy_cleanup(exchange->curl);
+    exchange_open(exchange, post);
+    return exchange_post(exchange, post, lines);
 }
 
 static void exchange_judge_answer(const struct exchange *exchange)
@@ -178,7 +195,6 @@ static void post_run(const struct handler *handler, struct job *job)
         job_end(job, JOB_UNSTARTED, "OpenSSL cannot sign the request");
     } else {
         struct exchange exchange = {.job = job};
-        exchange_open(&exchange, post);
         CURLcode result = exchange_send(&exchange, post, &lines);
         if (result == CURLE_OK)
             exchange_judge_answer(&exchange);

@@ -7,7 +7,7 @@
 #include "ctl/work/report.h"
 #include "ctl/work/stop.h"
 
-enum { RENEWALS_PER_LEASE = 3, REPEAT_MS = 500 };
+enum { RENEWALS_PER_LEASE = 3, REPEAT_MS = 500, EMPTY_POLL_MIN_MS = 1000 };
 
 struct call {
     const struct handler *handler;
@@ -90,11 +90,14 @@ static bool slot_handler_is_ready(struct slot_shared *shared)
 static bool slot_take_job(struct slot *slot)
 {
     struct job job = {0};
+    uint64_t start_ms = clock_mono_ms();
     enum consumer_result result = consumer_pop(&slot->shared->consumer, &slot->client, &job);
     if (result == CONSUMER_REFUSED && !atomic_exchange(&slot->shared->refused, true)) {
         stop_with_failure(slot->client.exit_code);
         (void)terminal_error("%s", slot->client.error.text);
     }
+    if (result == CONSUMER_EMPTY) /* during pop maintenance, the broker answers at once */
+        stop_sleep(STOP_DRAIN, EMPTY_POLL_MIN_MS - (int64_t)(clock_mono_ms() - start_ms));
     bool well = result == CONSUMER_DONE ? slot_do_job(slot, &job) : result == CONSUMER_EMPTY;
     job_free(&job);
     return well;

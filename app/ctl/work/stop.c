@@ -9,9 +9,13 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <unistd.h>
 
 /* Wrappers such as timeout(1) send one signal both to their child and to its process group. */
 enum { SAME_SIGNAL_MS = 100 };
+
+/* After the second signal, neither a frozen broker nor an unread pipe holds the worker longer. */
+enum { ABORT_MAX_S = 10 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t advanced = PTHREAD_COND_INITIALIZER;
@@ -30,21 +34,20 @@ static void stop_advance(enum stop_stage stage, int exit_code)
     pthread_mutex_unlock(&lock);
 }
 
-/* Each note follows its stage, because writing it may block. */
+/* It prints nothing, because a write may block. */
 static void *stop_take_signals(void *unused)
 {
+    (void)unused;
     int number;
     sigwait(&signals, &number);
     uint64_t first_ms = clock_mono_ms();
     stop_advance(STOP_DRAIN, CTL_OK);
-    terminal_note("queenctl: stopping when the running jobs have finished; a second signal ends "
-                  "them");
     do
         sigwait(&signals, &number);
     while (clock_mono_ms() - first_ms < SAME_SIGNAL_MS);
     stop_advance(STOP_ABORT, CTL_FAILED);
-    terminal_note("queenctl: ending the running jobs");
-    return unused;
+    sleep(ABORT_MAX_S);
+    _exit(first_failure);
 }
 
 bool stop_watch_signals(void)

@@ -87,6 +87,11 @@ static void work_run_slots(struct slot *slots, size_t count, struct slot_shared 
             break;
         }
     }
+    while (stop_sleep(STOP_DRAIN, INT32_MAX))
+        continue;
+    if (stop_exit_code() == CTL_OK)
+        terminal_note("queenctl: stopping when the running jobs have finished; a second signal "
+                      "ends them");
     while (started > 0)
         pthread_join(slots[--started].thread, NULL);
 }

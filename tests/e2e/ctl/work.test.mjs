@@ -292,6 +292,15 @@ describe('queenctl work', { concurrency: 3 }, () => {
             assert.deepEqual([report.outcome, report.ackError, broker.count('ack'), handler.calls.length, await pending(queue)], ['completed', undefined, 4, 1, 0]);
         });
 
+        it('pauses between polls that end at once, as they do during pop maintenance', async (t) => {
+            const arrivals = [];
+            const broker = await relay(t, (request, response) => routeOf(request) === 'pop' && arrivals.push(performance.now()) && response.writeHead(204).end());
+            const started = performance.now();
+            work(t, unique(), [...broker.args, '--post', (await startHandler(t)).url]);
+            await until(() => arrivals.length >= 4, 'four polls');
+            assert.ok(arrivals[3] - started >= 2900); // load can only lengthen it
+        });
+
         it('finishes the running job on SIGTERM, and starts no other', async (t) => {
             const queue = unique(), handler = await startHandler(t, () => {});
             await c.queen.push(queue, ['a', 'b']);
