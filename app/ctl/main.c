@@ -123,6 +123,7 @@ static const struct command commands[] = {
      "--items reads push items, arrays, pretty-printed JSON and the --json output of\n"
      "dlq list, tail and search. --from-item N starts at the Nth item of the first line.\n"
      "--id-prefix makes ids from line numbers, so that a repeated run is deduplicated.\n"
+     "--delay 10m or --at TIME makes each message wait as a timer.\n"
      "--new-ids ignores the ids in the input. It waits 30 s for a full queue, or --max-wait "
      "SECONDS.",
      remote_command},
@@ -151,7 +152,8 @@ static const struct command commands[] = {
      "reasons counts them by reason. add takes a group's next message, and --end-lease if it is "
      "leased.\n"
      "Filters: --group, --partition, --reason, --from TIME, --to TIME; --limit, --offset.\n"
-     "Every consumer group of the queue receives a replayed message again.",
+     "Every consumer group of the queue receives a replayed message again,\n"
+     "or with --only-failed-group only the group of the dead letter.",
      remote_command},
     {TASK_REPAIR, "seek",
      "QUEUE --group GROUP --to start|end|TIME [--partition NAME] [--dry-run] [--yes]",

@@ -11,6 +11,7 @@
 #include "worker/admission/admission.h"
 #include "worker/kv/kv_audit.h"
 #include "worker/push/push_binary.h"
+#include "worker/push/push_delay.h"
 
 #include <stdio.h>
 
@@ -183,12 +184,49 @@ static void restored(struct pg_call *call, const struct pg_outcome *failure)
         run(t);
 }
 
+/* Makes the copies for the next cursor, and runs the transaction again after the last. */
+static void copy_asides(struct pg_call *call, const struct pg_outcome *failure)
+{
+    struct transaction *t = TABLE_OWNER(call, struct transaction, pg);
+    struct json_value needs, ack;
+    int64_t place;
+    if (failure != NULL || !json_next(&t->needs, &needs)) {
+        restored(call, failure);
+        return;
+    }
+    if (!json_pick(needs, &(struct json_field){"ack", &ack}, 1, NULL) || !json_int64(ack, &place) ||
+        place < 0 || (size_t)place >= t->cursor_count)
+        die("log_transaction_acks_v1 asks for the copies of a cursor that it does not name");
+    struct txn_cursor *c = t->cursors[place];
+    struct ack_cursor cursor = {c->partition_id, c->acks, c->count, &c->aside};
+    ack_aside_start(t->w, t->r, call, cursor, needs.raw, copy_asides);
+}
+
+static void need_asides(struct transaction *t, struct slice detail)
+{
+    struct json_value list;
+    if (!json_validate(arena_copy(request_arena(t->r), detail), &list, NULL))
+        die("log_transaction_acks_v1 asks for copies with something else than JSON");
+    t->needs = json_iterate(list);
+    copy_asides(&t->pg, NULL);
+}
+
 static void group_pushes(struct transaction *t)
 {
     t->groups = push_items_group(request_arena(t->r), t->pushes, t->push_count, &t->group_count);
     t->segments = NULL;
     t->limit.demand.groups = t->groups;
     t->limit.demand.group_count = t->group_count;
+}
+
+static void arrange_pushes(struct transaction *t)
+{
+    push_items_spread(t->w, request_arena(t->r), t->pushes, t->push_count);
+    push_items_mark_repeats(request_arena(t->r), t->pushes, t->push_count);
+    for (const struct push_item *item = t->pushes; item < t->pushes + t->push_count; item++)
+        if (item->link == NULL && item->leader != NULL && item->leader->link != NULL)
+            item->leader->link->stands_for_push = true;
+    group_pushes(t);
 }
 
 void transaction_renew_id(struct transaction *t)
@@ -251,6 +289,8 @@ static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
         need_dead_letters(t, detail);
     else if (slice_is(state, "QT006"))
         ack_restore_start(t->w, t->r, &t->pg, detail, restored);
+    else if (slice_is(state, "QT008"))
+        need_asides(t, detail);
     else if (slice_is(state, "QT001") && transaction_skip_duplicate_links(t, detail))
         run_without_duplicates(t);
     else
@@ -293,6 +333,9 @@ static void gate_done(struct push_gate *gate, enum push_gate_result result)
     if (push_items_lack_key(t->w, t->r, t->pushes, t->push_count) ||
         timer_ops_lack_key(t->w, t->r, &t->timers))
         return;
+    if (gate->unspread)
+        arrange_pushes(t);
+    push_delays_collect(request_arena(t->r), t->pushes, t->push_count, &t->timers);
     transaction_member_init(t);
     if (result == GATE_TIMEOUT)
         failed(t, &(struct pg_outcome){.status = PG_NOT_SENT, .text = GATE_TIMEOUT_TEXT});
@@ -315,16 +358,12 @@ static void open_audits(struct transaction *t)
 static void start(struct transaction *t)
 {
     open_audits(t);
-    push_items_mark_repeats(request_arena(t->r), t->pushes, t->push_count);
-    for (const struct push_item *item = t->pushes; item < t->pushes + t->push_count; item++)
-        if (item->link == NULL && item->leader != NULL && item->leader->link != NULL)
-            item->leader->link->stands_for_push = true;
-    group_pushes(t);
+    arrange_pushes(t);
     for (size_t i = 0; i < t->cursor_count && t->w->settings.ack_registry; i++)
         recognise(t, t->cursors[i]);
     for (size_t i = 0; i < t->group_count; i++)
         push_gate_add(&t->gate, t->w, t->groups[i].queue, t->groups[i].partition);
-    t->gate.stores |= timer_ops_schedule(&t->timers);
+    t->gate.stores |= t->push_count > 0 || timer_ops_schedule(&t->timers);
     push_gate_wait(&t->gate, t->w, t->r, t->pg.job.deadline_ms, gate_done);
 }
 

@@ -3,9 +3,11 @@
 
 #include "wire/hex.h"
 #include "wire/json_write.h"
+#include "worker/ack/ack_tokens.h"
 #include "worker/core/observe.h"
-#include "worker/wait/wake.h"
 #include "worker/kv/kv_audit.h"
+#include "worker/push/push_delay.h"
+#include "worker/wait/wake.h"
 
 #include <stdio.h>
 
@@ -93,19 +95,11 @@ static size_t entry_of_push(const struct transaction *t, const struct push_item 
     return 0;
 }
 
-/* A hash as SQL writes it: 32 hex digits in quotes. */
-static bool read_hash(struct json_value token, struct txn_hash *hash)
-{
-    *hash = (struct txn_hash){{0}};
-    return token.type == JSON_STRING && token.raw.n == 2 * TXN_HASH_SIZE + 2 &&
-           hex_decode((struct slice){token.raw.p + 1, 2 * TXN_HASH_SIZE}, hash->bytes);
-}
-
 static size_t entry_of_ack(const struct transaction *t, const struct txn_cursor *c,
                            struct json_value token)
 {
     struct txn_hash hash;
-    bool named = read_hash(token, &hash);
+    bool named = ack_token_read(token, &hash);
     for (size_t i = c->first; named && i < t->entry_count; i++)
         if (t->entries[i].cursor == c && memcmp(&t->entries[i].ack->hash, &hash, sizeof hash) == 0)
             return i;
@@ -189,6 +183,34 @@ static void duplicate_text(const struct transaction *t, struct slice detail, str
         arena_cstr(request_arena(t->r), scope_plain_name(item->queue)), (long long)item->offset);
 }
 
+/* False if the detail is not about a delayed item. */
+static bool delayed_refusal(const struct transaction *t, struct slice detail,
+                            struct txn_refusal *refusal)
+{
+    struct json_value whole, timer, status;
+    const struct json_field fields[] = {{"timer", &timer}, {"status", &status}};
+    int64_t place;
+    if (!json_validate(detail, &whole, NULL) || !json_pick(whole, fields, 2, NULL) ||
+        !json_int64(timer, &place))
+        return false;
+    if (place < 0 || (size_t)place >= t->timers.count)
+        die("log_transaction_wire_v2 names a timer that was not sent");
+    const struct timer_op *op = &t->timers.list[place];
+    const struct push_item *item = t->pushes;
+    while (item < t->pushes + t->push_count && !uuid_equal(&item->message.id, &op->message_id))
+        item++;
+    if (slice_is(status.raw, "\"taken\"")) {
+        (void)snprintf(refusal->reason, sizeof refusal->reason, "timer_key_taken");
+        (void)err_set(&refusal->text, "operation %zu: " PUSH_KEY_TAKEN, entry_of_push(t, item));
+    } else {
+        (void)err_set(&refusal->text,
+                      "operation %zu: duplicate: a delayed item with this transactionId was "
+                      "pushed already",
+                      entry_of_push(t, item));
+    }
+    return true;
+}
+
 void transaction_refused(struct transaction *t, struct slice state, struct slice error,
                          struct slice detail)
 {
@@ -204,7 +226,8 @@ void transaction_refused(struct transaction *t, struct slice state, struct slice
     }
     if (slice_is(state, "QT001")) {
         (void)snprintf(refusal.reason, sizeof refusal.reason, "duplicate");
-        duplicate_text(t, detail, &refusal.text);
+        if (!delayed_refusal(t, detail, &refusal))
+            duplicate_text(t, detail, &refusal.text);
     } else {
         (void)snprintf(refusal.reason, sizeof refusal.reason, "ack_rejected");
         ack_text(t, detail, error, &refusal.text);
@@ -258,14 +281,6 @@ static void note_pushes(struct transaction *t, struct json_value pushes)
     }
 }
 
-/* The dead-lettered message of a cursor, if there is one. */
-static bool dead_hash(struct json_value list, struct txn_hash *hash)
-{
-    struct json_value token;
-    struct json_iter it = json_iterate(list);
-    return json_next(&it, &token) && read_hash(token, hash);
-}
-
 static void note_acks(struct transaction *t, struct json_iter *it)
 {
     struct worker *w = t->w;
@@ -274,20 +289,16 @@ static void note_acks(struct transaction *t, struct json_iter *it)
     for (size_t at = 0; at < t->cursor_count; at++) {
         struct txn_cursor *c = t->cursors[at];
         struct slice name;
-        struct txn_hash hash;
         struct uuid lease;
         struct err err;
         if (!json_next(it, &element) || !json_pick(element, fields, 3, &err) ||
             !json_string(queue, request_arena(t->r), &name, &err))
             die("log_transaction_wire_v2 does not say what came of cursor %zu", at);
-        bool dead = dead_hash(dlq, &hash);
+        struct ack_tokens dead = ack_tokens_read(request_arena(t->r), dlq);
         for (size_t i = 0; i < c->count; i++)
-            c->acks[i]->dlq = dead && memcmp(&c->acks[i]->hash, &hash, sizeof hash) == 0;
-        if (dead) {
-            struct dead_letter letter =
-                ack_dead_letter_of(&c->partition_id, c->group, -1, c->acks, c->count);
-            dead_letter_filed(&letter, 1, w, t->r);
-        }
+            c->acks[i]->dlq = ack_tokens_have(&dead, &c->acks[i]->hash);
+        ack_dead_letters_filed(w, t->r, &c->partition_id, c->group, c->acks, c->count);
+        ack_aside_committed(w, &c->aside);
         struct uuid key = scope_registry_key(t->pg.job.scope, &c->partition_id);
         if (!c->recognised && w->settings.ack_registry)
             registry_drop(w->shm, &key, c->group, uuid_read(c->lease, &lease) ? &lease : NULL);
@@ -361,13 +372,19 @@ static void write_kv(const struct transaction *t, struct json_iter *it, struct b
     }
 }
 
+/* The elements of the request's `timers`. */
+static size_t timer_riders(const struct transaction *t)
+{
+    return t->timers.count - t->timers.pushed;
+}
+
 static void write_timers(const struct transaction *t, struct json_iter *it, struct buf *body)
 {
     struct json_value element, status, deliver, txn;
     const struct json_field fields[] = {
         {"status", &status}, {"deliverUs", &deliver}, {"txn", &txn}};
     struct arena *arena = request_arena(t->r);
-    for (size_t i = 0; i < t->timers.count; i++) {
+    for (size_t i = 0; i < timer_riders(t); i++) {
         struct slice word, hex, id = {0};
         struct err err;
         int64_t deliver_us = 0;
@@ -385,6 +402,8 @@ static void write_timers(const struct transaction *t, struct json_iter *it, stru
         timer_op_write(&t->timers.list[i], word, deliver_us, id, body);
         buf_putc(body, '}');
     }
+    for (size_t i = 0; i < t->timers.pushed; i++)
+        (void)json_next(it, &element);
 }
 
 static void note_positions(const struct transaction *t)
@@ -400,7 +419,7 @@ static void note_positions(const struct transaction *t)
 static void write_positions(const struct transaction *t, struct buf *body)
 {
     for (size_t i = 0; i < t->positions.count; i++) {
-        write_rider_head(body, t->entry_count + t->kv.count + t->timers.count + i, i, "position");
+        write_rider_head(body, t->entry_count + t->kv.count + timer_riders(t) + i, i, "position");
         BUF_PUT_LITERAL(body, "\"success\":true}");
     }
 }
@@ -411,7 +430,8 @@ static void answer_committed(struct transaction *t, struct committed *c)
     note_acks(t, &c->acks);
     note_positions(t);
     WORKER_COUNT(t->w, kv_operations, t->kv.count);
-    WORKER_COUNT(t->w, timer_operations, t->timers.count);
+    WORKER_COUNT(t->w, timer_operations, timer_riders(t));
+    WORKER_COUNT(t->w, push_messages, t->timers.pushed);
 
     buf_reserve(&body, t->entry_count * 192 + 128);
     BUF_PUT_LITERAL(&body, "{\"transactionId\":");
