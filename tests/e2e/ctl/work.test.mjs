@@ -260,6 +260,21 @@ describe('queenctl work', { concurrency: 3 }, () => {
             assert.deepEqual([most, overlaps], [3, 0]);
         });
 
+        it('passes on the ids, the attempt and the last error of a job that returns later', async (t) => {
+            const queue = unique();
+            await c.queen.configure(queue, { profile: 'jobs', retryLimit: 1, retryDelay: 1 });
+            await pushRaw({ queue, transactionId: 'a', headers: { h: 'v' } }, PAYLOAD);
+            const replies = [[500, {}, 'first\nlines'], [429, { 'Retry-After': '1' }], [500, {}, 'last']];
+            const handler = await startHandler(t, (_, response) => {
+                const [status, headers, body] = replies.shift();
+                response.writeHead(status, headers).end(body);
+            });
+            assert.deepEqual(await work(t, queue, ['--concurrency', '2', '--post', handler.url]).outcomes(3), ['a failed', 'a postponed', 'a dead']);
+            const seen = (name) => handler.calls.map(({ headers }) => headers[`queen-job-${name}`]), error = 'HTTP 500: first%0Alines';
+            assert.deepEqual([seen('attempt'), seen('last-error'), seen('header-h')], [['1', '2', '3'], [undefined, error, error], ['v', 'v', 'v']]);
+            assert.deepEqual([new Set(seen('id')).size, String(handler.calls[2].body), await letters(queue)], [1, PAYLOAD, { a: 'HTTP 500: last' }]);
+        });
+
         it("renews a lease that is shorter than the job, by the queue's leaseTime", async (t) => {
             const queue = await jobs(['a'], { leaseTime: 4 }), handler = await startHandler(t, () => {}), broker = await relay(t);
             const worker = work(t, queue, [...broker.args, '--concurrency', '2', '--post', handler.url]);
