@@ -7,6 +7,7 @@
 #include <ctype.h>
 
 enum { TEXT_MAX_BYTES = 512, SUNDAY = 7, NAME_SHORT_BYTES = 3 };
+enum { LAST_WEEK = 0, WEEKS_MAX = 5 }; /* bits of cron.weeks */
 
 static const char *const month_names[] = {"january",  "february", "march",  "april",     "may",
                                           "june",     "july",     "august", "september", "october",
@@ -24,6 +25,12 @@ static const struct field {
     [CRON_DAY] = {"day of month", 1, 31, NULL},
     [CRON_MONTH] = {"month", 1, 12, month_names},
     [CRON_WEEKDAY] = {"day of week", 0, SUNDAY, weekday_names},
+};
+
+static const char *const shorthands[][2] = {
+    {"@yearly", "0 0 1 1 *"}, {"@annually", "0 0 1 1 *"}, {"@monthly", "0 0 1 * *"},
+    {"@weekly", "0 0 * * 0"}, {"@daily", "0 0 * * *"},    {"@midnight", "0 0 * * *"},
+    {"@hourly", "0 * * * *"},
 };
 
 static bool cron_has(const struct cron *cron, enum cron_field field, int value)
@@ -93,12 +100,44 @@ static bool item_read(const struct field *f, struct slice text, uint64_t *values
     return true;
 }
 
-static bool field_read(const struct field *f, struct slice text, uint64_t *values, struct err *err)
+/* "MON#1", or "FRIL" for the last one. */
+static bool week_read(struct slice text, struct cron *cron, struct err *err)
 {
+    struct slice number;
+    int weekday, week = LAST_WEEK;
+    if (!cut_at(&text, '#', &number))
+        text.n--;
+    else if (!number_read(number, 1, WEEKS_MAX, &week))
+        return err_set(err, "\"%.*s\" after # is not from 1 to %d", INPUT_QUOTE(number), WEEKS_MAX);
+    if (text.n == 0)
+        return err_set(err, "L and # follow a day, as in FRIL or MON#1");
+    if (!value_read(&fields[CRON_WEEKDAY], text, &weekday, err))
+        return false;
+    cron->weeks[weekday % CRON_WEEK_DAYS] |= (uint8_t)(1U << week);
+    return true;
+}
+
+static bool field_read(enum cron_field field, struct slice text, struct cron *cron, struct err *err)
+{
+    const struct field *f = &fields[field];
+    if ((field == CRON_DAY || field == CRON_WEEKDAY) && slice_is(text, "?")) {
+        text = SLICE_LITERAL("*");
+        cron->syntax = CRON_SYNTAX;
+    }
     for (bool more = true; more;) {
         struct slice item = text;
         more = cut_at(&item, ',', &text);
-        if (!item_read(f, item, values, err))
+        bool last = item.n > 0 && toupper((unsigned char)item.p[item.n - 1]) == 'L', valid = true;
+        if (field == CRON_DAY && last && item.n == 1) {
+            cron->last_day = true;
+            cron->syntax = CRON_SYNTAX;
+        } else if (field == CRON_WEEKDAY && (last || memchr(item.p, '#', item.n) != NULL)) {
+            valid = week_read(item, cron, err);
+            cron->syntax = CRON_SYNTAX;
+        } else {
+            valid = item_read(f, item, &cron->values[field], err);
+        }
+        if (!valid)
             return err_prefix(err, "cron: %s", f->name);
     }
     return true;
@@ -118,15 +157,53 @@ static size_t words_split(struct slice text, struct slice words[CRON_FIELDS])
     return count;
 }
 
-/* Every date that exists falls on every weekday in some year. */
-static bool cron_ever_fires(const struct cron *cron)
+/* month counts from 0. */
+static int month_length(int month, bool leap)
 {
-    static const int month_days[] = {31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-    int first_day = __builtin_ctzll(cron->values[CRON_DAY]);
-    for (int month = 1; month <= fields[CRON_MONTH].high; month++)
-        if (cron_has(cron, CRON_MONTH, month) && first_day <= month_days[month - 1])
+    static const int days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
+    return days[month] + (leap && month == 1);
+}
+
+static bool cron_has_day(const struct cron *cron, int day, int weekday, int length)
+{
+    unsigned weeks = 1U << ((day - 1) / CRON_WEEK_DAYS + 1);
+    if (day + CRON_WEEK_DAYS > length)
+        weeks |= 1U << LAST_WEEK;
+    bool by_day = cron_has(cron, CRON_DAY, day) || (cron->last_day && day == length);
+    bool by_weekday = cron_has(cron, CRON_WEEKDAY, weekday) || (cron->weeks[weekday] & weeks) != 0;
+    return cron->either_day ? by_day || by_weekday : by_day && by_weekday;
+}
+
+/* Every date falls on every weekday in some leap year, and in some other year. */
+static bool cron_ever_fires(const struct cron *cron, bool leap)
+{
+    for (int month = 0; month < fields[CRON_MONTH].high; month++) {
+        int length = cron_has(cron, CRON_MONTH, month + 1) ? month_length(month, leap) : 0;
+        for (int day = 1; day <= length; day++)
+            for (int weekday = 0; weekday < CRON_WEEK_DAYS; weekday++)
+                if (cron_has_day(cron, day, weekday, length))
+                    return true;
+    }
+    return false;
+}
+
+static bool shorthand_expand(struct slice *text, struct err *err)
+{
+    for (size_t i = 0; i < sizeof shorthands / sizeof *shorthands; i++) {
+        if (slice_is_any_case(*text, shorthands[i][0])) {
+            *text = slice_of(shorthands[i][1]);
             return true;
-    return cron->either_day;
+        }
+    }
+    return err_set(err,
+                   "cron: \"%.*s\" is not @hourly, @daily, @midnight, @weekly, @monthly, @yearly "
+                   "or @annually; for an interval, use everySeconds",
+                   INPUT_QUOTE(*text));
+}
+
+static bool is_starred(struct slice word)
+{
+    return *word.p == '*' || *word.p == '?';
 }
 
 bool cron_parse(struct slice text, struct cron *out, struct err *err)
@@ -134,26 +211,32 @@ bool cron_parse(struct slice text, struct cron *out, struct err *err)
     struct slice words[CRON_FIELDS];
     if (text.n > TEXT_MAX_BYTES)
         return err_set(err, "cron: it has %zu bytes, the limit is %d", text.n, TEXT_MAX_BYTES);
+    text = slice_trim(text);
+    bool shorthand = text.n > 0 && *text.p == '@';
+    if (shorthand && !shorthand_expand(&text, err))
+        return false;
     size_t count = words_split(text, words);
     if (count != CRON_FIELDS)
         return err_set(err,
                        "cron: expected 5 fields (minute, hour, day of month, month, day of week), "
                        "found %zu",
                        count);
-    *out = (struct cron){.either_day = *words[CRON_DAY].p != '*' && *words[CRON_WEEKDAY].p != '*'};
-    for (size_t i = 0; i < CRON_FIELDS; i++)
-        if (!field_read(&fields[i], words[i], &out->values[i], err))
+    *out = (struct cron){.either_day =
+                             !is_starred(words[CRON_DAY]) && !is_starred(words[CRON_WEEKDAY]),
+                         .syntax = shorthand ? CRON_SYNTAX : CRON_SYNTAX_PLAIN};
+    for (enum cron_field field = 0; field < CRON_FIELDS; field++)
+        if (!field_read(field, words[field], out, err))
             return false;
     out->values[CRON_WEEKDAY] |= cron_has(out, CRON_WEEKDAY, SUNDAY);
-    return cron_ever_fires(out) ||
+    return cron_ever_fires(out, true) || cron_ever_fires(out, false) ||
            err_set(err, "cron: day of month: none of the months has such a day, so it never fires");
 }
 
-static bool cron_has_day(const struct cron *cron, const struct tm *tm)
+static bool cron_has_date(const struct cron *cron, const struct tm *tm)
 {
-    bool day = cron_has(cron, CRON_DAY, tm->tm_mday);
-    bool weekday = cron_has(cron, CRON_WEEKDAY, tm->tm_wday);
-    return cron->either_day ? day || weekday : day && weekday;
+    int year = tm->tm_year + 1900;
+    bool leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
+    return cron_has_day(cron, tm->tm_mday, tm->tm_wday, month_length(tm->tm_mon, leap));
 }
 
 time_t cron_next(const struct cron *cron, time_t wall)
@@ -164,7 +247,7 @@ time_t cron_next(const struct cron *cron, time_t wall)
     while (gmtime_r(&at, &tm) != NULL) {
         if (!cron_has(cron, CRON_MONTH, tm.tm_mon + 1))
             at = timegm(&(struct tm){.tm_year = tm.tm_year, .tm_mon = tm.tm_mon + 1, .tm_mday = 1});
-        else if (!cron_has_day(cron, &tm))
+        else if (!cron_has_date(cron, &tm))
             at += DAY_SECONDS - at % DAY_SECONDS;
         else if (!cron_has(cron, CRON_HOUR, tm.tm_hour))
             at += HOUR_SECONDS - at % HOUR_SECONDS;

@@ -1,4 +1,5 @@
-/* Cron expressions of five fields, as in crontab(5). They know no time zone: see recurrence.h. */
+/* Cron expressions of five fields, as in crontab(5), with its @ names and with ?, L and #. They
+ * know no time zone: see recurrence.h. */
 #ifndef WIRE_CRON_H
 #define WIRE_CRON_H
 
@@ -10,9 +11,19 @@
 
 enum cron_field { CRON_MINUTE, CRON_HOUR, CRON_DAY, CRON_MONTH, CRON_WEEKDAY, CRON_FIELDS };
 
+enum { CRON_WEEK_DAYS = 7 };
+
+/* Versions of the grammar. A keeper is given only the schedules that its version can parse, so
+ * raise CRON_SYNTAX with each new form. */
+enum { CRON_SYNTAX_PLAIN = 1, CRON_SYNTAX = 2 };
+
 struct cron {
     uint64_t values[CRON_FIELDS]; /* one bit for each value; Sunday is bit 0 */
-    bool either_day;              /* neither day field begins with a star, so one match is enough */
+    uint8_t
+        weeks[CRON_WEEK_DAYS]; /* for each weekday, bit n: its nth in a month; bit 0: its last */
+    bool last_day;             /* of a month */
+    bool either_day;           /* neither day field begins with * or ?, so one match is enough */
+    int syntax;                /* the first version that can parse it */
 };
 
 /* False if the expression is invalid or never fires. The error begins with "cron: " and names the

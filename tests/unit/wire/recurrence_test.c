@@ -54,6 +54,19 @@ static void known_times_follow_each_other(void **state)
         {"0 0 29 2 */7", "UTC", {"2026-01-01 00:00", "2032-02-29 00:00", "2060-02-29 00:00", "2088-02-29 00:00"}},
         {"0 0 30 2 mon", "UTC", {"2026-02-17 00:00", "2026-02-23 00:00", "2027-02-01 00:00", "2027-02-08 00:00"}},
         {" 5/30\t0 * Jan-MARCH  SAT-sun ", "US/Eastern", {"2025-12-01 00:00", "2026-01-03 05:05", "2026-01-03 05:35", "2026-01-04 05:05"}},
+        {" @Daily ", "Europe/Berlin", {"2026-03-28 00:00", "2026-03-28 23:00", "2026-03-29 22:00", "2026-03-30 22:00"}},
+        {"@hourly", "UTC", {"2026-01-01 00:00", "2026-01-01 01:00", "2026-01-01 02:00", "2026-01-01 03:00"}},
+        {"@weekly", "UTC", {"2026-01-01 00:00", "2026-01-04 00:00", "2026-01-11 00:00", "2026-01-18 00:00"}},
+        {"@monthly", "UTC", {"2026-01-01 00:00", "2026-02-01 00:00", "2026-03-01 00:00", "2026-04-01 00:00"}},
+        {"@yearly", "UTC", {"2026-01-01 00:00", "2027-01-01 00:00", "2028-01-01 00:00", "2029-01-01 00:00"}},
+        {"0 0 L * ?", "UTC", {"2028-01-01 00:00", "2028-01-31 00:00", "2028-02-29 00:00", "2028-03-31 00:00"}},
+        {"0 0 15,l 2 *", "UTC", {"2100-01-01 00:00", "2100-02-15 00:00", "2100-02-28 00:00", "2101-02-15 00:00"}},
+        {"0 9 ? * MON#1", "UTC", {"2026-08-04 00:00", "2026-09-07 09:00", "2026-10-05 09:00", "2026-11-02 09:00"}},
+        {"0 0 * * 7#2,friL", "UTC", {"2026-04-01 00:00", "2026-04-12 00:00", "2026-04-24 00:00", "2026-05-10 00:00"}},
+        {"0 0 ? jul 5L", "UTC", {"2026-01-01 00:00", "2026-07-31 00:00", "2027-07-30 00:00", "2028-07-28 00:00"}},
+        {"0 0 * 2 mon#5", "UTC", {"2026-01-01 00:00", "2044-02-29 00:00", "2072-02-29 00:00", "2112-02-29 00:00"}},
+        {"0 0 L * mon#1", "UTC", {"2026-01-01 00:00", "2026-01-05 00:00", "2026-01-31 00:00", "2026-02-02 00:00"}},
+        {"0 0 */21 2 sunL", "UTC", {"2026-01-01 00:00", "2026-02-22 00:00", "2037-02-22 00:00", "2043-02-22 00:00"}},
         // clang-format on
     };
     for (size_t c = 0; c < COUNT(cases); c++) {
@@ -70,7 +83,16 @@ static void errors_name_the_field(void **state)
     (void)state;
     static const char *const cases[][2] = {
         {"", "cron: expected 5"},
-        {"@daily", "cron: expected 5"},
+        {"@reboot", "cron: \"@reboot\" is not"},
+        {"@daily 5", "cron: \"@daily 5\" is not"},
+        {"? * * * *", "cron: minute"},
+        {"* * ?,1 * *", "cron: day of month"},
+        {"* * */31 * mon#2", "cron: day of month"},
+        {"* * * * L", "cron: day of week"},
+        {"* * * * #1", "cron: day of week"},
+        {"* * * * mon#0", "cron: day of week"},
+        {"* * * * mon#6", "cron: day of week"},
+        {"* * * * mon-fri#1", "cron: day of week"},
         {"* * * * * *", "cron: expected 5"},
         {"60 * * * *", "cron: minute"},
         {"1, * * * *", "cron: minute"},
@@ -82,7 +104,7 @@ static void errors_name_the_field(void **state)
         {"* 1-2-3 * * *", "cron: hour"},
         {"* -1 * * *", "cron: hour"},
         {"* * 0 * *", "cron: day of month"},
-        {"* * L * *", "cron: day of month"},
+        {"* * 5L * *", "cron: day of month"},
         {"0 0 30 2 *", "cron: day of month"},
         {"0 0 31 2,4,6,9,11 */2", "cron: day of month"},
         {"* * * 13 *", "cron: month"},
@@ -97,6 +119,17 @@ static void errors_name_the_field(void **state)
             strncmp(err.text, cases[c][1], strlen(cases[c][1])) != 0)
             fail_msg("\"%s\" does not give %s", cases[c][0], cases[c][1]);
     }
+}
+
+static void each_new_form_raises_the_syntax(void **state)
+{
+    (void)state;
+    static const char *const cases[] = {"@daily",    "0 0 ? * 1",  "0 0 1 * ?",
+                                        "0 0 L * *", "0 0 * * 5L", "0 0 * * 1#1,3"};
+    for (size_t c = 0; c < COUNT(cases); c++)
+        assert_int_equal(open_cron(cases[c], "UTC").cron.syntax, CRON_SYNTAX);
+    assert_int_equal(open_cron("0 0 1 april,JUL *", "UTC").cron.syntax, CRON_SYNTAX_PLAIN);
+    time_zone_release();
 }
 
 /* The reference makes an expression together with its meaning, so it needs no parser. */
@@ -246,6 +279,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(known_times_follow_each_other),
         cmocka_unit_test(errors_name_the_field),
+        cmocka_unit_test(each_new_form_raises_the_syntax),
         cmocka_unit_test(random_expressions_agree_with_the_reference),
         cmocka_unit_test(the_latest_time_is_found_after_centuries),
     };
