@@ -596,6 +596,7 @@ paths:
                     properties:
                       count: {type: integer}
                       capped: {type: boolean, description: There may be more schedules than were counted.}
+                      paused: {type: integer}
                       nextAt: {type: [string, 'null'], format: date-time}
                       overdue: {type: integer}
                       lastError: {type: [string, 'null']}
@@ -2333,7 +2334,7 @@ paths:
               required: [payload]
               oneOf: [{required: [cron]}, {required: [everySeconds]}]
               properties:
-                cron: {type: string, maxLength: 512, description: Five fields. See schedules.md.}
+                cron: {type: string, maxLength: 512, description: 'Five fields, or a name such as @daily. See schedules.md.'}
                 timezone: {type: string, default: UTC, description: The tzdata name of the zone in which cron is read.}
                 everySeconds: {type: integer, minimum: 1, maximum: 315360000}
                 payload: {}
@@ -2381,6 +2382,88 @@ paths:
                   deleted: {type: boolean}
                   queue: {type: string}
                   key: {type: string}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/schedules/{queue}/{key}/pause:
+    post:
+      operationId: pauseSchedule
+      summary: Stop the ticks of a schedule
+      description: A PUT keeps the pause.
+      tags: [Schedules]
+      x-access: read-write
+      parameters:
+        - $ref: '#/components/parameters/queueInPath'
+        - $ref: '#/components/parameters/keyInPath'
+        - $ref: '#/components/parameters/ifMatch'
+        - $ref: '#/components/parameters/ifNoneMatch'
+      requestBody:
+        required: false
+        content: {application/json: {schema: {type: object, properties: {dryRun: {type: boolean}}}}}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {$ref: '#/components/schemas/SchedulePause'}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/schedules/{queue}/{key}/resume:
+    post:
+      operationId: resumeSchedule
+      summary: End the pause of a schedule
+      description: Ticks that were missed are skipped.
+      tags: [Schedules]
+      x-access: read-write
+      parameters:
+        - $ref: '#/components/parameters/queueInPath'
+        - $ref: '#/components/parameters/keyInPath'
+        - $ref: '#/components/parameters/ifMatch'
+        - $ref: '#/components/parameters/ifNoneMatch'
+      requestBody:
+        required: false
+        content: {application/json: {schema: {type: object, properties: {dryRun: {type: boolean}}}}}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {$ref: '#/components/schemas/SchedulePause'}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/schedules/{queue}/{key}/run:
+    post:
+      operationId: runSchedule
+      summary: Push the message of a schedule now
+      description: The schedule stays as it is, and may be paused.
+      tags: [Schedules]
+      x-access: read-write
+      parameters:
+        - $ref: '#/components/parameters/queueInPath'
+        - $ref: '#/components/parameters/keyInPath'
+        - $ref: '#/components/parameters/ifMatch'
+        - $ref: '#/components/parameters/ifNoneMatch'
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                transactionId: {type: string, minLength: 1, maxLength: 1024, description: Makes a repeat a duplicate. The default is the key and the time.}
+                dryRun: {type: boolean}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [queue, key, transactionId]
+                properties:
+                  queue: {type: string}
+                  key: {type: string}
+                  transactionId: {type: string}
+                  status: {type: string, enum: [queued, duplicate], description: Absent in a dry run.}
+                  dryRun: {type: boolean}
+        '404': {$ref: '#/components/responses/NotFound'}
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/fetch:
@@ -4433,6 +4516,7 @@ components:
         headers: {anyOf: [{$ref: '#/components/schemas/Headers'}, {type: 'null'}]}
         encrypted: {type: boolean}
         decryptionError: {type: string}
+        paused: {type: boolean, description: Only while it is paused; next is then empty.}
         next: {type: array, maxItems: 3, items: {type: string, format: date-time}}
         lastFiredAt: {type: [string, 'null'], format: date-time}
         overdueSince: {type: [string, 'null'], format: date-time, description: The oldest tick that is over five seconds late.}
@@ -4442,6 +4526,16 @@ components:
         updatedAt: {type: string, format: date-time}
         created: {type: boolean, description: Only in the answer to a PUT.}
         changed: {type: boolean, description: Only in the answer to a PUT.}
+    SchedulePause:
+      type: object
+      required: [queue, key, paused, changed, next]
+      properties:
+        queue: {type: string}
+        key: {type: string}
+        paused: {type: boolean}
+        changed: {type: boolean}
+        next: {type: array, maxItems: 3, items: {type: string, format: date-time}}
+        dryRun: {type: boolean}
     SchedulePage:
       type: object
       required: [schedules, truncated, nextAfter]

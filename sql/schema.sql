@@ -47,6 +47,7 @@ create table queen.queues (
     reopened_at timestamptz,                          -- when a pause last ended, or a limit was raised or removed
     removed_groups text[] not null default '{}',      -- groups whose old cursors the cleanup has yet to delete
     cleared_before bigint,                            -- segments below this epoch are cleared, and the cleanup has yet to delete them
+    made_by_schedule boolean,                         -- a schedule's PUT created it, and it was never configured
     primary key (id),
     unique (name)
 );
@@ -496,7 +497,7 @@ create index log_timers_visible on log_timers (visible_at);
 -- A message that recurs. schedules_fire_v1 advances the row in the transaction that stores the tick,
 -- if the row is still the version that the keeper read.
 create table queen.schedules (
-    queue text collate "C" not null,            -- stored name; the first tick creates the queue
+    queue text collate "C" not null,            -- stored name
     key text collate "C" not null,
     cron text,
     timezone text,
@@ -512,8 +513,11 @@ create table queen.schedules (
     visible_at timestamptz not null generated always as (greatest(next_at, retry_at)) stored,
     created_at timestamptz not null default clock_timestamp(),
     updated_at timestamptz not null default clock_timestamp(),
+    paused boolean not null default false,      -- no keeper finds it, because its retry_at is infinity
+    cron_syntax smallint not null default 1,    -- the version of the grammar that cron needs; older keepers pass over it
     primary key (queue, key),
-    check ((cron is null) = (timezone is null) and (cron is null) <> (every_seconds is null) and every_seconds > 0)
+    check ((cron is null) = (timezone is null) and (cron is null) <> (every_seconds is null) and every_seconds > 0),
+    check (not paused or not retry_at is distinct from 'infinity')
 );
 create index schedules_awaiting_key on schedules (next_at) where awaits_key;
 create index schedules_next on schedules (queue, next_at) where isfinite(next_at);

@@ -53,19 +53,19 @@ struct timers {
 PG_STATEMENT(
     fire_statement, "timers_fire",
     "select queue, partition, fired, next_us, least(resume_at, first_at), first_at, wait_us"
-    " from queen.schedules_next_v1($2, $3, $4), queen.log_timers_fire_v2($1, $2, $3)",
-    PG_INT4, PG_TIMESTAMPTZ, PG_INT4, PG_BOOL);
+    " from queen.schedules_next_v1($2, $3, $4, $5), queen.log_timers_fire_v2($1, $2, $3)",
+    PG_INT4, PG_TIMESTAMPTZ, PG_INT4, PG_BOOL, PG_INT4);
 enum { FIRE_QUEUE, FIRE_PARTITION, FIRE_FIRED, FIRE_NEXT_US, FIRE_RESUME_AT };
 
 /* Like fire_statement, it ends with the two columns of schedules_next_v1. */
 PG_STATEMENT(defer_statement, "timers_defer",
              "select first_at, wait_us"
-             " from queen.schedules_next_v1(null, 0, $2), queen.log_timers_defer_v1($1)",
-             PG_TEXT, PG_BOOL);
+             " from queen.schedules_next_v1(null, 0, $2, $3), queen.log_timers_defer_v1($1)",
+             PG_TEXT, PG_BOOL, PG_INT4);
 
 PG_STATEMENT(due_statement, "schedules_due",
-             "select " TICKS_DUE_COLUMNS " from queen.schedules_due_v1($1, $2, $3)", PG_INT4,
-             PG_TIMESTAMPTZ, PG_BOOL);
+             "select " TICKS_DUE_COLUMNS " from queen.schedules_due_v1($1, $2, $3, $4)", PG_INT4,
+             PG_TIMESTAMPTZ, PG_BOOL, PG_INT4);
 
 /* Its columns are the first of fire_statement. */
 PG_STATEMENT(push_statement, "schedules_fire",
@@ -125,7 +125,7 @@ static void fire_build(struct pg_job *job, struct pg_params *params)
     else
         pg_param_null(params);
     pg_param_int4(params, (int32_t)t->keeper->settings.fallback_poll_ms);
-    pg_param_bool(params, t->keeper->cipher != NULL);
+    ticks_bind_abilities(t->keeper->cipher, params);
 }
 
 static void timers_wake(struct timers *t, const PGresult *r)
@@ -218,7 +218,7 @@ static void due_build(struct pg_job *job, struct pg_params *params)
     const struct timers *t = TABLE_OWNER(job, struct timers, fire.job);
     pg_param_int4(params, t->ticks_alone > 0 ? 1 : TICKS_MAX);
     pg_param_int8(params, t->first_tick_us - CLOCK_PG_EPOCH_US);
-    pg_param_bool(params, t->keeper->cipher != NULL);
+    ticks_bind_abilities(t->keeper->cipher, params);
 }
 
 static uint64_t due_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -275,7 +275,7 @@ static void defer_build(struct pg_job *job, struct pg_params *params)
 {
     const struct timers *t = TABLE_OWNER(job, struct timers, fire.job);
     pg_param_text(params, slice_of(t->why));
-    pg_param_bool(params, t->keeper->cipher != NULL);
+    ticks_bind_abilities(t->keeper->cipher, params);
 }
 
 static uint64_t defer_done(struct pg_job *job, const struct pg_outcome *outcome)

@@ -48,7 +48,8 @@ enum { ROUTE_MAX_PARTS = 10 };
 
 struct route {
     const char *method;
-    const char *path; /* ":" is a variable part, a final "*" the rest with its slashes */
+    const char
+        *path; /* ":" is a variable part, "*" the rest with its slashes, but for a fixed ending */
     enum access access;
     enum work work;
     void (*call)(const struct route_call *c);
@@ -151,6 +152,12 @@ static const struct route routes[] = {
     {"GET", "api/v1/schedules/:/*", ACCESS_READ, WORK_CONTROL, schedules_handle_get, BY_QUEUE},
     {"DELETE", "api/v1/schedules/:/*", ACCESS_READ_WRITE, WORK_CONTROL, schedules_handle_delete,
      BY_QUEUE},
+    {"POST", "api/v1/schedules/:/*/pause", ACCESS_READ_WRITE, WORK_CONTROL, schedules_handle_pause,
+     BY_QUEUE},
+    {"POST", "api/v1/schedules/:/*/resume", ACCESS_READ_WRITE, WORK_CONTROL,
+     schedules_handle_resume, BY_QUEUE},
+    {"POST", "api/v1/schedules/:/*/run", ACCESS_READ_WRITE, WORK_CONTROL, schedules_handle_run,
+     BY_QUEUE},
     {"POST", "api/v1/fetch", ACCESS_READ, WORK_FETCH, fetch_handle, BY_QUEUE},
     {"POST", "api/v1/fetch/offsets", ACCESS_READ, WORK_FETCH, fetch_handle_offsets, BY_QUEUE},
     {"POST", "api/v1/partitions/changed", ACCESS_READ, WORK_FETCH, fetch_handle_changed, BY_QUEUE},
@@ -224,7 +231,10 @@ static bool route_matches(const char *pattern, struct slice path, const struct s
             return false;
         if (n == 1 && *p == '*') {
             const char *rest = parts[part].p;
-            names[name] = (struct slice){rest, (size_t)(path.p + path.n - rest)};
+            size_t left = (size_t)(path.p + path.n - rest), ending = strlen(p + 1);
+            if (left < ending || memcmp(rest + left - ending, p + 1, ending) != 0)
+                return false;
+            names[name] = (struct slice){rest, left - ending};
             return true;
         }
         if (n == 1 && *p == ':')
@@ -277,6 +287,9 @@ static const struct {
     {group_handle_seek_partition, {TARGET_MESSAGES, true}},
     {group_handle_subscription, {TARGET_QUEUES, false}},
     {lease_handle_end, {TARGET_MESSAGES, true}},
+    {schedules_handle_pause, {TARGET_MESSAGES, true}},
+    {schedules_handle_resume, {TARGET_MESSAGES, true}},
+    {schedules_handle_run, {TARGET_MESSAGES, true}},
     {dlq_handle_bulk_replay, {TARGET_NONE, true}},
     {message_handle_dead_letter, {TARGET_GROUPS, false}},
     {ephemeral_handle_reset, {TARGET_MESSAGES, false}},
@@ -285,11 +298,15 @@ static const struct {
     {switches_handle_set, {TARGET_QUEUES, false}},
 };
 
+static bool route_is_of_schedule(const struct route *route)
+{
+    return strstr(route->path, "/schedules/") != NULL;
+}
+
 static enum change_conditions route_conditions(const struct route *route)
 {
     if (route->call == kv_handle_put || route->call == kv_handle_delete ||
-        route->call == kv_handle_batch || route->call == schedules_handle_put ||
-        route->call == schedules_handle_delete)
+        route->call == kv_handle_batch || route_is_of_schedule(route))
         return CONDITIONS_READ;
     if (route->call == configure_handle || route->call == ephemeral_handle_configure ||
         route->call == timers_handle_batch)
@@ -317,7 +334,9 @@ static bool route_check_change(const struct route *route, const struct route_cal
     for (size_t i = 0; i < sizeof change_rules / sizeof *change_rules; i++)
         if (change_rules[i].call == route->call)
             rule = change_rules[i].rule;
-    return change_guard_admit(c, rule);
+    /* The guard expects a queue in the second place. */
+    const struct route_call of_schedule = {.r = c->r, .names[1] = c->names[0]};
+    return change_guard_admit(route_is_of_schedule(route) ? &of_schedule : c, rule);
 }
 
 static void route_call(const struct route *route, struct worker *w, struct request *r,

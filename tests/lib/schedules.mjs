@@ -18,6 +18,9 @@ export async function put(queen, queue, key, body = { everySeconds: NEVER, paylo
     return answer.json;
 }
 
+/* action is pause, resume or run. */
+export const act = (queen, queue, key, action, body = {}, options = {}) => queen.post(`${schedulePath(queue, key)}/${action}`, body, options);
+
 export const show = async (queen, queue, key, options) => (await queen.get(schedulePath(queue, key), options)).json;
 
 /* Resolves to the schedule once the condition holds for it. */

@@ -29,6 +29,14 @@ call pg_temp.due();
 select is(fire(), '1', 'a tick is stored');
 select is(fire(), '0', 'a repeat of the statement stores nothing');
 call pg_temp.due();
+select count(*) from queen.schedules s, queen.schedule_pause_v1('q', 'k', s.updated_at, null) \g /dev/null
+select is(fire(), '0', 'a tick that was read before a pause is not stored');
+select put('k', '5') \g /dev/null
+select is(read(), 0::bigint, 'a PUT keeps the pause');
+select is_empty($$select from queen.schedule_pause_v1('q', 'k', '2020-01-01', now())$$, 'a resume of another version is turned back');
+select is_empty($$select from queen.schedule_hold_v1('q', 'k', '2020-01-01')$$, 'and so is a run');
+delete from queen.schedules;
+call pg_temp.due();
 select put('k', '2') \g /dev/null
 select is(fire(), '0', 'a tick that was read before a PUT is not stored');
 select is(read(), 1::bigint, 'but stays due');
@@ -62,7 +70,7 @@ call pg_temp.due();
 select queen.switches_set_v1(null, null, false) \g /dev/null
 select is((queen.schedules_next_v1(null, 1000, false)).wait_us, null, 'nothing is due while firing is switched off');
 select is(queen.schedules_summary_v1('q')::jsonb,
-          '{"count":1,"capped":false,"nextAt":"2020-01-01T00:00:00.000000Z","overdue":1,"lastError":null,"fireEnabled":false}', 'and the summary says so');
+          '{"count":1,"capped":false,"paused":0,"nextAt":"2020-01-01T00:00:00.000000Z","overdue":1,"lastError":null,"fireEnabled":false}', 'and the summary says so');
 select queen.switches_set_v1(null, null, true) \g /dev/null
 select is((queen.schedules_next_v1(null, 1000, false)).wait_us, 0::bigint, 'it is due once firing is on');
 select queen.queues_encrypted_v1(0), queen.log_queue_create_v1('{q}') \g /dev/null

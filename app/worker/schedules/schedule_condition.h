@@ -1,5 +1,5 @@
-/* The ETag of a schedule, and the If-Match and If-None-Match headers of its PUT and DELETE.
- * schedule_meets_v1 decides them. */
+/* The ETag of a schedule, and the If-Match and If-None-Match headers of the routes that change or
+ * run it. schedule_meets_v1 decides them. */
 #ifndef WORKER_SCHEDULE_CONDITION_H
 #define WORKER_SCHEDULE_CONDITION_H
 

@@ -13,29 +13,23 @@
 #include "worker/access/audit.h"
 #include "worker/access/key_guard.h"
 #include "worker/core/payload.h"
+#include "worker/core/refusal.h"
 #include "worker/schedules/schedule_condition.h"
 #include "worker/schedules/schedule_row.h"
-#include "worker/timers/timer_ops.h"
 
 enum { EVERY_MAX_S = 3650 * DAY_SECONDS };
 
-/* Returns one row, whose key is NULL if there is no such schedule. */
-PG_STATEMENT(look_statement, "schedule_look",
-             "select " SCHEDULE_COLUMNS ", queen.schedule_meets_v1(updated_at, $3, $4)"
-             " from queen.await_standby_v1() left join queen.schedule_get_v1($1, $2) on true",
-             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
-enum { LOOK_MEETS_CONDITIONS = SCHEDULE_NOW + 1 };
-
 PG_STATEMENT(write_statement, "schedule_put",
              "select " SCHEDULE_COLUMNS " from queen.schedule_put_v1($1, $2, nullif($3, ''),"
-             " nullif($4, ''), nullif($5, 0), $6, $7, $8, $9, $10)",
+             " nullif($4, ''), nullif($5, 0), $6, $7, $8, $9, $10, $11)",
              PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_TEXT, PG_BYTEA, PG_TIMESTAMPTZ,
-             PG_TEXT, PG_TEXT);
+             PG_TEXT, PG_TEXT, PG_INT4);
 
 struct put_call {
     struct admin_call admin;
     struct slice cron, zone; /* empty with every_s */
     int64_t every_s;         /* 0 with cron */
+    int syntax;              /* of cron */
     struct slice partition, json;
     struct attributes attributes;
     struct slice stored; /* json and attributes, sealed */
@@ -53,8 +47,10 @@ static bool put_find_first(struct put_call *put, time_t after, struct err *err)
 {
     struct recurrence recurrence;
     bool valid = recurrence_open(&recurrence, put->cron, put->zone, put->every_s, err);
-    if (valid)
+    if (valid) {
         put->first = recurrence_next(&recurrence, after);
+        put->syntax = put->every_s > 0 ? CRON_SYNTAX_PLAIN : recurrence.cron.syntax;
+    }
     time_zone_release();
     return valid;
 }
@@ -162,6 +158,7 @@ static void write_build(struct pg_job *job, struct pg_params *params)
     pg_param_bytea(params, put->stored);
     pg_param_int8(params, put->first * SECOND_US - CLOCK_PG_EPOCH_US);
     schedule_condition_bind(&put->admin, params);
+    pg_param_int4(params, put->syntax);
 }
 
 static int look_render(struct admin_call *call, const PGresult *r, struct buf *body);
@@ -169,11 +166,10 @@ static int look_render(struct admin_call *call, const PGresult *r, struct buf *b
 static int write_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     if (PQntuples(r) == 0) { /* the first tick has passed, or a condition fails by now */
-        admin_call_next(call, &look_statement, schedule_bind_write, look_render);
+        admin_call_next(call, schedule_look, schedule_bind_write, look_render);
         return 0;
     }
-    int64_t wait_us = pg_get_time_us(r, 0, SCHEDULE_NEXT_AT) - pg_get_time_us(r, 0, SCHEDULE_NOW);
-    timer_tell_keeper(call->w, clock_mono_ms() + (uint64_t)(wait_us > 0 ? wait_us / 1000 : 0));
+    schedule_tell_keeper(call->w, r);
     audit_done(call->audit, 1);
     return put_answer(put_of(call), r, true, body);
 }
@@ -182,7 +178,7 @@ static int look_render(struct admin_call *call, const PGresult *r, struct buf *b
 {
     struct put_call *put = put_of(call);
     struct err err;
-    if (!pg_get_bool(r, 0, LOOK_MEETS_CONDITIONS))
+    if (!pg_get_bool(r, 0, SCHEDULE_MEETS_CONDITIONS))
         return schedule_condition_render_failed(call, r, body);
     put->created = pg_is_null(r, 0, SCHEDULE_KEY);
     if (!put->created && put_changes_nothing(put, r))
@@ -225,7 +221,7 @@ void schedules_handle_put(const struct route_call *c)
 {
     struct err err;
     struct put_call *put = arena_zarray(request_arena(c->r), 1, sizeof *put);
-    admin_call_init(&put->admin, c->w, c->r, &look_statement, schedule_bind_write);
+    admin_call_init(&put->admin, c->w, c->r, schedule_look, schedule_bind_write);
     put->admin.render = look_render;
     put->admin.fail = put_fail;
     if (!schedule_read_path(&put->admin, c) || !schedule_condition_read(&put->admin))

@@ -1,13 +1,20 @@
 /* The path of a schedule, and its JSON. */
 #include "worker/schedules/schedule_row.h"
 
+#include "base/clock.h"
 #include "wire/json_write.h"
-#include "wire/recurrence.h"
 #include "worker/core/listing.h"
 #include "worker/core/payload.h"
 #include "worker/schedules/schedule_condition.h"
+#include "worker/timers/timer_ops.h"
 
 enum { TIMES_SHOWN = 3 };
+
+PG_STATEMENT(look_statement, "schedule_look",
+             "select " SCHEDULE_COLUMNS ", queen.schedule_meets_v1(updated_at, $3, $4)"
+             " from queen.await_standby_v1() left join queen.schedule_get_v1($1, $2) on true",
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
+const struct pg_statement *const schedule_look = &look_statement;
 
 bool schedule_read_path(struct admin_call *call, const struct route_call *c)
 {
@@ -62,37 +69,66 @@ static void schedule_write_message(struct worker *w, struct slice stored, struct
     json_write_bool(body, payload.encrypted);
 }
 
-/* A tick that is due already is not among the times. */
-static void schedule_write_times(const PGresult *r, int row, struct buf *body)
+bool schedule_find_next(const PGresult *r, int row, struct recurrence *recurrence, time_t *at,
+                        struct err *err)
 {
-    struct recurrence recurrence;
-    if (!recurrence_open(&recurrence, pg_get_bytes(r, row, SCHEDULE_CRON),
+    if (!recurrence_open(recurrence, pg_get_bytes(r, row, SCHEDULE_CRON),
                          pg_get_bytes(r, row, SCHEDULE_ZONE), pg_get_int4(r, row, SCHEDULE_EVERY),
-                         NULL))
-        return;
+                         err))
+        return false;
     time_t now = pg_get_time_us(r, row, SCHEDULE_NOW) / SECOND_US;
-    time_t at = pg_get_time_us(r, row, SCHEDULE_NEXT_AT) / SECOND_US;
-    if (at <= now)
-        at = recurrence_next(&recurrence, recurrence_latest(&recurrence, at, now));
-    json_write_time(body, at * SECOND_US);
-    for (int i = 1; i < TIMES_SHOWN; i++) {
-        at = recurrence_next(&recurrence, at);
-        buf_putc(body, ',');
-        json_write_time(body, at * SECOND_US);
-    }
+    *at = pg_get_time_us(r, row, SCHEDULE_NEXT_AT) / SECOND_US;
+    if (*at <= now)
+        *at = recurrence_next(recurrence, recurrence_latest(recurrence, *at, now));
+    return true;
 }
 
-void schedule_write(struct worker *w, const PGresult *r, int row, struct buf *body)
+void schedule_tell_keeper(struct worker *w, const PGresult *r)
+{
+    int64_t wait_us = pg_get_time_us(r, 0, SCHEDULE_NEXT_AT) - pg_get_time_us(r, 0, SCHEDULE_NOW);
+    timer_tell_keeper(w, clock_mono_ms() + (uint64_t)(wait_us > 0 ? wait_us / 1000 : 0));
+}
+
+int schedule_render_absent(struct buf *body)
+{
+    BUF_PUT_LITERAL(body, "{\"error\":\"Schedule not found\"}");
+    return 404;
+}
+
+void schedule_write_names(const PGresult *r, int row, struct buf *body)
 {
     BUF_PUT_LITERAL(body, "{\"queue\":");
     json_write_string(body, scope_plain_name(pg_get_bytes(r, row, SCHEDULE_QUEUE)));
     listing_write_text(body, "key", r, row, SCHEDULE_KEY);
+}
+
+/* A tick that is due already is not among the times. */
+void schedule_write_next(const PGresult *r, int row, bool paused, struct buf *body)
+{
+    struct recurrence recurrence;
+    time_t at;
+    BUF_PUT_LITERAL(body, ",\"next\":[");
+    if (!paused && schedule_find_next(r, row, &recurrence, &at, NULL)) {
+        json_write_time(body, at * SECOND_US);
+        for (int i = 1; i < TIMES_SHOWN; i++) {
+            at = recurrence_next(&recurrence, at);
+            buf_putc(body, ',');
+            json_write_time(body, at * SECOND_US);
+        }
+    }
+    buf_putc(body, ']');
+}
+
+void schedule_write(struct worker *w, const PGresult *r, int row, struct buf *body)
+{
+    bool paused = pg_get_bool(r, row, SCHEDULE_PAUSED);
+    schedule_write_names(r, row, body);
     schedule_write_timing(r, row, body);
     listing_write_text(body, "partition", r, row, SCHEDULE_PARTITION);
     schedule_write_message(w, pg_get_bytes(r, row, SCHEDULE_PAYLOAD), body);
-    BUF_PUT_LITERAL(body, ",\"next\":[");
-    schedule_write_times(r, row, body);
-    buf_putc(body, ']');
+    if (paused)
+        BUF_PUT_LITERAL(body, ",\"paused\":true");
+    schedule_write_next(r, row, paused, body);
     listing_write_time(body, "lastFiredAt", r, row, SCHEDULE_LAST_TICK_AT);
     if (pg_get_bool(r, row, SCHEDULE_OVERDUE))
         listing_write_time(body, "overdueSince", r, row, SCHEDULE_NEXT_AT);

@@ -3,14 +3,16 @@
 #ifndef WORKER_SCHEDULE_ROW_H
 #define WORKER_SCHEDULE_ROW_H
 
+#include "wire/recurrence.h"
 #include "worker/call/admin.h"
 #include "worker/core/route_call.h"
 
 /* The columns that a statement selects from a function that returns rows of queen.schedules. */
 #define SCHEDULE_COLUMNS                                                                           \
     "queue, key, coalesce(cron, ''), coalesce(timezone, ''), coalesce(every_seconds, 0),"          \
-    " partition, payload, next_at, last_tick_at, queen.schedule_is_overdue_v1(next_at), attempts," \
-    " last_error, created_at, updated_at, clock_timestamp()"
+    " partition, payload, next_at, last_tick_at, "                                                 \
+    " not paused and queen.schedule_is_overdue_v1(next_at), attempts,"                             \
+    " last_error, created_at, updated_at, paused, clock_timestamp()"
 enum {
     SCHEDULE_QUEUE,
     SCHEDULE_KEY,
@@ -26,8 +28,14 @@ enum {
     SCHEDULE_LAST_ERROR,
     SCHEDULE_CREATED_AT,
     SCHEDULE_UPDATED_AT,
+    SCHEDULE_PAUSED,
     SCHEDULE_NOW,
+    SCHEDULE_MEETS_CONDITIONS, /* only from schedule_look */
 };
+
+/* The read before a change, for schedule_bind_write(). It returns one row, whose key is NULL if
+ * there is no such schedule. */
+extern const struct pg_statement *const schedule_look;
 
 /* Puts the path's queue, as a stored name, into call->text[0] and its key into text[1]. False:
  * refused and answered. */
@@ -38,6 +46,22 @@ void schedule_bind_path(struct pg_job *job, struct pg_params *params);
 
 /* A build() that binds them and the conditions (schedule_condition.h). */
 void schedule_bind_write(struct pg_job *job, struct pg_params *params);
+
+/* Finds the row's first time after now, whether or not it is paused. It opens the recurrence. */
+MUST_CHECK bool schedule_find_next(const PGresult *r, int row, struct recurrence *recurrence,
+                                   time_t *at, struct err *err);
+
+/* After a commit: tells the keeper when the schedule in the first row is due. */
+void schedule_tell_keeper(struct worker *w, const PGresult *r);
+
+/* Renders the 404. */
+int schedule_render_absent(struct buf *body);
+
+/* Appends {"queue":...,"key":... */
+void schedule_write_names(const PGresult *r, int row, struct buf *body);
+
+/* Appends ,"next":[...], which is empty if `paused`. Call time_zone_release() afterwards. */
+void schedule_write_next(const PGresult *r, int row, bool paused, struct buf *body);
 
 /* Appends the object without its closing brace. Call time_zone_release() after the last row. */
 void schedule_write(struct worker *w, const PGresult *r, int row, struct buf *body);

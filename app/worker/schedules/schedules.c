@@ -26,10 +26,8 @@ enum { LIST_QUEUE, LIST_AFTER_QUEUE, LIST_AFTER_KEY }; /* in admin_call.text */
 
 static int get_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
-    if (PQntuples(r) == 0) {
-        BUF_PUT_LITERAL(body, "{\"error\":\"Schedule not found\"}");
-        return 404;
-    }
+    if (PQntuples(r) == 0)
+        return schedule_render_absent(body);
     schedule_send_etag(call, r);
     schedule_write(call->w, r, 0, body);
     time_zone_release();

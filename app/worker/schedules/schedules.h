@@ -7,6 +7,9 @@
 void schedules_handle_put(const struct route_call *c);
 void schedules_handle_get(const struct route_call *c);
 void schedules_handle_delete(const struct route_call *c);
+void schedules_handle_pause(const struct route_call *c);
+void schedules_handle_resume(const struct route_call *c);
+void schedules_handle_run(const struct route_call *c);
 void schedules_handle_list(const struct route_call *c);
 void schedules_handle_list_queue(const struct route_call *c);
 

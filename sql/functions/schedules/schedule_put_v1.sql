@@ -1,18 +1,20 @@
--- schedule_put_v1: creates or replaces a schedule.
+-- schedule_put_v1: creates or replaces a schedule, and creates its queue. A pause stays.
 --
 -- Parameters: p_cron, p_timezone, p_every_seconds  the timing: the first two, or the third
 --             p_payload   as it is stored
 --             p_first_at  the first time of p_cron from now on
 --             p_if_match, p_if_none_match  as for schedule_meets_v1
+--             p_cron_syntax  the version of the grammar that p_cron needs (app/wire/cron.h)
 -- Returns:    the row; none if a condition fails, or if p_first_at is needed and has passed. The caller then looks again.
 -- Raises:     QS001 timers_disabled when the switch for scheduling is off
 -- Algorithm:  a due tick stays, and so does the next tick of the same timing. Otherwise the timing starts after now and
 --             after the last tick, so no transaction id is used twice, even if the clock was set back.
--- Tables:     schedules (insert, update), system_state (read)
--- Locks:      the row of schedules
+-- Tables:     schedules, queues (insert, update), system_state (read)
+-- Locks, in order: the row of schedules, a new queues row
 create or replace function queen.schedule_put_v1(p_queue text, p_key text, p_cron text, p_timezone text, p_every_seconds int,
                                                  p_partition text, p_payload bytea, p_first_at timestamptz,
-                                                 p_if_match text default '', p_if_none_match text default '')
+                                                 p_if_match text default '', p_if_none_match text default '',
+                                                 p_cron_syntax int default 1)
 returns setof queen.schedules
 language plpgsql
 set enable_seqscan = off
@@ -28,7 +30,7 @@ begin
     loop
         select * into v_old from queen.schedules s where s.queue = p_queue and s.key = p_key for update;
         exit when not queen.schedule_meets_v1(v_old.updated_at, p_if_match, p_if_none_match);
-        if v_old.next_at <= clock_timestamp()
+        if v_old.next_at <= clock_timestamp() and not v_old.paused
            or (v_old.cron, v_old.timezone, v_old.every_seconds) is not distinct from (p_cron, p_timezone, p_every_seconds) then
             v_next := v_old.next_at;
         else
@@ -40,18 +42,21 @@ begin
             return query
             update queen.schedules s
             set cron = p_cron, timezone = p_timezone, every_seconds = p_every_seconds, partition = p_partition,
-                payload = p_payload, next_at = v_next, updated_at = clock_timestamp(),
-                attempts = 0, last_error = null, retry_at = null, awaits_key = false
+                payload = p_payload, next_at = v_next, updated_at = clock_timestamp(), cron_syntax = p_cron_syntax,
+                attempts = 0, last_error = null, retry_at = case when s.paused then s.retry_at end, awaits_key = false
             where s.queue = p_queue and s.key = p_key
             returning s.*;
         else
             return query
-            insert into queen.schedules as s (queue, key, cron, timezone, every_seconds, partition, payload, next_at)
-            values (p_queue, p_key, p_cron, p_timezone, p_every_seconds, p_partition, p_payload, v_next)
+            insert into queen.schedules as s (queue, key, cron, timezone, every_seconds, partition, payload, next_at, cron_syntax)
+            values (p_queue, p_key, p_cron, p_timezone, p_every_seconds, p_partition, p_payload, v_next, p_cron_syntax)
             on conflict do nothing
             returning s.*;
         end if;
-        exit when found;
+        continue when not found;
+        perform queen.log_queue_create_v1(array[p_queue]);
+        update queen.queues q set made_by_schedule = true where q.name = p_queue and q.xmin = pg_current_xact_id()::xid;
+        exit;
     end loop;
 end
 $$;

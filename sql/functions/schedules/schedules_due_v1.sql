@@ -3,12 +3,13 @@
 -- Parameters: p_limit    most schedules
 --             p_from     first_at of schedules_next_v1
 --             p_has_key  whether the keeper can encrypt
+--             p_cron_syntax  the newest version of the grammar that it can parse (app/wire/cron.h)
 -- Returns:    the rows, by time zone; version identifies the row's content, and needs_key says that its queue is encrypted
 -- Algorithm:  earliest first, passing over locked rows. At most 64 KiB of messages, or one larger, for the reasons
 --             in log_timers_fire_v2.
 -- Tables:     schedules, queues, system_state (read)
 -- Locks:      rows of schedules, never waiting
-create or replace function queen.schedules_due_v1(p_limit int, p_from timestamptz, p_has_key boolean)
+create or replace function queen.schedules_due_v1(p_limit int, p_from timestamptz, p_has_key boolean, p_cron_syntax int default 1)
 returns table (queue text, key text, version bigint, cron text, timezone text, every_seconds int, next_at timestamptz,
                read_at timestamptz, payload bytea, needs_key boolean)
 language plpgsql
@@ -26,11 +27,11 @@ begin
     return query
     with awaiting as (
         select s.xmin as version, s.* from queen.schedules s
-        where p_has_key and s.awaits_key and s.next_at <= c_now and s.visible_at > c_now
+        where p_has_key and s.awaits_key and s.next_at <= c_now and s.visible_at > c_now and s.cron_syntax <= p_cron_syntax
         order by s.next_at limit p_limit for update skip locked
     ), visible as (
         select s.xmin as version, s.* from queen.schedules s
-        where s.visible_at between p_from and c_now
+        where s.visible_at between p_from and c_now and s.cron_syntax <= p_cron_syntax
         order by s.visible_at limit p_limit for update skip locked
     ), due as (
         select d.*, length(d.payload) + octet_length(d.key) + c_frame_bytes as size

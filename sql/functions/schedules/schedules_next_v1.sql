@@ -1,12 +1,12 @@
 -- schedules_next_v1: when a keeper has to look at the schedules next.
 --
 -- Parameters: p_from, p_ahead_ms  as for log_timers_fire_v2
---             p_has_key           whether the keeper can encrypt
+--             p_has_key, p_cron_syntax  as for schedules_due_v1
 -- Returns:    first_at  the earliest visible_at, or next_at of a schedule that awaits a keeper with a key
 --             wait_us   microseconds until then; 0 = now. Both are NULL if there is none, or firing is switched off.
 -- Tables:     schedules, system_state (read)
 -- Locks:      none
-create or replace function queen.schedules_next_v1(p_from timestamptz, p_ahead_ms int, p_has_key boolean,
+create or replace function queen.schedules_next_v1(p_from timestamptz, p_ahead_ms int, p_has_key boolean, p_cron_syntax int default 1,
                                                    out first_at timestamptz, out wait_us bigint)
 language plpgsql
 set enable_seqscan = off
@@ -18,10 +18,12 @@ declare
     c_now constant timestamptz := clock_timestamp();
     v_first timestamptz := (select s.visible_at from queen.schedules s
                             where s.visible_at between coalesce(p_from, '-infinity') and c_now + p_ahead_ms * interval '1 ms'
+                              and s.cron_syntax <= p_cron_syntax
                             order by s.visible_at limit 1);
 begin
     if p_has_key then
-        v_first := least(v_first, (select s.next_at from queen.schedules s where s.awaits_key order by s.next_at limit 1));
+        v_first := least(v_first, (select s.next_at from queen.schedules s where s.awaits_key and s.cron_syntax <= p_cron_syntax
+                                   order by s.next_at limit 1));
     end if;
     if v_first is not null and queen.switch_is_on_v1('timers_fire_enabled') then
         first_at := v_first;

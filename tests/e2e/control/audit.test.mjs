@@ -52,6 +52,13 @@ const audited = {
         { message: 'lease.end', count: '1', queue: QUEUE, group: 'g', partition: w.mark }],
     'PUT api/v1/schedules/:/*': () => [`${V1}/schedules/${QUEUE}/s`, { everySeconds: 99999, payload: 1 }, { message: 'schedule.put', count: '1', queue: QUEUE, key: 's' }],
     'DELETE api/v1/schedules/:/*': () => [`${V1}/schedules/${QUEUE}/s`, undefined, { message: 'schedule.delete', count: '1', queue: QUEUE, key: 's' }],
+    'POST api/v1/schedules/:/*/pause': () => [`${V1}/schedules/${QUEUE}/s/pause`, undefined, { message: 'schedule.pause', count: '1', queue: QUEUE, key: 's' }],
+    'POST api/v1/schedules/:/*/resume': async (w) => {
+        await w.ok('POST', `${V1}/schedules/${QUEUE}/s/pause`);
+        return [`${V1}/schedules/${QUEUE}/s/resume`, undefined, { message: 'schedule.resume', count: '1', queue: QUEUE, key: 's' }];
+    },
+    'POST api/v1/schedules/:/*/run': () => [`${V1}/schedules/${QUEUE}/s/run`, { transactionId: 'r' },
+        { message: 'schedule.run', count: '1', queue: QUEUE, key: 's', transaction_id: 'r' }],
     'POST api/v1/kv': () => [`${V1}/kv`, [{ op: 'delete', ns: 'ns', key: 'k' }], { message: 'kv.delete', count: '1', namespace: 'ns', key: 'k' }],
     'DELETE api/v1/kv/:/*': () => [`${V1}/kv/ns/k`, undefined, { message: 'kv.delete', count: '1', namespace: 'ns', key: 'k' }],
     'POST api/v1/timers': (w) => [`${V1}/timers`, { operations: [{ op: 'cancel', queue: QUEUE, timerKey: 't' }, timer(w, 'u')] },

@@ -7,7 +7,7 @@ import { blocked, hold } from '../../lib/hold.mjs';
 import { signal, startInstance } from '../../lib/instance.mjs';
 import { startPgRelay } from '../../lib/pg_relay.mjs';
 import { assertError, Queen, unique, until, useQueen } from '../../lib/queen.mjs';
-import { fired, makeDue, NEVER, past, PATIENCE_MS, put, schedulePath, show, storedIds, tryPut, untilSchedule } from '../../lib/schedules.mjs';
+import { act, fired, makeDue, NEVER, past, PATIENCE_MS, put, schedulePath, show, storedIds, tryPut, untilSchedule } from '../../lib/schedules.mjs';
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
 import { addTrigger } from '../../lib/trigger.mjs';
 
@@ -112,9 +112,10 @@ describe('schedules on two hosts', () => {
     it('timers and schedules are put off although the error is cut, and refused timers hold up no schedule', async () => {
         const [bad, good] = [unique(), unique()];
         const refuse = `if new.name = '${bad}' then raise exception '%', repeat('é', 200); end if`;
+        for (const queue of [bad, good]) await put(c.queen, queue, 'k');
+        await sql(`delete from queen.queues where name = '${bad}'`);
         await withTrigger(['queues'], refuse, async () => {
             await setTimer(bad, 0);
-            for (const queue of [bad, good]) await put(c.queen, queue, 'k');
             await untilSql(`select last_error = repeat('é', 127) from queen.log_timers where queue = '${bad}'`);
             await copyTimer(bad, 2000);
             for (const queue of [bad, good]) await makeDue(c.instance, queue, 0);
@@ -204,6 +205,36 @@ describe('schedules on two hosts', () => {
             assert.equal((await untilSchedule(c.queen, unknown, 'k', (s) => /key/.test(s.lastError))).lastFiredAt, null);
             await c.queen.delete(unknown);
         });
+    });
+
+    it('a run or a pause whose commit is not confirmed happens once, without deduplication', async () => {
+        const queue = unique();
+        await c.queen.configure(queue, { dedupWindowSeconds: 0 });
+        await put(c.queen, queue, 'k');
+        for (const [action, field, value] of [['run', 'status', 'queued'], ['pause', 'changed', true]]) {
+            relay.cut(`schedule_${action}`, 'after');
+            assert.equal((await act(keyed, queue, 'k', action, {}, admin)).json[field], value);
+            assert.equal(relay.hits, 1);
+        }
+        assert.equal((await storedIds(c.queen, queue)).length, 1);
+    });
+
+    it('a run encrypts as a tick does', async () => {
+        const queue = unique(), body = { everySeconds: NEVER, payload: 'secret' };
+        const run = (host, options) => act(host, queue, 'k', 'run', {}, options);
+        const store = (key) => sql(`update queen.schedules set payload = '\\x${envelope(key, '"secret"')}' where queue = '${queue}'`);
+        await put(c.queen, queue, 'k', body);
+        await keyed.post('/api/v1/configure', { queue, options: { encryptionEnabled: true } }, admin);
+        await until(async () => (await tryPut(c.queen, queue, 'k', body)).status === 503, 'the host without a key refuses', PATIENCE_MS);
+        assert.equal((await run(c.queen)).json.code, 'encryption_key_missing');
+        await run(keyed, admin);
+        await store(OLD_KEY);
+        await run(keyed, admin);
+        assert.equal((await run(c.queen)).status, 200);
+        await store('c3'.repeat(32));
+        assertError(await run(keyed, admin), 503, /cannot run the schedule.*key/);
+        assert.deepEqual([await segmentsWith(queue, markOf(KEY)), await segmentsWith(queue, markOf(OLD_KEY))], ['2', '1']);
+        assert.deepEqual((await keyed.pop(queue, { ...waiting, batch: 9 }, admin)).json.messages.map((m) => m.data), Array(3).fill('secret'));
     });
 
     it('tenants and queue claims keep schedules apart, and changes are audited', async () => {

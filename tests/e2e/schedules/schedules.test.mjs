@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { hold } from '../../lib/hold.mjs';
 import { assertError, TIME, unique, until, useQueen } from '../../lib/queen.mjs';
-import { fired, makeDue, NEVER, past, PATIENCE_MS, put, schedulePath, show, storedIds, tryPut, untilSchedule } from '../../lib/schedules.mjs';
+import { act, fired, makeDue, NEVER, past, PATIENCE_MS, put, schedulePath, show, storedIds, tryPut, untilSchedule } from '../../lib/schedules.mjs';
 
 const c = useQueen();
 const remove = (queue, key) => c.queen.request('DELETE', schedulePath(queue, key));
@@ -178,6 +178,82 @@ describe('schedules', { concurrency: true }, () => {
         await makeDue(c.instance, large, 0);
         await until(async () => (await storedIds(c.queen, large)).length === 6, 'the large ticks are stored', PATIENCE_MS);
         for (const queue of [a, b, large]) await c.queen.delete(queue);
+    });
+});
+
+describe('pause, resume and run', { concurrency: true }, () => {
+    const done = async (...request) => {
+        const answer = await act(c.queen, ...request);
+        assert.equal(answer.status, 200, answer.text);
+        return answer.json;
+    };
+
+    it('a pause outlasts every PUT, and a resume skips the missed ticks and keeps the rhythm', async () => {
+        const queue = unique(), key = 'a/pause', body = { everySeconds: NEVER, payload: 1 };
+        await put(c.queen, queue, key);
+        assert.deepEqual((await c.queen.post(`/api/v1/schedules/${queue}/a/pause/pause`, '')).json, { queue, key, paused: true, changed: true, next: [] });
+        assert.equal((await done(queue, key, 'pause')).changed, false);
+        for (const change of [{}, { everySeconds: 1 }, { payload: 2 }]) assert.equal((await put(c.queen, queue, key, { ...body, ...change })).paused, true);
+        await put(c.queen, queue, 'later');
+        await c.instance.psql(`update queen.schedules set next_at = '${past(0)}'::timestamptz + (key = 'later')::int * interval '1 s' where queue = '${queue}'`);
+        await fired(c.queen, queue, 'later', 1);
+        const { paused, next, overdueSince, lastFiredAt } = await show(c.queen, queue, key);
+        assert.deepEqual([paused, next, overdueSince, lastFiredAt], [true, [], null, null]);
+        const { schedules, findings } = (await c.queen.get(`/api/v1/resources/queues/${queue}/why`)).json;
+        assert.deepEqual([schedules.count, schedules.paused, schedules.overdue, schedules.nextAt, findings], [2, 1, 0, past(NEVER + 1), []]);
+
+        const resumed = await done(queue, key, 'resume');
+        assert.deepEqual([resumed.paused, resumed.changed, resumed.next[0]], [false, true, past(NEVER)]);
+        assert.equal((await done(queue, key, 'resume')).changed, false);
+        await makeDue(c.instance, queue, 5);
+        for (const name of [key, 'later']) await fired(c.queen, queue, name, 5);
+        assert.deepEqual(await storedIds(c.queen, queue), [`${key}@${past(5)}`, `later@${past(1)}`, `later@${past(5)}`]);
+    });
+
+    it('a run pushes once for each id, wakes a poll, and leaves a paused schedule as it is', async () => {
+        const queue = unique();
+        await put(c.queen, queue, 'k', { everySeconds: NEVER, payload: { a: 1 }, partition: 'p', headers: { a: 'b' } });
+        await done(queue, 'k', 'pause');
+        const before = await show(c.queen, queue, 'k'), poll = c.queen.pop(queue, waiting);
+        const { transactionId, ...rest } = await done(queue, 'k', 'run');
+        assert.deepEqual(rest, { queue, key: 'k', status: 'queued' });
+        assert.match(transactionId, /^k@[-\dT:]{19}\.\d{6}Z$/);
+        const [message] = (await poll).json.messages;
+        assert.deepEqual([message.transactionId, message.data, message.partition, message.headers], [transactionId, { a: 1 }, 'p', { a: 'b' }]);
+        const repeats = await Promise.all([1, 2, 3].map(() => done(queue, 'k', 'run', { transactionId: 'mine' })));
+        assert.deepEqual(repeats.map(({ status }) => status).sort(), ['duplicate', 'duplicate', 'queued']);
+        assert.deepEqual([await storedIds(c.queen, queue), await show(c.queen, queue, 'k')], [[transactionId, 'mine'], before]);
+    });
+
+    it('dry runs, failed conditions and bad input change nothing', async () => {
+        const queue = unique();
+        await put(c.queen, queue, 'k');
+        for (const action of ['run', 'pause', 'resume']) {
+            const before = await c.queen.get(schedulePath(queue, 'k'));
+            assert.equal((await done(queue, 'k', action, { dryRun: true, queue })).dryRun, true);
+            assert.equal((await done(queue, 'k', `${action}?dryRun=true`)).changed, action === 'run' ? undefined : true);
+            assert.equal((await act(c.queen, queue, 'k', action, {}, { headers: { 'If-Match': '"1"' } })).status, 412);
+            for (const field of ['until', 'partition']) assertError(await act(c.queen, queue, 'k', action, { [field]: 'x' }), 400, new RegExp(field));
+            assertError(await act(c.queen, queue, 'none', action), 404, /Schedule not found/);
+            assert.deepEqual(await show(c.queen, queue, 'k'), before.json);
+            await done(queue, 'k', action, {}, { headers: { 'If-Match': before.headers.etag } });
+        }
+        for (const transactionId of ['', 5, 'x'.repeat(1025)]) assertError(await act(c.queen, queue, 'k', 'run', { transactionId }), 400, /transactionId/);
+        assertError(await act(c.queen, queue, 'k', 'run', '{"transactionId":'), 400, /bad body/);
+        assert.equal((await storedIds(c.queen, queue)).length, 1);
+    });
+
+    it('a queue that has only a schedule exists, and is new to its first configure', async () => {
+        const [queue, plain, used] = [unique(), unique(), unique()];
+        for (const name of [queue, used]) await put(c.queen, name, 'k', { cron: '@yearly', payload: 1 });
+        assert.equal((await c.queen.get(`/api/v1/resources/queues/${queue}/why`)).json.schedules.count, 1);
+        assert.deepEqual((await c.queen.get(`/api/v1/resources/queues?search=${queue}`)).json.queues.map(({ name }) => name), [queue]);
+        assert.equal((await c.queen.post(`/api/v1/consumer-groups/g/queues/${queue}/pause`, {})).status, 200);
+        const create = (name) => c.queen.post('/api/v1/configure', { queue: name, mode: 'create' });
+        assert.deepEqual((await create(queue)).json.options, (await create(plain)).json.options);
+        await c.queen.push(used, ['a']);
+        await put(c.queen, plain, 'k');
+        for (const name of [queue, plain, used]) assert.equal((await create(name)).status, 409);
     });
 });
 

@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { deadLetters } from '../../lib/dead_letters.mjs';
 import { hold } from '../../lib/hold.mjs';
-import { startInstance } from '../../lib/instance.mjs';
+import { signal, startInstance } from '../../lib/instance.mjs';
 import { Batch, Queen, sleep, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
 import { importRelease, RELEASES, skipWithout } from '../../lib/release.mjs';
@@ -190,6 +190,7 @@ describe(`a host of ${RELEASE} in a rolling upgrade`, { skip: skipWithout(RELEAS
         old = new Queen(await release.startInstance({ env: { QUEEN_BUILD_DIR: '' } }));
         await Promise.all([...WALKS.map(writeBefore), old.configure('limited', { enforce: ['maxSize'], maxSize: 3 })]);
         await old.push('limited', ['a']);
+        await schedules.put(old, 'only.scheduled', 'k');
         await deadLetters(old, 'letters', ['before'], { partition: 'p' });
     }, { timeout: 600000 });
 
@@ -414,6 +415,33 @@ describe(`a host of ${RELEASE} in a rolling upgrade`, { skip: skipWithout(RELEAS
                 await schedules.fired(current, 'ticks', 'k', second);
             }
             assert.deepEqual(await drain('ticks', 'g'), { Default: seconds.map((second) => `k@${schedules.past(second)}`) });
+        });
+
+        it('finds the queue of a schedule that it has stored before the migration', async () => {
+            assert.equal((await get('resources/queues/only.scheduled/why')).schedules.count, 1);
+            const { namespace, options } = await call('POST', 'configure', { queue: 'only.scheduled', mode: 'create' });
+            assert.deepEqual([namespace, options.leaseTime], ['only', 300]);
+        });
+
+        it('leaves alone a paused schedule, and one that it cannot parse', async () => {
+            const queue = 'mixed', keepers = current.instance.pids().keeper;
+            await schedules.put(current, queue, 'last day', { cron: '0 0 L 2 ?', payload: 1 });
+            for (const key of ['paused', 'plain']) await schedules.put(current, queue, key);
+            await schedules.act(current, queue, 'paused', 'pause');
+            await schedules.put(old, queue, 'paused', { everySeconds: schedules.NEVER, payload: 2 });
+            signal(keepers, 'SIGSTOP');
+            try {
+                for (const second of [1, 2]) {
+                    await schedules.makeDue(current.instance, queue, second);
+                    await schedules.fired(old, queue, 'plain', second);
+                }
+                assert.deepEqual((await get(`schedules/${queue}`)).schedules.slice(0, 2).map((s) => [s.lastFiredAt, s.attempts]), [[null, 0], [null, 0]]);
+                assert.equal(await old.instance.psql('select wait_us is null from queen.schedules_next_v1(null, 0, true)'), 't');
+            } finally {
+                signal(keepers, 'SIGCONT');
+            }
+            assert.match((await schedules.untilSchedule(current, queue, 'last day', (s) => s.lastFiredAt)).next[0], /-02-2[89]T/);
+            assert.equal((await schedules.show(current, queue, 'paused')).paused, true);
         });
 
         it('deletes the schedules of a queue with it', async () => {
