@@ -44,7 +44,7 @@ begin
     while v_old is null loop -- again if the queue was deleted between the two statements
         insert into queen.queues (id, name, namespace, task, lease_time) values (queen.uuid_v7_v1(), p_queue, '', '', 300)
         on conflict (name) do nothing;
-        if found then
+        if found or queen.schedule_queue_adopt_v1(p_queue) then
             v_mode := 'replace';
         elsif v_mode = 'create' then
             raise exception '% already exists', c_title using errcode = '42710';
