@@ -9,7 +9,7 @@ _queenctl() {
     else
         case "$command $previous" in
         'dlq dlq') words='list reasons replay purge add' ;;
-        'schedule schedule') words='list show set delete' ;;
+        'schedule schedule') words='list show set delete pause resume run' ;;
         'timers timers') words='list show cancel' ;;
         'tenant tenant') words='list delete id' ;;
         'seek --to') words='start end' ;;

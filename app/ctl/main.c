@@ -8,8 +8,8 @@
 #include "ctl/mint.h"
 #include "ctl/remote/remote.h"
 #include "ctl/remote/terminal.h"
-#include "ctl/tenant.h"
 #include "ctl/remote/usage.h"
+#include "ctl/tenant.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -126,11 +126,12 @@ static const struct command commands[] = {
      "SECONDS.",
      remote_command},
     {TASK_MESSAGES, "schedule",
-     "list [QUEUE] [--limit N] [--after CURSOR] | show|set|delete QUEUE KEY",
-     "List, show, set or delete recurring messages.\n"
+     "list [QUEUE] [--limit N] [--after CURSOR] | show|set|delete|pause|resume|run QUEUE KEY",
+     "Manage recurring messages.\n"
      "set needs --payload JSON, and --cron EXPRESSION [--timezone NAME] or --every SECONDS.\n"
      "It takes --partition and --headers JSON, and replaces the whole schedule.\n"
-     "delete takes --dry-run and --yes.",
+     "resume skips the missed ticks. run pushes the message now, once for each --transaction-id.\n"
+     "delete takes --yes. delete, pause, resume and run take --dry-run.",
      remote_command},
     {TASK_MESSAGES, "timers", "list QUEUE [--limit N] [--after KEY] | show|cancel QUEUE KEY",
      "List, show or cancel messages that wait for their time.\n"

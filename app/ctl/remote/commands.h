@@ -25,6 +25,9 @@ MUST_CHECK bool command_schedule_list(struct client *client, const struct option
 MUST_CHECK bool command_schedule_show(struct client *client, const struct options *options);
 MUST_CHECK bool command_schedule_set(struct client *client, const struct options *options);
 MUST_CHECK bool command_schedule_delete(struct client *client, const struct options *options);
+MUST_CHECK bool command_schedule_pause(struct client *client, const struct options *options);
+MUST_CHECK bool command_schedule_resume(struct client *client, const struct options *options);
+MUST_CHECK bool command_schedule_run(struct client *client, const struct options *options);
 MUST_CHECK bool command_dlq_list(struct client *client, const struct options *options);
 MUST_CHECK bool command_dlq_reasons(struct client *client, const struct options *options);
 MUST_CHECK bool command_dlq_replay(struct client *client, const struct options *options);

@@ -1,4 +1,5 @@
-/* queenctl schedule list, show, set and delete. */
+/* queenctl schedule list, show, set, delete, pause, resume and run. */
+#include "base/uuid.h"
 #include "ctl/remote/columns.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/message.h"
@@ -53,6 +54,8 @@ static void schedule_print(struct client *client, const struct options *options)
         terminal_print("  every:    %lld seconds", answer_int(schedule, "everySeconds"));
     message_print_content(arena, schedule, "payload");
     terminal_print("  last:     %s", answer_text(arena, schedule, "lastFiredAt"));
+    if (answer_is_true(schedule, "paused"))
+        terminal_print("  paused:   yes");
     if (answer_has(schedule, "overdueSince"))
         terminal_print("  overdue:  since %s", answer_text(arena, schedule, "overdueSince"));
     if (answer_has(schedule, "lastError"))
@@ -117,13 +120,21 @@ bool command_schedule_set(struct client *client, const struct options *options)
     return true;
 }
 
+static const char *schedule_next_text(struct client *client)
+{
+    return answer_text(&client->arena, answer_first(client->answer, "next"), "");
+}
+
 bool command_schedule_delete(struct client *client, const struct options *options)
 {
     const char *key = options->arguments[0];
     if (!schedule_call(client, options, "GET", (struct slice){0}))
         return false;
-    terminal_note("Schedule to delete: %s, whose next tick is at %s.", key,
-                  answer_text(&client->arena, answer_first(client->answer, "next"), ""));
+    if (answer_is_true(client->answer, "paused"))
+        terminal_note("Schedule to delete: %s, which is paused.", key);
+    else
+        terminal_note("Schedule to delete: %s, whose next tick is at %s.", key,
+                      schedule_next_text(client));
     bool dry_run = options->value[OPT_DRY_RUN];
     if (!dry_run && !(terminal_confirm(options->value[OPT_YES]) &&
                       schedule_call(client, options, "DELETE", (struct slice){0})))
@@ -132,5 +143,79 @@ bool command_schedule_delete(struct client *client, const struct options *option
         answer_print(client->answer);
     else if (!dry_run)
         terminal_print("Deleted %s.", key);
+    return true;
+}
+
+/* transaction_id may be NULL. */
+static bool schedule_act(struct client *client, const struct options *options, const char *action,
+                         const char *transaction_id)
+{
+    struct buf body = {0};
+    buf_printf(&body, "{\"dryRun\":%s", options->value[OPT_DRY_RUN] ? "true" : "false");
+    if (transaction_id != NULL) {
+        BUF_PUT_LITERAL(&body, ",\"transactionId\":");
+        json_write_string(&body, slice_of(transaction_id));
+    }
+    buf_putc(&body, '}');
+    client_path(client, "schedules/:/:/:", options->queue, options->arguments[0], action);
+    bool done = client_send(client, "POST", buf_slice(&body));
+    buf_free(&body);
+    if (done && options->value[OPT_JSON])
+        answer_print(client->answer);
+    return done || terminal_error("%s", client->error.text);
+}
+
+static bool schedule_set_paused(struct client *client, const struct options *options, bool paused)
+{
+    const char *key = options->arguments[0], *action = paused ? "pause" : "resume";
+    if (!schedule_act(client, options, action, NULL))
+        return false;
+    if (options->value[OPT_JSON])
+        return true;
+    if (!answer_is_true(client->answer, "changed"))
+        terminal_print("%s is %s paused.", key, paused ? "already" : "not");
+    else if (options->value[OPT_DRY_RUN])
+        terminal_print("Would %s %s.", action, key);
+    else
+        terminal_print("%s %s.", paused ? "Paused" : "Resumed", key);
+    if (!paused)
+        terminal_print("  next:     %s", schedule_next_text(client));
+    return true;
+}
+
+bool command_schedule_pause(struct client *client, const struct options *options)
+{
+    return schedule_set_paused(client, options, true);
+}
+
+bool command_schedule_resume(struct client *client, const struct options *options)
+{
+    return schedule_set_paused(client, options, false);
+}
+
+/* The id is chosen here, so that the user can repeat a run whose answer was lost. */
+bool command_schedule_run(struct client *client, const struct options *options)
+{
+    const char *id = options->value[OPT_TRANSACTION_ID];
+    char made[UUID_TEXT_SIZE + 1] = "";
+    if (id == NULL) {
+        struct uuid fresh = uuid_v7();
+        uuid_format(&fresh, made);
+        id = made;
+    }
+    if (!schedule_act(client, options, "run", id)) {
+        if (client->sent && (client->status == 0 || client->status >= 500))
+            terminal_note("To try again without a second message, add --transaction-id %s", id);
+        return false;
+    }
+    if (options->value[OPT_JSON])
+        return true;
+    if (options->value[OPT_DRY_RUN])
+        terminal_print("Would push the message of %s to %s.", options->arguments[0],
+                       options->queue);
+    else if (strcmp(answer_text(&client->arena, client->answer, "status"), "duplicate") == 0)
+        terminal_print("%s already has the message %s.", options->queue, id);
+    else
+        terminal_print("Pushed %s to %s.", id, options->queue);
     return true;
 }

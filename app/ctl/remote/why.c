@@ -94,10 +94,13 @@ static void why_print_queue(struct arena *arena, const struct options *options,
         suggest(options, "To continue:", (struct suggestion){.command = "resume"});
     why_print_limits(why);
     if (answer_int(why, "schedules.count") > 0) {
-        terminal_print("Schedules: %s%lld, of which %lld are overdue; the next tick is at %s.",
-                       answer_is_true(why, "schedules.capped") ? "at least " : "",
-                       answer_int(why, "schedules.count"), answer_int(why, "schedules.overdue"),
-                       answer_text(arena, why, "schedules.nextAt"));
+        if (answer_has(why, "schedules.nextAt"))
+            terminal_print("Schedules: %s%lld, of which %lld are overdue; the next tick is at %s.",
+                           answer_is_true(why, "schedules.capped") ? "at least " : "",
+                           answer_int(why, "schedules.count"), answer_int(why, "schedules.overdue"),
+                           answer_text(arena, why, "schedules.nextAt"));
+        if (answer_int(why, "schedules.paused") > 0)
+            terminal_print("Paused schedules: %lld.", answer_int(why, "schedules.paused"));
         suggest(options, "To see them:", (struct suggestion){.command = "schedule list"});
     }
     if (answer_int(why, "deadLetters") > 0)

@@ -195,8 +195,13 @@ describe('queenctl configure, search and schedule', { concurrency: 4 }, () => {
         for (const bad of [['--payload', '1'], ['--every', '5'], ['--every', '5', '--payload', '1,"key":2']])
             await ctl(['schedule', 'set', queue, key, ...bad], { code: 2 });
         await ctl(['schedule', 'show', queue], { code: 2 });
+        for (const [[action, ...options], text] of [
+            [['pause', '--dry-run'], /^Would pause/], [['pause'], /^Paused/], [['pause'], /already paused/], [['show'], /paused: +yes\n$/],
+            [['run', '--dry-run', '--transaction-id', 'r'], /^Would push/], [['run', '--transaction-id', 'r'], /^Pushed r /],
+            [['run', '--transaction-id', 'r'], /already has/], [['run'], /^Pushed [-\da-f]{36} /], [['resume'], /^Resumed.*\n +next: +\d+-02-29T/],
+        ]) assert.match((await ctl(['schedule', action, queue, key, ...options])).out, text);
         await ctl(['schedule', 'delete', queue, key], { code: 1 });
         await ctl(['schedule', 'delete', queue, key, '--yes']);
-        for (const action of ['show', 'delete']) await ctl(['schedule', action, queue, key], { code: 5 });
+        for (const action of ['show', 'delete', 'pause', 'run']) await ctl(['schedule', action, queue, key], { code: 5 });
     });
 });
