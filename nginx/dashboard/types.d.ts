@@ -35,7 +35,7 @@ declare namespace Api {
         pending: number; deadLetters: number; maintenance: { push: boolean; pop: boolean };
         heldBackBy: string | null; groups: WhyGroup[]; total: number; partitions: Cursor[];
         maxDeliveries: number | null; findings: { state: string; explanation: string; remedy: string }[];
-        schedules: { count: number; capped: boolean; nextAt: string; overdue: number };
+        schedules: { count: number; capped: boolean; paused: number; nextAt: string | null; overdue: number };
     }
     interface WhyGroup {
         name: string; queueMode: boolean; pending: number; leases: number; lastActiveAt: string | null; holdsBack: number; holdsRetention: boolean;
@@ -69,7 +69,7 @@ declare namespace Api {
     interface Schedule {
         queue: string; key: string; cron: string | null; timezone: string | null; everySeconds: number | null;
         partition: string; payload: unknown; headers: object | null; next: string[]; lastFiredAt: string | null;
-        overdueSince: string | null; lastError: string | null; decryptionError?: string;
+        paused?: boolean; overdueSince: string | null; lastError: string | null; decryptionError?: string;
     }
     interface TraceName { trace_name: string; trace_count: number; message_count: number; last_seen: string }
     interface Trace { event_type: string; data: unknown; consumer_group: string | null; created_at: string; trace_names: string[] }

@@ -86,7 +86,7 @@ describe('dashboard access', () => {
     it("offers a writer none of the admin's actions", async () => {
         await signIn({ role: 'read-write', tenant: NORTH });
         assert.deepEqual(await offered(), ['Cancel', 'Create a queue', 'Create a schedule', 'Delete', 'Edit', 'Edit limits', 'Edit options',
-            'Pause', 'Payload', 'Push a test message', 'Replay', 'Replay all', 'Seek']);
+            'Pause', 'Payload', 'Push a test message', 'Replay', 'Replay all', 'Run', 'Seek']);
     });
 
     it("offers a writer no change to a protected queue's options", async () => {

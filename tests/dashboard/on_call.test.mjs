@@ -373,12 +373,16 @@ describe('dashboard on call', () => {
         assert.ok(saved.text.includes(payload), saved.text);
         assert.deepEqual([saved.json.cron, saved.json.headers], [null, { a: 'b' }]);
 
+        await ui.press('Pause', ui.row(MARKUP));
+        await ui.confirm('Pause 1 schedule?', 'Pause', 'Paused the schedule');
         await ui.follow('reports');
-        await ui.sees('first message creates it');
-        await queen.configure('reports');
-        await ui.press('Refresh');
-        await ui.sees('This queue has 1 schedule.');
+        await ui.sees('This queue has 1 schedule. Paused: 1.');
         await ui.follow('Show');
+        await ui.press('Run', ui.row(MARKUP));
+        await ui.confirm('Run 1 schedule now?', 'Run', 'Pushed 1 message');
+        assert.ok((await queen.pop('reports')).text.includes(payload));
+        await ui.press('Resume', ui.row(MARKUP));
+        await ui.confirm('Resume 1 schedule?', 'Resume', 'It fires next at');
         await ui.press('Delete', ui.row(MARKUP));
         await ui.confirm('Delete 1 schedule?', 'Delete', 'Deleted 1 schedule');
         assert.equal((await queen.get(route)).status, 404);

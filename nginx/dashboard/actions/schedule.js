@@ -1,5 +1,5 @@
-// Creates, changes and deletes schedules.
-import { exists, getWithText, path, put, remove } from '../core/api.js';
+// Creates, changes, pauses, runs and deletes schedules.
+import { exists, getWithText, path, post, put, remove } from '../core/api.js';
 import { localTime } from '../core/format.js';
 import { checkJson, jsonText, memberSource } from '../core/json.js';
 import { ask } from '../ui/dialog.js';
@@ -47,8 +47,8 @@ async function save(route, { cron, timezone, everySeconds, partition, payload, h
         headers.trim() && `"headers":${checkJson('The text of the headers', headers)}`,
     ];
     /** @type {Api.Schedule} */
-    const { next } = await put(route, `{${members.filter(Boolean).join(',')}}`);
-    return `Saved the schedule. It fires next at ${localTime(next[0])}.`;
+    const { paused, next } = await put(route, `{${members.filter(Boolean).join(',')}}`);
+    return `Saved the schedule. ${paused ? 'It stays paused' : `It fires next at ${localTime(next[0])}`}.`;
 }
 
 export function createSchedule(forQueue = '') {
@@ -81,6 +81,47 @@ export async function editSchedule({ queue, key }) {
         body: scheduleFields(stored),
         confirm: 'Save',
         run: (values) => save(route, { ...values, ...Object.fromEntries(Object.entries(exact).filter(([name]) => values[name] === shown[name])) }),
+    });
+}
+
+/** @param {Api.Schedule} schedule */
+export function pauseSchedule({ queue, key }) {
+    ask({
+        title: 'Pause 1 schedule?',
+        body: `${key} pushes nothing to ${queue} until you resume it, even if an application saves it again.`,
+        confirm: 'Pause',
+        async run() {
+            await post(path`schedules/${queue}/${key}/pause`, {});
+            return 'Paused the schedule.';
+        },
+    });
+}
+
+/** @param {Api.Schedule} schedule */
+export function resumeSchedule({ queue, key }) {
+    ask({
+        title: 'Resume 1 schedule?',
+        body: `${key} pushes to ${queue} again from its next time. The times that it has missed are skipped.`,
+        confirm: 'Resume',
+        async run() {
+            const { next } = await post(path`schedules/${queue}/${key}/resume`, {});
+            return `Resumed the schedule. It fires next at ${localTime(next[0])}.`;
+        },
+    });
+}
+
+/** @param {Api.Schedule} schedule */
+export function runSchedule({ queue, key }) {
+    // One id for the dialog, so that another try after a lost answer pushes no second message.
+    const transactionId = `${key}@${new Date().toISOString()}`;
+    ask({
+        title: 'Run 1 schedule now?',
+        body: `${key} pushes one extra message to ${queue}. Its times stay as they are.`,
+        confirm: 'Run',
+        async run() {
+            await post(path`schedules/${queue}/${key}/run`, { transactionId });
+            return `Pushed 1 message to ${queue}.`;
+        },
     });
 }
 

@@ -23,8 +23,9 @@ function groupPauseNotice(queue, { name, pending }) {
 }
 
 /** @param {string} queue @param {Api.Why['schedules']} schedules */
-function scheduleNotice(queue, { count: amount, capped, nextAt }) {
-    return notice('info', `This queue has ${capped ? 'at least ' : ''}${count(amount, 'schedule')}. The next tick is at ${localTime(nextAt)}.`,
+function scheduleNotice(queue, { count: amount, capped, paused, nextAt }) {
+    const state = [paused > 0 && `Paused: ${paused}.`, nextAt && `The next tick is at ${localTime(nextAt)}.`].filter(Boolean).join(' ');
+    return notice('info', `This queue has ${capped ? 'at least ' : ''}${count(amount, 'schedule')}. ${state}`,
         link('Show', 'schedules', { queue }));
 }
 

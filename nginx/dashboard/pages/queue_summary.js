@@ -38,9 +38,9 @@ function tiles(queue, { totals, retainedBytes }, activity, running, flow) {
     }, 'tiles');
 }
 
-/** The list of schedules links to queues that do not exist yet. @param {import('../core/api.js').ApiError} error @returns {never} */
+/** The list of timers links to queues that do not exist yet. @param {import('../core/api.js').ApiError} error @returns {never} */
 function explainAbsence(error) {
-    throw error.status === 404 ? new Error('Queue not found. Its first message creates it, also one from a schedule or a timer.') : error;
+    throw error.status === 404 ? new Error('Queue not found. Its first message creates it, also one from a timer.') : error;
 }
 
 /** latest() gives the last look at the queue, which saves the tabs a request.

@@ -1,5 +1,5 @@
 // Schedules, which push a message again and again.
-import { createSchedule, deleteSchedule, editSchedule } from '../actions/schedule.js';
+import { createSchedule, deleteSchedule, editSchedule, pauseSchedule, resumeSchedule, runSchedule } from '../actions/schedule.js';
 import { currentAddress } from '../core/address.js';
 import { get } from '../core/api.js';
 import { count } from '../core/format.js';
@@ -17,8 +17,9 @@ function timing({ cron, timezone, everySeconds }) {
 }
 
 /** @param {Api.Schedule} schedule */
-function nextTimes({ overdueSince, lastError, next }) {
+function nextTimes({ paused, overdueSince, lastError, next }) {
     return [
+        paused && badge('paused'),
         overdueSince && el('div', 'alarming', badge('overdue'), ' since ', time(overdueSince)),
         lastError && el('div', 'alarming', lastError),
         ...next.map((moment, i) => el('div', i > 0 ? 'muted' : '', time(moment))),
@@ -43,6 +44,8 @@ export function schedulesPage(query) {
                 ['Next', nextTimes],
                 ['Payload', (row) => payloadPreview(row, 'payload')],
                 ['', (row) => mayWrite() && buttons(
+                    action('Run', () => runSchedule(row)),
+                    row.paused ? action('Resume', () => resumeSchedule(row)) : action('Pause', () => pauseSchedule(row)),
                     !row.decryptionError && action('Edit', () => editSchedule(row)),
                     action('Delete', () => deleteSchedule(row), 'danger')), 'actions'],
             ]),
