@@ -422,7 +422,7 @@ describe('dashboard on call', () => {
             await ui.follow('Show');
             await ui.sees(/overdue since/, ui.row('sealed'));
             await ui.sees('Cannot be decrypted', ui.row('sealed'));
-            assert.deepEqual(await ui.row('sealed').locator('.actions button').allInnerTexts(), ['Delete']);
+            assert.deepEqual(await ui.row('sealed').locator('.actions button').allInnerTexts(), ['Run', 'Pause', 'Delete']);
         });
 
         it('says what a search could not read or list', async () => {
