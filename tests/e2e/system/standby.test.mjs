@@ -105,6 +105,12 @@ const CALLS = {
         send: (queue) => remove(`schedules/${queue}/k`),
         check: async (queue) => assert.deepEqual((await read(`schedules/${queue}`)).schedules, []),
     },
+    'schedule-pause': {
+        statement: /schedule_(pause|get)/,
+        prepare: putSchedule,
+        send: (queue) => queen.post(`/api/v1/schedules/${queue}/k/pause`, {}),
+        check: async (queue) => assert.equal((await read(`schedules/${queue}/k`)).paused, true),
+    },
     'queue-pause': {
         statement: /configure_v/,
         prepare: (queue) => queen.push(queue, ['a']),
