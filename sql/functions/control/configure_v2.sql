@@ -50,7 +50,7 @@ begin
     while v_old is null loop -- again if the queue was deleted between the two statements
         insert into queen.queues (id, name, namespace, task, lease_time) values (queen.uuid_v7_v1(), p_queue, '', '', 300)
         on conflict (name) do nothing;
-        if found then
+        if found or queen.schedule_queue_adopt_v1(p_queue) then
             v_mode := 'replace';
             v_profile := to_jsonb(queen.host_default_v1('profile'));
         elsif v_mode = 'create' then
