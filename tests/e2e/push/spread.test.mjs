@@ -63,14 +63,15 @@ describe('spread', { concurrency: true }, () => {
         for (const [name, where] of found) assert.deepEqual(where, first, name);
     });
 
-    it('applies to ticks of schedules and to a replay into the queue', async () => {
+    it('applies to ticks and runs of schedules and to a replay into the queue', async () => {
         const [queue, source] = [await spreadQueue(), unique()];
         await put(c.queen, queue, 'k');
         await makeDue(c.instance, queue, 0);
+        await c.queen.post(`/api/v1/schedules/${queue}/k/run`, {});
         await deadLetters(c.queen, source, ['dead']);
         const [letter] = (await c.queen.dlq({ queue: source })).json.messages;
         assert.match((await c.queen.post(`/api/v1/dlq/${letter.id}/replay`, { queue })).json.partition, /^Default-\d$/);
-        const ids = Object.keys(await places(c.queen, queue, 2));
+        const ids = Object.keys(await places(c.queen, queue, 3));
         assert.deepEqual(statuses(await c.queen.pushItems(items(queue, ids))), ['duplicate']);
     });
 
