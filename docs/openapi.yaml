@@ -122,7 +122,7 @@ tags:
       ## Retries
 
       A waiting poll is served when the pause ends. A seek ends the pause early. If retention deletes the failed message, the pause ends and the retry count returns to zero.
-      There is no pause after a `retry` ack, an expired lease or a dead letter.
+      There is no pause after an expired lease, a dead letter, or a `retry` ack without `delaySeconds`.
       When autopilot chooses the batch, retries count as with `"retryScope":"message"`, because each message is its own batch after a failure.
 
       ## maxDeliveries
@@ -276,7 +276,7 @@ tags:
 
       ## Replays
 
-      A replay appends a copy of the message to its partition, so every group receives it. The copy has a new `id` and the `transactionId` `dlq:<dead letter's id>`.
+      Without `onlyFailedGroup`, a replay appends a copy of the message to its partition, so every group receives it. The copy has a new `id` and the `transactionId` `dlq:<dead letter's id>`.
       `replayOf` keeps the ids of the first message, even after several replays. Replaying a dead letter without a payload gets 409.
 
       If a message failed in both `billing` and `audit`, each group has a dead letter. Replaying the one of `billing` brings the copy to `audit` too.
@@ -339,7 +339,7 @@ tags:
       - An acquire does not wait for the holder. The up to 64 operations of a call succeed or fail independently.
   - name: Timers
     description: |
-      - The payload must be JSON, sent as base64; a transaction also takes plain JSON. `payloadZstd` is unpacked on arrival and read back as plain base64. `encrypted: true` is refused.
+      - The message is any JSON in `data`, or in `payload`, where a string is read as base64 of JSON. `payloadZstd` is unpacked on arrival and read back as plain base64. `encrypted: true` is refused.
         In an answer, `encrypted` says whether the payload is encrypted at rest.
       - A page of the timer listing ends after 64 MiB of stored messages, with `truncated: true`.
       - Timer messages skip deduplication. A later push with the same id is a duplicate.
@@ -379,7 +379,7 @@ tags:
       - PostgreSQL's clock decides. If it is set back, the schedule waits until the clock reaches its next tick.
       - A tick does not wait until the previous one is consumed.
       - Schedules fire in the order of their times, whatever their tenant. While timers are due as well, a keeper gives those at least half of its time.
-      - The first tick creates the queue. Deleting a queue or a tenant deletes its schedules.
+      - A PUT creates the queue. Deleting a queue or a tenant deletes its schedules.
 
       ## When a schedule does not fire
 
@@ -502,7 +502,7 @@ paths:
         - Draining recreates a queue that was deleted in the meantime. A message that was being stored during the deletion may arrive twice.
         - Records that PostgreSQL refuses permanently and damaged spool files move to `failed/` in the spool directory. `failedCount` counts these files.
           `bufferHealthy` is false while a worker cannot write to the spool.
-        - Transactions and timers are never spooled, and push maintenance does not divert them.
+        - Transactions, timers and delayed items are never spooled, and push maintenance does not divert them.
         - A `duplicate` has the first message's id. Results have no `offset`.
         - The ids that Queen gives to the messages of one push ascend, because stream runners sort a batch by `createdAt` and `id`.
 
@@ -689,7 +689,7 @@ paths:
       description: |
         These rules apply to both ack routes. `"answer":"counts"` replaces the result array with counts, where `error` is the first refusal.
 
-        - By default, the retry budget (`retryLimit`) belongs to the batch, not to each message.
+        - By default, the retry budget (`retryLimit`) belongs to the batch, not to each message. With `retryMode` `later`, each message has its own, and the cursor passes a failed one.
         - `leaseReleased` is true on each successful item of the call that released the lease. `dlq` is true only on the message that became a dead letter.
         - Repeating the call that released a cursor's last lease gives the same answer.
         - If the flusher dies, the worker commits the ack itself. `outcome_unknown` means that PostgreSQL is unreachable, or that another consumer has held the lease since.
@@ -1225,7 +1225,7 @@ paths:
         | `paused`, `maxConcurrency`, `rateLimit`, `maxDeliveries`, `maxSize` | The options in effect. A limit that is off or not enforced is null. |
         | `full` | `maxSize` is reached, so a push of one message gets 429. |
         | `schedules` | The `count` of its schedules, up to 1,000, how many are `overdue`, and `nextAt` |
-        | `findings` | An `explanation` and a `remedy` for each `state` of the whole queue: `full`, `paused`, `schedules_overdue` |
+        | `findings` | An `explanation` and a `remedy` for each `state` of the whole queue: `full`, `paused`, `retries_waiting`, `schedules_overdue` |
         | `heldBackBy` | The group with the largest backlog |
 
         | Of each of `groups` | Meaning |
@@ -2593,7 +2593,7 @@ paths:
         replay each dead letter once. Those without a payload stay and are counted in `unreadable`.
         With a filter, each call counts the remaining matches, so a larger `limit` helps when there are very many dead letters.
 
-        **Every group of the queue receives a replayed message again**; the answer lists them in `groups`. `replayed` counts matching dead letters, and `copies` the messages
+        **Without `onlyFailedGroup`, every group of the queue receives a replayed message again**; the answer lists them in `groups`. `replayed` counts matching dead letters, and `copies` the messages
         pushed for them. The dead letters of one message share a copy and move in the same call, so `replayed` can exceed `limit`.
         An unknown field gets 400. During push maintenance, a replay gets 503.
       tags: [Messages and dead letters]

@@ -23,6 +23,15 @@ const unmatched = (pattern, text) => `The input did not match the regular expres
 const served = (body) => `200 ${body} 200 !== 400`;
 
 const WRONG_RESULTS = [
+    ...inAll('timers', 'timers', {
+        test: 'refusals: the whole call, nothing is scheduled', error: '{"results":[…] 200 !== 400', line: 134,
+        corrects: 'A timer without a txn was refused.',
+    }),
+    {
+        releases: THIRD, file: 'schedules/hosts', error: '{"error":"database error P0001"} 500 !== 200',
+        test: 'timers and schedules are put off although the error is cut, and refused timers hold up no schedule',
+        corrects: "A queue with only a schedule did not exist. The test's trigger refuses its creation, which the PUT now does.",
+    },
     ...[
         ['chooses both, and says so', '{ + batch: 100, + partitions: 1, - batch: 300, - partitions: 5, waitMs: 100 }'],
         ['never overrides what is sent', '[ { batch: 70, + partitions: 1, - partitions: 5, waitMs: 100 }, + 1, + 60 - 2, - 70 ]'],
