@@ -5,6 +5,12 @@ import path from 'node:path';
 import { checkout, run } from './instance.mjs';
 
 const CATALOGS = ['attrdef', 'attribute', 'class', 'constraint', 'depend', 'description', 'index', 'proc', 'trigger', 'type'].map((name) => `pg_${name}`);
+const SETTINGS = [
+    'fsync = off', // no test cuts the power, and one instance's writes would hold up the commits of all others
+    'wal_init_zero = off',
+    "autovacuum_naptime = '1h'", // new statistics make every session plan again; a test that needs them runs ANALYZE
+    'shared_preload_libraries = plpgsql',
+];
 
 /* Resolves to a run directory that holds nothing else. The caller removes it. */
 export async function makeEmptyCluster() {
@@ -19,7 +25,6 @@ export async function makeEmptyCluster() {
         await cluster('stop');
     }
     for (const name of ['bin', 'log', 'pid']) fs.rmSync(path.join(runDir, name), { recursive: true });
-    // No test cuts the power, and without this one instance's writes would hold up the commits of all others.
-    fs.appendFileSync(path.join(runDir, 'postgres/data/postgresql.auto.conf'), 'fsync = off\n');
+    fs.appendFileSync(path.join(runDir, 'postgres/data/postgresql.auto.conf'), SETTINGS.map((line) => `${line}\n`).join(''));
     return runDir;
 }

@@ -1,4 +1,4 @@
-// A running instance for tests, started and stopped by deploy/queen.sh like a user's own.
+// A running instance for tests, started by deploy/queen.sh like a user's own.
 //
 //   const instance = await startInstance({ workers: 2, env: { QUEEN_ACK_REGISTRY: '0' } });
 //   instance.url, .runDir, .port, .env, await instance.psql('select 1'), instance.pids().worker, await instance.stop()
@@ -12,6 +12,7 @@ import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { until } from './wait.mjs';
 
 export const checkout = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../..');
 const queenScript = path.join(checkout, 'deploy', 'queen.sh');
@@ -74,15 +75,10 @@ export class Instance {
      * (master first), postmaster: [..], supervisor: [..]}. */
     pids() {
         const found = { worker: [], flusher: [], keeper: [], nginx: [], postmaster: [], supervisor: [] };
-        const log = path.join(this.runDir, 'log') + path.sep;
         const postmaster = readNumber(path.join(this.runDir, 'postgres', 'data', 'postmaster.pid'));
         const nginx = readNumber(path.join(this.runDir, 'nginx.pid'));
-        for (const name of fs.readdirSync('/proc')) {
-            if (!/^\d+$/.test(name)) continue;
-            const pid = Number(name);
+        for (const { pid } of processesOf(this.runDir)) {
             try {
-                // stderr on one of the instance's log files makes a process the instance's.
-                if (!fs.readlinkSync(`/proc/${pid}/fd/2`).startsWith(log)) continue;
                 const program = path.basename(fs.readlinkSync(`/proc/${pid}/exe`).replace(/ \(deleted\)$/, ''));
                 const command = fs.readFileSync(`/proc/${pid}/cmdline`, 'utf8');
                 if (isZombie(pid)) continue;
@@ -93,7 +89,7 @@ export class Instance {
                 else if (pid === postmaster) found.postmaster.push(pid);
                 else if (command.includes('supervise.sh')) found.supervisor.push(pid);
             } catch {
-                // ended meanwhile, or another user's
+                // ended meanwhile
             }
         }
         return found;
@@ -144,9 +140,26 @@ export class Instance {
      * the run directory for a look at its logs. */
     async stop() {
         if (!this.owned) return;
-        await this.down();
-        if (process.env.QUEEN_TEST_KEEP) console.error(`kept: ${this.runDir}`);
-        else fs.rmSync(this.runDir, { recursive: true, force: true });
+        const keep = process.env.QUEEN_TEST_KEEP;
+        await (keep ? this.down() : this.#discard());
+        if (keep) console.error(`kept: ${this.runDir}`);
+        else await run('rm', ['-rf', this.runDir]);
+    }
+
+    /* Ends the processes at once, for a third of the cost of down(). PostgreSQL still removes its shared memory on SIGQUIT. */
+    async #discard() {
+        const { keeper, postmaster } = this.pids();
+        const hasCluster = fs.existsSync(path.join(this.runDir, 'postgres'));
+        if (keeper.length === 0 || (hasCluster && postmaster.length === 0)) return this.down(); // it knows what a crash leaves
+        fs.writeFileSync(path.join(this.runDir, 'pid', 'postgres.stopping'), '');
+        await until(() => {
+            const left = processesOf(this.runDir);
+            signal(left.filter(({ log }) => log !== 'postgres.log').map(({ pid }) => pid), 'SIGKILL');
+            signal(postmaster.splice(0), 'SIGQUIT');
+            signal(left.map(({ pid }) => pid), 'SIGCONT');
+            return left.length === 0;
+        }, 'the instance ends');
+        return this.queenctl('shm-remove', '--force').catch(() => this.down());
     }
 }
 
@@ -160,6 +173,7 @@ export async function startInstance({ workers = 2, env = {}, port, shared = fals
     const runDir = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), 'queen-test-')));
     const chosen = port ?? (await freePort());
     inherited.QUEEN_DISK_RESERVE_MB ??= '64'; // the default would fail every push where less than 1 GiB is free
+    if (inherited.QUEEN_TEST_EMPTY_CLUSTER && !env.QUEEN_CONFIG) inherited.QUEEN_ACK_REGISTRY_MB ??= '8'; // every start clears this memory
     const instance = new Instance({
         url: `http://127.0.0.1:${chosen}`,
         runDir,
@@ -181,6 +195,19 @@ async function copyEmptyCluster({ env, runDir }) {
     if (!env.QUEEN_TEST_EMPTY_CLUSTER || env.QUEEN_RUN_DIR !== runDir) return;
     if (Object.keys(env).some((name) => /DATABASE_URL|^QUEEN_(CONFIG|BUILD_DIR)$/.test(name))) return;
     await run('cp', ['-aT', env.QUEEN_TEST_EMPTY_CLUSTER, runDir]);
+}
+
+/* stderr on one of the instance's log files makes a process the instance's. */
+function processesOf(runDir) {
+    const logs = path.join(runDir, 'log') + path.sep;
+    return fs.readdirSync('/proc').filter((name) => /^\d+$/.test(name)).flatMap((name) => {
+        try {
+            const file = fs.readlinkSync(`/proc/${name}/fd/2`);
+            return file.startsWith(logs) ? { pid: Number(name), log: file.slice(logs.length) } : [];
+        } catch {
+            return []; // ended meanwhile, or another user's
+        }
+    });
 }
 
 function readNumber(file) {
