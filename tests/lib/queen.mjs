@@ -144,6 +144,11 @@ export class Queen {
         return (await this.status()).counters;
     }
 
+    /* The same from a worker, which starts no program: for polling where workers answer without a token. */
+    async servedCounters() {
+        return (await this.get('/api/v1/system/shared-state')).json.counters;
+    }
+
     async status() {
         return JSON.parse(await this.instance.queenctl('status', '--json'));
     }

@@ -11,7 +11,7 @@ const names = (count, prefix = 'm') => Array.from({ length: count }, (_, i) => `
 const ids = (batch) => batch.messages.map((m) => m.transactionId);
 
 describe('leases of autopilot', { concurrency: 4 }, () => {
-    const c = useQueen({});
+    const c = useQueen();
     const far = useFarHost(c, { workers: 1 });
     const filled = async (partitions, options = {}) => {
         const queue = unique();

@@ -37,7 +37,7 @@ describe('pauses and limits on consuming', () => {
     /* parkOn(), and waits until the near host knows of a poll on the far one. */
     async function park(queen, start) {
         const parked = await parkOn(queen, start);
-        if (queen === far.queen) await until(async () => (await near.queen.counters()).hosts_waiting === 1, 'the near host knows of it');
+        if (queen === far.queen) await until(async () => (await near.queen.servedCounters()).hosts_waiting === 1, 'the near host knows of it');
         return parked;
     }
 
@@ -160,7 +160,7 @@ describe('pauses and limits on consuming', () => {
         await near.instance.psql('alter table queen.group_usage rename to unreadable');
         try {
             const { keeper_looks: looks } = await near.queen.counters();
-            await until(async () => (await near.queen.counters()).keeper_looks > looks + 2, 'the keeper has looked');
+            await until(async () => (await near.queen.servedCounters()).keeper_looks > looks + 2, 'the keeper has looked');
         } finally {
             await near.instance.psql('alter table queen.unreadable rename to group_usage');
             await near.queen.push(queue, ['a']);
@@ -193,7 +193,7 @@ describe('pauses and limits on consuming', () => {
             await hosts[round % 2].pushItems(queues.map((queue) => ({ queue, partition: 'b', payload: round })));
             await new Batch(near.queen, (await near.queen.popPartition(queues[3], 'b', { consumerGroup: 'other', batch: 1 })).json).complete();
         }
-        await until(async () => (await near.queen.counters()).keeper_looks > looks + 10, 'the keeper has looked ten times');
+        await until(async () => (await near.queen.servedCounters()).keeper_looks > looks + 10, 'the keeper has looked ten times');
         const extra = (await claims()) - before - ROUNDS;
         leaving.abort();
         assert.deepEqual(await Promise.all(waiting.map((w) => w.poll)), waiting.map(() => 'left'));

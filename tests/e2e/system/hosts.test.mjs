@@ -17,9 +17,9 @@ async function promptly(promise, what) {
     return Promise.race([promise, late]);
 }
 
-const parked = (queen, count) => until(async () => (await queen.counters()).pop_parked >= count, `${count} polls are parked`);
+const parked = (queen, count) => until(async () => (await queen.servedCounters()).pop_parked >= count, `${count} polls are parked`);
 /* Until the keeper of this host knows that polls wait on another. */
-const told = (queen) => until(async () => (await queen.counters()).hosts_waiting === 1, 'the other host has said that polls wait');
+const told = (queen) => until(async () => (await queen.servedCounters()).hosts_waiting === 1, 'the other host has said that polls wait');
 
 describe('hosts on one database', () => {
     const near = useQueen({ workers: 2, env });
