@@ -55,7 +55,7 @@ help:
 	@echo 'make test-clients the published Python and Rust libraries, and schemathesis; needs PyPI, crates.io and cargo'
 	@echo 'make test-compat  the HTTP tests of every release, unedited, against this build'
 	@echo 'make test-debian  make run, test and deb in bare roots of Debian 12 and 13; make test-arm64: unit tests under qemu'
-	@echo 'make soak         the ack tests with all settings, and the model test at length, from a new seed'
+	@echo 'make soak         the random walks and loads of make test at full length, and the model test from a new seed'
 	@echo 'make fuzz         libFuzzer on the input readers, two minutes each'
 	@echo 'make test-failover  a Patroni cluster whose primary is switched over, killed and frozen under load'
 	@echo 'make test-container  build the container image and run it; needs root, but no engine or registry'
@@ -147,7 +147,7 @@ SUITES_OF_TEST := unit unit-sanitize lint test-sql test-e2e test-instances test-
 # A sub-make: what it needs may just have been installed.
 test: deps
 	@$(MAKE) -s $(JOBS) all test-tools $(BUILD)/bin/loadgen $(BUILD)/bin/null-worker
-	@$(POOL) $(SUITES_OF_TEST)
+	@QUEEN_TEST_SMOKE_SECONDS=2 $(POOL) $(SUITES_OF_TEST)
 
 # For everyday use: the unit and SQL tests, and the main routes.
 check: deps

@@ -5,8 +5,9 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { signal, startInstance } from '../lib/instance.mjs';
+import { sized } from '../lib/soak.mjs';
 import { Load } from './lib/load.mjs';
-import { sleep } from '../lib/wait.mjs';
+import { sleep, until } from '../lib/wait.mjs';
 
 const SERVES_AGAIN_MS = 10000;
 
@@ -25,6 +26,7 @@ describe('kill under load', () => {
         const load = new Load(instance);
         load.start();
         await load.servesAgain(Date.now(), SERVES_AGAIN_MS);
+        await until(() => load.didSomething(), 'the load runs');
         for (let round = 0; round < rounds; round++) {
             await sleep(500 + 200 * round);
             const since = Date.now();
@@ -51,13 +53,13 @@ describe('kill under load', () => {
         return pids;
     }
 
-    it('a worker', { timeout: 120000 }, (t) => scenario(t, 4, (round) => kill([instance.pids().worker[round % 2]])));
+    it('a worker', { timeout: 120000 }, (t) => scenario(t, sized(2, 4), (round) => kill([instance.pids().worker[round % 2]])));
 
-    it('all workers', { timeout: 120000 }, (t) => scenario(t, 3, () => kill(instance.pids().worker)));
+    it('all workers', { timeout: 120000 }, (t) => scenario(t, sized(1, 3), () => kill(instance.pids().worker)));
 
-    it('the flusher', { timeout: 120000 }, (t) => scenario(t, 4, () => kill(instance.pids().flusher)));
+    it('the flusher', { timeout: 120000 }, (t) => scenario(t, sized(1, 4), () => kill(instance.pids().flusher)));
 
-    it('the keeper', { timeout: 120000 }, (t) => scenario(t, 2, () => kill(instance.pids().keeper)));
+    it('the keeper', { timeout: 120000 }, (t) => scenario(t, sized(1, 2), () => kill(instance.pids().keeper)));
 
     it('nginx: master, then workers', { timeout: 120000 }, (t) => scenario(t, 2, async (round) => {
         // A new master serves through the old workers' last moments before it has its own.
@@ -66,27 +68,27 @@ describe('kill under load', () => {
         return kill(round === 0 ? [nginx[0]] : nginx.slice(1));
     }));
 
-    it('PostgreSQL, immediate shutdown', { timeout: 120000 }, (t) => scenario(t, 3, () => {
+    it('PostgreSQL, immediate shutdown', { timeout: 120000 }, (t) => scenario(t, sized(1, 3), () => {
         const { postmaster } = instance.pids();
         signal(postmaster, 'SIGQUIT');
         return waitGone(postmaster);
     }));
 
-    it('PostgreSQL, SIGKILL of the postmaster', { timeout: 120000 }, (t) => scenario(t, 2, () => kill(instance.pids().postmaster)));
+    it('PostgreSQL, SIGKILL of the postmaster', { timeout: 120000 }, (t) => scenario(t, sized(1, 2), () => kill(instance.pids().postmaster)));
 
-    it('one database session after another, by SIGTERM from the server', { timeout: 120000 }, (t) => scenario(t, 4, async () => {
+    it('one database session after another, by SIGTERM from the server', { timeout: 120000 }, (t) => scenario(t, sized(1, 4), async () => {
         const ended = await instance.psql(`select pid, pg_terminate_backend(pid) from pg_stat_activity where backend_type = 'client backend' and pid <> pg_backend_pid()`);
         return ended.split('\n').map((line) => Number(line.split('|')[0]));
     }));
 
-    it('all supervisors; the others take over', { timeout: 120000 }, (t) => scenario(t, 2, () => {
+    it('all supervisors; the others take over', { timeout: 120000 }, (t) => scenario(t, sized(1, 2), () => {
         const dir = path.join(instance.runDir, 'pid');
         const files = fs.readdirSync(dir).filter((name) => name.endsWith('.supervisor'));
         assert.equal(files.length, 5);
         return kill(files.map((name) => Number(fs.readFileSync(path.join(dir, name), 'utf8'))));
     }));
 
-    it('everything at once, supervisors excepted', { timeout: 120000 }, (t) => scenario(t, 3, () => {
+    it('everything at once, supervisors excepted', { timeout: 120000 }, (t) => scenario(t, sized(1, 3), () => {
         const { worker, flusher, keeper, nginx, postmaster } = instance.pids();
         return kill([...worker, ...flusher, ...keeper, ...nginx, ...postmaster]);
     }));

@@ -4,12 +4,13 @@ import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { Client } from '../lib/http.mjs';
 import { startInstance } from '../lib/instance.mjs';
+import { sized } from '../lib/soak.mjs';
 import { sleep } from '../lib/wait.mjs';
 
 const QUEUE = 'shared';
 const PARTITIONS = ['a', 'b'];
 const PRODUCERS = 6;
-const STRIKES = 12;
+const STRIKES = sized(6, 12);
 
 let instance;
 before(async () => {

@@ -7,6 +7,7 @@ import { checkout, freePort, run, signal, startInstance } from '../lib/instance.
 import { databaseUrl, startPgBouncer, startPostgres } from '../lib/postgres.mjs';
 import { until } from '../lib/queen.mjs';
 import { queenctl } from '../lib/queenctl.mjs';
+import { sized } from '../lib/soak.mjs';
 import { machineEnvironment } from './lib/machine.mjs';
 import { assertRoundTrip, curl, scratchDirectory } from './lib/setup.mjs';
 
@@ -20,7 +21,7 @@ const dir = scratchDirectory();
 after(() => fs.rmSync(dir, { recursive: true }));
 
 async function startOn(t, machine, env) {
-    const instance = await startInstance({ workers: '', env: { ...await machineEnvironment(dir, machine), ...env } });
+    const instance = await startInstance({ workers: '', env: { ...await machineEnvironment(dir, machine), QUEEN_ACK_REGISTRY_MB: '', ...env } });
     t.after(() => instance.stop());
     return instance;
 }
@@ -115,7 +116,8 @@ describe("the bundled nginx's limits", () => {
 });
 
 describe('default settings with the private cluster', () => {
-    for (const machine of MACHINES) {
+    // Each of the two largest machines starts 64 workers and some 500 database sessions.
+    for (const machine of MACHINES.slice(0, sized(3, 4))) {
         it(`${machine.cores} cores, ${machine.files} files, ${machine.shmMb} MiB of /dev/shm: starts, reloads and serves`, async (t) => {
             const instance = await startOn(t, machine);
             assert.match(await instance.queenctl('reload'), new RegExp(`workers: ${machine.workers} `));

@@ -60,4 +60,9 @@ export const SUITES = {
     'test-deploy': (suite) => nodeJobs(testsIn('tests/deploy'), suite),
     'test-chaos': (suite) => nodeJobs(testsIn('tests/chaos'), suite),
     'bench-smoke': (suite) => [...nodeJobs(testsIn('tests/bench'), suite), { ...SMOKE_RUN, suite }],
+    // The tests that have a long form.
+    'soak': (suite) => [
+        ...nodeJobs(['tests/e2e', 'tests/deploy', 'tests/chaos'].flatMap(testsIn).filter((file) => mentions(file, /lib\/soak\.mjs/)), suite),
+        ...['unit', 'unit-sanitize', 'test-sql'].flatMap((name) => SUITES[name](suite)),
+    ],
 };

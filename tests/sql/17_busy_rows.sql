@@ -49,7 +49,7 @@ begin
     end loop;
 end $$;
 
--- Compares the cost after 192 runs with that after 1,920.
+-- Compares the cost after 192 runs with that after 768, or 1,920 in make soak.
 create procedure pg_temp.flat(p_name text, p_table regclass, p_before text, p_sql text, inout result text default null)
 language plpgsql as $$
 declare
@@ -57,13 +57,13 @@ declare
     v_many numeric := 0;
 begin
     call pg_temp.repeat(p_table, p_before, p_sql, 192, v_few);
-    call pg_temp.repeat(p_table, p_before, p_sql, 1728, v_many);
+    call pg_temp.repeat(p_table, p_before, p_sql, pg_temp.sized(768, 1920) - 192, v_many);
     result := cmp_ok(v_many, '<=', 1.5 * v_few, p_name);
 end $$;
 
 -- Cost. The counter is planned without statistics, the rest with those of a table that has one row.
 call pg_temp.flat('a counter', 'queen.kv', '', $$select incr('counter'), kv('get', 'counter')$$);
-select is(kv('get', 'counter') -> 'value', '1920', 'which counts across generations');
+select is(kv('get', 'counter') -> 'value', to_jsonb(pg_temp.sized(768, 1920)), 'which counts across generations');
 analyze queen.kv;
 call pg_temp.flat('a lock', 'queen.kv', '', $$
     select permit('release', 'l', permit('renew', 'l', permit('acquire', 'l') -> 'token') -> 'token')$$);

@@ -148,6 +148,10 @@ export class Load {
         return Math.max(this.pushedAt, this.ackedAt) - since;
     }
 
+    didSomething() {
+        return this.counts.pushes > 20 && this.counts.acks > 20;
+    }
+
     /* Ends the load: what was pushed must all be delivered, and acknowledged. */
     async finish() {
         this.producing = false;
@@ -165,7 +169,7 @@ export class Load {
         assert.equal(this.violations.length, 0, `${this.violations.length} violations: ${this.violations.slice(0, 5).join('; ')}; ${JSON.stringify(this.counts)}`);
         assert.equal(open().length, 0, `pushed with a 201 and never delivered: ${JSON.stringify(open())}`);
         await this.checkStored();
-        assert.ok(this.counts.pushes > 20 && this.counts.acks > 20, `the load did something: ${JSON.stringify(this.counts)}`);
+        assert.ok(this.didSomething(), `the load did something: ${JSON.stringify(this.counts)}`);
         return this.counts;
     }
 

@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
+import { sized } from '../../lib/soak.mjs';
 
-const MANY = 30000;
+const MANY = sized(8000, 30000);
 const PATIENT = '300000';
 
 describe('large requests', () => {

@@ -8,6 +8,7 @@ import readline from 'node:readline';
 import { it } from 'node:test';
 import { unique, useQueen } from '../../lib/queen.mjs';
 import { random } from '../../lib/random.mjs';
+import { sized } from '../../lib/soak.mjs';
 
 const c = useQueen();
 
@@ -149,13 +150,13 @@ function session(instance) {
     };
 }
 
-it('10,000 operations in SQL, with keys that expire', { timeout: 60000 }, async (t) => {
+it('random operations in SQL, with keys that expire', { timeout: 60000 }, async (t) => {
     const seed = Number(process.env.QUEEN_TEST_SEED ?? Date.now() % 1e9);
     t.diagnostic(`QUEEN_TEST_SEED=${seed}`);
     const rnd = random(seed), model = new Model(), spaces = [unique('m'), unique('m')], sql = session(c.instance);
     let steps = 0, now = 4e9; // far ahead: the sweep must not touch the keys
     try {
-        while (steps < 10000) {
+        while (steps < sized(3000, 10000)) {
             const ops = operations(rnd, model, spaces, [null, 5, 20]);
             model.check(ops, await sql.apply(ops, now), now);
             steps += ops.length;
@@ -167,11 +168,11 @@ it('10,000 operations in SQL, with keys that expire', { timeout: 60000 }, async 
     assert.deepEqual([...model.seen].sort(), ['absent', 'exists', 'expired', 'limit', 'type', 'version']);
 });
 
-it('2,000 operations over HTTP', { timeout: 60000 }, async (t) => {
+it('random operations over HTTP', { timeout: 60000 }, async (t) => {
     const seed = Number(process.env.QUEEN_TEST_SEED ?? Date.now() % 1e9);
     t.diagnostic(`QUEEN_TEST_SEED=${seed}`);
     const rnd = random(seed), model = new Model(), spaces = [unique('m'), unique('m')];
-    for (let steps = 0; steps < 2000;) {
+    for (let steps = 0; steps < sized(600, 2000);) {
         const ops = operations(rnd, model, spaces, [null, 100000]);
         const answer = await c.queen.post('/api/v1/kv', { operations: ops });
         assert.equal(answer.status, 200, answer.text);

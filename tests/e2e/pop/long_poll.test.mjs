@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import http from 'node:http';
 import { describe, it } from 'node:test';
 import { Batch, sleep, unique, until, useQueen } from '../../lib/queen.mjs';
+import { sized } from '../../lib/soak.mjs';
 
 /* Far above the fallback interval of 1 s and far below the polls' own timeouts: a poll that is
  * only served at its deadline fails. */
@@ -22,7 +23,7 @@ async function promptly(poll, what) {
 
 describe('long poll', () => {
     const c = useQueen();
-    const parked = async () => (await c.queen.counters()).pop_parked;
+    const parked = async () => (await c.queen.servedCounters()).pop_parked;
     const park = async (...polls) => {
         const before = await parked();
         const started = polls.map((p) => p());
@@ -178,7 +179,7 @@ describe('long poll', () => {
 
     it('a client that leaves leases nothing: the next consumer gets the message at once', async () => {
         const queue = unique();
-        const gone = (await c.queen.counters()).pop_gone;
+        const gone = (await c.queen.servedCounters()).pop_gone;
         const agent = new http.Agent({ keepAlive: true });
         const leaving = Array.from({ length: 20 }, () => new AbortController());
         await park(...leaving.map((a) => () => {
@@ -187,7 +188,7 @@ describe('long poll', () => {
             return poll;
         }));
         for (const a of leaving) a.abort();
-        await until(async () => (await c.queen.counters()).pop_gone >= gone + 20, 'the workers noticed that the clients left');
+        await until(async () => (await c.queen.servedCounters()).pop_gone >= gone + 20, 'the workers noticed that the clients left');
         await c.queen.push(queue, ['a', 'b']);
         const batch = await c.queen.take(queue, ['a', 'b'], {}, { waitMs: PROMPT_MS });
         assert.equal(batch.messages[0].deliveryAttempt, 1);
@@ -196,24 +197,25 @@ describe('long poll', () => {
         agent.destroy();
     });
 
-    it('1,000 polls are parked without database connections, and every one is served', { timeout: 120000 }, async (t) => {
+    const CROWD = sized(250, 1000);
+    it(`${CROWD} polls are parked without database connections, and every one is served`, { timeout: 120000 }, async (t) => {
         const queue = unique();
         const agent = new http.Agent({ keepAlive: false, maxSockets: Infinity });
         const connections = async () => Number(String(await c.instance.psql("select count(*) from pg_stat_activity where application_name like 'queen-%'")).trim());
-        const polls = await park(...Array.from({ length: 1000 }, () => () => c.queen.pop(queue, { wait: true, timeout: 90000, batch: 1 }, { agent })));
+        const polls = await park(...Array.from({ length: CROWD }, () => () => c.queen.pop(queue, { wait: true, timeout: 90000, batch: 1 }, { agent })));
         const most = 12 * c.instance.pids().worker.length + 2 + 7; // what the workers, the flusher and the keeper may open
         assert.ok((await connections()) <= most, `${await connections()} database connections`);
         assert.equal((await c.queen.get('/health')).status, 200, 'the workers serve others meanwhile');
         const started = Date.now();
         const expected = [];
-        for (let p = 0; p < 1000; p += 50) {
+        for (let p = 0; p < CROWD; p += 50) {
             const items = Array.from({ length: 50 }, (_, i) => ({ queue, partition: `p${p + i}`, transactionId: `m${p + i}`, payload: p + i }));
             expected.push(...items.map((i) => i.transactionId));
             const pushed = await c.queen.pushItems(items);
             assert.ok(pushed.json.every((r) => r.status === 'queued'));
         }
         const answers = await Promise.all(polls);
-        t.diagnostic(`1,000 polls served in ${Date.now() - started} ms, pushes included`);
+        t.diagnostic(`${CROWD} polls served in ${Date.now() - started} ms, pushes included`);
         assert.ok(answers.every((a) => a.status === 200), `${answers.filter((a) => a.status !== 200).length} polls went away empty`);
         assert.deepEqual(answers.map((a) => ids(a)[0]).sort(), expected.sort());
         const acked = await Promise.all(answers.map((a) => new Batch(c.queen, a.json).complete()));

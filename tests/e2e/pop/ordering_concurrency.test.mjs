@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Batch, sleep, unique, useQueen } from '../../lib/queen.mjs';
+import { sized } from '../../lib/soak.mjs';
 
 describe('ordering and concurrency', () => {
     const c = useQueen();
@@ -40,7 +41,7 @@ describe('ordering and concurrency', () => {
 
     it('50 consumers, 20 partitions, 8 producers: every message exactly once, in order', { timeout: 120000 }, async (t) => {
         const queue = unique();
-        const perPartition = 200, partitions = 20;
+        const perPartition = sized(60, 200), partitions = 20;
         const expected = new Map(Array.from({ length: partitions }, (_, p) => [`p${p}`, Array.from({ length: perPartition }, (_, i) => `p${p}-${i}`)]));
         const started = Date.now();
         const producers = Array.from({ length: 8 }, async (_, producer) => {
@@ -56,7 +57,7 @@ describe('ordering and concurrency', () => {
         await c.queen.nothing(queue, { partitions: 100 });
         const state = String(await c.instance.psql(`select count(*), bool_and(c.committed = p.last_offset), bool_and(c.batch_end is null), sum(c.total_consumed)
             from queen.log_consumers c join queen.log_partitions p on p.id = c.partition_id join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`)).trim();
-        assert.equal(state, '20|t|t|4000');
+        assert.equal(state, `20|t|t|${partitions * perPartition}`);
     });
 
     it('two groups of consumers each get everything', { timeout: 60000 }, async () => {

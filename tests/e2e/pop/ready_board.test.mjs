@@ -6,6 +6,7 @@ import { useFarHost } from '../../lib/far_host.mjs';
 import { blocked, CURSORS, hold } from '../../lib/hold.mjs';
 import { signal } from '../../lib/instance.mjs';
 import { Batch, sleep, unique, until, useQueen } from '../../lib/queen.mjs';
+import { sized } from '../../lib/soak.mjs';
 
 /* Far below the polls' own timeouts and above everything that waking takes. */
 const PROMPT_MS = 10000;
@@ -19,7 +20,7 @@ async function promptly(promise, what) {
 }
 
 async function park(queen, polls) {
-    const parked = async () => (await queen.counters()).pop_parked;
+    const parked = async () => (await queen.servedCounters()).pop_parked;
     const before = await parked();
     const started = polls.map((p) => p());
     await until(async () => (await parked()) >= before + polls.length, `${polls.length} polls are parked`);
@@ -92,14 +93,14 @@ describe('ready board, with no fallback poll to lean on', () => {
             await (await c.queen.take(queue, ['first'])).complete();
         }
         const release = await hold(c.instance, CURSORS);
-        const gone = (await c.queen.counters()).pop_gone;
+        const gone = (await c.queen.servedCounters()).pop_gone;
         const leaving = queues.map(() => new AbortController());
         await c.queen.pushItems(queues.map((queue) => ({ queue, transactionId: 'a', payload: 1 })));
         const left = queues.map((queue, i) => c.queen.pop(queue, LONG, { signal: leaving[i].signal }).catch(() => 'left'));
         await blocked(c.instance, 1);
         const polls = await park(c.queen, queues.map((queue) => () => c.queen.pop(queue, LONG)));
         for (const a of leaving) a.abort();
-        await until(async () => (await c.queen.counters()).pop_gone >= gone + queues.length, 'the workers noticed that the clients left');
+        await until(async () => (await c.queen.servedCounters()).pop_gone >= gone + queues.length, 'the workers noticed that the clients left');
         await release();
         for (const answer of await promptly(Promise.all(polls), 'the other polls')) assert.deepEqual(ids(answer), ['a']);
         assert.ok((await Promise.all(left)).every((l) => l === 'left'));
@@ -178,7 +179,7 @@ describe('ready board, with no fallback poll to lean on', () => {
 
     it('more partitions than PostgreSQL looks at at once: each message comes once, however many a pop takes', async () => {
         const queue = unique();
-        const partitions = 5000;
+        const partitions = sized(3000, 5000);
         for (let from = 0; from < partitions; from += 1000) {
             const items = Array.from({ length: 1000 }, (_, i) => ({ queue, partition: `p${from + i}`, transactionId: `t${from + i}`, payload: 1 }));
             assert.equal((await c.queen.post('/api/v1/push', JSON.stringify({ items }))).status, 201);
@@ -222,7 +223,7 @@ describe('ready board, with no fallback poll to lean on', () => {
 
 describe('a push serves the poll that waits for its message', () => {
     const c = useQueen({ workers: 1, env: { QUEEN_FALLBACK_POLL_MS: '60000' } });
-    const handovers = async () => (await c.queen.counters()).pop_handovers;
+    const handovers = async () => (await c.queen.servedCounters()).pop_handovers;
 
     /* A queue whose partitions the worker knows, all drained. */
     async function drained(partitions = ['Default'], groups = [undefined]) {
@@ -338,7 +339,7 @@ describe('a push serves the poll that waits for its message', () => {
                 leaving.abort();
                 assert.equal(await left, 'left');
                 await push;
-                await until(async () => (await c.queen.counters()).pop_gone > gone, 'the worker noticed');
+                await until(async () => (await c.queen.servedCounters()).pop_gone > gone, 'the worker noticed');
                 const answer = await promptly(c.queen.pop(queue, LONG), 'the next poll');
                 assert.deepEqual(ids(answer), [`a${n}`]);
                 await new Batch(c.queen, answer.json).complete();

@@ -7,11 +7,13 @@ import path from 'node:path';
 import { describe, it } from 'node:test';
 import { checkout, startInstance } from '../../lib/instance.mjs';
 import { Queen, unique, until } from '../../lib/queen.mjs';
+import { SOAK } from '../../lib/soak.mjs';
 
 const e2e = path.join(checkout, 'tests/e2e');
 const topics = (pattern) => ['ack', 'pop'].flatMap((folder) => readdirSync(path.join(e2e, folder)).filter((f) => pattern.test(f)).map((f) => path.join(e2e, folder, f)));
 const ackTopics = topics(/^(ack_|retry_dlq|lease_extend)/);
-const popTopics = topics(/^(pop|long_poll|autopilot|conflation|ordering)/);
+// pop_turns is a load of crowds and large answers.
+const popTopics = topics(/^(pop|long_poll|autopilot|conflation|ordering)/).filter((file) => SOAK || !file.includes('pop_turns'));
 
 /* Runs test files against an instance; gives their output when one fails. */
 function run(files, instance, env) {
@@ -39,13 +41,13 @@ async function withInstance(settings, fn) {
 
 // Two at a time: each has an instance of its own, and mostly waits.
 describe('settings', { concurrency: 2 }, () => {
-    const combinations = [
-        { workers: 2, env: { QUEEN_ACK_REGISTRY: '0', QUEEN_ACK_FUSION: '1' } },
-        { workers: 1, env: { QUEEN_ACK_REGISTRY: '0', QUEEN_ACK_FUSION: '0', QUEEN_READY_BOARD: '0' } },
-    ];
-    // For make soak. The model test has the first of these settings, and the topics' own run the second, with two workers.
-    if (process.env.QUEEN_TEST_ALL_SETTINGS) {
-        combinations.push({ workers: 2, env: { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '0' } }, { workers: 3, env: { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '1' } });
+    // The topics' own run has all accelerators on. The mixtures are for make soak.
+    const combinations = [{ workers: 1, env: { QUEEN_ACK_REGISTRY: '0', QUEEN_ACK_FUSION: '0', QUEEN_READY_BOARD: '0' } }];
+    if (SOAK) {
+        combinations.push(
+            { workers: 2, env: { QUEEN_ACK_REGISTRY: '0', QUEEN_ACK_FUSION: '1' } },
+            { workers: 2, env: { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '0' } },
+            { workers: 3, env: { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '1' } });
     }
     for (const settings of combinations) {
         it(`acks answer the same with ${settings.workers} workers and ${JSON.stringify(settings.env)}`, { timeout: 600000 }, async () => {

@@ -9,12 +9,15 @@ import { CLOCK_SETTINGS } from '../../lib/model/clock.mjs';
 import { REQUIRED_CASES } from '../../lib/model/coverage.mjs';
 import { runWalks } from '../../lib/model/walk.mjs';
 import { Queen } from '../../lib/queen.mjs';
+import { SOAK } from '../../lib/soak.mjs';
 
-const DEFAULT_WALKS = 12;
-const DEFAULT_STEPS = 600;
+const FULL_WALKS = 12;
+const FULL_STEPS = 600;
+// make test walks only the seeds of the first settings, and just far enough for a kill and a week to occur.
+const IS_QUICK = !SOAK && !process.env.QUEEN_TEST_SEED && !process.env.QUEEN_TEST_WALKS;
 const FIRST_SEED = Number(process.env.QUEEN_TEST_SEED ?? 1);
-const WALKS = Number(process.env.QUEEN_TEST_WALKS ?? DEFAULT_WALKS);
-const STEPS = Number(process.env.QUEEN_TEST_STEPS ?? DEFAULT_STEPS);
+const WALKS = Number(process.env.QUEEN_TEST_WALKS ?? FULL_WALKS);
+const STEPS = Number(process.env.QUEEN_TEST_STEPS ?? (IS_QUICK ? 400 : FULL_STEPS));
 const WALKS_PER_DATABASE = 10;
 
 // Shared memory does not see the hours pass, so a waiting pop learns of an expired lease by the fallback poll.
@@ -44,8 +47,8 @@ async function withTwoHosts(env, action) {
 }
 
 describe(`the queue model, ${WALKS} walks of ${STEPS} steps from seed ${FIRST_SEED}`, () => {
-    // The default seeds meet every case. Other seeds need more walks to be sure of the rare ones.
-    const isFullRun = STEPS >= DEFAULT_STEPS && WALKS >= (FIRST_SEED === 1 ? 1 : 8) * DEFAULT_WALKS;
+    // The first twelve seeds meet every case. Other seeds need more walks to be sure of the rare ones.
+    const isFullRun = STEPS >= FULL_STEPS && WALKS >= (FIRST_SEED === 1 ? 1 : 8) * FULL_WALKS;
     const counts = {};
 
     async function walk(env, seeds) {
@@ -53,7 +56,7 @@ describe(`the queue model, ${WALKS} walks of ${STEPS} steps from seed ${FIRST_SE
             const { failures, seen } = await runWalks(hosts, seeds, STEPS);
             for (const name of seen) counts[name] = (counts[name] ?? 0) + 1;
             assert.ok(failures.length === 0, failures.join('\n\n'));
-            if (!isFullRun) return;
+            if (!isFullRun && !IS_QUICK) return;
             const counters = await Promise.all(hosts.map((host) => host.counters()));
             const used = ['ack_fused', 'pop_piggybacks', 'ack_in_order'].map((name) => counters.some((host) => host[name] > 0));
             assert.deepEqual(used, used.map(() => env.QUEEN_ACK_FUSION === '1'), 'the paths that were taken');
@@ -61,7 +64,7 @@ describe(`the queue model, ${WALKS} walks of ${STEPS} steps from seed ${FIRST_SE
     }
 
     describe('agrees with the server', { concurrency: true }, () => {
-        SETTINGS.forEach(([name, env], index) => it(name, async () => {
+        SETTINGS.forEach(([name, env], index) => it(name, { skip: IS_QUICK && index > 0 && 'for make soak' }, async () => {
             const seeds = Array.from({ length: WALKS }, (_, i) => FIRST_SEED + i).filter((seed) => seed % SETTINGS.length === index);
             while (seeds.length > 0) await walk(env, seeds.splice(0, WALKS_PER_DATABASE));
         }));

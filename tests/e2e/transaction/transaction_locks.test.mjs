@@ -4,9 +4,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { sleep, unique, useQueen } from '../../lib/queen.mjs';
+import { sized } from '../../lib/soak.mjs';
 
 const CLIENTS = 24;
-const STEPS = 150;
+const STEPS = sized(40, 150);
 const QUEUES = 3;
 const PARTITIONS = 8;
 const KEYS = 6;

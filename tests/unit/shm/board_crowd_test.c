@@ -1,4 +1,5 @@
 /* The ready board in several processes: a holder that dies, many at once. */
+#include "../soak.h"
 #include "board_fixture.h"
 #include "robust_list.h"
 
@@ -86,7 +87,7 @@ static uint64_t random_next(uint64_t *x)
 static void crowd(uint64_t seed)
 {
     uint64_t x = seed * 2654435761u + 1;
-    for (int i = 0; i < CROWD_ROUNDS; i++) {
+    for (int i = 0; i < sized(CROWD_ROUNDS); i++) {
         struct board_key key = {16 + random_next(&x) % 3 * 16, 1 + random_next(&x) % 3};
         uint64_t partition = random_next(&x) % 300;
         struct uuid id = uuid_number(partition);
@@ -153,7 +154,7 @@ static void test_several_processes(void **state)
         assert_int_equal(waitpid(pids[i], &status, 0), pids[i]);
         assert_true(WIFEXITED(status) && WEXITSTATUS(status) == 0);
     }
-    assert_true(stats().taken > CROWD_ROUNDS / 4);
+    assert_true(stats().taken > (uint64_t)sized(CROWD_ROUNDS) / 4);
     assert_int_equal(stats().shards_emptied, 0);
     assert_whole();
 }

@@ -1,6 +1,7 @@
 /* The ready board against a model of PostgreSQL: pushes, claims, acks, questions and what the
  * workers tell the board of them happen in any order. When everything was told, a pop is never left
  * waiting for something that is claimable. */
+#include "../soak.h"
 #include "board_fixture.h"
 
 enum {
@@ -234,7 +235,8 @@ static void assert_served(size_t g)
 static void test_nothing_is_left_behind(void **state)
 {
     (void)state;
-    for (uint64_t round = 0; round < ROUNDS; round++) {
+    uint64_t rounds = (uint64_t)sized(ROUNDS);
+    for (uint64_t round = 0; round < rounds; round++) {
         dice = round;
         for (uint64_t i = roll(STEPS); i > 0; i--) {
             if (roll(STEPS) == 0) /* as after a holder that died */
@@ -257,7 +259,7 @@ static void test_nothing_is_left_behind(void **state)
     }
     struct board_stats s;
     board_stats(shm, &s);
-    assert_true(s.taken > ROUNDS && s.missed > ROUNDS / 100); /* it has seen all kinds of days */
+    assert_true(s.taken > rounds && s.missed > rounds / 100); /* it has seen all kinds of days */
 }
 
 int main(void)

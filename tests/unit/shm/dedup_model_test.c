@@ -1,5 +1,6 @@
 /* The dedup index against a model of the log: what it vouches for is true, whatever was written,
  * noted, forgotten or lost in which order, and whoever died. */
+#include "../soak.h"
 #include "dedup_fixture.h"
 #include "robust_list.h"
 
@@ -43,7 +44,7 @@ static void random_hand(struct fixture *f, unsigned seed, int steps, int ids)
 
 static void random_pushes_against_the_model(void **state)
 {
-    random_hand(*state, 12345, 30000, IDS);
+    random_hand(*state, 12345, sized(30000), IDS);
 }
 
 struct hand {
@@ -56,7 +57,7 @@ struct hand {
 static void *hand_run(void *arg)
 {
     struct hand *h = arg;
-    random_hand(h->fixture, h->seed, 8000, 3000);
+    random_hand(h->fixture, h->seed, sized(8000), 3000);
     return NULL;
 }
 
@@ -92,7 +93,7 @@ static void random_pushes_by_processes_that_are_killed(void **state)
     struct fixture *f = *state;
     unsigned seed = 99;
     pid_t children[3] = {0};
-    for (int round = 0; round < 60; round++) {
+    for (int round = 0; round < sized(60); round++) {
         size_t i = (size_t)round % 3;
         int status = 0;
         if (children[i] != 0) {

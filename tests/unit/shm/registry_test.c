@@ -1,4 +1,5 @@
 /* The ack registry: what is a hit, every way an entry ends, a holder that dies, many at once. */
+#include "../soak.h"
 #include "base/clock.h"
 #include "shm/layout.h"
 #include "shm/registry.h"
@@ -292,7 +293,7 @@ enum { CROWD = 4, CROWD_ROUNDS = 20000, CROWD_KEYS = 500 };
 static void crowd(uint64_t seed)
 {
     uint64_t x = seed * 2654435761u + 1;
-    for (int i = 0; i < CROWD_ROUNDS; i++) {
+    for (int i = 0; i < sized(CROWD_ROUNDS); i++) {
         x = x * 6364136223846793005u + 1442695040888963407u;
         uint64_t key = (x >> 33) % CROWD_KEYS, batch = 1 + (x >> 50) % 4;
         switch ((x >> 40) % 8) {
