@@ -57,7 +57,7 @@ begin
     end loop;
     return v_advanced;
 end $$;
-select cmp_ok(pg_temp.compare(320), '>', 60, 'random acks get the same answers and leave the same cursor row');
+select cmp_ok(pg_temp.compare(pg_temp.sized(128, 320)), '>', pg_temp.sized(24, 60), 'random acks get the same answers and leave the same cursor row');
 
 select * from finish();
 rollback;
