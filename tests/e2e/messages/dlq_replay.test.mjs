@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process';
 import { describe, it } from 'node:test';
 import { startInstance } from '../../lib/instance.mjs';
 import { assertError, Batch, Queen, query, unique, until, useQueen, UUID_V7, ZERO_UUID } from '../../lib/queen.mjs';
+import { sized } from '../../lib/soak.mjs';
 
 const KEYS = ['success', 'result', 'queue', 'partition', 'consumerGroup', 'dlqId', 'originalTransactionId', 'replayedAs', 'dlqRowRemoved'];
 const NOBODY = '00000000-0000-7000-8000-000000000000';
@@ -194,10 +195,10 @@ describe('dlq replay', { concurrency: 4 }, () => {
     });
 
     it('purges more than one transaction deletes', async () => {
-        const m = await letter();
+        const m = await letter(), more = sized(11000, 25000);
         await c.instance.psql(`insert into queen.log_dlq (partition_id, consumer_group, "offset", transaction_id, error)
-            select '${m.partitionId}', 'g', 0, 'a', 'x' from generate_series(1, 25000)`);
-        assert.equal((await purge({ queue: m.queue })).json.deleted, 25001);
+            select '${m.partitionId}', 'g', 0, 'a', 'x' from generate_series(1, ${more})`);
+        assert.equal((await purge({ queue: m.queue })).json.deleted, more + 1);
     });
 
     it('a purge names its queue', async () => {
