@@ -495,7 +495,7 @@ create table queen.log_timers (
     last_error text,
     created_at timestamptz not null,
     updated_at timestamptz not null,
-    pushed boolean not null default false,  -- made by a push with a delay, so its fire leaves a receipt
+    push_digest bytea,                -- if a push with a delay made it: the key of the receipt that its fire leaves
     primary key (queue, timer_key)
 );
 create index log_timers_visible on log_timers (visible_at);

@@ -4,30 +4,8 @@
 -- Every worker polls the queues that have the option spread.
 create index queues_spread on queen.queues (id) where spread > 0;
 
--- A running call may hold one of these tables while it waits for a table that this transaction has locked.
--- It is cancelled, and its program repeats it. A role that may not cancel it waits until it times out.
-do $$
-begin
-    loop
-        begin
-            perform pg_cancel_backend(l.pid) from pg_locks l
-            where l.relation in ('queen.outbox'::regclass, 'queen.log_timers'::regclass) and l.granted
-              and pg_backend_pid() = any (pg_blocking_pids(l.pid));
-        exception when insufficient_privilege then
-            null;
-        end;
-        begin
-            lock table queen.outbox, queen.log_timers;
-            exit;
-        exception when deadlock_detected then
-            null;
-        end;
-    end loop;
-end
-$$;
-
 alter table queen.outbox add column deliver_at timestamptz;
-alter table queen.log_timers add column pushed boolean not null default false;
+alter table queen.log_timers add column push_digest bytea;
 
 create table queen.push_receipts (
     queue_id uuid not null,

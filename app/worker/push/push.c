@@ -123,16 +123,20 @@ static void push_arrange(struct push_request *push)
 
 static void push_store_groups(struct push_request *push)
 {
-    struct push_demand demand = {.groups = push->groups, .group_count = push->group_count};
     if (push->group_count == 0)
         push_answer(push);
-    else if (push_room_limited(push->w, &demand) != NULL)
-        push_whole_add(push);
     else
         push_submit(push);
 }
 
-/* Delayed items go first. They cannot be spooled, so in an outage the whole request is refused. */
+static void push_store_delays(struct push_request *push)
+{
+    push->rest = NULL;
+    push_delays_store(push, push_answer);
+}
+
+/* What can be refused goes first, so that a refusal is whole. With maxSize those are the ordinary
+ * items, and otherwise the delayed ones, which cannot be spooled. */
 static void push_gate_done(struct push_gate *gate, enum push_gate_result result)
 {
     struct push_request *push = TABLE_OWNER(gate, struct push_request, gate);
@@ -142,7 +146,13 @@ static void push_gate_done(struct push_gate *gate, enum push_gate_result result)
         return;
     push->maintenance = result == GATE_MAINTENANCE;
     push->spools = result != GATE_OPEN;
-    push_delays_store(push, push_store_groups);
+    struct push_demand demand = {.groups = push->groups, .group_count = push->group_count};
+    if (push_room_limited(push->w, &demand) != NULL) {
+        push->rest = push_store_delays;
+        push_whole_add(push);
+    } else {
+        push_delays_store(push, push_store_groups);
+    }
 }
 
 /* A push waits this long for the drain, and then joins the spool. It must be well above the

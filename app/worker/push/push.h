@@ -51,6 +51,7 @@ struct push_request {
     struct push_refusal refusal; /* the answer, unless a part of the request is stored */
     bool turned_back; /* SQL has told the fusion that a queue has a limit: items are left pending */
     void (*again)(struct push_request *push); /* stores those items */
+    void (*rest)(struct push_request *push); /* if not NULL, it runs before any answer but a refusal */
     bool spools;      /* its items go to the spool */
     bool counts_only; /* the answer has no result for each item */
     bool maintenance; /* all of it went to the spool */

@@ -69,6 +69,10 @@ void push_answer(struct push_request *push)
         push_refusal_answer(&push->refusal, push->r);
         return;
     }
+    if (push->rest != NULL) {
+        push->rest(push);
+        return;
+    }
     WORKER_COUNT(push->w, push_messages, tally[PUSH_QUEUED]);
     WORKER_COUNT(push->w, push_duplicates, tally[PUSH_DUPLICATE]);
     WORKER_COUNT(push->w, push_buffered, tally[PUSH_BUFFERED]);

@@ -155,7 +155,7 @@ void push_delays_store(struct push_request *push, void (*next)(struct push_reque
     }
     struct delay_call *call = arena_alloc(request_arena(push->r), sizeof *call);
     *call = (struct delay_call){.push = push, .ops = ops, .next = next};
-    pg_call_init(&call->pg, w->loop, w->kv_lane, push->deadline_ms);
+    pg_call_init(&call->pg, w->loop, w->transaction_lane, push->deadline_ms);
     if (key_guard_can_decide(w))
         pg_call_run(&call->pg, &delay_statement, delay_build, delay_done);
     else

@@ -48,7 +48,7 @@ begin
             raise exception 'timers_disabled: scheduling of timers is switched off' using errcode = 'QS001';
         end if;
         if exists (select from queen.log_timers t where t.queue = v_queue and t.timer_key = v_transaction_id
-                                                    and not (t.pushed and t.partition = v_partition)) then
+                                                    and t.push_digest is distinct from queen.push_digest_v1(v_partition, v_transaction_id)) then
             raise exception 'transaction_id "%" is the key of a waiting timer for another partition or message',
                 v_transaction_id using errcode = '22023';
         end if;

@@ -14,18 +14,19 @@ language plpgsql
 set enable_seqscan = off
 as $$
 declare
+    c_digest constant bytea := queen.push_digest_v1(p_partition, convert_from(p_txn, 'UTF8'));
     v_inserted boolean;
     v_first uuid;
 begin
     insert into queen.log_timers as t (queue, timer_key, partition, deliver_at, visible_at, txn, message_id, hash, blob,
-                                       created_at, updated_at, pushed)
-    values (p_queue, p_key, p_partition, p_deliver_at, p_deliver_at, p_txn, p_message_id, p_hash, p_blob, now(), now(), true)
+                                       created_at, updated_at, push_digest)
+    values (p_queue, p_key, p_partition, p_deliver_at, p_deliver_at, p_txn, p_message_id, p_hash, p_blob, now(), now(), c_digest)
     on conflict (queue, timer_key) do update set attempts = t.attempts where false;
     v_inserted := found;
     select r.message_id into v_first
     from queen.queues q
     cross join lateral (select * from queen.push_receipts x
-                        where x.queue_id = q.id and x.digest = queen.push_digest_v1(p_partition, p_key) limit 1) as r
+                        where x.queue_id = q.id and x.digest = c_digest limit 1) as r
     where q.name = p_queue collate "default"
       and (r.message_id = p_message_id
            or (q.dedup_window_seconds > 0 and r.delivered_at >= clock_timestamp() - make_interval(secs => q.dedup_window_seconds)));
@@ -35,7 +36,7 @@ begin
         v_first := p_message_id;
     elsif v_first is null then
         select t.message_id into v_first from queen.log_timers t
-        where t.queue = p_queue collate "C" and t.timer_key = p_key collate "C" and t.pushed and t.partition = p_partition;
+        where t.queue = p_queue collate "C" and t.timer_key = p_key collate "C" and t.push_digest = c_digest;
     end if;
     return v_first;
 end

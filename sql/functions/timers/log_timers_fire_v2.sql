@@ -58,8 +58,7 @@ begin
         ), taken as (
             delete from queen.log_timers t where t.ctid = any (array(select d.place from few d))
             returning t.queue, t.timer_key, queen.spread_partition_v1(t.queue, t.partition, t.hash) as partition,
-                      t.deliver_at, t.hash, t.blob, t.message_id,
-                      case when t.pushed then queen.push_digest_v1(t.partition, t.timer_key) end as digest
+                      t.deliver_at, t.hash, t.blob, t.message_id, t.push_digest as digest
         ), segments as (
             select k.queue, k.partition, count(*)::int as count,
                    string_agg(k.hash, ''::bytea order by k.deliver_at, k.timer_key) as hashes,

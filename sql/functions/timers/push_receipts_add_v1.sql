@@ -9,7 +9,7 @@ returns void
 language sql
 as $$
     insert into queen.push_receipts (queue_id, digest, message_id, delivered_at, kept_until)
-    select q.id, u.digest, u.message_id, clock_timestamp(),
+    select distinct on (q.id, u.digest) q.id, u.digest, u.message_id, clock_timestamp(),
            clock_timestamp() + make_interval(secs => greatest(q.dedup_window_seconds, 600))
     from unnest(p_queues, p_digests, p_message_ids) as u (queue, digest, message_id)
     cross join lateral (select * from queen.queues x where x.name = u.queue collate "default" limit 1) as q

@@ -106,6 +106,22 @@ describe('delayed pushes', () => {
         assert.equal((await transact([item(queue, 'set')])).reason, 'timer_key_taken');
     });
 
+    it('stays a duplicate after its timer was replaced', async () => {
+        const queue = unique(), first = item(queue, 'a', { ...HOUR, partition: 'p' });
+        await push(first);
+        await c.queen.post('/api/v1/timers', [{ op: 'schedule', queue, timerKey: 'a', txn: 'a', delayMs: 0, data: 1 }]);
+        await c.queen.take(queue, ['a'], {}, WAIT);
+        assert.deepEqual(statuses(await push(first)), ['duplicate']);
+    });
+
+    it('is refused with the ordinary items that a full queue refuses', async () => {
+        const queue = unique();
+        await c.queen.configure(queue, { enforce: ['maxSize'], maxSize: 1 });
+        assert.deepEqual(statuses(await push(item(queue, 'a'), item(queue, 'b', {}))), ['queued', 'queued']);
+        assertError(await c.queen.pushItems([item(queue, 'c'), item(queue, 'd', {})]), 429);
+        assert.equal(await waiting(queue), 1);
+    });
+
     it('refuses a bad value, and stores nothing of the request', async () => {
         const queue = unique();
         for (const [more, status, pattern] of [
@@ -170,7 +186,7 @@ describe('delayed pushes', () => {
         await sql(`select ${call('soon', '0.01')}`);
         await drained();
         assert.equal(await sql(`select string_agg(partition, ' ' order by timer_key) from queen.log_timers where queue = '${queue}'`), 'Default p');
-        await c.queen.take(queue, ['now', 'soon'], { batch: 10 });
+        assert.deepEqual((await c.queen.pop(queue, { batch: 10 })).json.messages.map((m) => m.transactionId).sort(), ['now', 'soon']);
         for (const [text, error] of [
             [call('late', '1', "'other'"), /key of a waiting timer/], [call('x', '1, now()'), /not both/],
             [call('x', "'NaN'"), /delay_seconds: the limit/], [call('x', "null, 'infinity'"), /deliver_at: the limit/],

@@ -14,7 +14,7 @@ import { SOAK } from '../../lib/soak.mjs';
 
 const FULL_WALKS = 12;
 const FULL_STEPS = 600;
-// make test walks only the seeds of the first settings, and just far enough for a kill and a week to occur.
+// make test walks one seed for each but the first settings, and just far enough for a kill and a week to occur.
 const IS_QUICK = !SOAK && !process.env.QUEEN_TEST_SEED && !process.env.QUEEN_TEST_WALKS;
 const FIRST_SEED = Number(process.env.QUEEN_TEST_SEED ?? 1);
 const WALKS = Number(process.env.QUEEN_TEST_WALKS ?? FULL_WALKS);
@@ -65,8 +65,9 @@ describe(`the queue model, ${WALKS} walks of ${STEPS} steps from seed ${FIRST_SE
     }
 
     describe('agrees with the server', { concurrency: true }, () => {
-        SETTINGS.forEach(([name, env], index) => it(name, { skip: IS_QUICK && index > 0 && 'for make soak' }, async () => {
+        SETTINGS.forEach(([name, env], index) => it(name, async () => {
             const seeds = Array.from({ length: WALKS }, (_, i) => FIRST_SEED + i).filter((seed) => seed % SETTINGS.length === index);
+            if (IS_QUICK && index > 0) seeds.splice(1);
             while (seeds.length > 0) await walk(env, seeds.splice(0, WALKS_PER_DATABASE));
         }));
     });
@@ -79,9 +80,9 @@ describe(`the queue model, ${WALKS} walks of ${STEPS} steps from seed ${FIRST_SE
 
 describe('the model of a job queue', () => {
     it('agrees with the server', () => withTwoHosts({ QUEEN_FALLBACK_POLL_MS: '100' }, async (hosts) => {
-        for (let seed = FIRST_SEED; seed < FIRST_SEED + WALKS / DEFAULT_WALKS; seed++) {
-            const seen = await walkJobs(hosts, seed, STEPS);
-            if (seed === 1 && STEPS >= DEFAULT_STEPS) assert.deepEqual(JOB_CASES.filter((name) => !seen.has(name)), []);
+        for (let seed = FIRST_SEED; seed < FIRST_SEED + WALKS / FULL_WALKS; seed++) {
+            const seen = await walkJobs(hosts, seed, Math.max(STEPS, FULL_STEPS));
+            if (seed === 1) assert.deepEqual(JOB_CASES.filter((name) => !seen.has(name)), []);
         }
     }));
 });
