@@ -106,6 +106,7 @@ ${markdown(['load', 'cores', 'memory, MiB', 'WAL bytes per message'], rows)}
 }
 
 function backgroundJobs(results) {
+  if (results.rows('Jobs').length === 0) return '## Background jobs\n\nNot measured in this run.';
   const { jobs, emptyJobs, consumers, quickMs, slowMs, steadyPerSecond } = JOB_LOAD;
   return `## Background jobs
 
