@@ -98,6 +98,8 @@ describe('an installed Queen', { timeout: 300000 }, () => {
     it("the work unit runs the arguments of its instance's file, apart from the broker", async (t) => {
         assert.deepEqual(['User', 'PartOf', 'DynamicUser', 'KillMode', 'EnvironmentFile'].map((name) => directive('work@', name)),
             [undefined, undefined, 'yes', 'mixed', `${prefix}/etc/queen/work/%i.env`]);
+        assert.match(directive('work@', 'After'), /nginx.service php8.2-fpm.service php8.4-fpm.service/);
+        assert.deepEqual(['TimeoutStopFailureMode', 'WatchdogSignal'].map((name) => directive('work@', name)), ['abort', 'SIGTERM']);
         assert.ok(fs.statSync(`${prefix}/etc/queen/work`).isDirectory());
         const broker = http.createServer((_, response) => response.writeHead(401).end('{"error":"no token"}')).listen(0, '127.0.0.1');
         t.after(() => broker.close());
