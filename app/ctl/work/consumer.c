@@ -83,6 +83,7 @@ enum consumer_result consumer_pop(struct consumer *consumer, struct client *clie
     if (result == CONSUMER_UNAVAILABLE || result == CONSUMER_REFUSED)
         return result;
     outage_end(&consumer->outage);
+    job->lease_end_ms = clock_mono_ms() + (uint64_t)job->lease_s * SECOND_MS;
     job->message = answer_first(client->answer, "messages");
     job->message.raw = arena_copy(&job->arena, job->message.raw);
     return job->message.type == JSON_OBJECT ? CONSUMER_DONE : CONSUMER_EMPTY;
@@ -92,6 +93,7 @@ bool consumer_renew(struct consumer *consumer, struct client *client, struct job
 {
     /* A connection that hangs must leave time for another attempt. */
     int64_t timeout_ms = SECOND_MS + job->lease_s * SECOND_MS / 4;
+    uint64_t end_ms = clock_mono_ms() + (uint64_t)job->lease_s * SECOND_MS;
     struct buf body = {0};
     buf_printf(&body, "{\"seconds\":%lld}", (long long)job->lease_s);
     client_path(client, "lease/:/extend", answer_text(&client->arena, job->message, "leaseId"));
@@ -104,7 +106,10 @@ bool consumer_renew(struct consumer *consumer, struct client *client, struct job
     if (result != CONSUMER_DONE)
         return false;
     outage_end(&consumer->outage);
-    job->lease_lost = !answer_is_true(client->answer, "success");
+    if (answer_is_true(client->answer, "success"))
+        job->lease_end_ms = end_ms;
+    else
+        job->lease_lost = true;
     return !job->lease_lost;
 }
 
@@ -132,7 +137,7 @@ static void ack_write(struct buf *body, const struct job *job)
 static bool ack_error_is_final(const char *error)
 {
     static const char *const starts[] = {"invalid or expired lease", "already committed",
-                                         "unresolvable"};
+                                         "unresolvable", "consumer not found"};
     for (size_t i = 0; i < sizeof starts / sizeof *starts; i++)
         if (strncmp(error, starts[i], strlen(starts[i])) == 0)
             return true;

@@ -1,6 +1,7 @@
 /* A job's payload, and the text of its error. */
 #include "ctl/work/job.h"
 
+#include "base/clock.h"
 #include "ctl/remote/answer.h"
 #include "ctl/work/stop.h"
 #include "wire/utf8.h"
@@ -21,8 +22,10 @@ struct slice job_payload(const struct job *job)
     return answer_get(job->message, "data").raw;
 }
 
-bool job_is_cancelled(const struct job *job)
+bool job_is_cancelled(struct job *job)
 {
+    if (clock_mono_ms() >= job->lease_end_ms)
+        job->lease_lost = true;
     return job->lease_lost || stop_reached(STOP_ABORT);
 }
 

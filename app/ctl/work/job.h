@@ -22,7 +22,10 @@ struct job {
     struct arena arena;
     struct json_value message; /* as the pop gave it, in the arena */
     int64_t lease_s;
-    atomic_bool lease_lost; /* the only member that changes beside a running handler */
+
+    /* The only members that change beside a running handler. */
+    _Atomic uint64_t lease_end_ms; /* by the last pop or renewal that the broker confirmed */
+    atomic_bool lease_lost;
 
     /* The handler's result. */
     enum job_outcome outcome;
@@ -35,8 +38,8 @@ void job_free(struct job *job);
 /* The payload's JSON, byte for byte. */
 struct slice job_payload(const struct job *job);
 
-/* Whether its handler should be ended. */
-bool job_is_cancelled(const struct job *job);
+/* Whether its handler should be ended. Sets lease_lost once lease_end_ms has passed. */
+bool job_is_cancelled(struct job *job);
 
 /* Sets the outcome, and begins the error. */
 void job_end(struct job *job, enum job_outcome outcome, const char *format, ...) PRINTF_LIKE(3, 4);

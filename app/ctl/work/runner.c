@@ -3,6 +3,7 @@
 
 #include "ctl/work/attributes.h"
 #include "ctl/work/deadline.h"
+#include "ctl/work/output.h"
 #include "ctl/work/spawn.h"
 
 #include <errno.h>
@@ -20,16 +21,30 @@ enum {
 
 struct run {
     const struct runner *runner;
+    struct job *job;
+    uint64_t end_ms;        /* of its timeout */
     struct spawned process; /* an output is -1 after its end */
     struct buf kept[SPAWN_OUTPUTS];
+    struct output copy[SPAWN_OUTPUTS];
     int tick_ms;
 };
+
+/* A slow reader holds the command back, until it is time to end it. Then the copy is dropped. */
+static void run_pass_on(struct run *run, int which, struct slice bytes)
+{
+    struct output *copy = &run->copy[which];
+    output_add(copy, bytes);
+    while (!output_flush(copy, TICK_MAX_MS))
+        if (job_is_cancelled(run->job) || clock_mono_ms() >= run->end_ms)
+            buf_clear(&copy->pending);
+}
 
 static void run_close_output(struct run *run, int which)
 {
     if (run->process.output[which] >= 0)
         close(run->process.output[which]);
     run->process.output[which] = -1;
+    run_pass_on(run, which, SLICE_LITERAL(""));
 }
 
 /* Returns the bytes read. The job does not depend on whether anybody takes the copy. */
@@ -42,14 +57,7 @@ static ssize_t run_copy_chunk(struct run *run, int which)
         return 0;
     }
     job_keep_output(&run->kept[which], (struct slice){chunk, (size_t)length});
-    int fd = which == SPAWN_STDOUT ? run->runner->stdout_fd : STDERR_FILENO;
-    for (ssize_t at = 0; at < length;) {
-        ssize_t written = write(fd, chunk + at, (size_t)(length - at));
-        if (written >= 0)
-            at += written;
-        else if (errno != EAGAIN || poll(&(struct pollfd){fd, POLLOUT, 0}, 1, -1) < 0)
-            break;
-    }
+    run_pass_on(run, which, (struct slice){chunk, (size_t)length});
     return length;
 }
 
@@ -116,12 +124,11 @@ static void run_quote_output(struct run *run, struct job *job)
 static void run_follow(struct run *run, struct job *job)
 {
     int64_t timeout_s = run->runner->handler.timeout_s;
-    uint64_t end_ms =
-        timeout_s > 0 ? clock_mono_ms() + (uint64_t)timeout_s * SECOND_MS : UINT64_MAX;
+    run->end_ms = timeout_s > 0 ? clock_mono_ms() + (uint64_t)timeout_s * SECOND_MS : UINT64_MAX;
     bool cancelled = false, late = false;
     while (!cancelled && !late && !run_has_exited(run)) {
         cancelled = job_is_cancelled(job);
-        late = clock_mono_ms() >= end_ms;
+        late = clock_mono_ms() >= run->end_ms;
         if (cancelled || late)
             run_end_group(run);
         else
@@ -153,7 +160,9 @@ static bool runner_explain(const struct runner *runner, int error, struct err *e
 
 static void runner_run(const struct handler *handler, struct job *job)
 {
-    struct run run = {.runner = (const struct runner *)handler, .tick_ms = 1};
+    struct run run = {.runner = (const struct runner *)handler, .job = job, .tick_ms = 1};
+    run.copy[SPAWN_STDOUT].fd = run.runner->stdout_fd;
+    run.copy[SPAWN_STDERR].fd = STDERR_FILENO;
     struct buf variables = {0};
     struct err err;
     const char *end = NULL;
@@ -169,8 +178,10 @@ static void runner_run(const struct handler *handler, struct job *job)
         return;
     }
     run_follow(&run, job);
-    for (int i = 0; i < SPAWN_OUTPUTS; i++)
+    for (int i = 0; i < SPAWN_OUTPUTS; i++) {
         buf_free(&run.kept[i]);
+        output_free(&run.copy[i]);
+    }
 }
 
 static bool runner_probe(const struct handler *handler, struct err *err)
@@ -180,6 +191,16 @@ static bool runner_probe(const struct handler *handler, struct err *err)
     return error == 0 || runner_explain(runner, error, err);
 }
 
+static bool runner_passes_on(const char *variable)
+{
+    static const char *const starts[] = {ATTRIBUTE_VARIABLE_PREFIX,
+                                         "QUEENCTL_TOKEN=", "QUEENCTL_WORK_SECRET="};
+    for (size_t i = 0; i < sizeof starts / sizeof *starts; i++)
+        if (strncmp(variable, starts[i], strlen(starts[i])) == 0)
+            return false;
+    return true;
+}
+
 void runner_open(struct runner *runner, char *const *argv, int stdout_fd)
 {
     runner->handler.run = runner_run;
@@ -187,8 +208,9 @@ void runner_open(struct runner *runner, char *const *argv, int stdout_fd)
     runner->argv = argv;
     runner->stdout_fd = stdout_fd;
     for (char **variable = environ; *variable != NULL; variable++)
-        if (strncmp(*variable, ATTRIBUTE_VARIABLE_PREFIX, strlen(ATTRIBUTE_VARIABLE_PREFIX)) != 0)
+        if (runner_passes_on(*variable))
             buf_put(&runner->inherited, variable, sizeof *variable);
+    output_prepare();
     (void)signal(SIGCHLD, SIG_DFL); /* if it is ignored, exit codes are lost */
 }
 

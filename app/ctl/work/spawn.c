@@ -6,11 +6,18 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
+
+struct launch {
+    const char *path;
+    char *const *argv, *const *environment;
+    int standard[3]; /* what becomes descriptors 0, 1 and 2 */
+};
 
 /* The input is a file in memory. Unlike a pipe, it does not wait for the command to read it. */
 static int spawn_open_input(struct slice input, int *fd)
@@ -27,31 +34,87 @@ static int spawn_open_input(struct slice input, int *fd)
     return 0;
 }
 
-/* `standard` holds what becomes descriptors 0, 1 and 2. */
-static int spawn_with(char *const *argv, char *const *environment, const int standard[3],
-                      pid_t *pid)
+static int spawn_check_file(const char *path)
 {
-    posix_spawn_file_actions_t actions;
-    posix_spawnattr_t attributes;
-    sigset_t none, ignored;
+    struct stat file;
+    if (stat(path, &file) != 0 || access(path, X_OK) != 0)
+        return errno;
+    return S_ISREG(file.st_mode) ? 0 : EACCES;
+}
+
+/* `path` becomes a C string. */
+static int spawn_locate(const char *name, struct buf *path)
+{
+    if (strchr(name, '/') != NULL) {
+        buf_put(path, name, strlen(name) + 1);
+        return spawn_check_file(name);
+    }
+    int error = ENOENT;
+    const char *folder = getenv("PATH");
+    if (folder == NULL)
+        folder = "/bin:/usr/bin";
+    do {
+        int length = (int)strcspn(folder, ":");
+        buf_clear(path);
+        buf_printf(path, "%.*s%s%s%c", length, folder, length > 0 ? "/" : "", name, '\0');
+        int found = spawn_check_file(path->p);
+        if (found == 0 || found == EACCES)
+            error = found;
+        folder += length;
+    } while (error != 0 && *folder++ != '\0');
+    return error;
+}
+
+int spawn_find(const char *name)
+{
+    struct buf path = {0};
+    int error = spawn_locate(name, &path);
+    buf_free(&path);
+    return error;
+}
+
+/* Runs in the child, on the parent's memory, so it makes only system calls. It writes an errno to
+ * the descriptor `report` if the program does not start. */
+static _Noreturn void spawn_exec(const struct launch *launch, pid_t parent, int report)
+{
+    enum { REPORT_FD = STDERR_FILENO + 1 };
+    sigset_t none;
     sigemptyset(&none);
-    sigemptyset(&ignored);
-    sigaddset(&ignored, SIGPIPE);
-    posix_spawnattr_init(&attributes);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK |
-                                              POSIX_SPAWN_SETSIGDEF);
-    posix_spawnattr_setsigmask(&attributes, &none);
-    posix_spawnattr_setsigdefault(&attributes, &ignored);
-    posix_spawn_file_actions_init(&actions);
-    int error = 0;
-    for (int fd = 0; error == 0 && fd <= STDERR_FILENO; fd++)
-        error = posix_spawn_file_actions_adddup2(&actions, standard[fd], fd);
-    if (error == 0) /* libcurl's sockets are not closed on exec */
-        error = posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
-    if (error == 0)
-        error = posix_spawnp(pid, *argv, &actions, &attributes, argv, environment);
-    posix_spawn_file_actions_destroy(&actions);
-    posix_spawnattr_destroy(&attributes);
+    bool ready = setpgid(0, 0) == 0 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent;
+    for (int fd = 0; ready && fd <= STDERR_FILENO; fd++)
+        ready = dup2(launch->standard[fd], fd) == fd && fcntl(fd, F_SETFD, 0) == 0;
+    if (ready && dup2(report, REPORT_FD) == REPORT_FD) {
+        report = REPORT_FD;
+        fcntl(report, F_SETFD, FD_CLOEXEC);
+        closefrom(report + 1); /* libcurl's sockets are not closed on exec */
+        (void)signal(SIGPIPE, SIG_DFL);
+        sigprocmask(SIG_SETMASK, &none, NULL);
+        execve(launch->path, launch->argv, launch->environment);
+    }
+    int error = errno;
+    (void)!write(report, &error, sizeof error);
+    _exit(EXIT_FAILURE);
+}
+
+/* posix_spawn() cannot set the signal for the parent's death, and fork() would copy the mappings
+ * of up to 2000 threads for each job. */
+static int spawn_with(const struct launch *launch, pid_t *pid)
+{
+    int report[2];
+    if (pipe2(report, O_CLOEXEC) != 0)
+        return errno;
+    pid_t parent = getpid();
+    /* NOLINTBEGIN(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork) */
+    pid_t child = vfork();
+    if (child == 0)
+        spawn_exec(launch, parent, report[1]);
+    /* NOLINTEND(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork) */
+    int error = child < 0 ? errno : 0;
+    close(report[1]);
+    if (child > 0 && read(report[0], &error, sizeof error) > 0)
+        waitpid(child, NULL, 0);
+    close(report[0]);
+    *pid = child;
     return error;
 }
 
@@ -65,13 +128,20 @@ int spawn_start(char *const *argv, char *const *environment, struct slice input,
                 struct spawned *out)
 {
     int payload, pipes[SPAWN_OUTPUTS][2] = {{-1, -1}, {-1, -1}};
+    struct buf path = {0};
     int error = spawn_open_input(input, &payload);
+    if (error == 0)
+        error = spawn_locate(*argv, &path);
     for (int i = 0; error == 0 && i < SPAWN_OUTPUTS; i++)
         error = pipe2(pipes[i], O_CLOEXEC) == 0 ? 0 : errno;
     if (error == 0)
-        error = spawn_with(argv, environment,
-                           (const int[]){payload, pipes[SPAWN_STDOUT][1], pipes[SPAWN_STDERR][1]},
-                           &out->pid);
+        error =
+            spawn_with(&(struct launch){path.p,
+                                        argv,
+                                        environment,
+                                        {payload, pipes[SPAWN_STDOUT][1], pipes[SPAWN_STDERR][1]}},
+                       &out->pid);
+    buf_free(&path);
     spawn_close(payload);
     for (int i = 0; i < SPAWN_OUTPUTS; i++) {
         out->output[i] = pipes[i][0];
@@ -79,35 +149,5 @@ int spawn_start(char *const *argv, char *const *environment, struct slice input,
         if (error != 0)
             spawn_close(pipes[i][0]);
     }
-    return error;
-}
-
-static int spawn_check_file(const char *path)
-{
-    struct stat file;
-    if (stat(path, &file) != 0 || access(path, X_OK) != 0)
-        return errno;
-    return S_ISREG(file.st_mode) ? 0 : EACCES;
-}
-
-int spawn_find(const char *name)
-{
-    if (strchr(name, '/') != NULL)
-        return spawn_check_file(name);
-    struct buf path = {0};
-    int error = ENOENT;
-    const char *folder = getenv("PATH");
-    if (folder == NULL)
-        folder = "/bin:/usr/bin";
-    do {
-        int length = (int)strcspn(folder, ":");
-        buf_clear(&path);
-        buf_printf(&path, "%.*s%s%s%c", length, folder, length > 0 ? "/" : "", name, '\0');
-        int found = spawn_check_file(path.p);
-        if (found == 0 || found == EACCES)
-            error = found;
-        folder += length;
-    } while (error != 0 && *folder++ != '\0');
-    buf_free(&path);
     return error;
 }

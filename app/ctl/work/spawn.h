@@ -14,7 +14,8 @@ struct spawned {
     int output[SPAWN_OUTPUTS]; /* pipes, for the caller to read and close */
 };
 
-/* `input` becomes its standard input. Returns 0, or the errno that kept it from starting. */
+/* `input` becomes its standard input. Returns 0, or the errno that kept it from starting.
+ * The program is killed when the calling thread ends, so that thread must wait for it. */
 MUST_CHECK int spawn_start(char *const *argv, char *const *environment, struct slice input,
                            struct spawned *out);
 

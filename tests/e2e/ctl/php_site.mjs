@@ -16,7 +16,7 @@ export async function startPhpSite(t, dir, variables) {
     fs.chmodSync(dir, 0o755);
     fs.writeFileSync(`${dir}/fpm.conf`, [
         '[global]', `error_log = ${dir}/fpm.log`, '[jobs]', `listen = ${dir}/fpm.sock`, 'listen.mode = 0666', 'pm = static', 'pm.max_children = 2',
-        'php_admin_flag[display_errors] = off', ...Object.entries(variables).map(([name, value]) => `env[${name}] = "${value}"`)].join('\n'));
+        'php_admin_flag[display_errors] = on', ...Object.entries(variables).map(([name, value]) => `env[${name}] = "${value}"`)].join('\n'));
     fs.writeFileSync(`${dir}/nginx.conf`, `daemon off; master_process off; pid ${dir}/nginx.pid; events {}
         http {
             access_log off;

@@ -6,10 +6,11 @@ import https from 'node:https';
 import { describe, it } from 'node:test';
 import { makeCertificate, scratchDirectory } from '../../deploy/lib/setup.mjs';
 import { freePort } from '../../lib/instance.mjs';
+import { blocksOf } from '../../lib/markdown.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 import { answer, hangUp, loseAnswer, routeOf, startRelay } from '../docs/relay.mjs';
 import { startPhpSite } from './php_site.mjs';
-import { crash, finish, PATH } from './program.mjs';
+import { crash, finish, PATH, start } from './program.mjs';
 import { startHandler, startWorker } from './worker.mjs';
 
 const PAYLOAD = '{ "n":12345678901234567890123, "n": 1.0,\n"text":"\\u0041é\\u0000" }';
@@ -158,11 +159,13 @@ describe('queenctl work', { concurrency: 3 }, () => {
                 function send_mail($mail) {
                     $attempt = $_SERVER['HTTP_QUEEN_JOB_ATTEMPT'];
                     if ($mail['to'] === 'nobody') throw new Exception('no address');
-                    if ($mail['to'] === 'busy' && $attempt === '1') { header('Retry-After: 1', true, 429); return; }
+                    if ($mail['to'] === 'busy' && $attempt === '1') { header('Retry-After: 1', true, 429); exit; }
+                    echo 'a warning';
                     $seen = [$mail['to'], $attempt, rawurldecode($_SERVER['HTTP_QUEEN_JOB_TRANSACTION_ID']), $_SERVER['HTTP_QUEEN_JOB_HEADER_A_B_C'] ?? null];
                     file_put_contents(__DIR__ . '/sent', json_encode($seen) . "\\n", FILE_APPEND);
                 }
-                require '${new URL('signed_job.php', import.meta.url).pathname}';`);
+                require __DIR__ . '/recipe.php';`);
+            fs.writeFileSync(`${dir}/recipe.php`, blocksOf('docs/recipes/jobs.md').find(({ language }) => language === 'php').text);
             const url = await startPhpSite(t, dir, { JOB_SECRET: secret });
             await c.queen.configure(queue, { retryLimit: 0 });
             await pushRaw({ queue, transactionId: AWKWARD_ID, headers: { 'a.b_c': 'kept' } }, `{"to": "é", "text": "${'x'.repeat(200000)}"}`);
@@ -172,17 +175,19 @@ describe('queenctl work', { concurrency: 3 }, () => {
             const [forged] = await work(t, await jobs(['a']), ['--post', url], signing('another')).done(1);
             assert.equal(forged.error, 'HTTP 401: bad signature');
             assert.deepEqual(fs.readFileSync(`${dir}/sent`, 'utf8').trim().split('\n').map((line) => JSON.parse(line)), [['é', '1', AWKWARD_ID, 'kept'], ['busy', '2', 'busy', null]]);
-            assert.deepEqual(await letters(queue), { nobody: 'HTTP 500' });
+            const { nobody, ...others } = await letters(queue);
+            assert.match(nobody, /^HTTP 500: .*no address/s);
+            assert.deepEqual(others, {});
         });
     });
 
     describe('with a command', { concurrency: 3 }, () => {
-        it('gives it the payload and variables, without a shell, the settings file or open sockets', async (t) => {
+        it('gives it the payload and variables, without a shell, the settings file, the worker\'s secrets or open sockets', async (t) => {
             const queue = unique(), dir = scratch(t);
             fs.writeFileSync(`${dir}/queen.env`, `QUEEN_BIND=127.0.0.1\nQUEEN_PORT=${c.instance.port}\nJWT_SECRET=private\n`);
             await pushRaw({ queue, transactionId: AWKWARD_ID, headers: { 'x.y-z': 'a\nb' } }, PAYLOAD);
             const script = 'cat >"$0/input"; env -0 >"$0/env"; ls /proc/self/fd >"$0/files"; grep ^Sig[BI] /proc/self/status >"$0/signals"; printf "%s|" "$@"; echo note >&2';
-            const env = { QUEENCTL_URL: '', QUEEN_CONFIG: `${dir}/queen.env`, OWN: 'kept', QUEEN_JOB_LAST_ERROR: 'stale' };
+            const env = { QUEENCTL_URL: '', QUEEN_CONFIG: `${dir}/queen.env`, OWN: 'kept', QUEEN_JOB_LAST_ERROR: 'stale', QUEENCTL_TOKEN: 'private', QUEENCTL_WORK_SECRET: 'private' };
             const worker = work(t, queue, shell(script, dir, '$HOME; *', '--', '--help'), { env, json: false });
             await worker.says(/^note\ncompleted {2}a\\u000d\\nX-Evil.* \(partition Default, attempt 1, \d+ ms\)$/m);
             await until(() => worker.out === '$HOME; *|--|--help|', () => worker.out);
@@ -190,6 +195,7 @@ describe('queenctl work', { concurrency: 3 }, () => {
             const seen = Object.fromEntries(read('env').split('\0').map((line) => line.split(/=(.*)/s, 2)));
             assert.deepEqual(['QUEEN_JOB_TRANSACTION_ID', 'QUEEN_JOB_HEADER_X_Y_Z', 'QUEEN_JOB_ATTEMPT', 'OWN', 'QUEEN_JOB_LAST_ERROR', 'JWT_SECRET'].map((name) => seen[name]),
                 [AWKWARD_ID.replace('\0', '%00'), 'a\nb', '1', 'kept', undefined, undefined]);
+            assert.doesNotMatch(read('env'), /=private/);
             assert.deepEqual([read('input'), read('files')], [PAYLOAD, '0\n1\n2\n3\n']);
             assert.match(read('signals'), /^SigBlk:\t0+\nSigIgn:\t\w+0{4}\n$/);
         });
@@ -220,6 +226,34 @@ describe('queenctl work', { concurrency: 3 }, () => {
             await worker.done(1);
             const [, pid] = /^timed out after 2 s: child (\d+)$/.exec((await letters(queue)).a);
             await until(() => !isRunning(pid), 'the child ends');
+        });
+
+        it('ends the command when the worker is killed', async (t) => {
+            const worker = work(t, await jobs(['a']), shell('echo pid $$; exec sleep 90'));
+            const [, pid] = await worker.says(/pid (\d+)/);
+            worker.child.kill('SIGKILL');
+            await until(() => !isRunning(pid), 'the command ends');
+        });
+
+        for (const cause of ['--timeout', 'the second signal']) {
+            it(`ends a command at ${cause} while nobody reads its output`, async (t) => {
+                const queue = await jobs(['a'], { retryLimit: 0 }), timed = cause === '--timeout';
+                const worker = work(t, queue, ['--timeout', timed ? '1' : '0', ...shell('echo pid $$ >&2; exec yes')], { json: false });
+                worker.child.stdout.pause();
+                worker.child.on('exit', () => worker.child.stdout.resume());
+                const [, pid] = await worker.says(/pid (\d+)/);
+                if (!timed) await worker.abort();
+                await worker.says(timed ? /^dead a .*timed out after 1 s/m : /^returned a/m);
+                assert.ok(!isRunning(pid));
+            });
+        }
+
+        it('escapes control characters in its output for a terminal, but not lines, tabs or a character in two writes', async (t) => {
+            const script = String.raw`printf '\033[2Ja\tb\n\303'; sleep 0.2; printf '\251\n\303'; printf '\007' >&2; kill $PPID`;
+            const terminal = start(c, ['-qec', `exec queenctl work ${await jobs(['a'])} -g g -- sh -c "$JOB"`, '/dev/null'], { program: 'script', env: { JOB: script } });
+            t.after(() => terminal.child.kill());
+            const { out } = await terminal.ended;
+            for (const text of ['\\u001b[2Ja\tb\r\né\r\n', '\\ufffd', '\\u0007']) assert.ok(out.includes(text), JSON.stringify(out));
         });
 
         it('uses no retries while the command cannot be started, and says so', async (t) => {
@@ -290,6 +324,29 @@ describe('queenctl work', { concurrency: 3 }, () => {
             await crash(c, { leaseId: await c.instance.psql(`select c.worker_id from queen.log_consumers c join queen.log_partitions p on p.id = c.partition_id
                 join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`) });
             assert.deepEqual([await worker.outcomes(2), isRunning(pid), broker.count('ack')], [['a lost', 'a completed'], false, 1]);
+        });
+
+        it('keeps a job through failed renewals, and ends it when none is confirmed for the length of its lease', async (t) => {
+            let renewals = 0;
+            const broker = await relay(t, (request, response) => {
+                if (routeOf(request) !== 'lease' || ++renewals === 3) return false;
+                if (renewals < 3) hangUp(response); // the later ones get no answer
+                return true;
+            });
+            const handler = await startHandler(t, () => {});
+            const worker = work(t, await jobs(['a'], { leaseTime: 5 }), [...broker.args, '--post', handler.url]);
+            assert.deepEqual([await worker.outcomes(1), renewals > 3, broker.count('ack')], [['a lost'], true, 0]);
+        });
+
+        it('does not repeat the ack for a group that was deleted', async (t) => {
+            const queue = await jobs(['a'], { leaseTime: 30 }), handler = await startHandler(t, () => {}), broker = await relay(t);
+            const worker = work(t, queue, [...broker.args, '--post', handler.url]);
+            const [{ response }] = await handler.called(1);
+            await c.instance.psql(`delete from queen.log_consumers c using queen.log_partitions p, queen.queues q
+                where p.id = c.partition_id and q.id = p.queue_id and q.name = '${queue}'`);
+            response.end();
+            await until(() => worker.reports().length > 0 || broker.count('ack') > 1, 'the end of the first ack');
+            assert.deepEqual([broker.count('ack'), worker.reports()[0]?.ackError], [1, 'consumer not found']);
         });
 
         it('repeats pops and acks that fail, and runs the job once', async (t) => {
