@@ -38,15 +38,15 @@ export async function queenJobs({ url }, queue, { options = {}, pop = 'batch=1' 
             acknowledgments.push({ transactionId, partitionId, leaseId, status });
           }
           if (acknowledgments.length === 0) continue;
-          const ack = call('ack/batch', { acknowledgments, answer: 'counts' });
+          // Like the peer, it asks for the next job without waiting for the ack.
+          const ack = call('ack/batch', { acknowledgments, answer: 'counts' }).then(({ failed }) => failed > 0 || acking.delete(ack));
           acking.add(ack);
-          if ((await ack).failed > 0) throw new Error('an ack was refused');
-          acking.delete(ack);
         }
       }
       for (let i = 0; i < consumers; i++) consumer().catch((error) => stopped || Promise.reject(error));
       return async () => {
         await Promise.all(acking);
+        if (acking.size > 0) throw new Error('an ack was refused');
         stopped = true;
         agent.destroy();
       };

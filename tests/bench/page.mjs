@@ -112,7 +112,7 @@ function backgroundJobs(results) {
 
 ${consumers} consumers in one Node process work off a backlog, from a queue with \`profile: "jobs"\` and from graphile-worker on the same PostgreSQL. Each figure is the median of ${RUNS} alternating runs.
 
-- Of the ${show(jobs)} **mixed jobs**, 1% take ${slowMs / 1000} s and the others ${quickMs} ms, and 5% fail once. Queen's consumers pop one job at a time. Each system retries after its default pause.
+- Of the ${show(jobs)} **mixed jobs**, 1% take ${slowMs / 1000} s and the others ${quickMs} ms, and 5% fail once. Queen's consumers pop one job at a time. Neither system's consumers wait for their acks. Each system retries after its default pause.
 - graphile-worker batches its completions and fetches 500 jobs at once, except in the row "one at a time". **In batches**, Queen's consumers pop and ack up to 500 of ${show(emptyJobs)} jobs.
 
 ${results.table('Jobs', 4)}

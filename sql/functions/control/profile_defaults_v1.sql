@@ -6,7 +6,7 @@ returns jsonb
 language sql immutable
 as $$
     select case when p_profile = 'jobs' then '{
-        "profile": "jobs", "spread": 256, "retry_mode": "later", "retry_backoff": 10, "retry_delay_max": 3600000,
+        "profile": "jobs", "spread": 1024, "retry_mode": "later", "retry_backoff": 10, "retry_delay_max": 3600000,
         "enforce": ["retryDelay", "maxSize", "priority"], "max_deliveries": 3,
         "retention_enabled": true, "completed_retention_seconds": 604800}' else '{}' end::jsonb;
 $$;

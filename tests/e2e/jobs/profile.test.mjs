@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
-const JOBS = { profile: 'jobs', spread: 256, retryMode: 'later', retryBackoff: 10, retryDelayMax: 3600000, maxDeliveries: 3,
+const JOBS = { profile: 'jobs', spread: 1024, retryMode: 'later', retryBackoff: 10, retryDelayMax: 3600000, maxDeliveries: 3,
     enforce: ['retryDelay', 'maxSize', 'priority'], retentionEnabled: true, completedRetentionSeconds: 604800 };
 const CREATE = { leaseTime: 300, retryLimit: 3, priority: 0, delayedProcessing: 0, windowBuffer: 0, maxSize: 0, retentionSeconds: 0,
     completedRetentionSeconds: 0, encryptionEnabled: false };
@@ -27,7 +27,7 @@ describe('the profile jobs', { concurrency: true }, () => {
         await set(queue, { retryBackoff: 2 });
         await set(queue, { profile: 'jobs', spread: 4 });
         assertHas(await set(queue, { completedRetentionSeconds: 0, profile: 'jobs' }), { ...JOBS, retryBackoff: 2, spread: 4, completedRetentionSeconds: 0 });
-        assertHas(await set(queue, { spread: null }), { spread: 256, retryBackoff: 2 });
+        assertHas(await set(queue, { spread: null }), { spread: 1024, retryBackoff: 2 });
         assertHas(await set(queue, {}, { mode: 'replace' }), JOBS);
     });
 
