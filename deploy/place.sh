@@ -57,7 +57,7 @@ remove() {
     for file; do
         [[ -e $file || -L $file ]] || continue
         as_user rm -f "$@"
-        return
+        return 0 # in a trap, a bare return has the status from before the trap
     done
 }
 

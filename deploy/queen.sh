@@ -91,7 +91,7 @@ url() {
     local scheme=http${QUEEN_TLS_CERTIFICATE:+s}
     if ! bundled_nginx_wanted; then
         echo "FastCGI at ${QUEEN_SOCKET:-$RUN/worker.sock}"
-        return
+        return 0
     fi
     case $QUEEN_BIND in
     '' | 0.0.0.0) echo "$scheme://127.0.0.1:$QUEEN_PORT" ;;

@@ -5,6 +5,7 @@ import fs from 'node:fs';
 import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
+import { text } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
 import { Client } from '../lib/http.mjs';
 import { checkout, freePort, run, signal, startInstance } from '../lib/instance.mjs';
@@ -286,11 +287,13 @@ describe('life of an instance', () => {
             assert.match(failed.stderr, /nginx refuses|QUEEN_MAX_BODY_BYTES/);
             assertNothingLeft(instance);
             for (const [command, component] of [['run', 'postgres'], ['run', 'worker'], ['up', 'postgres']]) {
-                const child = spawn(script, [command], { env: instance.env, stdio: 'ignore', detached: true });
-                const ended = new Promise((resolve) => child.once('close', resolve));
+                fs.writeFileSync(path.join(instance.runDir, 'pid', 'nginx.pid'), ''); // as a killed supervisor leaves it
+                const child = spawn(script, [command], { env: instance.env, stdio: ['ignore', 'pipe', 'ignore'], detached: true });
+                const ended = Promise.all([new Promise((resolve) => child.once('exit', resolve)), text(child.stdout)]);
                 await until(() => processes(instance.runDir, component).length > 0, `${command} starts ${component}`);
                 process.kill(-child.pid, 'SIGINT'); // as a terminal does: to all of them
-                assert.equal(await ended, 130);
+                const [code, output] = await ended;
+                assert.equal(code, output.includes('Queen is up') ? 0 : 130); // the start may have been quicker than the signal
                 assertNothingLeft(instance);
             }
             await instance.up();
