@@ -42,7 +42,7 @@ select ok((select last_write_at > now() - interval '1 minute' from queen.log_par
 select is(pg_temp.rows(
     $$select p.ordinal, p.status, p.base_offset, p.partition_id = pg_temp.pid(x.q, x.p)
       from queen.log_push_multi_v1('{m2,m1,q}', '{p,p,p}', '{1,2,1}', array[pg_temp.hash('x'), pg_temp.hash('x') || pg_temp.hash('y'), pg_temp.hash('b')],
-               '{-1,-1,-1}', '{x,xy,b}', gen_random_uuid(), false) as p
+               '{-1,-1,-1}', '{x,xy,b}', queen.uuid_v7_v1(), false) as p
       join unnest('{m2,m1,q}'::text[], '{p,p,p}'::text[]) with ordinality as x (q, p, o) on x.o = p.ordinal order by 1$$),
     '(1,1,0,t) (2,1,0,t) (3,2,4,t)', 'three partitions, one of them a duplicate');
 select is((select count(*) from queen.log_segments where partition_id = pg_temp.pid('q')), 2::bigint, 'the duplicate stored nothing');

@@ -7,7 +7,7 @@ set local statement_timeout = '120s';
 
 select queen.log_push_multi_v1((select array_agg('big'::text) from generate_series(1, 2000)), (select array_agg('p' || i) from generate_series(1, 2000) i),
     (select array_agg(2) from generate_series(1, 2000)), array_fill(pg_temp.hash('a' || k) || pg_temp.hash('b' || k), array[2000]),
-    (select array_agg(-1::bigint) from generate_series(1, 2000)), (select array_agg('a,b'::bytea) from generate_series(1, 2000)), gen_random_uuid(), false)
+    (select array_agg(-1::bigint) from generate_series(1, 2000)), (select array_agg('a,b'::bytea) from generate_series(1, 2000)), queen.uuid_v7_v1(), false)
 from generate_series(1, 3) k \g /dev/null
 select pg_temp.push('small', 'p', array['x' || k, 'y' || k]) from generate_series(1, 3) k \g /dev/null
 select pg_temp.pop('big', 'w', 1, 1), pg_temp.pop('small', 'w', 1, 1, 'other') \g /dev/null

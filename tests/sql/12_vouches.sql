@@ -23,7 +23,7 @@ create function pg_temp.vouched(p_ids text[], p_from bigint, p_upto bigint, p_su
                    when not p.accepted then ', another log' else '' end
            || coalesce(', told ' || nullif(pg_temp.told(p.told), ''), '') || case when p.behind then ', behind' else '' end
     from queen.log_push_multi_v1('{q}', array[p_partition], array[cardinality(p_ids)], array[pg_temp.all_hashes(p_ids)], array[p_upto],
-             '{x}', gen_random_uuid(), false, array[p_from], array[coalesce(pg_temp.pid('q', p_partition), '00000000-0000-0000-0000-000000000000')],
+             '{x}', queen.uuid_v7_v1(), false, array[p_from], array[coalesce(pg_temp.pid('q', p_partition), '00000000-0000-0000-0000-000000000000')],
              array[coalesce(p_at, pg_temp.at(p_upto, p_partition))], array[coalesce(p_unknown, now() - interval '2 hours')],
              case when p_suspect is not null then '{1}'::int[] end, p_suspect[1:1], p_suspect[2:2], array[p_suspect[3]]::bigint[],
              p_tell) as p $$;

@@ -1,7 +1,6 @@
 -- Schedules: a tick against whatever else changes its row, the bounds of a step, and cost at two sizes.
 \ir sessions.psql
 select no_plan();
-select pg_temp.no_autovacuum();
 
 create function public.put(p_key text, p_payload text default '1', p_every int default 3600) returns text language sql as $$
     select count(*)::text from queen.schedule_put_v1('q', p_key, null, null, p_every, 'p', p_payload::bytea, null) $$;

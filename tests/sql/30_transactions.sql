@@ -7,7 +7,7 @@ select no_plan();
 -- lease after @: 'q@w:...'), leases 'w1 w2', whole 'q=5' (recognised: batch end). Answers 'ok ...' or the refusal.
 create function pg_temp.txn(p_pushes text default '', p_acks text default '', p_leases text default '', p_kv text default null,
                             p_kv_values text[] default null, p_whole text default '', p_dead text default '',
-                            p_request uuid default gen_random_uuid(), p_retry boolean default false, p_timers text[] default '{}')
+                            p_request uuid default queen.uuid_v7_v1(), p_retry boolean default false, p_timers text[] default '{}')
 returns table (outcome jsonb, refusal text) language plpgsql as $$
 declare
     v_queues text[] := '{}'; v_partitions text[] := '{}'; v_counts int[] := '{}'; v_hashes bytea[] := '{}'; v_blobs bytea[] := '{}';

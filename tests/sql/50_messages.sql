@@ -95,7 +95,7 @@ select is(pg_temp.bury('d', 2), 'filed', 'the next one behind a gap');
 select is((select count(*) from queen.log_dlq where partition_id = pg_temp.pid('d')), 2::bigint, 'one row each');
 
 -- Replay
-create function pg_temp.move(p_id uuid, p_queue text, p_partition text, p_request uuid default gen_random_uuid(), p_retry boolean default false)
+create function pg_temp.move(p_id uuid, p_queue text, p_partition text, p_request uuid default queen.uuid_v7_v1(), p_retry boolean default false)
 returns text language sql as $$
     select concat_ws(' ', m.result, m.off) from queen.dlq_move_v1(p_id, p_queue, p_partition, pg_temp.hash('dlq:' || p_id), '\x01', p_request, p_retry) as m $$;
 create temp table letter as select id from queen.log_dlq where partition_id = pg_temp.pid('q') and "offset" = 4;

@@ -2,7 +2,6 @@
 -- Each call is measured in buffers without statistics, with fresh ones, and with misleading ones.
 \ir helpers.psql
 select no_plan();
-select pg_temp.no_autovacuum();
 
 create function pg_temp.tenant() returns text language sql as $$ select '11111111-1111-1111-1111-111111111111' $$;
 create function pg_temp.theirs() returns text language sql as $$ select rpad(pg_temp.tenant(), 513, '.') || 'q' $$;

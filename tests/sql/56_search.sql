@@ -2,7 +2,6 @@
 -- together return every message once.
 \ir helpers.psql
 select no_plan();
-select pg_temp.no_autovacuum();
 
 create function pg_temp.first() returns uuid language sql as $$ select '00000000-0000-0000-0000-000000000000'::uuid $$;
 create function pg_temp.tenant() returns text language sql as $$ select '11111111-1111-1111-1111-111111111111' $$;

@@ -16,7 +16,7 @@ create function pg_temp.qid(p_name text default 'query') returns uuid language s
 create function pg_temp.cycle(p_ops text default null, p_sends text default null, p_ok boolean default null,
                               p_lease text default 'w', p_count int default null, p_release boolean default true,
                               p_partition uuid default pg_temp.pid('src'), p_query uuid default pg_temp.qid(),
-                              p_request uuid default gen_random_uuid(), p_retry boolean default false,
+                              p_request uuid default queen.uuid_v7_v1(), p_retry boolean default false,
                               p_group text default 'g')
 returns text language plpgsql as $$
 declare

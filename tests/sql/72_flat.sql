@@ -3,7 +3,6 @@
 \ir helpers.psql
 select no_plan();
 select pg_temp.hurry();
-select pg_temp.no_autovacuum();
 
 create function pg_temp.counters(out rows numeric, out buffers numeric) language sql as $$
     select sum(pg_stat_get_xact_tuples_returned(oid)), sum(pg_stat_get_xact_blocks_fetched(oid))

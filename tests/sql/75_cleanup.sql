@@ -1,7 +1,7 @@
 -- In a large queue, a clear and the removal of a group take effect at once, at a cost that does not follow its size.
 \ir helpers.psql
 select no_plan();
-select pg_temp.hurry(), pg_temp.no_autovacuum();
+select pg_temp.hurry();
 
 -- Here a queue with more than 100 partitions is large.
 create function pg_temp.clear(p_queue text) returns text language sql as $$

@@ -1,7 +1,7 @@
 -- A cleanup strands no push that overlaps its clear, and touches no cursor of another queue.
 \ir sessions.psql
 select no_plan();
-select pg_temp.hurry(), pg_temp.no_autovacuum();
+select pg_temp.hurry();
 
 -- Here a queue with more than 100 partitions is large.
 create function pg_temp.clear(p_queue text) returns void language sql as $$

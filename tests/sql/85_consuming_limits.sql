@@ -164,7 +164,7 @@ declare
 begin
     perform pg_temp.configure(p_queue, '{"maxConcurrency": 2}' || pg_temp.rate(1000));
     perform queen.log_push_multi_v1(array_agg(p_queue), array_agg('p' || i), array_agg(1), array_agg(pg_temp.hash('a')),
-                                    array_agg(-1::bigint), array_agg('a'::bytea), gen_random_uuid(), false)
+                                    array_agg(-1::bigint), array_agg('a'::bytea), queen.uuid_v7_v1(), false)
     from generate_series(1, p_partitions) as i;
     update queen.queues set capped_at = capped_at - interval '1 minute' where name = p_queue;
     execute c_pop;

@@ -65,6 +65,11 @@ done
     cat "$sql"/functions/*/*.sql
 } | run_sql -1 -f -
 run_sql -c 'create extension if not exists pgtap'
+# A test decides when its tables are vacuumed and analyzed: both change plans, and the buffers that it counts.
+run_sql -f - <<'END'
+select format('alter table %s set (autovacuum_enabled = off)', oid::regclass)
+from pg_class where relnamespace = 'queen'::regnamespace and relkind = 'r' \gexec
+END
 QUEEN_TEST_TEMPLATE=$(run_sql -At -c 'select quote_ident(current_database())')
 export QUEEN_TEST_TEMPLATE
 
