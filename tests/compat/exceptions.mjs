@@ -171,6 +171,13 @@ const WRONG_REFUSALS = [
 
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
+    ...[
+        ['the names', "[ 'completedRetentionSeconds', […] - 'profile', […] - 'retryMode', - 'retryScope', - 'spread', 'task', 'ttl', 'windowBuffer' ]"],
+        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: […] - profile: { - enum: [ - 'none', - 'jobs' - ], […]"],
+    ].map(([test, error]) => ({
+        releases: THIRD, file: 'docs/queue_options', test, error,
+        corrects: "There were no options profile, retryMode and spread. The test compares the list with its release's manual.",
+    })),
     ...inAll('control', 'resources', {
         test: 'partitions', error: "[ 'id', 'name', + 'partition', + 'queue', + 'pending', + 'processing', + 'lagSeconds', - 'queue', 'lastOffset', 'logStart', 'lastWriteAt' ]",
         corrects: 'The list of partitions lacked their backlog.',
