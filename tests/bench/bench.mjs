@@ -1,4 +1,4 @@
-// make bench: measures the published parts and writes docs/performance.md.
+// make bench: measures the published parts and writes docs/performance.md and tests/bench/README.md.
 //
 //   QUEEN_BENCH_ONLY=queen,kv         runs these parts (parts.mjs) and only prints
 //   QUEEN_BENCH_RESUME=1              keeps the parts that the last run finished
@@ -8,7 +8,7 @@
 //   QUEEN_BENCH_MINUTES (10)          of the mixed run
 //   QUEEN_BENCH_PARTITIONS (1000000)  idle ones, in the part million
 //   QUEEN_BENCH_PREVIOUS              the build directory that the part previous compares with; by default the last release
-//   QUEEN_BENCH_OUTPUT (docs)         the directory of the page
+//   QUEEN_BENCH_OUTPUT                another directory for both pages
 //
 // Exit code 1 when a part failed. A missed goal is not a failure.
 import { fork } from 'node:child_process';
@@ -16,12 +16,13 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import path from 'node:path';
 import { checkout } from '../lib/instance.mjs';
-import { writePage } from './page.mjs';
+import { writePages } from './page.mjs';
 import { EXTRA_SECONDS, GROUPS, PARTS, PUBLISHED } from './parts.mjs';
 
 const { env } = process;
 const context = { seconds: Number(env.QUEEN_BENCH_SECONDS || 3), minutes: Number(env.QUEEN_BENCH_MINUTES || 10), base: null };
 const RESULTS = path.join(env.QUEEN_BUILD_DIR || path.join(checkout, 'build'), 'bench-results.json');
+const FOLDERS = { manual: env.QUEEN_BENCH_OUTPUT || path.join(checkout, 'docs'), details: env.QUEEN_BENCH_OUTPUT || path.join(checkout, 'tests/bench') };
 const PART_LIMIT_MS = 100_000 * Math.max(context.seconds, 3);
 
 async function print(names) {
@@ -55,7 +56,7 @@ async function publish() {
     const save = () => {
         fs.writeFileSync(RESULTS, JSON.stringify(results));
         const lines = PUBLISHED.flatMap((name) => results[name]?.lines ?? []);
-        writePage(env.QUEEN_BENCH_OUTPUT || path.join(checkout, 'docs'), { lines, missing: missing(), seconds: context.seconds });
+        writePages(FOLDERS, { lines, missing: missing(), seconds: context.seconds });
     };
     save();
     for (const name of missing()) {

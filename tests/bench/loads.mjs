@@ -18,6 +18,7 @@ export const LOADS = [
   { name: 'push 100', options: { scenario: 'push', prefix: 'batch', messages: 100 } },
   { name: 'pop 100 + ack', options: { scenario: 'drain', prefix: 'batch', batch: 100 } },
 ];
+export const LOAD_NAMES = LOADS.map((load) => load.name).filter(Boolean);
 
 export const QUEEN = 'Queen';
 export const DELAYED = 'Queen, delayed';

@@ -10,7 +10,7 @@ import { asArguments, generate, onPlainInstance } from './measure.mjs';
 import { RUNS } from './patterns.mjs';
 import { line, median, round } from './report.mjs';
 
-const RELEASE = 'f596b3d'; // whose schema idle_partitions.sql fills
+const RELEASE = 'f596b3d', VERSION = '0.2.0'; // whose schema idle_partitions.sql fills
 const PARTITIONS = Number(process.env.QUEEN_BENCH_PARTITIONS || 1_000_000);
 const BUSY = 100; // the first partitions
 const PREFIX = 'customers';
@@ -112,7 +112,7 @@ async function fillAndUpgrade(instance) {
   const started = performance.now();
   const { code, output } = await queenctl(database, ['migrate']);
   if (code !== 0) throw new Error(`queenctl migrate: ${output}`);
-  line('Migration', ['partitions', 'from', 'seconds'], [PARTITIONS, RELEASE, round((performance.now() - started) / 1000, 2)]);
+  line('Migration', ['partitions', 'from', 'seconds'], [PARTITIONS, VERSION, round((performance.now() - started) / 1000, 2)]);
 
   await instance.psql('vacuum analyze');
   await postgres('stop');

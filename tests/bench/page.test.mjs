@@ -6,14 +6,14 @@ import path from 'node:path';
 import { describe, it } from 'node:test';
 import { checkout } from '../lib/instance.mjs';
 import { DELAYED, QUEEN } from './loads.mjs';
-import { writePage } from './page.mjs';
+import { writePages } from './page.mjs';
 import { PUBLISHED } from './parts.mjs';
 
 function pageOf(t, lines) {
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-page-'));
     t.after(() => fs.rmSync(directory, { recursive: true }));
-    writePage(directory, { lines, missing: [], seconds: 3 });
-    return fs.readFileSync(path.join(directory, 'performance.md'), 'utf8');
+    writePages({ manual: directory, details: directory }, { lines, missing: [], seconds: 3 });
+    return ['performance.md', 'README.md'].map((name) => fs.readFileSync(path.join(directory, name), 'utf8')).join('');
 }
 
 describe('the performance page', () => {
@@ -49,7 +49,7 @@ describe('the performance page', () => {
         assert.match(pageOf(t, []), /## Many idle partitions\n\nNot measured/);
         const rows = { Loads: ['single pushes', 9000, 0.9], Requests: ['autopilot pop', 4, 12], Dashboard: ['overview', 'timed out', 'timed out'], Operations: ['clear', 1500, 40, 0] };
         const page = pageOf(t, [
-            { heading: 'Migration', cells: [1000000, 'abc1234', 42] },
+            { heading: 'Migration', cells: [1000000, '0.2.0', 42] },
             ...Object.entries(rows).map(([kind, cells]) => ({ heading: `${kind} among idle partitions`, header: [...cells.map(() => 'a'), 'goal'], cells: [...cells, '>= 0.8'] })),
         ]);
         const expected = ['1,000,000 idle partitions', 'took 42 s', '| single pushes | 9,000 | 0.9 |\n', '| autopilot pop | 4 | 12 |\n', '| overview | timed out |', '| clear | 1,500 | 40 | 0 |\n'];
@@ -72,7 +72,7 @@ describe('the performance page', () => {
     it("has every figure of the README's headline, which includes the worst ratio", () => {
         const read = (file) => fs.readFileSync(path.join(checkout, file), 'utf8');
         const numbers = (text) => text.match(/\d+([.,]\d+)*/g);
-        const page = read('docs/performance.md');
+        const page = read('docs/performance.md') + read('tests/bench/README.md');
         const headline = numbers(/^## Speed\n([^#]+)/m.exec(read('README.md'))[1]);
         assert.deepEqual(headline.filter((number) => !numbers(page).includes(number)), []);
         const worst = Math.min(...[...page.matchAll(/\(([\d.]+)×\)/g)].map((match) => Number(match[1])));

@@ -17,7 +17,7 @@ import { standby } from './standby.mjs';
 const ALTERNATING = { queen: queenLoads, ...peers, delay: delayedLoads, latency };
 const PAIRED = { security, ...patterns, million, overload, standby, ceiling, jobs }; // each alternates with its own reference
 
-/** The runs behind docs/performance.md, in order. `queen:2` is the second run of the part `queen`. */
+/** The runs behind the published pages, in order. `queen:2` is the second run of the part `queen`. */
 export const PUBLISHED = [
   ...Array.from({ length: RUNS }, (_, i) => Object.keys(ALTERNATING).map((part) => `${part}:${i + 1}`)).flat(),
   ...Object.keys(PAIRED),
