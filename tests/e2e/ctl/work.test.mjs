@@ -249,10 +249,11 @@ describe('queenctl work', { concurrency: 3 }, () => {
         }
 
         it('escapes control characters in its output for a terminal, but not lines, tabs or a character in two writes', async (t) => {
-            const script = String.raw`printf '\033[2Ja\tb\n\303'; sleep 0.2; printf '\251\n\303'; printf '\007' >&2; kill $PPID`;
+            const script = String.raw`printf '\033[2Ja\tb\n\303'; sleep 0.2; printf '\251\n\303'; printf '\007' >&2`;
             const terminal = start(c, ['-qec', `exec queenctl work ${await jobs(['a'])} -g g -- sh -c "$JOB"`, '/dev/null'], { program: 'script', env: { JOB: script } });
             t.after(() => terminal.child.kill());
-            const { out } = await terminal.ended;
+            await until(() => terminal.out.includes('completed a'), () => terminal.out);
+            const { out } = terminal;
             for (const text of ['\\u001b[2Ja\tb\r\né\r\n', '\\ufffd', '\\u0007']) assert.ok(out.includes(text), JSON.stringify(out));
         });
 
