@@ -20,7 +20,7 @@ language plpgsql
 as $$
 declare
     c_delays constant jsonb := coalesce(p_nacks -> 'delays', '{}');
-    c_partition constant queen.log_partitions := queen.log_partition_v1(p_cursor.partition_id);
+    c_partition constant queen.log_partitions := (select p from queen.log_partition_v1(p_cursor.partition_id) as p); -- inlined, so planned once
     c_group_id constant bigint := queen.log_group_id_v1(p_queue.id, p_cursor.consumer_group);
     v_messages jsonb;
     v_first bigint;      -- the lowest nack
