@@ -215,6 +215,24 @@ describe('dashboard', () => {
         assert.deepEqual((await queen.pop('mail', { ...BILLING, batch: 10 })).json.messages.map(({ data }) => data), expected);
     });
 
+    it('replays one dead letter, or all, only to the group that failed', async () => {
+        const AUDIT = { ...BILLING, consumerGroup: 'audit', batch: 10 };
+        await bury('shared', ['s1', 's2'], 'broken');
+        await (await queen.take('shared', ['s1', 's2'], AUDIT)).complete();
+        await ui.visit('dead-letters', { queue: 'shared' });
+        await ui.follow('broken');
+        for (const [id, button, place] of [['s1', 'Replay', ui.row('s1')], ['s2', 'Replay all']]) {
+            await ui.press(button, place);
+            await ui.dialog.getByLabel('Only to the group that failed').check();
+            assert.equal(await ui.dialog.getByText('Every group of the queue').isVisible(), false);
+            await ui.confirm('Replay 1 dead letter?', 'Replay', 'Replayed 1 dead letter');
+            const { messages: [message] } = (await queen.pop('shared', { ...BILLING, wait: true })).json;
+            assert.equal(message.replayOf.transactionId, id);
+            await queen.ackBatch([{ transactionId: message.transactionId, partitionId: message.partitionId, leaseId: message.leaseId }], 'billing');
+            await queen.nothing('shared', AUDIT);
+        }
+    });
+
     it('replays more dead letters than one step takes', async () => {
         await queen.pushItems(numbered(600, 'p').map((partition) => ({ queue: 'bulk', partition, payload: 1 })));
         while (await deadLetters('bulk') < 600) {
