@@ -1,4 +1,5 @@
 // The job systems of the benchmark behind one interface, each with Node consumers in this process.
+import { EventEmitter, once } from 'node:events';
 import http from 'node:http';
 import { createRequire } from 'node:module';
 import path from 'node:path';
@@ -6,6 +7,7 @@ import { checkout, run } from '../lib/instance.mjs';
 
 /** The newest version that runs on Debian's Node. */
 export const GRAPHILE_VERSION = '0.17.3';
+const FETCHERS = 10; // pops in flight for a local queue
 const DIRECTORY = path.join(process.env.QUEEN_BUILD_DIR || path.join(checkout, 'build'), 'bench-jobs');
 
 /** @typedef {{n: number}} Job
@@ -13,10 +15,49 @@ const DIRECTORY = path.join(process.env.QUEEN_BUILD_DIR || path.join(checkout, '
  * @property {(jobs: Job[]) => Promise<unknown>} add
  * @property {(consumers: number, handle: (job: Job) => Promise<void>) => Promise<() => Promise<unknown>>} consume resolves to what stops it */
 
-/** @param {{url: string}} instance @param {string} queue @param {{options?: object, pop?: string}} settings @returns {Promise<JobSystem>} */
-export async function queenJobs({ url }, queue, { options = {}, pop = 'batch=1' }) {
+/** @typedef {(target: string, body?: object) => Promise<any>} Call
+ * @typedef {object} Consumer
+ * @property {(query: string) => Promise<any[]>} pop
+ * @property {(message: any) => Promise<object>} run resolves to the message's ack
+ * @property {(acks: object[]) => void} ack like the peer, it does not wait for the answer */
+
+/** Each consumer pops for itself, and runs those jobs in turn. @param {Consumer} queen @param {number} consumers @param {string} query */
+const separately = ({ pop, run, ack }, consumers, query) => Array.from({ length: consumers }, async () => {
+  for (;;) {
+    const acks = [];
+    for (const message of await pop(query)) acks.push(await run(message));
+    if (acks.length > 0) ack(acks);
+  }
+});
+
+/** The consumers share a local queue, as the peer's do. A batch is acked when all its jobs have run, since an ack commits an offset.
+ * @param {Consumer} queen @param {number} consumers @param {number} size */
+function withLocalQueue({ pop, run, ack }, consumers, size) {
+  const waiting = [], changes = new EventEmitter().setMaxListeners(0);
+  async function fetch() {
+    for (;;) {
+      while (waiting.length > size / 2) await once(changes, 'taken');
+      const messages = await pop(`batch=${size / FETCHERS}`), batch = { size: messages.length, acks: [] };
+      waiting.push(...messages.map((message) => ({ message, batch })));
+      changes.emit('fetched');
+    }
+  }
+  async function consume() {
+    for (;;) {
+      while (waiting.length === 0) await once(changes, 'fetched');
+      const { message, batch } = waiting.shift();
+      changes.emit('taken');
+      if (batch.acks.push(await run(message)) === batch.size) ack(batch.acks);
+    }
+  }
+  return [...Array.from({ length: FETCHERS }, fetch), ...Array.from({ length: consumers }, consume)];
+}
+
+/** @param {{url: string}} instance @param {string} queue @param {{options?: object, pop?: string, localQueue?: number}} settings
+ * @returns {Promise<JobSystem>} */
+export async function queenJobs({ url }, queue, { options = {}, pop = 'batch=1', localQueue = -1 }) {
   const agent = new http.Agent({ keepAlive: true });
-  /** @param {string} target @param {object} [body] @returns {Promise<any>} */
+  /** @type {Call} */
   const call = (target, body) => new Promise((resolve, reject) => {
     http.request(`${url}/api/v1/${target}`, { method: body ? 'POST' : 'GET', agent }, (response) => {
       let text = '';
@@ -30,20 +71,18 @@ export async function queenJobs({ url }, queue, { options = {}, pop = 'batch=1' 
     async consume(consumers, handle) {
       let stopped = false;
       const acking = new Set();
-      async function consumer() {
-        while (!stopped) {
-          const acknowledgments = [];
-          for (const { data, transactionId, partitionId, leaseId } of (await call(`pop/queue/${queue}?wait=true&${pop}`)).messages ?? []) {
-            const status = await handle(data).then(() => 'completed', () => 'failed');
-            acknowledgments.push({ transactionId, partitionId, leaseId, status });
-          }
-          if (acknowledgments.length === 0) continue;
-          // Like the peer, it asks for the next job without waiting for the ack.
+      /** @type {Consumer} */
+      const queen = {
+        pop: async (query) => (stopped ? Promise.reject() : (await call(`pop/queue/${queue}?wait=true&${query}`)).messages ?? []),
+        run: async ({ data, transactionId, partitionId, leaseId }) => (
+          { transactionId, partitionId, leaseId, status: await handle(data).then(() => 'completed', () => 'failed') }),
+        ack(acknowledgments) {
           const ack = call('ack/batch', { acknowledgments, answer: 'counts' }).then(({ failed }) => failed > 0 || acking.delete(ack));
           acking.add(ack);
-        }
-      }
-      for (let i = 0; i < consumers; i++) consumer().catch((error) => stopped || Promise.reject(error));
+        },
+      };
+      const loops = localQueue > 0 ? withLocalQueue(queen, consumers, localQueue) : separately(queen, consumers, pop);
+      for (const loop of loops) loop.catch((error) => stopped || Promise.reject(error));
       return async () => {
         await Promise.all(acking);
         if (acking.size > 0) throw new Error('an ack was refused');

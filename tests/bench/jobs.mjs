@@ -60,8 +60,10 @@ export async function jobs() {
     const queen = (/** @type {object} */ settings) => queenJobs(instance, `jobs${made++}`, settings);
     const peer = (/** @type {number} */ localQueue) => graphileJobs(instance, `jobs${made++}`, { localQueue });
     const rate = async (/** @type {JobSystem} */ system, count = JOB_LOAD.emptyJobs) => count / await backlog(system, count, true);
+    const mixed = (/** @type {JobSystem} */ system) => backlog(system, JOB_LOAD.jobs, false);
     const loads = {
-      'mixed jobs, seconds to finish': async () => [await backlog(await queen({}), JOB_LOAD.jobs, false), await backlog(await peer(500), JOB_LOAD.jobs, false)],
+      'seconds for the mixed jobs, with a local queue': async () => [await mixed(await queen({ localQueue: 500 })), await mixed(await peer(500))],
+      'seconds for the mixed jobs, one at a time': async () => [await mixed(await queen({})), await mixed(await peer(-1))],
       'empty jobs a second, one at a time': async () => [await rate(await queen({}), JOB_LOAD.jobs), await rate(await peer(-1), JOB_LOAD.jobs)],
       'empty jobs a second, in batches': async () => [await rate(await queen({ pop: 'batch=500&partitions=10' })), await rate(await peer(500))],
     };

@@ -71,12 +71,13 @@ function backgroundJobs(results) {
 
 ${consumers} consumers in one Node process work off a backlog, from a queue with \`profile: "jobs"\` and from graphile-worker on the same PostgreSQL. Each figure is the median of ${RUNS} alternating runs.
 
-- Of the ${show(jobs)} **mixed jobs**, 1% take ${slowMs / 1000} s and the others ${quickMs} ms, and 5% fail once. Queen's consumers pop one job at a time. Neither system's consumers wait for their acks. Each system retries after its default pause.
-- graphile-worker batches its completions and fetches 500 jobs at once, except in the row "one at a time". **In batches**, Queen's consumers pop and ack up to 500 of ${show(emptyJobs)} jobs.
+- Of the ${show(jobs)} **mixed jobs**, 1% take ${slowMs / 1000} s and the others ${quickMs} ms, and 5% fail once. Each system retries after its default pause, and no consumer waits for its acks.
+- With **a local queue**, the consumers share up to 500 jobs that are fetched ahead. **One at a time**, each fetches its own next job, as in \`queenctl work\`.
+- **In batches**, both systems fetch up to 500 of ${show(emptyJobs)} jobs at once. graphile-worker always batches its completions.
 
 ${results.table('Jobs', 4)}
 
-A job waits while an earlier one of its partition runs. This is how long the quick jobs waited in one run, with mixed jobs arriving at ${steadyPerSecond} a second:
+A job waits while an earlier one of its partition runs. This is how long the quick jobs waited in one run, with mixed jobs arriving at ${steadyPerSecond} a second. Queen's consumers pop one at a time, and graphile-worker has its local queue.
 
 ${results.table('Waits of jobs', 4)}`;
 }
