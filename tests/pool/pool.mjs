@@ -6,6 +6,7 @@ import { Capacity, CORES, SAMPLE_MS } from './capacity.mjs';
 import { buildContain, runCommand } from './command.mjs';
 import { expectedSeconds } from './durations.mjs';
 import { Instances } from './instances.mjs';
+import { useScratch } from './scratch.mjs';
 
 /**
  * @typedef {object} Job
@@ -136,5 +137,6 @@ class Pool {
 export function runJobs(jobs, finished) {
     prepareEnvironment();
     buildContain();
-    return new Pool(jobs, finished).run();
+    const removeScratch = useScratch();
+    return new Pool(jobs, finished).run().finally(removeScratch);
 }

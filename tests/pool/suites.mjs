@@ -1,5 +1,6 @@
 // The jobs of each suite. Paths are relative to the checkout.
 import fs from 'node:fs';
+import os from 'node:os';
 import path from 'node:path';
 import { lintJobs } from '../lint/jobs.mjs';
 import { CORES } from './capacity.mjs';
@@ -13,8 +14,8 @@ const REPORTERS = ['spec', new URL('reporter.mjs', import.meta.url).href].flatMa
 
 /** @type {Job} */
 const OLD_RELEASES = { name: 'build the old releases', suite: 'build', background: true, command: [process.execPath, 'tests/pool/build_releases.mjs'] };
-/** It gets no copied cluster, which would not wait for the disk. */
-const SMOKE_RUN = { name: 'tests/bench/smoke.mjs', command: [process.execPath, 'tests/bench/smoke.mjs'], showsOutput: true };
+/** It waits for the disk, so it gets no copied cluster and no directory in memory. */
+const SMOKE_RUN = { name: 'tests/bench/smoke.mjs', command: [process.execPath, 'tests/bench/smoke.mjs'], env: { TMPDIR: os.tmpdir() }, showsOutput: true };
 
 /** @type {(folder: string, ending: string) => string[]} */
 const filesIn = (folder, ending) => fs.readdirSync(folder, { recursive: true }).map((name) => `${folder}/${name}`).filter((file) => file.endsWith(ending)).sort();

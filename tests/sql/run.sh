@@ -34,12 +34,12 @@ trap 'exit 1' INT TERM HUP
 if [ -z "${QUEEN_TEST_DATABASE_URL:-}" ]; then
     bin=${QUEEN_POSTGRES_BIN:-$(pg_config --bindir)}
     as_postgres=
-    private=$(mktemp -d /tmp/queen-sql-XXXXXX)
+    private=$(mktemp -d --tmpdir queen-sql-XXXXXX)
     if [ "$(id -u)" = 0 ]; then # PostgreSQL refuses root
         as_postgres='setpriv --reuid=postgres --regid=postgres --clear-groups'
         chown postgres "$private"
     fi
-    $as_postgres "$bin/initdb" -D "$private/data" --auth=trust -U queen -E UTF8 --locale=C.UTF-8 >"$private/initdb.log" 2>&1 ||
+    $as_postgres "$bin/initdb" -D "$private/data" --no-sync --auth=trust -U queen -E UTF8 --locale=C.UTF-8 >"$private/initdb.log" 2>&1 ||
         { cat "$private/initdb.log" >&2; exit 1; }
     $as_postgres "$bin/pg_ctl" -D "$private/data" -w -l "$private/postgres.log" start \
         -o "-c listen_addresses='' -c unix_socket_directories='$private' -c fsync=off" >/dev/null ||

@@ -56,7 +56,10 @@ static inline void postgres_stop(const struct postgres *pg, const char *mode)
 
 static inline void postgres_make(struct postgres *pg)
 {
-    (void)snprintf(pg->dir, sizeof pg->dir, "/tmp/queen-test-XXXXXX");
+    const char *parent = getenv("TMPDIR");
+    if (parent == NULL || strlen(parent) + sizeof "/queen-test-XXXXXX" > sizeof pg->dir)
+        parent = "/tmp";
+    (void)snprintf(pg->dir, sizeof pg->dir, "%s/queen-test-XXXXXX", parent);
     char chown_dir[128];
     (void)snprintf(chown_dir, sizeof chown_dir, "chown postgres: %s",
                    mkdtemp(pg->dir) != NULL ? pg->dir : "");
