@@ -130,7 +130,7 @@ select is(pg_temp.rows($$select claim, queue, partition, convert_from(blob, 'UTF
 select is(pg_temp.rows($$select partition, worker_id from queen.log_consumers c join queen.log_partitions p on p.id = c.partition_id cross join lateral (select p.name as partition) x
     where p.queue_id = (select id from queen.queues where name = 'one') and c.consumer_group = 'g' order by 1$$), '(p1,w1) (p2,w3) (p3,w4)', 'each under its own lease id');
 select is(pg_temp.rows($$select claim, retry_after_ms from queen.log_pop_multi_v1('{"",nine}', '{null,null}', '{g,g}', '{1,1}', '{1,1}', '{0,0}', '{w,w}', '{f,f}', '{all,all}', '{"2020-13-45",oops}')$$),
-    '(1,20) (2,)', 'odd input of a claim fails nobody');
+    '(1,0) (2,)', 'odd input of a claim fails nobody');
 select is((select count(*) from queen.log_pop_multi_v1('{}', '{}', '{}', '{}', '{}', '{}', '{}', '{}', '{}', '{}')), 0::bigint, 'no claims');
 
 -- Discovery

@@ -47,9 +47,11 @@ select is(pg_temp.fetch('b'), 'done released repeat', 'the same ack at the same 
 select pg_temp.push('skip', x, array[x]) from unnest('{x,y}'::text[]) x \g /dev/null
 select pg_temp.pop('skip', 'w', 1, 1, 'reg', null, 0, true), pg_temp.age('skip', 'x', interval '1 minute') \g /dev/null
 select pg_temp.pop('skip', 'w', 1, 1, 'other', null, 0, true) \g /dev/null
+update queen.queues set namespace = 'skipping' where name = 'skip';
 select pg_temp.do('c', 'begin') \g /dev/null
 select pg_temp.on('c', $$select pg_temp.pop('skip', 'w0', 1, 1, 'new')$$) \g /dev/null
-select is(pg_temp.pop('skip', 'w1', 1, 1, 'new'), 'wait 20', 'a first contact that is under way: look again soon');
+select is(pg_temp.pop('skip', 'w1', 1, 1, 'new'), 'wait 0', 'a first contact that is under way: look again while cursors are being made');
+select is((select retry_after_ms from queen.log_pop_discover_v1('skipping', '', 'new', 1, 1, 0, 'w1', false, 'all', '')), 0, 'so does a pop by namespace');
 select pg_temp.do('c', 'rollback') \g /dev/null
 select pg_temp.on('c', $$select pg_temp.pop('skip', 'w0', 1, 1, 'g', 'nothing-there')$$) \g /dev/null
 select pg_temp.do('c', 'begin') \g /dev/null

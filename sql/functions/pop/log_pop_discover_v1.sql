@@ -30,7 +30,6 @@ set jit = off
 as $$
 #variable_conflict use_column
 declare
-    c_soon constant int := 20;      -- ms
     v_ids uuid[];
     v_ranked boolean;
     v_restricted boolean;
@@ -113,7 +112,7 @@ begin
         return query
         select 1, null::text, null::uuid, null::text, null::bigint, null::int, null::int, null::bigint,
                null::int, null::int, null::timestamptz, null::bytea, r.ms, v_conflation, null::int, false, null::int, null::int, r.blocked
-        from (select c_soon as ms, false as blocked where cardinality(v_known) is distinct from cardinality(v_ids)
+        from (select 0 as ms, false as blocked where cardinality(v_known) is distinct from cardinality(v_ids)
               union all
               select x.ms, x.blocked from queen.log_pop_retry_v1(v_ids, null, p_group, v_restricted) as x
               where cardinality(v_known) is not distinct from cardinality(v_ids)) as r;

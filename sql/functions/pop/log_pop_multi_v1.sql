@@ -15,7 +15,7 @@
 --             p_chosen    as of log_pop_serve_v1, for a claim whose budget is a default instead of 0
 -- Returns:    per served segment one row, ordered by claim, partition in claim order, base_offset; a claim
 --             that got nothing one row with partition_id NULL and retry_after_ms: how long until something
---             may become claimable, 0 = now: cursor rows are being made, NULL = nothing pending. On every row: conflation: the policy that
+--             may become claimable, 0 = now: the group or its cursor rows are being made, NULL = nothing pending. On every row: conflation: the policy that
 --             applies; held: something is claimable, but the caller waits for more; auto_partitions and
 --             auto_batch: what was chosen. conflated: see log_pop_serve_newest_v1; NULL = not conflating.
 --             blocked: see log_pop_retry_v1.
@@ -50,7 +50,6 @@ set jit = off
 as $$
 #variable_conflict use_column
 declare
-    c_soon constant int := 20;      -- ms
     v_ids uuid[];
     v_registered boolean[];
     v_conflation boolean[];
@@ -174,7 +173,7 @@ begin
           union all
           select e.claim, p_queues[e.claim], null, null, null, null, null, null, null, null, null, null,
                  case when v_holds[e.claim] is not null then v_holds[e.claim]
-                      when e.target is null then c_soon else w.ms end, null, 0, w.blocked is true
+                      when e.target is null then 0 else w.ms end, null, 0, w.blocked is true
           from empty e
           left join waits w on w.target = e.target) as t
     where not v_limited -- a condition on no row is evaluated first, so the waits see the charge
