@@ -1,4 +1,4 @@
-// Where the jobs keep their files. Each instance copies, writes and deletes 1,500 of them, which costs far less in memory.
+// Where the jobs keep their files. Each instance copies, writes and deletes 1,500 of them, which takes less CPU time in memory.
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
