@@ -12,6 +12,7 @@ import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { query } from './query.mjs';
 import { until } from './wait.mjs';
 
 export const checkout = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../..');
@@ -109,7 +110,8 @@ export class Instance {
 
     /* Runs SQL, resolves to the unaligned, tuples-only text without the last newline. */
     async psql(sql) {
-        const target = this.env.QUEEN_DATABASE_URL || `host='${path.join(this.runDir, 'postgres')}' user=queen dbname=queen`;
+        const target = this.env.QUEEN_DATABASE_URL; // in any of libpq's forms
+        if (!target) return query({ host: path.join(this.runDir, 'postgres'), user: 'queen', database: 'queen' }, sql);
         const out = await run('psql', ['-X', '-q', '-A', '-t', '-v', 'ON_ERROR_STOP=1', '-d', target, '-c', sql]);
         return out.replace(/\n$/, '');
     }

@@ -8,6 +8,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { freePort, run, signal } from './instance.mjs';
+import { query } from './query.mjs';
 import { until } from './wait.mjs';
 
 export const postgresBin = fs.readdirSync('/usr/lib/postgresql').sort((a, b) => b - a)
@@ -71,8 +72,8 @@ class Postgres {
         return tool('pg_ctl', '-D', this.data, '-l', path.join(this.dir, 'log'), '-o', `-p ${this.port}`, '-w', ...args);
     }
 
-    psql(sql, login) {
-        return psql(databaseUrl([this], login), sql);
+    async psql(sql, login) {
+        return (await query({ host: '127.0.0.1', port: this.port, user: 'queen', database: 'postgres', ...login }, sql)).trimEnd();
     }
 
     log() {

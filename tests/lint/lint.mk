@@ -4,7 +4,7 @@ tests/node_modules/.package-lock.json: tests/package-lock.json
 
 .PHONY: test-tools lint
 test-tools: tests/node_modules/.package-lock.json
-test-deploy test-e2e test-instances: test-tools
+test-main-routes test-deploy test-e2e test-instances test-chaos bench-smoke: test-tools
 
 lint test: export QUEEN_TEST_LINT_CPPFLAGS = $(CPPFLAGS)
 # FILES='a b' checks only these.
