@@ -4,9 +4,8 @@ select no_plan();
 select pg_temp.hurry();
 select pg_temp.do('a', 'begin isolation level repeatable read'), pg_temp.on('a', 'select 1::text');
 
-create function pg_temp.blocks() returns numeric language sql as $$
-    select sum(pg_stat_get_xact_blocks_fetched(oid)) from pg_class
-    where relnamespace = 'queen'::regnamespace and relname !~ '^log_(segments|txns)' $$;
+create temp table counted as select oid from pg_class where relnamespace = 'queen'::regnamespace and relname !~ '^log_(segments|txns)';
+create function pg_temp.blocks() returns numeric language sql as $$ select sum(pg_stat_get_xact_blocks_fetched(oid)) from counted $$;
 create temp table costs (n int, what text, blocks numeric);
 create function pg_temp.measure(p_n int, p_what text, p_sql text) returns void language plpgsql as $$
 declare
