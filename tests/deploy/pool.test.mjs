@@ -1,6 +1,6 @@
 // The pool that runs the tests: what it prints, and that it leaves nothing running.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import os from 'node:os';
@@ -9,7 +9,7 @@ import { text } from 'node:stream/consumers';
 import { after, describe, it } from 'node:test';
 import { checkout } from '../lib/instance.mjs';
 import { until } from '../lib/wait.mjs';
-import { Capacity, CORES, SAMPLE_MS } from '../pool/capacity.mjs';
+import { Capacity, CORES, LEAST, SAMPLE_MS } from '../pool/capacity.mjs';
 
 describe('the pool of jobs', () => {
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-pool-'));
@@ -65,9 +65,17 @@ describe('the pool of jobs', () => {
             [busy, idle, now] = [busy + 100 - idlePercent, idle + idlePercent, now + SAMPLE_MS];
             return capacity.admits(running);
         };
-        assert.deepEqual([admitsAfter(0, CORES), admitsAfter(1, CORES + 1), admitsAfter(50, CORES + 1)], [true, false, true]);
-        assert.equal(capacity.admits(CORES + 1), false);
+        assert.deepEqual([admitsAfter(0, LEAST - 1), admitsAfter(1, LEAST), admitsAfter(50, LEAST)], [true, false, true]);
+        assert.equal(capacity.admits(LEAST), false);
         assert.equal(admitsAfter(100, 3 * CORES), false);
+    });
+
+    it('runs its jobs under the batch scheduling policy', async () => {
+        const file = testFile('policy', `import { execFileSync } from 'node:child_process';
+            assert.match(execFileSync('chrt', ['--pid', String(process.pid)], { encoding: 'utf8' }), /SCHED_BATCH/);`);
+        execFileSync('chrt', ['--other', '--pid', '0', String(process.pid)]); // this file may be a job itself
+        const { code, output } = await startPool([file]).ended;
+        assert.equal(code, 0, output);
     });
 
     it('ends what a passing job has left running', async () => {

@@ -10,8 +10,9 @@ const resources = spawnSync(`${checkout}/build/bin/queenctl`, ['resources'], { e
 export const CORES = Number(/^cores (\d+)/m.exec(resources)?.[1] ?? os.availableParallelism());
 const MOST_FOR_MEMORY = 16;
 // With a part of the machine only, its idle time says little about that part.
-const MOST = Math.min((CORES < os.cpus().length ? 2 : 3) * CORES, MOST_FOR_MEMORY);
-const LEAST = Math.min(CORES + 1, MOST);
+const HAS_PART = CORES < os.cpus().length;
+const MOST = Math.min((HAS_PART ? 2 : 3) * CORES, MOST_FOR_MEMORY);
+export const LEAST = Math.min(CORES + (HAS_PART ? 1 : 2), MOST);
 const SPARE_CORES = 0.25;
 /** Long enough for a test to show what its start costs. */
 export const SAMPLE_MS = 700;
