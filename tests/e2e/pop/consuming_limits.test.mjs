@@ -109,8 +109,9 @@ describe('pauses and limits on consuming', () => {
         'an ack of a lease from the ready board': async (queue, queen) => {
             await (await far.queen.take(queue, ['a', 'b'], { ...NOW, batch: 2, partitions: 2 })).complete();
             await far.queen.nothing(queue, { ...LONG, timeout: 1 });
-            for (const name of ['a', 'b']) await far.queen.push(queue, [`${name}2`], name);
-            const batch = await far.queen.take(queue, ['a2'], NOW);
+            await far.queen.push(queue, ['a2'], 'a');
+            const batch = await far.queen.take(queue, ['a2'], NOW, { waitMs: LONG.timeout });
+            await far.queen.push(queue, ['b2'], 'b');
             await queen.configure(queue, { maxConcurrency: 1 });
             return () => new Batch(queen, batch.json).complete();
         },
