@@ -10,6 +10,7 @@ import { after, describe, it } from 'node:test';
 import { checkout } from '../lib/instance.mjs';
 import { until } from '../lib/wait.mjs';
 import { Capacity, CORES, LEAST, SAMPLE_MS } from '../pool/capacity.mjs';
+import { inStartOrder } from '../pool/durations.mjs';
 
 describe('the pool of jobs', () => {
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-pool-'));
@@ -68,6 +69,12 @@ describe('the pool of jobs', () => {
         assert.deepEqual([admitsAfter(0, LEAST - 1), admitsAfter(1, LEAST), admitsAfter(50, LEAST)], [true, false, true]);
         assert.equal(capacity.admits(LEAST), false);
         assert.equal(admitsAfter(100, 3 * CORES), false);
+    });
+
+    it('starts long tests first, and those that share instances last', () => {
+        const long = 'tests/sql/run.sh';
+        const order = [{ name: long }, { name: 'new', instance: 'own' }, { name: long, instance: 'shared' }, { name: 'new', instance: 'shared' }];
+        assert.deepEqual(inStartOrder([...order].reverse()), order);
     });
 
     it('runs its jobs under the batch scheduling policy', async () => {

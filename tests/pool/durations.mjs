@@ -7,11 +7,19 @@ const known = new Map(fs.readFileSync(new URL('durations.txt', import.meta.url),
     return [name.join(' '), Number(seconds)];
 }));
 
+/** @typedef {import('./pool.mjs').Job} Job */
+
+/** @type {(job: Job) => number} */
+const expectedSeconds = (job) => known.get(job.name) ?? SHORT_SECONDS;
+/** @type {(job: Job) => number} */
+const shares = (job) => Number(job.instance === 'shared');
+
 /**
- * @param {string} name of a job
- * @returns {number}
+ * Longest first, but those that share instances come last: a keeper works on the queues that tests left for as long as its instance runs.
+ * @param {Job[]} tests
+ * @returns {Job[]}
  */
-export const expectedSeconds = (name) => known.get(name) ?? SHORT_SECONDS;
+export const inStartOrder = (tests) => [...tests].sort((a, b) => shares(a) - shares(b) || expectedSeconds(b) - expectedSeconds(a));
 
 /**
  * @param {import('./pool.mjs').Result[]} results

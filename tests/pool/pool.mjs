@@ -4,7 +4,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { setMaxListeners } from 'node:events';
 import { Capacity, CORES, SAMPLE_MS } from './capacity.mjs';
 import { buildContain, runCommand } from './command.mjs';
-import { expectedSeconds } from './durations.mjs';
+import { inStartOrder } from './durations.mjs';
 import { Instances } from './instances.mjs';
 import { useScratch } from './scratch.mjs';
 
@@ -60,7 +60,7 @@ class Pool {
      */
     constructor(jobs, finished) {
         const all = [...new Set([...jobs.flatMap((job) => job.needs ?? []), ...jobs])];
-        const tests = all.filter((job) => !job.background).sort((a, b) => expectedSeconds(b.name) - expectedSeconds(a.name));
+        const tests = inStartOrder(all.filter((job) => !job.background));
         this.#waiting = new Set([...all.filter((job) => job.background), ...tests]);
         this.#finished = finished;
         setMaxListeners(0, this.#interruption.signal);
