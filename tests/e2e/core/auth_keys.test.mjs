@@ -7,6 +7,7 @@ import { after, before, test } from 'node:test';
 import { startInstance } from '../../lib/instance.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
+import { reload, upWithSettingsFile, writeSettings } from './settings_file.mjs';
 
 const pairs = {
     rsa: generateKeyPairSync('rsa', { modulusLength: 2048 }),
@@ -33,8 +34,11 @@ async function verdict(text) {
     return answer.status === 200 ? 'accepted' : answer.json.error;
 }
 
-async function restart(env) {
+const AUTO = { JWT_ALGORITHM: 'auto' };
+
+async function restart(settings, env) {
     await instance.down();
+    writeSettings(instance.env.QUEEN_CONFIG, settings);
     Object.assign(instance.env, env);
     await instance.up();
 }
@@ -46,10 +50,12 @@ before(async () => {
     instance = await startInstance({
         workers: 1,
         env: {
-            JWT_ENABLED: 'true', JWT_ALGORITHM: 'auto', JWT_SECRET: SECRET, JWT_ROLES_ARRAY_CLAIM: 'groups', JWT_ROLE_READ_ONLY: 'viewers',
+            JWT_ENABLED: 'true', JWT_SECRET: SECRET, JWT_ROLES_ARRAY_CLAIM: 'groups', JWT_ROLE_READ_ONLY: 'viewers',
             JWT_JWKS_URL: `http://127.0.0.1:${provider.address().port}/keys`, JWT_JWKS_TIMEOUT_MS: '60000', no_proxy: '127.0.0.1',
         },
+        up: false,
     });
+    await upWithSettingsFile(instance, AUTO);
     queen = new Queen(instance);
 });
 
@@ -89,7 +95,7 @@ test('a new key is fetched on first use while other requests go on, and a remove
 test('a failing provider gives 503 at start and leaves the last good keys later', async () => {
     const text = await token('ES256', 'ec');
     serve = (response) => response.writeHead(500).end('{"keys":[]}');
-    await restart({ JWT_JWKS_REFRESH_INTERVAL: '1' });
+    await restart({ ...AUTO, JWT_JWKS_REFRESH_INTERVAL: '1' });
     assert.equal((await queen.get('/status', bearer(text))).status, 503);
     publish(jwk('ec'));
     await until(async () => await verdict(text) === 'accepted', 'the keys are loaded');
@@ -112,7 +118,7 @@ for (const [name, kid] of [['keeps', 'same'], ['omits', undefined]]) {
     test(`a rotation that ${name} the kid is noticed on first use`, async () => {
         const [old, next] = await Promise.all(['ed', 'next'].map((pair) => token('EdDSA', kid, pairs[pair].privateKey)));
         publish(jwk('ed', { kid }));
-        await restart({ JWT_JWKS_REFRESH_INTERVAL: '3600' });
+        await reload(instance, AUTO);
         assert.equal(await verdict(old), 'accepted');
         publish(jwk('next', { kid }));
         assert.equal(await verdict(next), 'accepted');
@@ -125,7 +131,7 @@ for (const [name, kid] of [['keeps', 'same'], ['omits', undefined]]) {
 test('a key with key_ops verifies only if they include verify', async () => {
     publish(jwk('rsa', { key_ops: ['encrypt', 'wrapKey'] }), jwk('p384', { key_ops: [] }), jwk('ec', { key_ops: ['sign', 'verify'] }),
         jwk('ed', { alg: 'Ed25519' }), jwk('next', { alg: 'EdDSA' }));
-    await restart();
+    await reload(instance, AUTO);
     assert.equal(await verdict(token('ES256', 'ec')), 'accepted');
     assert.equal(await verdict(token('RS256', 'rsa')), 'Unknown key ID');
     assert.equal(await verdict(token('ES384', 'p384')), 'Unknown key ID');
@@ -134,13 +140,12 @@ test('a key with key_ops verifies only if they include verify', async () => {
 test('Ed25519 is another name for EdDSA, in a token, a key and JWT_ALGORITHM', async () => {
     const encode = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
     for (const setting of ['EdDSA', 'Ed25519']) {
-        await restart({ JWT_ALGORITHM: setting });
+        await reload(instance, { JWT_ALGORITHM: setting });
         for (const [alg, kid] of [['Ed25519', 'ed'], ['Ed25519', 'next'], ['EdDSA', 'ed']]) {
             const text = `${encode({ alg, kid })}.${encode({ groups: ['viewers'] })}`;
             assert.equal(await verdict(`${text}.${signBytes(null, Buffer.from(text), pairs[kid].privateKey).toString('base64url')}`), 'accepted', `${setting} ${alg} ${kid}`);
         }
     }
-    instance.env.JWT_ALGORITHM = 'auto';
 });
 
 // With that exponent, the padded digest is a valid signature, and anyone can compute it.
@@ -148,13 +153,13 @@ test('a published RSA key with the exponent 1 verifies nothing', async () => {
     const [header, claims, signature] = (await token('RS256', 'rsa')).split('.');
     const digest = publicDecrypt({ key: pem, padding: constants.RSA_NO_PADDING }, Buffer.from(signature, 'base64url'));
     publish(jwk('rsa', { e: 'AQ' }), jwk('next'));
-    await restart();
+    await reload(instance, AUTO);
     assert.equal(await verdict(token('EdDSA', 'next')), 'accepted');
     assert.equal(await verdict(`${header}.${claims}.${digest.toString('base64url')}`), 'Unknown key ID');
 });
 
 test('a static public key accepts its own algorithms only', async () => {
-    await restart({ JWT_ALGORITHM: 'RS256', JWT_PUBLIC_KEY: pem });
+    await restart({ JWT_ALGORITHM: 'RS256' }, { JWT_PUBLIC_KEY: pem });
     assert.equal(await verdict(token('RS256', 'rsa')), 'accepted');
     assert.equal(await verdict(token('RS512', 'rsa')), 'accepted');
     for (const [alg, kid, key] of [['HS256', 'rsa', Buffer.from(pem)], ['HS256', 'rsa', Buffer.from(SECRET)], ['PS256', 'rsa'], ['ES256', 'ec']]) {

@@ -9,6 +9,7 @@ import { checkout, run, startInstance } from '../../lib/instance.mjs';
 import { Batch, Queen, unique, until } from '../../lib/queen.mjs';
 import { search, searchStep } from '../../lib/search.mjs';
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
+import { reload, upWithSettingsFile } from './settings_file.mjs';
 
 const KEY = 'a1'.repeat(32);
 const NEXT_KEY = Buffer.alloc(32, 7).toString('base64');
@@ -24,13 +25,14 @@ class SignedQueen extends Queen {
     }
 }
 
-// Two hosts on one database. The second one is restarted with other keys.
-let queen, second;
+// Two hosts on one database. The second one is reloaded with other keys.
+let queen, second, secondKeys;
 before(async () => {
-    const env = { JWT_ENABLED: 'true', JWT_SECRET: SECRET, QUEEN_ENCRYPTION_KEY: KEY, QUEEN_PUSH_SPOOL_AFTER_MS: '0', QUEEN_TENANCY_HEADER: 'true' };
-    queen = new SignedQueen(await startInstance({ workers: 1, env }));
+    const env = { JWT_ENABLED: 'true', JWT_SECRET: SECRET, QUEEN_PUSH_SPOOL_AFTER_MS: '0', QUEEN_TENANCY_HEADER: 'true' };
+    queen = new SignedQueen(await startInstance({ workers: 1, env: { ...env, QUEEN_ENCRYPTION_KEY: KEY } }));
     env.QUEEN_DATABASE_URL = `host=${queen.instance.runDir}/postgres user=queen dbname=queen`;
-    second = new SignedQueen(await startInstance({ workers: 1, env }));
+    second = new SignedQueen(await startInstance({ workers: 1, env, up: false }));
+    await upWithSettingsFile(second.instance, { QUEEN_ENCRYPTION_KEY: KEY });
 });
 after(async () => {
     for (const host of [second, queen]) {
@@ -40,12 +42,10 @@ after(async () => {
 });
 
 /* Does nothing if the host already has these keys. */
-async function restartSecond(key, oldKeys = '') {
-    const { env } = second.instance;
-    if (env.QUEEN_ENCRYPTION_KEY === key && env.QUEEN_ENCRYPTION_OLD_KEYS === oldKeys) return;
-    await second.instance.down();
-    Object.assign(env, { QUEEN_ENCRYPTION_KEY: key, QUEEN_ENCRYPTION_OLD_KEYS: oldKeys });
-    await second.instance.up();
+async function reloadSecond(key, oldKeys = '') {
+    if (secondKeys?.QUEEN_ENCRYPTION_KEY === key && secondKeys.QUEEN_ENCRYPTION_OLD_KEYS === oldKeys) return;
+    secondKeys = { QUEEN_ENCRYPTION_KEY: key, QUEEN_ENCRYPTION_OLD_KEYS: oldKeys };
+    await reload(second.instance, secondKeys);
 }
 
 async function post(target, body = {}) {
@@ -237,7 +237,7 @@ test('a search reads encrypted payloads, and a host without the key continues it
     const first = await searchStep(queen, { ...parameters, limit: 1 });
     assert.deepEqual([first.messages.map((m) => [m.data, m.isEncrypted]), first.unreadable.encrypted], [[[DATA, true]], 0]);
 
-    await restartSecond('');
+    await reloadSecond('');
     const rest = await searchStep(second, { ...parameters, cursor: first.next });
     assert.deepEqual([rest.messages, rest.unreadable], [[], { encrypted: 2, damaged: 0 }]);
     assert.equal((await search(second, { ...parameters, header: 'id:a' })).unreadable.encrypted, 1);
@@ -253,7 +253,7 @@ test('a missing or wrong key fails the pop and consumes nothing; an old key read
     await queen.push(queue, ['c'], 'other');
     const all = { batch: 10, partitions: 2 };
     for (const key of ['', NEXT_KEY]) {
-        await restartSecond(key);
+        await reloadSecond(key);
         for (const parameters of [{ ...all, autoAck: true }, all, { batch: 10, autoAck: true }, { batch: 10, wait: true }]) {
             const answer = await second.pop(queue, parameters);
             assert.deepEqual([answer.status, answer.json.code], [503, 'decryption_failed']);
@@ -273,7 +273,7 @@ test('a missing or wrong key fails the pop and consumes nothing; an old key read
     for (const id of ['x', 'y']) assert.equal((await second.take(readable, [id], { batch: 1, autoAck: true })).leaseId, '');
     await second.nothing(readable);
 
-    await restartSecond(NEXT_KEY, `${'b2'.repeat(32)}, ${KEY}`);
+    await reloadSecond(NEXT_KEY, `${'b2'.repeat(32)}, ${KEY}`);
     await second.push(queue, ['new']);
     const { messages } = (await second.pop(queue, all)).json;
     assert.deepEqual(messages.map((m) => [m.data.t, m.deliveryAttempt]).sort(), ['a', 'b', 'before', 'c', 'new'].map((t) => [t, 1]));
@@ -288,7 +288,7 @@ test('an autoAck pop never moves a cursor over messages that it cannot decrypt',
     await Promise.all(queues.map((queue) => queen.configure(queue, { encryptionEnabled: queue !== timed, ...(queue === discovered && { namespace }) })));
     await queen.pop(conflating, { consumerGroup: 'g', conflation: true });
     await queen.pushItems([pushed, conflating, discovered].map((queue) => item(queue)));
-    await restartSecond('');
+    await reloadSecond('');
     // One segment whose encrypted message lies between two plain ones.
     await queen.post('/api/v1/timers', [timer(timed, 3600000, 'a'), timer(timed, 7200000, 'c')]);
     await queen.configure(timed, { encryptionEnabled: true });

@@ -12,6 +12,7 @@ import { checkout, run, startInstance } from '../../lib/instance.mjs';
 import { blocksOf, readPage } from '../../lib/markdown.mjs';
 import { assertError, Queen, unique, until } from '../../lib/queen.mjs';
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
+import { reload, upWithSettingsFile, writeSettings } from './settings_file.mjs';
 
 const PAGE = 'docs/identity.md';
 const PAIRS = { RS256: generateKeyPairSync('rsa', { modulusLength: 2048 }), ES256: generateKeyPairSync('ec', { namedCurve: 'P-256' }) };
@@ -42,22 +43,14 @@ describe('identity providers', () => {
         return { ...settings, JWT_JWKS_URL: `https://127.0.0.1:${secure.address().port}/`, JWT_JWKS_CA_FILE: file('ca.crt') };
     }
 
-    function write(name, settings) {
-        fs.writeFileSync(file(name), Object.entries(settings).map(([key, value]) => `${key}=${value}\n`).join(''), { mode: 0o644 });
-        return file(name);
-    }
-
-    async function apply(settings) {
-        const old = instance.pids().worker;
+    function apply(settings) {
         published = KEYS;
-        write('queen.env', settings);
-        await instance.queenctl('reload');
-        await until(() => !instance.pids().worker.some((pid) => old.includes(pid)), 'the old worker has left');
+        return reload(instance, settings);
     }
 
     /* Resolves to stdout and stderr together. */
     const printed = (env, ...command) => run('sh', ['-c', '"$@" 2>&1', 'sh', ...command], { env });
-    const check = (settings) => printed({ QUEEN_CONFIG: write('check.env', settings) }, path.join(checkout, 'build/bin/queenctl'), 'check');
+    const check = (settings) => printed({ QUEEN_CONFIG: writeSettings(file('check.env'), settings) }, path.join(checkout, 'build/bin/queenctl'), 'check');
     const script = (command) => printed(instance.env, path.join(checkout, 'deploy/queen.sh'), command);
     const get = async (target, token) => queen.get(`/api/v1/${target}`, bearer(await token));
     const push = async (token, queue = unique()) => queen.post('/api/v1/push', { items: [{ queue, payload: 1 }] }, bearer(await token));
@@ -80,7 +73,8 @@ describe('identity providers', () => {
         plain = http.createServer(serve);
         secure = https.createServer({ key: fs.readFileSync(file('server.key')), cert: fs.readFileSync(file('server.crt')) }, serve);
         await Promise.all([plain, secure].map((server) => once(server.listen(0, '127.0.0.1'), 'listening')));
-        instance = await startInstance({ workers: 1, env: { QUEEN_CONFIG: write('queen.env', local('Keycloak')), no_proxy: '127.0.0.1' } });
+        instance = await startInstance({ workers: 1, env: { no_proxy: '127.0.0.1' }, up: false });
+        await upWithSettingsFile(instance, local('Keycloak'));
         queen = new Queen(instance);
     });
 
@@ -207,7 +201,7 @@ describe('identity providers', () => {
         assert.match(await check({ ...local('Auth0'), JWT_ROLE_OPERATOR: '' }), /warning.*without JWT_ROLE_OPERATOR/);
         assert.match(await check({ ...local('Entra'), QUEEN_TENANCY_HEADER: true }), /warning.*without JWT_ROLE_OPERATOR/);
         assert.match(await check({ ...local('Entra'), JWT_JWKS_CA_FILE: file('ca.crt') }), /warning.*JWT_JWKS_CA_FILE has no effect/);
-        for (const [JWT_JWKS_CA_FILE, error] of [['ca.crt', /absolute path/], [file('missing'), /No such file/], [file('queen.env'), /no PEM certificate/]]) {
+        for (const [JWT_JWKS_CA_FILE, error] of [['ca.crt', /absolute path/], [file('missing'), /No such file/], [instance.env.QUEEN_CONFIG, /no PEM certificate/]]) {
             await assert.rejects(check({ ...local('Kubernetes service accounts'), JWT_JWKS_CA_FILE }), error);
         }
     });
