@@ -22,7 +22,8 @@ const STEPS = Number(process.env.QUEEN_TEST_STEPS ?? (IS_QUICK ? 400 : FULL_STEP
 const WALKS_PER_DATABASE = 10;
 
 // Shared memory does not see the hours pass, so a waiting pop learns of an expired lease by the fallback poll.
-const COMMON_SETTINGS = { ...CLOCK_SETTINGS, QUEEN_TENANCY_HEADER: 'true', QUEEN_FALLBACK_POLL_MS: '100' };
+// That is rare, and a shorter interval would keep all keepers busy.
+const COMMON_SETTINGS = { ...CLOCK_SETTINGS, QUEEN_TENANCY_HEADER: 'true', QUEEN_FALLBACK_POLL_MS: '500' };
 
 // A seed's remainder selects its settings.
 const SETTINGS = Object.entries({
