@@ -5,8 +5,9 @@ import { spawn } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import { describe, it } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { checkout, startInstance } from '../../lib/instance.mjs';
-import { Queen, unique, until } from '../../lib/queen.mjs';
+import { Queen, unique, until, useQueen } from '../../lib/queen.mjs';
 import { SOAK } from '../../lib/soak.mjs';
 
 const e2e = path.join(checkout, 'tests/e2e');
@@ -15,10 +16,11 @@ const ackTopics = topics(/^(ack_|retry_dlq|lease_extend)/);
 // pop_turns is a load of crowds and large answers.
 const popTopics = topics(/^(pop|long_poll|autopilot|conflation|ordering)/).filter((file) => SOAK || !file.includes('pop_turns'));
 
-/* Runs test files against an instance; gives their output when one fails. */
+/* Runs test files against an instance; gives their output when one fails. One process imports them all, which `node --test` would not. */
 function run(files, instance, env) {
+    const imports = files.map((file) => `import ${JSON.stringify(pathToFileURL(file))};`).join('');
     return new Promise((resolve) => {
-        const child = spawn(process.execPath, ['--test', '--test-reporter=spec', ...files], {
+        const child = spawn(process.execPath, ['--test-reporter=spec', '--input-type=module', '--eval', imports], {
             env: { ...process.env, NODE_TEST_CONTEXT: undefined, ...env, QUEEN_TEST_URL: instance.url, QUEEN_TEST_RUN_DIR: instance.runDir },
         });
         let output = '';
@@ -27,6 +29,8 @@ function run(files, instance, env) {
         child.on('close', (code) => resolve({ code, output }));
     });
 }
+
+const failuresIn = (output) => (output.includes('failing tests') ? output.slice(output.indexOf('failing tests')).slice(0, 20000) : output.slice(-20000));
 
 async function withInstance(settings, fn) {
     const instance = await startInstance(settings);
@@ -53,7 +57,7 @@ describe('settings', { concurrency: 2 }, () => {
         it(`acks answer the same with ${settings.workers} workers and ${JSON.stringify(settings.env)}`, { timeout: 600000 }, async () => {
             await withInstance(settings, async (instance) => {
                 const { code, output } = await run(ackTopics, instance, settings.env);
-                assert.equal(code, 0, output.slice(output.indexOf('failing tests')).slice(0, 20000));
+                assert.equal(code, 0, failuresIn(output));
                 assert.match(output, /pass [1-9]\d\d/, 'the topics were really run');
             });
         });
@@ -63,14 +67,43 @@ describe('settings', { concurrency: 2 }, () => {
         const settings = { workers: 2, env: { QUEEN_READY_BOARD: '0' } };
         await withInstance(settings, async (instance, queen) => {
             const { code, output } = await run(popTopics, instance, settings.env);
-            assert.equal(code, 0, output.slice(output.indexOf('failing tests')).slice(0, 20000));
+            assert.equal(code, 0, failuresIn(output));
             assert.match(output, /pass [1-9]\d\d/, 'the topics were really run');
             assert.equal((await queen.status()).board.lists, 0, 'and without it');
         });
     });
 
-    it('a batch that one worker delivered takes the fast path through another', { timeout: 120000 }, async () => {
-        await withInstance({ workers: 1 }, async (instance, queen) => {
+    it('nothing that wakes a poll leans on the fallback', { timeout: 600000 }, async () => {
+        const settings = { workers: 2, env: { QUEEN_FALLBACK_POLL_MS: '60000' } };
+        await withInstance(settings, async (instance) => {
+            const files = topics(/^(long_poll|pop_gates)\./);
+            const { code, output } = await run(files, instance, settings.env);
+            assert.equal(code, 0, failuresIn(output));
+        });
+    });
+
+    describe('with one worker', { concurrency: 1 }, () => {
+        const c = useQueen({ workers: 1, env: { DEFAULT_SUBSCRIPTION_MODE: 'new', DEFAULT_TIMEOUT: '1500' } });
+
+        it('DEFAULT_SUBSCRIPTION_MODE=new and DEFAULT_TIMEOUT', { timeout: 120000 }, async () => {
+            const { queen } = c;
+            const queue = unique();
+            await queen.push(queue, ['old']);
+            await queen.nothing(queue, { consumerGroup: 'default' });
+            await queen.take(queue, ['old'], { consumerGroup: 'all', subscriptionMode: 'all' });
+            await queen.take(queue, ['old'], { consumerGroup: 'empty', subscriptionMode: '' });
+            await queen.take(queue, ['old'], { consumerGroup: 'from', subscriptionFrom: '2020-01-01T00:00:00Z' });
+            await queen.take(queue, ['old']);
+            await queen.push(queue, ['new']);
+            await queen.take(queue, ['new'], { consumerGroup: 'default' });
+            const started = Date.now();
+            assert.equal((await queen.pop(unique(), { wait: true })).status, 204);
+            const ms = Date.now() - started;
+            assert.ok(ms >= 1000 && ms < 10000, `${ms} ms`);
+        });
+
+        it('a batch that one worker delivered takes the fast path through another', { timeout: 120000 }, async () => {
+            const { instance, queen } = c;
             const queues = Array.from({ length: 10 }, () => unique());
             const batches = [];
             for (const queue of queues) {
@@ -88,33 +121,6 @@ describe('settings', { concurrency: 2 }, () => {
             assert.equal(after.ack_fused - before.ack_fused, 10);
             assert.equal(after.ack_hash, before.ack_hash);
             for (const queue of queues) await queen.nothing(queue);
-        });
-    });
-
-    it('nothing that wakes a poll leans on the fallback', { timeout: 600000 }, async () => {
-        const settings = { workers: 2, env: { QUEEN_FALLBACK_POLL_MS: '60000' } };
-        await withInstance(settings, async (instance) => {
-            const files = topics(/^(long_poll|pop_gates)\./);
-            const { code, output } = await run(files, instance, settings.env);
-            assert.equal(code, 0, output.slice(output.indexOf('failing tests')).slice(0, 20000));
-        });
-    });
-
-    it('DEFAULT_SUBSCRIPTION_MODE=new and DEFAULT_TIMEOUT', { timeout: 120000 }, async () => {
-        await withInstance({ workers: 1, env: { DEFAULT_SUBSCRIPTION_MODE: 'new', DEFAULT_TIMEOUT: '1500' } }, async (instance, queen) => {
-            const queue = unique();
-            await queen.push(queue, ['old']);
-            await queen.nothing(queue, { consumerGroup: 'default' });
-            await queen.take(queue, ['old'], { consumerGroup: 'all', subscriptionMode: 'all' });
-            await queen.take(queue, ['old'], { consumerGroup: 'empty', subscriptionMode: '' });
-            await queen.take(queue, ['old'], { consumerGroup: 'from', subscriptionFrom: '2020-01-01T00:00:00Z' });
-            await queen.take(queue, ['old']);
-            await queen.push(queue, ['new']);
-            await queen.take(queue, ['new'], { consumerGroup: 'default' });
-            const started = Date.now();
-            assert.equal((await queen.pop(unique(), { wait: true })).status, 204);
-            const ms = Date.now() - started;
-            assert.ok(ms >= 1000 && ms < 10000, `${ms} ms`);
         });
     });
 });
