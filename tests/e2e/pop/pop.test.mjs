@@ -150,17 +150,18 @@ describe('pop', { concurrency: 4 }, () => {
         });
 
         it('an answer ends at 64 MiB of messages, which clients can read: the rest comes next', async () => {
-            const large = 'a'.repeat(8 << 20), names = Array.from({ length: 10 }, (_, i) => `m${i}`);
+            const large = Buffer.alloc(8 << 20, 'a'), names = Array.from({ length: 10 }, (_, i) => `m${i}`);
             for (const conflation of [false, true]) {
                 const queue = unique(), taken = [];
                 for (const transactionId of names) {
-                    const pushed = await c.queen.pushItems([{ queue, partition: conflation ? transactionId : 'p', transactionId, payload: large }]);
+                    const start = `{"items":[{"queue":"${queue}","partition":"${conflation ? transactionId : 'p'}","transactionId":"${transactionId}","payload":"`;
+                    const pushed = await c.queen.post('/api/v1/push', Buffer.concat([Buffer.from(start), large, Buffer.from('"}]}')]));
                     assert.equal(pushed.status, 201, pushed.text);
                 }
                 while (taken.length < names.length) {
                     const answer = await c.queen.pop(queue, { batch: 100, partitions: 100, consumerGroup: 'g', ...(conflation ? { conflation } : { autoAck: true }) });
                     assert.equal(answer.status, 200, `${taken.length} were there`);
-                    assert.ok(answer.text.length < 80 << 20);
+                    assert.ok(answer.body.length < 80 << 20);
                     taken.push(...ids(answer));
                 }
                 assert.deepEqual(taken.sort(), names);
