@@ -9,7 +9,7 @@ import { queenctl } from '../../lib/queenctl.mjs';
 import { importRelease, RELEASES, skipWithout } from '../../lib/release.mjs';
 import * as schedules from '../../lib/schedules.mjs';
 
-const SETTINGS = { QUEEN_BUILD_DIR: '' };
+const SETTINGS = { QUEEN_BUILD_DIR: '', QUEEN_ACK_REGISTRY_MB: '8' };
 const SECOND_RELEASE_SETTINGS = { ...SETTINGS, QUEEN_TENANCY_HEADER: 'true', QUEEN_ENCRYPTION_KEY: 'a1'.repeat(32) };
 const TENANT = { headers: { 'X-Queen-Tenant': '11111111-1111-4111-8111-111111111111' } };
 const ATTRIBUTES = { headers: { kind: 'a "b" é' }, traceId: '0198f2c1-9a7b-7d20-8e31-4c5d6e7f8a90' };
@@ -452,6 +452,17 @@ async function migrateWhileRunning() {
     return results;
 }
 
+const functionsOf = async (database) => (await run('psql', ['-AtX', '-d', url(database), '-c', `
+    select oid::regprocedure::text, md5(pg_get_functiondef(oid)) from pg_proc where pronamespace = 'queen'::regnamespace order by 1`])).split('\n');
+
+async function functionsOfNewDatabase() {
+    await queen.instance.psql('create database fresh');
+    assert.equal((await queenctl(url('fresh'), ['migrate'])).code, 0);
+    return functionsOf('fresh');
+}
+
+let newFunctions; // the same for every release
+
 for (const commit of RELEASES) {
     describe(`an upgrade from ${commit} keeps`, { skip: skipWithout(commit, 'the upgrade test') }, () => {
         const isFirst = commit === RELEASES[0];
@@ -489,11 +500,7 @@ for (const commit of RELEASES) {
         for (const name of Object.keys({ ...stored, ...undrained })) it(name, () => checks[name]());
 
         it('no function that a new database lacks', async () => {
-            const functions = async (database) => (await run('psql', ['-AtX', '-d', url(database), '-c', `
-                select oid::regprocedure::text, md5(pg_get_functiondef(oid)) from pg_proc where pronamespace = 'queen'::regnamespace order by 1`])).split('\n');
-            await queen.instance.psql('create database fresh');
-            assert.equal((await queenctl(url('fresh'), ['migrate'])).code, 0);
-            assert.deepEqual(await functions('queen'), await functions('fresh'));
+            assert.deepEqual(await functionsOf('queen'), await (newFunctions ??= functionsOfNewDatabase()));
         });
 
         it("its cluster under the keeper's disk limits", async () => {
