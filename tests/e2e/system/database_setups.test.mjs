@@ -13,6 +13,7 @@ describe('database set-ups', () => {
     before(async () => {
         server = await startPostgres({ synchronous_commit: 'off', default_transaction_isolation: 'serializable' });
         bouncer = await startPgBouncer(server, 'transaction');
+        assert.equal((await queenctl(await newDatabase('with_schema'), ['migrate'])).code, 0);
     });
     after(async () => {
         await bouncer?.remove();
@@ -22,6 +23,11 @@ describe('database set-ups', () => {
     async function newDatabase(database, through = server) {
         await server.psql(`create database ${database}`);
         return databaseUrl([through], { database });
+    }
+
+    async function migratedDatabase(database) {
+        await server.psql(`create database ${database} template with_schema`);
+        return databaseUrl([server], { database });
     }
 
     async function withBroker(url, body, env = {}) {
@@ -48,7 +54,7 @@ describe('database set-ups', () => {
     const endSessions = (database) => server.psql(`select pg_terminate_backend(pid) from pg_stat_activity where datname = '${database}'`);
 
     it('raises synchronous_commit=off and keeps a stronger level', async () => {
-        await withBroker(await newDatabase('direct'), async (queen, instance) => {
+        await withBroker(await migratedDatabase('direct'), async (queen, instance) => {
             assert.equal(await settingsOfPushes(queen, instance), 'on, read committed, t');
             await server.psql('alter database direct set synchronous_commit = remote_apply');
             await endSessions('direct');
@@ -64,7 +70,7 @@ describe('database set-ups', () => {
         };
         t.after(() => reload('off'));
         await reload('on');
-        await withBroker(await newDatabase('reloaded'), async (queen, instance) => {
+        await withBroker(await migratedDatabase('reloaded'), async (queen, instance) => {
             assert.equal(await settingsOfPushes(queen, instance), 'on, read committed, t');
             await reload('off');
             assert.equal(await settingsOfPushes(queen, instance), 'on, read committed, t');
@@ -83,7 +89,7 @@ describe('database set-ups', () => {
     });
 
     it('keeps a level that the connection string chooses', async () => {
-        await withBroker(`${databaseUrl([server])}?options=-csynchronous_commit%3Doff`, async (queen, instance) => {
+        await withBroker(`${await migratedDatabase('chosen')}?options=-csynchronous_commit%3Doff`, async (queen, instance) => {
             assert.equal(await settingsOfPushes(queen, instance), 'off, read committed, t');
         });
     });
@@ -120,7 +126,7 @@ describe('database set-ups', () => {
     });
 
     it('reports the schema, the flusher and the keeper in /health', async () => {
-        await withBroker(databaseUrl([server]), async (queen, instance) => {
+        await withBroker(await migratedDatabase('health'), async (queen, instance) => {
             const health = async (...fields) => {
                 const answer = await queen.get('/health');
                 return [answer.status, ...fields.map((field) => answer.json[field])].join(' ');
