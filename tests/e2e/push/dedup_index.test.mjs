@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { startInstance } from '../../lib/instance.mjs';
-import { Queen, unique, until } from '../../lib/queen.mjs';
+import { Queen, unique, until, useQueen } from '../../lib/queen.mjs';
 import { sized } from '../../lib/soak.mjs';
 
 const counters = async (instance) => JSON.parse(await instance.queenctl('status', '--json')).counters;
@@ -47,8 +47,11 @@ async function withHosts(count, env, run) {
 }
 
 describe('dedup index', { concurrency: 1 }, () => {
+    const c = useQueen({ workers: 2 });
+    const withDefaults = (run) => run([c.instance], [c.queen]);
+
     it('after a restart of the host: repeats are found at once, and what was there is read up', { timeout: 120000 }, () =>
-        withHosts(1, {}, async ([host], [queen]) => {
+        withDefaults(async ([host], [queen]) => {
             const model = new Model(unique());
             // More than one push is told of, in two partitions.
             for (let i = 0; i < 12000; i += 1000) await model.push(queen, i % 2000 ? 'odd' : 'even', range(i, 1000));
@@ -101,7 +104,8 @@ describe('dedup index', { concurrency: 1 }, () => {
         }));
 
     it('what timers and transactions store is known to pushes, and to transactions what pushes store', { timeout: 120000 }, () =>
-        withHosts(1, {}, async ([host], [queen]) => {
+        withDefaults(async ([host], [queen]) => {
+            const before = await counters(host);
             const queue = unique();
             const model = new Model(queue);
             const transaction = async (transactionId) =>
@@ -117,6 +121,6 @@ describe('dedup index', { concurrency: 1 }, () => {
             const again = await queen.pushItems(['c', 'd', 'e'].map((t) => ({ queue, partition: 'p', transactionId: t, payload: 1 })));
             assert.deepEqual(again.json.map((r) => r.status), ['duplicate', 'duplicate', 'queued']);
             await queen.take(queue, ['a', 'b', 'c', 'b', 'c', 'd', 'e']); // timers look for no duplicates
-            assert.ok((await counters(host)).dedup_suspects >= 2);
+            assert.ok((await counters(host)).dedup_suspects - before.dedup_suspects >= 2);
         }));
 });
