@@ -14,11 +14,14 @@ import { ack, byQueue, byTenant, caller, item, measure, methodOf, onlyReads, pop
 const read = (file) => fs.readFileSync(`${checkout}/${file}`, 'utf8');
 const document = YAML.parse(read('docs/openapi.yaml'));
 
+// Ajv compiles each schema object once, so all references to a part share one copy.
+const referenced = {};
+
 /* Resolves references, and closes each object so that an undocumented field fails the test. */
 function strict(node) {
     if (Array.isArray(node)) return node.map(strict);
     if (node === null || typeof node !== 'object') return node;
-    if (node.$ref) return strict(node.$ref.split('/').slice(1).reduce((parent, key) => parent[key], document));
+    if (node.$ref) return referenced[node.$ref] ??= strict(node.$ref.split('/').slice(1).reduce((parent, key) => parent[key], document));
     const copy = Object.fromEntries(Object.entries(node).map(([key, value]) => [key, strict(value)]));
     return node.properties ? { additionalProperties: false, ...copy } : copy;
 }
@@ -30,7 +33,7 @@ const operations = Object.entries(strict(document.paths)).flatMap(([path, method
 })));
 const namesIn = (operation, place) => operation.parameters.filter((p) => p.in === place).map((p) => p.name);
 
-const ajv = addFormats(new Ajv({ allowUnionTypes: true, allErrors: true }));
+const ajv = addFormats(new Ajv({ allowUnionTypes: true, allErrors: true, code: { optimize: false } }));
 function assertFits(schema, value, label) {
     assert.ok(ajv.validate(schema, value), `${label}: ${JSON.stringify(ajv.errors?.map((e) => [e.instancePath, e.message, e.params]))}`);
 }
