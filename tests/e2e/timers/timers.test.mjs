@@ -434,22 +434,17 @@ describe('timers across failures', () => {
 
     it('several hosts fire at the same time', async () => {
         const queue = unique('t');
+        await c.instance.psql(`create procedure public.fire_all(inout total bigint) language plpgsql as $$ begin
+            while exists (select from queen.log_timers where queue = '${queue}') loop
+                total := total + (select coalesce(max(fired), 0) from queen.log_timers_fire_v2(3) where queue is null);
+                commit;
+                perform pg_sleep(0.01);
+            end loop;
+        end $$`);
         const results = await run(c, due(queue, 250, (i) => 500 + i * 4));
-        let stop = false;
-        const other = async () => {
-            let fired = 0;
-            while (!stop) fired += Number(await c.instance.psql('select coalesce(max(fired), 0) from queen.log_timers_fire_v2(3) where queue is null'));
-            return fired;
-        };
-        const others = [other(), other()];
-        let messages;
-        try {
-            messages = await drain(c, queue, 250);
-        } finally {
-            stop = true;
-        }
+        const other = async () => Number(await c.instance.psql('call public.fire_all(0)'));
+        const [messages, ...fired] = await Promise.all([drain(c, queue, 250), other(), other()]);
         assertOnce(messages, results);
-        const fired = await Promise.all(others);
         assert.ok(fired[0] + fired[1] > 0, 'the others had some');
     });
 
