@@ -16,7 +16,7 @@ describe('tenants', () => {
     const tenant = (id = randomUUID()) => ({ id, ...caller(c.queen, { 'x-queen-tenant': id }) });
     const push = (who, queue, payload) => who.ok('POST', '/api/v1/push', { items: [{ queue, transactionId: 'same', payload }] });
     const payloads = async (who, target) => (await who.ok('GET', `/api/v1/pop${target}&batch=10&wait=true&timeout=30000`)).messages.map((m) => m.data);
-    const counter = async (name) => JSON.parse(await c.instance.queenctl('status', '--json')).counters[name];
+    const counter = async (name) => (await c.queen.servedCounters())[name];
     const scoped = Object.keys({ ...byQueue, ...byTenant });
     let unnamed, named;
 

@@ -12,6 +12,7 @@ import { sized } from '../../lib/soak.mjs';
 const PROMPT_MS = 10000;
 const LONG = { wait: true, timeout: 50000, batch: 1 };
 const ids = (answer) => (answer.status === 200 ? answer.json.messages.map((m) => m.transactionId) : []);
+const board = async (queen) => (await queen.get('/api/v1/system/shared-state')).json.board;
 
 async function promptly(promise, what) {
     const late = sleep(PROMPT_MS).then(() => Promise.reject(new Error(`not within ${PROMPT_MS} ms: ${what}`)));
@@ -113,9 +114,9 @@ describe('ready board, with no fallback poll to lean on', () => {
         const polls = await park(c.queen, [() => c.queen.pop(queue, LONG), () => c.queen.pop(queue, LONG)]);
         const release = await hold(c.instance, `select 1 from queen.log_consumers c join queen.log_partitions p on p.id = c.partition_id
             join queen.queues q on q.id = p.queue_id where q.name = '${queue}' for update of c`);
-        const before = (await c.queen.status()).board.missed;
+        const before = (await board(c.queen)).missed;
         await c.queen.push(queue, ['b']);
-        await until(async () => (await c.queen.status()).board.missed > before, 'a claim came back in vain');
+        await until(async () => (await board(c.queen)).missed > before, 'a claim came back in vain');
         await release();
         assert.deepEqual(ids(await promptly(Promise.race(polls), 'the lock is gone')), ['b']);
     });
@@ -170,9 +171,9 @@ describe('ready board, with no fallback poll to lean on', () => {
         for (const [way, complete] of Object.entries(ways)) {
             await c.queen.push(queue, [way]);
             await complete(await c.queen.take(queue, [way], { consumerGroup }));
-            const before = (await c.queen.status()).board;
+            const before = await board(c.queen);
             await c.queen.nothing(queue, { consumerGroup });
-            const after = (await c.queen.status()).board;
+            const after = await board(c.queen);
             assert.deepEqual([after.taken - before.taken, after.missed - before.missed], [0, 0], way);
         }
     });
@@ -415,7 +416,7 @@ describe('ready board, two hosts on one database', () => {
         }
         const leaving = new AbortController();
         const polls = await park(near.queen, queues.map((queue) => () => near.queen.pop(queue, LONG, { signal: leaving.signal }).catch(() => 'left')));
-        const asked = async () => (await near.queen.status()).board.asked;
+        const asked = async () => (await board(near.queen)).asked;
         await until(async () => {
             const before = await asked();
             await sleep(1500); // more than a fallback interval
@@ -439,7 +440,7 @@ describe('ready board, two hosts on one database', () => {
                 assert.deepEqual(ids(answer), [t]);
                 await new Batch(far.queen, answer.json).complete();
             }
-            const asked = async () => (await far.queen.status()).board.asked;
+            const asked = async () => (await board(far.queen)).asked;
             const before = await asked(), started = Date.now();
             for (let i = 0; i < 100; i++) await far.queen.nothing(queue);
             const intervals = (Date.now() - started) / 1000; // of the fallback poll

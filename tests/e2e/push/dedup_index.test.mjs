@@ -6,8 +6,6 @@ import { startInstance } from '../../lib/instance.mjs';
 import { Queen, unique, until, useQueen } from '../../lib/queen.mjs';
 import { sized } from '../../lib/soak.mjs';
 
-const counters = async (instance) => JSON.parse(await instance.queenctl('status', '--json')).counters;
-
 /* What has been stored, by partition and id: a push of anything must be answered as this says. */
 class Model {
     constructor(queue) {
@@ -59,12 +57,12 @@ describe('dedup index', { concurrency: 1 }, () => {
             await host.up();
             await model.push(queen, 'even', ['t5', 't10999', 't10001', 'new']);
             await model.push(queen, 'odd', ['new']);
-            await until(async () => (await counters(host)).dedup_read_up >= 11900, 'the keeper reads up on both');
-            await until(async () => (await counters(host)).dedup_messages >= 12000, 'the index has them');
-            const before = await counters(host);
+            await until(async () => (await queen.servedCounters()).dedup_read_up >= 11900, 'the keeper reads up on both');
+            await until(async () => (await queen.servedCounters()).dedup_messages >= 12000, 'the index has them');
+            const before = await queen.servedCounters();
             await model.push(queen, 'odd', range(1000, 1000));
             await model.push(queen, 'even', range(0, 1000));
-            const after = await counters(host);
+            const after = await queen.servedCounters();
             assert.equal(after.dedup_suspects - before.dedup_suspects, 2000, 'now it knows where the originals are');
         }));
 
@@ -96,16 +94,16 @@ describe('dedup index', { concurrency: 1 }, () => {
         }));
 
     it('without the cache every push searches, and finds', { timeout: 120000 }, () =>
-        withHosts(1, { QUEEN_DEDUP_CACHE: '0' }, async ([host], [queen]) => {
+        withHosts(1, { QUEEN_DEDUP_CACHE: '0' }, async (_, [queen]) => {
             const model = new Model(unique());
             await model.push(queen, 'p', range(0, 500));
             await model.push(queen, 'p', range(400, 200));
-            assert.equal((await counters(host)).dedup_lookups, 0);
+            assert.equal((await queen.servedCounters()).dedup_lookups, 0);
         }));
 
     it('what timers and transactions store is known to pushes, and to transactions what pushes store', { timeout: 120000 }, () =>
-        withDefaults(async ([host], [queen]) => {
-            const before = await counters(host);
+        withDefaults(async (_, [queen]) => {
+            const before = await queen.servedCounters();
             const queue = unique();
             const model = new Model(queue);
             const transaction = async (transactionId) =>
@@ -121,6 +119,6 @@ describe('dedup index', { concurrency: 1 }, () => {
             const again = await queen.pushItems(['c', 'd', 'e'].map((t) => ({ queue, partition: 'p', transactionId: t, payload: 1 })));
             assert.deepEqual(again.json.map((r) => r.status), ['duplicate', 'duplicate', 'queued']);
             await queen.take(queue, ['a', 'b', 'c', 'b', 'c', 'd', 'e']); // timers look for no duplicates
-            assert.ok((await counters(host)).dedup_suspects - before.dedup_suspects >= 2);
+            assert.ok((await queen.servedCounters()).dedup_suspects - before.dedup_suspects >= 2);
         }));
 });
