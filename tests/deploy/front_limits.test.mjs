@@ -158,15 +158,17 @@ describe("an operator's nginx with a path prefix", () => {
         const routes = [...source('routes.c').matchAll(/\{"[A-Z]+",\s*"([^"]*)",\s*ACCESS_\w+,\s*(WORK_\w+)/g)];
         assert.equal(routes.length, source('routes.c').match(/\{"[A-Z]+",/g).length);
         const url = await startOwn(t, current('queen-http.conf'), '', 'return 200 $queen_class;');
-        const classOf = async (target) => (await fetch(target)).text();
+        const client = new Queen({ url });
+        t.after(() => client.close());
+        const classOf = async (target) => (await client.get(target)).text;
         for (const [, pattern, work] of routes) {
             const expected = /^(health|status|metrics)/.test(pattern) ? '' : classes[work];
             for (const [name, query] of [['x', ''], ['ack', '?a=/api/v1/push'], ['a%2Fb', '?']]) {
-                const target = `${url}/${pattern.replaceAll(':', name).replace('*', `${name}/${name}`)}${query}`;
+                const target = `/mq/${pattern.replaceAll(':', name).replace('*', `${name}/${name}`)}${query}`;
                 assert.equal(await classOf(target), expected, target);
             }
         }
-        assert.equal(await classOf(`${new URL(url).origin}/api/v1/push`), '', 'outside the prefix');
+        assert.equal(await classOf('/api/v1/push'), '', 'outside the prefix');
     });
 
     it('works with copies of the released files, alone or beside a current one', { skip: skipWithout(RELEASES.at(-1), 'the test of the released nginx files') }, async (t) => {
@@ -226,6 +228,7 @@ describe("nginx's temporary files", { skip: skipWithoutMount('the test of slow r
             await instance.down().finally(() => disk.remove());
         });
         Object.assign(instance.env, { QUEEN_WORKERS: '1', QUEEN_REQUEST_TIMEOUT_MS: '5000' });
+        if (process.env.QUEEN_TEST_EMPTY_CLUSTER) await run('cp', ['-aT', process.env.QUEEN_TEST_EMPTY_CLUSTER, instance.runDir]);
         await instance.up();
         await until(async () => (await queen.pushItems([{ queue: 'q', transactionId: 'a', payload: 'x'.repeat(20 * MIB) }])).status === 201, 'the push');
         disk.leave((64 + 15) * MIB);
