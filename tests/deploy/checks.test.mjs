@@ -35,13 +35,14 @@ describe('checks', () => {
         it(`lint refuses ${name}`, { skip }, () => assert.rejects(lint([write(name, text)]), finding));
     }
 
+    const fewLibraries = { lib: ['es5'], types: [], skipLibCheck: true };
     it('lint refuses an untyped example', () => {
         write('untyped.mjs', 'export const twice = (n) => 2 * n;\n');
-        const project = { extends: path.join(checkout, 'docs/examples/tsconfig.json'), files: ['untyped.mjs'] };
+        const project = { extends: path.join(checkout, 'docs/examples/tsconfig.json'), compilerOptions: fewLibraries, files: ['untyped.mjs'] };
         return assert.rejects(lint([write('tsconfig.json', JSON.stringify(project))]), /TS7006/);
     });
 
-    const project = JSON.stringify({ compilerOptions: { checkJs: true, strict: true, lib: ['es5'], types: [], skipLibCheck: true } });
+    const project = JSON.stringify({ compilerOptions: { checkJs: true, strict: true, ...fewLibraries } });
     for (const [change, files, changed, finding] of [
         ['the file', { 'a.py': 'print(1)\n' }, { 'a.py': 'print(missing)\n' }, /F821/],
         ['a header that a header includes', { 'a.c': '#include "a.h"\nint f(void)\n{\n    return 1 / N;\n}\n', 'a.h': '#include "b.h"\n', 'b.h': '#define N 1\n' },
