@@ -1,6 +1,7 @@
 // Every page and action of the dashboard, without authentication. The tests share one instance and one tab.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
+import { manyDeadLetters } from '../lib/dead_letters.mjs';
 import { ageGroup } from '../lib/idle_group.mjs';
 import { startInstance } from '../lib/instance.mjs';
 import { Queen } from '../lib/queen.mjs';
@@ -35,7 +36,7 @@ describe('dashboard', () => {
     });
 
     it('is served with a strict CSP, and leaves other paths their JSON 404', async () => {
-        const policy = (await fetch(instance.url)).headers.get('content-security-policy');
+        const policy = (await queen.get('/')).headers['content-security-policy'];
         assert.match(policy, /^default-src 'none'; script-src 'self';/);
         assert.doesNotMatch(policy, /unsafe|\*|http/);
         for (const target of ['/dashboard/missing.js', '/dashboard/tsconfig.json', '/dashboard/', '/.queen/dashboard/index.html']) {
@@ -234,12 +235,8 @@ describe('dashboard', () => {
     });
 
     it('replays more dead letters than one step takes', async () => {
-        await queen.pushItems(numbered(600, 'p').map((partition) => ({ queue: 'bulk', partition, payload: 1 })));
-        while (await deadLetters('bulk') < 600) {
-            const { messages } = (await queen.pop('bulk', { ...BILLING, batch: 60, partitions: 60 })).json;
-            await queen.ackBatch(messages.map(({ transactionId, partitionId, leaseId }, i) => (
-                { transactionId, partitionId, leaseId, status: 'dlq', error: i % 2 ? 'odd' : 'even' })), 'billing');
-        }
+        await manyDeadLetters(queen, 'bulk', 600);
+        await instance.psql(`update queen.log_dlq set error = 'odd' where error = 'boom' and "offset" % 2 = 1`);
         await ui.visit('dead-letters', { queue: 'bulk' });
         await ui.press('Replay all');
         await ui.confirm('Replay 600 dead letters?', 'Replay', 'Replayed 600 dead letters');
