@@ -9,7 +9,7 @@ import { text } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
 import { Client } from '../lib/http.mjs';
 import { checkout, freePort, run, signal, startInstance } from '../lib/instance.mjs';
-import { until } from '../lib/wait.mjs';
+import { until, useQueen } from '../lib/queen.mjs';
 
 const script = path.join(checkout, 'deploy', 'queen.sh');
 
@@ -105,9 +105,11 @@ describe('life of an instance', () => {
         }
     });
 
-    it('settings that make no sense are errors that name them', { timeout: 180000 }, async () => {
+    it('settings that make no sense are errors that name them', { timeout: 180000 }, async (t) => {
+        const instance = await startInstance({ up: false });
+        t.after(() => instance.stop());
         const refused = async (env, pattern) => {
-            await assert.rejects(startInstance({ env }), (error) => {
+            await assert.rejects(run(script, ['up'], { env: { ...instance.env, ...env } }), (error) => {
                 assert.match(error.message, pattern);
                 return true;
             });
@@ -129,6 +131,7 @@ describe('life of an instance', () => {
         const dir = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-mistake-'));
         fs.writeFileSync(path.join(dir, 'precious'), '');
         await refused({ QUEEN_RUN_DIR: dir }, /not empty and not a run directory/);
+        await run(script, ['down'], { env: { ...instance.env, QUEEN_RUN_DIR: dir } });
         assert.deepEqual(fs.readdirSync(dir), ['precious']);
         fs.rmSync(dir, { recursive: true });
     });
@@ -159,23 +162,6 @@ describe('life of an instance', () => {
             await instance.killAll('supervisor');
             await instance.down();
             assertNothingLeft(instance);
-        } finally {
-            await instance.stop();
-        }
-    });
-
-    it('programs that are killed come back by themselves, also when what they left holds the port', { timeout: 120000 }, async () => {
-        const instance = await startInstance();
-        try {
-            for (const kind of ['nginx', 'worker', 'flusher', 'keeper', 'postmaster']) {
-                const before = instance.pids();
-                signal(kind === 'nginx' ? [before.nginx[0]] : before[kind], 'SIGKILL');
-                await until(() => {
-                    const now = instance.pids();
-                    return now[kind].length === before[kind].length && !now[kind].includes(before[kind][0]);
-                }, `${kind} is replaced`);
-                await until(async () => (await status(instance.url)) === 200, `healthy after ${kind} was killed`, 10000);
-            }
         } finally {
             await instance.stop();
         }
@@ -326,57 +312,6 @@ describe('life of an instance', () => {
         }
     });
 
-    it('processes are unprivileged, sockets and FIFOs are not for everybody', { timeout: 60000 }, async () => {
-        const instance = await startInstance();
-        try {
-            const { uid } = fs.statSync(instance.runDir);
-            for (const pid of processes(instance.runDir)) {
-                if (userOf(pid) === undefined) continue;
-                assert.notEqual(userOf(pid), 0, `process ${pid}`);
-                // libpq looks for certificates there, and does without TLS when it may not.
-                let environment = '';
-                try {
-                    environment = fs.readFileSync(`/proc/${pid}/environ`, 'latin1');
-                } catch {
-                    // ended meanwhile
-                }
-                assert.doesNotMatch(environment, /(^|\0)HOME=\/root\0/);
-            }
-            const others = await run('find', [instance.runDir, '-ignore_readdir_race', '-uid', '0']);
-            assert.equal(uid === 0 ? '' : others, '', 'of root');
-            assert.equal(fs.statSync(instance.runDir).mode & 0o777, 0o700);
-            assert.equal(fs.statSync(path.join(instance.runDir, 'environment')).mode & 0o777, 0o600);
-            const modes = fs.readdirSync(instance.runDir).filter((f) => /\.(fifo|sock)$/.test(f)).map((f) => fs.statSync(path.join(instance.runDir, f)).mode & 0o777);
-            assert.ok(modes.length >= 5);
-            for (const mode of modes) assert.ok(mode === 0o600 || mode === 0o660, mode.toString(8));
-        } finally {
-            await instance.stop();
-        }
-    });
-
-    it('an existing PostgreSQL instead of a private one', { timeout: 120000 }, async () => {
-        const host = await startInstance({ workers: 1 });
-        try {
-            await host.psql('create database other');
-            const url = `postgresql:///other?host=${encodeURIComponent(path.join(host.runDir, 'postgres'))}&user=queen`;
-            const guest = await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL: url } });
-            try {
-                assert.equal(await status(guest.url), 200);
-                assert.equal(guest.pids().postmaster.length, 0);
-                assert.equal(await guest.psql('select current_database()'), 'other');
-                await guest.down();
-                const again = spawnSync(script, ['up'], { env: { ...guest.env, QUEEN_DATABASE_URL: '' }, encoding: 'utf8' });
-                assert.match(again.stderr, /used another PostgreSQL last time: set QUEEN_DATABASE_URL again/);
-                assert.notEqual(again.status, 0);
-            } finally {
-                await guest.stop();
-            }
-            assert.equal(await status(host.url), 200);
-        } finally {
-            await host.stop();
-        }
-    });
-
     it('root works on the instance of an ordinary user, as that user; it may have been moved', { timeout: 120000, skip: process.getuid() !== 0 }, async () => {
         const home = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-user-'));
         fs.chmodSync(home, 0o755);
@@ -434,6 +369,66 @@ describe('life of an instance', () => {
         }
         assert.deepEqual(fs.readdirSync(closed), []);
         fs.rmSync(closed, { recursive: true });
+    });
+});
+
+describe('a running instance', () => {
+    const c = useQueen({ workers: 2 });
+
+    it('processes are unprivileged, sockets and FIFOs are not for everybody', { timeout: 60000 }, async () => {
+        const { instance } = c;
+        const { uid } = fs.statSync(instance.runDir);
+        for (const pid of processes(instance.runDir)) {
+            if (userOf(pid) === undefined) continue;
+            assert.notEqual(userOf(pid), 0, `process ${pid}`);
+            // libpq looks for certificates there, and does without TLS when it may not.
+            let environment = '';
+            try {
+                environment = fs.readFileSync(`/proc/${pid}/environ`, 'latin1');
+            } catch {
+                // ended meanwhile
+            }
+            assert.doesNotMatch(environment, /(^|\0)HOME=\/root\0/);
+        }
+        const others = await run('find', [instance.runDir, '-ignore_readdir_race', '-uid', '0']);
+        assert.equal(uid === 0 ? '' : others, '', 'of root');
+        assert.equal(fs.statSync(instance.runDir).mode & 0o777, 0o700);
+        assert.equal(fs.statSync(path.join(instance.runDir, 'environment')).mode & 0o777, 0o600);
+        const modes = fs.readdirSync(instance.runDir).filter((f) => /\.(fifo|sock)$/.test(f)).map((f) => fs.statSync(path.join(instance.runDir, f)).mode & 0o777);
+        assert.ok(modes.length >= 5);
+        for (const mode of modes) assert.ok(mode === 0o600 || mode === 0o660, mode.toString(8));
+    });
+
+    it('an existing PostgreSQL instead of a private one', { timeout: 120000 }, async () => {
+        const host = c.instance;
+        await host.psql('create database other');
+        const url = `postgresql:///other?host=${encodeURIComponent(path.join(host.runDir, 'postgres'))}&user=queen`;
+        const guest = await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL: url } });
+        try {
+            assert.equal(await status(guest.url), 200);
+            assert.equal(guest.pids().postmaster.length, 0);
+            assert.equal(await guest.psql('select current_database()'), 'other');
+            await guest.down();
+            const again = spawnSync(script, ['up'], { env: { ...guest.env, QUEEN_DATABASE_URL: '' }, encoding: 'utf8' });
+            assert.match(again.stderr, /used another PostgreSQL last time: set QUEEN_DATABASE_URL again/);
+            assert.notEqual(again.status, 0);
+        } finally {
+            await guest.stop();
+        }
+        assert.equal(await status(host.url), 200);
+    });
+
+    it('programs that are killed come back by themselves, also when what they left holds the port', { timeout: 120000 }, async () => {
+        const { instance } = c;
+        for (const kind of ['nginx', 'worker', 'flusher', 'keeper', 'postmaster']) {
+            const before = instance.pids();
+            signal(kind === 'nginx' ? [before.nginx[0]] : before[kind], 'SIGKILL');
+            await until(() => {
+                const now = instance.pids();
+                return now[kind].length === before[kind].length && !now[kind].includes(before[kind][0]);
+            }, `${kind} is replaced`);
+            await until(async () => (await status(instance.url)) === 200, `healthy after ${kind} was killed`, 10000);
+        }
     });
 });
 
