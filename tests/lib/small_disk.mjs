@@ -28,17 +28,18 @@ export class SmallDisk {
         execFileSync('mount', ['-o', `remount,size=${mib}m`, this.dir]);
     }
 
-    /* Acts as another program that takes all but so many bytes. */
-    leave(bytes, tries = 20) {
+    /* Acts as another program that takes all but so many bytes. A later try takes no more than the one
+     * before it, because the keeper may have released its ballast while that one ran. */
+    leave(bytes, tries = 20, most = Infinity) {
         fs.appendFileSync(this.filler, '');
-        const size = fs.statSync(this.filler).size + this.free() - bytes;
+        const size = Math.min(fs.statSync(this.filler).size + this.free() - bytes, most);
         if (size <= 0) throw new Error(`the instance itself leaves less than ${bytes} bytes`);
         fs.truncateSync(this.filler, Math.min(size, fs.statSync(this.filler).size));
         try {
             execFileSync('fallocate', ['-l', String(size), this.filler], { stdio: 'pipe' });
         } catch (error) {
             if (tries === 0) throw error;
-            this.leave(bytes, tries - 1); // the instance took some meanwhile
+            this.leave(bytes, tries - 1, size); // the instance took some meanwhile
         }
     }
 
