@@ -12,6 +12,7 @@ const FULL = [507, '{"error":"storage_full","code":"storage_full"}'];
 const DISK_MIB = 256;
 const RESERVE = 64 * MIB;
 const noise = (bytes) => randomBytes((bytes * 3) / 4).toString('base64');
+const HALF_MIB = Buffer.from(noise(MIB / 2)); // each message is compressed alone, so all can have this payload
 const until = (condition, what) => untilWithin(condition, what, 120000);
 const PUT = { op: 'put', ns: 'n', key: 'k', value: 1, forever: true };
 
@@ -33,7 +34,9 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
         }
     });
 
-    const push = (queue, bytes = 4, partition = 'p') => queen.pushItems([{ queue, partition, payload: noise(bytes) }]);
+    const push = (queue, bytes = 4) => queen.pushItems([{ queue, partition: 'p', payload: noise(bytes) }]);
+    const pushHalfMib = (queue, partition = 'p') => queen.post('/api/v1/push',
+        Buffer.concat([Buffer.from(`{"items":[{"queue":"${queue}","partition":"${partition}","payload":"`), HALF_MIB, Buffer.from('"}]}')]));
     const storage = async () => (await queen.get('/health')).json.storage;
     const becomes = (state) => until(async () => await storage() === state, () => `storage is ${state}; ${disk.free() / MIB} MiB are free\n${instance.log('keeper')}`);
     const gauge = async (name) => Number(new RegExp(`^queen_storage_${name} (\\d+)`, 'm').exec((await queen.get('/metrics/prometheus')).text)[1]);
@@ -47,7 +50,7 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
         let stored = 0, sent = 0;
         await Promise.all(Array.from({ length: 8 }, async (_, producer) => {
             for (;;) {
-                const answer = await push(queues[sent++ % queues.length], 512 * 1024, `p${producer}`);
+                const answer = await pushHalfMib(queues[sent++ % queues.length], `p${producer}`);
                 if (answer.status === 201) {
                     assert.equal(answer.json[0].status, 'queued', answer.text);
                     stored++;
@@ -163,7 +166,7 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
     });
 
     it('resumes after a purge of dead letters', async () => {
-        for (let i = 0; i < 40; i++) await push('failing', 512 * 1024);
+        for (let i = 0; i < 40; i++) await pushHalfMib('failing');
         assert.equal(await consume('failing', 'dlq'), 40);
         await push('last');
         await consume('last', 'dlq');
