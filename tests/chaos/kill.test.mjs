@@ -28,7 +28,7 @@ describe('kill under load', () => {
         await load.servesAgain(Date.now(), SERVES_AGAIN_MS);
         await until(() => load.didSomething(), 'the load runs');
         for (let round = 0; round < rounds; round++) {
-            await sleep(500 + 200 * round);
+            await sleep(sized(0, 500) + 200 * round);
             const since = Date.now();
             const struck = await strike(round);
             assert.ok(struck.length > 0, 'something was struck');
