@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import http2 from 'node:http2';
 import { after, describe, it } from 'node:test';
-import { checkout, freePort, run, signal, startInstance } from '../lib/instance.mjs';
+import { checkout, copyEmptyCluster, freePort, run, signal, startInstance } from '../lib/instance.mjs';
 import { Queen, unique, until, useQueen } from '../lib/queen.mjs';
 import { rawConnect } from '../lib/raw_socket.mjs';
 import { RELEASES, skipWithout } from '../lib/release.mjs';
@@ -228,7 +228,7 @@ describe("nginx's temporary files", { skip: skipWithoutMount('the test of slow r
             await instance.down().finally(() => disk.remove());
         });
         Object.assign(instance.env, { QUEEN_WORKERS: '1', QUEEN_REQUEST_TIMEOUT_MS: '5000' });
-        if (process.env.QUEEN_TEST_EMPTY_CLUSTER) await run('cp', ['-aT', process.env.QUEEN_TEST_EMPTY_CLUSTER, instance.runDir]);
+        await copyEmptyCluster(instance.runDir);
         await instance.up();
         await until(async () => (await queen.pushItems([{ queue: 'q', transactionId: 'a', payload: 'x'.repeat(20 * MIB) }])).status === 201, 'the push');
         disk.leave((64 + 15) * MIB);

@@ -16,9 +16,7 @@ describe('changing a running instance', { timeout: 300000 }, () => {
     before(async () => {
         dir = scratchDirectory();
         configure();
-        instance = await startInstance({ up: false }); // with the settings below, it would get no copy of a migrated cluster
-        Object.assign(instance.env, { QUEEN_CONFIG: `${dir}/queen.env`, QUEEN_WORKERS: '', QUEEN_DATABASE_URL: '', QUEEN_ACK_REGISTRY_MB: '' });
-        await instance.up();
+        instance = await startInstance({ migrated: true, env: { QUEEN_CONFIG: `${dir}/queen.env`, QUEEN_WORKERS: '', QUEEN_DATABASE_URL: '' } });
         client = new Client(instance.url, { timeoutMs: 200000 });
     });
     after(async () => {

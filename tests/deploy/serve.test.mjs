@@ -77,11 +77,9 @@ describe('the scripts, as containers use them', { timeout: 300000 }, () => {
     });
 
     it('an existing private cluster is used despite DATABASE_URL, and after a kill whose process ids have come back', async (t) => {
-        const instance = await startInstance({ workers: 1, up: false });
-        instance.env.QUEEN_DATABASE_URL = ''; // as a setting above, it would prevent the copy of a migrated cluster
+        const instance = await startInstance({ workers: 1, migrated: true, env: { QUEEN_DATABASE_URL: '' } });
         const other = spawn('sleep', ['300'], await asUser('queen'));
         t.after(() => other.kill() && instance.stop());
-        await instance.up();
         await instance.psql('create table kept as select 7');
         await instance.killAll();
         for (const file of ['postgres/data/postmaster.pid', 'postgres/.s.PGSQL.5432.lock', 'nginx.pid', 'pid/worker.supervisor']) {

@@ -161,7 +161,7 @@ it('a comment opens no route and no origin, at the start or after a reload', { t
     const port = await freePort(), lines = `${BOM}QUEEN_PORT=${port} # http\r\nJWT_ENABLED=true\r\n`;
     fs.writeFileSync(file, `${lines}JWT_SECRET=${SECRET}\r\nJWT_SKIP_PATHS=/api/v1/status # the rest of /api/ needs a token\r\n`);
     const env = { ...KUBERNETES, QUEEN_CONFIG: file, QUEEN_CORS_ORIGINS: 'https://a.example # not *' };
-    const instance = await startInstance({ workers: 1, port, env });
+    const instance = await startInstance({ workers: 1, port, env, migrated: true });
     t.after(() => instance.stop());
     const statuses = () => Promise.all(['status', 'resources/queues'].map(async (route) => (await curl(`${instance.url}/api/v1/${route}`)).status));
     const allows = async (origin) => /allow-origin/i.test((await curl(`${instance.url}/health`, '-i', '-H', `Origin: ${origin}`)).text);

@@ -168,8 +168,9 @@ export class Instance {
     }
 }
 
-/* options: workers, env (settings of the programs), port (default: a free one), shared, up (false: the caller starts it). */
-export async function startInstance({ workers = 2, env = {}, port, shared = false, up = true } = {}) {
+/* options: workers, env (settings of the programs), port (default: a free one), shared, up (false: the caller starts it),
+ * migrated (true: it starts from the copy of a migrated cluster, whatever its settings). */
+export async function startInstance({ workers = 2, env = {}, port, shared = false, up = true, migrated = false } = {}) {
     if (shared && process.env.QUEEN_TEST_URL && process.env.QUEEN_TEST_RUN_DIR) {
         return new Instance({ url: process.env.QUEEN_TEST_URL, runDir: process.env.QUEEN_TEST_RUN_DIR, env: { ...process.env }, owned: false });
     }
@@ -186,7 +187,7 @@ export async function startInstance({ workers = 2, env = {}, port, shared = fals
         owned: true,
     });
     try {
-        await copyEmptyCluster(instance);
+        if (migrated || hasUsualCluster(instance)) await copyEmptyCluster(runDir, instance.env);
         if (up) await instance.up();
     } catch (error) {
         await instance.stop().catch(() => {});
@@ -195,11 +196,14 @@ export async function startInstance({ workers = 2, env = {}, port, shared = fals
     return instance;
 }
 
-/* QUEEN_TEST_EMPTY_CLUSTER is set by the pool. An instance that may have another database or other programs starts from nothing. */
-async function copyEmptyCluster({ env, runDir }) {
-    if (!env.QUEEN_TEST_EMPTY_CLUSTER || env.QUEEN_RUN_DIR !== runDir) return;
-    if (Object.keys(env).some((name) => /DATABASE_URL|^QUEEN_(CONFIG|BUILD_DIR)$/.test(name))) return;
-    await run('cp', ['-aT', env.QUEEN_TEST_EMPTY_CLUSTER, runDir]);
+/* An instance that may have another database or other programs starts from nothing. */
+function hasUsualCluster({ env, runDir }) {
+    return env.QUEEN_RUN_DIR === runDir && !Object.keys(env).some((name) => /DATABASE_URL|^QUEEN_(CONFIG|BUILD_DIR)$/.test(name));
+}
+
+/* QUEEN_TEST_EMPTY_CLUSTER is set by the pool. */
+export async function copyEmptyCluster(runDir, env = process.env) {
+    if (env.QUEEN_TEST_EMPTY_CLUSTER) await run('cp', ['-aT', env.QUEEN_TEST_EMPTY_CLUSTER, runDir]);
 }
 
 /* stderr on one of the instance's log files makes a process the instance's. */
