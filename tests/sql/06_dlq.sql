@@ -78,7 +78,9 @@ select is(pg_temp.again('w1', 1), 'false false', 'another offset was not');
 select is(pg_temp.again('w2', 0), 'false false', 'nor by another lease');
 -- A page of any size would be too much for clients, a shorter one would pass for the last.
 insert into queen.log_dlq (partition_id, consumer_group, "offset", payload, error, failed_at)
-select pg_temp.pid('q'), 'large', i, convert_to(repeat('a', 25 << 20), 'UTF8'), 'large', now() - i * interval '1 s' from generate_series(1, 6) i;
+values (pg_temp.pid('q'), 'large', 1, convert_to(repeat('a', 25 << 20), 'UTF8'), 'large', now() - interval '1 s');
+insert into queen.log_dlq (partition_id, consumer_group, "offset", payload, error, failed_at) -- copies are not compressed again
+select partition_id, 'large', i, payload, error, now() - i * interval '1 s' from queen.log_dlq, generate_series(2, 6) i where error = 'large';
 select throws_ok($$select * from queen.dlq_list_v2('', 'large', '', null, null, '', 100, 0)$$, '54000',
                  'limit: this page has 157286400 bytes of data, the most is 134217728: ask for fewer at a time', 'a page that is too large');
 select is((select count(*) from queen.dlq_list_v2('', 'large', '', null, null, '', 5, 0)), 5::bigint, 'fewer at a time');

@@ -105,7 +105,9 @@ update queen.queues set dedup_window_seconds = 7200 where name = 'q';
 select is(queen.log_dedup_window_v1(), 7200, 'a longer one');
 
 -- Nothing of this reads the window: 600 rows are in it
-select pg_temp.push('q', 'long', array['m' || k, 'n' || k]) from generate_series(0, 599) k \g /dev/null
+select queen.log_provision_v1('{q}', '{long}') \g /dev/null
+select queen.log_allocate_v1(array[id], '{2}', array[pg_temp.all_hashes(array['m' || k, 'n' || k])], '{x}', null)
+from pg_temp.pid('q', 'long') as id, generate_series(0, 599) k \g /dev/null
 create function pg_temp.fetched() returns bigint language sql as $$
     select sum(coalesce(idx_tup_fetch, 0) + seq_tup_read)::bigint from pg_stat_xact_user_tables where schemaname = 'queen' and relname = 'log_txns' $$;
 create function pg_temp.reads(p_ids text[], p_upto bigint, p_suspect int[], p_most bigint, p_answer text) returns setof text language plpgsql as $$

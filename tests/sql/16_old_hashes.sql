@@ -5,7 +5,7 @@ select no_plan();
 
 create function pg_temp.old(p_queue text, p_count int) returns void language sql as $$
     select pg_temp.push(p_queue, 'p', '{m0}');
-    insert into queen.log_segments select pg_temp.pid(p_queue), n, n, now(), ('m' || n)::bytea from generate_series(1, p_count - 1) as n;
+    insert into queen.log_segments select (select pg_temp.pid(p_queue)), n, n, now(), ('m' || n)::bytea from generate_series(1, p_count - 1) as n;
     delete from queen.log_txns where partition_id = pg_temp.pid(p_queue);
     update queen.log_partitions set last_offset = p_count - 1, txns_start = p_count where id = pg_temp.pid(p_queue) $$;
 create function pg_temp.fetched() returns bigint language sql as $$

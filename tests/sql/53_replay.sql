@@ -9,9 +9,9 @@ select (queen.group_seek_v2(g, 'q', 'p', true, null)).cursors from unnest('{a,b}
 
 -- Copies at these offsets, each of which failed in both groups.
 create function pg_temp.fail(p_from int, p_to int) returns void language sql as $$
-    insert into queen.dlq_copies select pg_temp.pid('q'), n, n - 50000, gen_random_uuid(), gen_random_uuid() from generate_series(p_from, p_to) as n;
+    insert into queen.dlq_copies select (select pg_temp.pid('q')), n, n - 50000, gen_random_uuid(), gen_random_uuid() from generate_series(p_from, p_to) as n;
     insert into queen.log_dlq (id, partition_id, consumer_group, "offset", payload, error)
-    select md5(g || n)::uuid, pg_temp.pid('q'), g, n, '1', 'x' from generate_series(p_from, p_to) as n, unnest('{a,b}'::text[]) as g $$;
+    select md5(g || n)::uuid, (select pg_temp.pid('q')), g, n, '1', 'x' from generate_series(p_from, p_to) as n, unnest('{a,b}'::text[]) as g $$;
 create function pg_temp.rows_read(p_sql text) returns numeric language plpgsql as $$
 declare
     c_count constant text := $q$select sum(pg_stat_get_xact_tuples_returned(oid)) from pg_class where relname like '%dlq%'$q$;

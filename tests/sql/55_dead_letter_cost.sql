@@ -10,9 +10,9 @@ update queen.log_partitions set last_offset = 1000000;
 
 create function pg_temp.fail(p_queue text, p_partition text, p_group text, p_error text, p_from int, p_to int)
 returns void language sql as $$
-    insert into queen.log_dlq (id, partition_id, consumer_group, "offset", transaction_id, payload, error, failed_at)
-    select md5(p_queue || p_partition || n)::uuid, (select pg_temp.pid(p_queue, p_partition)), p_group, n, ('t' || n)::bytea,
-           '1', p_error, to_timestamp(n)
+    insert into queen.log_dlq (id, queue_id, partition_id, consumer_group, "offset", transaction_id, payload, error, failed_at)
+    select md5(p_queue || p_partition || n)::uuid, (select id from queen.queues where name = p_queue),
+           (select pg_temp.pid(p_queue, p_partition)), p_group, n, ('t' || n)::bytea, '1', p_error, to_timestamp(n)
     from generate_series(p_from, p_to) as n $$;
 create function pg_temp.grow(p_from int, p_to int) returns void language sql as $$
     select pg_temp.fail('q', 'p', 'g', 'common', 1000 + p_from, 1000 + p_to);
@@ -112,10 +112,10 @@ select pg_temp.flat('with fresh statistics');
 
 -- Stores the dead letters again, with statistics from a time when only those with the error p_known existed.
 create temp table letters as
-select id, partition_id, consumer_group, "offset", transaction_id, payload, error, failed_at from queen.log_dlq;
+select id, queue_id, partition_id, consumer_group, "offset", transaction_id, payload, error, failed_at from queen.log_dlq;
 create function pg_temp.mislead(p_known text) returns void language plpgsql as $$
 declare
-    c_insert constant text := 'insert into queen.log_dlq (id, partition_id, consumer_group, "offset", transaction_id,
+    c_insert constant text := 'insert into queen.log_dlq (id, queue_id, partition_id, consumer_group, "offset", transaction_id,
                                                           payload, error, failed_at) select * from letters where ';
 begin
     delete from queen.log_dlq; -- which the stored counts follow

@@ -87,7 +87,7 @@ select is((select count(*) from queen.log_consumers c join queen.log_catalog k o
            join queen.queues q on q.id = k.queue_id where q.name = 'gone'), 0::bigint, 'which leaves no cursor');
 
 -- The names that begin with a move from the end to the start.
-select count(*) from generate_series(1, 260) as n, unnest('{a,B,C}'::text[]) as l, pg_temp.push('names', l || n, '{m}') \g /dev/null
+select pg_temp.push_each('names', array_agg(l || n), 'm') from generate_series(1, 260) as n, unnest('{a,B,C}'::text[]) as l \g /dev/null
 select pg_temp.upkeep();
 update queen.log_partitions set last_write_at = now() - interval '1 minute';
 select pg_temp.pop('names', 'w', p_partition => 'none') \g /dev/null

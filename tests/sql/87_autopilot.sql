@@ -9,7 +9,7 @@ create or replace function queen.batch_seconds_v1(p_seconds int) returns numeric
 
 create function pg_temp.fill(p_queue text, p_from int, p_to int) returns void language sql as $$
     select pg_temp.configure(p_queue, '{"leaseTime":36000}');
-    select count(pg_temp.push(p_queue, 'p' || i, array['m' || i])) from generate_series(p_from, p_to) as i $$;
+    select pg_temp.push_each(p_queue, array(select 'p' || i from generate_series(p_from, p_to) as i), 'm1') $$;
 -- The partitions that one claim for each lease id gets, all in one call.
 create function pg_temp.claim(p_queue text, variadic p_workers text[]) returns text language sql as $$
     select string_agg(c.n::text, ' ' order by c.claim)
