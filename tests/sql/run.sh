@@ -41,8 +41,9 @@ if [ -z "${QUEEN_TEST_DATABASE_URL:-}" ]; then
     fi
     $as_postgres "$bin/initdb" -D "$private/data" --no-sync --auth=trust -U queen -E UTF8 --locale=C.UTF-8 >"$private/initdb.log" 2>&1 ||
         { cat "$private/initdb.log" >&2; exit 1; }
+    # The broker turns jit off in its sessions too.
     $as_postgres "$bin/pg_ctl" -D "$private/data" -w -l "$private/postgres.log" start \
-        -o "-c listen_addresses='' -c unix_socket_directories='$private' -c fsync=off" >/dev/null ||
+        -o "-c listen_addresses='' -c unix_socket_directories='$private' -c fsync=off -c jit=off" >/dev/null ||
         { cat "$private/postgres.log" >&2; exit 1; }
     $as_postgres "$bin/createdb" -h "$private" -U queen scratch
     QUEEN_TEST_DATABASE_URL="host=$private user=queen dbname=scratch"
@@ -58,8 +59,8 @@ if [ -n "$(run_sql -At -c "select 1 from pg_namespace where nspname = 'queen'")"
 fi
 # As queenctl migrate does it: each migration in a transaction, then all functions in one.
 for file in "$sql"/migrations/*.sql; do
-    run_sql -1 -f "$file"
-done
+    printf '%s\n' 'begin;' "\\i '$file'" 'commit;'
+done | run_sql -f -
 {
     echo 'set local check_function_bodies = off;'
     cat "$sql"/functions/*/*.sql
