@@ -5,6 +5,7 @@
 #define TESTS_POSTGRES_FIXTURE_H
 
 #include <libpq-fe.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -48,9 +49,32 @@ static inline void postgres_start(const struct postgres *pg)
                  pg->dir, pg->dir, pg->dir);
 }
 
+static PGconn *postgres_session; /* of postgres_ask */
+
+static inline void postgres_disconnect(void)
+{
+    PQfinish(postgres_session);
+    postgres_session = NULL;
+}
+
+/* An idle session has something to read only when the server has ended it. */
+static inline void postgres_connect(const struct postgres *pg)
+{
+    struct pollfd ended = {.fd = PQsocket(postgres_session), .events = POLLIN};
+    if (postgres_session != NULL && poll(&ended, 1, 0) == 0)
+        return;
+    char quiet[256];
+    (void)snprintf(quiet, sizeof quiet,
+                   "%s options='-c client_min_messages=warning -c statement_timeout=1min'",
+                   pg->conninfo);
+    postgres_disconnect();
+    postgres_session = PQconnectdb(quiet);
+}
+
 /* mode: fast or immediate */
 static inline void postgres_stop(const struct postgres *pg, const char *mode)
 {
+    postgres_disconnect();
     postgres_run(pg, "pg_ctl -D %s/data -w -t 60 stop -m %s", pg->dir, mode);
 }
 
@@ -87,7 +111,7 @@ static inline void postgres_destroy(const struct postgres *pg)
         exit(2);
 }
 
-/* One statement on a connection of its own; the first column of the first row in a static buffer,
+/* One statement in a session that is kept; the first column of the first row in a static buffer,
  * "" for none. Dies when it fails, or waits a minute: for a lock that a failed test left, say. */
 __attribute__((format(printf, 2, 3))) static inline const char *
 postgres_ask(const struct postgres *pg, const char *fmt, ...)
@@ -98,21 +122,16 @@ postgres_ask(const struct postgres *pg, const char *fmt, ...)
     va_start(ap, fmt);
     (void)vsnprintf(sql, sizeof sql, fmt, ap);
     va_end(ap);
-    char quiet[256];
-    (void)snprintf(quiet, sizeof quiet,
-                   "%s options='-c client_min_messages=warning -c statement_timeout=1min'",
-                   pg->conninfo);
-    PGconn *conn = PQconnectdb(quiet);
-    PGresult *r = PQexec(conn, sql);
+    postgres_connect(pg);
+    PGresult *r = PQexec(postgres_session, sql);
     if (PQresultStatus(r) != PGRES_TUPLES_OK && PQresultStatus(r) != PGRES_COMMAND_OK) {
-        (void)fprintf(stderr, "%s: %s", sql, PQerrorMessage(conn));
+        (void)fprintf(stderr, "%s: %s", sql, PQerrorMessage(postgres_session));
         postgres_destroy(pg); /* nobody else will stop it */
         exit(2);
     }
     (void)snprintf(answer, sizeof answer, "%s",
                    PQntuples(r) > 0 && PQnfields(r) > 0 ? PQgetvalue(r, 0, 0) : "");
     PQclear(r);
-    PQfinish(conn);
     return answer;
 }
 

@@ -213,6 +213,7 @@ static void server_is_unfit(void **state)
     (void)state;
     assert_true(file_has(output, "warning: durability: fsync is off"));
     assert_false(file_has(output, "max_connections"));
+    postgres_disconnect(); /* the session would take room */
     assert_int_equal(setenv("QUEEN_WORKERS", "10", 1), 0);
     assert_int_equal(ctl("migrate", NULL), 0);
     assert_true(file_has(output, "needs 129 connections to PostgreSQL, which has room for 37"));

@@ -153,7 +153,7 @@ static inline void await_blocked_flush(void)
         if (postgres_is(&pg, "select exists(select from pg_stat_activity where wait_event_type ="
                              " 'Lock' and query like '%log_ack_multi%')"))
             return;
-        (void)usleep(20000); /* each question starts a session */
+        (void)usleep(20000);
     }
     fail_msg("no flush is blocked");
 }
