@@ -193,13 +193,13 @@ static void test_backpressure(void **state)
                            .worker_slot = slot.index,
                            .worker_generation = slot.generation,
                            .message_count = 1,
-                           .batch_end = 100,
-                           .partition_id = partition(1)};
+                           .batch_end = 100};
     unsigned sent = 1, full_for = 0;
     uint64_t until = clock_mono_ms() + PATIENCE_MS;
     /* The FIFO also fills when the flusher merely gets no processor time. */
     while ((full_for < 200 || !log_has("too many acks wait")) && clock_mono_ms() < until) {
         r.ticket = sent;
+        r.partition_id = partition(1000 + sent % 50000);
         r.lease_id = lease(1000 + sent % 50000);
         if (fifo_write(ack_fd, &r, sizeof r) == FIFO_DONE) {
             sent++;
