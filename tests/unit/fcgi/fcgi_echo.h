@@ -98,8 +98,10 @@ static inline void echo_big(struct request *r, size_t n)
 {
     struct buf body = {0};
     buf_reserve(&body, n + 1);
-    for (size_t i = 0; i < n; i++)
-        body.p[i] = (char)('a' + i % 23);
+    for (size_t i = 0; i < n && i < 23; i++)
+        body.p[i] = (char)('a' + i);
+    for (size_t done = 23; done < n; done *= 2)
+        memcpy(body.p + done, body.p, done < n - done ? done : n - done);
     body.n = n;
     request_answer(r, 200, "text/plain", (struct slice){0}, &body);
 }
