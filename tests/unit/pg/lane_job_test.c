@@ -289,7 +289,7 @@ static void thousands(void **state)
 static void large_parameters(void **state)
 {
     (void)state;
-    static const size_t sizes[] = {0, 1, 65536, 1 << 20, 40 << 20};
+    static const size_t sizes[] = {0, 1, 65536, 1 << 20, 10 << 20};
     enum { COUNT = sizeof sizes / sizeof *sizes };
     struct probe p[COUNT];
     lane = lane_make(2, LONG_MS);

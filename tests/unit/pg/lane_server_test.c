@@ -39,7 +39,7 @@ static void lost_while_sending(void **state)
     submit(&stuck);
     run_jobs(1);
     stuck.builds = 0;
-    stuck.size = 40 << 20;
+    stuck.size = 8 << 20; /* far more than a socket holds */
     int backend = lane_backend();
     assert_int_equal(kill(backend, SIGSTOP), 0);
     submit(&stuck);
