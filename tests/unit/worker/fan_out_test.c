@@ -11,9 +11,9 @@
 #include <cmocka.h>
 
 #include <stdio.h>
-#include <unistd.h>
+#include <sys/resource.h>
 
-enum { PARTITIONS = 500000, HANGS_S = 60 }; /* quadratic, it would take a quarter of an hour */
+enum { PARTITIONS = 200000, HANGS_CPU_S = 15 }; /* quadratic, it would take minutes */
 
 static struct slice partition_name(struct arena *arena, size_t i)
 {
@@ -60,6 +60,7 @@ int main(void)
         cmocka_unit_test(push_items),
         cmocka_unit_test(spooled_records),
     };
-    (void)alarm(HANGS_S);
+    if (setrlimit(RLIMIT_CPU, &(struct rlimit){HANGS_CPU_S, HANGS_CPU_S}) != 0)
+        return 2;
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
