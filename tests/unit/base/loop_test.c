@@ -17,6 +17,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <sys/time.h>
+#include <time.h>
 #include <unistd.h>
 
 static struct loop *loop;
@@ -513,19 +515,30 @@ static void never_ends(struct loop_task *task)
         ;
 }
 
+enum { ROUND_LIMIT_US = 50000 };
+
+/* Sets a limit of one second, checks its timer and shortens it. False: the timer was wrong. */
+static bool limit_rounds(void)
+{
+    const struct itimerval shorter = {{0, ROUND_LIMIT_US}, {0, ROUND_LIMIT_US}};
+    struct itimerval set;
+    loop_limit_rounds(1);
+    return setitimer(ITIMER_PROF, &shorter, &set) == 0 && timerisset(&set.it_value) &&
+           set.it_value.tv_sec <= 1 && set.it_interval.tv_sec == 1 && set.it_interval.tv_usec == 0;
+}
+
 static void run_without_end(void)
 {
     struct loop_task task = {.run = never_ends};
-    loop_limit_rounds(1);
+    if (!limit_rounds())
+        return;
     loop_task_queue(loop, &task);
     loop_run(loop);
 }
 
-static uint64_t busy_until_ms;
-
 static void busy_again(struct loop_timer *timer)
 {
-    if (clock_mono_ms() < busy_until_ms)
+    if (clock() < 6 * ROUND_LIMIT_US)
         loop_timer_set(loop, timer, 0);
     else
         loop_stop(loop);
@@ -535,8 +548,8 @@ static void busy_again(struct loop_timer *timer)
 static void run_busily(void)
 {
     struct loop_timer timer = {.fire = busy_again};
-    busy_until_ms = clock_mono_ms() + 2500;
-    loop_limit_rounds(1);
+    if (!limit_rounds())
+        abort();
     loop_timer_set(loop, &timer, 0);
     loop_run(loop);
 }
