@@ -13,6 +13,7 @@
 #include "robust_list.h"
 
 #include <pthread.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -295,6 +296,8 @@ static void test_counters_under_kills(void **state)
     _Atomic uint64_t *truth =
         mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     assert_ptr_not_equal(truth, MAP_FAILED);
+    /* Under SCHED_BATCH, each short sleep would last for a whole time slice of the child. */
+    (void)sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0});
     uint64_t last = 0, ahead = 0;
     for (int round = 0; round < 150; round++) {
         pid_t pid = fork();
