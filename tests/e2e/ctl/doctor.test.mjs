@@ -73,6 +73,7 @@ describe('queenctl doctor', () => {
         await server.psql('alter system set fsync = off');
         await server.ctl('reload');
         await finds(/fsync is off[^]*no synchronous standby is connected/);
+        await server.psql('checkpoint'); // commits wait once the checkpointer has reloaded
         server.psql('create table waits ()').catch(() => {}); // ends with the server
         await finds(/queen-keeper is stalled[^]*commits have waited for a standby/);
     });

@@ -498,6 +498,8 @@ describe('on an instance of its own', () => {
         const setting = async (value) => {
             await instance.psql(`alter system set synchronous_standby_names = '${value}'`);
             await instance.psql('select pg_reload_conf()');
+            await until(async () => await instance.psql('show synchronous_standby_names') === value, 'the server reloads');
+            await instance.psql('checkpoint'); // commits follow the setting once the checkpointer has reloaded
         };
         // A commit that waits for a standby is durable here already: whoever is cut off then cannot know.
         const interrupted = async (body) => {

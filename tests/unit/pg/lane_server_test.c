@@ -147,6 +147,11 @@ static void server_restarted(void **state)
     pg_lane_free(lane);
 }
 
+static bool needs_standby(void)
+{
+    return postgres_is(&pg, "select current_setting('synchronous_standby_names') <> ''");
+}
+
 static bool waits_for_standby(void)
 {
     return postgres_is(&pg, "select count(*) > 0 from pg_stat_activity where wait_event ="
@@ -162,6 +167,8 @@ static void standby_wait_cancelled(void **state)
     run_until(lane_is_up);
     postgres_ask(&pg, "alter system set synchronous_standby_names = 'nobody'");
     postgres_ask(&pg, "select pg_reload_conf()");
+    run_until(needs_standby);
+    postgres_ask(&pg, "checkpoint"); /* commits wait once the checkpointer has reloaded */
     submit(&p);
     run_until(waits_for_standby);
     postgres_ask(&pg, "select pg_cancel_backend(%d)", lane_backend());
