@@ -12,7 +12,7 @@ import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Sessions } from './query.mjs';
+import { query } from './query.mjs';
 import { until } from './wait.mjs';
 
 export const checkout = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../..');
@@ -64,15 +64,12 @@ export function signal(pids, name) {
 }
 
 export class Instance {
-    #sessions;
-
     constructor({ url, runDir, env, owned }) {
         this.url = url;
         this.port = Number(new URL(url).port);
         this.runDir = runDir;
         this.env = env; // what the instance's processes were started with
         this.owned = owned;
-        this.#sessions = new Sessions({ host: path.join(runDir, 'postgres'), user: 'queen', database: 'queen' });
     }
 
     /* Process ids by kind, as they are now: {worker: [..], flusher: [..], keeper: [..], nginx: [..]
@@ -114,7 +111,7 @@ export class Instance {
     /* Runs SQL, resolves to the unaligned, tuples-only text without the last newline. */
     async psql(sql) {
         const target = this.env.QUEEN_DATABASE_URL; // in any of libpq's forms
-        if (!target) return this.#sessions.query(sql);
+        if (!target) return query({ host: path.join(this.runDir, 'postgres'), user: 'queen', database: 'queen' }, sql);
         const out = await run('psql', ['-X', '-q', '-A', '-t', '-v', 'ON_ERROR_STOP=1', '-d', target, '-c', sql]);
         return out.replace(/\n$/, '');
     }
