@@ -1,7 +1,6 @@
 // Every page and action of the dashboard, without authentication. The tests share one instance and one tab.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
-import { manyDeadLetters } from '../lib/dead_letters.mjs';
 import { ageGroup } from '../lib/idle_group.mjs';
 import { startInstance } from '../lib/instance.mjs';
 import { Queen } from '../lib/queen.mjs';
@@ -235,8 +234,12 @@ describe('dashboard', () => {
     });
 
     it('replays more dead letters than one step takes', async () => {
-        await manyDeadLetters(queen, 'bulk', 600);
-        await instance.psql(`update queen.log_dlq set error = 'odd' where error = 'boom' and "offset" % 2 = 1`);
+        await queen.pushItems(numbered(600, 'p').map((partition) => ({ queue: 'bulk', partition, payload: 1 })));
+        while (await deadLetters('bulk') < 600) {
+            const { messages } = (await queen.pop('bulk', { ...BILLING, batch: 60, partitions: 60 })).json;
+            await queen.ackBatch(messages.map(({ transactionId, partitionId, leaseId }, i) => (
+                { transactionId, partitionId, leaseId, status: 'dlq', error: i % 2 ? 'odd' : 'even' })), 'billing');
+        }
         await ui.visit('dead-letters', { queue: 'bulk' });
         await ui.press('Replay all');
         await ui.confirm('Replay 600 dead letters?', 'Replay', 'Replayed 600 dead letters');
