@@ -1,6 +1,6 @@
 // One pool for the jobs of all suites. Tests start longest first, as the CPU has time for them.
 // Builds and linters run beside them, in the given order and at low priority.
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { setMaxListeners } from 'node:events';
 import { Capacity, CORES, SAMPLE_MS } from './capacity.mjs';
 import { buildContain, runCommand } from './command.mjs';
@@ -33,8 +33,6 @@ function prepareEnvironment() {
     delete process.env.DATABASE_URL; // another application's; it would stop every first start
     delete process.env.NODE_EXTRA_CA_CERTS; // doubles the time that Node.js takes to start, and tests stay on loopback
     delete process.env.NODE_TEST_CONTEXT;
-    // Every job inherits this policy. A process that wakes no longer preempts its sender, which saves context switches.
-    spawnSync('chrt', ['--batch', '--pid', '0', String(process.pid)]);
 }
 
 /**

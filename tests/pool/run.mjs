@@ -1,4 +1,5 @@
 // node tests/pool/run.mjs SUITE|FILE...: runs suites (suites.mjs) and files of Node.js tests in one pool.
+import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -26,6 +27,8 @@ function record(result) {
 
 const wanted = process.argv.slice(2).map((name) => (name in SUITES ? name : path.resolve(name)));
 process.chdir(checkout);
+// Every job inherits this policy. A process that wakes no longer preempts its sender, which saves context switches.
+spawnSync('chrt', ['--batch', '--pid', '0', String(process.pid)]);
 fs.mkdirSync(LOGS, { recursive: true });
 const notes = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-notes-'));
 const skipped = path.join(notes, 'skipped'); // tests append why they did not run
