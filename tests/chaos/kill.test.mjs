@@ -53,7 +53,8 @@ describe('kill under load', () => {
         return pids;
     }
 
-    it('a worker', { timeout: 120000 }, (t) => scenario(t, sized(2, 4), (round) => kill([instance.pids().worker[round % 2]])));
+    it('a worker', { timeout: 120000 }, (t) => scenario(t, sized(2, 4), async (round) => (
+        kill([await until(() => instance.pids().worker[round % 2], 'the worker to kill')]))));
 
     it('all workers', { timeout: 120000 }, (t) => scenario(t, sized(1, 3), () => kill(instance.pids().worker)));
 

@@ -417,7 +417,10 @@ describe('pop', { concurrency: 4 }, () => {
                 return await c.instance.psql(`select c.committed, c.batch_end is null from queen.log_consumers c join queen.log_partitions p on p.id = c.partition_id
                                               join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`) === '4|t';
             }, 'the cursor at the end');
-            const letters = (await c.queen.get(`/api/v1/dlq?queue=${queue}`)).json.messages;
+            const letters = await until(async () => { // an autoAck pop moves the cursor before it files them
+                const { messages } = (await c.queen.get(`/api/v1/dlq?queue=${queue}`)).json;
+                return messages.length >= 2 && messages;
+            }, 'both dead letters');
             for (const m of letters) assert.deepEqual([m.errorMessage, m.data, m.consumerGroup], ['the message cannot be read', null, 'g']);
             assert.equal(letters.length, 2);
         }

@@ -199,7 +199,7 @@ static void test_backpressure(void **state)
     /* The FIFO also fills when the flusher merely gets no processor time. */
     while ((full_for < 200 || !log_has("too many acks wait")) && clock_mono_ms() < until) {
         r.ticket = sent;
-        r.partition_id = partition(1000 + sent % 50000);
+        r.partition_id = partition(sent % 100 == 0 ? 1 : 1000 + sent % 50000);
         r.lease_id = lease(1000 + sent % 50000);
         if (fifo_write(ack_fd, &r, sizeof r) == FIFO_DONE) {
             sent++;

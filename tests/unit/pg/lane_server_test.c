@@ -20,6 +20,12 @@ static int lane_backend(void)
                                   " where application_name = 'queen-test'"));
 }
 
+/* Until then, lane_backend() may find a backend of the test before. */
+static bool no_backend_is_left(void)
+{
+    return lane_backend() == 0;
+}
+
 static struct probe stuck;
 
 static bool stuck_is_built(void)
@@ -57,6 +63,7 @@ static void backend_killed(void **state)
 {
     (void)state;
     struct probe p = probe_of(&nap), q = probe_of(&one);
+    run_until(no_backend_is_left);
     lane = lane_make(1, LONG_MS);
     run_until(lane_is_up);
     submit(&p);
@@ -111,6 +118,7 @@ static void backend_terminated(void **state)
 {
     (void)state;
     struct probe p = probe_of(&nap);
+    run_until(no_backend_is_left);
     lane = lane_make(1, LONG_MS);
     run_until(lane_is_up);
     submit(&p);
@@ -163,6 +171,7 @@ static void standby_wait_cancelled(void **state)
 {
     (void)state;
     struct probe p = probe_of(&keep);
+    run_until(no_backend_is_left);
     lane = lane_make(1, LONG_MS);
     run_until(lane_is_up);
     postgres_ask(&pg, "alter system set synchronous_standby_names = 'nobody'");
@@ -199,7 +208,7 @@ static void read_only_server(void **state)
     postgres_ask(&pg, "alter system set default_transaction_read_only = on");
     postgres_ask(&pg, "select pg_reload_conf()");
     run_until(is_read_only);
-    do { /* the lane's session hears of it a little later than a new one */
+    do { /* the lane's session may hear of it a little later */
         p = probe_of(&keep);
         submit(&p);
         run_jobs(1);
