@@ -4,7 +4,7 @@
 // producer and every second ack use a transaction that also increments a counter. At the end the counter must
 // equal the number of successful transactions.
 import assert from 'node:assert/strict';
-import { GROUP, Load } from '../../chaos/lib/load.mjs';
+import { GROUP, groupBy, Load } from '../../chaos/lib/load.mjs';
 import { Client } from '../../lib/http.mjs';
 import { sleep } from '../../lib/wait.mjs';
 
@@ -56,14 +56,14 @@ export class StrictLoad extends Load {
         await sleep(PRODUCER_PAUSE_MS);
     }
 
-    async ackUntilKnown(leaseId, messages, batches) {
-        if (this.ackTurn++ % 2 === 0) return super.ackUntilKnown(leaseId, messages, batches);
+    async ackUntilKnown(leaseId, messages) {
+        if (this.ackTurn++ % 2 === 0) return super.ackUntilKnown(leaseId, messages);
         const result = await this.transact(messages.map(({ transactionId, partitionId }) => ({ type: 'ack', transactionId, partitionId, consumerGroup: GROUP })), [leaseId]);
         if (!result?.success) {
             this.counts.refused++; // the lease ended during the failover
             return false;
         }
-        for (const [name, batch] of batches) this.partition(name).acked = Math.max(this.partition(name).acked, batch.at(-1).data.seq + 1);
+        for (const [name, batch] of groupBy(messages, (m) => m.partition)) this.partition(name).acked = Math.max(this.partition(name).acked, batch.at(-1).data.seq + 1);
         this.counts.acks++;
         return true;
     }
