@@ -6,7 +6,7 @@ import { useFarHost } from '../../lib/far_host.mjs';
 import { query, TIME, unique, until, useQueen } from '../../lib/queen.mjs';
 
 describe('parked polls by replica', () => {
-    const c = useQueen({ workers: 1 });
+    const c = useQueen({ workers: 1, env: { QUEEN_TENANCY_HEADER: 'true' } });
     const far = useFarHost(c, { workers: 1 });
     const report = async (parameters) => {
         const answer = await c.queen.get(`/api/v1/analytics/queue-parked-replicas${query(parameters)}`);
@@ -37,6 +37,15 @@ describe('parked polls by replica', () => {
         assert.match(point.bucket, TIME);
         assert.equal((await report({ limit: 1 })).series.length, 1);
         assert.equal(await peaks(unique()), '');
+    });
+
+    it('shows a tenant one sum, without host names or process ids', async () => {
+        const queue = unique(), tenant = { headers: { 'X-Queen-Tenant': 'aaaaaaaa-0000-0000-0000-000000000000' } };
+        assert.equal((await c.queen.post('/api/v1/configure', { queue }, tenant)).status, 200);
+        await c.instance.psql(`select queen.parked_add_v1('secret', w, array[name], array[w]) from queen.queues, generate_series(2, 3) as w where name like '%${queue}%'`);
+        const { series, replicas } = (await c.queen.get('/api/v1/analytics/queue-parked-replicas', tenant)).json;
+        assert.deepEqual(replicas, [{ hostname: '', workerId: 0 }]);
+        assert.deepEqual(series, [{ bucket: series[0].bucket, queueName: queue, hostname: '', workerId: 0, parkedCount: 5 }]);
     });
 
     it('keeps the peak of a minute, and purges old minutes', async () => {
