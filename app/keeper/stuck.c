@@ -4,6 +4,7 @@
 #include "base/logger.h"
 #include "base/table.h"
 #include "pg/periodic.h"
+#include "pg/progress.h"
 #include "pg/result.h"
 #include "shm/liveness.h"
 
@@ -38,7 +39,8 @@ static uint64_t look_done(struct pg_job *job, const struct pg_outcome *outcome)
     buf_put_slice(&stuck->suspects, pg_get_bytes(outcome->result, 0, LOOK_SUSPECTS));
     struct slice ended = pg_get_bytes(outcome->result, 0, LOOK_ENDED);
     if (ended.n > 0)
-        logger_warn("keeper", "ended the database session %.*s: it held locks for a frozen process",
+        logger_warn("keeper",
+                    "ended the database session %.*s: it held locks for a frozen or slow process",
                     (int)ended.n, ended.p);
     return stuck->pause_ms;
 }
@@ -52,12 +54,14 @@ struct stuck *stuck_new(struct keeper *keeper, struct pg_lane *lane)
     stuck->periodic = (struct pg_periodic){.first = &step, .component = "keeper"};
     buf_put_slice(&stuck->suspects, SLICE_LITERAL("{}"));
     pg_periodic_start(&stuck->periodic, keeper->loop, lane);
+    pg_progress_start(keeper->loop, lane);
     return stuck;
 }
 
 void stuck_free(struct stuck *stuck)
 {
     pg_periodic_stop(&stuck->periodic);
+    pg_progress_stop();
     buf_free(&stuck->suspects);
     free(stuck);
 }

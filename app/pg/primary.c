@@ -82,6 +82,11 @@ static void primary_tick(struct loop_timer *timer)
         primary_watch();
 }
 
+const struct connection *primary_followers(void)
+{
+    return LIST_FIRST(&primary.followers);
+}
+
 unsigned primary_host(void)
 {
     return primary.host;

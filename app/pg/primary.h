@@ -15,6 +15,9 @@ struct connection;
 void primary_follow(struct connection *c);
 void primary_unfollow(struct connection *c);
 
+/* The first of them, or NULL. They are linked by `follower`. */
+const struct connection *primary_followers(void);
+
 /* The host at which a connection last reached the primary. */
 unsigned primary_host(void);
 

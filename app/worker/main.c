@@ -4,6 +4,7 @@
 #include "base/settings_names.h"
 #include "base/sizing.h"
 #include "log/cipher.h"
+#include "pg/progress.h"
 #include "pg/session.h"
 #include "pg/supply.h"
 #include "worker/ack/ack.h"
@@ -203,6 +204,7 @@ static bool worker_start(struct worker_process *p, struct err *err)
     w->timers_fifo = -1;
     queue_lists_start(w);
     parked_start(w);
+    pg_progress_start(w->loop, w->admin_lane);
     admission_start(w, routes_dispatch);
     push_whole_start(w);
     transaction_limiter_start(w);
@@ -254,6 +256,7 @@ static void worker_stop(struct worker *w)
     pg_lane_free(w->transaction_lane);
     pg_lane_free(w->streams_lane);
     pg_lane_free(w->report_lane);
+    pg_progress_stop();
     push_spool_stop(w);
     wake_stop(w);
     ack_pipe_stop(w);

@@ -3,6 +3,7 @@
 // relay.cut(statement, 'before', n): the next n executions of the prepared statement never reach the server;
 // 'during': the connection breaks while the server works on them, which it does not notice; 'after': the
 // server has committed them, its answer is lost. Resolves .hits as they happen.
+// relay.bytesPerSecond slows down the answers of each connection.
 import net from 'node:net';
 
 const READY = Buffer.from([0x5a, 0, 0, 0, 5, 0x49]); // ReadyForQuery, idle: the transaction is over
@@ -22,6 +23,7 @@ class PgRelay {
         this.socketPath = socketPath;
         this.fault = null;
         this.hits = 0;
+        this.bytesPerSecond = Infinity;
         this.server = net.createServer((client) => this.serve(client));
         this.sockets = new Set();
     }
@@ -59,6 +61,9 @@ class PgRelay {
         upstream.on('data', (data) => {
             if (dying === null) {
                 client.write(data);
+                if (this.bytesPerSecond === Infinity) return;
+                upstream.pause();
+                setTimeout(() => upstream.resume(), 1000 * data.length / this.bytesPerSecond);
                 return;
             }
             dying = Buffer.concat([dying, data]);

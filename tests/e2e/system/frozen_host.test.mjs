@@ -90,10 +90,10 @@ describe('frozen processes', () => {
 
     it('the sessions of every lane can be ended', async () => {
         assert.equal(await server.psql(`select distinct application_name from pg_stat_activity where usename = 'app' and application_name ~ '^queen-(?!backup)'
-            and pg_get_functiondef('queen.stuck_sessions_end_v1'::regproc) !~ ('[(|]' || substr(application_name, 7) || '[|)'']')`), '');
+            and not queen.session_is_own_v1(application_name)`), '');
     });
 
-    it('a frozen worker, flusher and keeper are reported and replaced', { timeout: 90000 }, async (t) => {
+    it('a frozen worker, flusher and keeper are reported and replaced, and so is nginx', { timeout: 90000 }, async (t) => {
         const { instance, queen } = hosts.other;
         const { worker: [stopped, spared], flusher, keeper } = instance.pids();
         const frozen = [stopped, ...flusher, ...keeper];
@@ -102,8 +102,11 @@ describe('frozen processes', () => {
             const answer = await queen.get('/health', { signal: AbortSignal.timeout(300) }).catch(() => null);
             return answer?.status === 200 && ['workers', 'flusher', 'keeper'].every((part) => answer.json[part] === state);
         }, `all are ${state}`, PATIENCE_MS);
-        signal(frozen, 'SIGSTOP');
-        t.after(() => signal(frozen, 'SIGCONT'));
+        // Meanwhile, one worker of nginx is frozen on the second host, and all of nginx on the third.
+        const nginxOf = (host) => host.instance.pids().nginx, ofWorker = nginxOf(hosts.tcp), whole = nginxOf(hosts.unix);
+        const all = [...frozen, ofWorker[1], ...whole];
+        signal(all, 'SIGSTOP');
+        t.after(() => signal(all, 'SIGCONT'));
         await Promise.all([reports('stalled'), until(() => {
             const now = programs(hosts.other);
             return now.length === 4 && !now.some((pid) => frozen.includes(pid));
@@ -111,5 +114,9 @@ describe('frozen processes', () => {
         await reports('running');
         assert.ok(programs(hosts.other).includes(spared));
         assert.match(instance.log('worker'), new RegExp(`queen-keeper ${keeper[0]} has made no progress`));
+
+        await until(() => !nginxOf(hosts.tcp).includes(ofWorker[1]) && !nginxOf(hosts.unix).some((pid) => whole.includes(pid)), 'nginx is replaced', PATIENCE_MS);
+        assert.equal(nginxOf(hosts.tcp)[0], ofWorker[0]);
+        for (const host of [hosts.tcp, hosts.unix]) await until(() => host.queen.get('/health').then(({ status }) => status === 200, () => false), 'nginx serves');
     });
 });
