@@ -189,8 +189,10 @@ static int pool_watch(struct pool *pool)
 {
     uint64_t now = clock_mono_ms();
     if (now >= pool->look_at_ms) {
-        if (pool->current.size > 0 && !pool->stopping)
+        if (pool->current.size > 0 && !pool->stopping) {
             watchdog_look(&pool->watchdog, &pool->current.settings);
+            nginx_watch_look(&pool->nginx_watch, &pool->current.settings);
+        }
         pool->look_at_ms = now + WATCHDOG_LOOK_MS;
     }
     return (int)(pool->look_at_ms - now);

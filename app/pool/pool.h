@@ -5,6 +5,7 @@
 #define POOL_POOL_H
 
 #include "pool/generation.h"
+#include "pool/nginx_watch.h"
 #include "pool/watchdog.h"
 
 #include <sys/types.h>
@@ -31,6 +32,7 @@ struct pool {
     uint64_t respawn_at_ms; /* no crashed worker is replaced before this time */
     pid_t command;          /* what pool_run() waits for; 0 once it has ended */
     int command_status;
+    struct nginx_watch nginx_watch;
     struct watchdog watchdog;
     uint64_t look_at_ms; /* of the watchdog */
     bool stopping;

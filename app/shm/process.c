@@ -39,7 +39,7 @@ static enum process_state process_read(pid_t pid, uint64_t *start_time,
         return PROCESS_UNKNOWN;
     if (activity != NULL)
         *activity = (struct process_activity){state == 'R' || state == 'D' || state == 't',
-                                              faults + user + system};
+                                              state == 'T', faults + user + system};
     return state == 'Z' || state == 'X' ? PROCESS_GONE : PROCESS_RUNS;
 }
 

@@ -21,6 +21,7 @@ bool process_alive(pid_t pid, uint64_t start_time);
 /* Of the main thread; zero when it cannot be read. */
 struct process_activity {
     bool held_up;  /* by the processors, a disk or a debugger */
+    bool stopped;  /* by a signal such as SIGSTOP */
     uint64_t work; /* rises with processor time and with pages read from disk or swap */
 };
 struct process_activity process_activity(pid_t pid);

@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -226,7 +227,7 @@ static bool shm_differs(struct err *err, const char *what, uint32_t there, uint3
 {
     return err_set(err,
                    "it was made with %s %" PRIu32 ", this process has %" PRIu32
-                   ": stop all processes of this instance and remove it, or start this one alike",
+                   ": stop all processes of this instance first, or start this one alike",
                    what, there, here);
 }
 
@@ -259,7 +260,22 @@ static bool shm_has_size(struct shm *shm, const struct shm_header *header, off_t
            err_set(err, "%jd bytes, expected %zu", (intmax_t)size, shm->size);
 }
 
-enum shm_found { SHM_FOUND_NONE, SHM_FOUND_HALF, SHM_FOUND_READY, SHM_FOUND_REFUSED };
+/* The kernel grants a write lease only on a file that nobody else has open or mapped, so this sees
+ * the processes of every release. False where leases are turned off. */
+static bool shm_is_unused(int fd)
+{
+    /* Whoever opens the file meanwhile causes a signal, and SIGIO would end this process. */
+    return fcntl(fd, F_SETSIG, SIGURG) == 0 && fcntl(fd, F_SETLEASE, F_WRLCK) == 0 &&
+           fcntl(fd, F_SETLEASE, F_UNLCK) == 0;
+}
+
+enum shm_found {
+    SHM_FOUND_NONE,
+    SHM_FOUND_HALF,
+    SHM_FOUND_ABANDONED, /* it does not suit this process, and no other one uses it */
+    SHM_FOUND_READY,
+    SHM_FOUND_REFUSED,
+};
 
 /* Looks at the segment of that name, and maps it when it is this instance's. */
 static enum shm_found shm_find(struct shm *shm, const struct shm_identity *id,
@@ -294,8 +310,9 @@ static enum shm_found shm_find(struct shm *shm, const struct shm_identity *id,
             found = SHM_FOUND_HALF;
         else if (magic != SHM_MAGIC)
             (void)err_set(err, "magic %016" PRIx64 ": not a segment of this program", magic);
-        else if (shm_judge(header, id, g, err) && shm_has_size(shm, header, st.st_size, err) &&
-                 shm_map(shm, fd, g, header->registry_given_mb, err))
+        else if (!shm_judge(header, id, g, err) || !shm_has_size(shm, header, st.st_size, err))
+            found = shm_is_unused(fd) ? SHM_FOUND_ABANDONED : SHM_FOUND_REFUSED;
+        else if (shm_map(shm, fd, g, header->registry_given_mb, err))
             found = SHM_FOUND_READY;
         (void)munmap(p, sizeof(struct shm_header));
     }
@@ -320,6 +337,7 @@ bool shm_attach(const struct settings *settings, struct shm **out, struct err *e
     case SHM_FOUND_READY:
         ok = true;
         break;
+    case SHM_FOUND_ABANDONED: /* the guard keeps others from attaching meanwhile */
     case SHM_FOUND_HALF:
         /* We hold the guard, so whoever began it is dead, and nobody could have attached. */
         (void)shm_unlink(id.name);

@@ -13,9 +13,10 @@
 struct shm; /* this process's view; everything inside the mapping is addressed by offset */
 
 /* Attaches, making the segment when there is none. The name comes from the real path of
- * settings->run_dir and the effective user id; mode 0600. A segment with another magic, layout
- * version or geometry (registry size, worker slots) is refused with an err that says which and how
- * to remove it. Creation is safe against races and against a creator that dies half-way. */
+ * settings->run_dir and the effective user id; mode 0600. A segment with another layout version
+ * or geometry (registry size, worker slots) is replaced if no process uses it. Otherwise it is
+ * refused, as one with another magic is, with an err that says why and how to remove it.
+ * Creation is safe against races and against a creator that dies half-way. */
 MUST_CHECK bool shm_attach(const struct settings *settings, struct shm **out, struct err *err);
 void shm_detach(struct shm *shm);
 /* Somebody has removed it from under its processes. systemd-logind does so when a user logs out

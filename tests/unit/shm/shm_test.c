@@ -161,6 +161,29 @@ static void test_other_geometry_is_refused(void **state)
     shm_detach(shm);
 }
 
+static void test_unused_segment_of_another_layout_is_replaced(void **state)
+{
+    (void)state;
+    struct shm *old = attach();
+    old->header->geometry.layout_version--;
+    shm_detach(old);
+    /* A process of an earlier release takes no lock that would show it. */
+    int fd = open_segment(O_RDWR);
+    void *mapping = mmap(NULL, 1, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    assert_ptr_not_equal(mapping, MAP_FAILED);
+    (void)close(fd);
+    refused("layout version");
+    assert_int_equal(munmap(mapping, 1), 0);
+
+    struct shm *shm = attach();
+    assert_int_equal(shm->header->geometry.layout_version, SHM_LAYOUT_VERSION);
+    shm_detach(shm);
+    settings.worker_slots = 5;
+    shm = attach();
+    assert_int_equal(shm->header->geometry.worker_slots, 5);
+    shm_detach(shm);
+}
+
 static void test_half_made_segment_is_made_anew(void **state)
 {
     (void)state;
@@ -305,6 +328,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_name_follows_the_real_path, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_missing_run_dir_is_named, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_other_geometry_is_refused, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_unused_segment_of_another_layout_is_replaced, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(test_half_made_segment_is_made_anew, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_maker_killed_anywhere, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_many_start_together, set_up, tear_down),
