@@ -14,6 +14,7 @@ int migrate_run(const struct settings *settings, bool allow_newer);
 int doctor_command(const struct settings *settings, int argc, char **argv);
 int forget_key_command(const struct settings *settings, int argc, char **argv);
 int grant_command(const struct settings *settings, int argc, char **argv);
+int pg_client_command(const struct settings *settings, int argc, char **argv);
 
 int status_run(const struct settings *settings, bool json);
 int registry_run(const struct settings *settings);

@@ -218,6 +218,8 @@ static const struct command commands[] = {
      migrate_command},
     {TASK_OPERATE, "exec", "COMMAND [ARGUMENT...]",
      "Run a command with the settings file in its environment.", exec_command},
+    {TASK_OPERATE, "pg", "COMMAND [ARGUMENT...]",
+     "Run a PostgreSQL client, such as psql, on Queen's database.", pg_client_command},
     {TASK_OPERATE, "shm-remove", "[--force]",
      "Remove the shared memory segment, unless a process uses it.", shm_remove_command},
     {TASK_ACCESS, "token",

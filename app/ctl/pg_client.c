@@ -1,0 +1,56 @@
+/* queenctl pg: runs one of PostgreSQL's clients on Queen's database. */
+#include "base/logger.h"
+#include "ctl/ctl.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* The client chooses its own name and encoding. A service's values are among the other options,
+ * and would override them. */
+static bool option_is_passed(const PQconninfoOption *option)
+{
+    return option->val != NULL && strcmp(option->keyword, "application_name") != 0 &&
+           strcmp(option->keyword, "client_encoding") != 0 &&
+           strcmp(option->keyword, "service") != 0;
+}
+
+/* In the environment, because every user can read a password among the arguments. */
+static bool connection_export(PGconn *pg, struct err *err)
+{
+    PQconninfoOption *options = PQconninfo(pg);
+    bool done = options != NULL;
+    for (const PQconninfoOption *o = options; done && o->keyword != NULL; o++)
+        if (o->envvar != NULL)
+            done = (option_is_passed(o) ? setenv(o->envvar, o->val, 1) : unsetenv(o->envvar)) == 0;
+    PQconninfoFree(options);
+    return done || err_set(err, "out of memory");
+}
+
+/* pg_dump clears search_path for its session, which a pooler would pass on to other clients. */
+static bool connection_is_direct(PGconn *pg, struct err *err)
+{
+    int64_t pid;
+    return sql_number(pg, "select pg_backend_pid()", &pid, err) &&
+           (pid == PQbackendPID(pg) ||
+            err_set(err, "the database's address is a pooler's: for this command, set "
+                         "QUEEN_DATABASE_URL to the server itself"));
+}
+
+int pg_client_command(const struct settings *settings, int argc, char **argv)
+{
+    struct err err;
+    if (argc < 2 || *argv[1] == '-')
+        return CTL_USAGE;
+    /* Of several servers, this finds the one that takes writes. */
+    PGconn *pg = ctl_connect(settings, &err);
+    bool found = pg != NULL && connection_is_direct(pg, &err) && connection_export(pg, &err);
+    PQfinish(pg);
+    if (found) {
+        (void)execvp(argv[1], argv + 1);
+        (void)err_set(&err, "cannot run %s: %s", argv[1], strerror(errno));
+    }
+    logger_error("pg", "%s", err.text);
+    return CTL_FAILED;
+}
