@@ -78,13 +78,14 @@ test) packages=("${build_packages[@]}" "${run_packages[@]}" "${test_packages[@]}
 failover) packages=("${build_packages[@]}" "${run_packages[@]}" "${failover_packages[@]}") ;;
 clients) packages=("${build_packages[@]}" "${run_packages[@]}" nodejs npm python3-venv) ;;
 package) packages=("${build_packages[@]}" "${packaging_packages[@]}") ;;
+systemd) packages=("${build_packages[@]}" "${packaging_packages[@]}" systemd-container) ;;
 container) packages=(buildah curl mmdebstrap nodejs npm openssl postgresql procps python3-venv) ;;
 image-build) packages=("${build_packages[@]}") ;; # the two stages of deploy/container/Containerfile
 image-run) mapfile -t packages < <(printf '%s\n' "${run_packages[@]}" | grep -v ^postgresql) ;;
 fuzz) packages=("${build_packages[@]}" clang libclang-rt-dev) ;;
 roots) packages=(debootstrap git) ;;
 *)
-    echo "usage: $0 [run|test|clients|failover|package|fuzz|roots|container|image-build|image-run]" >&2
+    echo "usage: $0 [run|test|clients|failover|package|systemd|fuzz|roots|container|image-build|image-run]" >&2
     exit 2
     ;;
 esac
@@ -120,6 +121,7 @@ evidence_of() {
     procps) echo program pgrep ;;
     python3-*) echo program python3 ;;
     systemd) echo program systemd-analyze ;;
+    systemd-container) echo program systemd-nspawn ;;
     util-linux) echo program setpriv ;;
     postgresql-*pgtap) echo file "$(pg_config --sharedir 2>/dev/null)/extension/pgtap.control" ;;
     tzdata) echo file /usr/share/zoneinfo/UTC ;;

@@ -1,4 +1,4 @@
-# make install, make deb and make test-package.
+# make install, make deb and the tests of the package.
 PREFIX ?= /usr/local
 # Settings, data and the socket are in /etc, /var and /run for the system's prefixes, else in PREFIX.
 STATE_ROOT    := $(filter-out /usr /usr/local,$(PREFIX))
@@ -29,7 +29,7 @@ install: $(INSTALL_PARTS)
 install-programs: all
 	$(call show,installing,$(TO_LIB))install -D -t "$(TO_LIB)" $(BINS) \
 	    $(patsubst %,deploy/%.sh,queen private-postgres service supervise)
-	$(Q)install -m 644 -t "$(TO_LIB)" deploy/place.sh deploy/settings.sh
+	$(Q)install -m 644 -t "$(TO_LIB)" $(patsubst %,deploy/%.sh,place settings starter backup restore)
 	$(Q)$(call install_text,deploy/front-end.sh,$(TO_LIB)/front-end.sh,755)
 	$(Q)$(call install_text,deploy/installed.env,$(TO_LIB)/defaults.env)
 	$(Q)ln -sfn ../../share/queen/nginx "$(TO_LIB)/nginx"
@@ -44,7 +44,7 @@ install-nginx:
 # It runs users' commands, so it gets neither the broker's user nor the rest of common.conf.
 WORK_UNIT := deploy/systemd/queen-work@.service
 install-systemd:
-	$(call show,installing,$(DESTDIR)$(UNITDIR))set -e; for file in deploy/systemd/queen.* $(WORK_UNIT); do \
+	$(call show,installing,$(DESTDIR)$(UNITDIR))set -e; for file in deploy/systemd/*.target deploy/systemd/*.socket $(WORK_UNIT); do \
 	    $(call install_text,$$file,$(DESTDIR)$(UNITDIR)/$${file##*/}); done
 	$(Q)set -e; for file in $(filter-out $(WORK_UNIT),$(wildcard deploy/systemd/*.service)); do \
 	    $(call install_text,$$file deploy/systemd/common.conf,$(DESTDIR)$(UNITDIR)/$${file##*/}); done
@@ -67,10 +67,13 @@ install-docs:
 	$(Q)$(if $(wildcard docs/recipes),install -D -m 644 -t "$(TO_DOC)/recipes" docs/recipes/*.md)
 	$(Q)install -D -m 644 -t "$(TO_DOC)/examples" docs/examples/*.mjs docs/examples/*.php docs/examples/*.py
 
-.PHONY: deb test-package
+.PHONY: deb test-package test-systemd
 deb:
 	@deploy/install-dependencies.sh package
 	@V=$(V) deploy/build-deb.sh $(BUILD)
 test-package:
 	@deploy/install-dependencies.sh package
 	tests/package/run.sh
+test-systemd:
+	@deploy/install-dependencies.sh systemd
+	tests/package/boot.sh $(CASES)

@@ -4,7 +4,8 @@
 # Unix socket only, in a directory of mode 0700; user queen (superuser of this cluster), database
 # queen. It lives in DIR/postgres, or, where the product's user cannot use DIR, in the directory that
 # DIR/where names. Prints the connection string. A supervisor restarts the server when it dies.
-# For systemd: run becomes the server itself, and wait returns once the database can be used.
+# For systemd and queen restore: run becomes the server itself, which stops when its parent ends, and
+# wait returns once the database can be used.
 set -euo pipefail
 here=$(realpath "$0") && here=${here%/*}
 # shellcheck source=deploy/place.sh
@@ -120,7 +121,7 @@ run() {
     release_ballast
     make_cluster
     write_settings
-    exec "${AS_USER[@]}" "$bin/postgres" -D "$pg/data"
+    exec "${AS_USER[@]}" setpriv --pdeathsig INT "$bin/postgres" -D "$pg/data"
 }
 
 start() {

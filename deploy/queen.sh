@@ -1,14 +1,18 @@
 #!/bin/bash
-# queen.sh up|run|serve|reload|down|status|alive|purge: runs one instance without systemd.
+# queen.sh COMMAND: runs one instance without systemd, with its workers under spawn-fcgi.
 #
 #   up      starts it in the background; says so when it is up already
 #   run     starts it, stays until Ctrl-C or TERM, stops it
 #   serve   as run, for containers: logs on stdout, and waits for the database
 #   reload  gives it the current programs and settings file, without an outage
+#   upgrade gives it newly installed programs: by a reload if possible, else by a restart
 #   down    stops everything of it, also what is left after a crash
 #   status  what runs; exit 0 when it is healthy
 #   alive   exit 0 when it is starting or its workers answer, even without a database
 #   purge   removes the run directory of a stopped one, with its data
+#
+#   backup FILE    writes its data to that file, while it runs or not
+#   restore FILE   replaces its data by a backup, once it is stopped on every host
 #
 # Settings come from the environment and the file that QUEEN_CONFIG names (docs/configuration.md).
 set -euo pipefail
@@ -18,9 +22,16 @@ checkout=${here%/*}
 . "$here/place.sh"
 # shellcheck source=deploy/settings.sh
 . "$here/settings.sh"
+# shellcheck source=deploy/starter.sh
+. "$here/starter.sh"
 
 installed() {
     [ -e "$here/defaults.env" ]
+}
+
+# is_installed_default NAME VALUE: such a path is Queen's alone.
+is_installed_default() {
+    grep -qsxF "$1=$2" "$here/defaults.env"
 }
 
 find_programs() {
@@ -29,13 +40,21 @@ find_programs() {
 }
 
 usage() {
-    sed -n '2,13s/^# \{0,1\}//p' "$here/queen.sh"
+    sed -n '2,/^set /s/^# \{0,1\}//p' "$here/queen.sh"
 }
 
 find_programs
 serving=
 case ${1:-} in
-up | run | reload | down | status | alive | purge) ;;
+up | run | reload | upgrade | down | status | alive | purge) ;;
+backup | restore)
+    [[ $# -eq 2 && $2 == [!-]* ]] || { usage >&2 && exit 2; }
+    archive=$(realpath -m -- "$2")
+    # shellcheck source=deploy/backup.sh
+    . "$here/backup.sh"
+    # shellcheck source=deploy/restore.sh
+    . "$here/restore.sh"
+    ;;
 serve)
     serving=yes
     exec 2>&1
@@ -51,14 +70,17 @@ has_settings_file=
 if installed || [ -n "${QUEEN_CONFIG:-}" ]; then
     has_settings_file=yes
     [ -z "${QUEEN_CONFIG:-}" ] || QUEEN_CONFIG=$(realpath -ms -- "$QUEEN_CONFIG")
-    settings_refuse_writable "${QUEEN_CONFIG:-$(sed -n 's/^QUEEN_DEFAULT_CONFIG=//p' "$here/defaults.env")}"
+    settings_refuse_writable "$here/defaults.env"
     settings_load "$programs/queenctl"
     find_programs
 fi
-settings_default QUEEN_PORT 6632
-settings_default QUEEN_BIND ''
+settings_default_address
 place=$(realpath -m -- "${QUEEN_RUN_DIR:-$checkout/.run}")
 cd / # the instance's user may not be able to stay here
+# Programs that were started by hand leave no marker.
+if [[ -e $place/shm.lock && ! -e $place/$PLACE_MARKER ]] && is_installed_default QUEEN_RUN_DIR "${QUEEN_RUN_DIR:-}"; then
+    as_user touch "$place/$PLACE_MARKER"
+fi
 COMPONENTS='nginx worker flusher keeper postgres' # in the order in which they stop
 PROGRAMS=(queen-worker queen-flusher queen-keeper queen-pool queenctl)
 MIN_OPEN_FILES=2048
@@ -77,27 +99,6 @@ check_settings() {
     nofile=$(ulimit -Hn)
     [ "$nofile" = unlimited ] || [ "$nofile" -ge $MIN_OPEN_FILES ] ||
         die "only $nofile open files are allowed: at least $MIN_OPEN_FILES are needed, 20000 for many consumers (ulimit -Hn, LimitNOFILE)"
-}
-
-# Whether somebody listens on the port, on any address of either family.
-port_is_used() {
-    local hex
-    hex=$(printf ':%04X' "$QUEEN_PORT")
-    awk -v port="$hex" '$4 == "0A" && substr($2, length($2) - 4) == port { found = 1 } END { exit !found }' \
-        /proc/net/tcp /proc/net/tcp6 2>/dev/null
-}
-
-url() {
-    local scheme=http${QUEEN_TLS_CERTIFICATE:+s}
-    if ! bundled_nginx_wanted; then
-        echo "FastCGI at ${QUEEN_SOCKET:-$RUN/worker.sock}"
-        return 0
-    fi
-    case $QUEEN_BIND in
-    '' | 0.0.0.0) echo "$scheme://127.0.0.1:$QUEEN_PORT" ;;
-    *:*) echo "$scheme://[$QUEEN_BIND]:$QUEEN_PORT" ;;
-    *) echo "$scheme://$QUEEN_BIND:$QUEEN_PORT" ;;
-    esac
 }
 
 # http_get PATH [OPTION...]. The certificate is for a name, not this address.
@@ -151,7 +152,11 @@ started() {
 
 # Through bash, because the run directory may be mounted noexec, as Docker's tmpfs is.
 instance_queenctl() {
-    as_user bash "$RUN/bin/queenctl" "$@"
+    if [ -n "$started_otherwise" ]; then
+        QUEEN_RUN_DIR=$RUN "$here/queenctl" "$@"
+    else
+        as_user bash "$RUN/bin/queenctl" "$@"
+    fi
 }
 
 # What the programs were started with, for queenctl and for `down`. Withheld settings are recorded
@@ -199,7 +204,8 @@ make_socket_directory() {
     local directory group=${QUEEN_SOCKET_GROUP:-}
     [ -n "${QUEEN_SOCKET:-}$group" ] || return 0
     directory=${QUEEN_SOCKET%/*}
-    if [ ! -e "$directory" ]; then
+    # systemd leaves the directory behind as root's.
+    if [ ! -e "$directory" ] || { [[ $EUID -eq 0 && -n $group ]] && is_installed_default QUEEN_SOCKET "$QUEEN_SOCKET"; }; then
         install -d -m 2750 -o "$PRODUCT_USER" -g "${group:-$PRODUCT_GID}" "$directory" ||
             die "QUEEN_SOCKET: cannot make $directory${group:+ for QUEEN_SOCKET_GROUP=$group}"
     fi
@@ -221,8 +227,6 @@ check_database() {
 # Exit code 3 means that the database cannot be reached. Each new reason is shown once.
 await_database() {
     local shown reason last=''
-    # A killed instance may have left a segment of another geometry, which status would refuse.
-    as_user "$RUN/bin/queenctl.program" shm-remove --force
     until shown=$(as_user "$RUN/bin/queenctl.program" status 2>/dev/null) || [ $? -ne 3 ]; do
         reason=$(sed -n 's/^database: NOT reachable: //p' <<<"$shown")
         [ "$reason" = "$last" ] || echo "waiting for the database: $reason"
@@ -297,9 +301,21 @@ adopt_address() {
     QUEEN_TLS_CERTIFICATE=$(sed -n 's/^ *ssl_certificate \([^;]*\);.*/\1/p' "$RUN/nginx.conf" 2>/dev/null || true)
 }
 
+# For alive and status. What this script has once recorded says nothing about an instance that systemd runs now.
+started_otherwise=
+find_address() {
+    if installed && ! processes_of "$RUN/log/" >/dev/null; then
+        started_otherwise=yes
+    else
+        adopt_address
+    fi
+}
+
 # One script at a time works on an instance. The lock goes with this shell.
 lock() {
     exec 9<"$RUN"
+    ! flock -w 2 9 || return 0
+    echo "waiting for another command that works on $RUN" >&2
     flock -w 120 9 || die "another queen.sh works on $RUN"
 }
 
@@ -321,12 +337,6 @@ supervised() {
     for name in $names; do
         [ ! -e "$RUN/pid/$name.stopping" ] && find_supervisor "$name" || return 1
     done
-}
-
-# A pool that this script did not start, such as systemd's, must keep its sockets and its database.
-refuse_foreign_pool() {
-    [ ! -e "$RUN/pool.lock" ] || as_user flock -w 1 "$RUN/pool.lock" true ||
-        die "the instance in $RUN was started another way: stop it that way (systemctl stop queen.target)"
 }
 
 start() {
@@ -382,7 +392,8 @@ start() {
     [ -z "$serving" ] || await_database
     # The programs of a release work with the schema of the next one: hosts are upgraded one by one.
     remove "$RUN/log/migrate.log" "$RUN/scale" "$RUN/timers.fifo"
-    if ! as_user "$RUN/bin/queenctl.program" migrate --allow-newer 2>&1 | as_user tee "$RUN/log/migrate.log" >/dev/null; then
+    if ! as_user "$RUN/bin/queenctl.program" migrate --allow-newer 2>&1 | as_user tee "$RUN/log/migrate.log" |
+        sed -un '/the migration waits/p' >&2; then
         cat "$RUN/log/migrate.log" >&2
         [ -n "$private" ] || die "queenctl migrate failed on the database that QUEEN_DATABASE_URL names"
         die "queenctl migrate failed"
@@ -437,7 +448,7 @@ stop() {
     if [ -e "$RUN/bin/queenctl" ] && [ -r "$RUN/environment" ]; then
         instance_queenctl shm-remove --force || true
     fi
-    remove "$RUN"/*.sock "$RUN"/*.fifo "$RUN/nginx.pid"
+    remove "$RUN"/*.sock "$RUN"/*.fifo "$RUN/nginx.pid" "$RUN/pid/foreground"
 }
 
 up() {
@@ -459,6 +470,27 @@ reload() {
     instance_queenctl reload
 }
 
+upgrade() {
+    installed || die "upgrade is for an installed Queen: run make reload, or make down and make up"
+    place_find "$place" || return 0
+    lock
+    find_starter
+    [ "$starter" != nobody ] || return 0
+    ! "$here/queenctl" reload || return 0
+    echo "Queen needs a restart to finish the upgrade." >&2
+    settings_refuse_wrong "$programs/queenctl" "$place"
+    refuse_restart
+    if [ "$starter" = systemd ]; then
+        exec 9>&- # the units wait for the lock
+        # A package obeys the administrator's policy-rc.d.
+        exec "$([ -n "${DPKG_MAINTSCRIPT_PACKAGE:-}" ] && echo deb-systemd-invoke || echo systemctl)" try-restart queen.target
+    fi
+    # A start fails without the database, and would leave nothing running.
+    private_cluster_wanted || "$here/queenctl" migrate --allow-newer || die "not restarted: correct that, and run queen upgrade"
+    (adopt_address && stop)
+    start
+}
+
 down() {
     if ! place_find "$place"; then
         echo "nothing to stop: no instance in $place"
@@ -466,7 +498,12 @@ down() {
     fi
     lock
     local was
-    was=$(processes_of "$RUN/log/") || refuse_foreign_pool
+    if has_pid_files; then
+        was=yes
+        stop_by_pid_files
+    else
+        was=$(processes_of "$RUN/log/") || refuse_foreign_pool
+    fi
     adopt_address
     stop
     if [ -n "$was" ]; then echo "stopped ($RUN)"; else echo "was not running ($RUN)"; fi
@@ -476,15 +513,20 @@ run() {
     start
     [ "$started_here" = yes ] || die "stop that instance first (make down), or set QUEEN_RUN_DIR and QUEEN_PORT"
     [ -n "$serving" ] || echo "Ctrl-C stops it"
+    as_user tee "$RUN/pid/foreground" <<<$$ >/dev/null
     exec 9>&-
-    while [ -z "$stopping" ]; do
-        setpriv --pdeathsig KILL sleep 3600 8>&- &
+    while [ -z "$stopping" ] && find_foreground && [ "$foreground" = $$ ]; do
+        setpriv --pdeathsig KILL sleep 1 8>&- &
         wait $! || true
     done
-    kill %% 2>/dev/null || true
     trap '' INT TERM HUP
-    echo "stopping"
-    down
+    if [ -n "$stopping" ]; then
+        kill $! 2>/dev/null || true
+        echo "stopping"
+        down
+    else
+        echo "stopped by another command ($RUN)"
+    fi
     finish_relay
 }
 
@@ -496,7 +538,7 @@ alive() {
     place_find "$place" || die "no instance in $place"
     # A script holds the lock while it starts, reloads or stops the instance.
     flock --shared --nonblock "$RUN" true || return 0
-    adopt_address
+    find_address
     answering || die "no worker answers: $(url)"
 }
 
@@ -505,10 +547,14 @@ status() {
         echo "no instance in $place"
         return 3
     fi
-    adopt_address
-    local name pids
+    find_address
+    local name pids slots=''
+    # queenctl would make a shared memory segment for an instance that has stopped.
+    if [ -n "$started_otherwise" ] && grep -qsxE 'queen-(worker|flusher|keeper)' /proc/[0-9]*/comm; then
+        slots=$(instance_queenctl status 2>/dev/null) || true
+    fi
     for name in $COMPONENTS; do
-        pids=$(processes_of "$RUN/log/$name.log" | tr '\n' ' ') || true
+        pids=$({ processes_of "$RUN/log/$name.log" || processes_by_record "$name" "$slots"; } | tr '\n' ' ') || true
         printf '%-9s %s\n' "$name" "${pids:-not running}"
     done
     if healthy; then

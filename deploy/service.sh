@@ -1,6 +1,6 @@
 #!/bin/bash
 # service.sh STEP: the steps of the systemd units that depend on the settings. systemd does all the
-# supervising; a step either ends or becomes the server that it starts.
+# supervising; a step either ends or becomes the server that it starts. reload and work-url run as root.
 set -euo pipefail
 here=$(dirname "$(realpath "$0")")
 # shellcheck source=deploy/place.sh
@@ -8,7 +8,21 @@ here=$(dirname "$(realpath "$0")")
 # shellcheck source=deploy/settings.sh
 . "$here/settings.sh"
 
+# systemctl reload queen.target waits for this reload, but takes no notice of its result. Only a cancelled job makes it fail.
+reload() {
+    "$here/queenctl" reload && exit
+    systemctl list-jobs --no-legend queen.target | awk '$3 == "reload" { print $1 }' | xargs -r systemctl cancel
+    exit 1
+}
+
+# These steps must not depend on a settings file that can be read.
+case ${1:-} in
+reload) reload ;;
+work-url) [ -z "${QUEENCTL_URL:-}" ] || exit 0 ;;
+esac
+
 export QUEEN_PRIVATE_CLUSTER=true
+settings_refuse_writable "$here/defaults.env"
 settings_load "$here/queenctl"
 RUN=$QUEEN_RUN_DIR
 
@@ -18,7 +32,13 @@ check_values() {
     settings_check "$here/queenctl" --values-only
 }
 
+# queen backup and queen restore hold this lock while they run the private cluster or replace the data.
+await_scripts() {
+    [ ! -d "$RUN" ] || flock --shared "$RUN" true
+}
+
 migrate() {
+    await_scripts
     place_make "$(realpath -m -- "$RUN")"
     check_values
     # What an earlier start left can go, unless this is a later attempt and the workers are running.
@@ -32,10 +52,22 @@ migrate() {
     "$here/queenctl" migrate --allow-newer
 }
 
+# write_work_url FILE: for queen-work@. An nginx of the user's own may have taken the place of the bundled one.
+write_work_url() {
+    settings_default_address
+    if ! bundled_nginx_wanted; then
+        QUEEN_PORT=6632 QUEEN_BIND='' QUEEN_TLS_CERTIFICATE='' QUEEN_NGINX=true
+        port_is_used || die "QUEEN_NGINX is off, so name your nginx in this service's file, as in QUEENCTL_URL=http://127.0.0.1/mq"
+    fi
+    echo "QUEENCTL_URL=$(url)" >"$1"
+}
+
 case ${1:-} in
+work-url) write_work_url "$2" ;;
 migrate) migrate ;;
 wants-postgres) private_cluster_wanted ;;
 postgres)
+    await_scripts
     check_values
     exec "$here/private-postgres.sh" run "$RUN"
     ;;

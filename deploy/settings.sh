@@ -7,11 +7,11 @@
 # Variables that did not come from the caller's environment.
 derived=()
 
-# settings_refuse_writable FILE: the file can set any variable, so it decides what root runs.
+# settings_refuse_writable DEFAULTS: the settings file can set any variable, so it decides what root runs.
 settings_refuse_writable() {
-    [ "$(id -u)" -eq 0 ] && [ -e "$1" ] || return 0
-    local path
-    for path in "$1" "$(dirname "$1")"; do
+    local path file=${QUEEN_CONFIG:-$(sed -n 's/^QUEEN_DEFAULT_CONFIG=//p' "$1")}
+    [ $EUID -eq 0 ] && [ -e "$file" ] || return 0
+    for path in "$file" "$(dirname "$file")"; do
         if as_user test -O "$path" -o -w "$path" -a ! -k "$path"; then
             die "root does not use settings that user $PRODUCT_USER can change: give $path to root, with read access for $PRODUCT_USER"
         fi
@@ -36,6 +36,11 @@ settings_default() {
     derived+=("$1")
 }
 
+settings_default_address() {
+    settings_default QUEEN_PORT 6632
+    settings_default QUEEN_BIND ''
+}
+
 # Stops exporting the derived variables. They would override the settings file at a reload.
 settings_withhold() {
     local name
@@ -47,6 +52,27 @@ settings_withhold() {
 bundled_nginx_wanted() {
     local value=${QUEEN_NGINX:-true}
     [[ ! ${value,,} =~ ^(false|0|no|off)$ ]]
+}
+
+# Whether somebody listens on the port, on any address of either family.
+port_is_used() {
+    local hex
+    hex=$(printf ':%04X' "$QUEEN_PORT")
+    awk -v port="$hex" '$4 == "0A" && substr($2, length($2) - 4) == port { found = 1 } END { exit !found }' \
+        /proc/net/tcp /proc/net/tcp6 2>/dev/null
+}
+
+url() {
+    local scheme=http${QUEEN_TLS_CERTIFICATE:+s}
+    if ! bundled_nginx_wanted; then
+        echo "FastCGI at ${QUEEN_SOCKET:-$RUN/worker.sock}"
+        return 0
+    fi
+    case $QUEEN_BIND in
+    '' | 0.0.0.0) echo "$scheme://127.0.0.1:$QUEEN_PORT" ;;
+    *:*) echo "$scheme://[$QUEEN_BIND]:$QUEEN_PORT" ;;
+    *) echo "$scheme://$QUEEN_BIND:$QUEEN_PORT" ;;
+    esac
 }
 
 private_cluster_url() {

@@ -76,7 +76,8 @@ while ! over; do
     sweep "$@"
     over && break
     IFS=. read -r started _ </proc/uptime
-    setpriv --pdeathsig "$signal" -- "$@" &
+    # A background command ignores INT and QUIT, and would miss a stop until it has set its own handlers.
+    (trap - INT QUIT; over || exec setpriv --pdeathsig "$signal" -- "$@") &
     child=$!
     echo $child >"$run/pid/$name.pid"
     [ -n "$stop" ] && kill -s "$signal" $child 2>/dev/null

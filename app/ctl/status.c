@@ -176,8 +176,7 @@ int registry_run(const struct settings *settings)
 }
 
 /* A newcomer would make another segment next to the one that running processes keep, so it has to
- * be known that there are none. A segment of another layout or geometry cannot be asked: --force.
- */
+ * be known that there are none. One of another layout or geometry is refused while it is in use. */
 int shm_remove_run(const struct settings *settings, bool force)
 {
     struct err err;

@@ -115,7 +115,7 @@ describe('an installed Queen', { timeout: 300000 }, () => {
         fs.mkdirSync(`${prefix}/run/queen`, { recursive: true });
         if (isRoot) fs.chownSync(`${prefix}/run/queen`, user.uid, user.gid);
         const NOTIFY_SOCKET = `${prefix}/run/queen/notify`, options = { env: { ...env, ...machine }, cwd: '/', ...user };
-        const step = async (service, name) => directive(service, name) && run('sh', ['-c', directive(service, name)], options);
+        const step = async (service, name) => directive(service, name) && run('sh', ['-c', directive(service, name).replace(/^\+/, '')], options);
 
         let notifications = '', log = '', stopping = false;
         const listener = spawn('systemd-socket-activate', ['--datagram', '--inetd', '-l', NOTIFY_SOCKET, 'sh', '-c', 'exec cat >&2'], options);

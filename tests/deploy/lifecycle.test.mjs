@@ -240,10 +240,10 @@ describe('life of an instance', () => {
         assert.equal(await instance.psql('select count(*) from queen.log_consumers'), '0');
     });
 
-    it('run stops everything on SIGINT and on SIGTERM, also what was killed', { timeout: 120000 }, async () => {
+    it('run stops everything on SIGINT and on SIGTERM, also what was killed, and ends after down', { timeout: 120000 }, async () => {
         const instance = await startInstance({ up: false });
         try {
-            for (const stop of ['SIGINT', 'SIGTERM']) {
+            for (const stop of ['SIGINT', 'SIGTERM', 'down']) {
                 const child = spawn(script, ['run'], { env: instance.env, stdio: ['ignore', 'pipe', 'pipe'] });
                 let output = '';
                 child.stdout.on('data', (d) => { output += d; });
@@ -254,7 +254,8 @@ describe('life of an instance', () => {
                 assert.match(output, /curl http:\/\/127\.0\.0\.1:\d+\/api\/v1\/push/);
                 // The server that must now come up to be stopped in good order has to hear the signals.
                 if (stop === 'SIGTERM') signal(processes(instance.runDir, 'postgres'), 'SIGKILL');
-                child.kill(stop);
+                if (stop === 'down') await instance.down();
+                else child.kill(stop);
                 assert.equal(await ended, 0, output);
                 assert.doesNotMatch(output, /did not stop/);
                 assertNothingLeft(instance);

@@ -6,11 +6,19 @@ import fs from 'node:fs';
 import os from 'node:os';
 import { after, describe, it } from 'node:test';
 import { checkout, freePort, run, signal } from '../lib/instance.mjs';
-import { blocksOf } from '../lib/markdown.mjs';
 import { Queen, until, useQueen } from '../lib/queen.mjs';
 
 const read = (file) => (fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : '');
 const logged = (file, pattern) => until(() => pattern.test(read(file)), `${pattern} in ${file}`);
+
+// From the manual of 0.4.0.
+const START_BY_HAND = `install -d -o queen -g www-data -m 2750 /run/queen
+queenctl migrate
+runuser -u queen -- spawn-fcgi -s /run/queen/worker.sock -M 0660 -b 4096 -P /var/lib/queen/pool.pid -- /usr/lib/queen/queen-pool
+for name in flusher keeper; do
+    runuser -u queen -- setsid -f sh -c "echo \\$\\$ >/var/lib/queen/$name.pid
+        while true; do /usr/lib/queen/queen-$name; sleep 1; done" >/dev/null 2>&1
+done`;
 
 describe('plain spawn-fcgi', () => {
     const hosts = [];
@@ -64,46 +72,60 @@ describe('plain spawn-fcgi', () => {
         for (const pid of host.pids.slice(0, 4)) await logged(`${host.dir}/queen.log`, new RegExp(`INFO queen-\\w+\\[${pid}\\]`));
     });
 
-    it('starts, scales and stops the pool with the commands of docs/scaling.md', async (t) => {
+    it('scales, upgrades and stops a pool that was started by hand, and one that queen up started', async (t) => {
         // An installation in one directory. Only root can change the user.
         const dir = fs.mkdtempSync(`${os.tmpdir()}/queen-spawn-`);
         const isRoot = process.getuid() === 0;
         const local = (text) => (isRoot ? text : text.replace(/runuser -u queen -- |-o queen -g www-data /g, ''))
-            .replaceAll('/var/lib/queen', dir).replace(/\/(?:usr\/)?(lib|etc|run)\/queen\b(?!-)/g, `${dir}/$1`);
+            .replaceAll('/var/lib/queen', `${dir}/data`).replace(/\/(?:usr\/)?(lib|etc|run)\/queen\b(?!-)/g, `${dir}/$1`);
         const host = { dir, env: { PATH: `${dir}/lib:${process.env.PATH}:/usr/sbin` }, pids: [] };
         hosts.push(host);
-        for (const folder of ['lib', 'etc']) fs.mkdirSync(`${dir}/${folder}`);
+        fs.chmodSync(dir, 0o755);
+        for (const folder of ['lib', 'etc', 'data']) fs.mkdirSync(`${dir}/${folder}`);
         for (const name of ['queen-pool', 'queen-worker', 'queen-flusher', 'queen-keeper']) fs.copyFileSync(program(name), `${dir}/lib/${name}`);
         fs.copyFileSync(program('queenctl.program'), `${dir}/lib/queenctl`);
+        await run('sh', ['-c', 'cp "$0"/deploy/*.sh . && ln -s queen.sh queen', checkout], { cwd: `${dir}/lib` });
         fs.writeFileSync(`${dir}/lib/defaults.env`, local(read(`${checkout}/deploy/installed.env`)));
         fs.writeFileSync(`${dir}/etc/queen.env`, `QUEEN_DATABASE_URL=host=${c.instance.runDir}/postgres user=queen dbname=queen\nQUEEN_NGINX=false\nQUEEN_WORKERS=1\n`);
-        if (isRoot) await run('chown', ['queen:', dir]);
+        if (isRoot) await run('chown', ['queen:', `${dir}/data`]);
 
         const shell = (text) => run('bash', ['-ec', local(text)], { env: host.env, cwd: '/' });
-        const [start, scale, stop] = blocksOf('docs/scaling.md').filter((block) => block.language === 'sh').map((block) => block.text);
+        t.after(() => shell('queen down'));
+        // New programs with another layout of the shared memory have the same effect.
+        const changeSegment = (slots) => fs.appendFileSync(`${dir}/etc/queen.env`, `QUEEN_WORKER_SLOTS=${slots}\n`);
         const alive = async () => [...(await shell('queenctl status')).matchAll(/(worker|flusher|keeper) +pid +(\d+) +alive/g)];
         const running = (kinds) => until(async () => (await alive()).map(([, kind]) => kind).sort().join() === kinds.join(), `${kinds} run`);
 
-        await shell(start);
+        await shell(START_BY_HAND);
         const [pool, ...loops] = await Promise.all(['pool', 'flusher', 'keeper'].map(async (name) => {
-            await logged(`${dir}/${name}.pid`, /\d/);
-            return Number(read(`${dir}/${name}.pid`));
+            await logged(`${dir}/data/${name}.pid`, /\d/);
+            return Number(read(`${dir}/data/${name}.pid`));
         }));
         host.pids.push(pool, ...loops.map((pid) => -pid));
         const queen = await startFront(host, `${dir}/run/worker.sock`);
         t.after(() => queen.close());
         await running(['flusher', 'keeper', 'worker']);
-        await shell(scale);
+        await shell('queenctl scale 4');
         await running(['flusher', 'keeper', ...Array(4).fill('worker')]);
         await queen.push('scaled', ['a']);
         await (await queen.take('scaled', ['a'])).complete();
 
         await shell('queenctl scale 1 && queenctl reload');
         await running(['flusher', 'keeper', 'worker']);
-        await logged(`${dir}/queen.log`, /queen-pool/);
+        await logged(`${dir}/data/queen.log`, /queen-pool/);
         const started = [pool, ...loops, ...(await alive()).map((match) => match[2])];
-        await shell(stop);
-        await until(() => !started.some((pid) => fs.existsSync(`/proc/${pid}/exe`)), 'every program has ended');
+        changeSegment(20);
+        await assert.rejects(shell('queen upgrade'), /Run: queen down && queen up/);
+        await shell('queen down');
+        assert.deepEqual(started.filter((pid) => fs.existsSync(`/proc/${pid}/exe`)), []);
+        assert.deepEqual(await alive(), [], 'the old segment is replaced');
+
+        await shell('QUEEN_LOG_LEVEL=warn queen up');
+        changeSegment(30);
+        await assert.rejects(shell('queen upgrade'), /other values of QUEEN_LOG_LEVEL in/);
+        assert.match(await shell('QUEEN_LOG_LEVEL=warn queen upgrade'), /Queen is up/);
+        await queen.push('upgraded', ['a']);
+        await (await queen.take('upgraded', ['a'])).complete();
     });
 
     it('logs to a chosen file and follows its rotation', async () => {

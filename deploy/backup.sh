@@ -1,0 +1,150 @@
+# shellcheck shell=bash
+# queen backup, and the means that it shares with restore.sh. Sourced by queen.sh, whose functions it uses.
+# shellcheck disable=SC2154 # here, place and archive
+
+PROGRESS_SECONDS=5
+children=() # the tools and the progress report that are running
+cluster=''  # the process of a PostgreSQL that this command has started
+partial=''  # the backup that is being written
+
+# prepare_tools FUNCTION: sets QUEENCTL, ON_DATABASE and work, a directory for this command alone. The function runs at every exit.
+prepare_tools() {
+    conclude=$1
+    export QUEEN_RUN_DIR=$RUN
+    QUEENCTL=("$here/queenctl")
+    installed || QUEENCTL=("${AS_USER[@]}" "$RUN/bin/queenctl.program")
+    # A client that outlived this script would keep its locks.
+    ON_DATABASE=("${QUEENCTL[@]}" pg setpriv --pdeathsig KILL)
+    work=$(mktemp -d)
+    trap 'trap "" INT TERM HUP; end_children; "$conclude" || true; stop_cluster; rm -rf "$work"' EXIT
+    trap 'echo interrupted >&2; exit 130' INT TERM HUP
+    check_database
+}
+
+end_children() {
+    [ ${#children[@]} -gt 0 ] || return 0
+    kill "${children[@]}" 2>/dev/null || true
+    wait "${children[@]}" 2>/dev/null || true
+    children=()
+}
+
+# run_tool COMMAND...: in the background, because bash would put off its traps until the command has ended.
+run_tool() {
+    local status=0
+    "$@" <&0 9>&- &
+    children+=($!)
+    wait $! || status=$?
+    unset 'children[-1]'
+    return $status
+}
+
+# report_progress TEXT: until end_children, reports how far the tools have come in the file that is descriptor 6.
+report_progress() {
+    local start=$SECONDS position
+    while sleep $PROGRESS_SECONDS >/dev/null 2>&1 && read -r _ position 2>/dev/null <"/proc/$$/fdinfo/6"; do
+        echo "  $((position / 1000000)) $1 after $((SECONDS - start)) s"
+    done 6>&- 9>&- &
+    children+=($!)
+}
+
+# start_cluster DIR: the private cluster of that run directory. It ends with this script, and Ctrl-C does not reach it.
+start_cluster() {
+    setsid setpriv --pdeathsig KILL "$here/private-postgres.sh" run "$1" >"$work/postgres.log" 2>&1 6>&- 9>&- &
+    cluster=$!
+    until "$here/private-postgres.sh" status "$1" >/dev/null 2>&1; do
+        if ! kill -0 "$cluster" 2>/dev/null; then
+            cluster=''
+            tail -n 5 "$work/postgres.log" >&2
+            return 1
+        fi
+        sleep 0.1
+    done
+    "$here/private-postgres.sh" wait "$1" >/dev/null
+}
+
+stop_cluster() {
+    [ -n "$cluster" ] || return 0
+    # Until the server runs, the script before it ignores SIGINT.
+    while kill -INT "$cluster" 2>/dev/null; do sleep 0.1; done
+    cluster=''
+}
+
+cluster_is_needed() {
+    private_cluster_wanted && ! "$here/private-postgres.sh" status "$place" >/dev/null
+}
+
+# find_tools [VERSION]: sets tools to the directory of PostgreSQL's clients of that major version, or else of the newest.
+find_tools() {
+    local found
+    for found in "/usr/lib/postgresql/${1:-}/bin/pg_dump" $(printf '%s\n' /usr/lib/postgresql/*/bin/pg_dump | sort -rV) "$(command -v pg_dump)"; do
+        tools=${found%/*}
+        [ ! -x "$found" ] || return 0
+    done
+    die "pg_dump is missing: install postgresql-client, at least in the version of the server"
+}
+
+# Sets PSQL and tools. The output of a newer pg_restore may not suit the server.
+connect() {
+    local version options=(--no-psqlrc --no-password --quiet --no-align --tuples-only -v ON_ERROR_STOP=1 -v VERBOSITY=terse)
+    find_tools
+    version=$("${ON_DATABASE[@]}" "$tools/psql" "${options[@]}" -c 'show server_version_num') || die "cannot connect to the database"
+    find_tools $((version / 10000))
+    # shellcheck disable=SC2034 # for restore.sh
+    PSQL=("${ON_DATABASE[@]}" "$tools/psql" "${options[@]}")
+}
+
+# check_archive FILE: writes its table of contents to $work/contents.
+check_archive() {
+    as_user "$tools/pg_restore" --list <"$1" >"$work/contents" && grep -q ' TABLE DATA queen schema_migrations ' "$work/contents"
+}
+
+# A spool file begins with a header of 16 bytes.
+spool_has_pushes() {
+    [ -n "$(find "${FILE_BUFFER_DIR:-$RUN/spool}" -maxdepth 1 -name '*.spool' -size +16c -print -quit 2>/dev/null)" ]
+}
+
+# A backup holds a lock on its work file, so those of killed backups can be told apart.
+open_partial() {
+    local file
+    for file in "$archive".??????.partial; do
+        [ ! -f "$file" ] || flock --nonblock "$file" rm -f "$file" || true
+    done
+    partial=$(mktemp --suffix .partial "$archive.XXXXXX") || die "cannot write in ${archive%/*}/"
+    exec 6<>"$partial"
+    flock 6 || true
+}
+
+backup_conclude() {
+    [ -n "$partial" ] || return 0
+    rm -f "$partial"
+    echo "no backup was made, and $archive was not changed" >&2
+}
+
+backup() {
+    [[ ! -e $archive || -f $archive ]] || die "$archive is not a regular file: name one, such as /var/backups/queen.dump"
+    place_find "$place" || die "no instance in $place"
+    prepare_tools backup_conclude
+    await_units
+    if cluster_is_needed; then
+        [ -e "$RUN/postgres/data/PG_VERSION" ] || die "there is no private cluster, and QUEEN_DATABASE_URL is not set"
+        lock
+        ! cluster_is_needed || start_cluster "$place" || die "the private PostgreSQL does not start"
+    fi
+    # Those of a checkout that has stopped may be older than this script.
+    installed || processes_of "$RUN/log/worker.log" >/dev/null || copy_programs
+    connect
+    open_partial
+    echo "writing the backup"
+    report_progress 'MB written'
+    run_tool "${ON_DATABASE[@]}" "$tools/pg_dump" --no-password --format=custom --schema=queen >&6 || die "pg_dump failed"
+    end_children
+    echo "verifying it"
+    check_archive "$partial" || die "the schema queen of this database is not Queen's"
+    run_tool "${AS_USER[@]}" "$tools/pg_restore" --file=/dev/null <"$partial" || die "the new backup cannot be read"
+    sync "$partial"
+    mv -T "$partial" "$archive"
+    partial=''
+    sync "${archive%/*}/"
+    ! spool_has_pushes || echo "warning: the backup lacks the pushes that are still in this host's spool" >&2
+    echo "backed up to $archive ($(numfmt --to=si --suffix=B "$(stat -c %s "$archive")"))"
+}

@@ -1,0 +1,241 @@
+# shellcheck shell=bash
+# queen restore. Sourced by queen.sh after backup.sh.
+#
+# One transaction renames the schema queen and loads the backup in its place. Only this shell sends the commit, so
+# the transaction rolls back whichever process is killed. queenctl migrate then verifies the result. If it fails, the
+# old schema gets its name back. A restore that is killed at that stage leaves the old schema, and the next one drops it.
+# shellcheck disable=SC2154 # the variables of queen.sh and backup.sh
+
+replaced=queen_replaced_${EPOCHREALTIME//[!0-9]/}
+stage=loading  # then committing, then restored
+BASE_COPY=.tmp # in the run directory: hidden, because every restore deletes it, and short for the socket
+
+# The lock is that of queenctl migrate. A statement must not go on after its client has been killed.
+BEGIN_SQL="set client_min_messages = warning; set statement_timeout = 0; set client_connection_check_interval = 1000;
+begin isolation level read committed; select pg_advisory_xact_lock(x'717565656e63746c'::bigint);"
+
+# The sessions of a host that has just stopped get two seconds to end.
+refuse_hosts_sql() {
+    cat <<'END'
+do $$
+declare
+    v_hosts text;
+begin
+    for attempt in 1 .. 20 loop
+        perform pg_stat_clear_snapshot();
+        select string_agg(distinct format('%s from %s', application_name, coalesce(host(client_addr), 'a socket or a hidden address')), ', ')
+        into v_hosts from pg_stat_activity where datname = current_database() and application_name like 'queen-%';
+        exit when v_hosts is null;
+        perform pg_sleep(0.1);
+    end loop;
+    if v_hosts is not null then
+        raise 'Queen is still connected to this database: stop it on every host. Its sessions are %', v_hosts;
+    end if;
+end $$;
+END
+}
+
+# Leaves an empty schema queen, and the session in the role of its owner.
+set_aside_sql() {
+    echo "select set_config('queen.replaced', '$replaced', true);"
+    cat <<'END'
+do $$
+declare
+    v_owner name;
+    v_names text;
+begin
+    if to_regnamespace('queen') is null then
+        create schema queen;
+    end if;
+    select pg_get_userbyid(nspowner) into v_owner from pg_namespace where nspname = 'queen';
+    if not pg_has_role(v_owner, 'usage') then
+        raise 'role % does not own the schema queen: set QUEEN_DATABASE_URL to connect as %', current_user, v_owner;
+    elsif not has_database_privilege(current_database(), 'create') then
+        raise 'a restore needs: grant create on database % to %', quote_ident(current_database()), quote_ident(current_user);
+    elsif to_regclass('queen.schema_functions') is null and exists (select from pg_class where relnamespace = 'queen'::regnamespace) then
+        raise 'the schema queen belongs to another program: name a separate database in QUEEN_DATABASE_URL';
+    end if;
+
+    -- These would be dropped with the old schema, or lose its tables.
+    select string_agg(distinct pg_describe_object(d.classid, d.objid, 0), ', ') into v_names
+    from pg_depend d, pg_identify_object(d.refclassid, d.refobjid, 0) as used
+    where (used.schema = 'queen' or (used.type, used.name) = ('schema', 'queen'))
+      and case when d.classid::regclass::text like 'pg_publication%' then true
+               when d.deptype = 'n' then (pg_identify_object_as_address(d.classid, d.objid, 0)).object_names[1] !~ '^queen($|\.)' end;
+    if v_names is not null then
+        raise 'other objects depend on the schema queen: drop them, and create them again after the restore: %', v_names;
+    end if;
+
+    -- An application that calls queen.push from now on waits, and then writes to the restored tables.
+    select string_agg(oid::regclass::text, ', ') into v_names from pg_class where relnamespace = 'queen'::regnamespace and relkind = 'r';
+    if v_names is not null then
+        set local lock_timeout = '10s';
+        execute 'lock table ' || v_names;
+    end if;
+    execute format('alter schema queen rename to %I', current_setting('queen.replaced'));
+    execute format('create schema queen authorization %I', v_owner);
+    perform set_config('role', v_owner, true);
+exception when lock_not_available then
+    raise 'a backup or another open transaction uses Queen''s tables: let it end first';
+end $$;
+END
+}
+
+# The backup's grants, for the roles that this server has. They are made by the owner, whoever made them at first.
+grants_sql() {
+    local list
+    list=$(grep -E '^[0-9]+; [0-9]+ [0-9]+ ((DEFAULT )?ACL queen|ACL - SCHEMA queen) ' "$work/contents") || true
+    echo "select set_config('queen.grants', \$queen_grants\$"
+    # shellcheck disable=SC2016
+    as_user bash -c '"$0" --file=- --use-list=<(echo "$1")' "$tools/pg_restore" "$list" <"$archive" |
+        sed -En 's/^(ALTER DEFAULT PRIVILEGES) FOR ROLE ("([^"]|"")*"|\S+)/\1/p; /^(GRANT|REVOKE) /p' || return
+    cat <<'END'
+$queen_grants$, true);
+do $$
+declare
+    v_text text;
+    v_missing text[] := '{}';
+begin
+    foreach v_text in array string_to_array(current_setting('queen.grants'), e'\n') loop
+        begin
+            execute v_text;
+        exception when undefined_object then
+            if sqlerrm <> all (v_missing) then
+                raise warning '%, so its grants are not restored', sqlerrm;
+                v_missing := v_missing || sqlerrm;
+            end if;
+        end;
+    end loop;
+    for v_text in select rolname from pg_roles
+        where has_schema_privilege(oid, current_setting('queen.replaced'), 'usage') and not has_schema_privilege(oid, 'queen', 'usage')
+    loop
+        raise warning 'the backup has no grants for role %, which had access until now: grant them again', v_text;
+    end loop;
+end $$;
+reset role;
+END
+}
+
+load_archive() {
+    local session
+    grants_sql >"$work/grants.sql" || die "$archive cannot be read"
+    exec 6<"$archive"
+    report_progress "of $(($(stat -c %s "$archive") / 1000000)) MB read"
+    exec 7> >(exec "${PSQL[@]}" >/dev/null 6<&- 9>&-)
+    session=$!
+    children+=("$session")
+    # In subshells, because the pipe breaks when psql stops at an error.
+    (echo "$BEGIN_SQL" && refuse_hosts_sql && set_aside_sql) >&7 &&
+        run_tool "${AS_USER[@]}" "$tools/pg_restore" --file=- --schema=queen --no-owner --no-acl --no-tablespaces --no-publications <&6 >&7 &&
+        (cat "$work/grants.sql" && refuse_hosts_sql) >&7 || return 1
+    stage=committing
+    (echo 'commit;') >&7 || return 1
+    exec 7>&-
+    wait "$session" || return 1
+    end_children
+}
+
+# Copies what applications have pushed since the commit to the old schema. The loaded rows all have the same xmin.
+keep_pushes_sql() {
+    cat <<END
+select string_agg(quote_ident(attname), ', ') as columns, count(*) > 0 as has_outboxes from (
+    select attname from pg_attribute
+    where attrelid in (to_regclass('queen.outbox'), to_regclass('$replaced.outbox')) and attnum > 0 and not attisdropped
+      and attname not in ('id', 'pushed_by')
+    group by attname having count(*) = 2) as shared \gset
+\if :has_outboxes
+lock table queen.queues, queen.outbox;
+insert into $replaced.outbox (:columns) select :columns from queen.outbox
+where xmin <> (select xmin from queen.schema_migrations order by number limit 1) order by id;
+\endif
+END
+}
+
+put_back() {
+    "${PSQL[@]}" >/dev/null <<END
+$BEGIN_SQL
+select to_regnamespace('$replaced') is not null as committed \gset
+\if :committed
+$(keep_pushes_sql)
+drop schema queen cascade;
+alter schema $replaced rename to queen;
+\endif
+commit;
+END
+}
+
+drop_replaced() {
+    "${PSQL[@]}" >/dev/null <<END
+$BEGIN_SQL
+select format('drop schema %I cascade', nspname) from pg_namespace where nspname ~ '^queen_replaced_[0-9]+\$' \gexec
+commit;
+END
+}
+
+# Sets archive to a dump of the pg_basebackup directory that it names. The server runs on a copy.
+dump_base_backup() {
+    local copy=$RUN/$BASE_COPY
+    [ -f "$archive/PG_VERSION" ] || die "$archive is a directory, but not one of pg_basebackup"
+    echo "dumping a copy of the base backup"
+    as_user rm -rf "$copy"
+    as_user mkdir -p "$copy/postgres"
+    as_user mkdir -m 0700 "$copy/postgres/data"
+    as_user touch "$copy/$PLACE_MARKER"
+    # The copy must not follow a primary, or write to the original's WAL archive.
+    tar -c -C "$archive" --exclude postgresql.auto.conf --exclude standby.signal . | as_user tar -x --no-overwrite-dir -C "$copy/postgres/data"
+    start_cluster "$copy" || die "PostgreSQL does not start on the base backup"
+    find_tools "$(<"$archive/PG_VERSION")"
+    archive=$copy/dump
+    run_tool "${AS_USER[@]}" env -i "$tools/pg_dump" -h "$copy/postgres" -U queen --format=custom --schema=queen --file="$archive" queen ||
+        die "pg_dump failed"
+    stop_cluster
+    as_user rm -rf "$copy/postgres"
+}
+
+restore_conclude() {
+    if [ $stage = restored ]; then
+        echo "restored: Queen can be started"
+    elif [ $stage = committing ] && ! put_back; then
+        echo "the restore is not verified: run it again. The earlier data is in the schema $replaced, if that exists, and else in queen" >&2
+    else
+        echo "nothing was restored, and the data is as it was" >&2
+    fi
+    [ -e "$RUN/$BASE_COPY" ] || return 0
+    stop_cluster
+    as_user rm -rf "$RUN/$BASE_COPY"
+}
+
+# find_starter also removes the shared memory, which would take pushes that the restore undoes for duplicates.
+refuse_running() {
+    find_starter
+    case $starter in
+    nobody) ;;
+    systemd) die "Queen is running. Stop it on every host first: systemctl stop queen.target" ;;
+    other) die "Queen is running under another supervisor. Stop it on every host first" ;;
+    *) die "Queen is running. Stop it on every host first: $(installed && echo queen || echo make) down" ;;
+    esac
+}
+
+restore() {
+    local source=$archive
+    [ -r "$archive" ] || die "cannot read $archive"
+    place_make "$place"
+    await_units
+    lock
+    refuse_running
+    installed || copy_programs
+    prepare_tools restore_conclude
+    settings_check "$(installed && echo "$here/queenctl" || echo "$RUN/bin/queenctl.program")" --values-only || die "a setting is wrong"
+    [ ! -d "$archive" ] || dump_base_backup
+    ! cluster_is_needed || start_cluster "$place" ||
+        die "the private PostgreSQL does not start. To restore into a new cluster, move $RUN/postgres/data away"
+    connect
+    check_archive "$archive" || die "$source is not a backup of Queen"
+    echo "loading $source, made on $(sed -n 's/^; Archive created at //p' "$work/contents")"
+    load_archive || die "the backup was not loaded"
+    echo "verifying it"
+    run_tool "${QUEENCTL[@]}" migrate || die "this release cannot use the backup"
+    stage=restored
+    drop_replaced || echo "warning: the earlier data is left in the schema $replaced: drop it" >&2
+    ! spool_has_pushes || echo "This host's spool has pushes. The next start adds them to the restored data."
+}
