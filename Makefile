@@ -49,7 +49,7 @@ help:
 	@echo 'make run          install what is missing, build, start, stay until Ctrl-C'
 	@echo 'make up / down    the same in the background / stop it; make status'
 	@echo 'make reload       give the running instance the new build and settings file, without an outage'
-	@echo 'make install      install under PREFIX (/usr/local) and DESTDIR; make deb; make test-package'
+	@echo 'make install      install under PREFIX (/usr/local) and DESTDIR; make deb; make test-package, test-systemd'
 	@echo 'make test         the linters and all tests; make check: a quick selection'
 	@echo '  unit, unit-sanitize, test-sql, test-deploy, test-e2e, test-instances, test-dashboard, test-chaos: each alone'
 	@echo 'make test-clients the published Python and Rust libraries, and schemathesis; needs PyPI, crates.io and cargo'

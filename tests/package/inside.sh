@@ -5,23 +5,8 @@ set -euo pipefail
 trap 'echo "failed in line $LINENO: $BASH_COMMAND" >&2' ERR
 set -E
 ip link set lo up
-api=http://127.0.0.1:6632/api/v1
-
-push() {
-    [[ $(curl -fsS "$api/push" -d '{"items":[{"queue":"'"$1"'","payload":"for '"$1"'"}]}') == *'"queued"'* ]]
-}
-
-# Pops the queue's message and acks it.
-consume() {
-    local answer field fields=''
-    answer=$(curl -fsS "$api/pop/queue/$1?wait=true&timeout=120000")
-    [[ $answer == *"\"for $1\""* ]]
-    for field in transactionId partitionId leaseId; do
-        [[ $answer =~ \"$field\":\"[^\"]+\" ]]
-        fields+=${BASH_REMATCH[0]},
-    done
-    [[ $(curl -fsS "$api/ack" -d "{$fields\"status\":\"completed\"}") == *'"success":true'* ]]
-}
+# shellcheck source=tests/package/api.sh
+. /tests/api.sh
 
 echo '== push, pop and ack on the private cluster, on loopback only'
 [ "$(stat -c '%U %G %a' /etc/queen/queen.env)" = 'root queen 640' ]

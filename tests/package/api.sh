@@ -1,0 +1,19 @@
+# api.sh: requests to the broker at $api, for the tests inside a root; sourced, not run.
+# shellcheck shell=bash
+api=http://127.0.0.1:6632/api/v1
+
+push() {
+    [[ $(curl -fsS "$api/push" -d '{"items":[{"queue":"'"$1"'","payload":"for '"$1"'"}]}') == *'"queued"'* ]]
+}
+
+# Pops the queue's message and acks it.
+consume() {
+    local answer field fields=''
+    answer=$(curl -fsS "$api/pop/queue/$1?wait=true&timeout=120000")
+    [[ $answer == *"\"for $1\""* ]]
+    for field in transactionId partitionId leaseId; do
+        [[ $answer =~ \"$field\":\"[^\"]+\" ]]
+        fields+=${BASH_REMATCH[0]},
+    done
+    [[ $(curl -fsS "$api/ack" -d "{$fields\"status\":\"completed\"}") == *'"success":true'* ]]
+}

@@ -1,0 +1,418 @@
+#!/bin/bash
+# booted.sh [CASE...]: runs in the root that boot.sh has booted. It installs the package, and runs the commands
+# that the manual prints. Each case begins with the default settings and a running broker.
+set -uo pipefail
+[ -e /first.deb ] || exit 2
+# shellcheck source=tests/package/api.sh
+. /tests/api.sh
+export DEBIAN_FRONTEND=noninteractive SYSTEMD_PAGER=cat HOME=/root
+CASES=(settings restart frozen_nginx work own_nginx backup move upgrade spawn_fcgi own_supervisor from_release from_release_by_hand)
+SETTINGS=/etc/queen/queen.env
+SITE=/etc/nginx/sites-available/default
+
+# block PAGE HEADING [NUMBER]: prints a fenced block of the section. PAGE is in /docs, unless it is an absolute path.
+block() {
+    (cd /docs && awk -v heading="$2" -v wanted="${3:-1}" '
+        /^```/ { fenced = !fenced; number += fenced && inside; next }
+        !fenced && /^#+ / { inside = substr($0, index($0, " ") + 1) == heading }
+        fenced && inside && number == wanted { print; found = 1 }
+        END { exit !found }' "$1")
+}
+
+# manual PAGE HEADING [NUMBER]: runs that block, up to its first error.
+manual() {
+    local commands
+    commands=$(block "$@")
+    bash -exc "$commands"
+}
+
+await() {
+    local until=$((SECONDS + 60))
+    until "$@"; do
+        [ $SECONDS -lt $until ] || return 1
+        sleep 0.1
+    done
+}
+
+# fails PATTERN COMMAND...: the command fails, and its output matches.
+fails() {
+    local output
+    if output=$("${@:2}" 2>&1); then return 1; fi
+    echo "$output"
+    [[ $output =~ $1 ]]
+}
+
+# says PATTERN COMMAND...: the command succeeds, and its output matches.
+says() {
+    local output
+    output=$("${@:2}" 2>&1) || { echo "$output" && return 1; }
+    echo "$output"
+    [[ $output =~ $1 ]]
+}
+
+healthy() {
+    curl -fsS -m 2 -o /dev/null "${api%/api/v1}/health"
+}
+
+round_trip() {
+    await healthy
+    push "$1"
+    consume "$1"
+}
+
+is_empty() {
+    [ "$(curl -sS -o /dev/null -w '%{http_code}' "$api/pop/queue/$1")" = 204 ]
+}
+
+main_pid() {
+    systemctl show --value -p MainPID "$1"
+}
+
+has_workers() {
+    [ "$(pgrep -cx queen-worker)" -eq "$1" ]
+}
+
+has_ended() {
+    [ ! -e "/proc/$1/exe" ]
+}
+
+# logged UNIT PATTERN: since the case began.
+logged() {
+    journalctl --sync
+    says "$2" journalctl -q -u "$1" --since "@$began"
+}
+
+runs_installed_programs() {
+    local pid program
+    for program in pool worker flusher keeper; do
+        pid=$(pgrep -nx queen-$program)
+        [ "/proc/$pid/exe" -ef /usr/lib/queen/queen-$program ]
+    done
+}
+
+use_own_nginx() {
+    block operations.md 'Your own nginx' >/etc/nginx/snippets/queen.conf
+    sed -i 's|^\tserver_name _;|& include snippets/queen.conf;|' $SITE
+    # nginx reloads in the background, so the last line may come too early.
+    bash -exc "$(block operations.md 'Your own nginx' 2 | grep -v ^curl)"
+    api=http://127.0.0.1/mq/api/v1
+    await healthy
+}
+
+create_own_database() {
+    runuser -u postgres -- psql -qc 'drop database if exists queen' -c 'drop role if exists queen'
+    bash -exc "$(block database.md 'Your own PostgreSQL' | sed -n 1,2p)"
+}
+
+install_release() {
+    dpkg --purge queen
+    rm -rf /var/lib/queen /run/queen /dev/shm/queen.*
+    dpkg -i /release.deb
+    await healthy
+}
+
+case_install() {
+    mkdir /build
+    cp /first.deb /build/queen_0_test.deb
+    echo 'APT::Get::Assume-Yes "true";' >/etc/apt/apt.conf.d/90yes
+    bash -exc "$(block operations.md Install | grep -vx 'make deb')"
+    cp $SETTINGS /default.env
+    round_trip installed
+    [ "$(systemctl is-enabled queen.target)" = enabled ]
+}
+
+case_settings() {
+    manual operations.md Services
+    says $'^nginx +[0-9 ]+\nworker +[0-9 ]+\nflusher +[0-9 ]+\nkeeper +[0-9 ]+\npostgres +[0-9 ]+\nhealthy' queen status
+    manual operations.md Settings
+    echo QUEEN_WORKERS=3 >>$SETTINGS
+    systemctl reload queen.target
+    await has_workers 3
+    local line
+    for line in QUEEN_WORKERS=many 'not a setting'; do
+        echo "$line" >>$SETTINGS
+        fails 'Job for' systemctl reload queen-workers
+        fails 'Job for' systemctl reload queen.target
+    done
+    round_trip reloaded
+}
+
+# Pushes until /stop exists, and records each push that was acknowledged.
+keep_pushing() {
+    while [ ! -e /stop ]; do
+        curl -s "$api/push?[1-20]" -d '{"items":[{"queue":"load","payload":1}]}' >>"/pushed.$1" || sleep 0.05
+    done
+}
+
+acknowledged() {
+    cat /pushed.* | grep -o '"message_id":"[^"]*"[^}]*"status":"\(queued\|buffered\)"' | cut -d '"' -f 4 | sort
+}
+
+more_acknowledged() {
+    [ "$(acknowledged | wc -l)" -gt "$1" ]
+}
+
+pop_finds_the_rest() {
+    curl -fsS "$api/pop/queue/load?batch=10000&autoAck=true" >>/popped
+    [ -z "$(comm -23 <(acknowledged) <(grep -o '"id":"[^"]*"' /popped | cut -d '"' -f 4 | sort))" ]
+}
+
+case_restart() {
+    local client pool status
+    # A request that nginx passes on only after the workers have stopped.
+    pool=$(main_pid queen-workers)
+    exec 3<>/dev/tcp/127.0.0.1/6632
+    printf 'POST /api/v1/push HTTP/1.1\r\nHost: queen\r\nContent-Length: 2\r\nExpect: 100-continue\r\n\r\n' >&3
+    read -r status <&3 && read -r _ <&3
+    systemctl restart queen.target &
+    await has_ended "$pool"
+    await says 'inactive|restart running|stop running' bash -c 'systemctl is-active queen-workers; systemctl list-jobs queen-nginx.service'
+    printf '{}' >&3
+    read -r _ status _ <&3
+    [ "$status" = 503 ]
+    exec 3>&-
+    wait $!
+
+    rm -f /stop /pushed.*
+    for client in 1 2 3 4; do keep_pushing $client & done
+    trap 'touch /stop' EXIT
+    for _ in 1 2 3 4 5; do
+        await more_acknowledged "$(acknowledged | wc -l)"
+        systemctl restart queen.target
+    done
+    touch /stop
+    wait
+    fails '' logged 'queen*' 'timed out|Killing process' >/dev/null
+    await pop_finds_the_rest
+}
+
+case_frozen_nginx() {
+    local master
+    echo QUEEN_STMT_TIMEOUT_MS=5000 >>$SETTINGS
+    queenctl reload
+    master=$(main_pid queen-nginx)
+    systemctl kill --signal STOP queen-nginx
+    await has_ended "$master"
+    round_trip thawed
+}
+
+# The job's handler is a site of Debian's nginx.
+start_worker() {
+    echo 'server { listen 127.0.0.1:8080; access_log /var/log/nginx/jobs.log; return 204; }' >/etc/nginx/conf.d/jobs.conf
+    rm -f /var/log/nginx/jobs.log
+    systemctl restart nginx
+    (umask 077 && block recipes/jobs.md 'Run it as a service' >/etc/queen/work/mail.env)
+    [ $# -eq 0 ] || echo "$1" >>/etc/queen/work/mail.env
+    systemctl restart queen-work@mail
+}
+
+works_a_job() {
+    await healthy
+    push mail
+    await grep -q 'POST /jobs/mail' /var/log/nginx/jobs.log
+}
+
+case_work() {
+    start_worker
+    systemctl enable --now queen-work@mail
+    works_a_job
+    echo QUEEN_PORT=7000 >>$SETTINGS
+    systemctl restart queen.target
+    api=http://127.0.0.1:7000/api/v1
+    start_worker
+    works_a_job
+}
+
+case_own_nginx() {
+    use_own_nginx
+    manual operations.md 'Your own nginx' 2
+    round_trip own-nginx
+    queen alive
+    says $'^nginx +not running\nworker +[0-9].*\nhealthy' queen status
+    fails 'Job for' start_worker
+    logged queen-work@mail 'QUEEN_NGINX.*QUEENCTL_URL'
+    start_worker QUEENCTL_URL=http://127.0.0.1/mq
+    works_a_job
+    systemctl stop queen-work@mail queen.target queen-workers
+    fails 'no worker answers' queen alive
+}
+
+# The manual's commands, twice each. What was pushed between them is gone.
+backs_up_and_restores() {
+    push "$1"
+    manual operations.md 'Backup and restore' 1
+    manual operations.md 'Backup and restore' 1
+    fails 'systemctl stop queen.target' queen restore /var/backups/queen.dump
+    for _ in 1 2; do
+        push "after-$1"
+        manual operations.md 'Backup and restore' 2
+        await healthy
+        consume "$1"
+        is_empty "after-$1"
+    done
+}
+
+case_backup() {
+    backs_up_and_restores saved
+    # A start waits for a restore that is under way.
+    push lost
+    systemctl stop queen.target
+    queen restore /var/backups/queen.dump >/restore.log &
+    await grep -q ^loading /restore.log
+    systemctl start queen.target
+    wait $!
+    await healthy
+    consume saved
+    is_empty lost
+    fails '' logged queen-postgres 'lock file' >/dev/null
+}
+
+case_move() {
+    create_own_database
+    push moved
+    manual operations.md 'Move to another server'
+    manual operations.md 'Move to another server'
+    await healthy
+    [ ! -e /var/lib/queen/postgres/data/postmaster.pid ]
+    consume moved
+    backs_up_and_restores saved-elsewhere
+}
+
+case_upgrade() {
+    local pool
+    pool=$(main_pid queen-workers)
+    consume parked &
+    await says 'queen_parked_long_polls 1' curl -fsS http://127.0.0.1:6632/metrics/prometheus >/dev/null
+    says reloaded dpkg -i /next.deb
+    push parked
+    wait $!
+    [ "$(main_pid queen-workers)" = "$pool" ]
+    # Another size of the shared memory needs a restart, as another layout does.
+    echo QUEEN_WORKER_SLOTS=20 >>$SETTINGS
+    says 'needs a restart' dpkg -i /next.deb
+    round_trip restarted
+    runs_installed_programs
+    pool=$(main_pid queen-workers)
+    echo QUEEN_WORKERS=many >>$SETTINGS
+    says 'the upgrade is not finished' dpkg -i /next.deb
+    [ "$(main_pid queen-workers)" = "$pool" ]
+    round_trip still-running
+}
+
+case_spawn_fcgi() {
+    use_own_nginx
+    for _ in 1 2; do
+        manual scaling.md 'With spawn-fcgi' 1
+        await has_workers 4
+        round_trip spawned
+    done
+    queen alive
+    echo QUEEN_WORKER_SLOTS=20 >>$SETTINGS
+    says 'Queen is up' dpkg -i /next.deb
+    runs_installed_programs
+    round_trip upgraded
+    for _ in 1 2; do manual scaling.md 'With spawn-fcgi' 2; done
+    fails '' pgrep -u queen
+}
+
+# The commands in the table of scaling.md, with transient units as the supervisor.
+case_own_supervisor() {
+    local command number=0
+    use_own_nginx
+    systemctl disable --now queen.target
+    queen down
+    create_own_database
+    echo QUEEN_DATABASE_URL=postgresql:///queen >>$SETTINGS
+    # shellcheck disable=SC2016
+    bash -exc "$(sed -n 's/^They need .*: `\(install .*\)`\.$/\1/p' /docs/scaling.md)"
+    queenctl migrate
+    # shellcheck disable=SC2016
+    while read -ra command; do
+        systemd-run --unit "own-$((number += 1))" --collect --uid queen -p Restart=always "${command[@]}"
+    done < <(sed -n 's/^| The [a-z]* | `\(.*\)` |$/\1/p' /docs/scaling.md)
+    [ $number -eq 3 ]
+    round_trip supervised
+    queenctl scale 2
+    says reloaded dpkg -i /next.deb
+    says $'\nworker +[0-9].*\nhealthy' queen status
+    round_trip supervised
+}
+
+case_from_release() {
+    install_release
+    push old
+    rm -rf /var/backups/queen*
+    manual /release/docs/operations.md 'Backup and restore' 1
+    bash -exc "$(block /release/docs/operations.md 'Backup and restore' 3 | grep pg_dump)"
+    dpkg -i /first.deb
+    await says "\"version\":\"$(dpkg-deb -f /first.deb Version)\"" curl -fsS http://127.0.0.1:6632/health
+    consume old
+    local backup
+    for backup in queen queen.dump; do
+        systemctl stop queen.target
+        queen restore /var/backups/$backup
+        systemctl start queen.target
+        await healthy
+        consume old
+    done
+}
+
+case_from_release_by_hand() {
+    install_release
+    use_own_nginx
+    systemctl disable --now queen.target
+    systemctl stop 'queen*'
+    create_own_database
+    echo QUEEN_DATABASE_URL=postgresql:///queen >>$SETTINGS
+    manual /release/docs/scaling.md 'With spawn-fcgi' 1
+    await healthy
+    push old
+    says 'reloaded|queen down && queen up' dpkg -i /first.deb
+    echo QUEEN_SOCKET_GROUP=www-data >>$SETTINGS
+    queen down
+    queen up
+    runs_installed_programs
+    consume old
+}
+
+# Undoes what a case has changed. It keeps the data.
+reset() {
+    systemctl disable --now queen-work@mail
+    systemctl stop 'own-*'
+    await says 'No jobs' systemctl list-jobs 'queen*' >/dev/null
+    if cmp -s /default.env $SETTINGS && systemctl is-active queen.target && healthy; then return; fi
+    cp /default.env $SETTINGS
+    systemctl stop 'queen*'
+    queen down
+    rm -f /etc/nginx/conf.d/* /var/lib/queen/environment
+    sed -i 's| include snippets/queen.conf;||' $SITE
+    systemctl enable --now queen.target
+    await healthy
+}
+
+# Shows a case's output only when it fails. In a condition, set -e would have no effect.
+run_case() {
+    local began=$EPOCHREALTIME start=$SECONDS
+    (
+        set -eE
+        trap 'echo "failed in line $LINENO: $BASH_COMMAND" >&2' ERR
+        [ "$1" = install ] || reset
+        "case_$1"
+    ) >/case.log 2>&1 </dev/null
+    # shellcheck disable=SC2181
+    if [ $? -eq 0 ]; then
+        echo "ok      $1 ($((SECONDS - start)) s)"
+        return
+    fi
+    echo "FAILED  $1"
+    journalctl -q -u 'queen*' --since "@$began" | tail -n 15 | cut -c 1-220
+    tail -n 25 /case.log
+    failed=yes
+}
+
+failed=
+[ $# -gt 0 ] || set -- "${CASES[@]}"
+run_case install
+[ -z "$failed" ] || exit 1
+for name; do run_case "$name"; done
+[ -z "$failed" ] && touch /passed
