@@ -38,9 +38,6 @@ begin
         raise exception 'storage_full: the disk is nearly full' using errcode = '53100';
     end if;
     v_partition := queen.outbox_field_v1('partition', coalesce(partition, 'Default'), 512);
-    if queen.retry_reader_v1(v_partition) is not null then
-        raise exception 'partition begins with __RETRY_<number>__, which is reserved for retries' using errcode = '22023';
-    end if;
     v_transaction_id := queen.outbox_field_v1('transaction_id', coalesce(nullif(transaction_id, ''), c_id::text),
                                               case when c_deliver_at is null then 1024 else 512 end);
     if c_deliver_at is not null then
