@@ -51,6 +51,8 @@ create table queen.queues (
     spread int,                                       -- partitions for the messages of Default; 0 = off
     retry_mode text,                                  -- inOrder or later
     made_by_schedule boolean,                         -- a schedule's PUT created it, and it was never configured
+    delays_since timestamptz,                         -- its first delayed push; from then on, pushes look for waiting timers
+    lease_scope text,                                 -- partition or message
     primary key (id),
     unique (name)
 );
@@ -60,7 +62,7 @@ create index queues_encrypted on queues (id) where encryption_enabled;
 create index queues_limited on queues (id) where max_size > 0;
 create index queues_namespace on queues (namespace);
 create index queues_reopened on queues (reopened_at) where reopened_at is not null;
-create index queues_spread on queues (id) where spread > 0;
+create index queues_spread on queues (id) where spread > 0 or lease_scope = 'message';
 create index queues_task on queues (task);
 create trigger log_queue_deleted after delete on queues for each row execute function log_queue_deleted_v1();
 create trigger queue_limits_changed before update on queues for each row when (old.paused is distinct from new.paused or old.paused_groups is distinct from new.paused_groups or old.max_concurrency is distinct from new.max_concurrency or old.rate_limit is distinct from new.rate_limit) execute function queue_limits_changed_v1();
@@ -225,6 +227,8 @@ create table queen.log_consumers (
     epoch bigint not null default pg_sequence_last_value('log_groups_id_seq'),  -- below log_groups.id for a cursor of a removed group
     released_pauses boolean not null default true,   -- a released_at in the future is a retry pause, and no step of the clock
     handoff_from bigint,                             -- the first offset of an ack whose dead letter is not filed yet
+    jobs_floor timestamptz,                          -- none of its rows in log_jobs is due earlier; NULL = it has none
+    job_leases job_lease[],                          -- of a job cursor, for job_width_v1
     primary key (partition_id, consumer_group, generation)
 );
 
@@ -283,6 +287,44 @@ create table queen.group_usage (
 );
 
 
+-- == Jobs ==
+
+-- A job, retry or replay that a group has open or has cancelled (README.md, "Jobs").
+create table queen.log_jobs (
+    group_id bigint not null,             -- log_groups.id; 0 = cancelled before the queue had a group
+    partition_id uuid not null,
+    "offset" bigint not null,
+    due_at timestamptz not null,          -- when it can be claimed, which is also the end of its lease; infinity = cancelled
+    leased_at timestamptz,                -- NULL = it was not delivered, or has had a nack since
+    ended_at timestamptz,                 -- of its last nack or its cancellation
+    attempts int not null default 0,      -- deliveries
+    failures int not null default 0,      -- nacks that count towards retryLimit
+    expiries int not null default 0,      -- expired leases that held nothing else, for maxDeliveries
+    renews int,                           -- the lease's length in seconds, if an ack renews the lease's other rows
+    late_ack_expiries int,                -- its expiries when an ack last came too late, by which why knows a slow consumer
+    alone boolean not null default true,  -- its lease holds no other job
+    worker_id text collate "C",           -- the id of its last lease
+    hash bytea,                           -- of its transaction id; NULL = that was purged before the row was made
+    last_error text,
+    created_at timestamptz,               -- of the original; this and the next two are set only in a copy
+    copied_at timestamptz,                -- limits by age count from here
+    blob bytea,                           -- a segment with this one message
+    primary key (group_id, partition_id, "offset"),
+    check (num_nonnulls(created_at, copied_at, blob) = any (array[0, 3]))
+);
+create index log_jobs_copies on log_jobs (group_id, copied_at) where copied_at is not null;
+create index log_jobs_due on log_jobs (group_id, partition_id, due_at, "offset") where due_at is not null;
+create index log_jobs_lease on log_jobs (worker_id) where leased_at is not null;
+
+-- What a job cursor remembers of a lease that autopilot sized.
+create type queen.job_lease as (
+    leased_at timestamptz,
+    head bigint,  -- its first offset
+    jobs int,
+    done boolean  -- a claim has seen that none of them runs any more
+);
+
+
 -- == The work list ==
 
 -- The cursors that may have work, and the partitions whose figures may differ from log_catalog. Rows may repeat.
@@ -334,6 +376,8 @@ create table queen.log_walks (
     below bigint not null default 9223372036854775807,  -- seeding reads the queue's work list from this position down; 0 = done
     awaited text[],                                     -- transactions that may not know the seeded group
     began_at timestamptz not null default statement_timestamp(),  -- identifies the statement that registered it
+    late_groups text[] not null default '{}',           -- groups removed during this round of the cleanup, which need the next
+    late_clear boolean not null default false,          -- the same for a clear
     primary key (queue_id, group_id),
     foreign key (queue_id) references queues(id) on delete cascade
 );
@@ -411,6 +455,7 @@ create table queen.log_dlq (
     queue_id uuid not null,
     sort_id uuid not null generated always as (id) stored,  -- stands for id in the indexes, so that no plan looks up an id in one of them
     reason text collate "C" not null generated always as (coalesce(nullif(btrim(split_part("left"(error, 120), e'\n', 1), e' \t\r'), ''), '(no reason)')) stored,  -- the first line of the error
+    attempts int,                        -- deliveries; NULL = one more than retry_count
     primary key (id)
 );
 create index log_dlq_failed on log_dlq (failed_at desc);
@@ -498,7 +543,25 @@ create table queen.log_timers (
     push_digest bytea,                -- if a push with a delay made it: the key of the receipt that its fire leaves
     primary key (queue, timer_key)
 );
-create index log_timers_visible on log_timers (visible_at);
+create index log_timers_due on log_timers (visible_at, updated_at, message_id);
+create index log_timers_pushed on log_timers (queue, hash) where push_digest is not null;
+create index log_timers_scheduled on log_timers (queue, deliver_at, message_id) where deliver_at is not null;
+
+-- A scheduled job that was cancelled. Only the job routes read it.
+create table queen.cancelled_timers (
+    queue_id uuid not null,
+    message_id uuid not null,
+    hash bytea not null,  -- this and the next three columns are those of the timer
+    partition text not null,
+    blob bytea not null,
+    created_at timestamptz not null,
+    cancelled_at timestamptz not null,
+    kept_until timestamptz not null,
+    primary key (queue_id, message_id),
+    foreign key (queue_id) references queues(id) on delete cascade
+);
+create index cancelled_timers_expiry on cancelled_timers (kept_until);
+create index cancelled_timers_hash on cancelled_timers (hash);
 
 -- A delayed push that was delivered, so that a repeat is a duplicate. Rows of a deleted queue are out of reach, and expire.
 create table queen.push_receipts (

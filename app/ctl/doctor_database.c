@@ -34,6 +34,15 @@ static const struct query_check privileges = {
     .fine = "the role can use every table and function",
 };
 
+static const struct query_check sequences = {
+    .name = "sequences",
+    .severity = SEVERITY_ERROR,
+    .sql = "select format('queen.%s is at %s, but %s is in use, so messages can be lost. Run"
+           " queenctl migrate.', relname, reached, needed)"
+           " from queen.sequences_behind_v1() join pg_class on oid = sequence",
+    .fine = "none is behind the stored data",
+};
+
 /* $1: whether the connection string chooses synchronous_commit. */
 static const struct query_check durability = {
     .name = "durability",
@@ -96,6 +105,16 @@ static const struct query_check transactions = {
            " where backend_type is null and usename is not null and datname = current_database()"
            "  and coalesce(backend_xid, backend_xmin) is not null",
     .fine = "none is old",
+};
+
+static const struct query_check job_queues = {
+    .name = "job queues",
+    .severity = SEVERITY_WARNING,
+    .sql = "select format('%s of them, such as %L, spread their jobs over 1,024 partitions, so a"
+           " long job holds up others. Once no host runs 0.4.0, run for each: queenctl configure"
+           " QUEUE spread=null', count(*), min(queen.name_qualified_v1(name))) from queen.queues"
+           " where profile = 'jobs' and spread = 1024 and lease_scope is null having count(*) > 0",
+    .fine = "none has the spread of 0.4.0",
 };
 
 static void check_failed(struct findings *f, const struct err *err)
@@ -246,7 +265,9 @@ void doctor_database(struct findings *f, const struct settings *s, int workers,
     finding(f, SEVERITY_OK, "%s on %s:%s as role %s", PQdb(pg), PQhost(pg), PQport(pg), PQuser(pg));
     schema_check(f, pg);
     query_check(f, pg, &privileges, NULL);
+    query_check(f, pg, &sequences, NULL);
     encryption_check(f, pg, s);
+    query_check(f, pg, &job_queues, NULL);
     durability_check(f, pg);
     connections_check(f, pg, s, workers);
     pooler_check(f, pg, s);

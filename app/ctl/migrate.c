@@ -8,6 +8,8 @@
 #include "ctl/doctor_database.h"
 #include "ctl/migrate_functions.h"
 #include "ctl/migrate_hosts.h"
+#include "ctl/migrate_locks.h"
+#include "ctl/migrate_retries.h"
 #include "ctl/sql_files.h"
 #include "pg/sql.h"
 
@@ -146,7 +148,7 @@ static bool step_begin(PGconn *pg, struct err *err)
         return false;
     return sql_run(pg,
                    "set local client_min_messages = warning; set local lock_timeout = '2min';"
-                   " select pg_advisory_xact_lock(" LOCK_KEY "); set local lock_timeout to default",
+                   " select pg_advisory_xact_lock(" LOCK_KEY ")",
                    0, NULL, err) ||
            err_prefix(err, "another migrate is at work, or a pooler has kept the lock of an older "
                            "release (run RECONNECT in PgBouncer)");
@@ -203,6 +205,7 @@ struct progress {
     size_t functions;                /* files applied */
     bool ahead;                      /* the database has migrations of a newer release */
     bool newer;                      /* it has functions of a newer release */
+    struct locks locks;
 };
 
 /* The functions before such a migration would do wrong on its tables. */
@@ -258,6 +261,11 @@ static bool step_functions(PGconn *pg, struct progress *p, const struct function
         return change_is_allowed(pg, p, err) && functions_apply(pg, plan, err);
     if (migrated)
         return true;
+    bool converted;
+    if (!retries_convert(pg, &converted, err))
+        return false;
+    if (converted)
+        return true;
     struct migration *m = plan->newer ? NULL : migration_next(p, true);
     p->finished = m == NULL && plan->obsolete == 0;
     if (p->finished)
@@ -267,7 +275,8 @@ static bool step_functions(PGconn *pg, struct progress *p, const struct function
 }
 
 /* Applies the first missing migration or, when there is none, the functions. A migration that needs
- * the functions is followed by the later ones and the functions in the same step. */
+ * the functions is followed by the later ones and the functions in the same step. So is the newest
+ * migration, because /health takes it as proof that the functions are there. */
 static bool step_apply(PGconn *pg, struct progress *p, struct err *err)
 {
     if (!schema_is_ours(pg, err) || !sql_run(pg, bootstrap_sql, 0, NULL, err) ||
@@ -277,24 +286,40 @@ static bool step_apply(PGconn *pg, struct progress *p, struct err *err)
     if (p->ahead)
         return true;
     struct migration *first = migration_next(p, false);
+    bool with_functions = first != NULL && migration_is_marked(first, WITH_FUNCTIONS);
+    if (first != NULL && !change_is_allowed(pg, p, err))
+        return false;
+    /* Released migrations of this kind cancel any statement that holds a table they still need. */
+    if (with_functions && !locks_take_all(pg, err))
+        return false;
     for (struct migration *m = first; m != NULL; m = migration_next(p, false)) {
-        if (!change_is_allowed(pg, p, err) || !migration_apply(pg, m, err))
+        if (!migration_apply(pg, m, err))
             return false;
-        if (!migration_is_marked(first, WITH_FUNCTIONS))
+        if (!with_functions && m != &p->known[p->count - 1])
             return true;
     }
     struct functions_plan plan;
     bool done = functions_plan_make(pg, &plan, err) &&
                 step_functions(pg, p, &plan, first != NULL, err);
     functions_plan_free(&plan);
-    return done;
+    const struct migration *rows = migration_find(p->known, p->count, RETRIES_MIGRATION);
+    return done && (rows == NULL || !rows->applied || retries_withdraw(pg, err));
 }
 
-/* A failed step leaves nothing behind. */
+/* A failed step leaves nothing behind. One that is refused a lock begins again. */
 static bool step_run(PGconn *pg, struct progress *p, struct err *err)
 {
-    if (step_begin(pg, err) && step_apply(pg, p, err) && sql_run(pg, "commit", 0, NULL, err))
-        return true;
+    size_t functions = p->functions;
+    while (step_begin(pg, err)) {
+        for (struct migration *m = p->known; m < p->known + p->count; m++)
+            m->applied = false;
+        p->functions = functions;
+        if (locks_limit(pg, &p->locks, err) && step_apply(pg, p, err) &&
+            sql_run(pg, "commit", 0, NULL, err))
+            return true;
+        if (!p->locks.refused || !locks_give_way(pg, &p->locks, err))
+            break;
+    }
     int64_t restricted;
     if (sql_number(pg,
                    "rollback; select count(*) from pg_namespace where nspname = 'queen'"
@@ -308,25 +333,42 @@ static bool step_run(PGconn *pg, struct progress *p, struct err *err)
     return false;
 }
 
+/* A move by logical replication leaves the sequences behind. */
+static bool sequences_repair(PGconn *pg, struct err *err)
+{
+    static const char sql[] = "select format('queen.%s from %s to %s', relname, reached, needed)"
+                              " from queen.sequences_repair_v1() join pg_class on oid = sequence";
+    PGresult *r = step_begin(pg, err) ? sql_rows(pg, sql, 0, NULL, err) : NULL;
+    for (int row = 0; r != NULL && row < PQntuples(r); row++)
+        logger_warn("migrate", "raised the sequence %s, because it was behind the stored data",
+                    PQgetvalue(r, row, 0));
+    bool done = r != NULL && sql_run(pg, "commit", 0, NULL, err);
+    PQclear(r);
+    return done || err_prefix(err, "cannot check the sequences");
+}
+
 static bool migrate_all(PGconn *pg, bool allow_newer, struct err *err)
 {
     static struct progress p;
     size_t migrated = 0;
-    if (!migrations_known(p.known, &p.count, err))
+    if (!migrations_known(p.known, &p.count, err) || !locks_watch(pg, &p.locks, err))
         return false;
     do {
-        if (!step_run(pg, &p, err))
+        bool done = step_run(pg, &p, err);
+        locks_reset(&p.locks);
+        if (!done)
             return false;
         for (struct migration *m = p.known; m < p.known + p.count; m++) {
             if (m->applied)
                 logger_info("migrate", "applied %s", m->name);
             migrated += m->applied;
-            m->applied = false;
         }
     } while (!p.finished);
     if (p.ahead && !allow_newer)
         return err_set(err, "the database belongs to a newer release (--allow-newer leaves it as "
                             "it is)");
+    if (!sequences_repair(pg, err))
+        return false;
     if (p.ahead) {
         (void)printf("the database belongs to a newer release: left as it is\n");
         return true;

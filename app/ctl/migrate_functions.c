@@ -43,14 +43,20 @@ static bool file_is_changed(const struct sql_file *file, const PGresult *recorde
     return row < 0 || strcmp(PQgetvalue(recorded, row, RECORDED_CHECKSUM), checksum) != 0;
 }
 
-static bool file_is_obsolete(const char *name)
+/* NULL if this release lacks it. */
+static const struct sql_file *file_named(const char *name)
 {
     for (const struct sql_file *file = sql_files; file->path != NULL; file++) {
         const char *known = function_file_name(file);
         if (known != NULL && strcmp(known, name) == 0)
-            return false;
+            return file;
     }
-    return true;
+    return NULL;
+}
+
+static bool file_is_obsolete(const char *name)
+{
+    return file_named(name) == NULL;
 }
 
 bool functions_plan_make(PGconn *pg, struct functions_plan *plan, struct err *err)
@@ -182,6 +188,13 @@ bool functions_apply(PGconn *pg, const struct functions_plan *plan, struct err *
         if (file_is_changed(file, plan->recorded))
             done = function_apply(pg, file, plan->recorded, err);
     return done || err_prefix(err, "functions");
+}
+
+bool functions_apply_early(PGconn *pg, const char *file_name, struct err *err)
+{
+    const struct sql_file *file = file_named(file_name);
+    return file != NULL ? sql_run(pg, file->text, 0, NULL, err)
+                        : err_set(err, "this release lacks %s", file_name);
 }
 
 static bool obsolete_drop(PGconn *pg, const char *name, struct err *err)

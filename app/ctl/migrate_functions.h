@@ -26,6 +26,9 @@ void functions_plan_free(struct functions_plan *plan);
  * parameters or its result have changed. Then the old one is dropped. */
 MUST_CHECK bool functions_apply(PGconn *pg, const struct functions_plan *plan, struct err *err);
 
+/* Applies one file that migrate itself needs. functions_apply() must follow in the transaction. */
+MUST_CHECK bool functions_apply_early(PGconn *pg, const char *file_name, struct err *err);
+
 /* Drops the functions of the obsolete files. */
 MUST_CHECK bool functions_drop_obsolete(PGconn *pg, const struct functions_plan *plan,
                                         struct err *err);

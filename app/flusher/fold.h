@@ -34,11 +34,13 @@ struct fold_row {
     waiters; /* in order of arrival; empty once answered */
 };
 
+enum fold_kind { FOLD_BY_OFFSET, FOLD_BY_HASH, FOLD_JOBS };
+
 struct fold_batch {
     TAILQ_ENTRY(fold_batch) link; /* the owner's, */
     uint64_t deadline_ms;         /* this too */
     struct fold_row *rows[FOLD_ROWS_MAX];
-    bool by_hash;   /* the owner keeps the two kinds of ack apart */
+    enum fold_kind kind; /* the owner keeps the kinds apart */
     bool leases;    /* some ack is followed by a pop */
     size_t count;   /* rows */
     size_t waiting; /* waiters without an answer */

@@ -2,6 +2,8 @@
 #include "flusher/shard.h"
 
 #include "base/logger.h"
+#include "flusher/jobs.h"
+#include "log/job_id.h"
 #include "pg/result.h"
 #include "pg/retry.h"
 
@@ -32,8 +34,10 @@ static struct fold_batch *shard_first(struct shard *s)
 void shard_add(struct shard *s, const struct ack_record *record, struct slice tail)
 {
     struct fold_batch *b = TAILQ_LAST(&s->batches, fold_batch_list);
-    bool by_hash = record->hashes_length > 0;
-    while (b != NULL && b->by_hash != by_hash) /* it must not overtake an ack of its own lease */
+    enum fold_kind kind = record->hashes_length == 0                 ? FOLD_BY_OFFSET
+                          : job_id_offset(&record->partition_id) < 0 ? FOLD_BY_HASH
+                                                                     : FOLD_JOBS;
+    while (b != NULL && b->kind != kind) /* it must not overtake an ack of its own lease */
         b = fold_has_lease(b, record, tail) ? NULL : TAILQ_PREV(b, fold_batch_list, link);
     /* The statement of a batch is chosen before its rows are fixed. */
     bool sealed = b != NULL && b == shard_first(s) &&
@@ -42,7 +46,7 @@ void shard_add(struct shard *s, const struct ack_record *record, struct slice ta
     if (b != NULL && !sealed && fold_add(b, record, tail))
         return;
     b = fold_batch_new();
-    b->by_hash = by_hash;
+    b->kind = kind;
     b->deadline_ms = loop_now_ms(s->shared->loop) + s->shared->patience_ms;
     TAILQ_INSERT_TAIL(&s->batches, b, link);
     if (!fold_add(b, record, tail))
@@ -72,10 +76,14 @@ static void shard_build(struct pg_job *job, struct pg_params *params)
     s->sealed = true;
     shard_range(s, &from, &end);
     struct fold_row *const *rows = b->rows + from;
+    if (b->kind == FOLD_JOBS) {
+        jobs_bind(rows, end - from, params);
+        return;
+    }
     PG_ARRAY(params, PG_UUID, end - from, &rows[i]->partition_id);
     PG_ARRAY(params, PG_TEXT, end - from, rows[i]->group);
     PG_ARRAY(params, PG_TEXT, end - from, lease_text(&rows[i]->lease_id, text));
-    if (b->by_hash) {
+    if (b->kind == FOLD_BY_HASH) {
         PG_ARRAY(params, PG_BYTEA, end - from, rows[i]->hashes);
         PG_ARRAY(params, PG_TEXT, end - from, rows[i]->scope);
     } else {
@@ -106,7 +114,10 @@ static void shard_answer(const struct fold_waiter *w, enum ack_verdict verdict, 
 static void shard_submit(struct shard *s)
 {
     const struct fold_batch *b = shard_first(s);
-    s->job.statement = b->by_hash ? &ack_completed : b->leases ? &ack_lease : &ack_multi;
+    s->job.statement = b->kind == FOLD_JOBS      ? &jobs_statement
+                       : b->kind == FOLD_BY_HASH ? &ack_completed
+                       : b->leases               ? &ack_lease
+                                                 : &ack_multi;
     s->job.deadline_ms = shard_first(s)->deadline_ms;
     pg_lane_submit(s->shared->lane, &s->job);
 }
@@ -164,7 +175,8 @@ static enum ack_verdict hash_verdict(const PGresult *r, int i, struct fold_row *
 {
     if (!pg_get_bool(r, i, 1))
         return ACK_ADVANCED;
-    row->queue = table_hash(pg_get_bytes(r, i, 2), (struct slice){0});
+    if (!pg_is_null(r, i, 2))
+        row->queue = table_hash(pg_get_bytes(r, i, 2), (struct slice){0});
     return ACK_COMMITTED;
 }
 
@@ -180,8 +192,9 @@ static void shard_committed(struct shard *s, const PGresult *r)
         if (ordinal < 1 || (size_t)ordinal > end - from)
             continue;
         size_t index = from + (size_t)ordinal - 1;
-        enum ack_verdict verdict = b->by_hash ? hash_verdict(r, i, b->rows[index])
-                                              : positional_verdict(r, i, b->rows[index], &grant);
+        enum ack_verdict verdict = b->kind == FOLD_BY_OFFSET
+                                       ? positional_verdict(r, i, b->rows[index], &grant)
+                                       : hash_verdict(r, i, b->rows[index]);
         (void)fold_answer_row(b, index, verdict, shard_answer, s);
     }
     buf_free(&grant);

@@ -3,6 +3,8 @@
 #include "keeper/hosts.h"
 
 #include "base/table.h"
+#include "pg/result.h"
+#include "shm/board.h"
 #include "wire/hex.h"
 
 #include <limits.h>
@@ -41,6 +43,7 @@ struct hosts {
     struct hint queues[QUEUES_MAX];      /* to be told */
     uint64_t sent[QUEUES_MAX];           /* the words of the statement in flight */
     size_t queue_count, sent_count;
+    bool has_others; /* other hosts were running at the last announcement */
 };
 
 PG_STATEMENT(announce_statement, "host_waits", "select queen.host_waits_v1()");
@@ -168,8 +171,10 @@ static void hosts_notified(void *owner, const char *payload)
 static void announce_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct hosts *h = TABLE_OWNER(job, struct hosts, announce);
-    if (outcome->status == PG_DONE)
-        h->announce_at_ms = loop_now_ms(h->keeper->loop) + ANNOUNCE_MS;
+    if (outcome->status != PG_DONE)
+        return;
+    h->announce_at_ms = loop_now_ms(h->keeper->loop) + ANNOUNCE_MS;
+    h->has_others = pg_get_bool(outcome->result, 0, 0);
 }
 
 static void look_tick(struct loop_timer *timer)
@@ -182,6 +187,9 @@ static void look_tick(struct loop_timer *timer)
         atomic_store(&h->keeper->slot.counters->hosts_waiting, 0);
     for (uint32_t slot = 0; slot < slot_keeper(shm); slot++)
         parked += slot_parked(shm, slot);
+    /* In transaction mode, their announcements do not arrive. */
+    if (parked > 0 && h->has_others && pg_lane_is_pooled(h->lane))
+        board_want(shm, (struct board_key){0});
     if (parked == 0 || now < h->announce_at_ms || h->announce.state != PG_JOB_IDLE)
         return;
     h->announce.deadline_ms = now + STATEMENT_MS;

@@ -24,6 +24,8 @@ struct outbox {
     struct buf partitions;         /* struct slice, aligned with ids; in the batch's arena */
     struct store_segment *delayed; /* one message each; in the batch's arena */
     struct buf delayed_ids;        /* int64_t, aligned with those */
+    struct spool_batch probes;     /* their ids, by the partitions that they will go to */
+    struct buf marks;              /* uint64_t: outbox_mark() of the rows without a delay */
     bool notified;                 /* since the last read began */
 };
 
@@ -49,8 +51,16 @@ PG_STATEMENT(move_statement, "outbox_store",
              STORE_TYPES, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_TEXT_ARRAY);
 
 PG_STATEMENT(delay_statement, "outbox_delay",
-             "select queen.outbox_delay_v1(" STORE_FRAMES_ARGS ", p_ids => $4)", STORE_FRAMES_TYPES,
-             PG_INT8_ARRAY);
+             "select " STORE_COLUMNS ", wait_ms from queen.outbox_delay_v2(" STORE_TELL_ARGS
+             ", p_timer_counts => $18, p_timer_hashes => $19, p_timer_blobs => $20, p_ids => $21)",
+             STORE_TYPES, STORE_FRAMES_TYPES, PG_INT8_ARRAY);
+enum { DELAY_WAIT_MS = STORE_COLUMN_COUNT };
+
+static uint64_t outbox_mark(const struct spool_record *record)
+{
+    return table_hash(record->queue, record->partition) ^
+           table_hash(record->transaction_id, (struct slice){0});
+}
 
 static void outbox_add_delayed(struct outbox *o, int64_t id, const struct spool_record *record)
 {
@@ -62,6 +72,9 @@ static void outbox_add_delayed(struct outbox *o, int64_t id, const struct spool_
                                       .hash = txn_hash_of(record->transaction_id)};
     o->delayed[o->delayed_ids.n / sizeof id] = (struct store_segment){.list = message, .count = 1};
     buf_put(&o->delayed_ids, &id, sizeof id);
+    struct spool_record probe = *record;
+    probe.payload = SLICE_LITERAL("");
+    (void)!spool_batch_add(&o->probes, &probe);
 }
 
 static void outbox_gather(struct outbox *o, const PGresult *r)
@@ -74,15 +87,17 @@ static void outbox_gather(struct outbox *o, const PGresult *r)
                                       .partition = pg_get_bytes(r, row, ROW_PARTITION),
                                       .transaction_id = pg_get_bytes(r, row, ROW_TXN),
                                       .payload = pg_get_bytes(r, row, ROW_PAYLOAD)};
-        if (pg_get_bool(r, row, ROW_DELAYED)) {
-            outbox_add_delayed(o, id, &record);
-            continue;
-        }
         struct txn_hash hash = txn_hash_of(record.transaction_id);
         record.partition =
             spread_partition(&o->batch.arena, arena_copy(&o->batch.arena, record.partition),
                              pg_get_int4(r, row, ROW_SPREAD), &hash);
-        if (spool_batch_add(&o->batch, &record)) {
+        uint64_t mark = outbox_mark(&record);
+        if (pg_get_bool(r, row, ROW_DELAYED)) {
+            if (o->marks.n > 0 && memmem(o->marks.p, o->marks.n, &mark, sizeof mark) != NULL)
+                return; /* its timer would be set before the row that it repeats is stored */
+            outbox_add_delayed(o, id, &record);
+        } else if (spool_batch_add(&o->batch, &record)) {
+            buf_put(&o->marks, &mark, sizeof mark);
             buf_put(&o->ids, &id, sizeof id);
             buf_put(&o->partitions, &record.partition, sizeof record.partition);
         } else if (pg_get_bool(r, row, ROW_DEDUPS)) {
@@ -134,7 +149,12 @@ static const struct pg_step move_step = {&move_statement, move_build, move_done,
 
 static void delay_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct outbox *o = TABLE_OWNER(job, struct outbox, drain.job);
+    struct outbox *o = TABLE_OWNER(job, struct outbox, drain.job);
+    struct uuid request_id = uuid_v7();
+    spool_batch_view(&o->probes, o->probes.segments, o->probes.count);
+    for (size_t i = 0; i < o->probes.count; i++)
+        o->probes.views[i].probe = true;
+    store_bind(o->keeper->store, o->probes.views, o->probes.count, &request_id, false, params);
     store_bind_frames(o->keeper->store, o->delayed, o->delayed_ids.n / sizeof(int64_t), params);
     put_ids(&o->delayed_ids, params);
 }
@@ -157,8 +177,12 @@ static uint64_t delay_done(struct pg_job *job, const struct pg_outcome *outcome)
     struct outbox *o = TABLE_OWNER(job, struct outbox, drain.job);
     if (outcome->status != PG_DONE)
         return FAILED_PAUSE_MS;
-    if (!pg_is_null(outcome->result, 0, 0))
-        outbox_tell_timers(o, pg_get_int8(outcome->result, 0, 0));
+    const PGresult *r = outcome->result;
+    for (int row = 0; row < PQntuples(r); row++)
+        (void)store_note_row(o->keeper->store,
+                             &o->probes.views[store_row_segment(r, row, o->probes.count)], r, row);
+    if (PQntuples(r) > 0)
+        outbox_tell_timers(o, pg_get_int8(r, 0, DELAY_WAIT_MS));
     return o->batch.count > 0 ? pg_periodic_continue(&o->drain, &move_step) : 0;
 }
 
@@ -178,6 +202,8 @@ static uint64_t read_done(struct pg_job *job, const struct pg_outcome *outcome)
     buf_clear(&o->repeats);
     buf_clear(&o->partitions);
     buf_clear(&o->delayed_ids);
+    spool_batch_clear(&o->probes);
+    buf_clear(&o->marks);
     if (outcome->status != PG_DONE)
         return FAILED_PAUSE_MS;
     if (PQntuples(outcome->result) == 0)
@@ -223,5 +249,7 @@ void outbox_free(struct outbox *outbox)
     buf_free(&outbox->repeats);
     buf_free(&outbox->partitions);
     buf_free(&outbox->delayed_ids);
+    spool_batch_clear(&outbox->probes);
+    buf_free(&outbox->marks);
     free(outbox);
 }

@@ -292,6 +292,7 @@ static bool batch_spread(struct spool *spool, const PGresult *r)
     for (int row = 0; row < PQntuples(r); row++)
         spool_batch_spread(b, b->segments[row], pg_get_int4(r, row, CHECK_SPREAD),
                            pg_get_bool(r, row, CHECK_DEDUPS));
+    spool_batch_order(b);
     spool->sent = mem_realloc(spool->sent, b->count * sizeof(struct batch_segment *));
     return b->spread_digest != 0;
 }

@@ -92,7 +92,7 @@ bool spool_batch_add(struct spool_batch *b, const struct spool_record *r)
                                     .payload = arena_copy(&b->arena, r->payload),
                                     .id = r->message_id,
                                     .hash = hash};
-    segment_add_item(s, (struct batch_item){message, r->time_us});
+    segment_add_item(s, (struct batch_item){message, r->time_us, b->records});
     b->records++;
     b->bytes += store_message_bytes(&message);
     return true;
@@ -101,7 +101,7 @@ bool spool_batch_add(struct spool_batch *b, const struct spool_record *r)
 /* A segment holds an id once. So a repeat that is no duplicate stays in Default. */
 void spool_batch_spread(struct spool_batch *b, struct batch_segment *s, int32_t spread, bool dedups)
 {
-    if (spread <= 0 || !slice_is(s->partition, DEFAULT_PARTITION))
+    if (spread == 0 || !slice_is(s->partition, DEFAULT_PARTITION))
         return;
     size_t left = 0;
     for (size_t i = 0; i < s->count; i++) {
@@ -118,6 +118,20 @@ void spool_batch_spread(struct spool_batch *b, struct batch_segment *s, int32_t 
     s->count = left;
     s->settled = left == 0;
     b->spread_digest = b->spread_digest * 8191 + (uint64_t)spread;
+}
+
+static int item_compare(const void *left, const void *right)
+{
+    const struct batch_item *a = left, *b = right;
+    return (a->place > b->place) - (a->place < b->place);
+}
+
+void spool_batch_order(struct spool_batch *b)
+{
+    for (size_t i = 0; i < b->count && b->spread_digest != 0; i++)
+        if (b->segments[i]->count > 1)
+            qsort(b->segments[i]->items, b->segments[i]->count, sizeof(struct batch_item),
+                  item_compare);
 }
 
 static const struct store_message *item_message(const void *items, size_t i)

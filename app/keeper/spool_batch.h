@@ -11,6 +11,7 @@
 struct batch_item {
     struct store_message message; /* its bytes are in the batch's arena */
     int64_t time_us;
+    size_t place; /* among the batch's records */
 };
 
 struct batch_segment {
@@ -45,6 +46,9 @@ MUST_CHECK bool spool_batch_add(struct spool_batch *b, const struct spool_record
  * the batch if need be. No segment may have been sent. dedups: the queue has a dedup window. */
 void spool_batch_spread(struct spool_batch *b, struct batch_segment *s, int32_t spread,
                         bool dedups);
+
+/* Restores the order of the spool in segments that spool_batch_spread() has added to. */
+void spool_batch_order(struct spool_batch *b);
 
 /* Sets b->views to these segments of the batch, for the statement that stores them. */
 void spool_batch_view(struct spool_batch *b, struct batch_segment *const *segments, size_t count);

@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { UPKEEP_TASKS = 16, FULL_DISK_INTERVAL_MS = 1000 };
+enum { FULL_DISK_INTERVAL_MS = 1000 };
 
 struct upkeep_task {
     const char *what;              /* for the log: "purged 7 hash rows" */
@@ -25,12 +25,13 @@ struct upkeep_task {
     struct pg_step step;
     char failure[64];
     int64_t done; /* in this round */
+    struct upkeep_task *next;
 };
 
 struct upkeep {
     struct keeper *keeper;
-    struct upkeep_task tasks[UPKEEP_TASKS];
-    size_t count;
+    struct upkeep_task *tasks;
+    struct upkeep_task **end; /* where the next one is linked */
 };
 
 static void step_build(struct pg_job *job, struct pg_params *params)
@@ -59,8 +60,10 @@ static uint64_t step_done(struct pg_job *job, const struct pg_outcome *outcome)
 
 static void upkeep_add(struct upkeep *u, struct upkeep_task task)
 {
-    struct upkeep_task *t = &u->tasks[u->count++];
+    struct upkeep_task *t = mem_zalloc(sizeof *t);
     *t = task;
+    *u->end = t;
+    u->end = &t->next;
     t->space = &u->keeper->space;
     t->statement.param_count = 2;
     t->statement.types[0] = t->statement.types[1] = PG_INT4;
@@ -110,6 +113,7 @@ struct upkeep *upkeep_new(struct keeper *keeper)
     struct upkeep *u = mem_zalloc(sizeof *u);
     const struct settings *s = &keeper->settings;
     u->keeper = keeper;
+    u->end = &u->tasks;
     upkeep_add(u,
                (struct upkeep_task){.what = "hash rows purged",
                                     .statement = {.name = "txns_purge",
@@ -135,6 +139,11 @@ struct upkeep *upkeep_new(struct keeper *keeper)
                                 .arguments = {200},
                                 .interval_ms = 10000,
                                 .routine = true});
+    upkeep_add(u, (struct upkeep_task){
+                      .what = "jobs of removed groups and expired replays deleted",
+                      .statement = {.name = "jobs_purge", .sql = "select queen.jobs_purge_v1($1)"},
+                      .arguments = {10000},
+                      .interval_ms = (uint64_t)s->retention_interval_ms});
     upkeep_add(u, (struct upkeep_task){
                       .what = "segments past their retention deleted",
                       .statement = {.name = "retention_expired",
@@ -195,13 +204,16 @@ struct upkeep *upkeep_new(struct keeper *keeper)
 
 void upkeep_wake(struct upkeep *upkeep)
 {
-    for (size_t i = 0; i < upkeep->count; i++)
-        pg_periodic_wake(&upkeep->tasks[i].periodic, loop_now_ms(upkeep->keeper->loop));
+    for (struct upkeep_task *t = upkeep->tasks; t != NULL; t = t->next)
+        pg_periodic_wake(&t->periodic, loop_now_ms(upkeep->keeper->loop));
 }
 
 void upkeep_free(struct upkeep *upkeep)
 {
-    for (size_t i = 0; i < upkeep->count; i++)
-        pg_periodic_stop(&upkeep->tasks[i].periodic);
+    for (struct upkeep_task *t = upkeep->tasks, *next; t != NULL; t = next) {
+        next = t->next;
+        pg_periodic_stop(&t->periodic);
+        free(t);
+    }
     free(upkeep);
 }

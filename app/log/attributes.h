@@ -16,7 +16,7 @@
 struct attributes {
     struct slice trace_id, producer, headers;
     struct slice replay_of; /* the ids of the message that this one is a replayed copy of */
-    struct slice retry;     /* see retry.h */
+    struct slice retry;     /* only in copies that 0.4.0 has stored (ctl/migrate_retries.h) */
 };
 
 static inline bool attributes_any(const struct attributes *attributes)

@@ -152,6 +152,7 @@ struct slice segment_finish(struct segment_packer *p)
 
 struct segment_unpacker {
     struct buf frames; /* of the segment that was opened last */
+    struct buf blob;   /* its blob if that is small: pops of one job open it again and again */
     ZSTD_DCtx *context;
 };
 
@@ -170,12 +171,14 @@ void segment_unpacker_free(struct segment_unpacker *u)
         return;
     (void)ZSTD_freeDCtx(u->context);
     buf_free(&u->frames);
+    buf_free(&u->blob);
     free(u);
 }
 
 void segment_unpacker_trim(struct segment_unpacker *u)
 {
     buf_trim(&u->frames);
+    buf_clear(&u->blob);
 }
 
 /* A blob of which some frame does not say its size grows the output step by step, to the limit. */
@@ -269,8 +272,13 @@ bool segment_open(struct segment_unpacker *u, struct slice blob, struct segment_
                   struct err *err)
 {
     *it = (struct segment_iter){0};
-    if (!segment_unpack(u, blob, &u->frames, err))
-        return false;
+    if (blob.n == 0 || !slice_equal(blob, buf_slice(&u->blob))) {
+        buf_clear(&u->blob);
+        if (!segment_unpack(u, blob, &u->frames, err))
+            return false;
+        if (blob.n <= SEGMENT_PIECE_BYTES)
+            buf_put_slice(&u->blob, blob);
+    }
     it->frames = buf_slice(&u->frames);
     return true;
 }

@@ -461,6 +461,11 @@ void lane_notified(struct pg_lane *lane, const char *payload)
         lane->notified(lane->owner, payload);
 }
 
+bool pg_lane_is_pooled(const struct pg_lane *lane)
+{
+    return lane->connections[0].session.pooled;
+}
+
 size_t pg_lane_queued(const struct pg_lane *lane)
 {
     return lane->queued;

@@ -70,6 +70,11 @@ struct slice pg_get_bytes(const PGresult *r, int row, int col)
     return (struct slice){PQgetvalue(r, row, col), (size_t)PQgetlength(r, row, col)};
 }
 
+struct slice pg_get_bytes_or_empty(const PGresult *r, int row, int col)
+{
+    return pg_is_null(r, row, col) ? SLICE_LITERAL("") : pg_get_bytes(r, row, col);
+}
+
 struct slice pg_get_jsonb(const PGresult *r, int row, int col)
 {
     struct slice s = pg_get_bytes(r, row, col);

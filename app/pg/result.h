@@ -16,6 +16,8 @@ int64_t pg_get_time_us(const PGresult *r, int row, int col); /* microseconds sin
 struct uuid pg_get_uuid(const PGresult *r, int row, int col);
 /* text, bytea, json: the bytes; valid as long as the result. */
 struct slice pg_get_bytes(const PGresult *r, int row, int col);
+/* The same, and no bytes for NULL. */
+struct slice pg_get_bytes_or_empty(const PGresult *r, int row, int col);
 /* jsonb in binary starts with a version byte; this skips it. */
 struct slice pg_get_jsonb(const PGresult *r, int row, int col);
 

@@ -63,6 +63,7 @@ bool session_commit_level_is_explicit(const PGconn *pg)
  * client_min_messages: the warning about a cancelled wait for standbys must get through.
  * idle_session_timeout: a lane keeps its first connection, however quiet it is.
  * jit: compiling costs more than any of our statements takes.
+ * queen.jobs: see host_knows_jobs_v1.
  * synchronous_commit: `on` is set again so that a reload of the server cannot turn it off. */
 static void session_sql(struct buf *sql, const PGconn *pg, unsigned lock_timeout_ms, bool extra)
 {
@@ -74,6 +75,7 @@ static void session_sql(struct buf *sql, const PGconn *pg, unsigned lock_timeout
                " set_config('client_min_messages', 'warning', pooled),"
                " set_config('default_transaction_isolation', 'read committed', pooled),"
                " set_config('idle_session_timeout', '0', pooled),"
+               " set_config('queen.jobs', 'on', pooled),"
                " set_config('lock_timeout', '%u', pooled)",
                extra ? PG_FREE_CONNECTIONS_SQL : "null::int", SIZING_SPARE_CONNECTIONS,
                lock_timeout_ms);

@@ -20,7 +20,8 @@ MUST_CHECK PGresult *sql_rows(PGconn *pg, const char *sql, int count, const char
                               struct err *err);
 
 /* Begins a transaction that is READ COMMITTED, durable and free to take long, whatever the
- * database's defaults are. Every write of queenctl belongs in one. */
+ * database's defaults are. Every write of queenctl belongs in one. PostgreSQL ends it if the
+ * program is silent for 15 s, so that a frozen one loses its locks. */
 MUST_CHECK bool sql_begin(PGconn *pg, struct err *err);
 
 /* Runs a query for one integer. NULL or no row gives 0. */

@@ -19,6 +19,7 @@ enum {
 
 struct board_head {
     _Atomic uint64_t doubted; /* of every list */
+    _Atomic uint32_t wanted;  /* the same */
 };
 
 static struct board_head *board_head(const struct shm *shm)
@@ -116,25 +117,47 @@ bool board_is_drained(struct shm *shm, struct board_key key, const struct uuid *
 
 /* doubted: of every list. */
 static bool list_may_continue(const struct board_visit *v, const struct board_list *list,
-                              uint64_t doubted, uint64_t trust)
+                              uint64_t doubted, uint64_t trust, bool others_wait)
 {
     uint64_t now = clock_mono_us();
     const struct board_entry *oldest = board_entry_at(v, list->queues[ENTRY_READY].first);
     return list->looked != 0 && !list->closed && now < list->due &&
-           (oldest == NULL || now - oldest->since < PATIENCE) &&
+           (oldest == NULL ? !others_wait : now - oldest->since < PATIENCE) &&
            (list_sure(list, doubted, trust, now) || !list_is_stale(list, trust, now));
 }
 
-bool board_may_continue(struct shm *shm, struct board_key key, const struct uuid *partition,
-                        uint32_t trust_ms)
+static bool is_recent(uint32_t wanted, uint32_t trust_ms)
 {
+    return wanted != 0 && (uint32_t)clock_mono_ms() - wanted <= trust_ms;
+}
+
+bool board_may_continue(struct shm *shm, struct board_key key, const struct uuid *partition,
+                        uint32_t trust_ms, bool others_wait)
+{
+    struct board_head *head = board_head(shm);
     struct board_visit v = board_enter(shm, key.queue);
     const struct board_list *list = board_list_find(&v, key);
     const struct board_entry *e = list == NULL ? NULL : board_entry_find(&v, list, partition);
     bool may = e != NULL && e->state == ENTRY_LEASED && e->more &&
-               list_may_continue(&v, list, atomic_load(&board_head(shm)->doubted), trust_ms * MS);
+               list_may_continue(&v, list, atomic_load(&head->doubted), trust_ms * MS,
+                                 others_wait || is_recent(list->wanted, trust_ms) ||
+                                     is_recent(atomic_load(&head->wanted), trust_ms));
     board_leave(&v);
     return may;
+}
+
+void board_want(struct shm *shm, struct board_key key)
+{
+    uint32_t now = (uint32_t)clock_mono_ms();
+    if (key.queue == 0) {
+        atomic_store(&board_head(shm)->wanted, now);
+        return;
+    }
+    struct board_visit v = board_enter(shm, key.queue);
+    struct board_list *list = board_list_find(&v, key);
+    if (list != NULL)
+        list->wanted = now;
+    board_leave(&v);
 }
 
 static void list_served(const struct board_visit *v, struct board_list *list,

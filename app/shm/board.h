@@ -45,9 +45,15 @@ MUST_CHECK bool board_is_drained(struct shm *shm, struct board_key key,
                                  const struct uuid *partition);
 
 /* Whether a leased partition may be leased again as soon as its batch is acked: it has more, no
- * other has been ready for long, and PostgreSQL need not be asked for others. */
+ * other has been ready for long, and PostgreSQL need not be asked for others. If no other is ready,
+ * nobody else may be waiting: neither by board_want() within trust_ms, nor as the caller knows. */
 MUST_CHECK bool board_may_continue(struct shm *shm, struct board_key key,
-                                   const struct uuid *partition, uint32_t trust_ms);
+                                   const struct uuid *partition, uint32_t trust_ms,
+                                   bool others_wait);
+
+/* A pop that can only claim a free partition has found the key's work held. Queue 0: that of any
+ * key. */
+void board_want(struct shm *shm, struct board_key key);
 
 /* A batch was leased for the key, up to the offset batch_end, or with lease_ms 0 committed at
  * delivery. more: something is left behind it. */

@@ -14,6 +14,7 @@
 
 /* Worker to flusher: advance one cursor. Followed by group_length bytes of group name.
  * An ack by hash has no batch_end and message_count; its scope and its hashes follow the group.
+ * An ack of jobs has the id of any job of their partition, and a struct job_mark for each hash.
  * If a pop is to get the next lease, the name of its queue follows instead. */
 struct ack_record {
     uint32_t length; /* of the whole record, this header included */

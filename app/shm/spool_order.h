@@ -16,6 +16,7 @@ int64_t spool_order_stamp(struct shm *shm);
  * the shared memory may hold messages of any partition, so they mark all partitions. */
 void spool_order_inherit(struct shm *shm, bool has_files);
 
+/* partition: here and below its label, so that Default and the job partition share a mark. */
 void spool_order_mark(struct shm *shm, struct slice queue, struct slice partition);
 
 /* The stamp that the drain must reach before the partition is written to; 0 when it has. Partitions

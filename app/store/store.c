@@ -33,6 +33,8 @@ static struct slice segment_hashes(struct store store, const struct store_segmen
 /* Valid until the next call. */
 static struct slice segment_blob(struct store store, const struct store_segment *s)
 {
+    if (s->probe)
+        return SLICE_LITERAL("");
     for (size_t i = 0; i < s->count; i++) {
         const struct store_message *m = segment_message(s, i);
         struct frame frame = {
@@ -62,7 +64,7 @@ struct dedup_vouch store_vouch(struct store store, const struct store_segment *s
 void store_bind_frames(struct store store, const struct store_segment *segments, size_t count,
                        struct pg_params *params)
 {
-    PG_ARRAY(params, PG_INT4, count, (int32_t)segments[i].count);
+    PG_ARRAY(params, PG_INT4, count, segments[i].probe ? 0 : (int32_t)segments[i].count);
     PG_ARRAY(params, PG_BYTEA, count, segment_hashes(store, &segments[i]));
     PG_ARRAY(params, PG_BYTEA, count, segment_blob(store, &segments[i]));
 }
@@ -119,7 +121,7 @@ void store_note(struct store store, const struct store_segment *segment, struct 
 {
     if (store.index == NULL)
         return;
-    news.stored = segment_hashes(store, segment);
+    news.stored = segment->probe ? (struct slice){0} : segment_hashes(store, segment);
     dedup_note(store.index, segment->queue, segment->partition, &segment->vouch, &news);
 }
 

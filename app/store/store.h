@@ -37,6 +37,7 @@ struct store_segment {
     size_t count;
     /* Returns message `i` of the list. NULL: the list is an array of struct store_message. */
     const struct store_message *(*message)(const void *list, size_t i);
+    bool probe;               /* of delayed items: SQL looks for their ids, and stores nothing */
     struct dedup_vouch vouch; /* that SQL was given; store_bind() sets it */
 };
 
@@ -100,6 +101,9 @@ enum {
     STORE_BASE,
     STORE_COLUMN_COUNT = STORE_PARTITION_ID + 7
 };
+
+/* In STORE_DUP_OFFSET: the original is a delayed push that still waits. */
+#define STORE_OFFSET_WAITING (INT64_C(1) << 62)
 
 /* Returns the index of the row's segment among the `count` that were bound. */
 size_t store_row_segment(const PGresult *r, int row, size_t count);

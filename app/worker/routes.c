@@ -23,6 +23,7 @@
 #include "worker/control/why.h"
 #include "worker/ephemeral/ephemeral.h"
 #include "worker/fetch/fetch.h"
+#include "worker/jobs/jobs.h"
 #include "worker/kv/kv.h"
 #include "worker/kv/locks.h"
 #include "worker/messages/dlq.h"
@@ -128,6 +129,12 @@ static const struct route routes[] = {
      BY_QUEUE},
     {"POST", "api/v1/messages/:/:/dlq", ACCESS_READ_WRITE, WORK_CONTROL, message_handle_dead_letter,
      BY_QUEUE},
+    {"GET", "api/v1/jobs/:", ACCESS_READ, WORK_REPORT, jobs_handle_list, BY_QUEUE},
+    {"POST", "api/v1/jobs/:", ACCESS_READ_WRITE, WORK_BULK, jobs_handle_bulk, BY_QUEUE},
+    {"GET", "api/v1/jobs/:/:", ACCESS_READ, WORK_GLANCE, job_handle_get, BY_QUEUE},
+    {"POST", "api/v1/jobs/:/:/cancel", ACCESS_READ_WRITE, WORK_CONTROL, job_handle_cancel,
+     BY_QUEUE},
+    {"POST", "api/v1/jobs/:/:/run", ACCESS_READ_WRITE, WORK_CONTROL, job_handle_run, BY_QUEUE},
     {"POST", "api/v1/traces", ACCESS_READ_WRITE, WORK_KEYS, traces_handle_add, BY_QUEUE},
     {"GET", "api/v1/traces/names", ACCESS_READ, WORK_REPORT, traces_handle_names, BY_TENANT},
     /* before a message's address */
@@ -281,21 +288,25 @@ static const struct {
     void (*call)(const struct route_call *c);
     struct change_rule rule;
 } change_rules[] = {
-    {group_handle_pause, {TARGET_MESSAGES, true}},
-    {group_handle_resume, {TARGET_MESSAGES, true}},
-    {group_handle_seek_queue, {TARGET_MESSAGES, true}},
-    {group_handle_seek_partition, {TARGET_MESSAGES, true}},
-    {group_handle_subscription, {TARGET_QUEUES, false}},
-    {lease_handle_end, {TARGET_MESSAGES, true}},
-    {schedules_handle_pause, {TARGET_MESSAGES, true}},
-    {schedules_handle_resume, {TARGET_MESSAGES, true}},
-    {schedules_handle_run, {TARGET_MESSAGES, true}},
-    {dlq_handle_bulk_replay, {TARGET_NONE, true}},
-    {message_handle_dead_letter, {TARGET_GROUPS, false}},
-    {ephemeral_handle_reset, {TARGET_MESSAGES, false}},
-    {maintenance_handle_set, {TARGET_QUEUES, false}},
-    {maintenance_handle_pop_set, {TARGET_QUEUES, false}},
-    {switches_handle_set, {TARGET_QUEUES, false}},
+    {group_handle_pause, {TARGET_MESSAGES, .has_dry_run = true}},
+    {group_handle_resume, {TARGET_MESSAGES, .has_dry_run = true}},
+    {group_handle_seek_queue, {TARGET_MESSAGES, true, .field = FIELD_TIMESTAMP}},
+    {group_handle_seek_partition, {TARGET_MESSAGES, true, FIELD_TIMESTAMP, .ids = IDS_OF_CURSOR}},
+    {group_handle_subscription, {TARGET_QUEUES, .field = FIELD_SUBSCRIPTION}},
+    {lease_handle_end, {TARGET_MESSAGES, true, .ids = IDS_OF_LEASE}},
+    {schedules_handle_pause, {TARGET_MESSAGES, true, .ids = IDS_OF_SCHEDULE}},
+    {schedules_handle_resume, {TARGET_MESSAGES, true, .ids = IDS_OF_SCHEDULE}},
+    {schedules_handle_run, {TARGET_MESSAGES, true, .ids = IDS_OF_SCHEDULE}},
+    {dlq_handle_bulk_replay, {.has_dry_run = true}},
+    {jobs_handle_bulk, {.has_dry_run = true}},
+    {message_handle_dead_letter, {TARGET_GROUPS, .field = FIELD_GROUP, .ids = IDS_OF_CURSOR}},
+    {ephemeral_handle_reset, {TARGET_MESSAGES, .field = FIELD_QUEUE}},
+    {configure_handle, {.field = FIELD_MODE}},
+    {kv_handle_put, {.field = FIELD_EXPECT}},
+    {kv_handle_delete, {.field = FIELD_EXPECT}},
+    {maintenance_handle_set, {TARGET_QUEUES, .spans_tenants = true}},
+    {maintenance_handle_pop_set, {TARGET_QUEUES, .spans_tenants = true}},
+    {switches_handle_set, {TARGET_QUEUES, .spans_tenants = true}},
 };
 
 static bool route_is_of_schedule(const struct route *route)
@@ -335,7 +346,8 @@ static bool route_check_change(const struct route *route, const struct route_cal
         if (change_rules[i].call == route->call)
             rule = change_rules[i].rule;
     /* The guard expects a queue in the second place. */
-    const struct route_call of_schedule = {.r = c->r, .names[1] = c->names[0]};
+    const struct route_call of_schedule = {
+        .w = c->w, .r = c->r, .caller = c->caller, .names[1] = c->names[0]};
     return change_guard_admit(route_is_of_schedule(route) ? &of_schedule : c, rule);
 }
 

@@ -65,4 +65,34 @@ select is(pg_temp.figures('q'), '2 1');
 select queen.log_work_add_v1(id, 0, array_fill(pg_temp.pid('q', 'p1001'), '{10001}')) from queen.queues where name = 'q';
 select is(pg_temp.clear('q'), '(2,,1)', 'a queue with a long work list');
 
+-- Removals and clears that keep coming do not hold up the cleanup.
+select pg_temp.upkeep(), pg_temp.push_wide('busy', 400) \g /dev/null
+create function pg_temp.come_and_go(p_group text) returns void language sql as $$
+    select pg_temp.pop('busy', 'w', 400, 400, p_group, p_auto => true);
+    select queen.log_sweep_v1(2000, 1000) from generate_series(1, 3);
+    select from queen.group_delete_v3(p_group, 'busy', true, false, 100) $$;
+create function pg_temp.step() returns void language sql as $$
+    select from queen.queues q where q.name = 'busy' and queen.log_cleanup_step_v1(q.id) $$;
+create temp view busy_cursors as
+select c.* from queen.log_consumers c join queen.log_catalog k on k.id = c.partition_id join queen.queues q on q.id = k.queue_id where q.name = 'busy';
+
+select pg_temp.come_and_go('first'), pg_temp.step(), pg_temp.come_and_go('second'), pg_temp.step(), pg_temp.step() \g /dev/null
+select is(pg_temp.shown('busy') -> 'cleanup' ->> 'removedGroups', '["second"]', 'a group that is removed during a round waits for the next');
+select pg_temp.step(), pg_temp.come_and_go('second'), pg_temp.step(), pg_temp.step() \g /dev/null
+select is(pg_temp.shown('busy') -> 'cleanup' ->> 'removedGroups', '["second"]', 'also if that round was for the same name');
+select pg_temp.upkeep();
+select is_empty('table busy_cursors', 'and then its cursors go');
+
+select pg_temp.clear('busy') \g /dev/null
+select pg_temp.step(), pg_temp.come_and_go('short' || n) from generate_series(1, 5) as n \g /dev/null
+select is(pg_temp.shown('busy') -> 'cleanup' ->> 'clearing', 'false', 'a clear ends among short-lived groups');
+
+select pg_temp.upkeep(), pg_temp.push_each('busy', array(select 'p' || n from generate_series(1001, 1400) as n), 'new') \g /dev/null
+select pg_temp.clear('busy'), pg_temp.step(), pg_temp.push_each('busy', array(select 'p' || n from generate_series(1001, 1400) as n), 'newer') \g /dev/null
+select pg_temp.clear('busy'), pg_temp.step() from generate_series(1, 2) \g /dev/null
+select is(pg_temp.figures('busy'), '0 0', 'a clear during a round holds after it');
+select pg_temp.clear('busy'), pg_temp.step() from generate_series(1, 8) \g /dev/null
+select is((select count(*) from queen.log_segments s join queen.log_catalog k on k.id = s.partition_id join queen.queues q on q.id = k.queue_id
+           where q.name = 'busy'), 0::bigint, 'messages are deleted between repeated clears');
+
 select * from finish();

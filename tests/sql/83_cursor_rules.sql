@@ -64,7 +64,7 @@ create function pg_temp.having(p_pattern text) returns text language sql as $$
     select string_agg(proname, ' ' order by proname) from pg_proc where pronamespace = 'queen'::regnamespace and prosrc ~ p_pattern $$;
 select is(pg_temp.having('lease_expires_at [<>]'), 'lease_is_live_v1 log_passed_purge_v1', 'one function judges a cursor''s lease');
 select is(pg_temp.having('lease_expires_at = '), 'log_passed_collect_v1 log_renew_acked_v1 log_renew_lease_v2', 'only a renewal writes a cursor''s lease by itself');
-select is(pg_temp.having('last_change = '), pg_temp.having('set \([^)]*released_at|released_at = '), 'whatever leases, releases or moves a cursor numbers the change');
+select is(pg_temp.having('last_change = '), pg_temp.having('set \([^)]*released_at|released_at = |set committed = \w+, last_change'), 'whatever leases, releases or moves a cursor numbers the change');
 select is(pg_temp.having('\.window_buffer'), 'claim_hold_v1 claim_is_plain_v1', 'two functions know the window');
 select is(pg_temp.having('insert into queen.log_dlq'), 'dlq_insert_v1', 'one function stores dead letters');
 

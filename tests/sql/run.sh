@@ -49,7 +49,7 @@ if [ -z "${QUEEN_TEST_DATABASE_URL:-}" ]; then
     QUEEN_TEST_DATABASE_URL="host=$private user=queen dbname=scratch"
 fi
 export QUEEN_TEST_DATABASE_URL
-export PGTZ=UTC PGOPTIONS="-c client_min_messages=warning -c queen_test.soak=${QUEEN_TEST_SOAK:-}"
+export PGTZ=UTC PGOPTIONS="-c client_min_messages=warning -c queen.jobs=on -c queen_test.soak=${QUEEN_TEST_SOAK:-}"
 
 run_sql() { psql -qX -v ON_ERROR_STOP=1 -d "$QUEEN_TEST_DATABASE_URL" "$@"; }
 

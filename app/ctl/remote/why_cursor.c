@@ -6,6 +6,7 @@
 #include "ctl/remote/terminal.h"
 
 #include <stdio.h>
+#include <string.h>
 
 static bool cursor_is(struct arena *arena, struct json_value cursor, const char *state)
 {
@@ -60,11 +61,15 @@ static void cursor_print_facts(struct arena *arena, struct json_value cursor)
 static void cursor_print_commands(struct arena *arena, const struct options *options,
                                   struct json_value why, struct json_value cursor)
 {
-    const char *partition = answer_text(arena, cursor, "partition");
+    const char *kind = answer_has(cursor, "kind") ? answer_text(arena, cursor, "kind") : "";
+    const char *partition =
+        answer_text(arena, cursor, strcmp(kind, "job") == 0 ? "partitionId" : "partition");
     const char *group = answer_text(arena, cursor, "consumerGroup");
     bool loops = answer_has(cursor, "suspects"), leased = answer_has(cursor, "leasedUntil");
     bool slow = answer_is_true(cursor, "slowConsumer");
-    bool head_fails = answer_int(cursor, "attempts") > 0 && why_cursor_doubt(arena, cursor) == NULL;
+    /* A partition's name does not tell dlq add which of its retries is meant. */
+    bool head_fails = answer_int(cursor, "attempts") > 0 && strcmp(kind, "retry") != 0 &&
+                      why_cursor_doubt(arena, cursor) == NULL;
     if (loops && !answer_has(why, "maxDeliveries"))
         suggest(options, "  fix it:  ",
                 (struct suggestion){.command = "configure", .argument = "maxDeliveries=2"});

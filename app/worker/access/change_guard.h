@@ -5,6 +5,7 @@
 #define WORKER_CHANGE_GUARD_H
 
 #include "wire/json.h"
+#include "worker/access/change_ids.h"
 #include "worker/core/route_call.h"
 
 /* What a route does with If-Match and If-None-Match. */
@@ -24,9 +25,30 @@ enum change_target {
     TARGET_QUEUES
 };
 
+/* A field of the body that the handler obeys, and that a client may repeat under another name. */
+enum change_field {
+    FIELD_NONE,
+    FIELD_GROUP,
+    FIELD_QUEUE,
+    FIELD_TIMESTAMP,
+    FIELD_SUBSCRIPTION,
+    FIELD_EXPECT,
+    FIELD_MODE
+};
+
+/* Sets of enum change_id_kind. */
+enum {
+    IDS_OF_SCHEDULE = 1 << ID_PARTITION_NAME,
+    IDS_OF_CURSOR = 1 << ID_PARTITION | 1 << ID_LEASE,
+    IDS_OF_LEASE = IDS_OF_CURSOR | 1 << ID_TRANSACTION | 1 << ID_OFFSET,
+};
+
 struct change_rule {
     enum change_target target;
     bool has_dry_run; /* the handler obeys dryRun */
+    enum change_field field;
+    unsigned ids;       /* the kinds that the handler must check: change_guard_ids() */
+    bool spans_tenants; /* so the caller's own tenant selects a part too */
 };
 
 /* These return false if the request was refused and answered. */
@@ -35,6 +57,13 @@ MUST_CHECK bool change_guard_admit_headers(struct request *r, enum change_condit
 /* Checks the query now, and each field that the handler's json_field_pick() does not know.
  * The names in the path must be a group, a queue and a partition in this order, or ids. */
 MUST_CHECK bool change_guard_admit(const struct route_call *c, struct change_rule rule);
+
+/* The ids that the guard has let pass so far. The handler calls it after reading the body. */
+const struct change_id *change_guard_ids(void);
+
+/* Whether a member only repeats `field`, whose value is `given`, in some spelling or as a list. */
+bool change_guard_repeats(struct slice name, struct slice value, const char *field,
+                          struct slice given, struct arena *arena);
 
 /* For a route with a dry run: whether the body's field or the query asks for one. */
 MUST_CHECK bool change_guard_read_dry_run(struct json_value field, bool *dry_run, struct err *err);

@@ -3,6 +3,7 @@
 
 #include "wire/json_field.h"
 #include "wire/uri.h"
+#include "worker/access/change_guard.h"
 
 #include <fnmatch.h>
 
@@ -65,8 +66,7 @@ static const char *find_filter(const struct guard *g, struct slice name)
 static bool repeats_path(const struct guard *g, struct slice name, struct slice value)
 {
     for (size_t i = 0; i < ROUTE_MAX_NAMES && g->rule->path_fields[i] != NULL; i++)
-        if (slice_is_any_case(name, g->rule->path_fields[i]) &&
-            slice_equal(value, g->call->names[i]))
+        if (change_guard_repeats(name, value, g->rule->path_fields[i], g->call->names[i], g->arena))
             return true;
     return false;
 }

@@ -14,14 +14,11 @@ struct held_call {
     void (*start)(struct admin_call *call);
 };
 
-/* Where no host had a key, an old list is enough: otherwise a slow poll would hold up the writes
- * of deployments that use no encryption. A host with a key waits for its first list too, because
- * that brings the option spread. */
-bool key_guard_can_decide(const struct worker *w)
+/* A poll that PostgreSQL refuses must not stop all writes, unless one might store plain text. */
+bool key_guard_can_decide(const struct worker *w, const struct request *r)
 {
-    if (queue_list_key_is_elsewhere(w))
-        return queue_list_age(w->encrypted_queues) == LIST_CURRENT;
-    return queue_list_age(w->encrypted_queues) != LIST_UNREAD;
+    return queue_lists_cover(w, r) || (queue_lists_refused(w) && !queue_list_key_is_elsewhere(w) &&
+                                       queue_list_age(w->encrypted_queues) != LIST_UNREAD);
 }
 
 static void held_call_look(struct loop_timer *timer)
@@ -29,7 +26,7 @@ static void held_call_look(struct loop_timer *timer)
     const struct held_call *held = TABLE_OWNER(timer, struct held_call, timer);
     struct admin_call *call = held->call;
     uint64_t now = loop_now_ms(call->w->loop);
-    if (key_guard_can_decide(call->w)) {
+    if (key_guard_can_decide(call->w, call->r)) {
         held->start(call);
     } else if (call->pg.job.withdrawn || now >= call->pg.job.deadline_ms) {
         struct pg_outcome outcome = {.status = PG_NOT_SENT, .text = KEY_GUARD_TIMEOUT_TEXT};

@@ -11,8 +11,8 @@
 
 #define KEY_GUARD_TIMEOUT_TEXT "the database is not available"
 
-/* Whether the worker knows which queues it must refuse, and which it must spread. */
-bool key_guard_can_decide(const struct worker *w);
+/* Whether the worker knows which queues it must refuse and spread for this request. */
+bool key_guard_can_decide(const struct worker *w, const struct request *r);
 
 /* Calls start() as soon as the worker can decide. If the call's deadline passes or its client
  * leaves first, it fails like a call that got no connection. */

@@ -78,6 +78,12 @@ struct uuid tenancy_tenant(const struct route_call *c)
     return uuid_read(named, &tenant) ? tenant : scope_default_tenant;
 }
 
+bool tenancy_sees_hosts(const struct route_call *c)
+{
+    struct uuid tenant = tenancy_tenant(c);
+    return !c->caller->confined && (!tenancy_is_on(c) || tenancy_is_operator(c->caller, &tenant));
+}
+
 bool tenancy_admit(const struct route_call *c, unsigned route_flags)
 {
     const struct caller *caller = c->caller;
@@ -130,7 +136,6 @@ void tenancy_handle_whoami(const struct route_call *c)
     json_tree_add_bool(answer, "mayChooseTenant",
                        on && !claimed && caller_may(caller, ACCESS_ADMIN));
     json_tree_add_bool(answer, "confined", caller->confined);
-    json_tree_add_bool(answer, "operator",
-                       !caller->confined && (!on || tenancy_is_operator(caller, &tenant)));
+    json_tree_add_bool(answer, "operator", tenancy_sees_hosts(c));
     request_answer_json(c->r, 200, answer);
 }

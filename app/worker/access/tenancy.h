@@ -16,6 +16,9 @@ enum reach {
  * the request. */
 struct uuid tenancy_tenant(const struct route_call *c);
 
+/* Whether the caller may use the routes that span tenants, which show hosts and processes. */
+bool tenancy_sees_hosts(const struct route_call *c);
+
 /* Attaches the scope to the request. False: refused and answered. */
 MUST_CHECK bool tenancy_admit(const struct route_call *c, unsigned route_flags);
 

@@ -2,6 +2,7 @@
  * and /ack/batch"). */
 #include "worker/ack/ack.h"
 
+#include "log/job_id.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/core/observe.h"
@@ -64,7 +65,7 @@ struct ack_fields {
 /* One partition may be spelled in two ways. */
 struct ack_key {
     struct uuid partition; /* empty when it is none */
-    bool partition_is_uuid;
+    bool partition_is_uuid, jobs;
     struct slice lease;
 };
 
@@ -77,7 +78,7 @@ static bool ack_group_equal(const struct table_node *node, const void *key)
 {
     const struct ack_group *g = &TABLE_OWNER(node, const struct ack_group_node, node)->group;
     const struct ack_key *k = key;
-    return g->partition_is_uuid == k->partition_is_uuid &&
+    return g->partition_is_uuid == k->partition_is_uuid && g->jobs == k->jobs &&
            uuid_equal(&g->partition_id, &k->partition) && slice_equal(g->lease_text, k->lease);
 }
 
@@ -107,6 +108,7 @@ static struct ack_group *ack_group_get(struct ack_request *ack, struct table *ta
     g->pg.job.scope = scope_text(scope_of(ack->r));
     g->partition_id = key->partition;
     g->partition_is_uuid = key->partition_is_uuid;
+    g->jobs = key->jobs;
     g->lease_text = key->lease;
     g->lease_is_minted = ack_lease_is_minted(key->lease, &g->lease_id);
     g->all_completed = true;
@@ -148,6 +150,9 @@ static bool ack_parse_item(struct ack_request *ack, struct table *table, struct 
     key.partition_is_uuid = uuid_read(partition, &key.partition);
     if (!key.partition_is_uuid)
         key.partition = (struct uuid){0};
+    item->offset = job_id_offset(&key.partition);
+    key.jobs = item->offset >= 0;
+    key.partition = job_id_partition(&key.partition);
     item->hash = txn_hash_of(item->transaction_id);
     item->status = ack_status_of(f.status, status);
     ack_delay_read(f.delay, arena, item);
@@ -203,8 +208,9 @@ static void ack_log_refusal(const struct ack_request *ack)
     for (const struct ack_item *item = ack->items; item < ack->items + ack->count; item++) {
         if (item->success)
             continue;
-        struct observed_message message = {&item->group->partition_id, ack->consumer_group,
-                                           item->transaction_id, item->error};
+        struct uuid id = ack_item_partition(item);
+        struct observed_message message = {&id, ack->consumer_group, item->transaction_id,
+                                           item->error};
         observe_message(ack->w, ack->r, "ack refused", message);
         return;
     }
@@ -256,12 +262,18 @@ static void ack_answer(struct ack_request *ack)
     request_answer(ack->r, 200, NULL, (struct slice){0}, &body);
 }
 
+/* Nacks of jobs wait for each other at their cursor, and would take every connection meanwhile. */
+static size_t ack_running_max(const struct ack_group *next)
+{
+    return next->jobs && !next->all_completed ? 1 : ACK_RUNNING_MAX;
+}
+
 /* Starts groups, but not all of thousands: others acknowledge too. One may end at once. */
 static void ack_start_some(struct ack_request *ack)
 {
     ack->open++; /* the request must not end meanwhile */
     ack->starting = true;
-    while (ack->next != NULL && ack->running < ACK_RUNNING_MAX) {
+    while (ack->next != NULL && ack->running < ack_running_max(ack->next)) {
         struct ack_group *g = ack->next;
         ack->next = g->next;
         ack->running++;

@@ -20,8 +20,10 @@ bool ack_lease_is_plausible(struct slice lease);
 
 /* Decides a group: fast path if the registry knows the batch, else by hash. */
 void ack_group_start(struct ack_group *g);
-/* log_ack_by_hash_v1, the authoritative procedure. */
+/* log_ack_by_hash_v1, the authoritative procedure. It passes a group of jobs to the next. */
 void ack_hash_start(struct ack_group *g);
+/* job_ack_v1. */
+void ack_job_start(struct ack_group *g);
 /* One positional advance by this worker: no flusher, or it did not answer. */
 void ack_positional_start(struct ack_group *g);
 /* The dead letter that a cursor's acks ask for, not read yet. The item marked dlq is its own nack.

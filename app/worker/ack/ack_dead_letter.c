@@ -7,8 +7,8 @@
 
 PG_STATEMENT(read_statement, "poison",
              "select base_offset, blob"
-             " from queen.log_segments_at_v1(array[$1], array[$2])",
-             PG_UUID, PG_INT8);
+             " from queen.job_segments_v1(array[$1], array[$2], array[$3])",
+             PG_UUID, PG_TEXT, PG_INT8);
 
 PG_STATEMENT(file_statement, "dead_letter",
              "select coalesce((r->>'ok')::boolean, false), coalesce((r->>'filed')::boolean, false)"
@@ -44,13 +44,13 @@ static void dead_letter_file_done(struct pg_job *job, const struct pg_outcome *o
 {
     struct ack_group *g = TABLE_OWNER(job, struct ack_group, pg.job);
     if (outcome->status != PG_DONE) {
-        ack_group_give_up(g, outcome, SLICE_LITERAL("dlq rejected"));
+        ack_group_give_up(g, outcome, ACK_DLQ_REJECTED);
         return;
     }
     /* Not ok, but filed: by an earlier try whose answer was lost, or by the same ack sent twice. */
     bool ok = pg_get_bool(outcome->result, 0, 0), filed = pg_get_bool(outcome->result, 0, 1);
     if (!ok && !filed) {
-        ack_group_fail(g, SLICE_LITERAL("dlq rejected"));
+        ack_group_fail(g, ACK_DLQ_REJECTED);
         return;
     }
     if (ok || g->pg.unsettled)
@@ -63,7 +63,7 @@ static void dead_letter_read_done(struct pg_job *job, const struct pg_outcome *o
 {
     struct ack_group *g = TABLE_OWNER(job, struct ack_group, pg.job);
     if (outcome->status != PG_DONE) {
-        ack_group_give_up(g, outcome, SLICE_LITERAL("dlq rejected"));
+        ack_group_give_up(g, outcome, ACK_DLQ_REJECTED);
         return;
     }
     const PGresult *r = outcome->result;
@@ -78,6 +78,7 @@ static void dead_letter_read_build(struct pg_job *job, struct pg_params *params)
 {
     const struct ack_group *g = TABLE_OWNER(job, struct ack_group, pg.job);
     pg_param_uuid(params, &g->partition_id);
+    pg_param_text(params, g->poison.group);
     pg_param_int8(params, g->poison.offset);
 }
 

@@ -39,13 +39,10 @@ static void ack_delays_write(struct buf *json, struct ack_item *const *items, si
     buf_putc(json, '}');
 }
 
-void ack_errors_write(struct buf *json, struct ack_item *const *items, size_t count,
-                      const struct ack_aside *aside)
+void ack_errors_write(struct buf *json, struct ack_item *const *items, size_t count)
 {
     bool first = true;
-    BUF_PUT_LITERAL(json, "{\"asides\":[");
-    buf_put_slice(json, aside->json);
-    BUF_PUT_LITERAL(json, "],");
+    buf_putc(json, '{');
     ack_delays_write(json, items, count);
     for (size_t i = 0; i < count; i++) {
         const struct ack_item *item = items[i];
@@ -71,7 +68,7 @@ void ack_errors_bind(const struct ack_group *g, struct pg_params *params)
         return;
     }
     struct buf json = {0};
-    ack_errors_write(&json, g->items, g->count, &g->aside);
+    ack_errors_write(&json, g->items, g->count);
     pg_param_text(params, buf_slice(&json));
     buf_free(&json);
 }

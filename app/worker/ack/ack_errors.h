@@ -1,4 +1,4 @@
-/* What nacks bring besides their status: error texts, delays, and the copies of ack_aside.h. */
+/* What nacks bring besides their status: error texts and delays. */
 #ifndef WORKER_ACK_ERRORS_H
 #define WORKER_ACK_ERRORS_H
 
@@ -9,8 +9,7 @@
 struct slice ack_error_cut(struct slice text);
 
 /* Appends p_errors of log_ack_by_hash_v1 for the items of one cursor, as a JSON object. */
-void ack_errors_write(struct buf *json, struct ack_item *const *items, size_t count,
-                      const struct ack_aside *aside);
+void ack_errors_write(struct buf *json, struct ack_item *const *items, size_t count);
 
 /* Binds the same as a text, or NULL if the group has no nack. */
 void ack_errors_bind(const struct ack_group *g, struct pg_params *params);

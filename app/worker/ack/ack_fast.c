@@ -39,6 +39,13 @@ void ack_group_start(struct ack_group *g)
 {
     struct worker *w = g->request->w;
     size_t distinct = 0;
+    if (g->jobs) { /* their ids name their rows, so the registry is not asked */
+        g->by_hash = g->whole = true;
+        if (!g->all_completed || !g->lease_is_minted || !w->settings.ack_fusion ||
+            !ack_pipe_send(g))
+            ack_job_start(g);
+        return;
+    }
     bool recognised = g->all_completed && g->lease_is_minted && ack_recognise(g, &distinct);
     WORKER_COUNT(w, ack_registry_hits, g->whole);
     WORKER_COUNT(w, ack_registry_misses, !g->whole);

@@ -2,7 +2,23 @@
 #include "worker/ack/ack_group.h"
 
 #include "base/logger.h"
+#include "log/job_id.h"
 #include "worker/wait/wake.h"
+
+struct slice ack_status_word(enum ack_status status)
+{
+    static const char *const words[] = {[ACK_COMPLETED] = "completed",
+                                        [ACK_FAILED] = "failed",
+                                        [ACK_RETRY] = "retry",
+                                        [ACK_DLQ] = "dlq"};
+    return slice_of(words[status]);
+}
+
+struct uuid ack_item_partition(const struct ack_item *item)
+{
+    const struct ack_group *g = item->group;
+    return g->jobs ? job_id_make(&g->partition_id, item->offset) : g->partition_id;
+}
 
 void ack_group_done(struct ack_group *g)
 {
@@ -50,6 +66,8 @@ void ack_group_granted(struct ack_group *g, struct slice grant)
 
 void ack_group_released(struct ack_group *g, bool again)
 {
+    if (g->jobs && g->queue == 0) /* nobody waits for the end of a job, unless SQL says so */
+        return;
     wake_released(g->request->w, g->queue, g->request->consumer_group, &g->partition_id, again);
 }
 

@@ -4,15 +4,19 @@
 
 #include "log/txn_hash.h"
 #include "shm/registry.h"
-#include "worker/ack/ack_aside.h"
+#include "worker/core/dead_letter.h"
 #include "worker/pop/pop_piggyback.h"
 
 enum ack_status { ACK_COMPLETED, ACK_FAILED, ACK_RETRY, ACK_DLQ };
+
+/* As SQL spells it. */
+struct slice ack_status_word(enum ack_status status);
 
 /* One acknowledgement. In the request's arena. */
 struct ack_item {
     struct slice transaction_id;
     struct txn_hash hash;
+    int64_t offset; /* of a job or a dead letter; otherwise -1 */
     enum ack_status status;
     struct slice reason;     /* why it failed; empty = none */
     int64_t delay_ms;        /* until it is delivered again; -1 = the queue decides */
@@ -22,13 +26,15 @@ struct ack_item {
     struct slice error; /* p NULL = null */
 };
 
-/* The items of one (partition, lease): decided together, independent of other groups. */
+/* The items of one (partition, lease): decided together, independent of other groups. The jobs of
+ * a job partition share a group, but each gets its own answer. */
 struct ack_group {
     struct ack_request *request;
     struct ack_group *next;
     struct slice lease_text; /* as sent; empty = lease-less */
     struct uuid partition_id, lease_id;
     bool partition_is_uuid, lease_is_minted; /* else the id above says nothing */
+    bool jobs;
     bool all_completed;
     struct ack_item **items;
     size_t count;
@@ -46,7 +52,6 @@ struct ack_group {
     struct piggyback piggyback;
     int32_t conflated; /* undelivered messages that this ack retires too; -1 = not conflated */
     struct dead_letter poison;
-    struct ack_aside aside;
 };
 
 struct ack_request {
@@ -64,6 +69,9 @@ struct ack_request {
     bool unknown;     /* some group's outcome could not be settled: the answer is 503 */
     void (*group_done)(struct ack_request *ack);
 };
+
+/* The partitionId that an item of a group was sent with. */
+struct uuid ack_item_partition(const struct ack_item *item);
 
 /* Ends a group; answers the request after the last. */
 void ack_group_done(struct ack_group *g);
@@ -83,6 +91,9 @@ void ack_group_released(struct ack_group *g, bool again);
 #define ACK_UNRESOLVABLE                                                                           \
     SLICE_LITERAL("unresolvable: transaction not in the ack window (hash purged or never "         \
                   "pushed); if leased, the message redelivers")
+#define ACK_STALE                                                                                  \
+    SLICE_LITERAL("already committed: the cursor moved past this message before this ack")
+#define ACK_DLQ_REJECTED  SLICE_LITERAL("dlq rejected")
 #define ACK_FLUSH_FAILED  SLICE_LITERAL("ack flush failed; lease will expire and redeliver")
 #define ACK_DATABASE_AWAY SLICE_LITERAL("database unavailable; if leased, the message redelivers")
 

@@ -7,6 +7,7 @@
 #include "shm/registry.h"
 #include "wire/json.h"
 #include "worker/ack/ack_errors.h"
+#include "worker/ack/ack_letters.h"
 #include "worker/ack/ack_restore.h"
 
 PG_STATEMENT(hash_statement, "ack_by_hash",
@@ -16,23 +17,19 @@ PG_STATEMENT(hash_statement, "ack_by_hash",
 
 static void ack_hash_build(struct pg_job *job, struct pg_params *params)
 {
-    static const char *const words[] = {[ACK_COMPLETED] = "completed",
-                                        [ACK_FAILED] = "failed",
-                                        [ACK_RETRY] = "retry",
-                                        [ACK_DLQ] = "dlq"};
     const struct ack_group *g = TABLE_OWNER(job, struct ack_group, pg.job);
     pg_param_uuid(params, &g->partition_id);
     pg_param_text(params, g->request->consumer_group);
     pg_param_text(params, g->lease_text);
     PG_ARRAY(params, PG_BYTEA, g->count,
              (struct slice){(const char *)g->items[i]->hash.bytes, TXN_HASH_SIZE});
-    PG_ARRAY(params, PG_TEXT, g->count, slice_of(words[g->items[i]->status]));
+    PG_ARRAY(params, PG_TEXT, g->count, ack_status_word(g->items[i]->status));
     ack_errors_bind(g, params);
 }
 
 struct ack_hash_answer {
     struct json_value ok, error, released, dlq, off, noop, stale, unresolved, dead, conflated, gaps;
-    struct json_value needs, aside;
+    struct json_value letters;
 };
 
 static bool ack_hash_read(struct slice text, struct ack_hash_answer *a, struct err *err)
@@ -49,8 +46,7 @@ static bool ack_hash_read(struct slice text, struct ack_hash_answer *a, struct e
                                         {"dlqHashes", &a->dead},
                                         {"conflated", &a->conflated},
                                         {"gaps", &a->gaps},
-                                        {"needs", &a->needs},
-                                        {"aside", &a->aside}};
+                                        {"letters", &a->letters}};
     return json_validate(text, &whole, err) &&
            json_pick(whole, fields, sizeof fields / sizeof *fields, err);
 }
@@ -68,8 +64,7 @@ static void ack_hash_verdicts(struct ack_group *g, const struct ack_hash_answer 
         if (ack_tokens_have(&unresolved, &item->hash)) {
             item->error = ACK_UNRESOLVABLE;
         } else if (item->status != ACK_COMPLETED && ack_tokens_have(&stale, &item->hash)) {
-            item->error = SLICE_LITERAL("already committed: the cursor moved past this message "
-                                        "before this ack");
+            item->error = ACK_STALE;
         } else {
             item->success = true;
             item->noop = item->status == ACK_COMPLETED && ack_tokens_have(&noop, &item->hash);
@@ -114,12 +109,6 @@ static void ack_hash_done(struct pg_job *job, const struct pg_outcome *outcome)
         ack_restore_start(g->request->w, g->request->r, &g->pg, a.gaps.raw, ack_hash_restored);
         return;
     }
-    if (a.needs.type == JSON_OBJECT) {
-        struct ack_cursor cursor = {g->partition_id, g->items, g->count, &g->aside};
-        ack_aside_start(g->request->w, g->request->r, &g->pg, cursor, a.needs.raw,
-                        ack_hash_restored);
-        return;
-    }
     if (a.ok.type != JSON_TRUE && g->pg.unsettled) {
         /* An earlier try may have released the lease, and others had it since. */
         g->request->unknown = true;
@@ -140,18 +129,21 @@ static void ack_hash_done(struct pg_job *job, const struct pg_outcome *outcome)
         ack_dead_letter_start(g, poison);
         return;
     }
-    if (a.aside.type == JSON_TRUE)
-        ack_dead_letters_filed(g->request->w, g->request->r, &g->partition_id,
-                               g->request->consumer_group, g->items, g->count);
-    ack_aside_committed(g->request->w, &g->aside);
     if (a.released.type == JSON_TRUE)
         ack_group_released(g, !g->all_completed || g->lease_text.n == 0);
-    ack_group_done(g);
+    if (a.letters.type == JSON_ARRAY)
+        ack_letters_start_listed(g, a.letters);
+    else
+        ack_group_done(g);
 }
 
 void ack_hash_start(struct ack_group *g)
 {
     struct worker *w = g->request->w;
+    if (g->jobs) {
+        ack_job_start(g);
+        return;
+    }
     WORKER_COUNT(w, ack_hash, 1);
     g->conflated = -1;
     struct uuid key = scope_registry_key(g->pg.job.scope, &g->partition_id);

@@ -3,6 +3,7 @@
 #include "worker/ack/ack.h"
 
 #include "base/logger.h"
+#include "log/job_id.h"
 #include "shm/fifo.h"
 
 #include <errno.h>
@@ -122,6 +123,16 @@ static void ack_ticket_late(struct loop_timer *timer)
     ack_commit_again(g);
 }
 
+static char *ack_record_put_item(char *at, const struct ack_item *item)
+{
+    struct job_mark mark = {.offset = item->offset};
+    _Static_assert(sizeof mark == TXN_HASH_SIZE, "a mark takes the place of a hash");
+    if (!item->group->jobs)
+        return mempcpy(at, item->hash.bytes, TXN_HASH_SIZE);
+    memcpy(mark.hash, item->hash.bytes, sizeof mark.hash);
+    return mempcpy(at, &mark, sizeof mark);
+}
+
 /* False if it is too large. */
 static bool ack_record_write(const struct ack_group *g, char message[ACK_RECORD_MAX],
                              size_t *length)
@@ -148,6 +159,8 @@ static bool ack_record_write(const struct ack_group *g, char message[ACK_RECORD_
                                 .scope_length = (uint16_t)scope.n,
                                 .hashes_length = (uint16_t)(hashes * TXN_HASH_SIZE),
                                 .queue_length = (uint16_t)queue.n};
+    if (g->jobs)
+        record.partition_id = job_id_make(&g->partition_id, 0);
     if (next != NULL) {
         record.next_lease_id = next->lease_id;
         record.next_seconds = next->lease_seconds;
@@ -157,7 +170,7 @@ static bool ack_record_write(const struct ack_group *g, char message[ACK_RECORD_
     if (scope.n > 0)
         at = mempcpy(at, scope.p, scope.n);
     for (size_t i = 0; i < hashes; i++)
-        at = mempcpy(at, g->items[i]->hash.bytes, TXN_HASH_SIZE);
+        at = ack_record_put_item(at, g->items[i]);
     if (queue.n > 0)
         memcpy(at, queue.p, queue.n);
     return true;

@@ -29,14 +29,17 @@ PG_STATEMENT(subscription_statement, "group_subscription",
 
 /* An empty partition is every partition, an empty time the end. */
 PG_STATEMENT(seek_statement, "group_seek",
-             "select * from queen.group_seek_v2($1, $2, nullif($3, ''), $4 = '', $4)", PG_TEXT,
-             PG_TEXT, PG_TEXT, PG_TEXT);
+             "select * from queen.group_seek_v2("
+             "queen.change_ids_check_v1($5, $1, $2, $3, null, true), $2,"
+             " nullif($3, ''), $4 = '', $4)",
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
 enum { SEEK_CURSORS, SEEK_SKIPPED, SEEK_REDELIVERED };
 
-PG_STATEMENT(
-    preview_statement, "group_seek_preview",
-    "select queen.group_seek_preview_v1($1, $2, $3, queen.time_parameter_v1('timestamp', $4))",
-    PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
+PG_STATEMENT(preview_statement, "group_seek_preview",
+             "select queen.group_seek_preview_v1("
+             "queen.change_ids_check_v1($5, $1, $2, $3, null, true), $2, $3,"
+             " queen.time_parameter_v1('timestamp', $4))",
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
 
 PG_STATEMENT(delete_statement, "group_delete",
              "select * from queen.group_delete_v3($1, nullif($2, ''), $3 <> 0, $4 <> 0)", PG_TEXT,
@@ -44,7 +47,7 @@ PG_STATEMENT(delete_statement, "group_delete",
 enum { DELETE_CURSORS, DELETE_SUBSCRIPTIONS, DELETE_SKIPPED, DELETE_REDELIVERED };
 
 /* The call's names by place in call.text. */
-enum { GROUP, QUEUE, PARTITION, TIMESTAMP };
+enum { GROUP, QUEUE, PARTITION, TIMESTAMP, IDS };
 
 void groups_handle_list(const struct route_call *c)
 {
@@ -219,6 +222,7 @@ static void seek_start(struct worker *w, struct request *r, struct slice group, 
     }
     struct report *report = report_new(w, r, dry_run ? &preview_statement : &seek_statement);
     report->call.text[TIMESTAMP] = timestamp;
+    report->call.text[IDS] = change_ids_json(change_guard_ids(), request_arena(r));
     report->call.render = dry_run ? preview_render : seek_render;
     if (!cursor_move_read_counts(&report->call) ||
         !report_name(report, GROUP, "consumerGroup", group) ||

@@ -10,15 +10,17 @@
 #include "worker/call/report.h"
 #include "worker/wait/wake.h"
 
+/* The ids are checked last, under the cursor's lock. A refusal rolls the change back. */
 PG_STATEMENT(
     end_statement, "lease_end",
-    "select ended, redelivered, outcome, certain from queen.lease_end_v1($1, $2, $3, $4 <> 0)"
-    " left join queen.lease_exhausts_v1($1, $2, $3) on ended",
-    PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4);
+    "select ended, redelivered, outcome, certain, queen.change_ids_check_v1($5, $1, $2, $3)"
+    " from queen.lease_end_v1($1, $2, $3, $4 <> 0, $5)"
+    " left join queen.lease_exhausts_v1($1, $2, $3, $5) on ended",
+    PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_TEXT);
 enum { END_ENDED, END_REDELIVERED, END_OUTCOME, END_CERTAIN };
 
-enum { GROUP, QUEUE, PARTITION }; /* places in call.text */
-enum { DRY_RUN };                 /* in call.number */
+enum { GROUP, QUEUE, PARTITION, IDS }; /* places in call.text */
+enum { DRY_RUN };                      /* in call.number */
 
 static void exhausted_write(struct admin_call *call, const PGresult *r, struct buf *body)
 {
@@ -71,6 +73,7 @@ void lease_handle_end(const struct route_call *c)
     struct report *report = report_new(c->w, c->r, &end_statement);
     struct admin_call *call = &report->call;
     call->number[DRY_RUN] = dry_run;
+    call->text[IDS] = change_ids_json(change_guard_ids(), request_arena(c->r));
     call->render = lease_end_render;
     call->pg.once = !dry_run; /* a retry could end the next consumer's lease */
     if (!report_name(report, GROUP, "consumerGroup", c->names[0]) ||

@@ -23,7 +23,8 @@ PG_STATEMENT(configure_statement, "configure",
              " and queen.options_enforce_v1(answer -> 'options', 'maxSize')"
              ", case when 'paused' = any (changed)"
              " then coalesce(answer -> 'options' ->> 'paused', 'false') else '' end"
-             ", queen.queue_spread_v1($1), coalesce((answer -> 'options' ->> 'spread')::int, 0)"
+             ", queen.queue_spread_v1($1), queen.spread_in_effect_v1("
+             "(answer -> 'options' ->> 'spread')::int, answer -> 'options' ->> 'leaseScope')"
              " from queen.configure_v2($1, $2::jsonb, $3)",
              PG_TEXT, PG_TEXT, PG_BOOL);
 enum {
@@ -73,11 +74,12 @@ static void configure_audit(struct admin_call *call, const PGresult *r)
     audit_done(call->audit, count);
 }
 
-/* Another call may have made the same change a moment ago. */
+/* Another call may have made the same change a moment ago, which other workers do not know yet. */
 static bool configure_spread_is_new(const struct admin_call *call, const PGresult *r)
 {
     int32_t spread = pg_get_int4(r, 0, CONFIGURE_SPREAD);
     return spread != pg_get_int4(r, 0, CONFIGURE_OLD_SPREAD) ||
+           !queue_list_is_settled(call->w->spread_queues) ||
            spread != queue_list_spread(call->w->spread_queues, call->text[0]);
 }
 
@@ -154,7 +156,7 @@ void configure_handle(const struct route_call *c)
     struct slice name, body;
     /* It would pause every group and partition. */
     if (configure_pauses(r) &&
-        !change_guard_admit(c, (struct change_rule){.target = TARGET_PARTITIONS}))
+        !change_guard_admit(c, (struct change_rule){TARGET_PARTITIONS, .field = FIELD_MODE}))
         return;
     if (!configure_read(r, &name, &body, &err)) {
         request_answer_error(r, 400, "bad body: %s", err.text);

@@ -23,6 +23,24 @@ void dead_letter_read(struct dead_letter *letter, struct worker *w, struct arena
         logger_error("dlq", "poison message cannot be read: %s", err.text);
 }
 
+void dead_letter_read_next(struct dead_letter *letter, struct worker *w, struct arena *arena,
+                           struct segment_iter *segment, struct slice blob, int64_t base_offset)
+{
+    struct err err;
+    if (blob.n > 0 && !segment_open(w->unpacker, blob, segment, &err))
+        logger_error("dlq", "a segment cannot be read: %s", err.text);
+    struct segment_iter it = *segment;
+    struct frame frame;
+    for (int64_t offset = base_offset; segment_next(&it, &frame); offset++) {
+        if (offset == letter->offset) {
+            dead_letter_copy(letter, arena, &frame);
+            return;
+        }
+    }
+    logger_error("dlq", "poison message cannot be read: its segment has no offset %lld",
+                 (long long)letter->offset);
+}
+
 void dead_letter_bind(const struct dead_letter *letter, struct pg_params *params)
 {
     pg_param_uuid(params, &letter->partition_id);

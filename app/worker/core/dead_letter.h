@@ -24,6 +24,11 @@ void dead_letter_copy(struct dead_letter *letter, struct arena *arena, const str
 void dead_letter_read(struct dead_letter *letter, struct worker *w, struct arena *arena,
                       struct slice blob, int64_t base_offset);
 
+/* The same for consecutive rows of job_segments_v1, in which an empty blob means the segment
+ * before. `segment` keeps that open. */
+void dead_letter_read_next(struct dead_letter *letter, struct worker *w, struct arena *arena,
+                           struct segment_iter *segment, struct slice blob, int64_t base_offset);
+
 /* Binds these parameters: partition, group, offset, message id, transaction id, payload, reason. */
 void dead_letter_bind(const struct dead_letter *letter, struct pg_params *params);
 #define DEAD_LETTER_TYPES PG_UUID, PG_TEXT, PG_INT8, PG_UUID, PG_BYTEA, PG_BYTEA, PG_TEXT

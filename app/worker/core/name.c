@@ -1,7 +1,6 @@
 /* Names of queues, partitions and groups (contract 1, section 1.5). */
 #include "worker/core/worker.h"
 
-#include "log/retry.h"
 #include "wire/utf8.h"
 
 int name_check(const char *field, struct slice name, struct err *err)
@@ -23,14 +22,6 @@ int name_check(const char *field, struct slice name, struct err *err)
         return 400;
     }
     return 0;
-}
-
-int name_check_destination(struct slice partition, struct err *err)
-{
-    if (retry_source(partition).n == partition.n)
-        return name_check("partition", partition, err);
-    (void)err_set(err, "partition begins with __RETRY_<number>__, which is reserved for retries");
-    return 400;
 }
 
 bool name_check_printable(const char *field, struct slice name, size_t max_bytes, struct err *err)

@@ -143,8 +143,9 @@ struct message_line {
 };
 
 PG_STATEMENT(names_statement, "partition_names",
-             "select queen.name_qualified_v1(q.name), p.name from queen.log_catalog p"
-             " join queen.queues q on q.id = p.queue_id where p.id = $1",
+             "select queen.name_qualified_v1(q.name), queen.partition_label_v1(p.name)"
+             " from queen.log_catalog p join queen.queues q on q.id = p.queue_id"
+             " where p.id = queen.job_partition_v1($1)",
              PG_UUID);
 
 static void message_line_build(struct pg_job *job, struct pg_params *params)

@@ -181,50 +181,25 @@ struct slice payload_seal(struct worker *w, struct arena *arena, struct slice qu
                                                  : json;
 }
 
-static struct slice payload_copy_as(struct worker *w, struct arena *arena, struct slice queue,
-                                    const struct payload *payload, struct slice retry)
+struct slice payload_copy(struct worker *w, struct arena *arena, struct slice queue,
+                          const struct payload *payload)
 {
     struct slice content = payload->content.n > 0 ? payload->content : SLICE_LITERAL("null");
     bool secret = worker_has_key(w) &&
                   (payload->encrypted || queue_list_may_have(w->encrypted_queues, queue));
     struct attributes attributes = payload->attributes;
-    attributes.retry = retry;
+    attributes.retry = (struct slice){0};
     return payload_pack(w, arena, secret && !cipher_is_envelope(content), content, &attributes);
 }
 
-struct slice payload_copy(struct worker *w, struct arena *arena, struct slice queue,
-                          const struct payload *payload)
-{
-    return payload_copy_as(w, arena, queue, payload, (struct slice){0});
-}
-
-struct slice payload_pack_retry(struct worker *w, const struct frame *frame,
-                                const struct retry *retry)
-{
-    struct buf attribute = {0}, stored = {0};
-    struct attributes attributes;
-    struct frame copy = *frame;
-    struct slice content = attributes_split(frame->payload, &attributes);
-    retry_write(retry, &attribute);
-    attributes.retry = buf_slice(&attribute);
-    buf_put_slice(&stored, content.n > 0 ? content : SLICE_LITERAL("null"));
-    attributes_append(&stored, &attributes);
-    copy.payload = buf_slice(&stored);
-    segment_append(w->packer, &copy);
-    struct slice blob = segment_finish(w->packer);
-    buf_free(&attribute);
-    buf_free(&stored);
-    return blob;
-}
-
 struct slice payload_reseal(struct worker *w, struct arena *arena, struct slice queue,
-                            struct slice stored, struct slice replay_of, struct slice retry)
+                            struct slice stored, struct slice replay_of)
 {
     struct payload payload;
     payload_open(&(struct frame){.payload = stored}, &payload);
     if (payload.attributes.replay_of.n == 0)
         payload.attributes.replay_of = replay_of;
-    return payload_copy_as(w, arena, queue, &payload, retry);
+    return payload_copy(w, arena, queue, &payload);
 }
 
 void payload_open(const struct frame *frame, struct payload *out)

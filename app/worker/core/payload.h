@@ -5,7 +5,6 @@
 #define WORKER_PAYLOAD_H
 
 #include "log/attributes.h"
-#include "log/retry.h"
 #include "wire/json.h"
 #include "worker/core/worker.h"
 
@@ -23,9 +22,9 @@ struct slice payload_seal(struct worker *w, struct arena *arena, struct slice qu
                           struct slice json, const struct attributes *attributes);
 
 /* payload_copy() for stored bytes that are replayed to a queue. `replay_of` is added to the
- * attributes, unless they already name an original. `retry` is that attribute, or empty. */
+ * attributes, unless they already name an original. */
 struct slice payload_reseal(struct worker *w, struct arena *arena, struct slice queue,
-                            struct slice stored, struct slice replay_of, struct slice retry);
+                            struct slice stored, struct slice replay_of);
 
 /* A stored payload, taken apart. It points into the frame and into itself, so do not copy it. */
 struct payload {
@@ -43,11 +42,6 @@ void payload_open(const struct frame *frame, struct payload *out);
  */
 struct slice payload_copy(struct worker *w, struct arena *arena, struct slice queue,
                           const struct payload *payload);
-
-/* A segment with the message as it is stored, and this attribute. Valid until the packer's next
- * use. */
-struct slice payload_pack_retry(struct worker *w, const struct frame *frame,
-                                const struct retry *retry);
 
 /* Adds the members of `own` to *headers, replacing those of the same name. Both are valid
  * attributes. False with err if one of *headers was left out to keep the limits. */

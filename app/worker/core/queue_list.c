@@ -5,6 +5,7 @@
 #include "base/logger.h"
 #include "pg/periodic.h"
 #include "pg/result.h"
+#include "pg/retry.h"
 
 #include <stdlib.h>
 
@@ -17,6 +18,7 @@ struct listed_queue {
 
 struct queue_list {
     uint64_t trusted_until_ms;    /* 0 before the first answer */
+    uint64_t changed_ms;          /* when an answer last replaced the entries */
     int64_t digest;               /* 0 before the first answer */
     struct listed_queue *entries; /* by hash; a collision only lists one queue more */
     size_t count;
@@ -28,8 +30,16 @@ enum { LIST_LIMITED, LIST_ENCRYPTED, LIST_SPREAD, LISTS };
 /* One statement brings all lists. */
 struct list_poll {
     struct pg_periodic periodic;
-    struct pg_step step;
+    struct queue_lists *all;
     uint64_t asked_ms;
+    int64_t digests[LISTS]; /* that it has sent */
+};
+
+struct queue_lists {
+    struct pg_step step;
+    struct list_poll regular, urgent;
+    bool wanted; /* a request waits for the urgent poll */
+    bool refused;
     struct queue_list lists[LISTS];
 };
 
@@ -55,8 +65,10 @@ static void poll_build(struct pg_job *job, struct pg_params *params)
 {
     struct list_poll *poll = TABLE_OWNER(job, struct list_poll, periodic.job);
     poll->asked_ms = clock_mono_ms();
-    for (int which = 0; which < LISTS; which++)
-        pg_param_int8(params, poll->lists[which].digest);
+    for (int which = 0; which < LISTS; which++) {
+        poll->digests[which] = poll->all->lists[which].digest;
+        pg_param_int8(params, poll->digests[which]);
+    }
 }
 
 /* A list without rows has not changed. */
@@ -71,6 +83,7 @@ static void poll_update_list(struct queue_list *list, int which, const PGresult 
             list->digest = pg_get_int8(result, row, POLL_DIGEST);
             list->entries = mem_realloc(list->entries, (size_t)rows * sizeof *list->entries);
             list->count = 0;
+            list->changed_ms = clock_mono_ms();
             replaced = true;
         }
         if (!pg_is_null(result, row, POLL_NAME))
@@ -84,32 +97,79 @@ static void poll_update_list(struct queue_list *list, int which, const PGresult 
         qsort(list->entries, list->count, sizeof *list->entries, hash_compare);
 }
 
+/* An answer says what differs from the digests that were sent, and the other poll may have
+ * overtaken it. */
+static bool poll_is_overtaken(const struct list_poll *poll)
+{
+    const struct queue_list *lists = poll->all->lists;
+    for (int which = 0; which < LISTS; which++)
+        if (lists[which].digest != poll->digests[which])
+            return true;
+    return poll->asked_ms + QUEUE_LIST_TRUST_MS < lists->trusted_until_ms;
+}
+
 static uint64_t poll_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct list_poll *poll = TABLE_OWNER(job, struct list_poll, periodic.job);
+    struct queue_lists *all = poll->all;
     if (outcome->status == PG_REFUSED)
         logger_error("worker", "cannot poll %s: %s", job->statement->name, outcome->text);
-    if (outcome->status != PG_DONE)
+    all->refused = outcome->status == PG_REFUSED && !pg_outcome_may_pass(outcome);
+    if (outcome->status != PG_DONE || poll_is_overtaken(poll))
         return POLL_MS;
     for (int which = 0; which < LISTS; which++) {
-        poll_update_list(&poll->lists[which], which, outcome->result);
-        poll->lists[which].trusted_until_ms = poll->asked_ms + QUEUE_LIST_TRUST_MS;
+        poll_update_list(&all->lists[which], which, outcome->result);
+        all->lists[which].trusted_until_ms = poll->asked_ms + QUEUE_LIST_TRUST_MS;
     }
+    all->wanted = false;
     return POLL_MS;
+}
+
+static uint64_t urgent_skip(struct pg_job *job)
+{
+    struct queue_lists *all = TABLE_OWNER(job, struct queue_lists, urgent.periodic.job);
+    bool wanted = all->wanted;
+    all->wanted = false;
+    return wanted ? 0 : UINT32_MAX;
 }
 
 void queue_lists_start(struct worker *w)
 {
     const struct pg_statement *statement =
         worker_has_key(w) ? &keyed_statement : &keyless_statement;
-    struct list_poll *poll = mem_alloc(sizeof *poll);
-    *poll = (struct list_poll){.periodic.first = &poll->step,
-                               .step = {statement, poll_build, poll_done, NULL}};
-    w->limited_queues = &poll->lists[LIST_LIMITED];
-    w->encrypted_queues = &poll->lists[LIST_ENCRYPTED];
-    w->spread_queues = &poll->lists[LIST_SPREAD];
+    struct queue_lists *all = w->queue_lists = mem_alloc(sizeof *all);
+    *all = (struct queue_lists){
+        .step = {statement, poll_build, poll_done, NULL},
+        .regular = {.periodic.first = &all->step, .all = all},
+        .urgent = {.periodic = {.first = &all->step, .skip = urgent_skip}, .all = all}};
+    w->limited_queues = &all->lists[LIST_LIMITED];
+    w->encrypted_queues = &all->lists[LIST_ENCRYPTED];
+    w->spread_queues = &all->lists[LIST_SPREAD];
     /* The ack lane has only short statements, so the poll rarely waits there. */
-    pg_periodic_start(&poll->periodic, w->loop, w->ack_lane);
+    pg_periodic_start(&all->regular.periodic, w->loop, w->ack_lane);
+    pg_periodic_start(&all->urgent.periodic, w->loop, w->push_lane);
+}
+
+bool queue_lists_cover(const struct worker *w, const struct request *r)
+{
+    struct queue_lists *all = w->queue_lists;
+    if (request_head(r)->received_us / 1000 < all->lists->trusted_until_ms)
+        return true;
+    all->wanted = true;
+    if (pg_periodic_pausing(&all->urgent.periodic) && !all->refused)
+        pg_periodic_wake(&all->urgent.periodic, loop_now_ms(w->loop));
+    return false;
+}
+
+bool queue_lists_refused(const struct worker *w)
+{
+    return w->queue_lists->refused;
+}
+
+bool queue_list_is_settled(const struct queue_list *list)
+{
+    return queue_list_age(list) == LIST_CURRENT &&
+           (list->changed_ms == 0 || clock_mono_ms() > list->changed_ms + QUEUE_LIST_TRUST_MS);
 }
 
 static const struct listed_queue *queue_list_find(const struct queue_list *list, struct slice queue)

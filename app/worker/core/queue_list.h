@@ -2,7 +2,8 @@
  *
  * Each worker polls the list, which is current for QUEUE_LIST_TRUST_MS from the moment it asked. A
  * configure call that adds a queue delays its answer by the same time. After that answer, every
- * worker on every host either has the queue in its list or knows that its list is old. */
+ * worker on every host either has the queue in its list or knows that its list is old.
+ * A request that stores messages therefore waits until queue_lists_cover() it. */
 #ifndef WORKER_QUEUE_LIST_H
 #define WORKER_QUEUE_LIST_H
 
@@ -12,6 +13,16 @@ enum { QUEUE_LIST_TRUST_MS = 1000 };
 
 /* Sets w->limited_queues, w->spread_queues and w->encrypted_queues. */
 void queue_lists_start(struct worker *w);
+
+/* Whether the lists have every change that configure had answered when the request arrived. If not,
+ * the worker also asks on the push lane, because the regular poll may be stuck behind acks. */
+bool queue_lists_cover(const struct worker *w, const struct request *r);
+
+/* Whether PostgreSQL has refused the last poll for good, so that waiting for one is useless. */
+bool queue_lists_refused(const struct worker *w);
+
+/* Whether the list is current, and has been unchanged for so long that all workers have it. */
+bool queue_list_is_settled(const struct queue_list *list);
 
 /* The maxSize of a queue (a stored name) in the last answer of w->limited_queues; 0 = none. */
 int64_t queue_list_max_size(const struct queue_list *list, struct slice queue);

@@ -18,6 +18,7 @@
 struct admission;
 struct cipher;
 struct queue_list;
+struct queue_lists;
 struct gate;
 struct push_fusion;
 struct push_limiter;
@@ -60,6 +61,7 @@ struct worker {
     struct segment_packer *packer;
     struct segment_unpacker *unpacker;
     struct cipher *cipher;
+    struct queue_lists *queue_lists;     /* owns the next three */
     struct queue_list *limited_queues;   /* maxSize is in effect */
     struct queue_list *spread_queues;    /* spread differs from that of a new queue */
     struct queue_list *encrypted_queues; /* without a key: those that other hosts encrypt */
@@ -94,8 +96,6 @@ enum { STATUS_CLIENT_LEFT = 499 };
 /* Checks a queue, partition or group name: 1 to 512 bytes, UTF-8, no NUL. Returns 0, or the HTTP
  * status (400, 413) with err naming the field, the limit and what was found. */
 MUST_CHECK int name_check(const char *field, struct slice name, struct err *err);
-/* The same for a partition that a message is sent to. */
-MUST_CHECK int name_check_destination(struct slice partition, struct err *err);
 
 /* The stricter rule of locks and ephemeral queues: at most max_bytes, and no control character. */
 MUST_CHECK bool name_check_printable(const char *field, struct slice name, size_t max_bytes,

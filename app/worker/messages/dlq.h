@@ -34,22 +34,15 @@ void dlq_bind_filters(const struct admin_call *call, struct pg_params *params);
 void dlq_audit_filters(struct admin_call *call, const char *action);
 
 /* The first columns of a statement that reads dead letters for a replay. */
-#define DLQ_LETTER_SQL "id, message_id, transaction_id, payload, t.origin"
-enum {
-    LETTER_ID,
-    LETTER_MESSAGE_ID,
-    LETTER_TRANSACTION_ID,
-    LETTER_PAYLOAD,
-    LETTER_ORIGIN, /* NULL without onlyFailedGroup */
-    LETTER_COLUMNS
-};
+#define DLQ_LETTER_SQL "id, message_id, transaction_id, payload"
+enum { LETTER_ID, LETTER_MESSAGE_ID, LETTER_TRANSACTION_ID, LETTER_PAYLOAD, LETTER_COLUMNS };
 /* Follows their source, which is called l. `wanted` is a condition. */
 #define DLQ_TARGET_SQL(wanted)                                                                     \
     " left join lateral queen.dlq_retry_target_v1(case when " wanted " then l.id end) as t on "    \
-                                                                     "true"
+    "true"
 
-/* The message that the dead letter in `row` becomes in `queue`. It lives as long as the request. */
-struct store_message dlq_replay_message(const struct admin_call *call, struct slice queue,
+/* The message that the dead letter in `row` becomes in `queue`. It lives in the arena. */
+struct store_message dlq_replay_message(struct worker *w, struct arena *arena, struct slice queue,
                                         const PGresult *r, int row);
 
 /* True during push maintenance; the request is then answered. */

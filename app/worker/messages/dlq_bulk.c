@@ -10,7 +10,6 @@
 #include "worker/access/audit.h"
 #include "worker/access/key_guard.h"
 #include "worker/push/push.h"
-#include "worker/timers/timer_ops.h"
 #include "worker/wait/wake.h"
 
 enum { BULK_DEFAULT_LIMIT = 500, BULK_MAX_LIMIT = 1000 };
@@ -109,11 +108,7 @@ static int step_render(struct admin_call *admin, const PGresult *r, struct buf *
         admin_call_next(admin, &plan_statement, plan_build, plan_render);
         return 0;
     }
-    if (bulk->only_failed_group) {
-        timer_tell_keeper(admin->w, clock_mono_ms());
-        return bulk_answer(bulk, body);
-    }
-    WORKER_COUNT(admin->w, push_messages, bulk->copy_count);
+    WORKER_COUNT(admin->w, push_messages, bulk->only_failed_group ? 0 : bulk->copy_count);
     wake_send(admin->w, table_hash(admin->text[DLQ_FILTER_QUEUE], (struct slice){0}), 0, 0);
     return bulk_answer(bulk, body);
 }
@@ -132,7 +127,7 @@ static void bulk_gather(struct bulk *bulk, const PGresult *r)
         if (pg_is_null(r, row, LETTER_PAYLOAD))
             continue;
         struct store_message *copy = &bulk->copies[bulk->copy_count++];
-        *copy = dlq_replay_message(admin, admin->text[DLQ_FILTER_QUEUE], r, row);
+        *copy = dlq_replay_message(admin->w, arena, admin->text[DLQ_FILTER_QUEUE], r, row);
         struct uuid partition_id = pg_get_uuid(r, row, PLAN_PARTITION);
         size_t n = bulk->segment_count;
         if (n == 0 || bulk->only_failed_group ||

@@ -21,7 +21,7 @@
 enum { REPLAY_ID_SIZE = sizeof REPLAY_ID_PREFIX - 1 + UUID_TEXT_SIZE };
 
 PG_STATEMENT(read_statement, "dlq_read",
-             "select " DLQ_LETTER_SQL ", l.queue, l.partition, consumer_group, t.partition"
+             "select " DLQ_LETTER_SQL ", l.queue, l.partition, consumer_group"
              " from queen.dlq_read_v2($1, $2, $3) as l" DLQ_TARGET_SQL("$4"),
              PG_UUID, PG_UUID, PG_BYTEA, PG_BOOL);
 
@@ -30,7 +30,7 @@ PG_STATEMENT(move_statement, "dlq_move",
              " from queen.dlq_move_v2(" STORE_SINGLE_ARGS ", p_id => $18, p_message_id => $19)",
              STORE_TYPES, PG_UUID, PG_UUID, PG_TEXT);
 
-enum { READ_QUEUE = LETTER_COLUMNS, READ_PARTITION, READ_GROUP, READ_RETRY_PARTITION };
+enum { READ_QUEUE = LETTER_COLUMNS, READ_PARTITION, READ_GROUP };
 enum { MOVE_RESULT, MOVE_OFFSET, MOVE_LETTER_ID, MOVE_MESSAGE_ID, MOVE_OTHER_GROUPS };
 
 struct replay {
@@ -123,8 +123,11 @@ static void replay_fail(struct admin_call *admin, const struct pg_outcome *outco
 static void move_build(struct pg_job *job, struct pg_params *params)
 {
     const struct replay *replay = replay_of_job(job);
-    struct store_segment segment = {
-        .queue = replay->queue, .partition = replay->partition, .list = &replay->copy, .count = 1};
+    struct store_segment segment = {.queue = replay->queue,
+                                    .partition = replay->only_failed_group ? SLICE_LITERAL("")
+                                                                           : replay->partition,
+                                    .list = &replay->copy,
+                                    .count = 1};
     store_bind(push_store(replay->admin.w), &segment, 1, &replay->request_id,
                replay->admin.pg.unsettled, params);
     pg_param_uuid(params, &replay->id);
@@ -157,12 +160,12 @@ static int move_render(struct admin_call *admin, const PGresult *r, struct buf *
     } else if (moved) {
         WORKER_COUNT(admin->w, push_messages, 1);
         wake_send(admin->w, table_hash(replay->queue, (struct slice){0}),
-                  table_hash(retry_source(replay->partition), (struct slice){0}), 0);
+                  table_hash(replay->partition, (struct slice){0}), 0);
     }
     BUF_PUT_LITERAL(body, "{\"success\":true");
     replay_write_text(body, "result", result);
     replay_write_text(body, "queue", scope_plain_name(replay->queue));
-    replay_write_text(body, "partition", retry_source(replay->partition));
+    replay_write_text(body, "partition", partition_label(replay->partition));
     replay_write_text(body, "consumerGroup", replay->group);
     if (moved && !shares_copy && !replay->only_failed_group &&
         !pg_is_null(r, 0, MOVE_OTHER_GROUPS)) {
@@ -201,25 +204,18 @@ static void replay_write_original(struct buf *out, const PGresult *r, int row)
     buf_putc(out, '}');
 }
 
-struct store_message dlq_replay_message(const struct admin_call *call, struct slice queue,
+struct store_message dlq_replay_message(struct worker *w, struct arena *arena, struct slice queue,
                                         const PGresult *r, int row)
 {
-    struct arena *arena = request_arena(call->r);
-    struct buf original = {0}, origin = {0}, retry = {0};
+    struct buf original = {0};
     replay_write_original(&original, r, row);
-    if (!pg_is_null(r, row, LETTER_ORIGIN)) {
-        json_write_string(&origin, pg_get_bytes(r, row, LETTER_ORIGIN));
-        retry_write(&(struct retry){.origin = buf_slice(&origin)}, &retry);
-    }
     struct store_message message = {
         .id = uuid_v7_ordered(),
         .transaction_id = replay_transaction_id(arena, pg_get_uuid(r, row, LETTER_ID)),
-        .payload = payload_reseal(call->w, arena, queue, pg_get_bytes(r, row, LETTER_PAYLOAD),
-                                  buf_slice(&original), buf_slice(&retry))};
+        .payload = payload_reseal(w, arena, queue, pg_get_bytes(r, row, LETTER_PAYLOAD),
+                                  buf_slice(&original))};
     message.hash = txn_hash_of(message.transaction_id);
     buf_free(&original);
-    buf_free(&origin);
-    buf_free(&retry);
     return message;
 }
 
@@ -231,10 +227,11 @@ static void replay_audit(struct replay *replay, const PGresult *r)
     replay->admin.audit = AUDIT_BEGIN(
         &replay->admin, "dlq.replay", {"queue", arena_copy(arena, pg_get_bytes(r, 0, READ_QUEUE))},
         {"group", replay->group},
-        {"partition", arena_copy(arena, pg_get_bytes(r, 0, READ_PARTITION))},
+        {"partition", arena_copy(arena, partition_label(pg_get_bytes(r, 0, READ_PARTITION)))},
         {"transaction_id", replay->original_id},
         {"dlq_id", arena_copy(arena, (struct slice){id, sizeof id})},
-        {"to_queue", scope_plain_name(replay->queue)}, {"to_partition", replay->partition});
+        {"to_queue", scope_plain_name(replay->queue)},
+        {"to_partition", partition_label(replay->partition)});
 }
 
 static int read_render(struct admin_call *admin, const PGresult *r, struct buf *body)
@@ -253,19 +250,17 @@ static int read_render(struct admin_call *admin, const PGresult *r, struct buf *
     bool redirected = replay->queue.n > 0 || replay->partition.n > 0;
     if (replay->queue.n == 0)
         replay->queue = arena_copy(arena, pg_get_bytes(r, 0, READ_QUEUE));
-    if (!pg_is_null(r, 0, READ_RETRY_PARTITION))
-        replay->partition = arena_copy(arena, pg_get_bytes(r, 0, READ_RETRY_PARTITION));
-    else if (replay->partition.n == 0)
+    if (replay->partition.n == 0)
         replay->partition = arena_copy(arena, pg_get_bytes(r, 0, READ_PARTITION));
     replay->group = arena_copy(arena, pg_get_bytes(r, 0, READ_GROUP));
     replay->has_original_id = !pg_is_null(r, 0, LETTER_TRANSACTION_ID);
     if (replay->has_original_id)
         replay->original_id = arena_copy(arena, pg_get_bytes(r, 0, LETTER_TRANSACTION_ID));
-    replay->copy = dlq_replay_message(admin, replay->queue, r, 0);
+    replay->copy = dlq_replay_message(admin->w, arena, replay->queue, r, 0);
     if (redirected)
         replay->partition = spread_partition(
-            arena, replay->partition, queue_list_spread(admin->w->spread_queues, replay->queue),
-            &replay->copy.hash);
+            arena, partition_label(replay->partition),
+            queue_list_spread(admin->w->spread_queues, replay->queue), &replay->copy.hash);
     if (key_guard_refuses(admin->w, admin->r, replay->queue, replay->copy.payload))
         return 0;
     replay->request_id = uuid_v7();
@@ -338,8 +333,7 @@ static int replay_destination(struct arena *arena, const char *field, struct jso
         (void)err_set(err, "%s override must be a non-empty name", field);
         return 400;
     }
-    return strcmp(field, "partition") == 0 ? name_check_destination(*out, err)
-                                           : name_check(field, *out, err);
+    return name_check(field, *out, err);
 }
 
 /* Reads the optional body; the HTTP status of its refusal, or 0. */
@@ -400,5 +394,6 @@ void dlq_handle_retry(const struct route_call *c)
     }
     replay->partition_id_text = partition_id;
     replay->transaction_id = c->names[1];
-    replay_start(replay, uuid_read(partition_id, &replay->partition_id));
+    bool known = uuid_read(partition_id, &replay->partition_id);
+    replay_start(replay, known);
 }

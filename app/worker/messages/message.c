@@ -1,10 +1,11 @@
 /* One message by its address, partition id and transaction id: detail, deletion of its dead
  * letters, dead-lettering by request. The address is looked for at the groups' cursors, then by
- * hash, and last in the newest segments whose hashes are purged. */
+ * hash, and last in the newest segments whose hashes are purged. A job's id gives its offset. */
 #include "worker/messages/messages.h"
 
 #include "auth/roles.h"
 #include "base/logger.h"
+#include "log/job_id.h"
 #include "log/txn_hash.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
@@ -12,6 +13,7 @@
 #include "worker/access/audit.h"
 #include "worker/call/cursor_move.h"
 #include "worker/core/dead_letter.h"
+#include "worker/access/change_guard.h"
 #include "worker/access/gate.h"
 #include "worker/wait/wake.h"
 
@@ -24,7 +26,7 @@ PG_STATEMENT(
     detail_statement, "message_detail",
     "select partition, queue, namespace, task, priority, scan_below, \"offset\", base_offset,"
     " created_at, blob, status, consumed_by, total_groups, lease_expires_at, queue_mode,"
-    " error, retry_count, config, consumer_groups, last_errors"
+    " error, retry_count, config, consumer_groups, last_errors, facts"
     " from queen.message_detail_v1($1, $2, $3)",
     PG_UUID, PG_BYTEA, PG_INT8);
 
@@ -37,17 +39,18 @@ PG_STATEMENT(scan_statement, "message_scan",
              PG_INT4);
 
 PG_STATEMENT(delete_statement, "message_delete",
-             "select deleted, coalesce(q.name, ''), coalesce(p.name, '')"
+             "select deleted, coalesce(q.name, ''), coalesce(queen.partition_label_v1(p.name), '')"
              " from queen.message_delete_v1($1, $2) as deleted"
-             " left join queen.log_catalog p on p.id = $1"
+             " left join queen.log_catalog p on p.id = queen.job_partition_v1($1)"
              " left join queen.queues q on q.id = p.queue_id",
              PG_UUID, PG_BYTEA);
 enum { DELETE_COUNT, DELETE_QUEUE, DELETE_PARTITION };
 
 PG_STATEMENT(dead_letter_statement, "message_dead_letter",
              "select refusal, redelivered from queen.message_dead_letter_v3($8, $1, $3, $4, $5, $6,"
-             " timestamptz 'epoch' + $9 * interval '1 microsecond', $7, $2, $10)",
-             DEAD_LETTER_TYPES, PG_UUID, PG_INT8, PG_BOOL);
+             " timestamptz 'epoch' + $9 * interval '1 microsecond', $7,"
+             " queen.change_ids_check_v1($11, $2, null, null, $1), $10)",
+             DEAD_LETTER_TYPES, PG_UUID, PG_INT8, PG_BOOL, PG_TEXT);
 enum { FILING_REFUSAL, FILING_REDELIVERED };
 
 enum {
@@ -71,6 +74,7 @@ enum {
     DETAIL_CONFIG,
     DETAIL_CONSUMERS,
     DETAIL_LAST_ERRORS,
+    DETAIL_FACTS,
 };
 
 struct message_call {
@@ -84,6 +88,7 @@ struct message_call {
     int scanned;        /* segments */
     /* Only for a dead letter by request. */
     bool dead_letter, end_lease;
+    struct slice ids; /* change_ids_json() */
     struct dead_letter letter;
     struct uuid letter_id;
     int64_t created_us;
@@ -119,7 +124,8 @@ static struct message_call *message_call_new(struct worker *w, struct request *r
     }
     call->transaction_id = transaction_id;
     call->hash = txn_hash_of(transaction_id);
-    call->offset = call->last_head = -1;
+    call->offset = job_id_offset(&call->partition_id);
+    call->last_head = -1;
     admin_call_init(&call->admin, w, r, NULL, NULL);
     return call;
 }
@@ -153,6 +159,7 @@ static void detail_write(struct buf *body, const struct message_call *call, cons
         .total_groups = pg_get_int4(r, 0, DETAIL_GROUPS),
         .leased = !pg_is_null(r, 0, DETAIL_LEASE),
         .frame = frame,
+        .facts = pg_get_bytes(r, 0, DETAIL_FACTS),
     };
     if (m.leased)
         m.lease_us = pg_get_time_us(r, 0, DETAIL_LEASE);
@@ -184,6 +191,7 @@ static void dead_letter_build(struct pg_job *job, struct pg_params *params)
     pg_param_uuid(params, &call->letter_id);
     pg_param_int8(params, call->created_us);
     pg_param_bool(params, call->end_lease);
+    pg_param_text(params, call->ids);
 }
 
 static int dead_letter_render(struct admin_call *admin, const PGresult *r, struct buf *body)
@@ -254,6 +262,9 @@ static int detail_render(struct admin_call *admin, const PGresult *r, struct buf
         BUF_PUT_LITERAL(body, "{\"error\":\"frame decode failed\"}");
         return 500;
     }
+    if (job_id_offset(&call->partition_id) >= 0 &&
+        !slice_equal(frame.transaction_id, call->transaction_id))
+        return message_not_found(body);
     if (call->dead_letter) {
         dead_letter_start(call, r, &frame);
         return 0;
@@ -340,11 +351,19 @@ static int heads_render(struct admin_call *admin, const PGresult *r, struct buf 
     return 0;
 }
 
+static void message_find(struct message_call *call)
+{
+    if (call->offset >= 0)
+        admin_call_next(&call->admin, &detail_statement, detail_build, detail_render);
+    else
+        admin_call_next(&call->admin, &heads_statement, heads_build, heads_render);
+}
+
 void message_handle_get(const struct route_call *c)
 {
     struct message_call *call = message_call_new(c->w, c->r, c->names[0], c->names[1]);
     if (call != NULL)
-        admin_call_next(&call->admin, &heads_statement, heads_build, heads_render);
+        message_find(call);
 }
 
 static void delete_build(struct pg_job *job, struct pg_params *params)
@@ -442,8 +461,9 @@ void message_handle_dead_letter(const struct route_call *c)
         return;
     call->dead_letter = true;
     call->end_lease = end_lease;
+    call->ids = change_ids_json(change_guard_ids(), request_arena(c->r));
     call->letter =
         (struct dead_letter){.partition_id = call->partition_id, .group = group, .reason = reason};
     call->letter_id = uuid_v7();
-    admin_call_next(&call->admin, &heads_statement, heads_build, heads_render);
+    message_find(call);
 }

@@ -3,6 +3,7 @@
 #include "worker/messages/messages.h"
 
 #include "base/logger.h"
+#include "log/job_id.h"
 #include "log/txn_hash.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
@@ -18,7 +19,7 @@ PG_STATEMENT(
     list_statement, "messages_list",
     "select m.queue_mode, m.bus_groups, l.partition_id, l.partition, l.queue, l.namespace,"
     " l.task, l.priority, l.base_offset, l.\"offset\", l.created_at, l.status, l.consumed_by,"
-    " l.total_groups, l.lease_expires_at, l.blob"
+    " l.total_groups, l.lease_expires_at, l.blob, l.facts"
     " from queen.messages_mode_v1($1, $3, $4) as m"
     " left join queen.messages_list_v1($1, $2, $3, $4, $5,"
     " queen.time_parameter_v1('from', $6), queen.time_parameter_v1('to', $7), $8, $9)"
@@ -42,6 +43,7 @@ enum {
     LIST_GROUPS,
     LIST_LEASE,
     LIST_BLOB,
+    LIST_FACTS,
 };
 
 enum { FILTERS = 7 };
@@ -112,7 +114,8 @@ void message_write(struct worker *w, struct buf *body, const struct message_view
         payload_open(f, &payload);
     message_write_identity(body, f);
     BUF_PUT_LITERAL(body, ",\"partitionId\":");
-    json_write_uuid(body, &m->partition_id);
+    struct uuid partition_id = job_id_of_message(&m->partition_id, m->offset);
+    json_write_uuid(body, &partition_id);
     message_write_path(body, m->queue, m->partition);
     message_write_member(body, "queue", m->queue);
     message_write_member(body, "partition", m->partition);
@@ -120,6 +123,10 @@ void message_write(struct worker *w, struct buf *body, const struct message_view
     message_write_member(body, "task", m->task);
     message_write_member(body, "status", m->status);
     message_write_member(body, "queueStatus", m->status);
+    if (m->facts.n > 0) {
+        buf_putc(body, ',');
+        buf_put(body, m->facts.p + 1, m->facts.n - 2);
+    }
     buf_printf(body, ",\"busStatus\":{\"consumedBy\":%d,\"totalGroups\":%d}", m->consumed_by,
                m->total_groups);
     payload_write_attributes(&payload, SHOW_TRACE | SHOW_PRODUCER, SHOW_ALL, body);
@@ -189,6 +196,7 @@ static void list_write_row(struct worker *w, const PGresult *r, int row, const s
         .consumed_by = pg_get_int4(r, row, LIST_CONSUMED),
         .total_groups = pg_get_int4(r, row, LIST_GROUPS),
         .leased = !pg_is_null(r, row, LIST_LEASE),
+        .facts = pg_get_bytes(r, row, LIST_FACTS),
     };
     if (m.leased)
         m.lease_us = pg_get_time_us(r, row, LIST_LEASE);

@@ -22,6 +22,7 @@ struct message_view {
     bool leased;
     int64_t lease_us;          /* only when leased */
     const struct frame *frame; /* NULL: cannot be read */
+    struct slice facts;        /* a JSON object with the members of an open job or retry, or empty */
 };
 
 /* Writes the members without braces. */

@@ -2,6 +2,8 @@
 #include "worker/messages/search_scan.h"
 
 #include "base/logger.h"
+#include "log/job_id.h"
+#include "log/spread.h"
 #include "wire/json_write.h"
 #include "worker/core/listing.h"
 #include "worker/core/payload.h"
@@ -56,9 +58,11 @@ static void hit_add(struct search_scan *scan, const PGresult *r, int row, const 
     struct buf out = {0};
     BUF_PUT_LITERAL(&out, "\"queue\":");
     json_write_string(&out, pg_get_bytes(r, row, ROW_QUEUE));
-    listing_write_text(&out, "partition", r, row, ROW_PARTITION);
+    BUF_PUT_LITERAL(&out, ",\"partition\":");
+    json_write_string(&out, partition_label(pg_get_bytes(r, row, ROW_PARTITION)));
     BUF_PUT_LITERAL(&out, ",\"partitionId\":");
-    json_write_uuid(&out, &hit->partition_id);
+    struct uuid partition_id = job_id_of_message(&hit->partition_id, hit->offset);
+    json_write_uuid(&out, &partition_id);
     buf_printf(&out, ",\"offset\":%lld,\"id\":", (long long)hit->offset);
     if (in_log || !pg_is_null(r, row, ROW_MESSAGE_ID))
         json_write_uuid(&out, &frame->message_id);

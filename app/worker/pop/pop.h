@@ -43,6 +43,7 @@ struct pop_set {
     uint64_t refused_until_ms;    /* no wake-up brings a claim before */
     enum pop_policy policy;       /* what the last claim was told */
     uint64_t queue_hash, partition_hash, group_hash;
+    uint64_t jobs_hash; /* for Default, that of the job partition; otherwise partition_hash */
     bool pinned, discovery;
     struct slice key; /* owned */
 };
@@ -68,6 +69,7 @@ struct pop_call {
     int32_t batch, partitions; /* 0: SQL chooses (autopilot) */
     bool default_batch;        /* autopilot, but batch is the default: SQL may deliver less */
     bool chose_partitions;     /* autopilot, but a batch of one leaves SQL nothing to choose */
+    bool lacks_partitions;     /* it asks for a batch, but of the default of one partition */
     int32_t lease_seconds;
     int32_t width; /* partitions, when the group conflates */
     enum pop_wish conflation;

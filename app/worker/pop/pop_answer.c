@@ -139,6 +139,8 @@ static bool pop_looks_again(struct pop_call *call, int64_t retry_after_ms)
 
 void pop_call_empty(struct pop_call *call, int64_t retry_after_ms, enum pop_lack lack)
 {
+    if (retry_after_ms >= 0 && lack == POP_LACKS_WORK && !pop_ack_serves(call))
+        board_want(call->w->shm, call->discovery ? (struct board_key){0} : pop_call_key(call));
     if (pop_looks_again(call, retry_after_ms))
         return;
     if (retry_after_ms == 0)

@@ -4,6 +4,8 @@
 
 #include "base/clock.h"
 #include "base/logger.h"
+#include "log/spread.h"
+#include "worker/core/queue_list.h"
 #include "worker/pop/pop_answer.h"
 #include "worker/pop/pop_encrypted.h"
 #include "worker/pop/pop_gather.h"
@@ -20,10 +22,10 @@ enum { CLAIM_MAX = 64 }; /* calls in one statement */
 PG_STATEMENT(claim_statement, "claim",
              "select " POP_COLUMNS
              " from queen.log_pop_multi_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13,"
-             " $14, $15, $16)",
+             " $14, $15, $16, $17)",
              PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
              PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
-             PG_BOOL_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_INT4, PG_INT4, PG_TEXT_ARRAY);
+             PG_BOOL_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_INT4, PG_INT4, PG_TEXT_ARRAY, PG_BOOL);
 
 PG_STATEMENT(discover_statement, "discover",
              "select " POP_COLUMNS
@@ -68,6 +70,23 @@ static void pop_claim_bind_sizes(const struct pop_claim *claim, struct pg_params
     pop_bind_chosen(params, claim->calls, claim->count);
 }
 
+/* Whether the calls are what job_pop_one_v1 serves. An old list of job queues only costs time. */
+static bool pop_claim_is_one_job(const struct pop_claim *claim)
+{
+    const struct pop_call *first = claim->calls[0];
+    if (claim->line != &claim->w->pop->searched ||
+        queue_list_spread(claim->w->spread_queues, first->queue) != SPREAD_JOBS)
+        return false;
+    for (size_t i = 0; i < claim->count; i++) {
+        const struct pop_call *call = claim->calls[i];
+        if ((call->batch < call->partitions ? call->batch : call->partitions) != 1 ||
+            call->default_batch || call->auto_ack || call->pinned ||
+            !slice_equal(call->queue, first->queue) || !slice_equal(call->group, first->group))
+            return false;
+    }
+    return true;
+}
+
 static void pop_claim_build(struct pg_job *job, struct pg_params *params)
 {
     struct pop_claim *claim = TABLE_OWNER(job, struct pop_claim, job);
@@ -87,6 +106,7 @@ static void pop_claim_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_INT4, claim->count, pop_park_hold_ms(claim->calls[i]));
     PG_ARRAY(params, PG_INT4, claim->count, claim->calls[i]->width);
     pop_claim_bind_sizes(claim, params);
+    pg_param_bool(params, pop_claim_is_one_job(claim));
 }
 
 static void pop_discover_build(struct pg_job *job, struct pg_params *params)
@@ -139,6 +159,21 @@ static void pop_claim_empty(const struct pop_claim *claim, struct pop_call *call
                    lack);
 }
 
+static void pop_claim_settle(const struct pop_claim *claim, struct pop_call *call,
+                             const PGresult *r, int first, int last)
+{
+    pop_claim_policy(call, r, first);
+    if (pop_size_declined(r, first)) {
+        pop_call_declined(call, r, first, claim->line);
+    } else if (pg_is_null(r, first, POP_PARTITION_ID)) {
+        pop_claim_empty(claim, call, r, first);
+    } else {
+        if (!pop_row_is_job(r, first))
+            pop_ready_note(call, r, first, last);
+        pop_call_deliver(call, r, first, last);
+    }
+}
+
 static void pop_claim_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct pop_claim *claim = TABLE_OWNER(job, struct pop_claim, job);
@@ -167,25 +202,17 @@ static void pop_claim_done(struct pg_job *job, const struct pg_outcome *outcome)
     }
     const PGresult *r = outcome->result;
     WORKER_COUNT(claim->w, pop_commits, 1);
-    int row = 0, rows = PQntuples(r);
-    for (size_t i = 0; i < claim->count; i++) {
-        int first = row;
-        row = pop_rows_end(r, first, i);
-        if (row > first)
-            pop_claim_policy(claim->calls[i], r, first);
-        if (row > first && pop_size_declined(r, first)) {
-            pop_call_declined(claim->calls[i], r, first, claim->line);
-        } else if (row > first && !pg_is_null(r, first, POP_PARTITION_ID)) {
-            pop_ready_note(claim->calls[i], r, first, row);
-            pop_call_deliver(claim->calls[i], r, first, row);
-        } else if (row > first) {
-            pop_claim_empty(claim, claim->calls[i], r, first);
-        } else {
-            pop_call_empty(claim->calls[i], -1, POP_LACKS_WORK);
-        }
+    size_t settled = 0;
+    for (int first = 0, last; first < PQntuples(r); first = last, settled++) {
+        size_t i = (size_t)pg_get_int4(r, first, POP_CLAIM) - 1;
+        if (i >= claim->count || claim->calls[i] == NULL)
+            die("log_pop_multi_v1 answered claim %zu of %zu out of order", i + 1, claim->count);
+        last = pop_rows_end(r, first, i);
+        pop_claim_settle(claim, claim->calls[i], r, first, last);
+        claim->calls[i] = NULL;
     }
-    if (row != rows)
-        die("log_pop_multi_v1 answered %d rows, %d of them out of order", rows, rows - row);
+    if (settled != claim->count)
+        die("log_pop_multi_v1 answered %zu of %zu claims", settled, claim->count);
     pop_claim_free(claim);
 }
 

@@ -15,6 +15,10 @@ PG_STATEMENT(commit_statement, "encrypted_commit",
              " array_fill($3, array[cardinality($1)]), $5)",
              PG_UUID_ARRAY, PG_TEXT, PG_TEXT, PG_INT8_ARRAY, PG_INT4_ARRAY);
 
+PG_STATEMENT(commit_rows_statement, "encrypted_commit_rows",
+             "select queen.job_lease_end_v1($3, 'completed')", PG_UUID_ARRAY, PG_TEXT, PG_TEXT,
+             PG_INT8_ARRAY, PG_INT4_ARRAY);
+
 bool pop_encrypted_needs_lease(const struct pg_outcome *outcome)
 {
     return outcome->status == PG_REFUSED && memcmp(outcome->sqlstate, "QE001", 5) == 0;
@@ -139,5 +143,7 @@ void pop_encrypted_commit(const struct pop_call *call, const PGresult *r, int fi
     release->status = 200;
     release->body = *body;
     *body = (struct buf){0};
-    pg_call_run(&release->pg, &commit_statement, release_build, release_done);
+    bool rows = pop_row_is_job(r, first) || !pg_is_null(r, first, POP_LAST_ERROR);
+    pg_call_run(&release->pg, rows ? &commit_rows_statement : &commit_statement, release_build,
+                release_done);
 }

@@ -9,6 +9,12 @@ bool pop_ready_serves(const struct pop_call *call)
            call->conflation != POP_YES && call->w->settings.ready_board;
 }
 
+bool pop_ack_serves(const struct pop_call *call)
+{
+    return call->batch == 1 && !call->auto_ack && pop_ready_serves(call) &&
+           !pop_call_is_relaxed(call);
+}
+
 void pop_call_move(struct pop_call *call, enum pop_state state, struct fair_list *list, bool first)
 {
     if (call->state == POP_QUEUED)

@@ -9,6 +9,9 @@
 /* Whether the ready board may name the call's partitions. Otherwise SQL searches for them. */
 bool pop_ready_serves(const struct pop_call *call);
 
+/* Whether the call is of the kind that can ride on an ack (pop_piggyback.h). */
+bool pop_ack_serves(const struct pop_call *call);
+
 /* Changes the call's state. It leaves the list that holds it, and enters `list` unless that is
  * NULL. */
 void pop_call_move(struct pop_call *call, enum pop_state state, struct fair_list *list, bool first);

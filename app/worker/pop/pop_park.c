@@ -6,6 +6,7 @@
 #include "worker/pop/pop_park.h"
 
 #include "base/buf.h"
+#include "log/spread.h"
 #include "shm/board.h"
 #include "shm/fifo.h"
 #include "worker/pop/pop_gather.h"
@@ -35,7 +36,8 @@ static void pop_set_wake_for_work(struct pop_set *set);
 static void pop_set_hear(struct waiter *waiter, uint64_t partition, uint64_t group)
 {
     struct pop_set *set = TABLE_OWNER(waiter, struct pop_set, waiter);
-    bool concerned = !set->pinned || wake_covers(partition, set->partition_hash);
+    bool concerned =
+        !set->pinned || wake_covers(partition, set->partition_hash) || partition == set->jobs_hash;
     if (wake_is_push(partition, group)) {
         if (concerned)
             pop_set_wake_for_work(set);
@@ -86,6 +88,9 @@ static struct pop_set *pop_set_new(struct pop_engine *engine, const struct pop_c
     set->discovery = call->discovery;
     set->queue_hash = call->discovery ? 0 : table_hash(call->queue, (struct slice){0});
     set->partition_hash = call->pinned ? table_hash(call->partition, (struct slice){0}) : 0;
+    set->jobs_hash = slice_is(call->partition, DEFAULT_PARTITION)
+                         ? table_hash(SLICE_LITERAL(JOB_PARTITION), (struct slice){0})
+                         : set->partition_hash;
     set->group_hash = table_hash(call->group, (struct slice){0});
     set->look_timer.fire = pop_set_look;
     fair_list_init(&set->parked);

@@ -55,8 +55,7 @@ static void group_leave(struct piggyback *p)
 
 static bool call_may_ride(const struct pop_call *call)
 {
-    return call->batch == 1 && !call->auto_ack && pop_ready_serves(call) &&
-           !pop_call_is_relaxed(call) &&
+    return pop_ack_serves(call) &&
            loop_now_ms(call->w->loop) + PACER_OVERLAP_MS < call->claim_until_ms;
 }
 
@@ -81,7 +80,8 @@ void pop_piggyback_offer(struct piggyback *p, struct worker *w, uint64_t queue, 
 {
     struct board_key key = {queue, table_hash(group, (struct slice){0})};
     if (w->stopping || !w->settings.ready_board ||
-        !board_may_continue(w->shm, key, partition, (uint32_t)w->settings.fallback_poll_ms))
+        !board_may_continue(w->shm, key, partition, (uint32_t)w->settings.fallback_poll_ms,
+                            slot_hosts_wait(w->shm)))
         return;
     p->group =
         (struct piggyback_group *)fair_open(&w->pop->piggybacks, group_hash(key), sizeof *p->group);

@@ -4,6 +4,9 @@
 
 #include "base/clock.h"
 #include "base/logger.h"
+#include "fcgi/request_input.h"
+#include "log/job_id.h"
+#include "log/spread.h"
 #include "log/txn_hash.h"
 #include "shm/fifo.h"
 #include "shm/lease_index.h"
@@ -27,41 +30,38 @@ struct pop_rendering {
     bool undecryptable; /* err says why */
     struct err *err;
     size_t messages;   /* written so far */
-    struct buf tail;   /* the part of every message that is the same in its partition */
+    struct uuid id;    /* of the partition, or of the first job of a run */
+    struct buf tail;   /* the part of every message that is the same in its partition or run */
     struct buf hashes; /* struct txn_hash of the partition's delivered messages */
     struct buf sorted; /* the same, for their fingerprint */
     struct buf lost;   /* struct pop_run of the partition's messages that cannot be read */
 };
 
-/* retry: NULL for a message that is none. */
-static void pop_render_tail(struct pop_rendering *p, int row, const struct retry *retry)
+static void pop_render_tail(struct pop_rendering *p, int row)
 {
     const struct pop_call *call = p->call;
     struct buf *tail = &p->tail;
-    struct uuid id = pg_get_uuid(p->r, row, POP_PARTITION_ID);
     buf_clear(tail);
-    BUF_PUT_LITERAL(tail, ",\"partitionId\":");
-    json_write_uuid(tail, &id);
     BUF_PUT_LITERAL(tail, ",\"partition\":");
-    json_write_string(tail, retry_source(pg_get_bytes(p->r, row, POP_PARTITION)));
+    json_write_string(tail, partition_label(pg_get_bytes(p->r, row, POP_PARTITION)));
     BUF_PUT_LITERAL(tail, ",\"leaseId\":\"");
     if (!call->auto_ack && !call->commits_late)
         buf_put(tail, call->lease_text, UUID_TEXT_SIZE);
     BUF_PUT_LITERAL(tail, "\",\"consumerGroup\":");
     json_write_string(tail, call->group);
     BUF_PUT_LITERAL(tail, ",\"deliveryAttempt\":");
-    buf_put_int(tail, pg_get_int4(p->r, row, POP_ATTEMPT) + (retry != NULL ? retry->attempts : 0));
-    if (retry != NULL && retry->error.n > 0) {
+    buf_put_int(tail, pg_get_int4(p->r, row, POP_ATTEMPT));
+    if (!pg_is_null(p->r, row, POP_LAST_ERROR) && pg_get_bytes(p->r, row, POP_LAST_ERROR).n > 0) {
         BUF_PUT_LITERAL(tail, ",\"lastError\":");
-        buf_put_slice(tail, retry->error);
+        json_write_string(tail, pg_get_bytes(p->r, row, POP_LAST_ERROR));
     }
     BUF_PUT_LITERAL(tail, ",\"queue\":");
     json_write_string(tail, scope_plain_name(pg_get_bytes(p->r, row, POP_QUEUE)));
     buf_putc(tail, '}');
 }
 
-static void pop_render_message(struct pop_rendering *p, int row, const struct frame *f,
-                               int64_t offset, const char created[CLOCK_ISO_SIZE])
+static void pop_render_message(struct pop_rendering *p, const struct frame *f, int64_t offset,
+                               const char created[CLOCK_ISO_SIZE])
 {
     struct buf *out = p->body;
     if (p->messages++ > 0)
@@ -81,9 +81,9 @@ static void pop_render_message(struct pop_rendering *p, int row, const struct fr
     buf_put(out, created, CLOCK_ISO_SIZE - 1);
     BUF_PUT_LITERAL(out, "\",\"offset\":");
     buf_put_int(out, offset);
-    struct retry retry;
-    if (payload.attributes.retry.n > 0 && retry_read(payload.attributes.retry, &retry))
-        pop_render_tail(p, row, &retry); /* its partition holds only retries */
+    struct uuid id = job_id_offset(&p->id) < 0 ? p->id : job_id_make(&p->id, offset);
+    BUF_PUT_LITERAL(out, ",\"partitionId\":");
+    json_write_uuid(out, &id);
     buf_put_slice(out, buf_slice(&p->tail));
 }
 
@@ -117,19 +117,21 @@ static void pop_render_segment(struct pop_rendering *p, int row)
         }
         if (i < start)
             continue;
-        pop_render_message(p, row, &frame, base + i, created);
+        pop_render_message(p, &frame, base + i, created);
         struct txn_hash hash = txn_hash_of(frame.transaction_id);
         buf_put(&p->hashes, &hash, sizeof hash);
     }
 }
 
-/* Entries are born on a leasing pop that delivered every frame of its batch. */
+/* Entries are born on a leasing pop that delivered every frame of its batch. A job or a retry is
+ * no batch of a cursor. */
 static void pop_register(struct pop_rendering *p, int row)
 {
     const struct pop_call *call = p->call;
     size_t count = p->hashes.n / sizeof(struct txn_hash), distinct;
     if (p->lost.n > 0 || count == 0 || call->auto_ack || call->commits_late ||
-        !call->w->settings.ack_registry)
+        !call->w->settings.ack_registry || job_id_offset(&p->id) >= 0 ||
+        !pg_is_null(p->r, row, POP_LAST_ERROR))
         return;
     buf_clear(&p->sorted);
     buf_put_slice(&p->sorted, buf_slice(&p->hashes));
@@ -230,7 +232,7 @@ static void pop_render_head(struct pop_rendering *p, int first)
     BUF_PUT_LITERAL(out, "{\"success\":true,\"queue\":");
     json_write_string(out, scope_plain_name(call->queue));
     BUF_PUT_LITERAL(out, ",\"partition\":");
-    json_write_string(out, retry_source(pg_get_bytes(p->r, first, POP_PARTITION)));
+    json_write_string(out, partition_label(pg_get_bytes(p->r, first, POP_PARTITION)));
     BUF_PUT_LITERAL(out, ",\"partitionId\":");
     json_write_uuid(out, &id);
     BUF_PUT_LITERAL(out, ",\"leaseId\":\"");
@@ -247,14 +249,18 @@ ssize_t pop_render(struct pop_call *call, const PGresult *r, int first, int last
     struct pop_rendering p = {.call = call, .r = r, .body = body, .err = err};
     struct buf leased = {0}; /* struct uuid of each partition */
     int partitions = 0;
+    bool jobs = pop_row_is_job(r, first);
     pop_render_head(&p, first);
     for (int row = first; row < last;) {
         struct uuid id = pg_get_uuid(r, row, POP_PARTITION_ID);
         int begin = row;
-        buf_put(&leased, &id, sizeof id);
+        struct uuid partition = job_id_partition(&id);
+        p.id = id;
+        if (row == first || !jobs)
+            buf_put(&leased, &partition, sizeof partition);
         buf_clear(&p.lost);
         buf_clear(&p.hashes);
-        pop_render_tail(&p, row, NULL);
+        pop_render_tail(&p, row);
         for (; row < last; row++) {
             struct uuid next = pg_get_uuid(r, row, POP_PARTITION_ID);
             if (!uuid_equal(&id, &next))
@@ -268,8 +274,11 @@ ssize_t pop_render(struct pop_call *call, const PGresult *r, int first, int last
         if (p.lost.n > 0)
             pop_unreadable_send(call, r, begin, &p.lost, p.hashes.n == 0);
     }
+    if (jobs && call->lacks_partitions)
+        request_warn(call->r, "batch has no effect without partitions: each job is a partition of "
+                              "its own, so send partitions with the same number");
     BUF_PUT_LITERAL(body, "],\"partitionsClaimed\":");
-    buf_put_int(body, partitions);
+    buf_put_int(body, jobs ? (int64_t)p.messages : partitions);
     struct pop_echo echo = pop_echo_of(call);
     pop_render_echo(&echo, body);
     if (!echo.conflates)

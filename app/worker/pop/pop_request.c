@@ -3,12 +3,14 @@
 
 #include "base/clock.h"
 #include "base/subscription.h"
+#include "log/spread.h"
 #include "shm/maintenance.h"
 #include "wire/input.h"
 #include "wire/json_write.h"
 #include "wire/timestamp.h"
 #include "wire/uri.h"
 #include "worker/admission/admission.h"
+#include "worker/core/queue_list.h"
 #include "worker/pop/pop_answer.h"
 #include "worker/pop/pop_gather.h"
 #include "worker/pop/pop_park.h"
@@ -164,6 +166,7 @@ static void pop_set_size(struct pop_call *call, const struct pop_params *p)
     int64_t partitions = p->partitions == POP_LEFT_OUT ? POP_DEFAULT_PARTITIONS : p->partitions;
     call->batch = (int32_t)input_clamp("batch", batch, 1, POP_MAX_BATCH);
     call->default_batch = p->autopilot && p->batch == POP_LEFT_OUT;
+    call->lacks_partitions = p->batch > 1 && p->partitions == POP_LEFT_OUT;
     call->partitions = partitions <= 0
                            ? POP_MAX_PARTITIONS
                            : (int32_t)input_clamp("partitions", partitions, 1, POP_MAX_PARTITIONS);
@@ -321,6 +324,7 @@ void pop_handle_queue(const struct route_call *c)
         if (p.batch == POP_LEFT_OUT)
             call->batch = 0;
         if (p.partitions == POP_LEFT_OUT) {
+            call->lacks_partitions = false;
             call->chose_partitions = call->batch == 1;
             call->partitions = call->chose_partitions ? 1 : 0;
         }
@@ -346,7 +350,9 @@ void pop_handle_partition(const struct route_call *c)
         return;
     struct pop_call *call = pop_call_new(c->w, r, &p, queue, partition);
     call->pinned = true;
-    if (p.partitions > 1)
+    bool jobs = slice_is(partition, DEFAULT_PARTITION) &&
+                queue_list_spread(c->w->spread_queues, queue) == SPREAD_JOBS;
+    if (p.partitions > 1 && !jobs)
         input_warn("partitions has no effect on a pop of one partition");
     pop_admit(call, &p);
 }

@@ -1,6 +1,7 @@
 /* Binds and reads what the claim statements have in common. */
 #include "worker/pop/pop_sql.h"
 
+#include "log/job_id.h"
 #include "shm/fifo.h"
 
 #include <endian.h>
@@ -57,6 +58,12 @@ PGresult *pop_row_of_grant(const struct pop_call *call, const struct uuid *parti
     row_set_int4(r, POP_START, offset - pg_get_int8(r, 0, POP_BASE));
     row_set_int4(r, POP_TAKE, 1);
     return r;
+}
+
+bool pop_row_is_job(const PGresult *r, int row)
+{
+    struct uuid id = pg_get_uuid(r, row, POP_PARTITION_ID);
+    return job_id_offset(&id) >= 0;
 }
 
 uint64_t pop_row_queue(const PGresult *r, int row)

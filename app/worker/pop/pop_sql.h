@@ -26,30 +26,34 @@ enum {
     POP_AUTO_PARTITIONS,
     POP_AUTO_BATCH,
     POP_BLOCKED,
+    POP_LAST_ERROR, /* NULL unless the message comes back from its row of log_jobs */
 };
 #define POP_COLUMNS                                                                                \
     "claim, queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset,"       \
     " start_idx, take, created_at, blob, retry_after_ms, conflation, conflated, held,"             \
-    " auto_partitions, auto_batch, blocked"
+    " auto_partitions, auto_batch, blocked, last_error"
 
 /* The same of log_pop_serve_v1 behind POP_CLAIM, and whether something is left behind the batch. */
-#define POP_SERVED_COLUMNS                                                                         \
+#define POP_SERVED_COLUMNS(last_error)                                                             \
     "queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset, start_idx,"   \
     " take, created_at, blob, null::int, false, null::int, false, null::int, null::int,"           \
-    " false, more"
-enum { POP_MORE = POP_BLOCKED + 1 };
+    " false, " last_error ", more"
+enum { POP_MORE = POP_LAST_ERROR + 1 };
 
 /* Binds p_chosen of log_pop_serve_v1. */
 void pop_bind_chosen(struct pg_params *params, struct pop_call *const *calls, size_t count);
 
-/* Rows come in the order of the statement's calls. Those of call i begin at `first` and end before
- * the row that this returns. r may be NULL. */
+/* The rows of a call follow each other. Those of call i begin at `first` and end before the
+ * row that this returns. r may be NULL. */
 int pop_rows_end(const PGresult *r, int first, size_t i);
 
 /* What a claim would have returned for the one message that an ack has leased to the call. grant:
  * as in struct verdict_record. The caller frees the result. */
 PGresult *pop_row_of_grant(const struct pop_call *call, const struct uuid *partition,
                            int64_t offset, struct slice grant);
+
+/* Whether the row is a run of jobs. Its POP_PARTITION_ID is then the id of the first. */
+bool pop_row_is_job(const PGresult *r, int row);
 
 /* The hash of the row's queue, as the ready board and wake-ups use it. */
 uint64_t pop_row_queue(const PGresult *r, int row);

@@ -116,13 +116,14 @@ static void push_submit(struct push_request *push)
 static void push_arrange(struct push_request *push)
 {
     struct arena *arena = request_arena(push->r);
-    push_items_spread(push->w, arena, push->items, push->count);
+    push_items_spread(push->w, push->r, push->items, push->count);
     push_items_mark_repeats(arena, push->items, push->count);
     push->groups = push_items_group(arena, push->items, push->count, &push->group_count);
 }
 
 static void push_store_groups(struct push_request *push)
 {
+    push->rest = NULL;
     if (push->group_count == 0)
         push_answer(push);
     else
@@ -132,7 +133,8 @@ static void push_store_groups(struct push_request *push)
 static void push_store_delays(struct push_request *push)
 {
     push->rest = NULL;
-    push_delays_store(push, push_answer);
+    if (!push_delays_store(push))
+        push_answer(push);
 }
 
 /* What can be refused goes first, so that a refusal is whole. With maxSize those are the ordinary
@@ -151,7 +153,9 @@ static void push_gate_done(struct push_gate *gate, enum push_gate_result result)
         push->rest = push_store_delays;
         push_whole_add(push);
     } else {
-        push_delays_store(push, push_store_groups);
+        push->rest = push_store_groups;
+        if (!push_delays_store(push))
+            push_store_groups(push);
     }
 }
 
@@ -169,6 +173,8 @@ static void push_follow_spool(struct push_request *push)
         until_ms = push->deadline_ms;
     for (size_t i = 0; i < push->group_count; i++)
         push_gate_add(&push->gate, w, push->groups[i].queue, push->groups[i].partition);
+    for (size_t i = 0; i < push->count; i++)
+        push->gate.needs_database |= push->items[i].timer != NULL;
     push->gate.stores = true; /* delayed items are in no group */
     push_gate_wait(&push->gate, w, push->r, until_ms, push_gate_done);
 }

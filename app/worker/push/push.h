@@ -84,9 +84,10 @@ MUST_CHECK int push_item_parse(struct worker *w, struct request *r, struct json_
 /* Checks the item's queue and partition, and replaces the queue by its stored name. */
 MUST_CHECK int push_item_address(struct request *r, struct push_item *item, struct err *err);
 
-/* Gives the pending items for Default their partitions, if their queue has the option spread. They
- * must be identified. Call it again after a push_gate that was `unspread`. */
-void push_items_spread(const struct worker *w, struct arena *arena, struct push_item *items,
+/* Gives the pending and delayed items for Default their partitions, if their queue has the option
+ * spread. They must be identified. It does nothing while the worker's list is too old for the
+ * request, so call it again after a push_gate that was `unspread`. */
+void push_items_spread(const struct worker *w, struct request *r, struct push_item *items,
                        size_t count);
 
 /* Checks and hashes the transaction id. An empty one becomes the text of the message id. */
@@ -120,6 +121,16 @@ struct push_group {
  */
 struct push_group *push_items_group(struct arena *arena, struct push_item *items, size_t count,
                                     size_t *group_count);
+
+/* A probe for each partition of the delayed items that have no leader. In the arena. */
+struct store_segment *push_items_probes(struct arena *arena, struct push_item *items, size_t count,
+                                        size_t *probe_count);
+
+/* Item `i` of a segment from push_items_probes() or push_groups_segments(); NULL if it has none. */
+static inline struct push_item *push_segment_item(const struct store_segment *segment, size_t i)
+{
+    return i < segment->count ? ((struct push_item *const *)segment->list)[i] : NULL;
+}
 
 /* The worker's means of appending to the log. */
 static inline struct store push_store(struct worker *w)

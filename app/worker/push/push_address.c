@@ -2,22 +2,26 @@
 #include "worker/push/push.h"
 
 #include "log/spread.h"
+#include "worker/access/key_guard.h"
 #include "worker/core/queue_list.h"
 
 int push_item_address(struct request *r, struct push_item *item, struct err *err)
 {
     int status = scope_queue(scope_of(r), "queue", &item->queue, err);
-    return status != 0 ? status : name_check_destination(item->partition, err);
+    return status != 0 ? status : name_check("partition", item->partition, err);
 }
 
-void push_items_spread(const struct worker *w, struct arena *arena, struct push_item *items,
+void push_items_spread(const struct worker *w, struct request *r, struct push_item *items,
                        size_t count)
 {
+    struct arena *arena = request_arena(r);
     int64_t spread = 0;
+    if (count == 0 || !key_guard_can_decide(w, r))
+        return;
     for (struct push_item *item = items; item < items + count; item++) {
         if (item == items || !slice_equal(item->queue, item[-1].queue))
             spread = queue_list_spread(w->spread_queues, item->queue);
-        if (spread > 0 && item->status == PUSH_PENDING)
+        if (spread != 0 && (item->status == PUSH_PENDING || item->status == PUSH_DELAYED))
             item->partition = spread_partition(arena, item->partition, spread, &item->message.hash);
     }
 }

@@ -7,33 +7,62 @@
 #include "wire/json_field.h"
 #include "wire/timestamp.h"
 #include "worker/access/key_guard.h"
+#include "worker/push/push_originals.h"
 
 enum { US_PER_S = 1000000 };
 
 PG_STATEMENT(delay_statement, "push_delayed",
-             "select status, txn"
-             " from queen.log_timers_apply_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, null)"
-             " order by ordinal",
-             TIMER_PARAM_TYPES);
-enum { DELAY_STATUS, DELAY_FIRST_ID };
+             "select " STORE_COLUMNS ", timer_status, txn"
+             " from queen.log_push_delayed_v1(" STORE_TELL_ARGS ","
+             " p_timer_ops => $18, p_timer_queues => $19, p_timer_keys => $20,"
+             " p_timer_partitions => $21, p_timer_delays_us => $22, p_timer_txns => $23,"
+             " p_timer_ids => $24, p_timer_hashes => $25, p_timer_blobs => $26)",
+             STORE_TYPES, TIMER_PARAM_TYPES);
+enum { DELAY_STATUS = STORE_COLUMN_COUNT, DELAY_FIRST_ID };
 
 /* In the request's arena. */
 struct delay_call {
     struct pg_call pg;
     struct push_request *push;
     struct timer_ops ops;
-    void (*next)(struct push_request *push);
+    struct store_segment *probes;
+    size_t probe_count;
 };
 
+/* What forms, templates and serialisers send for a field that is not set. */
+static bool delay_is_blank(struct arena *arena, struct json_value v)
+{
+    static const char *const words[] = {"",    "false",     "null",       "none",
+                                        "nil", "undefined", "0000-00-00", "0000-00-00 00:00:00"};
+    if (v.type == JSON_ARRAY || v.type == JSON_OBJECT)
+        return slice_trim((struct slice){v.raw.p + 1, v.raw.n - 2}).n == 0;
+    struct slice text = slice_trim(json_prose(v, arena));
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (slice_is_any_case(text, words[i]))
+            return true;
+    return false;
+}
+
+static bool delay_is_given(struct arena *arena, struct json_value v, const char *name)
+{
+    if (!json_present(v))
+        return false;
+    if (!delay_is_blank(arena, v))
+        return true;
+    input_warn("%s was read as no delay, found %.*s", name, INPUT_QUOTE(v.raw));
+    return false;
+}
+
+/* The zero values of time types are 1970 or earlier, so *deliver_us is not positive for them. */
 static bool delay_read_time(struct arena *arena, struct json_value deliver_at, int64_t *deliver_us,
-                            double *seconds, struct err *err)
+                            struct err *err)
 {
     struct slice text;
-    if (!json_field_time(deliver_at, "deliverAt", arena, &text, err) ||
-        !timestamp_parse(text, "deliverAt", deliver_us, err))
-        return false;
-    *seconds = (double)(*deliver_us - clock_wall_us()) / US_PER_S;
-    return true;
+    double number;
+    if (json_field_number(deliver_at, "deliverAt", arena, &number, err) && number <= 0)
+        return true;
+    return json_field_time(deliver_at, "deliverAt", arena, &text, err) &&
+           timestamp_parse(text, "deliverAt", deliver_us, err);
 }
 
 static int delay_check(const struct settings *s, const char *field, double seconds,
@@ -52,27 +81,32 @@ static int delay_check(const struct settings *s, const char *field, double secon
     return name_check("the transactionId of a delayed item", item->message.transaction_id, err);
 }
 
-/* A time that has passed still makes a timer, so that a late repeat of the item is a duplicate. */
+/* A time that has passed still makes a timer if the item fits one, so that it follows the timers
+ * that are due. */
 int push_delay_parse(const struct worker *w, struct arena *arena, struct json_value delay_seconds,
                      struct json_value deliver_at, size_t payload_bytes, struct push_item *item,
                      struct err *err)
 {
-    bool absolute = json_present(deliver_at);
     int64_t deliver_us = 0;
     double seconds = 0;
-    if (absolute && json_present(delay_seconds)) {
+    if ((delay_is_given(arena, delay_seconds, "delaySeconds") &&
+         !json_field_number(delay_seconds, "delaySeconds", arena, &seconds, err)) ||
+        (delay_is_given(arena, deliver_at, "deliverAt") &&
+         !delay_read_time(arena, deliver_at, &deliver_us, err)))
+        return 400;
+    bool absolute = deliver_us > 0;
+    if (absolute && seconds > 0) {
         (void)err_set(err, "give delaySeconds or deliverAt, not both");
         return 400;
     }
-    if (absolute ? !delay_read_time(arena, deliver_at, &deliver_us, &seconds, err)
-                 : !json_field_number(delay_seconds, "delaySeconds", arena, &seconds, err))
-        return 400;
-    if (!absolute && !(seconds < 0 || seconds > 0))
+    if (absolute)
+        seconds = (double)(deliver_us - clock_wall_us()) / US_PER_S;
+    else if (seconds <= 0)
         return 0;
     int status = delay_check(&w->settings, absolute ? "deliverAt" : "delaySeconds", seconds,
                              payload_bytes, item, err);
     if (status != 0)
-        return status;
+        return seconds > 0 ? status : 0;
     item->status = PUSH_DELAYED;
     item->timer = arena_alloc(arena, sizeof *item->timer);
     *item->timer = (struct timer_op){.name = SLICE_LITERAL("push"),
@@ -107,18 +141,46 @@ void push_delays_collect(struct arena *arena, const struct push_item *items, siz
 static void delay_build(struct pg_job *job, struct pg_params *params)
 {
     struct delay_call *call = TABLE_OWNER(job, struct delay_call, pg.job);
-    timer_ops_bind(call->push->w, &call->ops, params);
+    struct worker *w = call->push->w;
+    struct uuid request_id = uuid_v7();
+    store_bind(push_store(w), call->probes, call->probe_count, &request_id, false, params);
+    timer_ops_bind(w, &call->ops, params);
 }
 
+/* An item that repeats a message of the log stays PUSH_DELAYED. */
 static void delay_settle(struct push_item *item, const PGresult *r, int row)
 {
     struct slice status = pg_get_bytes(r, row, DELAY_STATUS);
     if (slice_is(status, "duplicate")) {
         item->status = PUSH_DUPLICATE;
         item->message.id = pg_get_uuid(r, row, DELAY_FIRST_ID);
+    } else if (slice_is(status, "logged")) {
+        item->request->unsettled++;
     } else {
         item->status = slice_is(status, "scheduled") ? PUSH_QUEUED : PUSH_FAILED;
     }
+}
+
+/* Tells the dedup index of a probe's row, and settles the items that repeat a message there. */
+static void delay_probed(const struct delay_call *call, const PGresult *r, int row)
+{
+    struct worker *w = call->push->w;
+    const struct store_segment *probe = &call->probes[store_row_segment(r, row, call->probe_count)];
+    struct uuid partition_id = pg_get_uuid(r, row, STORE_PARTITION_ID);
+    size_t count = store_row_duplicates(r, row);
+    struct push_originals *originals = NULL;
+    (void)store_note_row(push_store(w), probe, r, row);
+    for (size_t i = 0; i < count; i++) {
+        struct push_item *item =
+            push_segment_item(probe, (size_t)pg_array_int(r, row, STORE_DUP_INDEX, i));
+        if (item == NULL || item->status != PUSH_DELAYED)
+            continue;
+        if (originals == NULL)
+            originals = push_originals_new(w, &partition_id, count);
+        push_originals_add(originals, item, pg_array_int(r, row, STORE_DUP_OFFSET, i));
+    }
+    if (originals != NULL)
+        push_originals_read(originals);
 }
 
 static void delay_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -133,32 +195,37 @@ static void delay_done(struct pg_job *job, const struct pg_outcome *outcome)
         refusal_answer(push->r, &refusal);
         return;
     }
-    if ((size_t)PQntuples(outcome->result) != call->ops.count)
-        die("log_timers_apply_v1 gave %d results for %zu items", PQntuples(outcome->result),
-            call->ops.count);
-    int row = 0;
+    if ((size_t)PQntuples(outcome->result) != call->probe_count + call->ops.count)
+        die("log_push_delayed_v1 gave %d results for %zu probes and %zu items",
+            PQntuples(outcome->result), call->probe_count, call->ops.count);
+    int row = (int)call->probe_count;
     for (size_t i = 0; i < push->count; i++)
         if (push_item_is_delayed(&push->items[i]))
             delay_settle(&push->items[i], outcome->result, row++);
     timer_ops_tell_keeper(push->w, &call->ops);
-    call->next(push);
+    push->unsettled++; /* so that no answer ends the request during the loop */
+    for (row = 0; row < (int)call->probe_count; row++)
+        delay_probed(call, outcome->result, row);
+    if (--push->unsettled == 0)
+        push_answer(push);
 }
 
-void push_delays_store(struct push_request *push, void (*next)(struct push_request *push))
+bool push_delays_store(struct push_request *push)
 {
     struct worker *w = push->w;
+    struct arena *arena = request_arena(push->r);
     struct timer_ops ops = {0};
-    push_delays_collect(request_arena(push->r), push->items, push->count, &ops);
-    if (ops.count == 0) {
-        next(push);
-        return;
-    }
-    struct delay_call *call = arena_alloc(request_arena(push->r), sizeof *call);
-    *call = (struct delay_call){.push = push, .ops = ops, .next = next};
+    push_delays_collect(arena, push->items, push->count, &ops);
+    if (ops.count == 0)
+        return false;
+    struct delay_call *call = arena_alloc(arena, sizeof *call);
+    *call = (struct delay_call){.push = push, .ops = ops};
+    call->probes = push_items_probes(arena, push->items, push->count, &call->probe_count);
     pg_call_init(&call->pg, w->loop, w->transaction_lane, push->deadline_ms);
-    if (key_guard_can_decide(w))
+    if (key_guard_can_decide(w, push->r))
         pg_call_run(&call->pg, &delay_statement, delay_build, delay_done);
     else
         delay_done(&call->pg.job,
                    &(struct pg_outcome){.status = PG_NOT_SENT, .text = KEY_GUARD_TIMEOUT_TEXT});
+    return true;
 }

@@ -1,5 +1,6 @@
 /* Items with delaySeconds or deliverAt. Each becomes a timer whose key is its transaction id. It is
- * never spooled, and the option spread applies when it fires. */
+ * never spooled. The timer keeps the partition as it was sent, so the option spread applies when it
+ * fires; the item's own partition is where duplicates are looked for. */
 #ifndef WORKER_PUSH_DELAY_H
 #define WORKER_PUSH_DELAY_H
 
@@ -25,8 +26,8 @@ static inline bool push_item_is_delayed(const struct push_item *item)
 void push_delays_collect(struct arena *arena, const struct push_item *items, size_t count,
                          struct timer_ops *ops);
 
-/* Stores the request's delayed items and gives each its status. Then it calls next(), from within
- * if there are none. If PostgreSQL does not decide, it answers the request instead. */
-void push_delays_store(struct push_request *push, void (*next)(struct push_request *push));
+/* Stores the request's delayed items, gives each its status and calls push_answer(). If PostgreSQL
+ * does not decide, it answers the request instead. False: there are none, and nothing was done. */
+MUST_CHECK bool push_delays_store(struct push_request *push);
 
 #endif

@@ -19,11 +19,13 @@ enum push_gate_result {
 /* Embedded in its request, zeroed. */
 struct push_gate {
     struct worker *w;
+    struct request *r;
     struct loop_timer timer;
-    int64_t stamp; /* that the drain must reach: shm/spool_order.h */
-    bool stores;   /* the request has messages for the key guard */
-    bool unspread; /* it began to wait before the worker knew the option spread */
-    uint64_t deadline_ms;
+    int64_t stamp;       /* that the drain must reach: shm/spool_order.h */
+    bool stores;         /* the request has messages for the key guard */
+    bool unspread;       /* it began to wait before the worker knew the option spread */
+    bool needs_database; /* it cannot go to the spool */
+    uint64_t deadline_ms, request_deadline_ms;
     void (*done)(struct push_gate *gate, enum push_gate_result result);
 };
 
@@ -31,7 +33,8 @@ struct push_gate {
 void push_gate_add(struct push_gate *gate, struct worker *w, struct slice queue,
                    struct slice partition);
 
-/* Calls done once, from within when there is nothing to wait for. done may free the gate. */
+/* Calls done once, from within when there is nothing to wait for. done may free the gate.
+ * The wait for the worker's queue lists outlasts deadline_ms, unless the spool is the way out. */
 void push_gate_wait(struct push_gate *gate, struct worker *w, struct request *r,
                     uint64_t deadline_ms,
                     void (*done)(struct push_gate *gate, enum push_gate_result result));

@@ -66,13 +66,14 @@ static struct push_group_node *push_group_of(struct arena *arena, struct table *
     return g;
 }
 
-struct push_group *push_items_group(struct arena *arena, struct push_item *items, size_t count,
-                                    size_t *group_count)
+static struct push_group *push_groups_collect(struct arena *arena, struct push_item *items,
+                                              size_t count, enum push_status status,
+                                              size_t *group_count)
 {
     struct table table = {.equal = push_group_equal};
     struct push_group_node *last = NULL, **node_of = arena_zarray(arena, count, sizeof *node_of);
     for (size_t i = 0; i < count; i++) {
-        if (items[i].leader != NULL || items[i].status != PUSH_PENDING)
+        if (items[i].leader != NULL || items[i].status != status)
             continue;
         if (last == NULL || !push_same_partition(last->first, &items[i]))
             last = push_group_of(arena, &table, &items[i]);
@@ -95,6 +96,22 @@ struct push_group *push_items_group(struct arena *arena, struct push_item *items
         g->bytes += store_message_bytes(&items[i].message);
     }
     return groups;
+}
+
+struct push_group *push_items_group(struct arena *arena, struct push_item *items, size_t count,
+                                    size_t *group_count)
+{
+    return push_groups_collect(arena, items, count, PUSH_PENDING, group_count);
+}
+
+struct store_segment *push_items_probes(struct arena *arena, struct push_item *items, size_t count,
+                                        size_t *probe_count)
+{
+    struct push_group *groups = push_groups_collect(arena, items, count, PUSH_DELAYED, probe_count);
+    struct store_segment *probes = push_groups_segments(arena, groups, *probe_count);
+    for (size_t i = 0; i < *probe_count; i++)
+        probes[i].probe = true;
+    return probes;
 }
 
 const struct store_message *push_items_message(const void *items, size_t i)

@@ -1,5 +1,5 @@
 /* The ids of repeated messages, from the log: each segment that holds some is read once, a few at a
- * time. */
+ * time. Originals that still wait are read from their timers. */
 #include "worker/push/push_originals.h"
 
 #include "base/logger.h"
@@ -16,7 +16,8 @@ struct push_originals {
     struct pg_call pg;
     struct worker *w;
     struct uuid partition_id;
-    size_t count;
+    size_t count;                   /* of those in the log, once they are read */
+    size_t waiting;                 /* these follow them */
     size_t from;                    /* those before have been looked for */
     struct push_original entries[]; /* by offset, once they are read */
 };
@@ -25,6 +26,11 @@ PG_STATEMENT(originals_statement, "originals",
              "select base_offset, blob from queen.log_segments_between_v1($1, $2, $3)", PG_UUID,
              PG_INT8_ARRAY, PG_INT8_ARRAY);
 enum { ORIGINALS_BASE, ORIGINALS_BLOB };
+
+PG_STATEMENT(waiting_statement, "originals_waiting",
+             "select item, message_id from queen.log_timers_waiting_v1($1, $2, $3)", PG_TEXT,
+             PG_TEXT, PG_BYTEA);
+enum { WAITING_ITEM, WAITING_ID };
 
 static int original_compare(const void *a, const void *b)
 {
@@ -72,6 +78,38 @@ static size_t segment_ids(struct push_originals *o, size_t next, int64_t base, s
     return next;
 }
 
+static void originals_settle(struct push_originals *o)
+{
+    for (size_t i = 0; i < o->count + o->waiting; i++)
+        push_item_settle(o->entries[i].item, PUSH_DUPLICATE);
+    free(o);
+}
+
+static void waiting_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct push_originals *o = TABLE_OWNER(job, struct push_originals, pg.job);
+    const struct push_original *first = &o->entries[o->count];
+    struct buf hashes = {0};
+    for (size_t i = 0; i < o->waiting; i++)
+        buf_put(&hashes, first[i].item->message.hash.bytes, TXN_HASH_SIZE);
+    pg_param_text(params, first->item->queue);
+    pg_param_text(params, first->item->partition);
+    pg_param_bytea(params, buf_slice(&hashes));
+    buf_free(&hashes);
+}
+
+static void waiting_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct push_originals *o = TABLE_OWNER(job, struct push_originals, pg.job);
+    for (int row = 0; outcome->status == PG_DONE && row < PQntuples(outcome->result); row++) {
+        size_t i = (size_t)pg_get_int4(outcome->result, row, WAITING_ITEM);
+        if (i < o->waiting)
+            o->entries[o->count + i].item->message.id =
+                pg_get_uuid(outcome->result, row, WAITING_ID);
+    }
+    originals_settle(o);
+}
+
 static void originals_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct push_originals *o = TABLE_OWNER(job, struct push_originals, pg.job);
@@ -85,11 +123,11 @@ static void originals_done(struct pg_job *job, const struct pg_outcome *outcome)
     if (next > o->from && next < o->count) {
         o->from = next;
         pg_call_run(&o->pg, &originals_statement, originals_build, originals_done);
-        return;
+    } else if (o->waiting > 0) {
+        pg_call_run(&o->pg, &waiting_statement, waiting_build, waiting_done);
+    } else {
+        originals_settle(o);
     }
-    for (size_t i = 0; i < o->count; i++)
-        push_item_settle(o->entries[i].item, PUSH_DUPLICATE);
-    free(o);
 }
 
 struct push_originals *push_originals_new(struct worker *w, const struct uuid *partition_id,
@@ -113,5 +151,10 @@ void push_originals_read(struct push_originals *o)
     for (size_t i = 0; i < o->count; i++)
         o->entries[i].item->message.id = (struct uuid){{0}};
     pg_call_init(&o->pg, o->w->loop, o->w->streams_lane, o->entries[0].item->request->deadline_ms);
-    pg_call_run(&o->pg, &originals_statement, originals_build, originals_done);
+    for (; o->count > 0 && o->entries[o->count - 1].offset == STORE_OFFSET_WAITING; o->count--)
+        o->waiting++;
+    if (o->count > 0)
+        pg_call_run(&o->pg, &originals_statement, originals_build, originals_done);
+    else
+        pg_call_run(&o->pg, &waiting_statement, waiting_build, waiting_done);
 }

@@ -4,6 +4,7 @@
 
 #include "base/logger.h"
 #include "log/spool.h"
+#include "log/spread.h"
 #include "shm/spool_order.h"
 
 #include <dirent.h>
@@ -111,7 +112,7 @@ static void push_spool_settle(struct push_spool *spool, bool ok, const char *why
         const struct push_item *item = batch->entries[i].item;
         struct push_request *push = item->request;
         if (ok)
-            spool_order_mark(w->shm, item->queue, item->partition);
+            spool_order_mark(w->shm, item->queue, partition_label(item->partition));
         if (!ok && push->failure[0] == '\0')
             (void)snprintf(push->failure, sizeof push->failure, "%.200s", why);
         push_item_settle(batch->entries[i].item, ok ? PUSH_BUFFERED : batch->entries[i].otherwise);

@@ -104,7 +104,7 @@ static int put_read_body(struct put_call *put, struct err *err)
     }
     put->json = payload.raw;
     put->attributes = payload_read_attributes(r, (struct json_value){.type = JSON_ABSENT}, headers);
-    return name_check_destination(put->partition, err);
+    return name_check("partition", put->partition, err);
 }
 
 /* Two envelopes of one text differ, so the old one is opened. One of an older key is a change. */

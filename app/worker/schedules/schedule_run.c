@@ -27,6 +27,7 @@ PG_STATEMENT(push_statement, "schedule_run",
 struct run_call {
     struct admin_call admin;
     bool dry_run;
+    const struct change_id *ids;
     int64_t updated_us; /* of the schedule as it was read */
     struct uuid request_id;
     struct store_message message;
@@ -129,6 +130,8 @@ static int look_render(struct admin_call *call, const PGresult *r, struct buf *b
         return schedule_render_absent(body);
     if (!pg_get_bool(r, 0, SCHEDULE_MEETS_CONDITIONS))
         return schedule_condition_render_failed(call, r, body);
+    if (!change_ids_admit_partition(run->ids, pg_get_bytes(r, 0, SCHEDULE_PARTITION), call->r))
+        return 0;
     if (run->message.transaction_id.p == NULL)
         run->message.transaction_id =
             run_default_id(arena, call->text[1], pg_get_time_us(r, 0, SCHEDULE_NOW));
@@ -177,6 +180,7 @@ void schedules_handle_run(const struct route_call *c)
     }
     admin_call_init(call, c->w, c->r, schedule_look, schedule_bind_write);
     call->render = look_render;
+    run->ids = change_guard_ids();
     if (!schedule_read_path(call, c) || !schedule_condition_read(call))
         return;
     run->request_id = uuid_v7();

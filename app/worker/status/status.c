@@ -3,6 +3,7 @@
 
 #include "wire/json_tree.h"
 #include "worker/control/maintenance.h"
+#include "worker/access/tenancy.h"
 #include "worker/call/report.h"
 
 enum { STATUS_QUEUES_DEFAULT_LIMIT = 100 };
@@ -41,8 +42,8 @@ PG_STATEMENT(queue_ops_statement, "analytics_queue_ops",
              PG_INT4, PG_INT4);
 
 PG_STATEMENT(parked_statement, "analytics_parked",
-             "select queen.analytics_parked_v1($1, $2, $3, $4, $5)", PG_TEXT, PG_TEXT, PG_TEXT,
-             PG_INT4, PG_INT4);
+             "select queen.analytics_parked_v1($1, $2, $3, $4, $5, $6 <> 0)", PG_TEXT, PG_TEXT,
+             PG_TEXT, PG_INT4, PG_INT4, PG_INT4);
 
 PG_STATEMENT(retention_statement, "analytics_retention",
              "select queen.analytics_retention_v1($1, $2, $3)", PG_TEXT, PG_TEXT, PG_TEXT);
@@ -142,7 +143,11 @@ void analytics_handle_queue_ops(const struct route_call *c)
 
 void analytics_handle_parked(const struct route_call *c)
 {
-    STATUS_PAGE(c->w, c->r, &parked_statement, REPORT_ROWS, "from", "to", "queue");
+    static const char *const filters[] = {"from", "to", "queue"};
+    struct report *report = report_new(c->w, c->r, &parked_statement);
+    report->call.number[2] = tenancy_sees_hosts(c);
+    if (report_query(report, filters, 3, 0) && report_page(report, REPORT_ROWS, REPORT_ROWS, 0))
+        report_start(report);
 }
 
 void analytics_handle_retention(const struct route_call *c)

@@ -335,7 +335,7 @@ static void cycle_done(struct pg_job *job, const struct pg_outcome *outcome)
 
 static void cycle_arrange_sinks(struct cycle *c)
 {
-    push_items_spread(c->w, request_arena(c->r), c->sinks.items, c->sinks.count);
+    push_items_spread(c->w, c->r, c->sinks.items, c->sinks.count);
     stream_sinks_group(&c->sinks, request_arena(c->r));
 }
 
@@ -348,7 +348,8 @@ static void cycle_gate_done(struct push_gate *gate, enum push_gate_result result
         cycle_arrange_sinks(c);
     if (result == GATE_TIMEOUT)
         cycle_unavailable(c->r, "timeout",
-                          key_guard_can_decide(c->w) ? GATE_TIMEOUT_TEXT : KEY_GUARD_TIMEOUT_TEXT);
+                          key_guard_can_decide(c->w, c->r) ? GATE_TIMEOUT_TEXT
+                                                           : KEY_GUARD_TIMEOUT_TEXT);
     else
         pg_call_run(&c->pg, &cycle_statement, cycle_build, cycle_done);
 }

@@ -94,7 +94,7 @@ void stream_sinks_write(const struct stream_sinks *sinks, struct buf *out)
         else
             BUF_PUT_LITERAL(out, "\"queued\"");
         BUF_PUT_LITERAL(out, ",\"baseOffset\":");
-        buf_put_int(out, stored->offset);
+        buf_put_int(out, stored->offset == STORE_OFFSET_WAITING ? -1 : stored->offset);
         BUF_PUT_LITERAL(out, ",\"transactionId\":");
         json_write_string(out, item->message.transaction_id);
         buf_putc(out, '}');

@@ -331,7 +331,7 @@ static bool timer_op_parse(const struct timer_parse *p, struct json_value elemen
         !timer_name(p, "partition", m.partition, "partition, when present, must be non-empty",
                     &op->partition))
         return false;
-    if (name_check_destination(op->partition, &err) != 0)
+    if (name_check("partition", op->partition, &err) != 0)
         return timer_bad(p, "timers_bad_op", err.text);
     if (!timer_time(p, element, &m, op) || !timer_payload(p, &m, op))
         return false;

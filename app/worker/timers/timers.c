@@ -14,21 +14,27 @@
 
 enum { TIMERS_DEFAULT_LIMIT = 100, TIMERS_MAX_LIMIT = 1000, TIMERS_PREFIX_BYTES = 128 };
 
+/* Only its frame has the transaction id of a cancelled retry. The statement's snapshot still shows
+ * the retry as a timer. */
 PG_STATEMENT(apply_statement, "timers_apply",
-             "select ordinal, status, deliver_at, txn"
-             " from queen.log_timers_apply_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, null)"
+             "select ordinal, status, deliver_at, txn, frame,"
+             " case when sum(length(blob)) over (order by ordinal) < 64 << 20 then blob end"
+             " from queen.log_timers_apply_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, null) as a"
+             " left join lateral (select frame, blob"
+             "  from queen.log_timers_get_v1($2[a.ordinal], $3[a.ordinal])"
+             "  where a.status = 'cancelled' and a.txn is null offset 0) as retry on true"
              " order by ordinal",
              TIMER_PARAM_TYPES);
-enum { APPLY_ORDINAL, APPLY_STATUS, APPLY_DELIVER_AT, APPLY_TXN };
+enum { APPLY_ORDINAL, APPLY_STATUS, APPLY_DELIVER_AT, APPLY_TXN, APPLY_FRAME, APPLY_BLOB };
 
 PG_STATEMENT(get_statement, "timers_get",
              "select timer_key, partition, deliver_at, txn, message_id, attempts, last_error,"
-             " created_at, updated_at, blob from queen.log_timers_get_v1($1, $2)",
+             " created_at, updated_at, blob, frame from queen.log_timers_get_v1($1, $2)",
              PG_TEXT, PG_TEXT);
 
 PG_STATEMENT(list_statement, "timers_list",
              "select timer_key, partition, deliver_at, txn, message_id, attempts, last_error,"
-             " created_at, updated_at, blob from queen.log_timers_page_v2($1, $2, $3)",
+             " created_at, updated_at, blob, frame from queen.log_timers_page_v2($1, $2, $3)",
              PG_TEXT, PG_TEXT, PG_INT4);
 
 PG_STATEMENT(count_statement, "timers_count", "select queen.log_timers_count_v1($1, $2)", PG_TEXT,
@@ -45,6 +51,7 @@ enum {
     TIMER_CREATED_AT,
     TIMER_UPDATED_AT,
     TIMER_BLOB,
+    TIMER_FRAME,
 };
 
 struct timers_call {
@@ -105,6 +112,19 @@ static void apply_build(struct pg_job *job, struct pg_params *params)
     timer_ops_bind(call->w, &timers_call_of(call)->ops, params);
 }
 
+static struct slice apply_txn(struct worker *w, const PGresult *r, int row)
+{
+    struct err err;
+    struct frame frame;
+    if (!pg_is_null(r, row, APPLY_TXN))
+        return pg_get_bytes(r, row, APPLY_TXN);
+    if (!pg_is_null(r, row, APPLY_BLOB) && !pg_is_null(r, row, APPLY_FRAME) &&
+        segment_read_frame(w->unpacker, pg_get_bytes(r, row, APPLY_BLOB),
+                           pg_get_int4(r, row, APPLY_FRAME), &frame, &err))
+        return frame.transaction_id;
+    return (struct slice){0};
+}
+
 static int apply_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     struct timers_call *timers = timers_call_of(call);
@@ -114,14 +134,14 @@ static int apply_render(struct admin_call *call, const PGresult *r, struct buf *
     if (!timers->single)
         BUF_PUT_LITERAL(body, "{\"results\":[");
     for (int row = 0; row < PQntuples(r); row++) {
-        bool due = !pg_is_null(r, row, APPLY_DELIVER_AT), txn = !pg_is_null(r, row, APPLY_TXN);
+        bool due = !pg_is_null(r, row, APPLY_DELIVER_AT);
         timer_op_audit_result(&timers->ops.list[row], pg_get_bytes(r, row, APPLY_STATUS));
         if (row > 0)
             buf_putc(body, ',');
         buf_putc(body, '{');
         timer_op_write(&timers->ops.list[row], pg_get_bytes(r, row, APPLY_STATUS),
                        due ? pg_get_time_us(r, row, APPLY_DELIVER_AT) : 0,
-                       txn ? pg_get_bytes(r, row, APPLY_TXN) : (struct slice){0}, body);
+                       apply_txn(call->w, r, row), body);
         buf_putc(body, '}');
     }
     if (!timers->single)
@@ -230,21 +250,36 @@ static void timers_write_name(struct buf *body, const char *key, struct slice te
     json_write_string(body, text);
 }
 
-static void timers_open_payload(struct worker *w, const PGresult *r, int row, struct payload *out)
+struct timer_message {
+    struct frame frame;
+    struct payload payload;
+};
+
+/* The row of a waiting retry has no ids, so they come from its frame. */
+static void timers_open_message(struct worker *w, const PGresult *r, int row,
+                                struct timer_message *out)
 {
     struct err err;
     struct frame frame;
-    *out = (struct payload){0};
-    if (segment_read_frame(w->unpacker, pg_get_bytes(r, row, TIMER_BLOB), 0, &frame, &err))
-        payload_open(&frame, out);
-    else
+    *out = (struct timer_message){0};
+    if (!pg_is_null(r, row, TIMER_FRAME) &&
+        segment_read_frame(w->unpacker, pg_get_bytes(r, row, TIMER_BLOB),
+                           pg_get_int4(r, row, TIMER_FRAME), &frame, &err)) {
+        out->frame = frame;
+        payload_open(&out->frame, &out->payload);
+    } else {
         logger_error("timers", "the message of a timer cannot be read");
+    }
+    if (!pg_is_null(r, row, TIMER_TXN)) {
+        out->frame.transaction_id = pg_get_bytes(r, row, TIMER_TXN);
+        out->frame.message_id = pg_get_uuid(r, row, TIMER_MESSAGE_ID);
+    }
 }
 
 static void timers_write_row(struct buf *body, struct slice queue, const PGresult *r, int row,
-                             const struct payload *payload)
+                             const struct timer_message *message)
 {
-    struct uuid id = pg_get_uuid(r, row, TIMER_MESSAGE_ID);
+    const struct payload *payload = &message->payload;
     timers_write_name(body, "queue", scope_plain_name(queue));
     buf_putc(body, ',');
     timers_write_name(body, "timerKey", pg_get_bytes(r, row, TIMER_KEY));
@@ -253,9 +288,9 @@ static void timers_write_row(struct buf *body, struct slice queue, const PGresul
     BUF_PUT_LITERAL(body, ",\"deliverAt\":");
     json_write_time(body, pg_get_time_us(r, row, TIMER_DELIVER_AT));
     buf_putc(body, ',');
-    timers_write_name(body, "txn", pg_get_bytes(r, row, TIMER_TXN));
+    timers_write_name(body, "txn", message->frame.transaction_id);
     BUF_PUT_LITERAL(body, ",\"messageId\":");
-    json_write_uuid(body, &id);
+    json_write_uuid(body, &message->frame.message_id);
     BUF_PUT_LITERAL(body, ",\"payloadZstd\":false,\"encrypted\":");
     json_write_bool(body, payload->encrypted);
     payload_write_attributes(payload, SHOW_ALL, SHOW_PRODUCER, body);
@@ -304,10 +339,10 @@ static int get_render(struct admin_call *call, const PGresult *r, struct buf *bo
         timers_write_name(body, "timerKey", call->text[1]);
     } else {
         BUF_PUT_LITERAL(body, "{\"found\":true,");
-        struct payload payload;
-        timers_open_payload(call->w, r, 0, &payload);
-        timers_write_row(body, call->text[0], r, 0, &payload);
-        get_write_payload(call->w, &payload, body);
+        struct timer_message message;
+        timers_open_message(call->w, r, 0, &message);
+        timers_write_row(body, call->text[0], r, 0, &message);
+        get_write_payload(call->w, &message.payload, body);
     }
     buf_putc(body, '}');
     return 200;
@@ -344,9 +379,9 @@ static int list_render(struct admin_call *call, const PGresult *r, struct buf *b
         if (row > 0)
             buf_putc(body, ',');
         buf_putc(body, '{');
-        struct payload payload;
-        timers_open_payload(call->w, r, row, &payload);
-        timers_write_row(body, call->text[0], r, row, &payload);
+        struct timer_message message;
+        timers_open_message(call->w, r, row, &message);
+        timers_write_row(body, call->text[0], r, row, &message);
         buf_putc(body, '}');
     }
     BUF_PUT_LITERAL(body, "],\"truncated\":");

@@ -18,10 +18,10 @@
 enum { TXN_LEASES_TRIED = 8 }; /* in the registry, for a cursor whose acks carry none */
 
 PG_STATEMENT(read_statement, "transaction_dead_letters",
-             "select ordinal, base_offset, blob from queen.log_segments_at_v1($1, $2)",
-             PG_UUID_ARRAY, PG_INT8_ARRAY);
+             "select ordinal, base_offset, blob from queen.job_segments_v1($1, $2, $3)",
+             PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY);
 enum { READ_ORDINAL, READ_BASE, READ_BLOB };
-enum { READ_MAX = 16 }; /* dead letters at a time: each brings its segment */
+enum { READ_MAX = 16 }; /* dead letters at a time: each may bring its own segment */
 
 static void run(struct transaction *t);
 static void read_dead_letters(struct transaction *t);
@@ -145,6 +145,7 @@ static void read_build(struct pg_job *job, struct pg_params *params)
     const struct txn_dead_letter *d = t->dead_letters + t->dead_read;
     size_t count = read_end(t) - t->dead_read;
     PG_ARRAY(params, PG_UUID, count, &d[i].letter.partition_id);
+    PG_ARRAY(params, PG_TEXT, count, d[i].letter.group);
     PG_ARRAY(params, PG_INT8, count, d[i].letter.offset);
 }
 
@@ -156,11 +157,12 @@ static void read_done(struct pg_job *job, const struct pg_outcome *outcome)
         failed(t, outcome);
         return;
     }
+    struct segment_iter segment = {0};
     for (int row = 0; row < PQntuples(r); row++) {
         size_t at = t->dead_read + (size_t)pg_get_int4(r, row, READ_ORDINAL) - 1;
         if (at < t->dead_count)
-            dead_letter_read(&t->dead_letters[at].letter, t->w, request_arena(t->r),
-                             pg_get_bytes(r, row, READ_BLOB), pg_get_int8(r, row, READ_BASE));
+            dead_letter_read_next(&t->dead_letters[at].letter, t->w, request_arena(t->r), &segment,
+                                  pg_get_bytes(r, row, READ_BLOB), pg_get_int8(r, row, READ_BASE));
     }
     t->dead_read = read_end(t);
     if (t->dead_read < t->dead_count)
@@ -184,33 +186,6 @@ static void restored(struct pg_call *call, const struct pg_outcome *failure)
         run(t);
 }
 
-/* Makes the copies for the next cursor, and runs the transaction again after the last. */
-static void copy_asides(struct pg_call *call, const struct pg_outcome *failure)
-{
-    struct transaction *t = TABLE_OWNER(call, struct transaction, pg);
-    struct json_value needs, ack;
-    int64_t place;
-    if (failure != NULL || !json_next(&t->needs, &needs)) {
-        restored(call, failure);
-        return;
-    }
-    if (!json_pick(needs, &(struct json_field){"ack", &ack}, 1, NULL) || !json_int64(ack, &place) ||
-        place < 0 || (size_t)place >= t->cursor_count)
-        die("log_transaction_acks_v1 asks for the copies of a cursor that it does not name");
-    struct txn_cursor *c = t->cursors[place];
-    struct ack_cursor cursor = {c->partition_id, c->acks, c->count, &c->aside};
-    ack_aside_start(t->w, t->r, call, cursor, needs.raw, copy_asides);
-}
-
-static void need_asides(struct transaction *t, struct slice detail)
-{
-    struct json_value list;
-    if (!json_validate(arena_copy(request_arena(t->r), detail), &list, NULL))
-        die("log_transaction_acks_v1 asks for copies with something else than JSON");
-    t->needs = json_iterate(list);
-    copy_asides(&t->pg, NULL);
-}
-
 static void group_pushes(struct transaction *t)
 {
     t->groups = push_items_group(request_arena(t->r), t->pushes, t->push_count, &t->group_count);
@@ -221,7 +196,7 @@ static void group_pushes(struct transaction *t)
 
 static void arrange_pushes(struct transaction *t)
 {
-    push_items_spread(t->w, request_arena(t->r), t->pushes, t->push_count);
+    push_items_spread(t->w, t->r, t->pushes, t->push_count);
     push_items_mark_repeats(request_arena(t->r), t->pushes, t->push_count);
     for (const struct push_item *item = t->pushes; item < t->pushes + t->push_count; item++)
         if (item->link == NULL && item->leader != NULL && item->leader->link != NULL)
@@ -289,8 +264,6 @@ static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
         need_dead_letters(t, detail);
     else if (slice_is(state, "QT006"))
         ack_restore_start(t->w, t->r, &t->pg, detail, restored);
-    else if (slice_is(state, "QT008"))
-        need_asides(t, detail);
     else if (slice_is(state, "QT001") && transaction_skip_duplicate_links(t, detail))
         run_without_duplicates(t);
     else

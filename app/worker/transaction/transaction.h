@@ -24,7 +24,6 @@ struct txn_cursor {
     bool recognised; /* the acks are the whole batch: */
     struct registry_batch batch;
     struct slice batch_lease; /* its lease id as the request spells it */
-    struct ack_aside aside;
 };
 
 /* One flattened operation: a pushed item or an ack. */
@@ -65,7 +64,8 @@ struct transaction {
     size_t ack_count;
     struct push_group *groups;
     size_t group_count;
-    struct store_segment *segments; /* for the groups, from the first try on */
+    struct store_segment *segments; /* from the first try on: for the groups, and then probes */
+    size_t segment_count;
     struct txn_cursor **cursors;    /* in order of first mention */
     size_t cursor_count;
     struct slice *leases; /* all that the request names; own ones of acks too */
@@ -94,7 +94,6 @@ struct transaction {
     struct txn_dead_letter *dead_letters;
     size_t dead_count, dead_cap;
     size_t dead_read; /* those from here on are being read */
-    struct json_iter needs; /* of log_ack_aside_v1, for the cursors whose copies are not made yet */
 };
 
 static inline struct transaction *transaction_of_member(struct batch_member *member)

@@ -134,19 +134,35 @@ static void build_errors(const struct transaction *t, struct pg_params *params)
     struct buf json = {0};
     for (size_t i = 0; i < t->cursor_count; i++) {
         buf_putc(&json, i == 0 ? '[' : ',');
-        ack_errors_write(&json, t->cursors[i]->acks, t->cursors[i]->count, &t->cursors[i]->aside);
+        ack_errors_write(&json, t->cursors[i]->acks, t->cursors[i]->count);
     }
     buf_putc(&json, ']');
     pg_param_text(params, buf_slice(&json));
     buf_free(&json);
 }
 
+static void make_segments(struct transaction *t)
+{
+    struct arena *arena = request_arena(t->r);
+    size_t count = 0;
+    const struct store_segment *stored = t->segments =
+        push_groups_segments(arena, t->groups, t->group_count);
+    t->segment_count = t->group_count;
+    if (t->timers.count == 0)
+        return;
+    const struct store_segment *probes = push_items_probes(arena, t->pushes, t->push_count, &count);
+    t->segment_count += count;
+    t->segments = arena_zarray(arena, t->segment_count, sizeof *t->segments);
+    for (size_t i = 0; i < t->segment_count; i++)
+        t->segments[i] = i < t->group_count ? stored[i] : probes[i - t->group_count];
+}
+
 void transaction_build(struct pg_job *job, struct pg_params *params)
 {
     struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
     if (t->segments == NULL)
-        t->segments = push_groups_segments(request_arena(t->r), t->groups, t->group_count);
-    store_bind(push_store(t->w), t->segments, t->group_count, &t->id, t->pg.unsettled, params);
+        make_segments(t);
+    store_bind(push_store(t->w), t->segments, t->segment_count, &t->id, t->pg.unsettled, params);
     if (t->kv.count > 0) {
         kv_ops_bind(&t->kv, params);
     } else {

@@ -122,9 +122,9 @@ static const struct batch_member *merged_culprit(const struct transaction *merge
         return NULL;
     if (!json_int64(push, &segment))
         return batch_member_of_kv(merged->batch, (size_t)at);
-    if ((size_t)segment >= merged->group_count || (size_t)at >= merged->groups[segment].count)
+    if ((size_t)segment >= merged->segment_count || (size_t)at >= merged->segments[segment].count)
         return NULL;
-    const struct push_item *item = merged->groups[segment].items[at];
+    const struct push_item *item = push_segment_item(&merged->segments[segment], (size_t)at);
     return member_of(merged->batch, true, (size_t)(item - merged->pushes));
 }
 

@@ -141,9 +141,9 @@ static struct push_item *duplicate_next(const struct transaction *t, struct json
     for (size_t i = 0; i < 3; i++)
         if (!json_next(&numbers, &number) || !json_int64(number, &n[i]) || n[i] < 0)
             die("log_transaction_wire_v2 names a duplicate that cannot be read");
-    if ((size_t)n[0] >= t->group_count || (size_t)n[1] >= t->groups[n[0]].count)
+    if ((size_t)n[0] >= t->segment_count || (size_t)n[1] >= t->segments[n[0]].count)
         die("log_transaction_wire_v2 names a duplicate that was not pushed");
-    struct push_item *item = t->groups[n[0]].items[n[1]];
+    struct push_item *item = push_segment_item(&t->segments[n[0]], (size_t)n[1]);
     item->offset = n[2];
     return item;
 }
@@ -175,12 +175,13 @@ static void duplicate_text(const struct transaction *t, struct slice detail, str
     if (item == NULL)
         die("log_transaction_wire_v2 refuses a duplicate that it does not name");
     struct slice id = item->message.transaction_id;
+    char place[40] = "with a delay";
+    if (item->offset != STORE_OFFSET_WAITING)
+        (void)snprintf(place, sizeof place, "at offset %lld", (long long)item->offset);
     (void)err_set(
-        text,
-        "operation %zu: duplicate: transactionId \"%.*s\" is in queue \"%.100s\" already, "
-        "at offset %lld",
+        text, "operation %zu: duplicate: transactionId \"%.*s\" is in queue \"%.100s\" already, %s",
         entry_of_push(t, item), id.n > 128 ? 128 : (int)id.n, id.n > 0 ? id.p : "",
-        arena_cstr(request_arena(t->r), scope_plain_name(item->queue)), (long long)item->offset);
+        arena_cstr(request_arena(t->r), scope_plain_name(item->queue)), place);
 }
 
 /* False if the detail is not about a delayed item. */
@@ -268,12 +269,14 @@ static void note_pushes(struct transaction *t, struct json_value pushes)
     struct worker *w = t->w;
     struct json_value element = {0};
     struct json_iter it = json_iterate(pushes);
-    for (size_t i = 0; i < t->group_count; i++) {
-        const struct push_group *g = &t->groups[i];
+    for (size_t i = 0; i < t->segment_count; i++) {
+        const struct store_segment *g = &t->segments[i];
         struct dedup_news news;
         (void)json_next(&it, &element);
         if (read_push(t, element, &news))
-            store_note(push_store(w), &t->segments[i], news);
+            store_note(push_store(w), g, news);
+        if (g->probe)
+            continue;
         wake_pushed(w, g->queue, g->partition, &news.partition_id,
                     news.base + (int64_t)g->count - 1);
         WORKER_COUNT(w, push_messages, g->count);
@@ -298,7 +301,6 @@ static void note_acks(struct transaction *t, struct json_iter *it)
         for (size_t i = 0; i < c->count; i++)
             c->acks[i]->dlq = ack_tokens_have(&dead, &c->acks[i]->hash);
         ack_dead_letters_filed(w, t->r, &c->partition_id, c->group, c->acks, c->count);
-        ack_aside_committed(w, &c->aside);
         struct uuid key = scope_registry_key(t->pg.job.scope, &c->partition_id);
         if (!c->recognised && w->settings.ack_registry)
             registry_drop(w->shm, &key, c->group, uuid_read(c->lease, &lease) ? &lease : NULL);

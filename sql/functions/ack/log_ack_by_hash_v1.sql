@@ -5,13 +5,12 @@
 --             p_hashes   16-byte hashes; p_statuses: completed, failed, retry, dlq; aligned
 --             p_restores the caller can restore purged hashes; otherwise their ids are unresolved
 --             p_errors   the error texts of the nacks, by hash in hex; under "", the one for a nack without its own.
---                        "delays" has their delaySeconds in the same way, and "asides" is for log_ack_aside_v1.
+--                        "delays" has their delaySeconds in the same way.
 -- Returns:    {"ok":false,"gaps"}: nothing has changed; restore these (log_restore_read_v1) and call again.
---             {"ok":false,"needs"}: the same, of log_ack_aside_v1. If it has decided, the answer has "aside":true.
 --             {"ok":false,"error"} or {"ok":true,"leaseReleased","dlq","off","acked","repeat",
 --             "noopHashes","staleHashes","unresolvedHashes","dlqHashes"[,"dropped"][,"conflated"][,"doubted"]}; the lists hold
 --             32-digit hex tokens. dlq:true keeps the lease and hands the poison at "off" to the
---             caller, who files it with log_dlq_head_v1.
+--             caller, who files it with log_dlq_head_v1. "letters" (job_dying_v1) are to be filed with job_dead_letters_v1.
 -- Algorithm:  log_ack_resolve_v1 finds the messages: within a live lease's batch, else anywhere above the
 --             cursor. The lowest failed/retry/dlq clamps the cursor below itself. A
 --             signal counts only when a batch is recorded on the row (also an expired one) and holds it.
@@ -20,6 +19,7 @@
 --             A repeat of the call that released the lease is decided against the span and the cursor
 --             of that time; if it comes to the same signal and position it is answered as the first
 --             time and changes nothing, else it is one with a stale lease.
+--             The ack of a job or a retry is passed to job_ack_by_hash_v1.
 -- Tables:     log_consumers (update), log_failures, log_passed_ranges (insert), log_partitions, queues, those of log_ack_resolve_v1 (read)
 -- Locks:      the log_consumers row FOR UPDATE; before it those of log_cursors_ensure_v1, if it is not made yet;
 --             after it those of log_renew_acked_v1
@@ -47,7 +47,7 @@ declare
     v_max_ok bigint;
     v_named bigint;
     v_offsets bigint[];
-    v_aside jsonb;
+    v_later jsonb;
     v_delay interval;        -- that the signal asks for
     v_passed bigint;         -- the last offset that this call completes
     v_new bigint;
@@ -63,6 +63,11 @@ begin
     if cardinality(p_hashes) is distinct from cardinality(p_statuses) then
         raise exception 'QACK misaligned arrays' using errcode = '22023';
     end if;
+    if queen.job_partition_is_v1(p_partition_id)
+       and (queen.job_offset_v1(p_partition_id) is not null or queen.job_cursor_is_v1(p_partition_id, p_group)) then
+        return queen.job_ack_by_hash_v1(queen.job_partition_v1(p_partition_id), queen.job_offset_v1(p_partition_id), p_group, p_worker,
+                                        p_hashes, p_statuses, p_errors);
+    end if;
     select * into v_row from queen.log_consumers c
     where c.partition_id = p_partition_id and c.consumer_group = p_group
     order by c.generation desc limit 1 for update;
@@ -72,6 +77,12 @@ begin
     end if;
     if v_row.partition_id is null then
         return jsonb_build_object('ok', false, 'error', 'consumer not found');
+    end if;
+    if queen.lease_is_retry_v1(v_row) or v_row.released_signal = 'job' then
+        v_off := queen.job_retry_acked_v1(v_row, p_worker, p_hashes);
+        if v_off is not null then
+            return queen.job_ack_by_hash_v1(p_partition_id, v_off, p_group, p_worker, p_hashes, p_statuses, p_errors);
+        end if;
     end if;
     v_now := clock_timestamp();
     -- Retention may have deleted messages between the cursor and the batch.
@@ -113,7 +124,9 @@ begin
                || case when v_row.lease_conflated and v_row.released_signal is null
                        then jsonb_build_object('conflated', v_row.released_upto - v_row.released_from)
                        else '{}' end
-               || v_lists;
+               || v_lists
+               || jsonb_strip_nulls(jsonb_build_object(
+                      'letters', case when v_row.jobs_floor is not null then queen.job_dying_v1(p_partition_id, p_worker) end));
     end if;
 
     v_new := coalesce(v_max_ok, case when v_signal is null then v_row.committed else v_cursor end);
@@ -133,11 +146,11 @@ begin
         select * into v_queue from queen.log_queue_of_v1(p_partition_id);
         v_delay := make_interval(secs => (p_errors -> 'delays' -> (v_dead ->> 0))::float8);
     end if;
-    -- A host of the previous release cannot make the copies, so its nacks are retried in order.
-    if v_queue.retry_mode = 'later' and p_errors ? 'asides' and not v_row.lease_conflated then
-        v_aside := queen.log_ack_aside_v1(v_row, v_queue, v_cursor + 1, p_worker, p_hashes, p_statuses, v_offsets, p_errors, v_now);
-        if v_aside is not null then
-            return case when v_aside ? 'needs' then v_aside else v_result || '{"leaseReleased":true,"aside":true}' || v_aside end;
+    -- A host of 0.4.0 cannot file the dead letters of rows, so its nacks are retried in order.
+    if v_queue.retry_mode = 'later' and queen.host_knows_jobs_v1() and not v_row.lease_conflated then
+        v_later := queen.log_ack_later_v1(v_row, v_queue, v_cursor + 1, p_worker, p_hashes, p_statuses, v_offsets, p_errors, v_now);
+        if v_later is not null then
+            return v_result || '{"leaseReleased":true}' || v_later;
         end if;
     end if;
     if v_signal in ('failed', 'dlq') then

@@ -6,7 +6,7 @@
 -- Returns:    a row for each ack that advanced its cursor. The other columns are NULL unless the next message was leased,
 --             and then as of log_pop_one_v1.
 -- Algorithm:  the next lease needs a plain claim (claim_is_plain_v1) and a small segment. An ack that would get one is left
---             out if it does not end its batch, or if the cursor remembers more than a plain first delivery.
+--             out if it does not end its batch, or if the cursor remembers more than a plain first delivery, or has a due retry.
 --             Starting this plan takes a third longer, so acks that no pop follows have their own function.
 -- Tables:     log_consumers (update), log_partitions, log_segments, those of log_plain_claim_v1 (read)
 -- Locks:      as log_ack_multi_v2
@@ -56,10 +56,11 @@ begin
         where c.ctid = r.place and queen.lease_is_held_v1(c, p_workers[i.ord], clock_timestamp())
           and i.upto <= c.batch_end and greatest(c.committed + 1 - c.attempt_offset, 0) = p_before[i.ord]
           and (n.lease_seconds is null
-               or i.upto = c.batch_end and not c.lease_conflated and num_nonnulls(c.sizing, c.expiries, c.expiries_since_late_ack) = 0)
-        returning i.ord, n.*, (c.sizing).renew_at < v_now as due
+               or i.upto = c.batch_end and not c.lease_conflated and num_nonnulls(c.sizing, c.expiries, c.expiries_since_late_ack) = 0
+                  and (c.jobs_floor < v_now) is not true)
+        returning i.ord, n.*, c.jobs_floor < 'infinity' as retries, (c.sizing).renew_at < v_now as due
     )
-    select a.ord, a.partition, a.lease_seconds, a.base_offset, a.created_at, a.blob, a.more
+    select a.ord, a.partition, a.lease_seconds, a.base_offset, a.created_at, a.blob, a.more or (a.more is not null and a.retries is true)
     from advanced a
     where (select queen.log_renew_acked_v1(array_agg(p_pids[d.ord]), array_agg(p_groups[d.ord]), array_agg(p_workers[d.ord]))
            from advanced d where d.due) is not false;

@@ -8,7 +8,7 @@
 --             released the row last, so a repeat after a lost answer knows that the first call did it
 -- Algorithm:  files the row with the retry budget consumed, moves the cursor past the one frame (never
 --             backwards), resets retry and attempt state, releases the lease. A second call finds no
---             lease and does nothing.
+--             lease and does nothing. A job or a retry is passed to job_dead_letters_v1.
 -- Tables:     log_consumers (update), log_dlq, log_failures, log_passed_ranges (insert), log_segments (read)
 -- Locks:      the log_consumers row FOR UPDATE
 create or replace function queen.log_dlq_head_v1(p_partition_id uuid, p_group text, p_worker text,
@@ -26,17 +26,27 @@ declare
     v_now timestamptz;
     v_first bigint;          -- the first open offset of the batch
 begin
+    p_partition_id := queen.job_partition_v1(p_partition_id);
     select * into v_row from queen.log_consumers c
     where c.partition_id = p_partition_id and c.consumer_group = p_group
     order by c.generation desc limit 1 for update;
     if not found then
         return jsonb_build_object('ok', false, 'error', 'consumer not found');
     end if;
+    if queen.lease_is_retry_v1(v_row) or queen.job_cursor_is_v1(p_partition_id, p_group) then
+        select l.id into v_id from queen.job_dead_letters_v1(p_partition_id, p_group, p_worker, array[p_off], array[p_message_id],
+                                                             array[p_txn], array[p_payload], array[p_error]) as l;
+        return case when found then jsonb_build_object('ok', true, 'id', v_id)
+                    else jsonb_build_object('ok', false, 'error', 'invalid or expired lease',
+                                            'filed', queen.job_is_dead_v1(p_partition_id, p_group, p_off)) end;
+    end if;
     v_now := clock_timestamp();
     if v_row.batch_end is null or p_off > v_row.batch_end or p_off <= v_row.committed
        or (p_worker <> '' and not queen.lease_is_held_v1(v_row, p_worker, v_now)) then
         return jsonb_build_object('ok', false, 'error', 'invalid or expired lease',
-                                  'filed', coalesce(v_row.released_signal = 'dlq' and v_row.released_offset = p_off
+                                  'filed', coalesce((v_row.released_signal = 'dlq'
+                                                     or v_row.released_signal = 'job' and queen.job_is_dead_v1(p_partition_id, p_group, p_off))
+                                                    and v_row.released_offset = p_off
                                                     and coalesce(v_row.released_worker, '') = p_worker, false));
     end if;
     v_first := greatest(v_row.committed + 1, v_row.attempt_offset);

@@ -2,11 +2,11 @@
 --
 -- Parameters: p_worker lease id; p_seconds from now, at least 1
 --             p_partition_ids  all partitions that the lease may hold; NULL = unknown
--- Returns:    how many rows; their earliest expiry, group and partition ids (16 bytes each), NULL when none
+-- Returns:    how many cursors or jobs; their earliest expiry, group and partition ids (16 bytes each), NULL when none
 -- Algorithm:  GREATEST, so that renewing never shortens. One statement finds and locks the cursors, because calls
 --             of log_leased_v1 and log_cursors_lock_v1 would double the cost.
--- Tables:     log_consumers (update), queues (read), those of log_leased_v1
--- Locks, in order: the rows FOR UPDATE ascending by (partition_id, consumer_group).
+-- Tables:     log_consumers (update), queues (read), those of log_leased_v1 and job_renew_v1
+-- Locks, in order: the rows FOR UPDATE ascending by (partition_id, consumer_group), those of job_renew_v1.
 create or replace function queen.log_renew_lease_v2(p_worker text, p_seconds int, p_partition_ids uuid[] default null)
 returns table (renewed int, expires_at timestamptz, consumer_group text, partition_ids bytea)
 language plpgsql
@@ -23,6 +23,10 @@ declare
     v_held queen.log_consumers[];
 begin
     if p_partition_ids is null then
+        p_partition_ids := (select array[j.partition_id] from queen.jobs_leased_v1(p_worker) as j
+                            where queen.job_partition_is_v1(j.partition_id) limit 1);
+    end if;
+    if p_partition_ids is null then
         p_partition_ids := (queen.log_leased_v1(array[nullif(p_worker, '')], null)).partition_ids;
     end if;
     v_held := array(
@@ -38,6 +42,12 @@ begin
                             where x.partition_id = l.id and x.consumer_group = l.consumer_group
                             order by x.generation desc limit 1 for update) as locked (c)
         where queen.lease_is_held_v1(c, p_worker, clock_timestamp()));
+    if v_held = '{}' then
+        return query select * from queen.job_renew_v1(p_worker, greatest(p_seconds, 1));
+        return;
+    elsif queen.lease_is_retry_v1(v_held[1]) then
+        perform queen.job_renew_v1(p_worker, greatest(p_seconds, 1));
+    end if;
     return query
     with moved as (
         update queen.log_consumers c

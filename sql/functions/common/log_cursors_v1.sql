@@ -1,7 +1,6 @@
 -- log_cursors_v1: where the groups stand in a partition, including those whose cursor is not made yet.
 --
 -- Returns:    a row per group; all fields of `cursor` are NULL if it is not made. `committed` is behind any cleared messages.
---             In another group's retry partition, a group has no cursor and always stands at the end.
 -- Tables:     log_groups, log_consumers, those of log_cursor_start_v1 and log_cleared_v1 (read)
 -- Locks:      none
 create or replace function queen.log_cursors_v1(p_partition queen.log_partitions)
@@ -9,8 +8,7 @@ returns table (group_id bigint, consumer_group text, committed bigint, cursor qu
 language sql stable
 as $$
     select g.id, g.consumer_group,
-           case when queen.retry_reader_v1(p_partition.name) <> g.id then p_partition.last_offset
-                else greatest(coalesce(c.committed, queen.log_cursor_start_v1(p_partition, g.cursors_from, g.cursors_epoch)), k.upto) end,
+           greatest(coalesce(c.committed, queen.log_cursor_start_v1(p_partition, g.cursors_from, g.cursors_epoch)), k.upto),
            row(c.*)::queen.log_consumers
     from queen.log_groups g
     cross join queen.log_cleared_v1(p_partition.queue_id, p_partition.id) as k

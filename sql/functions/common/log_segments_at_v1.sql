@@ -1,6 +1,6 @@
 -- log_segments_at_v1: the segments that cover given offsets.
 --
--- Parameters: p_pids, p_offsets  aligned
+-- Parameters: p_pids, p_offsets  aligned; the id of a job stands for its partition
 -- Returns:    per covered offset its ordinal (1-based) and the segment; no row where none covers it
 -- Algorithm:  the last segment that starts at or below the offset, if it reaches it
 -- Tables:     log_segments (read)
@@ -14,7 +14,7 @@ as $$
     cross join lateral (
         select l.base_offset, l.end_offset, l.created_at, l.blob
         from queen.log_segments l
-        where l.partition_id = u.id and l.base_offset <= u.off
+        where l.partition_id = queen.job_partition_v1(u.id) and l.base_offset <= u.off
         order by l.base_offset desc
         limit 1) as s
     where s.end_offset >= u.off;

@@ -29,6 +29,8 @@ as $$
             when p_stored -> sent.key in (spec.default_value, spec.unset_value, '0') then null
             when spec.needs_enforce is not null and not queen.options_enforce_v1(p_stored, spec.needs_enforce) then
                 format('option %s has no effect until enforce lists %s', sent.key, spec.needs_enforce)
+            when sent.key = 'leaseScope' and (p_stored ->> 'spread')::int > 0 then
+                'option leaseScope has no effect until spread is 0'
             when spec.is_unused then
                 concat_ws('; ', format('option %s is stored but has no effect', sent.key), spec.instead)
             when p_stored -> spec.needs_option = 'false' then

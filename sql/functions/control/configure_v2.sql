@@ -15,6 +15,7 @@
 --             removes only the label that the name gives. A value of
 --             the wrong type or range is refused with SQLSTATE 22023; nothing is written.
 --             A profile supplies other defaults. When it changes, options at their old default take the new one.
+--             A job queue of 0.4.0 keeps that release's profile until a call sends spread: null. spread: 0 asks for order.
 --             A protected queue keeps its options, unless an admin sends override. That may stand among the
 --             options too, because the client libraries can send nothing beside them.
 -- Tables:     queues (insert, update), group_usage (read)
@@ -38,6 +39,7 @@ declare
     v_profile jsonb;
     v_defaults jsonb;
     v_old_defaults jsonb;
+    v_spreads boolean;
     v_dormant boolean;
     v_id uuid;
 begin
@@ -62,8 +64,13 @@ begin
     v_profile := coalesce(v_options -> 'profile', v_profile, v_old -> 'profile');
     v_sent := v_options;
     v_options := queen.configure_meant_v1(v_options, v_profile #>> '{}') || jsonb_build_object('profile', v_profile);
-    v_defaults := queen.profile_defaults_v1(v_profile #>> '{}');
-    v_old_defaults := queen.profile_defaults_v1(v_old ->> 'profile');
+    v_spreads := case when v_old ->> 'profile' = 'jobs' then v_old -> 'lease_scope' = 'null' else not queen.host_knows_jobs_v1() end;
+    v_old_defaults := queen.profile_defaults_v1(v_old ->> 'profile', v_spreads);
+    if v_options -> 'spread' = 'null' and v_profile #>> '{}' = 'jobs' and queen.host_knows_jobs_v1() then
+        v_spreads := false;
+        v_options := '{"leaseScope": null}' || v_options;
+    end if;
+    v_defaults := queen.profile_defaults_v1(v_profile #>> '{}', v_spreads);
     -- A profile must not start to delete unconsumed messages, by a period that has had no effect so far.
     v_dormant := v_defaults ? 'retention_enabled' and v_mode = 'merge' and not v_options ?| '{retentionEnabled,retentionSeconds}'
                  and v_old -> 'retention_enabled' = 'false' and v_old -> 'retention_seconds' <> '0';
@@ -85,6 +92,9 @@ begin
                         else coalesce(v_defaults -> v_spec.col, v_spec.default_value) end;
         v_new := v_new || jsonb_build_object(v_spec.col, v_value);
     end loop;
+    if v_options -> 'spread' <> 'null' and v_new -> 'spread' = '0' and not v_options ? 'leaseScope' and v_new ->> 'lease_scope' = 'message' then
+        v_new := v_new || '{"lease_scope": "partition"}';
+    end if;
 
     -- Containment both ways is equality, but for the order within enforce.
     changed := array(select s.option from queen.queue_options_v1() as s

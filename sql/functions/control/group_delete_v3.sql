@@ -10,7 +10,7 @@
 --             In a large queue only those of group_listed_v1 are deleted here, and the cleanup deletes the others.
 --             No push waits. Dead letters stay.
 -- Tables:     queues (update), log_catalog (read), consumer_groups_metadata, log_walks (delete), log_groups (update, delete),
---             log_work (insert), those of log_cursors_drop_v1 and log_cleanup_begin_v1
+--             log_work (insert), those of log_cursors_drop_v1 and log_cleanup_begin_v2
 -- Locks, in order: the group's queues FOR NO KEY UPDATE and its log_groups FOR UPDATE, both ascending by id; its
 --             listed log_consumers FOR UPDATE ascending by partition_id, then the idle ones
 create or replace function queen.group_delete_v3(p_group text, p_queue text, p_metadata boolean, p_counts boolean,
@@ -82,7 +82,7 @@ begin
         update queen.queues q set removed_groups = q.removed_groups || p_group
         where v_large and q.id = v_group.queue_id and p_group <> all (q.removed_groups);
         if v_large or cardinality(v_ids) > queen.log_seed_step_v1() then
-            perform queen.log_cleanup_begin_v1(v_group.queue_id);
+            perform queen.log_cleanup_begin_v2(v_group.queue_id, p_group);
         else
             perform queen.log_work_add_v1(v_group.queue_id, 0, v_ids);
         end if;

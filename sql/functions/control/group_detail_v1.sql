@@ -45,9 +45,9 @@ as $$
           cross join lateral queen.cursor_lag_v1(p.id, p_group) as c
           cross join lateral json_build_object(
                      'partition', c.partition, 'workerId', (c.cursor).worker_id, 'lastConsumedAt', null,
-                     'totalConsumed', coalesce((c.cursor).total_consumed, 0), 'offsetLag', c.lag,
+                     'totalConsumed', c.consumed, 'offsetLag', c.lag,
                      'timeLagSeconds', queen.seconds_since_v1(c.oldest),
-                     'leaseActive', queen.lease_is_live_v1(c.cursor, clock_timestamp())) as entry
+                     'leaseActive', c.running > 0 or queen.lease_is_live_v1(c.cursor, clock_timestamp())) as entry
           group by p.queue_id, p.queue) as t
     full join paused s using (queue_id, queue)
     left join queen.consumer_groups_metadata m on m.queue_id = coalesce(t.queue_id, s.queue_id) and m.consumer_group = p_group

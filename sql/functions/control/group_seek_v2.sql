@@ -6,12 +6,12 @@
 --             p_timestamp  .. this time: text as the client sent it; what does not parse is refused with
 --                          SQLSTATE 22007
 -- Returns:    cursors  their number; 0 = no such queue or partition
---             skipped, redelivered  the sums of group_move_v1
+--             skipped, redelivered  the sums of group_move_v1 and jobs_move_v1
 -- Algorithm:  cursors that do not exist are made, unless the subscription already puts them at the target.
 --             No subscription is recorded. See cursor_reset_v1.
 --             The watermarks are read under the cursors' locks. Only a cursor that moves back gains work.
 -- Tables:     queues, log_catalog, log_partitions, log_segments (read), log_groups, log_consumers (insert, update),
---             log_work (insert)
+--             log_work (insert), those of jobs_seek_v1
 -- Locks, in order: the queues row KEY SHARE; the log_groups row FOR NO KEY UPDATE; those of log_cursors_make_v1;
 --             log_consumers FOR UPDATE ascending by partition_id. No push waits for these.
 create or replace function queen.group_seek_v2(p_group text, p_queue text, p_partition text,
@@ -30,6 +30,7 @@ declare
     v_group queen.log_groups;
     v_ids uuid[];
     v_back uuid[];
+    v_rows record;
     v_now timestamptz;
 begin
     select q.id into v_queue from queen.queues q where q.name = p_queue for key share;
@@ -59,6 +60,18 @@ begin
     perform queen.log_cursors_make_v1(v_group, v_ids, false, true);
 
     perform from queen.log_cursors_lock_v1(v_ids, array_fill(p_group, array[cardinality(v_ids)]));
+    for v_rows in
+        select row(c.*)::queen.log_consumers as cursor, t.target, m.*
+        from unnest(v_ids) as u (id)
+        cross join lateral (select * from queen.log_cursor_v1(u.id, p_group) as x where x.jobs_floor is not null offset 0) as c
+        cross join lateral queen.log_partition_v1(c.partition_id) as p
+        cross join lateral queen.group_seek_target_v1(row(p.*), v_moment) as t (target)
+        cross join lateral queen.jobs_move_v1(row(p.*), row(c.*), v_group.id, t.target, p_to_end) as m
+    loop
+        skipped := skipped + v_rows.skipped;
+        redelivered := redelivered + v_rows.redelivered;
+        perform queen.jobs_seek_v1(v_rows.cursor, v_group.id, case when not p_to_end then v_rows.target end);
+    end loop;
     v_now := clock_timestamp();
     with moved as (
         update queen.log_consumers c

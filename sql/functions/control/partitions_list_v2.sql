@@ -30,7 +30,7 @@ begin
     from unnest(v_queues) as q (id)
     cross join lateral (select x.id, row_number() over (order by x.name rows unbounded preceding) as place
                         from queen.log_catalog x
-                        where x.queue_id = q.id and queen.listing_finds_v1(x.name, p_search)
+                        where x.queue_id = q.id and queen.listing_finds_v1(queen.partition_label_v1(x.name), p_search)
                         order by x.name limit case when p_search = '' or not p_count then c_first end) as k;
     if p_sort = 'pending' then
         v_page := array(
@@ -38,7 +38,7 @@ begin
             from (select l.id, l.name, l.pending, q.id as queue_id
                   from unnest(v_queues) as q (id), queen.partitions_pending_v1(q.id, p_search, c_first) as l
                   union all
-                  select k.id, k.name, 0, k.queue_id from unnest(v_page) as u (id), queen.log_catalog_v1(u.id) as k) as t
+                  select k.id, queen.partition_label_v1(k.name), 0, k.queue_id from unnest(v_page) as u (id), queen.log_catalog_v1(u.id) as k) as t
             group by t.id, t.name, t.queue_id
             order by max(t.pending) desc, t.name, t.queue_id
             limit c_first);
@@ -47,7 +47,7 @@ begin
     return (
         select queen.json_extend_v1(json_build_object('partitions', coalesce(json_agg(queen.json_extend_v1(
             json_build_object(
-                'id', p.id, 'name', p.name, 'partition', p.name, 'queue', queen.name_plain_v1(q.name),
+                'id', p.id, 'name', l.partition, 'partition', l.partition, 'queue', queen.name_plain_v1(q.name),
                 'pending', l.pending, 'processing', l.processing, 'lagSeconds', queen.seconds_since_v1(l.oldest),
                 'lastOffset', p.last_offset, 'logStart', p.log_start,
                 'lastWriteAt', queen.time_text_v1(nullif(p.last_write_at, '-infinity'))::json),

@@ -12,9 +12,9 @@ as $$
     from queen.log_active_v1(p_queue_id) as a, queen.partition_load_v2(a.id) as l
     where l.pending > 0 and queen.listing_finds_v1(l.partition, p_search)
     union all
-    (select k.id, k.name, k.total from queen.log_catalog k
+    (select k.id, queen.partition_label_v1(k.name), k.total from queen.log_catalog k
      where (select i.pending > 0 from queen.queue_idle_v1(p_queue_id) as i)
-       and k.queue_id = p_queue_id and k.group_ids = '{}' and queen.listing_finds_v1(k.name, p_search)
+       and k.queue_id = p_queue_id and k.group_ids = '{}' and queen.listing_finds_v1(queen.partition_label_v1(k.name), p_search)
        and (select true from queen.log_work w where w.partition_id = k.id limit 1) is null
      order by k.total desc, k.name limit p_limit);
 $$;

@@ -10,9 +10,9 @@
 --             skipped  by how much the queue's pending messages fell
 -- Algorithm:  steps are short, because pushes wait for their partitions. A large queue takes only one, which begins an
 --             epoch: everything older counts as cleared at once, and the cleanup deletes it.
---             The first step also drops the retries that wait for their time.
--- Tables:     log_timers (delete), queues (update), log_catalog, log_work (read), those of log_clear_v1 and log_cleanup_begin_v1
--- Locks, in order: those timers, the queues row KEY SHARE, log_partitions FOR NO KEY UPDATE ascending by id, those of log_clear_v1;
+--             Its rows of log_jobs go at once.
+-- Tables:     log_jobs (delete), queues (update), log_catalog, log_work (read), those of log_clear_v1 and log_cleanup_begin_v2
+-- Locks, in order: the queues row KEY SHARE, log_partitions FOR NO KEY UPDATE ascending by id, those of log_clear_v1;
 --             or only the row of a large queue FOR NO KEY UPDATE
 create or replace function queen.queue_clear_v2(p_queue text, p_partition text, p_from text, p_step int,
                                                 p_counts boolean default true, p_small int default 5000,
@@ -28,22 +28,15 @@ as $$
 declare
     v_queue uuid;
     v_ids uuid[];
-    v_retries bigint := 0;
 begin
-    if p_from = '' then
-        delete from queen.log_timers t
-        using queen.queues q, queen.log_groups g, queen.retry_timers_v1(q.name, g.id) as r
-        where q.name = p_queue and g.queue_id = q.id and t.queue = p_queue and t.timer_key = r.timer_key
-          and p_partition in ('', queen.retry_source_v1(t.partition));
-        get diagnostics v_retries = row_count;
-    end if;
     select q.id into v_queue from queen.queues q where q.name = p_queue for key share;
     if p_partition = '' and p_from = '' and exists (select from queen.log_catalog_page_v1(v_queue, '', 1, p_small)) then
-        cleared := (queen.queue_stored_v1(v_queue)).messages + v_retries;
-        skipped := case when p_counts then (select l.pending from queen.queue_load_v1(array[v_queue]) as l) + v_retries else 0 end;
+        cleared := (queen.queue_stored_v1(v_queue)).messages;
+        skipped := case when p_counts then (select l.pending from queen.queue_load_v1(array[v_queue]) as l) else 0 end;
         perform from queen.queues q where q.id = v_queue for no key update;
         update queen.queues q set cleared_before = queen.log_epoch_begin_v1() where q.id = v_queue;
-        perform queen.log_cleanup_begin_v1(v_queue);
+        perform queen.log_cleanup_begin_v2(v_queue, null);
+        delete from queen.log_jobs j where j.group_id = any (array(select g.id from queen.log_groups g where g.queue_id = v_queue));
         return;
     end if;
     select array_agg(t.id) filter (where (t.place > p_step) is not true), min(t.name) filter (where t.place > p_step)
@@ -53,11 +46,10 @@ begin
           where p_partition = ''
           union all
           select k.id, k.name, 1
-          from (select '' union all select queen.retry_prefix_v1(g.id) from queen.log_groups g where g.queue_id = v_queue) as n (prefix),
-               queen.log_catalog_named_v1(v_queue, n.prefix || nullif(p_partition, '')) as k) as t;
+          from queen.partitions_named_v1(v_queue, nullif(p_partition, '')) as n (id), queen.log_catalog_v1(n.id) as k) as t;
     if v_ids is null then
-        cleared := case when v_queue is not null and (p_partition = '' or v_retries > 0) then v_retries end;
-        skipped := v_retries;
+        cleared := case when v_queue is not null and p_partition = '' then 0 end;
+        skipped := 0;
         return;
     end if;
     v_ids := queen.log_partitions_lock_v1(array(
@@ -65,8 +57,8 @@ begin
         where p.log_start <= p.last_offset or exists (select from queen.log_work w where w.partition_id = p.id)), true);
     perform queen.await_standby_v1();
 
-    skipped := (select coalesce(sum(l.pending), 0) + v_retries from unnest(v_ids) as u (id), queen.partition_load_v2(u.id) as l);
-    select c.cleared + v_retries, least(next, (select min(k.name) from unnest(c.unfinished) as u (id), queen.log_catalog_v1(u.id) as k))
+    skipped := (select coalesce(sum(l.pending), 0) from unnest(v_ids) as u (id), queen.partition_load_v2(u.id) as l);
+    select c.cleared, least(next, (select min(k.name) from unnest(c.unfinished) as u (id), queen.log_catalog_v1(u.id) as k))
     into cleared, next from queen.log_clear_v1(v_ids, true, p_step) as c;
     skipped := skipped - (select coalesce(sum(l.pending), 0) from unnest(v_ids) as u (id), queen.partition_load_v2(u.id) as l);
 end

@@ -12,6 +12,8 @@ as $$
          'Wait for the ack or for the lease to expire. If the consumer is gone or hangs, an admin can end the lease.'),
         ('leased/slow', 'The batch is being done again, because a consumer needed longer than its lease and its ack was refused.',
          'Raise leaseTime, renew the lease while the handler runs, or pop a smaller batch.'),
+        ('leased/retry', 'A consumer holds a retry of this partition, which runs one message at a time.',
+         'Wait for the ack or for the lease to expire. If the consumer is gone or hangs, an admin can end the lease.'),
         ('crash_loop/head', 'Leases of the head message keep expiring: it crashes its consumer, or takes longer than leaseTime.',
          'Set maxDeliveries, for example to 2, or dead-letter the head message. If the consumer is only slow, raise leaseTime.'),
         ('crash_loop/batch', 'Leases of this batch keep expiring: one of its messages crashes the consumer, or the batch '

@@ -1,10 +1,11 @@
 -- why_summary_v1: the limits that are in effect on a queue, and what concerns the queue as a whole.
 --
+-- Parameters: p_retries  some retry waits
 -- Returns:    one row. A limit that is off is NULL. is_full: a push of one message is refused.
 --             findings: a JSON array of states of why_advice_v1
 -- Tables:     those of queue_room_look_v1 and schedules_summary_v1 (read)
 -- Locks:      none
-create or replace function queen.why_summary_v1(p_queue queen.queues)
+create or replace function queen.why_summary_v1(p_queue queen.queues, p_retries boolean default false)
 returns table (max_deliveries int, max_size int, is_full boolean, schedules json, findings json)
 language sql stable
 as $$
@@ -13,7 +14,7 @@ as $$
            (select coalesce(json_agg(a order by a.state), '[]') from queen.why_advice_v1() as a
             where a.state in (case when s.is_full then 'full' end, case when p_queue.paused then 'paused' end,
                               case when (s.schedules ->> 'overdue')::int > 0 then 'schedules_overdue' end,
-                              case when exists (select from queen.retries_waiting_v1(p_queue, '')) then 'retries_waiting' end))
+                              case when p_retries then 'retries_waiting' end))
     from (select exists (select from queen.queue_room_look_v1(array[p_queue.name], '{1}', '{0}', '{}', '{}')) as is_full,
                  queen.schedules_summary_v1(p_queue.name) as schedules
           offset 0) as s;

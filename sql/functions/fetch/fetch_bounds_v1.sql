@@ -10,6 +10,6 @@ as $$
     select p.id, coalesce(k.upto + 1, p.log_start, 0), coalesce(p.last_offset + 1, 0),
            case when q.id is null then 'UNKNOWN_TOPIC_OR_PARTITION' end
     from (select (select x.id from queen.queues x where x.name = p_queue)) as q (id)
-    left join lateral queen.log_partition_named_v1(q.id, p_partition) as p on true
+    left join lateral queen.log_partition_named_v1(q.id, queen.partition_meant_v1(q.id, p_partition)) as p on true
     cross join queen.log_cleared_v1(q.id, p.id) as k;
 $$;

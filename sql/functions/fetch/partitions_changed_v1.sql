@@ -48,7 +48,7 @@ begin
                            where v_entry.error is null and v_entry.since > '-infinity' and x.queue_id = v_entry.id
                              and x.last_write_at >= v_entry.since - interval '1 second'
                            limit c_few);
-        select string_agg(format('{"id":"%s","name":%s,"lastOffset":%s,"logStart":%s,"lastWriteAt":%s}', p.id, to_json(p.name),
+        select string_agg(format('{"id":"%s","name":%s,"lastOffset":%s,"logStart":%s,"lastWriteAt":%s}', p.id, to_json(queen.partition_label_v1(p.name)),
                                  p.last_offset, p.log_start, queen.time_text_v1(p.written_at)), ',' order by p.n)
                    filter (where p.n <= v_entry.most),
                case when count(*) > v_entry.most then min(p.name) filter (where p.n = v_entry.most) end
@@ -64,7 +64,8 @@ begin
                              and k.queue_id = v_entry.id and k.name > coalesce(v_entry.after, '')
                            order by k.name)) as named
                     cross join lateral queen.log_partition_v1(named.id) as x
-                    where greatest(x.last_created_at, x.last_write_at) >= v_entry.since and queen.retry_reader_v1(x.name) is null
+                    where greatest(x.last_created_at, x.last_write_at) >= v_entry.since
+                      and (queen.partition_label_v1(x.name) <> 'Default' or x.name = queen.partition_meant_v1(v_entry.id, 'Default'))
                     limit v_entry.most + 1) as t) as p;
         v_bytes := v_bytes + coalesce(octet_length(v_rows), 0);
         v_results := v_results || format(

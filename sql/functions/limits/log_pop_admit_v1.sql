@@ -26,7 +26,8 @@ begin
         select (array_agg(q))[1] as queue, u.name, row_number() over (order by min(u.rank)) as nth,
                array_agg(u.rank order by u.claim, u.rank) as ranks,
                array_agg(least(p_budgets[u.claim], case when m.conflation then 1 end,
-                               p.last_offset - greatest(c.committed, p.log_start - 1))::int order by u.claim, u.rank) as wanted
+                               greatest(p.last_offset - greatest(c.committed, p.log_start - 1), (c.jobs_floor < 'infinity')::int))::int
+                         order by u.claim, u.rank) as wanted
         from (select t.*, p_groups[t.claim] as name
               from unnest(p_claims, p_partition_ids) with ordinality as t (claim, id, rank)) as u
         cross join lateral queen.log_partition_v1(u.id) as p

@@ -3,7 +3,7 @@
 -- Parameters: p_partition  name; NULL = any
 --             p_want       claimable partitions at most; NULL = enough for log_pop_wait_v1 to mend, whatever the room
 -- Returns:    as many claimable partitions as there is room for, and the others that were passed on the way.
---             A partition may occur twice. most: the messages that the rate allows; NULL = any number.
+--             A partition may occur twice, and a job partition takes no room here. most: the messages that the rate allows; NULL = any number.
 -- Algorithm:  a limit lets a backlog grow, so no claim may read all of it. A short list is served oldest first, like any
 --             other. A long one is served in rounds, from the hand that log_pop_admit_v1 moves. Rows that are added during
 --             a round wait for the next, or a growing list would never bring the hand back.
@@ -33,7 +33,7 @@ begin
         most := v_room.messages;
     end if;
     if p_partition is not null then
-        return query select k.id, most from queen.log_pop_named_v1(p_queue_id, p_partition, p_group) as k (id);
+        return query select k.id, most from queen.partitions_named_v1(p_queue_id, p_partition) as k (id);
         return;
     end if;
 
@@ -41,7 +41,8 @@ begin
     if not exists (select from queen.log_listed_v1(p_queue_id, v_group_id) offset c_short) then
         return query
         select k.id, most
-        from (select l.id, s.claimable_at, row_number() over (order by s.claimable_at, l.id) as nth
+        from (select l.id, s.claimable_at, case when s.sure = 0 then 0
+                                                else row_number() over (order by s.sure = 0, s.claimable_at, l.id) end as nth
               from (select distinct x.partition_id as id from queen.log_listed_v1(p_queue_id, v_group_id) as x) as l
               cross join lateral queen.log_pop_state_v1(v_queue, l.id, p_group, p_now) as s) as k
         where k.nth <= v_left or (k.claimable_at < p_now) is not true;
@@ -50,13 +51,13 @@ begin
 
     v_usage := queen.group_usage_v1(p_queue_id, p_group);
     for partition_id, v_claimable in
-        select l.id, s.claimable_at < p_now
+        select l.id, s.claimable_at < p_now and s.sure > 0
         from (select x.partition_id as id from queen.log_listed_v1(p_queue_id, v_group_id, v_usage.hand, v_usage.round_end) as x
               union all
               select x.partition_id from queen.log_listed_v1(p_queue_id, v_group_id, 0, v_usage.hand) as x
               union all
               select x.partition_id from queen.log_listed_v1(p_queue_id, v_group_id, v_usage.round_end) as x) as l
-        cross join lateral (select x.claimable_at from queen.log_pop_state_v1(v_queue, l.id, p_group, p_now) as x offset 0) as s
+        cross join lateral (select x.claimable_at, x.sure from queen.log_pop_state_v1(v_queue, l.id, p_group, p_now) as x offset 0) as s
     loop
         return next;
         v_left := v_left - (v_claimable is true)::int;

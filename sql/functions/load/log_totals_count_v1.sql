@@ -14,8 +14,7 @@ declare
 begin
     with counted as (
         update queen.log_catalog k
-        set total = case when queen.retry_reader_v1(p.name) is null then greatest(p.last_offset - p.log_start + 1, 0) else 0 end,
-            pushed = case when queen.retry_reader_v1(p.name) is null then p.last_offset + 1 else 0 end, consumed = c.consumed,
+        set total = greatest(p.last_offset - p.log_start + 1, 0), pushed = p.last_offset + 1, consumed = c.consumed,
             dead = k.dead + u.dead, group_ids = c.group_ids
         from unnest(p_partition_ids, p_dead) as u (id, dead)
         cross join lateral queen.log_partition_v1(u.id) as p

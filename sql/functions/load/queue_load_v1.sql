@@ -2,8 +2,7 @@
 --
 -- Parameters: p_queue_ids
 -- Returns:    a row per queue that has partitions; completed = neither pending nor dead-lettered
---             A retry is no further message: while it waits or is open, its original counts as pending.
--- Tables:     queues, those of queue_idle_v1, partition_load_v2 and retries_waiting_v1 (read)
+-- Tables:     those of queue_idle_v1 and partition_load_v2 (read)
 -- Locks:      none
 create or replace function queen.queue_load_v1(p_queue_ids uuid[])
 returns table (queue_id uuid, partitions bigint, total bigint, pending bigint, processing bigint,
@@ -22,17 +21,12 @@ begin
     cross join lateral queen.queue_dead_v1(q.id) as d
     cross join lateral (
         select sum(s.partitions)::bigint as partitions, sum(s.total)::bigint, sum(s.pending)::bigint, sum(s.processing)::bigint,
-               greatest(sum(s.completed), 0)::bigint, sum(s.dead)::bigint, sum(s.consumed)::bigint, sum(s.pushed)::bigint
+               sum(s.completed)::bigint, sum(s.dead)::bigint, sum(s.consumed)::bigint, sum(s.pushed)::bigint
         from (select i.partitions, i.total, i.pending, 0 as processing, i.completed, i.dead, i.consumed, i.pushed
               from queen.queue_idle_v1(q.id) as i
               union all
-              select 0, 0, r.waiting, 0, -r.waiting, 0, 0, 0
-              from queen.queues x, queen.retries_waiting_v1(row(x.*), '') as r where x.id = q.id and x.retry_mode is not null
-              union all
-              select 1, l.total * k.own, l.pending, l.processing, greatest(l.total - l.pending - l.dead, 0) * k.own - l.pending * (1 - k.own),
-                     l.dead, l.consumed, (l.last_offset + 1) * k.own
-              from queen.log_active_v1(q.id) as a, queen.partition_load_v2(a.id, null, d.letters > 0) as l,
-                   lateral (select (queen.retry_reader_v1(l.partition) is null)::int as own) as k) as s) as t
+              select 1, l.total, l.pending, l.processing, greatest(l.total - l.pending - l.dead, 0), l.dead, l.consumed, l.last_offset + 1
+              from queen.log_active_v1(q.id) as a, queen.partition_load_v2(a.id, null, d.letters > 0) as l) as s) as t
     where t.partitions > 0;
 end
 $$;

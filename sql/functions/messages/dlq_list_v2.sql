@@ -26,7 +26,8 @@ declare
 begin
     return query
     with page as materialized (
-        select d.id, d.transaction_id, d.partition_id, queen.name_plain_v1(n.queue), n.partition, d.consumer_group,
+        select d.id, d.transaction_id, queen.message_partition_id_v1(d.partition_id, d."offset"),
+               queen.name_plain_v1(n.queue), queen.partition_label_v1(n.partition), d.consumer_group,
                d.error, d.retry_count, d.payload, d.message_id, d.created_at, d.failed_at
         from (select m.sort_id as id
               from queen.dlq_matching_v1(p_queue, p_group, p_partition, p_from, p_to, p_reason, c_offset + c_limit, p_cause) as m

@@ -10,7 +10,7 @@
 -- Algorithm:  push, then delete the row; when the row turns out to be gone, the push is undone. The row
 --             is locked last, as whoever deletes a queue locks its partitions before its dead letters.
 --             A repeated call finds its message under its request id.
--- Tables:     log_dlq (delete), log_txns (read); those of log_push_multi_v1
+-- Tables:     log_dlq (delete), log_txns (read); those of log_push_multi_v1 or dlq_retry_v1
 -- Locks, in order: those of log_push_multi_v1, the log_dlq row
 create or replace function queen.dlq_move_v1(p_id uuid, p_queue text, p_partition text, p_hash bytea, p_blob bytea,
                                              p_request_id uuid, p_retry boolean,
@@ -32,6 +32,13 @@ declare
     v_push record;
     v_gone boolean := not exists (select 1 from queen.log_dlq d where d.id = p_id);
 begin
+    -- A host of 0.4.0 has read this target of onlyFailedGroup before the migration. Every group would receive the copy there.
+    if not queen.host_knows_jobs_v1()
+       and starts_with(p_partition, (select '__RETRY_' || queen.log_group_id_v1(d.queue_id, d.consumer_group) || '__'
+                                     from queen.log_dlq d where d.id = p_id)) then
+        return query select * from queen.dlq_retry_v1(p_id, p_queue, p_hash, p_blob, p_retry);
+        return;
+    end if;
     if not v_gone then
         begin
             select * into v_push

@@ -1,6 +1,6 @@
 -- dlq_move_v2: replays a dead letter with dlq_move_v1, unless an earlier copy of its message serves it.
 --
--- Parameters: as for dlq_move_v1; p_message_id is that of the message in p_blob
+-- Parameters: as for dlq_move_v1; p_message_id is that of the message in p_blob. p_partition '' asks for dlq_retry_v1.
 -- Returns:    result and off as dlq_move_v1 does. letter_id and message_id are set if nothing was pushed,
 --             and identify the earlier copy.
 -- Algorithm:  copies are shared only within the dead letter's own partition. A receipt answers one call.
@@ -23,6 +23,10 @@ declare
                                where q.name = p_queue);
     v_origin bigint; -- NULL if the dead letter is not in the target partition
 begin
+    if p_partition = '' then
+        select * into result, off from queen.dlq_retry_v1(p_id, p_queue, p_hash, p_blob, p_retry);
+        return;
+    end if;
     select queen.dlq_origin_v1(v_target, d."offset"), queen.dlq_pending_copy_v1(v_target, d.consumer_group, d."offset")
     into v_origin, off
     from queen.log_dlq d where d.id = p_id and d.partition_id is not distinct from v_target;

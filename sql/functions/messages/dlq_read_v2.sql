@@ -23,7 +23,7 @@ begin
     from queen.dlq_receipts r
     cross join lateral queen.partition_names_v1(r.partition_id) as n
     where r.id = p_id
-       or r.partition_id = p_partition_id and md5(r.transaction_id) = md5(p_txn) and r.transaction_id = p_txn
+       or r.partition_id = queen.job_partition_v1(p_partition_id) and md5(r.transaction_id) = md5(p_txn) and r.transaction_id = p_txn
     order by r.id desc limit 1;
 end
 $$;

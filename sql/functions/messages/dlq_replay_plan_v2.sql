@@ -35,7 +35,7 @@ declare
     -- Dead letters lie in the future after the clock was set back.
     v_upto constant timestamptz := least(p_to, greatest(clock_timestamp(), (
         select d.failed_at from queen.log_dlq d where d.queue_id = any (array[v_queue]) order by d.queue_id, d.failed_at desc limit 1)));
-    v_partition constant uuid := (select q.partition_id from queen.dlq_queues_v1(p_queue, p_partition) as q);
+    v_partitions constant uuid[] := array(select q.partition_id from queen.dlq_queues_v1(p_queue, p_partition) as q);
     v_looks_ahead constant boolean := p_cause <> '' and p_limit > 0;
     v_start record;
 begin
@@ -46,7 +46,7 @@ begin
     return query
     with matching as not materialized (
         select d.* from queen.log_dlq d
-        where d.queue_id = any (array[v_queue]) and (coalesce(p_partition, '') = '' or d.partition_id = v_partition)
+        where d.queue_id = any (array[v_queue]) and (coalesce(p_partition, '') = '' or d.partition_id = any (v_partitions))
           and queen.dlq_selects_v1(row(d.*), p_group, p_from, v_upto, p_reason, p_cause)
     ), onward as not materialized (
         select m.* from matching m

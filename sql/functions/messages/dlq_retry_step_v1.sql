@@ -1,29 +1,69 @@
--- dlq_retry_step_v1: dlq_replay_step_v2 with onlyFailedGroup: each dead letter becomes a retry of its group, due at once.
+-- dlq_retry_step_v1: dlq_replay_step_v2 with onlyFailedGroup: each dead letter becomes a row of its group, due at once.
 --
--- Parameters: aligned: the dead letters, and their copies as segments of one message
+-- Parameters: aligned: the dead letters, and their copies as segments of one message. p_message_ids and p_txns are not read.
 -- Returns:    false if one of the dead letters is gone; the caller then plans again
--- Tables:     log_dlq (delete); those of dlq_retry_target_v1 and retry_schedule_v1
--- Locks:      the log_dlq rows ascending by id
+-- Algorithm:  the row has the letter's place, a segment of its own and a fresh budget. If the group has that message open
+--             already, the open row stands for the copy. So does a job that job_dead_letter_v1 took from ahead of the cursor.
+-- Tables:     log_dlq (delete), log_jobs, log_work (insert), those of dlq_retry_target_v1 and job_cursor_settle_v1
+-- Locks, in order: those of log_cursors_ensure_v1, the cursors FOR UPDATE ascending, the log_dlq rows ascending by id, log_jobs
 create or replace function queen.dlq_retry_step_v1(p_ids uuid[], p_message_ids uuid[], p_txns bytea[],
                                                    p_counts int[], p_hashes bytea[], p_blobs bytea[])
 returns boolean
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off
+set enable_hashjoin = off
+set enable_mergejoin = off
+set enable_memoize = off
+set plan_cache_mode = force_generic_plan
 set jit = off
 as $$
 declare
+    v_ids uuid[];
+    v_groups text[];
     v_letters bigint;
+    v_now timestamptz;
 begin
+    select array_agg(d.partition_id), array_agg(d.consumer_group) into v_ids, v_groups
+    from (select distinct x.partition_id, x.consumer_group from queen.log_dlq x where x.id = any (p_ids)) as d;
+    perform queen.log_cursors_ensure_v1(v_ids, v_groups);
+    perform from queen.log_cursors_lock_v1(v_ids, v_groups);
     perform from queen.log_dlq d where d.id = any (p_ids) order by d.id for update;
     get diagnostics v_letters = row_count;
     if v_letters < cardinality(p_counts) then
         return false;
     end if;
-    perform queen.retry_schedule_v1(t.queue, t.group_id, t.partition, t.origin, clock_timestamp(), u.txn, u.message_id, u.hash, u.blob)
-    from unnest(p_ids, p_message_ids, p_txns, p_hashes, p_blobs) as u (id, message_id, txn, hash, blob),
-         queen.dlq_retry_target_v1(u.id) as t;
+    v_now := clock_timestamp();
+    with restored as (
+        delete from queen.log_jobs j
+        using (select d.id, d.partition_id, d."offset", t.group_id
+               from unnest(p_ids) as u (id)
+               join queen.log_dlq d on d.id = u.id
+               cross join lateral queen.log_cursor_v1(d.partition_id, d.consumer_group) as c
+               cross join lateral queen.dlq_retry_target_v1(d.id) as t
+               where d."offset" > c.committed offset 0) as a
+        where j.group_id = a.group_id and j.partition_id = a.partition_id and j."offset" = a."offset" and (j.due_at = 'infinity') is true
+          and queen.job_partition_is_v1(a.partition_id)
+        returning a.id
+    )
+    delete from queen.log_dlq d where d.id = any (array(select r.id from restored r));
+    insert into queen.log_jobs as j (group_id, partition_id, "offset", due_at, hash, created_at, copied_at, blob)
+    select distinct on (t.group_id, d.partition_id, d."offset")
+           t.group_id, d.partition_id, d."offset", v_now, u.hash, coalesce(d.created_at, v_now), v_now, u.blob
+    from unnest(p_ids, p_hashes, p_blobs) as u (id, hash, blob)
+    join queen.log_dlq d on d.id = u.id
+    cross join lateral queen.dlq_retry_target_v1(u.id) as t
+    where u.blob is not null
+    order by t.group_id, d.partition_id, d."offset", d.failed_at desc
+    on conflict (group_id, partition_id, "offset") do update
+    set (due_at, leased_at, ended_at, attempts, failures, expiries, worker_id, hash, last_error, created_at, copied_at, blob)
+        = (v_now, null, null, 0, 0, 0, null, excluded.hash, null, excluded.created_at, v_now, excluded.blob)
+    where j.due_at = 'infinity';
     delete from queen.log_dlq d where d.id = any (p_ids);
+    perform queen.job_cursor_settle_v1(u.id, u.name, g.id, v_now), queen.log_work_add_v1(g.queue_id, g.id, array[u.id])
+    from unnest(v_ids, v_groups) as u (id, name)
+    cross join lateral queen.log_catalog_v1(u.id) as k
+    join queen.log_groups g on g.queue_id = k.queue_id and g.consumer_group = u.name;
     return true;
 end
 $$;

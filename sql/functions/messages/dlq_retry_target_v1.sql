@@ -1,6 +1,7 @@
--- dlq_retry_target_v1: where a replay with onlyFailedGroup sends a dead letter.
+-- dlq_retry_target_v1: checks that a replay with onlyFailedGroup has a reader.
 --
--- Returns:    no row if it is gone. partition: its group's retry partition; origin: as for retry_schedule_v1
+-- Returns:    no row if the dead letter is gone. partition is '', which asks dlq_move_v2 for such a replay.
+--             origin is NULL; only hosts of 0.4.0 read it.
 -- Raises:     22023 if its group has no subscription, so that nobody would receive the copy
 -- Tables:     log_dlq, log_catalog, queues, log_groups, consumer_groups_metadata (read)
 -- Locks:      none
@@ -12,7 +13,7 @@ as $$
 declare
     v_letter record;
 begin
-    select d.queue_id, d.partition_id, d.consumer_group, d."offset" into v_letter from queen.log_dlq d where d.id = p_id;
+    select d.queue_id, d.partition_id, d.consumer_group into v_letter from queen.log_dlq d where d.id = p_id;
     if not found then
         return;
     end if;
@@ -23,8 +24,6 @@ begin
             left(v_letter.consumer_group, 64) using errcode = '22023';
     end if;
     return query
-    select n.queue, group_id, queen.retry_prefix_v1(group_id) || queen.retry_source_v1(n.partition),
-           v_letter.partition_id || ':' || v_letter."offset"
-    from queen.partition_names_v1(v_letter.partition_id) as n;
+    select n.queue, group_id, '', null::text from queen.partition_names_v1(v_letter.partition_id) as n;
 end
 $$;

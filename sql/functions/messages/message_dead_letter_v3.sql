@@ -1,4 +1,4 @@
--- message_dead_letter_v3: dead-letters a message by request, if it is the next one of a group.
+-- message_dead_letter_v3: dead-letters a message by request, if it is the next one of a group, or an open job or retry.
 --
 -- Parameters: p_id  of the dead letter to be; a repeat of the call finds it and is answered as the first
 --             p_partition_id, p_off  the message's place
@@ -14,9 +14,9 @@
 --             the next, and the queue mode is registered, as a first pop does. Where only named groups
 --             consume, it is not: a cursor that nobody moves would keep everything pending.
 -- Tables:     log_partitions, log_segments (read), log_consumers (update), log_dlq, log_failures (insert); those of
---             log_group_register_v1
+--             log_group_register_v1, job_dead_letter_v1 and job_leases_expire_v1
 -- Locks, in order: those of log_group_register_v1 and log_cursors_ensure_v1, when they are needed; the
---             group's log_consumers row FOR UPDATE
+--             group's log_consumers row FOR UPDATE; its rows of log_jobs
 create or replace function queen.message_dead_letter_v3(p_id uuid, p_partition_id uuid, p_off bigint, p_message_id uuid,
                                                         p_txn bytea, p_payload bytea, p_created_at timestamptz,
                                                         p_error text, p_group text, p_end_lease boolean,
@@ -34,11 +34,15 @@ declare
     v_row queen.log_consumers;
     v_next bigint;
     v_leased boolean;
+    v_group_id bigint;
+    v_job queen.log_jobs;
+    v_alone boolean; -- it leaves the cursor where it is
 begin
+    p_partition_id := queen.job_partition_v1(p_partition_id);
     perform queen.log_group_register_v1(array[p.queue_id], '{__QUEUE_MODE__}', '{all}', '{""}', '{null}')
     from queen.log_partition_v1(p_partition_id) as p
     where not c_named and not exists (select from queen.log_cursors_v1(p))
-      and p_off = (select min(s.base_offset) from queen.log_segments s where s.partition_id = p.id);
+      and (queen.job_partition_is_v1(p.id) or p_off = (select min(s.base_offset) from queen.log_segments s where s.partition_id = p.id));
     perform queen.log_cursors_ensure_v1(array[p_partition_id], array[p_group]);
     select * into v_row from queen.log_cursors_lock_v1(array[p_partition_id], array[p_group]);
     if not found then
@@ -51,17 +55,30 @@ begin
     if exists (select 1 from queen.log_dlq d where d.id = p_id) then
         return;
     end if;
-    v_leased := queen.lease_is_live_v1(v_row, clock_timestamp());
+    v_group_id := queen.log_group_id_v1((select k.queue_id from queen.log_catalog_v1(p_partition_id) as k), p_group);
+    select * into v_job from queen.log_jobs j where j.group_id = v_group_id and j.partition_id = p_partition_id and j."offset" = p_off for update;
     select greatest(h.base_offset, v_row.committed + 1) into v_next from queen.log_head_v1(p_partition_id, v_row.committed + 1) as h;
-    refusal := case when p_off <= v_row.committed then c_cursor || ' is past this message'
+    v_alone := v_job.due_at is not null or (p_off > v_next and queen.job_cursor_is_v1(p_partition_id, p_group)) is true;
+    v_leased := case when v_alone then queen.job_state_v1(v_job, clock_timestamp()) is not distinct from 'running'
+                     else queen.lease_is_live_v1(v_row, clock_timestamp()) end;
+    refusal := case when v_job.due_at = 'infinity' then 'this message is cancelled or a dead letter already'
+                    when p_off <= v_row.committed and not v_alone then c_cursor || ' is past this message'
                     when v_leased and p_end_lease is null then c_leased
                     when v_leased and not p_end_lease then c_leased || ': wait, or have an admin send endLease:true'
-                    when v_next is distinct from p_off then c_not_next end;
+                    when v_next is distinct from p_off and not v_alone then c_not_next end;
     if refusal is not null then
         return;
     end if;
-    redelivered := case when v_leased then queen.delivery_size_v1(v_row, p_off + 1) end;
-    perform queen.dlq_insert_v1(v_row, p_off, p_error, v_row.batch_retry_count, p_message_id, p_txn, p_payload, p_id, p_created_at);
+    if v_alone then
+        redelivered := case when v_leased then 0 end;
+        perform queen.job_dead_letter_v1(v_row, v_group_id, v_job, p_off, p_error, p_message_id, p_txn, p_payload, p_id, p_created_at);
+        return;
+    end if;
+    redelivered := case when not v_leased then null
+                        when queen.lease_is_retry_v1(v_row) then queen.job_leases_expire_v1(v_row, v_group_id, false)
+                        else queen.delivery_size_v1(v_row, p_off + 1) end;
+    perform queen.dlq_insert_v1(v_row, p_off, p_error, v_row.batch_retry_count, p_message_id, p_txn, p_payload, p_id, p_created_at,
+                                case when v_row.attempt_offset = p_off then v_row.attempt_count else 0 end);
     update queen.log_consumers c
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
          batch_retry_count, attempt_offset, attempt_count, expiries)

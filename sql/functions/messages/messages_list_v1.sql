@@ -4,21 +4,22 @@
 --             p_from, p_to  of created_at, both inclusive; NULL = the last hour, no end
 --             p_limit, p_offset
 -- Returns:    one row per message. blob: its segment, on the first row of each segment; NULL on the
---             others, and on all of a segment when the segments before it hold 64 MB together
+--             others, and on all of a segment when the segments before it hold 64 MB together. facts: of message_rows_v1, or ''
 -- Algorithm:  queues and their partitions by their last write, newest first, until none can hold anything newer
 --             than the page's last message. In each, the window and the status bound the offsets, so that
 --             what lies outside is not looked at; then its segments backwards, at most one page full.
--- Tables:     queues, log_partitions, log_segments, log_consumers, log_dlq (read)
+-- Tables:     queues, log_partitions, log_segments, log_consumers, log_dlq, log_jobs (read)
 -- Locks:      none
 create or replace function queen.messages_list_v1(p_queue text, p_partition text, p_namespace text, p_task text,
                                        p_status text, p_from timestamptz, p_to timestamptz,
                                        p_limit int, p_offset int)
 returns table (partition_id uuid, partition text, queue text, namespace text, task text, priority int,
                base_offset bigint, "offset" bigint, created_at timestamptz, status text, consumed_by int, total_groups int,
-               lease_expires_at timestamptz, blob bytea)
+               lease_expires_at timestamptz, blob bytea, facts text)
 language plpgsql stable
 set enable_seqscan = off
 set enable_bitmapscan = off
+set enable_sort = off
 set jit = off
 as $$
 #variable_conflict use_column
@@ -33,13 +34,14 @@ declare
     v_progress record;
     v_low bigint;
     v_high bigint;
+    v_listed bigint[];           -- offsets that an index gives the status
     v_found record;
     v_pids uuid[] := '{}';       -- what was found, newest first once it is cut to v_need
     v_bases bigint[] := '{}';
     v_offsets bigint[] := '{}';
     v_times timestamptz[] := '{}';
 begin
-    if p_status not in ('', 'dead_letter', 'completed', 'processing', 'pending') or v_need = 0 then
+    if p_status not in ('', 'dead_letter', 'completed', 'processing', 'pending', 'retrying', 'cancelled') or v_need = 0 then
         return;
     end if;
     for v_queue in
@@ -64,6 +66,14 @@ begin
             v_high := case when p_to is null or v_part.last_created_at <= p_to then v_part.last_offset
                            else queen.log_offset_at_v1(v_part.id, p_to + interval '1 microsecond') end;
             select * into v_progress from queen.log_progress_v1(v_part.id);
+            v_listed := null;
+            if p_status = 'dead_letter' then
+                v_listed := array(select distinct d."offset" from queen.log_dlq d
+                                  where d.partition_id = v_part.id and d."offset" between v_low and v_high
+                                  order by 1 desc limit v_need);
+            elsif p_status not in ('', 'completed') and v_progress.group_ids is not null then
+                v_listed := queen.messages_with_rows_v1(v_part.id, p_status, v_low, v_high, v_need);
+            end if;
             if p_status = 'completed' then
                 v_high := least(v_high, v_progress.completed_upto);
             elsif p_status = 'pending' then
@@ -72,41 +82,32 @@ begin
                 v_low := greatest(v_low, (select min(s.o) from unnest(v_progress.span_from) as s (o)),
                                   v_progress.completed_upto + 1);
                 v_high := least(v_high, coalesce((select max(s.o) from unnest(v_progress.span_to) as s (o)), -1));
-            elsif p_status = 'dead_letter' then
-                select greatest(v_low, min(d."offset")), least(v_high, coalesce(max(d."offset"), -1)) into v_low, v_high
-                from queen.log_dlq d
-                where d.partition_id = v_part.id and d."offset" between v_low and v_high;
+            elsif p_status <> '' then
+                v_high := -1;
             end if;
-            continue when v_low > v_high;
+            continue when v_low > v_high and coalesce(v_listed, '{}') = '{}';
 
-            if p_status = 'dead_letter' then
-                select array_agg(s.base_offset) as bases, array_agg(t.o) as offsets, array_agg(s.created_at) as times
-                into v_found
-                from (select distinct d."offset" as o from queen.log_dlq d
-                      where d.partition_id = v_part.id and d."offset" between v_low and v_high
-                      order by 1 desc limit v_need) as t
-                cross join lateral (
-                    select l.base_offset, l.end_offset, l.created_at from queen.log_segments l
-                    where l.partition_id = v_part.id and l.base_offset <= t.o
-                    order by l.base_offset desc limit 1) as s
-                where s.end_offset >= t.o;
-            else
-                select array_agg(t.base_offset) as bases, array_agg(t.o) as offsets, array_agg(t.created_at) as times
-                into v_found
-                from (select s.base_offset, k.o, s.created_at
-                      from queen.log_segments s
-                      cross join lateral generate_series(least(s.end_offset, v_high),
-                                                         greatest(s.base_offset, v_low), -1) as k (o)
-                      where s.partition_id = v_part.id and s.base_offset <= v_high
-                        and s.base_offset >= coalesce((select l.base_offset from queen.log_segments l
-                                                       where l.partition_id = v_part.id and l.base_offset <= v_low
-                                                       order by l.base_offset desc limit 1), v_low)
-                        and (p_status = ''
-                             or p_status = queen.message_status_v1(v_part.id, k.o, v_progress.completed_upto,
-                                                                   v_progress.span_from, v_progress.span_to))
-                      order by s.base_offset desc, k.o desc
-                      limit v_need) as t;
-            end if;
+            select array_agg(t.base_offset) as bases, array_agg(t.o) as offsets, array_agg(t.created_at) as times
+            into v_found
+            from (select s.base_offset, k.o, s.created_at
+                  from unnest(v_listed) as k (o)
+                  cross join lateral queen.log_segments_at_v1(array[v_part.id], array[k.o]) as s
+                  union
+                  (select s.base_offset, k.o, s.created_at
+                   from queen.log_segments s
+                   cross join lateral generate_series(least(s.end_offset, v_high),
+                                                      greatest(s.base_offset, v_low), -1) as k (o)
+                   where v_low <= v_high and s.partition_id = v_part.id and s.base_offset <= v_high
+                     and s.base_offset >= coalesce((select l.base_offset from queen.log_segments l
+                                                    where l.partition_id = v_part.id and l.base_offset <= v_low
+                                                    order by l.base_offset desc limit 1), v_low)
+                     and (p_status = ''
+                          or p_status = (select queen.message_status_v1(v_part.id, k.o, v_progress.completed_upto,
+                                                                        v_progress.span_from, v_progress.span_to, r.status)
+                                         from queen.message_rows_v1(v_part.id, k.o, v_progress.group_ids, v_progress.positions,
+                                                                    v_progress.queue_mode_id) as r))
+                   order by s.base_offset desc, k.o desc
+                   limit v_need)) as t;
             continue when v_found.offsets is null;
             v_pids := v_pids || array_fill(v_part.id, array[cardinality(v_found.offsets)]);
             v_bases := v_bases || v_found.bases;
@@ -141,14 +142,16 @@ begin
         select t.pid, g.* from (select distinct p.pid from page p) as t
         cross join lateral queen.log_progress_v1(t.pid) as g
     )
-    select g.pid, lp.name, queen.name_plain_v1(q.name), q.namespace, q.task, q.priority, g.base, g.off, g.at,
-           queen.message_status_v1(g.pid, g.off, r.completed_upto, r.span_from, r.span_to),
-           (select count(*) from unnest(r.committed) as c (o) where c.o >= g.off)::int,
-           cardinality(r.committed), r.lease_expires_at,
+    select g.pid, queen.partition_label_v1(lp.name), queen.name_plain_v1(q.name), q.namespace, q.task, q.priority, g.base, g.off, g.at,
+           queen.message_status_v1(g.pid, g.off, r.completed_upto, r.span_from, r.span_to, j.status),
+           (select count(*) from unnest(r.committed) as c (o) where c.o >= g.off)::int - j.unconsumed,
+           cardinality(r.committed), coalesce(j.lease_expires_at, r.lease_expires_at),
            case when g.first and b.fits then
-               (select s.blob from queen.log_segments s where s.partition_id = g.pid and s.base_offset = g.base) end
+               (select s.blob from queen.log_segments s where s.partition_id = g.pid and s.base_offset = g.base) end,
+           coalesce(j.facts::text, '')
     from page g
     join progress r on r.pid = g.pid
+    cross join lateral queen.message_rows_v1(g.pid, g.off, r.group_ids, r.positions, r.queue_mode_id) as j
     cross join lateral queen.log_catalog_v1(g.pid) as lp
     join queen.queues q on q.id = lp.queue_id
     left join bytes b on b.pid = g.pid and b.base = g.base

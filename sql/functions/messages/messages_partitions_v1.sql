@@ -1,7 +1,7 @@
 -- messages_partitions_v1: the partitions of a queue that may hold messages of a status, last written first.
 --
 -- Parameters: p_partition, p_status  '' = all; p_since  of last_write_at
--- Algorithm:  leases, and usually pending messages, are only in active partitions, and the catalog knows the others
+-- Algorithm:  leases, retries and usually pending messages are only in active partitions, and the catalog knows the others
 --             that have dead letters. Any other listing follows an index, so its reader may stop early.
 -- Tables:     log_partitions, log_catalog, those of log_active_v1 and queue_idle_v1 (read)
 -- Locks:      none
@@ -10,11 +10,11 @@ returns setof queen.log_partitions
 language sql stable
 as $$
     with choice as materialized (
-        select p_partition <> '' or p_status in ('processing', 'dead_letter')
+        select p_partition <> '' or p_status in ('processing', 'retrying', 'dead_letter')
                or (p_status = 'pending' and (select i.pending = 0 from queen.queue_idle_v1(p_queue_id) as i)) as few
     )
     (select p.*
-     from (select k.id from queen.log_catalog_named_v1(p_queue_id, p_partition) as k
+     from (select k.id from queen.partitions_named_v1(p_queue_id, p_partition) as k (id)
            union
            select a.id from queen.log_active_v1(p_queue_id) as a where p_partition = ''
            union

@@ -14,10 +14,11 @@ language sql stable
 set enable_seqscan = off
 as $$
     with visible as not materialized (
-        select m.*, queen.name_plain_v1(p.queue) as queue, p.partition, n.created_at as named_at, n.trace_id
+        select m.*, queen.name_plain_v1(p.queue) as queue, queen.partition_label_v1(p.partition) as partition,
+               n.created_at as named_at, n.trace_id
         from queen.message_trace_names n
         cross join lateral (select * from queen.message_traces t where t.id = n.trace_id limit 1) as m
-        cross join lateral queen.partition_names_v1(m.partition_id) as p
+        cross join lateral queen.partition_names_v1(queen.job_partition_v1(m.partition_id)) as p
         where n.trace_name = p_name
     ), page as materialized (
         select * from visible v order by v.named_at, v.trace_id limit p_limit offset p_offset

@@ -9,7 +9,7 @@ declare
     c_horizon_s constant int := 315360000;
     c_now constant timestamptz := clock_timestamp();
 begin
-    if p_delay_seconds is not null and p_deliver_at is not null then
+    if p_delay_seconds > 0 and p_deliver_at is not null then
         raise exception 'give delay_seconds or deliver_at, not both' using errcode = '22023';
     end if;
     if p_delay_seconds > c_horizon_s or p_deliver_at > c_now + make_interval(secs => c_horizon_s) then
@@ -17,6 +17,6 @@ begin
             c_horizon_s using errcode = '22023';
     end if;
     return case when p_deliver_at is not null then greatest(p_deliver_at, c_now)
-                when p_delay_seconds <> 0 then c_now + make_interval(secs => greatest(p_delay_seconds, 0)) end;
+                when p_delay_seconds > 0 then c_now + make_interval(secs => p_delay_seconds) end;
 end
 $$;

@@ -11,7 +11,7 @@ create or replace function queen.log_pop_batch_v1(p_claims int[], p_partition_id
                                                 p_auto_ack boolean[], p_queues text[], p_most_bytes int default null)
 returns table (claim int, rank bigint, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
-               created_at timestamptz, blob bytea, more boolean)
+               created_at timestamptz, blob bytea, more boolean, last_error text)
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -38,16 +38,17 @@ begin
             select u.rank::int, k.place, k.wanted, p.upto, p.name, p.more, q.lease_seconds, s.places
             from unnest(p_partition_ids) with ordinality as u (id, rank)
             cross join lateral (
-                select x.ctid as place, x.committed + 1 as wanted from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
+                select x.ctid as place, x.committed + 1 as wanted, x.jobs_floor < 'infinity' as retries
+                from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
                 where x.ctid = (select r.place from queen.log_cursor_row_v1(u.id, p_groups[u.rank]) as r)
-                  and hold.reason is null and x.attempt_offset is null and x.expiries is null
+                  and hold.reason is null and x.attempt_offset is null and x.expiries is null and (x.jobs_floor < v_now) is not true
                 for update of x skip locked) as k
             cross join lateral (
                 select x.name, x.queue_id, least(k.wanted + p_budgets[u.rank] - 1, x.last_offset) as upto,
-                       x.last_offset >= k.wanted + p_budgets[u.rank] as more
+                       (x.last_offset >= k.wanted + p_budgets[u.rank] or k.retries) is true as more
                 from queen.log_partition_v1(u.id) as x
                 where k.wanted between x.log_start and x.last_offset and x.last_created_at <= v_now
-                  and queen.retry_reader_v1(x.name) is null
+                  and x.name <> queen.job_partition_name_v1()
                 offset 0) as p
             cross join lateral queen.log_plain_claim_v1(p.queue_id, p_queues[u.rank], p_groups[u.rank], p_lease_seconds[u.rank]) as q
             cross join lateral (
@@ -65,7 +66,7 @@ begin
     )
     select l.rank, l.rank::bigint, p_queues[l.rank], s.partition_id, l.name, l.upto, l.lease_seconds, 1, s.base_offset,
            greatest(l.wanted - s.base_offset, 0)::int, (least(s.end_offset, l.upto) - greatest(s.base_offset, l.wanted) + 1)::int,
-           s.created_at, s.blob, l.more
+           s.created_at, s.blob, l.more, null::text
     from leased l
     cross join lateral (select x.partition_id, x.base_offset, x.end_offset, x.created_at, x.blob from queen.log_segments x
                         where x.ctid = any (l.places) offset 0) as s

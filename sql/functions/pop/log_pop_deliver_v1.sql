@@ -14,11 +14,11 @@ create or replace function queen.log_pop_deliver_v1(p_claims int[], p_partition_
                                                     p_auto_ack boolean[], p_most_bytes int, p_cut_bytes int, p_chosen text[])
 returns table (claim int, rank bigint, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
-               created_at timestamptz, blob bytea, conflated int)
+               created_at timestamptz, blob bytea, conflated int, last_error text)
 language sql stable
 as $$
     select s.claim, s.rank, s.queue, s.partition_id, s.partition, s.batch_end, s.lease_seconds, s.attempt,
-           s.base_offset, s.start_idx, s.take, s.created_at, s.blob, null::int
+           s.base_offset, s.start_idx, s.take, s.created_at, s.blob, null::int, s.last_error
     from queen.log_pop_serve_v1(p_claims, p_partition_ids, array(select p_groups[c] from unnest(p_claims) as c),
                                 p_budgets, p_lease_seconds, p_workers, p_auto_ack, null, p_most_bytes, p_cut_bytes, p_caps,
                                 p_chosen) as s

@@ -7,7 +7,7 @@
 --             policy there; when all of them conflate, the number of partitions is the only limit.
 --             If it loses the turn in the limited queues that it chose, it searches the unlimited ones.
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments, log_consumers
--- Locks, in order: those of log_group_register_v1, then log_consumers FOR UPDATE SKIP LOCKED, and those of log_pop_admit_v1.
+-- Locks, in order: those of log_group_register_v1 and job_pop_v1, then log_consumers FOR UPDATE SKIP LOCKED, and those of log_pop_admit_v1.
 create or replace function queen.log_pop_discover_v1(p_namespace text, p_task text, p_group text,
                                                      p_budget int, p_max_partitions int,
                                                      p_lease_seconds int, p_worker text,
@@ -18,7 +18,7 @@ create or replace function queen.log_pop_discover_v1(p_namespace text, p_task te
 returns table (claim int, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
                created_at timestamptz, blob bytea, retry_after_ms int, conflation boolean, conflated int,
-               held boolean, auto_partitions int, auto_batch int, blocked boolean)
+               held boolean, auto_partitions int, auto_batch int, blocked boolean, last_error text)
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -33,6 +33,8 @@ declare
     v_ids uuid[];
     v_ranked boolean;
     v_restricted boolean;
+    v_has_jobs boolean;
+    v_job_id uuid;
     v_known uuid[];
     v_searched uuid[];
     v_partitions uuid[];
@@ -45,9 +47,10 @@ declare
     v_served boolean := false;
 begin
     select array_agg(q.id), bool_or(q.priority <> 0 and queen.queue_enforces_v1(q.enforce, 'priority')),
-           bool_or(queen.claim_is_restricted_v1(row(q.*), p_group))
-    into v_ids, v_ranked, v_restricted
+           bool_or(queen.claim_is_restricted_v1(row(q.*), p_group)), bool_or(k.id is not null)
+    into v_ids, v_ranked, v_restricted, v_has_jobs
     from queen.queues q
+    left join queen.log_catalog k on k.queue_id = q.id and k.name = queen.job_partition_name_v1()
     where (p_namespace = '' or q.namespace = p_namespace) and (p_task = '' or q.task = p_task) and queen.scope_has_v1(q.name);
     if v_ids is not null then
         select array_agg(u.id) filter (where u.registered), array_agg(u.id) filter (where u.conflation),
@@ -60,6 +63,18 @@ begin
                                          array_fill(p_sub_from, array[cardinality(v_ids)]),
                                          array_fill(p_conflate, array[cardinality(v_ids)])) as r,
              unnest(v_ids, r.registered, r.conflation) as u (id, registered, conflation);
+        v_job_id := case when v_has_jobs then queen.job_turn_v1(v_known, null, p_group) end;
+        if v_job_id is not null then
+            return query
+            select j.claim, j.queue, j.partition_id, j.partition, j.batch_end, j.lease_seconds, j.attempt, j.base_offset, j.start_idx,
+                   j.take, j.created_at, j.blob, j.retry_after_ms, v_conflation, j.conflated, j.held, j.auto_partitions, j.auto_batch,
+                   j.blocked, j.last_error
+            from queen.job_pop_v1(v_job_id, null, p_group, true, '{1}', array[p_budget], array[p_max_partitions], array[p_lease_seconds],
+                                  array[p_worker], array[p_auto_ack], null, p_most_bytes, p_cut_bytes, array[p_chosen]) as j;
+            if found then
+                return;
+            end if;
+        end if;
         if v_conflation then
             v_budget := 2147483647;
             v_max_partitions := coalesce(p_width, 1);
@@ -101,7 +116,7 @@ begin
         )
         select 1, s.queue, s.partition_id, s.partition, s.batch_end, s.lease_seconds, s.attempt,
                s.base_offset, s.start_idx, s.take, s.created_at, s.blob, null::int, v_conflation, s.conflated,
-               false, null::int, null::int, false
+               false, null::int, null::int, false, s.last_error
         from served s
         where not v_restricted
            or (select queen.log_pop_charge_v1(array_agg(x.partition_id), array_agg(p_group), array_agg(x.take)) from served x)
@@ -111,7 +126,8 @@ begin
     if not v_served then
         return query
         select 1, null::text, null::uuid, null::text, null::bigint, null::int, null::int, null::bigint,
-               null::int, null::int, null::timestamptz, null::bytea, r.ms, v_conflation, null::int, false, null::int, null::int, r.blocked
+               null::int, null::int, null::timestamptz, null::bytea, r.ms, v_conflation, null::int, false, null::int, null::int, r.blocked,
+               null::text
         from (select 0 as ms, false as blocked where cardinality(v_known) is distinct from cardinality(v_ids)
               union all
               select x.ms, x.blocked from queen.log_pop_retry_v1(v_ids, null, p_group, v_restricted) as x

@@ -13,19 +13,20 @@
 --             p_widths    partitions at most, when the group conflates
 --             p_most_bytes, p_cut_bytes  for all claims: see log_pop_serve_v1
 --             p_chosen    as of log_pop_serve_v1, for a claim whose budget is a default instead of 0
--- Returns:    per served segment one row, ordered by claim, partition in claim order, base_offset; a claim
+--             p_one_job   the caller expects that job_pop_one_v1 can serve the claims
+-- Returns:    per served segment one row. A claim's rows follow each other, by partition in claim order and base_offset; a claim
 --             that got nothing one row with partition_id NULL and retry_after_ms: how long until something
 --             may become claimable, 0 = now: the group or its cursor rows are being made, NULL = nothing pending. On every row: conflation: the policy that
 --             applies; held: something is claimable, but the caller waits for more; auto_partitions and
 --             auto_batch: what was chosen. conflated: see log_pop_serve_newest_v1; NULL = not conflating.
---             blocked: see log_pop_retry_v1.
+--             blocked: see log_pop_retry_v1. last_error: of a message that comes from its row in log_jobs, '' if none; otherwise NULL.
 -- Algorithm:  unknown queues are created and groups registered, both at first contact only and for all
 --             claims before any cursor is locked. Claims that want the same (queue, partition, group),
 --             a target, share one look for candidates. A handful of statements does it for all targets.
 --             What only few claims need (a conflating group, autopilot, minPopWaitTime, a pause or limit) costs the
---             others a comparison.
+--             others a comparison. Job partitions come first, because their claims may wait (job_pop_v1).
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments, log_consumers
--- Locks, in order: new queues rows (log_queue_create_v1), those of log_group_register_v1 and log_pop_autopilot_v1, then
+-- Locks, in order: new queues rows (log_queue_create_v1), those of log_group_register_v1, job_pop_v1 and log_pop_autopilot_v1, then
 --             log_consumers FOR UPDATE SKIP LOCKED, and those of log_pop_admit_v1.
 create or replace function queen.log_pop_multi_v1(p_queues text[], p_partitions text[], p_groups text[],
                                                   p_budgets int[], p_max_partitions int[],
@@ -34,11 +35,12 @@ create or replace function queen.log_pop_multi_v1(p_queues text[], p_partitions 
                                                   p_sub_froms text[], p_conflate boolean[] default null,
                                                   p_hold_ms int[] default null,
                                                   p_widths int[] default null, p_most_bytes int default null,
-                                                  p_cut_bytes int default null, p_chosen text[] default null)
+                                                  p_cut_bytes int default null, p_chosen text[] default null,
+                                                  p_one_job boolean default false)
 returns table (claim int, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
                created_at timestamptz, blob bytea, retry_after_ms int, conflation boolean, conflated int,
-               held boolean, auto_partitions int, auto_batch int, blocked boolean)
+               held boolean, auto_partitions int, auto_batch int, blocked boolean, last_error text)
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -51,7 +53,10 @@ as $$
 #variable_conflict use_column
 declare
     v_ids uuid[];
-    v_registered boolean[];
+    v_job_ids uuid[];               -- the job partitions of the queues
+    v_jobs record;
+    v_served int;                   -- so many claims by job_pop_one_v1
+    v_registered boolean[];         -- NULL = a job partition has served the claim
     v_conflation boolean[];
     v_waits int[];                  -- minPopWaitTime of the queues
     v_holds int[];                  -- by claim: NULL = serve it, else hold it so long
@@ -71,17 +76,54 @@ declare
     v_newest_claims int[];
     v_newest_partitions uuid[];
 begin
+    if p_one_job then
+        return query select * from queen.job_pop_one_v1(p_queues[1], p_groups[1], p_lease_seconds, p_workers, p_most_bytes);
+        get diagnostics v_served = row_count;
+        if v_served = cardinality(p_queues) then
+            return;
+        end if;
+    end if;
     for v_try in 1 .. 2 loop
-        select array_agg(q.id order by u.ord), array_agg(q.min_pop_wait_time order by u.ord),
+        select array_agg(q.id order by u.ord), array_agg(q.min_pop_wait_time order by u.ord), array_agg(k.id order by u.ord),
                array_agg(u.ord::int) filter (where queen.claim_is_restricted_v1(row(q.*), p_groups[u.ord]))
-        into v_ids, v_waits, v_restricted
+        into v_ids, v_waits, v_job_ids, v_restricted
         from unnest(p_queues) with ordinality as u (name, ord)
-        left join queen.queues q on q.name = u.name;
+        left join queen.queues q on q.name = u.name
+        left join queen.log_catalog k on k.queue_id = q.id and k.name = queen.job_partition_name_v1();
         exit when array_position(v_ids, null) is null;
         perform queen.log_queue_create_v1(p_queues);
     end loop;
     select r.registered, r.conflation into v_registered, v_conflation
     from queen.log_group_register_v1(v_ids, p_groups, p_sub_modes, p_sub_froms, p_conflate) as r;
+    if v_served > 0 then
+        v_registered[1 : v_served] := array_fill(null::boolean, array[v_served]);
+        v_ids[1 : v_served] := array_fill(null::uuid, array[v_served]);
+    end if;
+
+    if array_remove(v_job_ids, null) <> '{}' and queen.host_knows_jobs_v1() then
+        for v_jobs in
+            select u.id, u.partition, u.name, array_agg(u.ord::int) as claims
+            from unnest(v_job_ids, p_partitions, p_groups, v_registered, v_conflation) with ordinality
+                 as u (id, partition, name, registered, conflates, ord)
+            where queen.job_partition_is_v1(u.id) and u.registered and coalesce(u.partition, 'Default') = 'Default'
+              and not queen.job_group_is_ordered_v1(u.name, u.conflates)
+            group by u.id, u.name, u.partition
+            order by u.id, u.name
+        loop
+            for claim, queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset, start_idx, take, created_at,
+                blob, retry_after_ms, conflation, conflated, held, auto_partitions, auto_batch, blocked, last_error in
+                select * from queen.job_pop_v1(v_jobs.id, v_jobs.partition, v_jobs.name, false, v_jobs.claims, p_budgets, p_max_partitions,
+                                               p_lease_seconds, p_workers, p_auto_ack, p_hold_ms, p_most_bytes, p_cut_bytes, p_chosen)
+            loop
+                return next;
+                v_registered[claim] := null;
+                v_ids[claim] := null;
+            end loop;
+        end loop;
+        if array_remove(v_registered, null) = '{}' then
+            return;
+        end if;
+    end if;
 
     if true = any (v_conflation) then
         -- One message a partition: only the number of partitions limits such a claim.
@@ -154,7 +196,7 @@ begin
     ), empty as materialized (
         select u.ord::int as claim, u.target
         from unnest(v_claim_targets) with ordinality as u (target, ord)
-        where not exists (select 1 from served s where s.claim = u.ord)
+        where v_registered[u.ord] is not null and not exists (select 1 from served s where s.claim = u.ord)
     ), waits as materialized (
         select t.target, r.ms, r.blocked
         from (select distinct e.target, e.claim = any (v_restricted) as restricted from empty e where e.target is not null) as t
@@ -165,15 +207,15 @@ begin
            t.base_offset, t.start_idx, t.take, t.created_at, t.blob, t.ms,
            coalesce(v_conflation[t.claim], p_conflate[t.claim], false), t.conflated, v_holds[t.claim] is not null,
            case when p_max_partitions[t.claim] = 0 then v_max_partitions[t.claim] end,
-           case when p_budgets[t.claim] = 0 then v_budgets[t.claim] end, t.blocked
+           case when p_budgets[t.claim] = 0 then v_budgets[t.claim] end, t.blocked, t.last_error
     from (select s.claim, s.queue, s.partition_id, s.partition, s.batch_end, s.lease_seconds, s.attempt,
                  s.base_offset, s.start_idx, s.take, s.created_at, s.blob, null::int as ms, s.conflated, s.rank,
-                 false as blocked
+                 false as blocked, s.last_error
           from served s
           union all
           select e.claim, p_queues[e.claim], null, null, null, null, null, null, null, null, null, null,
                  case when v_holds[e.claim] is not null then v_holds[e.claim]
-                      when e.target is null then 0 else w.ms end, null, 0, w.blocked is true
+                      when e.target is null then 0 else w.ms end, null, 0, w.blocked is true, null
           from empty e
           left join waits w on w.target = e.target) as t
     where not v_limited -- a condition on no row is evaluated first, so the waits see the charge

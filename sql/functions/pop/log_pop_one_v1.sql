@@ -10,7 +10,7 @@ create or replace function queen.log_pop_one_v1(p_claims int[], p_partition_ids 
                                                 p_auto_ack boolean[], p_queues text[], p_most_bytes int default null)
 returns table (claim int, rank bigint, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
-               created_at timestamptz, blob bytea, more boolean)
+               created_at timestamptz, blob bytea, more boolean, last_error text)
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -33,13 +33,14 @@ begin
         last_change = nextval('queen.log_cursor_changes'),
         generation = greatest(c.generation, c.total_consumed / 32)
     from (
-        select u.rank::int, k.place, k.wanted, p.name as partition, p.last_offset > k.wanted as more, q.lease_seconds,
+        select u.rank::int, k.place, k.wanted, p.name as partition, (p.last_offset > k.wanted or k.retries) is true as more, q.lease_seconds,
                s.base_offset, s.created_at, s.blob
         from unnest(p_partition_ids) with ordinality as u (id, rank)
         cross join lateral (
-            select x.ctid as place, x.committed + 1 as wanted from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
+            select x.ctid as place, x.committed + 1 as wanted, x.jobs_floor < 'infinity' as retries
+            from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
             where x.ctid = (select r.place from queen.log_cursor_row_v1(u.id, p_groups[u.rank]) as r)
-              and hold.reason is null and x.attempt_offset is null and x.expiries is null
+              and hold.reason is null and x.attempt_offset is null and x.expiries is null and (x.jobs_floor < v_now) is not true
             for update of x skip locked) as k
         cross join lateral queen.log_partition_v1(u.id) as p
         cross join lateral queen.log_plain_claim_v1(p.queue_id, p_queues[u.rank], p_groups[u.rank], p_lease_seconds[u.rank]) as q
@@ -48,12 +49,12 @@ begin
             where x.partition_id = u.id and x.base_offset <= k.wanted
             order by x.base_offset desc
             limit 1) as s
-        where p.log_start <= k.wanted and s.end_offset >= k.wanted and s.created_at <= v_now
+        where p.log_start <= k.wanted and s.end_offset >= k.wanted and s.created_at <= v_now and p.name <> queen.job_partition_name_v1()
           and (p_most_bytes is null or queen.log_answer_size_v1(queen.log_segment_size_v1(s.blob), 1) <= p_most_bytes)
         offset 0) as t
     where c.ctid = t.place
     returning t.rank, t.rank::bigint, p_queues[t.rank], c.partition_id, t.partition, t.wanted, t.lease_seconds, 1, t.base_offset,
-              (t.wanted - t.base_offset)::int, 1, t.created_at, t.blob, t.more;
+              (t.wanted - t.base_offset)::int, 1, t.created_at, t.blob, t.more, null::text;
     get diagnostics v_served = row_count;
     if v_served < cardinality(p_claims) then
         return query

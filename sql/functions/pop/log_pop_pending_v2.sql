@@ -8,7 +8,8 @@
 -- Returns:    per partition:
 --             claimable_at  since when it is claimable, or when it will be (claim_hold_v1); NULL when nothing
 --                           stored is behind the cursor, or when missing
---             sure          messages that a claim at claimable_at gets at least
+--             sure          messages that a claim at claimable_at gets at least. 0 for a job cursor, which only
+--                           job_pop_v1 serves; any budget for a due retry, which is delivered alone
 --             missing       the group has no cursor row there
 --             behind        the cursor is not at the end
 --             finished      log_settle_v1 would remove it from the list
@@ -35,7 +36,7 @@ as $$
         union all
         select o.id, null from unnest(p_only) as o (id) where p_partition is null and not r.restricted and p_only is not null
         union all
-        select k.id, null from queen.log_pop_named_v1(q.id, p_partition, p_group) as k (id) where p_partition is not null and not r.restricted
+        select k.id, null from queen.partitions_named_v1(q.id, p_partition) as k (id) where p_partition is not null and not r.restricted
         union all
         select distinct o.partition_id, o.most from queen.log_pop_offer_v1(q.id, p_partition, p_group, p_now, p_want) as o
         where r.restricted) as listed

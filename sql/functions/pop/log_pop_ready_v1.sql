@@ -5,7 +5,7 @@
 --             p_after             aligned: look only at the next p_limit rows of the work list, from here on
 --                                 ('-infinity' = the first); NULL = at all
 -- Returns:    per pair, by its ordinal: ready: the partitions, oldest claimable first. NULL unless the
---             claims are plain (claim_is_plain_v1).
+--             claims are plain (claim_is_plain_v1), and need no job partition.
 --             next_ms: in how many milliseconds there may be others; 0 = there are now, or the group is
 --             not registered yet; NULL = nothing else is pending, or ready is NULL for good.
 --             reached: the p_after that goes on; NULL = nothing is left to look at
@@ -58,7 +58,7 @@ begin
                    queen.log_pop_is_untidy_v1(count(*) filter (where k.missing), count(*) filter (where k.finished)) as untidy
             from queen.log_pop_pending_v2(array[q.id], null, u.consumer_group, v_now, a.after,
                                           coalesce(w.upto, 9223372036854775807)) as k) as k
-        where queen.claim_is_plain_v1(q, m) and g.cursors_from is not null
+        where queen.claim_is_plain_v1(q, m) and g.cursors_from is not null and not queen.job_partition_is_read_v1(q, g.id)
         offset 0
     ) as r on true;
 end

@@ -6,7 +6,7 @@
 -- Algorithm:  the last message of the newest segment that delayedProcessing lets through, of as many
 --             partitions as an answer has room for. The lease (or,
 --             with autoAck, the commit) spans everything from committed + 1 up to it; a delivery from the
---             same start is the next attempt, also when a newer message has come.
+--             same start is the next attempt, also when a newer message has come. A due replay goes first (job_retries_serve_v1).
 -- Raises:     QE001, see log_auto_ack_check_v1
 -- Tables:     queues, log_partitions, log_segments (read), log_consumers (update)
 -- Locks:      the caller holds the log_consumers rows.
@@ -16,7 +16,7 @@ create or replace function queen.log_pop_serve_newest_v1(p_claims int[], p_parti
                                                          p_most_bytes int default null, p_cut_bytes int default null)
 returns table (claim int, rank bigint, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
-               created_at timestamptz, blob bytea, conflated int)
+               created_at timestamptz, blob bytea, conflated int, last_error text)
 language plpgsql
 as $$
 #variable_conflict use_column
@@ -24,7 +24,20 @@ declare
     v_now constant timestamptz := clock_timestamp();
     c_bytes constant bigint := least(p_cut_bytes, (256 << 20) / greatest(cardinality(p_workers), 4)); -- as log_pop_serve_v1
     c_most constant int := coalesce(p_most_bytes, 2147483647);
+    v_retried int[] := '{}';    -- claims
 begin
+    if (select true from unnest(p_partition_ids, p_groups) as u (id, name), queen.log_cursor_v1(u.id, u.name) as c
+        where c.jobs_floor < v_now limit 1) then
+        conflated := 0;
+        for claim, rank, queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset, start_idx, take, created_at,
+            blob, last_error in
+            select * from queen.job_retries_serve_v1(p_claims, p_partition_ids, p_groups, p_lease_seconds, p_workers, p_auto_ack,
+                                                     null, p_most_bytes)
+        loop
+            return next;
+            v_retried := v_retried || claim;
+        end loop;
+    end if;
     return query
     with newest as (
         select u.claim, u.rank, q.name as queue, p.id, p.name, c.consumer_group, c.committed,
@@ -49,7 +62,7 @@ begin
             where x.partition_id = p.id and x.base_offset >= h.base_offset and x.created_at <= hold.due_upto
             order by x.base_offset desc
             limit 1) as s
-        where hold.reason is null
+        where hold.reason is null and u.claim <> all (v_retried)
     ), served as materialized (
         select n.*, sum(queen.log_answer_size_v1(n.size, 1)) over (partition by n.claim) as answer,
                n.rank = min(n.rank) over (partition by n.claim) as first
@@ -70,7 +83,7 @@ begin
            case when s.auto_ack then 1 else s.attempt end,
            s.base_offset, (s.end_offset - s.base_offset)::int, case when s.answer > c_most then -s.answer else 1 end::int,
            s.created_at, case when s.answer <= c_most then s.blob end,
-           least(s.end_offset - s.committed - 1, 2147483647)::int
+           least(s.end_offset - s.committed - 1, 2147483647)::int, null::text
     from served s
     where case when s.answer > c_most then s.first
                when s.auto_ack then queen.log_auto_ack_check_v1(s.blob) else true end;

@@ -10,7 +10,7 @@
 --             p_caps  aligned with the rows: messages at most (log_pop_admit_v1); NULL = the budget
 --             p_chosen  by claim number, what the client left to the broker: 'batch', or only 'partitions'; NULL = nothing
 -- Returns:    per segment served one row; rank orders the partitions of a claim; more: messages are left
---             behind the batch. A row that another call holds or has leased, or with nothing pending, gives none.
+--             behind the batch, or retries wait; last_error: NULL unless it is a retry. A row that another call holds or has leased, or with nothing pending, gives none.
 --             A claim above p_most_bytes changes nothing, and gives one row without a blob. Its take is minus the
 --             size of its answer (log_answer_size_v1).
 -- Algorithm:  from committed + 1 on (over retention gaps), whole or part segments in offset order until
@@ -19,8 +19,9 @@
 --             is asked again, for the cursor may have moved before it was locked. Then, in the same
 --             statement: autoAck commits what is delivered, else the batch is leased.
 --             A partition that maxDeliveries (lease_expiries_v1) or autopilot (lease_sizing_v1) isolates is served only
---             as the first of its claim, and uses up its budget. A retry partition always is. Autopilot shortens no batch that the client has
+--             as the first of its claim, and uses up its budget. Autopilot shortens no batch that the client has
 --             set. An exhausted message is leased with take = 0, for log_dlq_exhausted_v1.
+--             A due retry goes first (job_retries_serve_v1). A job cursor gives nothing here.
 --             A cursor that changed after the statement began is skipped like a locked one, and
 --             what was pushed in between is not in the batch, nor counted by `more`.
 -- Raises:     QE001, see log_auto_ack_check_v1
@@ -33,7 +34,7 @@ create or replace function queen.log_pop_serve_v1(p_claims int[], p_partition_id
                                                   p_caps int[] default null, p_chosen text[] default null)
 returns table (claim int, rank bigint, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
-               created_at timestamptz, blob bytea, more boolean)
+               created_at timestamptz, blob bytea, more boolean, last_error text)
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -49,13 +50,29 @@ declare
     -- Of one claim: clients cannot read an answer of any size. All claims come to the worker at once.
     c_bytes constant bigint := least(p_cut_bytes, (256 << 20) / greatest(cardinality(p_budgets), 4));
     c_most constant int := coalesce(p_most_bytes, 2147483647);
+    v_retried int[] := '{}';    -- claims
 begin
+    if (select true from unnest(p_partition_ids, p_groups) as u (id, name), queen.log_cursor_v1(u.id, u.name) as c
+        where c.jobs_floor < v_now limit 1) then
+        more := true;
+        for claim, rank, queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset, start_idx, take, created_at,
+            blob, last_error in
+            select * from queen.job_retries_serve_v1(p_claims, p_partition_ids, p_groups, p_lease_seconds, p_workers, p_auto_ack,
+                                                     p_queues, p_most_bytes)
+        loop
+            return next;
+            v_retried := v_retried || claim;
+        end loop;
+    end if;
+    if v_retried @> p_claims then
+        return;
+    end if;
     if p_chosen is not null and cardinality(p_claims) > 1 then
         perform queen.lease_partitions_put_v1(p_claims, p_partition_ids, p_groups, p_workers, p_auto_ack, p_chosen);
     end if;
     return query
     with cursors as materialized (
-        select u.claim, u.rank, q.name as queue, p.id, p.name, p.last_offset, u.consumer_group, queen.retry_reader_v1(p.name) as reader,
+        select u.claim, u.rank, q.name as queue, p.id, p.name, p.last_offset, u.consumer_group, c.jobs_floor < 'infinity' as retries,
                p_budgets[u.claim]::bigint as budget, least(p_budgets[u.claim], p_caps[u.rank])::bigint as cap,
                p_workers[u.claim] as worker, p_auto_ack[u.claim] as auto_ack,
                queen.lease_seconds_v1(q, p_lease_seconds[u.claim]) as lease_seconds, hold.due_upto,
@@ -85,7 +102,8 @@ begin
         cross join lateral queen.log_head_v1(p.id, greatest(c.committed + 1, p.log_start)) as h
         cross join lateral queen.claim_hold_v1(locked.cursor, v_now, q, p.last_offset - greatest(c.committed, p.log_start - 1),
                                                h.created_at) as hold
-        where u.nth = 1 and locked.place = seen.place and hold.reason is null
+        where u.nth = 1 and locked.place = seen.place and hold.reason is null and u.claim <> all (v_retried)
+          and (p.name <> queen.job_partition_name_v1() or not queen.job_cursor_is_v1(p.id, u.consumer_group))
           and (p_queues is null
                or exists (select 1 from queen.consumer_groups_metadata m
                           where m.queue_id = q.id and m.consumer_group = u.consumer_group and queen.claim_is_plain_v1(row(q.*), m)))
@@ -95,8 +113,8 @@ begin
                least(s.end_offset + 1, k.wanted + i.cap) - greatest(s.base_offset, k.wanted) as frames
         from cursors k
         cross join lateral (
-            select coalesce((k.expiries).single_upto, (k.sizing).alone_upto, (k.sizing).batch_limit, k.reader) is not null as alone,
-                   case when coalesce((k.expiries).single_upto, k.reader) is not null then 1
+            select coalesce((k.expiries).single_upto, (k.sizing).alone_upto, (k.sizing).batch_limit) is not null as alone,
+                   case when (k.expiries).single_upto is not null then 1
                         when p_chosen[k.claim] is distinct from 'batch' then k.cap
                         when (k.sizing).alone_upto is not null then 1
                         else least(k.cap, (k.sizing).batch_limit) end as cap
@@ -139,7 +157,7 @@ begin
            case when s.auto_ack then 1 else s.attempt end,
            s.base_offset, (s.low - s.base_offset)::int,
            case when s.answer > c_most then -s.answer when (s.expiries).exhausted then 0 else s.take end::int,
-           s.created_at, case when s.answer <= c_most then s.blob end, s.last_offset > s.batch_end
+           s.created_at, case when s.answer <= c_most then s.blob end, (s.last_offset > s.batch_end or s.retries) is true, null::text
     from served s
     where case when s.answer > c_most then s.before = 0
                when s.auto_ack then queen.log_auto_ack_check_v1(s.blob) else true end;

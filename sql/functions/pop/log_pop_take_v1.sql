@@ -71,7 +71,7 @@ begin
                                                     p_want => least(n.want + c_spare, 2147483647)::int, p_only => t.known) as x
                   )
                   (select l.partition_id, l.sure, l.claimable_at from listed l
-                   where l.claimable_at < v_now
+                   where l.claimable_at < v_now and l.sure > 0
                    order by l.claimable_at, l.partition_id
                    limit n.want + c_spare)
                   union all

@@ -7,8 +7,8 @@
 -- Returns:    released  whether the lease was released; filed  the number of new dead letters
 -- Algorithm:  a later delivery of the same batch files nothing again. The lease ends before those at the
 --             batch's end, or acks of all that was delivered would not complete it.
--- Tables:     log_consumers (update), log_dlq, log_failures (insert), log_segments (read)
--- Locks:      the log_consumers row FOR UPDATE
+-- Tables:     log_consumers (update), log_dlq, log_failures (insert), log_jobs (delete), log_segments (read)
+-- Locks:      the log_consumers row FOR UPDATE, then its rows of log_jobs
 create or replace function queen.log_unreadable_v2(p_partition_id uuid, p_group text, p_worker text,
                                                    p_from bigint[], p_to bigint[], p_whole boolean, p_error text,
                                                    out released boolean, out filed bigint)
@@ -20,7 +20,9 @@ as $$
 declare
     v_row queen.log_consumers;
     v_end bigint;
+    v_group_id bigint;
 begin
+    p_partition_id := queen.job_partition_v1(p_partition_id);
     released := false;
     filed := 0;
     select * into v_row from queen.log_consumers c
@@ -35,6 +37,13 @@ begin
     where not exists (select from queen.log_dlq d
                       where d.partition_id = p_partition_id and d.consumer_group = p_group and d."offset" = o.off);
     get diagnostics filed = row_count;
+    if queen.lease_is_retry_v1(v_row) or queen.job_cursor_is_v1(p_partition_id, p_group) then
+        v_group_id := queen.log_group_id_v1((select p.queue_id from queen.log_partition_v1(p_partition_id) as p), p_group);
+        perform queen.jobs_delete_v1(v_group_id, p_partition_id, r.low, r.high) from unnest(p_from, p_to) as r (low, high);
+        perform queen.job_cursor_settle_v1(p_partition_id, p_group, v_group_id, clock_timestamp());
+        released := true;
+        return;
+    end if;
     if v_row.batch_end is null or v_row.worker_id is distinct from p_worker then
         return;
     end if;

@@ -26,8 +26,8 @@ begin
     with places as materialized (
         select array_agg(u.ord) as links,
                (select p.id
-                from (select case when u.queue is null then u.id else (
-                          select k.id from queen.queues q, queen.log_catalog_named_v1(q.id, u.name) as k
+                from (select case when u.queue is null then queen.job_partition_v1(u.id) else (
+                          select k.id from queen.queues q, queen.log_catalog_named_v1(q.id, queen.partition_meant_v1(q.id, u.name)) as k
                           where q.name = u.queue) end as id offset 0) as p,
                      queen.log_queue_of_v1(p.id) as q
                 where queen.scope_has_v1(q.name)) as id

@@ -8,15 +8,15 @@
 --                              log_push_multi_v1, without suspects. NULL = it has looked for duplicates itself.
 -- Returns:    per stored element its ordinal (1-based), base offset and created_at. With p_known_*, an
 --             element whose partition or queue is gone, or where something inside the dedup window is not
---             vouched for, is not stored. Nor is one whose queue has maxSize in effect, and nor need it be if its
---             partition changed while this call waited for it.
+--             vouched for, is not stored. Nor is one whose queue has maxSize in effect, or one that repeats a waiting
+--             delayed push, and nor need it be if its partition changed while this call waited for it.
 -- Algorithm:  one statement: advance last_offset, insert the segment and its hash row. created_at is
 --             the clock, and never earlier than the partition's last one. The same holds for the epoch.
 --             A blob that its writer has split becomes several segments with the same created_at.
 --             last_write_at is indexed, so it moves at most once a second.
 --             The update lists a dormant partition (log_partition_changed_v1).
 -- Tables:     log_partitions (update), log_segments, log_txns (insert), queues (read, with p_known_*),
---             those of clock_step_record_v1
+--             those of clock_step_record_v1 and log_repeats_timer_v1
 -- Locks, in order: log_partitions FOR NO KEY UPDATE in the order of p_partition_ids: a caller with p_known_* passes
 --             them ascending, and any other holds them already. (The plan is a nested loop over the elements.)
 create or replace function queen.log_allocate_v1(p_partition_ids uuid[], p_counts int[], p_hashes bytea[],
@@ -59,8 +59,9 @@ begin
         where p.ctid = seen.place
           and (p_known_upto is null
                or (p.last_offset = p_known_upto[u.ord] and p.last_created_at = p_known_at[u.ord]
-                   and (select p.txns_start >= p_known_from[u.ord]
-                               or p_unknown_at[u.ord] < clock_timestamp() - make_interval(secs => q.dedup_window_seconds)
+                   and (select (p.txns_start >= p_known_from[u.ord]
+                                or p_unknown_at[u.ord] < clock_timestamp() - make_interval(secs => q.dedup_window_seconds))
+                               and (q.delays_since is null or not queen.log_repeats_timer_v1(p.id, q.name, p.name, p_hashes[u.ord]))
                         from queen.queues q
                         where q.id = p.queue_id and not queen.queue_is_limited_v1(q.max_size, q.enforce))))
         returning u.ord, p.id, p.last_offset - u.count + 1 as base, p.last_offset as last,

@@ -6,7 +6,7 @@
 --             (log_group_register_v1) wait for and are waited for; then partitions; then, in a
 --             statement that sees every registration that came before, a cursor row at -1 for each
 --             registered group: a partition born after the subscription is delivered whole.
---             A group that is being deleted gets none, and in a retry partition only its reader gets one.
+--             A group that is being deleted gets none.
 -- Tables:     queues, log_catalog, log_partitions, log_consumers, log_work (insert), log_groups,
 --             consumer_groups_metadata (read)
 -- Locks, in order: new queues rows ascending by name, queues KEY SHARE ascending by id, new log_catalog rows
@@ -24,9 +24,9 @@ begin
 
     for v_new in
         with created as (
-            insert into queen.log_catalog (queue_id, name)
-            select distinct q.id, u.partition
-            from unnest(p_queues, p_partitions) as u (queue, partition)
+            insert into queen.log_catalog (id, queue_id, name)
+            select queen.partition_id_new_v1(u.partition), q.id, u.partition
+            from (select distinct * from unnest(p_queues, p_partitions) as x (queue, partition)) as u
             join queen.queues q on q.name = u.queue
             order by q.id, u.partition
             on conflict (queue_id, name) do nothing
@@ -34,7 +34,7 @@ begin
         ), stored as (
             insert into queen.log_partitions (id, queue_id, name) select * from created
         )
-        select c.queue_id, array_agg(c.id) as ids, array_agg(queen.retry_reader_v1(c.name)) as readers from created c group by c.queue_id
+        select c.queue_id, array_agg(c.id) as ids from created c group by c.queue_id
     loop
         insert into queen.log_consumers (partition_id, consumer_group)
         select u.id, t.consumer_group
@@ -42,8 +42,7 @@ begin
               from queen.log_groups g join queen.consumer_groups_metadata m using (queue_id, consumer_group)
               where g.queue_id = v_new.queue_id
               for key share of g skip locked) as t,
-             unnest(v_new.ids, v_new.readers) as u (id, reader)
-        where coalesce(u.reader, t.id) = t.id;
+             unnest(v_new.ids) as u (id);
         perform queen.log_work_add_v1(v_new.queue_id, 0, v_new.ids);
     end loop;
 end

@@ -47,6 +47,7 @@ begin
             select x.ctid as place, x.partition_id, x.consumer_group, queen.cursor_attempt_v1(x, s.base_offset) as attempt
             from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
             where x.ctid = seen.place and x.committed = s.base_offset - 1 and x.batch_end is null and hold.reason is null
+              and x.jobs_floor is null and not queen.job_partition_is_v1(x.partition_id)
             limit 1
             for update of x skip locked) as c
         cross join lateral queen.log_partition_v1(c.partition_id) as p

@@ -7,6 +7,8 @@
 --                          reported as queued and not stored again (contract 1, section 7)
 --             p_tell       most hashes of a partition that the caller wants to be told
 --             p_unlimited  the caller has not checked maxSize, because it knows of no limit on these queues
+-- Probes:     a segment with a count of 0 and an empty blob stores nothing. Its hashes, those of delayed items, are only
+--             looked for in the log. It may name the partition of another segment, and maxSize does not apply.
 -- Vouch:      "none of the hashes occurs in partition p_verified_ids at the offsets p_verified_from to
 --             p_verified, but perhaps at the suspects'; what lies below was created at p_unverified_at or
 --             before". p_verified -1 = nothing. It is for the log whose row that ends at p_verified was
@@ -16,7 +18,8 @@
 -- Returns:    one row per segment in input order: status 1 = queued, 2 = duplicate. A duplicate stores
 --             nothing of its segment; dup_index (0-based) names the messages that exist, dup_offset the
 --             lowest offset of each inside the window; base_offset is then the next offset, created_at that
---             of the last row. Status 3 = not stored: with p_unlimited, its queue has maxSize in effect.
+--             of the last row. The offset 2^62 stands for a delayed push that still waits.
+--             Status 3 = not stored: with p_unlimited, its queue has maxSize in effect.
 --             For the caller's memory: accepted (the vouch held; NULL = there is nothing to remember), told
 --             (hashes of the offsets before base_offset that it did not cover, if they are few enough),
 --             unknown_at (not accepted: what lies below those was created then or before), behind (more
@@ -24,7 +27,7 @@
 -- Algorithm:  resolve the names, create what is missing; lock the partitions; then, with a snapshot
 --             taken under the locks, look for retried segments and for duplicates: at the suspects' offsets,
 --             and in what is inside the window and not vouched for; allocate the rest.
--- Tables:     queues, log_partitions, log_consumers (new partitions), log_txns, log_segments
+-- Tables:     queues, log_partitions, log_consumers (new partitions), log_txns, log_segments, log_timers (read)
 -- Locks, in order: those of log_provision_v1 (only when something is missing, before any other), then
 --             log_partitions FOR NO KEY UPDATE ascending by id.
 create or replace function queen.log_push_multi_v1(p_queues text[], p_partitions text[], p_counts int[],
@@ -55,6 +58,7 @@ as $$
 declare
     c_retry_horizon constant interval := interval '10 minutes';
     c_gap_pairs constant int := 4096;   -- pushed times unseen hashes; the search is faster for more
+    c_waiting constant bigint := 1::bigint << 62; -- not negative, which workers of 0.4.0 would not survive
     v_count constant int := coalesce(cardinality(p_queues), 0);
     v_ids uuid[];           -- by ordinal; NULL once the segment is decided
     v_all uuid[];           -- by ordinal, as are:
@@ -79,7 +83,8 @@ begin
     end if;
     for i in 1 .. v_count loop
         if coalesce(p_queues[i], '') = '' or coalesce(p_partitions[i], '') = '' or p_blobs[i] is null
-           or coalesce(p_counts[i], 0) < 1 or length(p_hashes[i]) is distinct from 16 * p_counts[i] then
+           or (case when p_counts[i] > 0 then length(p_hashes[i]) = 16 * p_counts[i]
+                    else p_counts[i] = 0 and p_blobs[i] = '' and p_hashes[i] <> '' and length(p_hashes[i]) % 16 = 0 end) is not true then
             raise exception 'QPUSH bad segment %: queue "%", partition "%", % messages, % bytes of hashes, % bytes',
                 i, p_queues[i], p_partitions[i], p_counts[i], length(p_hashes[i]), length(p_blobs[i])
                 using errcode = '22023';
@@ -88,7 +93,7 @@ begin
 
     for v_try in 1 .. 2 loop
         select array_agg(p.id order by u.ord), array_agg(q.dedup_window_seconds order by u.ord),
-               array_agg(u.ord) filter (where p_unlimited and queen.queue_is_limited_v1(q.max_size, q.enforce))
+               array_agg(u.ord) filter (where p_unlimited and p_counts[u.ord] > 0 and queen.queue_is_limited_v1(q.max_size, q.enforce))
         into v_all, v_windows, v_limited
         from unnest(p_queues, p_partitions) with ordinality as u (queue, partition, ord)
         join queen.queues q on q.name = u.queue
@@ -115,7 +120,7 @@ begin
         raise exception 'QMULTI % of % segments have a partition: a queue was deleted meanwhile',
             coalesce(v_locked, 0), v_count using errcode = '40001';
     end if;
-    if v_count > 1 and (select count(distinct u.id) from unnest(v_all) as u (id)) <> v_count then
+    if v_count > 1 and (select count(distinct u.id) <> count(*) from unnest(v_all, p_counts) as u (id, count) where u.count > 0) then
         raise exception 'QMULTI a partition is named twice in one call' using errcode = '22023';
     end if;
     v_ids := v_all;
@@ -225,11 +230,21 @@ begin
         end if;
     end loop;
 
+    -- The queues are read again, because a first delayed push may have committed while this call waited for its locks.
+    if exists (select from queen.queues q where q.name = any (p_queues) and q.delays_since is not null) then
+        select v_segments || array_agg(u.ord::int), v_items || array_agg(w.item), v_offsets || array_agg(c_waiting)
+        into v_segments, v_items, v_offsets
+        from unnest(v_ids, p_queues, p_partitions, p_counts, p_hashes, v_windows)
+             with ordinality as u (id, queue, partition, count, hashes, secs, ord)
+        cross join lateral queen.log_timers_waiting_v1(u.queue, u.partition, u.hashes) as w
+        where u.id is not null and u.count > 0 and u.secs > 0;
+    end if;
+
     if v_segments is not null then
         return query
-        select d.segment, 2, p.id, p.last_offset + 1, p.last_created_at, array_agg(d.item order by d.item),
-               array_agg(d.off order by d.item), v_accepted[d.segment], v_told[d.segment], v_unknown[d.segment],
-               v_behind[d.segment]
+        select d.segment, 2, p.id, p.last_offset + 1, nullif(p.last_created_at, '-infinity'), array_agg(d.item order by d.item),
+               array_agg(d.off order by d.item), case when p.last_offset >= 0 then v_accepted[d.segment] end,
+               v_told[d.segment], v_unknown[d.segment], v_behind[d.segment]
         from (select u.segment, u.item, min(u.off) as off
               from unnest(v_segments, v_items, v_offsets) as u (segment, item, off)
               group by u.segment, u.item) as d
@@ -237,6 +252,24 @@ begin
         group by d.segment, p.id, p.last_offset, p.last_created_at;
         v_ids := array(select case when u.ord not in (select s from unnest(v_segments) as s) then u.id end
                        from unnest(v_ids) with ordinality as u (id, ord) order by u.ord);
+    end if;
+
+    if 0 = any (p_counts) then
+        -- A log_allocate_v1 that has not seen delays_since yet looks for no timer. A new row version turns it back.
+        update queen.log_partitions p set last_offset = p.last_offset
+        where p.ctid = any (array(select r.place
+                                  from unnest(v_ids, p_queues, p_counts) as u (id, queue, count)
+                                  join queen.queues q on q.name = u.queue
+                                  cross join lateral queen.log_partition_row_v1(u.id) as r
+                                  where u.count = 0 and q.delays_since > now() - interval '1 minute'));
+        return query
+        select u.ord::int, 1, p.id, p.last_offset + 1, nullif(p.last_created_at, '-infinity'), null::int[], null::bigint[],
+               case when p.last_offset >= 0 then v_accepted[u.ord] end, v_told[u.ord], v_unknown[u.ord], v_behind[u.ord]
+        from unnest(v_ids, p_counts) with ordinality as u (id, count, ord)
+        cross join lateral queen.log_partition_v1(u.id) as p
+        where u.count = 0;
+        v_ids := array(select case when u.count > 0 then u.id end
+                       from unnest(v_ids, p_counts) with ordinality as u (id, count, ord) order by u.ord);
     end if;
 
     return query

@@ -26,6 +26,6 @@ begin
     cross join lateral (select x.id, x.name, x.max_size, x.enforce from queen.queues x where x.name = d.name limit 1) as q
     where queen.queue_is_limited_v1(q.max_size, q.enforce)
       and (d.request, q.id) not in (select a.request, k.queue_id
-                                    from unnest(p_acked, p_acked_by) as a (id, request), queen.log_catalog_v1(a.id) as k);
+                                    from unnest(p_acked, p_acked_by) as a (id, request), queen.log_catalog_v1(queen.job_partition_v1(a.id)) as k);
 end
 $$;

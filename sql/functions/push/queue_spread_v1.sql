@@ -1,4 +1,4 @@
--- queue_spread_v1: the option spread of a queue, which need not exist yet; 0 = none.
+-- queue_spread_v1: spread_in_effect_v1 of a queue, which need not exist yet.
 --
 -- Tables:     queues (read)
 -- Locks:      none
@@ -7,7 +7,7 @@ returns int
 language plpgsql stable
 as $$
 begin
-    return coalesce((select coalesce(q.spread, 0) from queen.queues q where q.name = p_queue collate "default"),
+    return coalesce((select queen.spread_in_effect_v1(q.spread, q.lease_scope) from queen.queues q where q.name = p_queue collate "default"),
                     queen.spread_default_v1());
 end
 $$;

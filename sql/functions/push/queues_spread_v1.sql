@@ -1,4 +1,4 @@
--- queues_spread_v1: the queues of all tenants whose option spread differs from that of a new queue.
+-- queues_spread_v1: the queues of all tenants whose spread_in_effect_v1 differs from that of a new queue.
 --
 -- Parameters: p_digest  of the list that the caller has; 0 for an empty list without a default
 -- Returns:    no row if that list is current; otherwise the new digest with each stored name, and with NULL for the default
@@ -14,9 +14,11 @@ declare
 begin
     return query
     with listed as (
-        select q.id, q.name, q.spread from queen.queues q where c_default = 0 and q.spread > 0
+        select q.id, q.name, queen.spread_in_effect_v1(q.spread, q.lease_scope) as spread from queen.queues q
+        where c_default = 0 and (q.spread > 0 or q.lease_scope = 'message')
         union all
-        select q.id, q.name, coalesce(q.spread, 0) from queen.queues q where c_default > 0 and q.spread is distinct from c_default
+        select q.id, q.name, queen.spread_in_effect_v1(q.spread, q.lease_scope) from queen.queues q
+        where c_default <> 0 and queen.spread_in_effect_v1(q.spread, q.lease_scope) <> c_default
     )
     select d.digest, l.name, l.spread::bigint
     from (select coalesce(bit_xor(uuid_hash_extended(id, spread)), 0) # c_default as digest from listed) as d,

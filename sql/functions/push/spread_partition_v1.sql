@@ -5,9 +5,13 @@
 -- Locks:      none
 create or replace function queen.spread_partition_v1(p_queue text, p_partition text, p_hash bytea)
 returns text
-language sql stable
+language plpgsql stable
 as $$
-    select case when p_partition <> 'Default' then p_partition
-                else coalesce('Default-' || ('x' || encode(substr(p_hash, 13), 'hex'))::bit(32)::bigint
-                                            % nullif(queen.queue_spread_v1(p_queue), 0), p_partition) end;
+declare
+    c_spread constant int := case when p_partition = 'Default' then queen.queue_spread_v1(p_queue) else 0 end;
+begin
+    return case when c_spread = 0 then p_partition
+                when c_spread < 0 then queen.job_partition_name_v1()
+                else 'Default-' || ('x' || encode(substr(p_hash, 13), 'hex'))::bit(32)::bigint % c_spread end;
+end
 $$;

@@ -9,8 +9,8 @@
 --             to delete. log_start moves behind what went, oldest_live_at to the first segment left. Cursors
 --             do not move: a pop steps over the gap. Where somebody else deleted all segments,
 --             oldest_live_at is cleared, or the partition would be found due for ever.
--- Tables:     log_segments (delete), log_partitions (update), those of log_retention_cursors_v1
--- Locks:      the partition's row in log_partitions FOR NO KEY UPDATE SKIP LOCKED, then those of log_retention_cursors_v1.
+-- Tables:     log_segments (delete), log_partitions (update), those of log_retention_cursors_v1 and jobs_delete_v1
+-- Locks:      the partition's row in log_partitions FOR NO KEY UPDATE SKIP LOCKED, then those of log_retention_cursors_v1 and jobs_delete_v1.
 create or replace function queen.log_retention_cut_v1(p_partition_id uuid, p_before timestamptz,
                                                       p_completed_before timestamptz, p_max_segments int,
                                                       out segments bigint, out messages bigint)
@@ -40,6 +40,9 @@ begin
         return;
     end if;
     perform queen.log_retention_cursors_v1(p_partition_id, v_end);
+    perform queen.jobs_delete_v1(c.group_id, p.id, p.log_start, v_end, false)
+    from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(row(p.*)) as c
+    where (c.cursor).jobs_floor is not null;
     with gone as (
         delete from queen.log_segments s
         where s.partition_id = p_partition_id and s.base_offset <= v_end and queen.storage_pace_v1(length(s.blob))

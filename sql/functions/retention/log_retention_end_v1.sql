@@ -3,8 +3,8 @@
 -- Parameters: those of log_retention_cut_v1
 -- Returns:    the last offset; NULL = nothing may go
 -- Algorithm:  created_at never goes back within a partition and cursors are prefixes, so what may go is a
---             prefix: one range. A partition without groups has consumed nothing.
--- Tables:     log_segments, log_partitions, those of log_cursors_v1 (read)
+--             prefix: one range. A partition without groups has consumed nothing, and a message with an open row is not consumed.
+-- Tables:     log_segments, log_partitions, log_jobs, those of log_cursors_v1 (read)
 -- Locks:      none
 create or replace function queen.log_retention_end_v1(p_partition_id uuid, p_before timestamptz,
                                                       p_completed_before timestamptz, p_max_segments int)
@@ -15,7 +15,14 @@ declare
     v_consumed bigint := -1;
 begin
     if p_completed_before is not null then
-        select coalesce(min(c.committed), -1) into v_consumed
+        select coalesce(min(least(c.committed, case when (c.cursor).jobs_floor is not null then (
+                   select j."offset" - 1 from queen.log_jobs j
+                   where j.group_id = c.group_id and j.partition_id = p.id and (j.due_at < 'infinity' and j.blob is null) is true
+                     and j."offset" between p.log_start and (select max(t.end_offset)
+                                                             from (select s.end_offset from queen.log_segments s where s.partition_id = p_partition_id
+                                                                   order by s.base_offset limit p_max_segments) as t)
+                   order by j."offset" limit 1) end)), -1)
+        into v_consumed
         from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(row(p.*)) as c;
     end if;
     return (select max(t.end_offset)

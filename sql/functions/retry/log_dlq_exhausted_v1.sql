@@ -1,4 +1,4 @@
--- log_dlq_exhausted_v1: retires a message that has used up maxDeliveries, and that log_pop_serve_v1 leased for this.
+-- log_dlq_exhausted_v1: retires a message that has used up maxDeliveries, and that a claim has leased for this.
 --
 -- Parameters: as log_dlq_head_v1
 -- Returns:    whether a dead letter was filed. A queue with dead letters off drops the message.
@@ -18,7 +18,7 @@ declare
                                                 p_payload, p_error) ->> 'id';
 begin
     delete from queen.log_dlq d
-    using queen.log_queue_of_v1(p_partition_id) as q
+    using queen.log_queue_of_v1(queen.job_partition_v1(p_partition_id)) as q
     where d.id = c_id and not (q.dead_letter_queue or q.dlq_after_max_retries);
     return c_id is not null and not found;
 end

@@ -8,7 +8,7 @@
 --             skipped   the group has passed it or will pass it, without consuming it
 -- Algorithm:  a cursor records only its last skips, but it counts what it consumed. A message that is too early
 --             and still among the last total_consumed ones was reached by a seek. The count says nothing about a
---             cursor that positions have moved. Only they raise its generation above total_consumed / 32.
+--             cursor that positions have moved. Only they and claims of rows raise its generation above total_consumed / 32.
 -- Tables:     none; without a partition, message_status_v1 finds no dead letter of another group
 create or replace function queen.search_group_state_v1(p_offset bigint, p_committed bigint, p_cursor queen.log_consumers,
                                                        p_now timestamptz, p_removed boolean, p_too_early boolean)
@@ -23,7 +23,7 @@ as $$
                       and p_cursor.attempt_count > 0)) then 'retrying'
         when s.status <> 'completed' then s.status
         when p_cursor.skips @> p_offset then 'skipped'
-        when p_cursor.generation > s.consumed / 32 then 'completed'
+        when p_cursor.generation > s.consumed / 32 and p_cursor.jobs_floor is null then 'completed'
         when s.consumed = 0 or (p_too_early and p_offset <= p_committed - s.consumed) then 'skipped'
         else 'completed'
     end

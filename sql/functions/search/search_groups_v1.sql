@@ -4,7 +4,7 @@
 --             p_limit       most groups
 -- Returns:    groups  a JSON array: those with a dead letter first, even if they were removed since, then by name
 --             more    there are others
--- Tables:     log_partitions, log_dlq, log_groups, log_timers, those of log_cursors_v1 (read)
+-- Tables:     log_partitions, log_dlq, log_groups, log_jobs, those of log_cursors_v1 (read)
 -- Locks:      none
 create or replace function queen.search_groups_v1(p_partition_id uuid, p_offset bigint, p_created_at timestamptz, p_limit int,
                                                   out groups text, out more boolean)
@@ -18,7 +18,6 @@ as $$
 declare
     c_now constant timestamptz := clock_timestamp();
     v_part queen.log_partitions;
-    v_queue constant text := (select q.name from queen.log_queue_of_v1(p_partition_id) as q);
 begin
     select * into v_part from queen.log_partition_v1(p_partition_id);
     with letters as (
@@ -29,14 +28,17 @@ begin
         order by d.consumer_group, d.failed_at desc
     ), cursors as (
         select c.consumer_group,
-               case when exists (select from queen.retry_timers_v1(v_queue, c.group_id, p_partition_id || ':' || p_offset)) then 'retrying'
+               case when j.due_at = 'infinity' then 'cancelled'
+                    when queen.job_state_v1(j, c_now) = 'running' then 'processing'
+                    when j.attempts > 0 then 'retrying'
+                    when j.attempts = 0 then 'pending'
                else queen.search_group_state_v1(
                    p_offset, c.committed, c.cursor, c_now, p_offset < v_part.log_start,
                    (select p_created_at < coalesce(nullif(g.cursors_from, 'infinity'), m.subscription_timestamp)
                     from queen.log_groups g left join queen.consumer_groups_metadata m using (queue_id, consumer_group)
                     where g.id = c.group_id and g.cursors_from is not null)) end as state
-        from (select * from queen.log_cursors_v1(v_part) as x where coalesce(queen.retry_reader_v1(v_part.name), x.group_id) = x.group_id
-              order by x.consumer_group limit p_limit + 1) as c
+        from (select * from queen.log_cursors_v1(v_part) as x order by x.consumer_group limit p_limit + 1) as c
+        left join lateral queen.job_row_v1(c.group_id, p_partition_id, p_offset) as j on true
     ), states as (
         select row_number() over (order by l.id is null, consumer_group) as n,
                case when l.id is null then json_build_object('name', consumer_group, 'state', c.state)

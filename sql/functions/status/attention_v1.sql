@@ -2,9 +2,9 @@
 --
 -- Parameters: p_limit, p_offset
 -- Returns:    the answer of GET /api/v1/resources/attention, as text
--- Algorithm:  a group gets one finding, the most urgent of its cursors. A message is late five minutes after the
---             queue's own delays have passed. Of timers and schedules, only the caller's that are due first count;
---             one that failed is due again within a minute.
+-- Algorithm:  a group gets one finding, the most urgent of its cursors, and one for its waiting retries. A message is late
+--             five minutes after the queue's own delays have passed. Of timers and schedules, only the caller's that are due
+--             first count; one that failed is due again within a minute.
 -- Tables:     queues, log_dlq, log_timers, schedules, those of why_cursors_v2, queue_load_v1 and maintenance_get_v1 (read)
 -- Locks:      none
 create or replace function queen.attention_v1(p_limit int, p_offset int)
@@ -19,18 +19,21 @@ declare
     c_late constant timestamptz := c_now - interval '5 minutes';
     c_due constant int := 10000;
     c_urgency constant text[] := '{pop_maintenance, push_maintenance, crash_loop, full, timers_overdue, schedules_overdue,
-                                   slow_consumer, lagging, paused, group_paused, dead_letters}';
+                                   slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting}';
 begin
     return (
         with mine as materialized (
             select q.* from queen.queues q where queen.scope_has_v1(q.name)
         ), cursors as (
-            select q.name, c.consumer_group, c.pending, c.oldest,
+            select q.name, c.consumer_group, c.oldest, c.retrying,
+                   case when c.room = 'group_paused' or x.crashing then c.pending
+                        else coalesce(nullif(c.crashing_rows, 0), nullif(c.slow_rows, 0), c.pending) end as pending,
                    case when c.consumer_group = any (q.paused_groups) then 'group_paused'
-                        when x.crashing then 'crash_loop'
-                        when x.slow then 'slow_consumer'
-                        when c.oldest < c_late and (select h.delayed_until is null
-                                                    from queen.claim_hold_v1(null, c_late, q, c.pending, c.oldest) as h)
+                        when x.crashing or c.crashing_rows > 0 then 'crash_loop'
+                        when x.slow or c.slow_rows > 0 then 'slow_consumer'
+                        when c.rows_ready_at < c_late
+                          or c.head_at < c_late and (select h.delayed_until is null
+                                                     from queen.claim_hold_v1(null, c_late, q, c.unread, c.head_at) as h)
                             then 'lagging' end as state
             from mine q
             cross join lateral (select * from queen.why_cursors_v2(q.id, c_now)
@@ -47,6 +50,9 @@ begin
              where c.state is not null
              group by c.name, c.consumer_group, c.state
              order by c.name, c.consumer_group, array_position(c_urgency, c.state))
+            union all
+            select 'retries_waiting', c.name, c.consumer_group, sum(c.retrying), null
+            from cursors c where c.retrying > 0 group by c.name, c.consumer_group
             union all
             select v.state, q.name, null, l.pending, null
             from queen.queue_load_v1(array(select m.id from mine m where m.paused or queen.queue_is_limited_v1(m.max_size, m.enforce))) as l

@@ -19,11 +19,12 @@ begin
     return (
         with leases as materialized (select * from queen.queue_leases_v1(c_queue))
         select json_build_object(
-            'leases', coalesce(json_agg(json_build_object(
+            'leases', coalesce(json_agg(queen.json_extend_v1(json_build_object(
                 'partition', p.partition, 'consumerGroup', p.consumer_group, 'messages', p.messages,
-                'ageSeconds', queen.seconds_since_v1(p.acquired_at), 'expiresAt', queen.time_text_v1(p.expires_at)::json)
-                order by p.acquired_at, p.partition, p.consumer_group), '[]'),
+                'ageSeconds', queen.seconds_since_v1(p.acquired_at), 'expiresAt', queen.time_text_v1(p.expires_at)::json),
+                case when p.job_id is not null then json_build_object('kind', 'job', 'partitionId', p.job_id) end)
+                order by p.acquired_at, p.partition, p.consumer_group, p.job_id), '[]'),
             'total', (select count(*) from leases))::text
-        from (select * from leases l order by l.acquired_at, l.partition, l.consumer_group limit p_limit offset p_offset) as p);
+        from (select * from leases l order by l.acquired_at, l.partition, l.consumer_group, l.job_id limit p_limit offset p_offset) as p);
 end
 $$;

@@ -101,10 +101,11 @@ as $$
             'requests', json_build_object('push', t.push, 'pop', t.pop, 'ack', t.ack),
             'batchEfficiency', json_build_object('push', t.per_push, 'pop', t.per_pop, 'ack', t.per_ack)) from load l),
         'leases', (select json_build_object(
-            'active', count(*), 'partitionsWithLeases', count(distinct c.partition_id),
-            'totalBatchSize', coalesce(sum((c.cursor).batch_end - (c.cursor).committed), 0), 'totalAcked', 0)
+            'active', coalesce(sum(greatest(c.running, 1)), 0), 'partitionsWithLeases', count(distinct c.partition_id),
+            'totalBatchSize', coalesce(sum(c.running + coalesce((c.cursor).batch_end - (c.cursor).committed, 0)), 0),
+                       'totalAcked', 0)
             from chosen x, queen.log_active_v1(x.id) as a, queen.cursor_lag_v1(a.id) as c
-            where queen.lease_is_live_v1(c.cursor, clock_timestamp())),
+            where c.running > 0 or queen.lease_is_live_v1(c.cursor, clock_timestamp())),
         'deadLetterQueue', json_build_object(
             'totalMessages', (select coalesce(sum(l.dead), 0) from load l),
             'currentMessages', (select coalesce(sum(l.dead), 0) from load l),

@@ -1,14 +1,15 @@
 -- streams_ack_v1: the ack of a cycle, in its transaction.
 --
--- Parameters: p_partition_id, p_group  the cursor
+-- Parameters: p_partition_id, p_group  the cursor, or a job
 --             p_lease    lease id; must be the live one
 --             p_ok       false: the lease is released, the cursor stays
 --             p_count    messages; NULL = the whole batch
 --             p_release  true: the whole batch is committed; false: p_count messages are (of a conflated
 --                        lease: all that its message stands for), the lease stays
 -- Returns:    error (NULL = done), count (messages committed), released
--- Tables:     log_consumers (update), log_segments (read)
--- Locks:      the log_consumers row FOR UPDATE
+-- Algorithm:  a job or a retry is a batch of one message, whose lease ends with it.
+-- Tables:     log_consumers (update), log_segments (read), those of job_ack_v1
+-- Locks:      the log_consumers row FOR UPDATE, those of job_ack_v1
 create or replace function queen.streams_ack_v1(p_partition_id uuid, p_group text, p_lease text, p_ok boolean,
                                                 p_count int, p_release boolean,
                                                 out error text, out count int, out released boolean)
@@ -18,17 +19,35 @@ set enable_bitmapscan = off
 set jit = off
 as $$
 declare
+    c_gone constant text := 'invalid or expired lease';
     v_row queen.log_consumers;
     v_done jsonb;
     v_to record;
+    v_offset bigint := queen.job_offset_v1(p_partition_id);
 begin
     count := 0;
     released := false;
     select * into v_row from queen.log_consumers c
     where c.partition_id = p_partition_id and c.consumer_group = p_group
     order by c.generation desc limit 1 for update;
-    if p_lease = '' or not queen.lease_is_held_v1(v_row, p_lease, clock_timestamp()) then
-        error := 'invalid or expired lease';
+    if p_lease = '' or not (queen.lease_is_held_v1(v_row, p_lease, clock_timestamp())
+                            or exists (select from queen.job_named_v1(p_partition_id, p_group) as j
+                                       where v_offset is not null and queen.job_is_held_v1(j, p_lease, clock_timestamp()))) then
+        error := c_gone;
+        return;
+    end if;
+    if queen.lease_is_retry_v1(v_row) then
+        v_offset := queen.job_retry_acked_v1(v_row, p_lease, '{}');
+    end if;
+    if v_offset is not null then
+        if p_ok and not p_release and p_count = 0 then
+            return;
+        end if;
+        select a.outcome in ('completed', 'postponed') into released
+        from queen.job_ack_v1(queen.job_partition_v1(p_partition_id), p_group, p_lease, array[v_offset], '{null}',
+                              array[case when p_ok then 'completed' else 'retry' end], null, null) as a;
+        count := (p_ok and released)::int;
+        error := case when not released then c_gone end;
         return;
     end if;
     if v_row.batch_end is null then

@@ -52,7 +52,7 @@ begin
         perform queen.log_work_add_v1(g.queue_id, g.id, array[v_asked.own_id]) from queen.log_groups g
         where v_status = 'claimed' and g.queue_id = v_partition.queue_id and g.consumer_group = p_group;
         v_results[v_asked.ord] := format('{"partition_id":"%s","partition":%s,"status":"%s"}', v_asked.id,
-                                         to_json(coalesce(v_partition.name, '')), v_status);
+                                         to_json(coalesce(queen.partition_label_v1(v_partition.name), '')), v_status);
     end loop;
     return format('{"success":true,"lease_id":%s,"now_ms":%s,"partitions":[%s]}', to_json(p_lease),
                   floor(extract(epoch from now()) * 1000), array_to_string(v_results, ','));

@@ -41,6 +41,7 @@ set jit = off
 as $$
 #variable_conflict use_column
 declare
+    c_named_id constant uuid := p_partition_id;
     v_push record;
     v_ack record;
     v_cycle queen.stream_cycles;
@@ -52,6 +53,7 @@ declare
     v_bases bigint[] := '{}';
     v_sinks uuid[] := '{}';
 begin
+    p_partition_id := queen.job_partition_v1(p_partition_id);
     select q.name into v_queue
     from queen.log_queue_of_v1(p_partition_id) as q
     where queen.scope_has_v1(q.name);
@@ -68,6 +70,10 @@ begin
         order by u.ord limit 1;
         if found then
             raise exception '%', v_error using errcode = 'QS002';
+        end if;
+        if c_named_id <> p_partition_id and cardinality(p_types) > 0 then -- jobs run side by side, so no lease guards a state
+            raise exception 'a job has no state: use a consumer group named streams.<query>, which reads the jobs in order'
+                using errcode = 'QS002';
         end if;
         if p_retry and exists (select 1 from queen.stream_cycles c
                                where c.query_id = p_query_id and c.partition_id = p_partition_id
@@ -108,7 +114,7 @@ begin
         if p_ok is null then
             perform from queen.log_cursors_lock_v1(array[p_partition_id], array[p_group]);
         else
-            select * into v_ack from queen.streams_ack_v1(p_partition_id, p_group, p_lease, p_ok, p_count, p_release);
+            select * into v_ack from queen.streams_ack_v1(c_named_id, p_group, p_lease, p_ok, p_count, p_release);
             if v_ack.error is not null then
                 raise exception '%', v_ack.error using errcode = 'QS002';
             end if;

@@ -15,7 +15,7 @@ as $$
                   string_agg(format('{"partition_id":"%s","partition":%s}', x.id, to_json(x.name)), ',' order by x.n)
                       filter (where x.n <= p_limit),
                   case when count(*) > p_limit then to_json(min(x.id::text) filter (where x.n = p_limit)) else 'null' end)
-    from (select p.id, p.name, row_number() over (order by c.partition_id) as n
+    from (select p.id, queen.partition_label_v1(p.name) as name, row_number() over (order by c.partition_id) as n
           from queen.stream_cycles c
           cross join lateral queen.log_catalog_v1(queen.scope_partition_v1(c.partition_id)) as p
           where c.query_id = p_query_id and c.partition_id > p_after

@@ -14,7 +14,7 @@
 --             timers_disabled when the switch for scheduling is off (cancels alone still work)
 -- Algorithm:  in (queue, timer key) byte order. A timer that a cancel sees but cannot get, since a fire
 --             or another call had it first, is too_late; one that is not there is absent.
--- Tables:     log_timers (read, insert, update, delete), system_state (read), those of log_timer_push_v1
+-- Tables:     log_timers (read, insert, update, delete), system_state (read), those of log_timer_push_v1 and retry_timer_cancel_v1
 -- Locks, in order: log_timers rows ascending by (queue, timer_key). Only kv rows may be held before.
 create or replace function queen.log_timers_apply_v1(p_ops text[], p_queues text[], p_keys text[],
                                                      p_partitions text[], p_delays_us bigint[],
@@ -77,7 +77,8 @@ begin
             select true into v_seen from queen.log_timers t where t.queue = v_op.queue and t.timer_key = v_op.key;
             delete from queen.log_timers t where t.queue = v_op.queue and t.timer_key = v_op.key
             returning t.txn into txn;
-            status := case when found then 'cancelled' when v_seen then 'too_late' else 'absent' end;
+            status := case when found then 'cancelled' when v_seen then 'too_late'
+                           when starts_with(v_op.key, 'retry:') then queen.retry_timer_cancel_v1(v_op.queue, v_op.key) else 'absent' end;
         else
             raise exception 'QTIMER op %: unknown operation', v_op.ord - 1 using errcode = '22023';
         end if;

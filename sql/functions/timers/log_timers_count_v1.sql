@@ -3,11 +3,13 @@
 -- Parameters: p_queue, p_prefix  the prefix is not empty
 -- Returns:    the number
 -- Algorithm:  counts along the primary key and stops at the first key behind the prefix.
--- Tables:     log_timers (read)
+-- Tables:     log_timers, those of retry_timers_v1 (read)
 -- Locks:      none
 create or replace function queen.log_timers_count_v1(p_queue text, p_prefix text)
 returns bigint
 language plpgsql stable
+set enable_seqscan = off
+set jit = off
 as $$
 declare
     v_key text;
@@ -21,6 +23,9 @@ begin
         exit when not starts_with(v_key, p_prefix);
         v_count := v_count + 1;
     end loop;
+    if starts_with(p_prefix, 'retry:') or starts_with('retry:', p_prefix) then
+        v_count := v_count + (select count(*) from queen.retry_timers_v1(p_queue, '') as r where starts_with(r.timer_key, p_prefix));
+    end if;
     return v_count;
 end
 $$;

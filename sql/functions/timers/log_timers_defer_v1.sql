@@ -17,7 +17,7 @@ as $$
     from (select x.queue, x.timer_key
           from queen.log_timers x
           where x.visible_at <= now()
-          order by x.visible_at limit 1
+          order by x.visible_at, x.updated_at, x.message_id limit 1
           for update skip locked) as d
     where t.queue = d.queue and t.timer_key = d.timer_key;
 $$;

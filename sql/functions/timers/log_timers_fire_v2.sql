@@ -5,18 +5,21 @@
 --             p_from      resume_at of the last call, to pass over the old versions of fired timers; NULL = from the
 --                         first. A timer that commits over a second late may lie before it, so pass NULL regularly.
 --             p_ahead_ms  how far to look for the next timer; NULL = no limit
+--             p_queue     fire only the timers of this queue; NULL = of all
 -- Returns:    a row per partition whose timers were fired, and one with NULL as queue: how many were, and in how
 --             many microseconds the next is due (0 = now; NULL = there is none, or firing is switched off),
 --             and resume_at
--- Algorithm:  timers whose time has come by this server's clock, earliest first, passing over those that
---             another host is firing. Those of a partition become one segment: blobs of one frame each,
+-- Algorithm:  timers whose time has come by this server's clock, earliest first, and then in the order in which
+--             they were set. It passes over those that another call holds, and over the later ones of their
+--             partitions, which must not overtake them. Those of a partition become one segment: blobs of one frame each,
 --             put together, are a blob. At most 64 KiB are put together, or one larger timer: log_segment_size_v1
 --             knows the first frame only, and a segment has a largest size. No duplicates are looked for (data-plane detail, C24): a timer is a
 --             promise of its own, whatever else has its transaction id.
 -- Tables:     log_timers (delete), queues, system_state (read), those of log_timers_store_v1 and push_receipts_add_v1
 -- Locks, in order: log_timers rows (never waiting), those of log_timers_store_v1, those of push_receipts_add_v1
 -- (Keepers of the release before go on with its log_timers_due_v1 and log_timers_fire_v1, which stay.)
-create or replace function queen.log_timers_fire_v2(p_limit int, p_from timestamptz default null, p_ahead_ms int default null)
+create or replace function queen.log_timers_fire_v2(p_limit int, p_from timestamptz default null, p_ahead_ms int default null,
+                                                    p_queue text default null)
 returns table (queue text, partition text, fired bigint, next_us bigint, resume_at timestamptz)
 language plpgsql
 set enable_seqscan = off
@@ -45,27 +48,40 @@ begin
         v_next := null;
     elsif v_next <= v_now then
         with due as (
-            select t.ctid as place, t.queue, t.timer_key, t.visible_at, queen.log_segment_size_v1(t.blob) as size
+            select t.ctid as place, t.queue, t.partition, t.visible_at, t.updated_at, t.message_id,
+                   queen.log_segment_size_v1(t.blob) as size
             from queen.log_timers t
-            where t.visible_at between v_first and v_now
-            order by t.visible_at
+            where t.visible_at between v_first and v_now and (t.queue = p_queue) is not false
+            order by t.visible_at, t.updated_at, t.message_id
             limit p_limit
             for update skip locked
+        ), passed as materialized (
+            select distinct on (t.queue, t.partition) t.queue, t.partition, t.visible_at, t.updated_at, t.message_id
+            from (select * from due d order by d.visible_at desc, d.updated_at desc, d.message_id desc limit 1) as last
+            cross join lateral (select x.ctid, x.queue, x.partition, x.visible_at, x.updated_at, x.message_id
+                                from queen.log_timers x
+                                where x.visible_at >= v_first
+                                  and (x.visible_at, x.updated_at, x.message_id) < (last.visible_at, last.updated_at, last.message_id)
+                                offset 0) as t
+            where t.ctid <> all (array(select d.place from due d))
+            order by t.queue, t.partition, t.visible_at, t.updated_at, t.message_id
         ), few as (
             select s.place
-            from (select d.*, sum(d.size) over (order by d.visible_at, d.queue, d.timer_key) as upto from due d) as s
+            from (select d.*, sum(d.size) over (order by d.visible_at, d.updated_at, d.message_id, d.place) as upto
+                  from due d
+                  where not exists (select from passed p
+                                    where p.queue = d.queue and p.partition = d.partition
+                                      and (p.visible_at, p.updated_at, p.message_id) < (d.visible_at, d.updated_at, d.message_id))) as s
             where s.upto <= 65536 or s.upto = s.size
         ), taken as (
             delete from queen.log_timers t where t.ctid = any (array(select d.place from few d))
             returning t.queue, t.timer_key, queen.spread_partition_v1(t.queue, t.partition, t.hash) as partition,
-                      t.deliver_at, t.hash, t.blob, t.message_id, t.push_digest as digest
+                      t.deliver_at, t.updated_at, t.hash, t.blob, t.message_id, t.push_digest as digest
         ), segments as (
             select k.queue, k.partition, count(*)::int as count,
-                   string_agg(k.hash, ''::bytea order by k.deliver_at, k.timer_key) as hashes,
-                   string_agg(k.blob, ''::bytea order by k.deliver_at, k.timer_key) as blob
+                   string_agg(k.hash, ''::bytea order by k.deliver_at, k.updated_at, k.message_id, k.timer_key) as hashes,
+                   string_agg(k.blob, ''::bytea order by k.deliver_at, k.updated_at, k.message_id, k.timer_key) as blob
             from taken k
-            where queen.retry_reader_v1(k.partition) is null -- the retries of a removed group are dropped
-               or exists (select from queen.log_groups g where g.id = queen.retry_reader_v1(k.partition))
             group by k.queue, k.partition
         )
         select s.*, r.* into v_queues, v_partitions, v_counts, v_hashes, v_blobs, v_receipt_queues, v_digests, v_message_ids
@@ -77,7 +93,7 @@ begin
 
     if v_queues is not null then
         return query
-        select s.queue, queen.retry_source_v1(s.partition), s.fired, null::bigint, null::timestamptz
+        select s.queue, s.partition, s.fired, null::bigint, null::timestamptz
         from queen.log_timers_store_v1(v_queues, v_partitions, v_counts, v_hashes, v_blobs) as s;
     end if;
     if v_digests is not null then

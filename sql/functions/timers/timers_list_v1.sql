@@ -4,8 +4,9 @@
 --             p_after_queue, p_after_key  exclusive, with the queue's plain name; '' = from the first
 --             p_limit
 -- Returns:    the answer of GET /api/v1/resources/timers, as text
--- Algorithm:  goes from queue to queue, so a queue outside the scope costs one look-up.
--- Tables:     log_timers (read)
+-- Algorithm:  goes from queue to queue, so a queue outside the scope costs one look-up. Those with rows in log_jobs
+--             are found by one look-up for each of their groups.
+-- Tables:     log_timers, log_jobs, log_groups, queues, those of queue_timers_v1 (read)
 -- Locks:      none
 create or replace function queen.timers_list_v1(p_queue text, p_key text, p_after_queue text, p_after_key text, p_limit int)
 returns text
@@ -21,19 +22,26 @@ declare
     c_after constant text collate "C" := queen.name_stored_v1(queen.scope_tenant_v1(), nullif(p_after_queue, ''));
     v_queue text collate "C" := coalesce(nullif(p_queue, ''), c_after, c_prefix);
     v_timers json[] := '{}';
+    v_with_rows text[];
 begin
+    with recursive groups (id) as (
+        select 0::bigint where p_queue = ''
+        union all
+        select (select j.group_id from queen.log_jobs j where j.group_id > g.id order by j.group_id limit 1) from groups g where g.id is not null
+    )
+    select array_agg((select q.name from queen.log_groups x join queen.queues q on q.id = x.queue_id where x.id = g.id))
+    into v_with_rows from groups g;
     while starts_with(v_queue, c_prefix) and cardinality(v_timers) <= p_limit loop
         if queen.scope_has_v1(v_queue) and (v_queue < c_after) is not true then
             v_timers := v_timers || array(
-                select json_build_object('queue', queen.name_plain_v1(t.queue), 'timerKey', t.timer_key, 'partition', t.partition,
+                select json_build_object('queue', queen.name_plain_v1(v_queue), 'timerKey', t.timer_key, 'partition', t.partition,
                                          'deliverAt', queen.time_text_v1(t.deliver_at)::json, 'lastError', t.last_error)
-                from queen.log_timers t
-                where t.queue = v_queue and (p_key = '' or t.timer_key = p_key)
-                  and t.timer_key > case when v_queue = c_after then p_after_key else '' end
-                order by t.timer_key limit p_limit + 1 - cardinality(v_timers));
+                from queen.queue_timers_v1(v_queue, p_key, case when v_queue = c_after then p_after_key else '' end,
+                                           p_limit + 1 - cardinality(v_timers)) as t);
         end if;
         exit when p_queue <> '';
-        v_queue := (select t.queue from queen.log_timers t where t.queue > v_queue order by t.queue limit 1);
+        v_queue := least((select t.queue from queen.log_timers t where t.queue > v_queue order by t.queue limit 1),
+                         (select min(n collate "C") from unnest(v_with_rows) as n where n collate "C" > v_queue));
     end loop;
     return json_build_object('timers', v_timers[1:p_limit], 'more', cardinality(v_timers) > p_limit)::text;
 end

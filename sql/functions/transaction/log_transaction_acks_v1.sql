@@ -15,17 +15,18 @@
 -- Returns:    per cursor, in order: {"queue","released":bool,"dlq":[hex]}; NULL when there are none
 -- Raises:     QT002 "<text>" with {"ack":place from 0[,"hash":hex]} as DETAIL: an ack that the contract
 --             refuses; QT003 with [{"ack","off","hash"}] as DETAIL: dead letters whose snapshot was not given;
---             QT006 with the gaps of log_ack_by_hash_v1 as DETAIL; QT008 with its needs, each with "ack"
+--             QT006 with the gaps of log_ack_by_hash_v1 as DETAIL
 -- Algorithm:  tries log_transaction_batches_v1. Otherwise it locks all cursors; then resolves the lease of each: its own; else, when the request names
 --             leases, the row's live holder if it is among them; else none. Under a lease, every message must
 --             still be open or in log_passed, so that a step commits once.
 --             A request that names leases may ack a cursor that none
 --             of them holds only for settled messages (of an autoAck pop), and only if it has lost no lease.
 --             Recognised batches go through log_ack_multi_v1 at once, the rest
---             through log_ack_by_hash_v1 one by one; log_dlq_head_v1 files what that hands over.
+--             through log_ack_by_hash_v1 one by one; log_dlq_head_v1 files what that hands over. Jobs go through job_transaction_acks_v1.
 -- Tables:     log_consumers (update), log_dlq, log_failures (insert), log_passed, log_passed_ranges,
 --             queues, log_partitions, log_txns, log_segments (read)
--- Locks, in order: log_consumers FOR UPDATE ascending by (partition_id, consumer_group).
+-- Locks, in order: log_consumers FOR UPDATE ascending by (partition_id, consumer_group), of a job only for a nack;
+--             then log_jobs.
 create or replace function queen.log_transaction_acks_v1(p_leases text[], p_pids uuid[], p_groups text[],
                                                          p_workers text[], p_ends bigint[], p_counts int[],
                                                          p_hashes bytea[], p_statuses text[],
@@ -45,7 +46,6 @@ set plan_cache_mode = force_generic_plan
 set jit = off
 as $$
 declare
-    c_lease constant text := 'invalid or expired lease';
     v_count constant int := coalesce(cardinality(p_pids), 0);
     v_now timestamptz;
     v_cursors queen.log_consumers[]; -- by place, as they were when they were locked
@@ -68,7 +68,8 @@ declare
     v_at int;
     v_missing jsonb := '[]';
     v_gaps jsonb[];
-    v_needs jsonb[];
+    v_jobs boolean[];       -- by place
+    v_job record;
     v_result jsonb;
 begin
     if (cardinality(p_groups), cardinality(p_workers), cardinality(p_ends), cardinality(p_counts),
@@ -91,14 +92,17 @@ begin
     end if;
     for i in 1 .. v_count loop
         p_pids[i] := queen.scope_partition_v1(p_pids[i]);
+        v_jobs[i] := queen.job_offset_v1(p_pids[i]) is not null;
     end loop;
 
-    v_named := array_fill(null::boolean, array[v_count]);
+    v_named := array_replace(v_jobs, false, null);
     for v_locked in
         select u.ord, row(c.*)::queen.log_consumers as cursor, (c.worker_id in (select unnest(p_leases))) is true as named,
                p_only_acks and c.released_worker in (select unnest(p_leases)) as repeats
-        from (select * from unnest(p_pids, p_groups) with ordinality as x (pid, consumer_group, ord)
-              order by x.pid, x.consumer_group) as u
+        from (select queen.job_partition_v1(x.id) as pid, x.consumer_group, x.ord
+              from unnest(p_pids, p_groups, p_statuses) with ordinality as x (id, consumer_group, statuses, ord)
+              where not v_jobs[x.ord] or x.statuses ~ '[^c]'
+              order by pid, x.consumer_group) as u
         cross join lateral (select * from queen.log_consumers x
                             where x.partition_id = u.pid and x.consumer_group = u.consumer_group
                             order by x.generation desc limit 1 for update) as c
@@ -110,17 +114,28 @@ begin
     v_now := clock_timestamp();
     v_refused := array_position(v_named, null);
     if v_refused is not null then
-        raise exception 'unresolvable: the consumer group has no cursor in this partition'
-            using errcode = 'QT002', detail = jsonb_build_object('ack', v_refused - 1)::text;
+        perform queen.transaction_ack_refuse_v1(v_refused, 'unknown');
     end if;
 
-    perform queen.log_passed_collect_v1(p_leases || p_workers, p_pids, p_groups, p_restores);
+    for v_job in
+        select * from queen.job_transaction_acks_v1(p_leases, p_pids, p_groups, p_workers, p_hashes, p_statuses, p_errors, p_only_acks, p_dead_acks,
+                                                    p_dead_offsets, p_dead_ids, p_dead_txns, p_dead_payloads, p_dead_errors)
+        where true = any (v_jobs)
+    loop
+        v_released[v_job.place] := v_job.released;
+        v_dead[v_job.place] := v_job.dead;
+        if v_job.missing is not null then
+            v_missing := v_missing || v_job.missing;
+        end if;
+    end loop;
+
+    perform queen.log_passed_collect_v1(p_leases || p_workers, p_pids, p_groups, p_restores) where false = any (v_jobs);
     for v_passed in
         select u.ord::int as place, k as passed
         from queen.log_passed k
         join unnest(p_pids, p_groups, p_workers) with ordinality as u (pid, consumer_group, worker, ord)
             on u.pid = k.partition_id and u.consumer_group = k.consumer_group and u.worker in ('', k.worker_id)
-        where k.worker_id = any (p_leases || p_workers) and k.hashes <> '{}'
+        where k.worker_id = any (p_leases || p_workers) and k.hashes <> '{}' and false = any (v_jobs)
     loop
         v_at := v_passed.place;
         select * into v_rest from queen.log_passed_take_v1(v_passed.passed, p_hashes[v_at], p_statuses[v_at]);
@@ -130,6 +145,7 @@ begin
     end loop;
 
     for i in 1 .. v_count loop
+        continue when v_jobs[i];
         v_cursor := v_cursors[i];
         v_workers[i] := case
             when p_statuses[i] = '' then null -- all of its acks were in log_passed
@@ -139,7 +155,7 @@ begin
         v_released[i] := false;
         v_dead[i] := '[]';
         if v_workers[i] <> '' and not queen.lease_is_held_v1(v_cursor, v_workers[i], v_now) then
-            raise exception '%', c_lease using errcode = 'QT002', detail = jsonb_build_object('ack', i - 1)::text;
+            perform queen.transaction_ack_refuse_v1(i, 'invalid');
         end if;
         if v_workers[i] <> '' and p_ends[i] = v_cursor.batch_end and v_cursor.committed < v_cursor.attempt_offset then
             v_whole := v_whole || i;
@@ -150,8 +166,7 @@ begin
         end if;
     end loop;
     if cardinality(p_leases) > 0 and '' = any (v_workers) and queen.transaction_lease_lost_v1(p_leases, p_pids, p_groups, 0) then
-        raise exception '%', c_lease using errcode = 'QT002',
-            detail = jsonb_build_object('ack', array_position(v_workers, '') - 1)::text;
+        perform queen.transaction_ack_refuse_v1(array_position(v_workers, ''), 'invalid');
     end if;
 
     if v_whole <> '{}' then
@@ -163,8 +178,7 @@ begin
                                     array(select p_counts[w] from unnest(v_whole) as w)) as m
         where not m.ok;
         if v_refused is not null then
-            raise exception '%', c_lease using errcode = 'QT002',
-                detail = jsonb_build_object('ack', v_whole[v_refused] - 1)::text;
+            perform queen.transaction_ack_refuse_v1(v_whole[v_refused], 'invalid');
         end if;
     end if;
 
@@ -175,42 +189,34 @@ begin
                           from generate_series(0, length(v_bytes) / 16 - 1) as k (n) order by k.n);
         v_answer := queen.log_ack_by_hash_v1(
             p_pids[i], p_groups[i], v_workers[i], v_hashes,
-            array(select case s.letter when 'c' then 'completed' when 'r' then 'retry' when 'd' then 'dlq'
-                                       else 'failed' end
+            array(select queen.ack_status_word_v1(s.letter)
                   from unnest(string_to_array(p_statuses[i], null)) with ordinality as s (letter, n) order by s.n),
             p_restores, p_errors -> (i - 1));
         if v_answer ? 'gaps' then
             v_gaps := v_gaps || (v_answer -> 'gaps' -> 0);
             continue;
         end if;
-        if v_answer ? 'needs' then
-            v_needs := v_needs || (v_answer -> 'needs' || jsonb_build_object('ack', i - 1));
-            continue;
-        end if;
-        if v_answer -> 'ok' <> 'true' or (v_answer -> 'repeat' = 'true' and v_answer -> 'noopHashes' <> '[]') then
-            raise exception '%', coalesce(v_answer ->> 'error', c_lease) using errcode = 'QT002',
-                detail = jsonb_build_object('ack', i - 1)::text;
+        if v_answer -> 'ok' <> 'true' or (v_answer -> 'repeat' = 'true' and (v_answer -> 'noopHashes' <> '[]' or not p_only_acks)) then
+            perform queen.transaction_ack_refuse_v1(i, 'invalid');
         end if;
         if v_answer -> 'unresolvedHashes' <> '[]' then
-            raise exception 'unresolvable: transaction not in the ack window (hash purged or never pushed); if leased, the message redelivers'
-                using errcode = 'QT002',
-                detail = jsonb_build_object('ack', i - 1, 'hash', v_answer -> 'unresolvedHashes' -> 0)::text;
+            perform queen.transaction_ack_refuse_v1(i, 'unresolved', v_answer -> 'unresolvedHashes' -> 0);
         end if;
         v_settled := (v_answer -> 'noopHashes') || (v_answer -> 'staleHashes');
         if (v_workers[i] <> '' or v_answer ? 'doubted') and v_settled <> '[]'
            and not (p_only_acks and v_answer -> 'staleHashes' = '[]') then
-            raise exception 'already committed: the cursor moved past this message before this ack'
-                using errcode = 'QT002', detail = jsonb_build_object('ack', i - 1, 'hash', v_settled -> 0)::text;
+            perform queen.transaction_ack_refuse_v1(i, 'stale', v_settled -> 0);
         end if;
         if v_workers[i] = '' and cardinality(p_leases) > 0 and jsonb_array_length(v_settled) < length(v_bytes) / 16 then
-            raise exception '%', c_lease using errcode = 'QT002', detail = jsonb_build_object('ack', i - 1)::text;
+            perform queen.transaction_ack_refuse_v1(i, 'invalid');
         end if;
         v_passes := v_passes or (v_answer ->> 'off')::bigint > (v_cursors[i]).committed + 1;
         v_released[i] := v_answer -> 'leaseReleased' = 'true' or v_answer -> 'dlq' = 'true';
-        if v_answer ? 'aside' then
-            v_dead[i] := v_answer -> 'dlqHashes';
+        v_dead[i] := v_answer -> 'dlqHashes';
+        if v_answer ? 'letters' then
+            v_missing := v_missing || queen.transaction_letters_v1(i, p_pids[i], p_groups[i], v_workers[i], v_answer -> 'letters', p_dead_acks,
+                                                                   p_dead_offsets, p_dead_ids, p_dead_txns, p_dead_payloads, p_dead_errors);
         elsif v_answer -> 'dlq' = 'true' then
-            v_dead[i] := v_answer -> 'dlqHashes';
             select d.at::int into v_at
             from unnest(p_dead_acks, p_dead_offsets) with ordinality as d (ack, off, at)
             where d.ack = i and d.off = (v_answer ->> 'off')::bigint;
@@ -220,15 +226,12 @@ begin
             elsif queen.log_dlq_head_v1(p_pids[i], p_groups[i], v_workers[i], p_dead_offsets[v_at],
                                         p_dead_ids[v_at], p_dead_txns[v_at], p_dead_payloads[v_at],
                                         p_dead_errors[v_at]) -> 'ok' <> 'true' then
-                raise exception '%', c_lease using errcode = 'QT002', detail = jsonb_build_object('ack', i - 1)::text;
+                perform queen.transaction_ack_refuse_v1(i, 'invalid');
             end if;
         end if;
     end loop;
     if v_gaps is not null then
         raise exception 'purged hashes' using errcode = 'QT006', detail = to_jsonb(v_gaps)::text;
-    end if;
-    if v_needs is not null then
-        raise exception 'nacks without a copy' using errcode = 'QT008', detail = to_jsonb(v_needs)::text;
     end if;
     if v_missing <> '[]' then
         raise exception 'dead letters without a snapshot' using errcode = 'QT003', detail = v_missing::text;
@@ -241,7 +244,7 @@ begin
                      order by u.ord)
     into v_result
     from unnest(p_pids) with ordinality as u (pid, ord)
-    left join lateral queen.log_queue_of_v1(u.pid) as q on true;
+    left join lateral queen.log_queue_of_v1(queen.job_partition_v1(u.pid)) as q on true;
     return v_result;
 end
 $$;

@@ -54,7 +54,7 @@ begin
             p_suspect_offsets, p_positions, p_lease_pids, p_restores, p_limit_queues, p_limit_counts,
             p_limit_requests, p_limit_acked_by, p_errors)::text;
     exception when check_violation or sqlstate 'QT001' or sqlstate 'QT002' or sqlstate 'QT003' or sqlstate 'QT004'
-                   or sqlstate 'QT005' or sqlstate 'QT006' or sqlstate 'QT007' or sqlstate 'QT008' then
+                   or sqlstate 'QT005' or sqlstate 'QT006' or sqlstate 'QT007' then
         get stacked diagnostics state = returned_sqlstate, error = message_text, detail = pg_exception_detail;
         if state = 'QT002' then
             perform queen.log_late_ack_v1(queen.scope_partition_v1(a.id), a.consumer_group,
@@ -62,7 +62,7 @@ begin
             from unnest(p_ack_pids, p_ack_groups, p_ack_workers) as a (id, consumer_group, worker)
             where a.worker <> '' or p_leases <> '{}';
         end if;
-        if p_retry and state not in ('QT003', 'QT006', 'QT008') then
+        if p_retry and state not in ('QT003', 'QT006') then
             insert into queen.request_outcomes (request_id, outcome)
             values (p_request_id, jsonb_build_object('state', state, 'error', error, 'detail', detail));
         end if;

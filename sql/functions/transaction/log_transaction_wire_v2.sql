@@ -4,7 +4,7 @@
 --             p_kv_ops, p_kv_values  as of kv_apply_v1; NULL = none
 --             p_timer_*     as of log_timers_apply_v1
 --             p_queues .. p_verified_ids, p_verified_at .. p_suspect_offsets  as of log_push_multi_v1, each
---                           (queue, partition) once
+--                           (queue, partition) once, and probes for the delayed items
 --             p_leases .. p_dead_errors, p_restores, p_errors  as of log_transaction_acks_v1
 --             p_positions   as of positions_rows_v1; NULL = none. They are applied after the acks.
 --             p_lease_pids  as of transaction_lock_v1
@@ -21,7 +21,7 @@
 -- Algorithm:  the parts, in lock order; the record of the outcome is written with them.
 -- Tables:     those of the functions called; request_outcomes (insert)
 -- Locks, in order: kv ascending by (namespace, key), log_timers ascending by (queue, timer_key), those of
---             queue_room_take_v1, those of log_push_multi_v1 (queues, log_partitions ascending by id), log_consumers
+--             queue_room_take_v1 and queues_take_delays_v1, those of log_push_multi_v1 (queues, log_partitions ascending by id), log_consumers
 --             ascending by (partition_id, consumer_group).
 create or replace function queen.log_transaction_wire_v2(
     p_request_id uuid,
@@ -76,6 +76,10 @@ begin
         if not queen.queue_room_take_v1(p_limit_queues, p_limit_counts, p_limit_requests, p_ack_pids, p_limit_acked_by) then
             raise exception 'a queue is full' using errcode = 'QT007';
         end if;
+    end if;
+
+    if 'push' = any (p_timer_ops) then
+        perform queen.queues_take_delays_v1(array(select u.queue from unnest(p_timer_ops, p_timer_queues) as u (op, queue) where u.op = 'push'));
     end if;
 
     if p_positions is not null then

@@ -1,8 +1,8 @@
 -- positions_apply_v1: moves the cursors that transaction_lock_v1 has locked, and ends their leases as a seek does.
 --
 -- Algorithm:  a NULL offset returns the cursor to where the group's subscription starts.
--- Tables:     log_consumers (update), log_work (insert), consumer_groups_metadata, log_groups (read)
--- Locks:      no further rows
+-- Tables:     log_consumers (update), log_work (insert), consumer_groups_metadata, log_groups (read), those of jobs_seek_v1
+-- Locks:      those of jobs_seek_v1
 create or replace function queen.positions_apply_v1(p_positions jsonb)
 returns void
 language plpgsql
@@ -14,6 +14,12 @@ declare
     v_now constant timestamptz := clock_timestamp();
     v_back record;
 begin
+    perform queen.jobs_seek_v1(c, g.id, coalesce(r.next_offset - 1, queen.log_offset_at_v1(r.partition_id, s.moment, s.epoch)))
+    from queen.positions_rows_v1(p_positions) as r
+    join queen.log_cursor_v1(r.partition_id, r.consumer_group) as c on c.jobs_floor is not null
+    join queen.log_groups g on g.queue_id = r.queue_id and g.consumer_group = r.consumer_group
+    join queen.consumer_groups_metadata m on m.queue_id = r.queue_id and m.consumer_group = r.consumer_group
+    cross join lateral queen.log_subscription_start_v1(m) as s;
     for v_back in
         with moved as (
             update queen.log_consumers c

@@ -9,11 +9,12 @@ returns table (place bigint, queue text, partition text, consumer_group text, mo
 language sql stable
 as $$
     select distinct on (u.queue, u.partition, u."group")
-           u.ordinality - 1, u.queue, u.partition, u."group", u.mode, u."offset", u.metadata, q.id, p.id
+           u.ordinality - 1, u.queue, n.name, u."group", u.mode, u."offset", u.metadata, q.id, p.id
     from rows from (jsonb_to_recordset(p_positions)
                     as (queue text, partition text, "group" text, mode text, "offset" bigint, metadata text))
          with ordinality as u
     left join queen.queues q on q.name = u.queue
-    left join lateral queen.log_catalog_named_v1(q.id, u.partition) as p on true
+    cross join lateral queen.partition_meant_v1(q.id, u.partition) as n (name)
+    left join lateral queen.log_catalog_named_v1(q.id, n.name) as p on true
     order by u.queue, u.partition, u."group", u.ordinality desc;
 $$;

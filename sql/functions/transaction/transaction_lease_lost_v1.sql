@@ -3,14 +3,14 @@
 -- Parameters: p_leases          the lease ids that it names
 --             p_pids, p_groups  aligned: the cursors that it changes, and others that hold its leases; all locked
 --             p_positions       how many of the first are those of positions
--- Algorithm:  every lease must be live on one of the cursors. A lease can also span partitions and end on only
+-- Algorithm:  every lease must be live on one of the cursors, or hold a job. A lease can also span partitions and end on only
 --             some, which do not remember it. So a cursor counts as lost if the same pop could have leased it,
 --             and it was leased, moved or paused since that pop. An ack may name what an autoAck pop has
 --             settled since the cursor's last release.
 --             last_change gives the order, which no step of the clock affects. It is NULL for changes from
 --             before the column existed, and then their times decide.
 -- Tables:     log_consumers, log_partitions, queues (read)
--- Locks:      none
+-- Locks:      those of job_lease_holds_v1
 create or replace function queen.transaction_lease_lost_v1(p_leases text[], p_pids uuid[], p_groups text[], p_positions int)
 returns boolean
 language plpgsql
@@ -39,7 +39,8 @@ begin
             from cursors c where c.named
             group by c.consumer_group, c.queue_id, c.namespace, c.task
         )
-        select exists (select unnest(p_leases) except select c.worker_id from cursors c)
+        select exists (select from (select unnest(p_leases) except select c.worker_id from cursors c) as l (id)
+                       where not queen.job_lease_holds_v1(l.id))
             or exists (select from cursors c where c.named and not c.live)
             or exists (select from cursors c join pops o using (consumer_group)
                        where not c.named and not c.auto_acked

@@ -27,7 +27,11 @@ begin
         select unnest(p_leases)
         except
         select (select c.worker_id from queen.log_cursor_v1(u.id, u.name) as c)
-        from unnest(v_pids, v_groups) as u (id, name) where p_leases <> '{}');
+        from unnest(v_pids, v_groups) as u (id, name) where p_leases <> '{}'
+        except
+        select l.id from unnest(p_leases) as l (id)
+        where (select queen.job_cursor_is_v1(j.partition_id, g.consumer_group)
+               from queen.jobs_leased_v1(l.id) as j join queen.log_groups g on g.id = j.group_id limit 1));
     if v_elsewhere <> '{}' then
         select v_pids || l.partition_ids, v_groups || l.groups into v_pids, v_groups
         from queen.log_leased_v1(v_elsewhere, p_lease_pids) as l;

@@ -74,8 +74,7 @@ begin
     -- A seek may have made the cursor, and a push that overlapped the seek did not know the group either.
     perform queen.log_work_add_v1(v_group.queue_id, p_group_id, array_agg(p.id))
     from unnest(v_ids) as u (id), queen.log_partition_v1(u.id) as p
-    where not p.dormant and coalesce(queen.retry_reader_v1(p.name), p_group_id) = p_group_id
-      and p_group_id <> all (array(select w.group_id from queen.log_work w where w.partition_id = p.id));
+    where not p.dormant and p_group_id <> all (array(select w.group_id from queen.log_work w where w.partition_id = p.id));
     return v_made;
 end
 $$;

@@ -21,8 +21,7 @@ begin
         select new.queue_id, g.id, new.id
         from (select 0
               union all
-              select x.id from queen.log_groups x where x.queue_id = new.queue_id and old.last_offset <> new.last_offset
-                                                    and coalesce(queen.retry_reader_v1(new.name), x.id) = x.id) as g (id)
+              select x.id from queen.log_groups x where x.queue_id = new.queue_id and old.last_offset <> new.last_offset) as g (id)
         where g.id <> all (array(select w.group_id from queen.log_work w where w.partition_id = new.id));
     end if;
     return null;

@@ -24,7 +24,7 @@ begin
                   union all
                   select g.queue_id, g.id, null, null, 0
                   from queen.log_partition_v1(u.id) as p, queen.log_groups g
-                  where not p.dormant and g.queue_id = p.queue_id and coalesce(queen.retry_reader_v1(p.name), g.id) = g.id) as t
+                  where not p.dormant and g.queue_id = p.queue_id) as t
             group by t.queue_id, t.group_id
             having count(t.place) <> 1 or min(t.position) < p_before) as l
     ), removed as (

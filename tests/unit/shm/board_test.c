@@ -448,7 +448,7 @@ static void test_acks_on_another_host(void **state)
 static bool may_continue(uint64_t partition)
 {
     struct uuid id = uuid_number(partition);
-    return board_may_continue(shm, A, &id, TRUST_MS);
+    return board_may_continue(shm, A, &id, TRUST_MS, false);
 }
 
 static void test_a_partition_continues_until_another_has_waited(void **state)

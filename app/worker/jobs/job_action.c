@@ -1,0 +1,166 @@
+/* Cancelling and running one job. If the job moves between the look-up and the change, as when its
+ * timer fires, the call starts again. */
+#include "worker/jobs/jobs.h"
+
+#include "log/job_id.h"
+#include "wire/json_write.h"
+#include "worker/access/audit.h"
+#include "worker/access/key_guard.h"
+#include "worker/jobs/job_find.h"
+#include "worker/jobs/job_replay.h"
+#include "worker/jobs/job_row.h"
+
+PG_STATEMENT(act_statement, "job_act",
+             "select changed, fired, state, ordered from queen.job_act_v1($3, $1, $2, $4, $5, $6)",
+             PG_UUID, PG_TEXT, PG_TEXT, PG_TEXT, PG_UUID, PG_INT8);
+enum { ACT_CHANGED, ACT_FIRED, ACT_STATE, ACT_ORDERED };
+
+struct job_action {
+    struct job_find find;
+    bool cancel; /* else run */
+    /* The job's place. */
+    struct slice source;
+    struct uuid id;
+    int64_t number;
+    /* Its address, once it is in the log. */
+    struct uuid partition_id;
+    int64_t offset;
+    bool letter_missed; /* a replay has found no dead letter with a payload */
+};
+
+static int action_answer(struct job_action *action, struct slice state, bool changed,
+                         struct buf *body)
+{
+    BUF_PUT_LITERAL(body, "{\"success\":true,");
+    job_call_write_names(&action->find.call, body);
+    BUF_PUT_LITERAL(body, ",\"transactionId\":");
+    json_write_string(body, action->find.transaction_id);
+    BUF_PUT_LITERAL(body, ",\"state\":");
+    json_write_string(body, state);
+    BUF_PUT_LITERAL(body, ",\"changed\":");
+    json_write_bool(body, changed);
+    buf_putc(body, '}');
+    return 200;
+}
+
+static int action_refuse(struct slice state, const char *code, const char *why, struct buf *body)
+{
+    job_call_write_error(body, code, "the job is %.*s%s", SLICE_ARGS(state), why);
+    BUF_PUT_LITERAL(body, ",\"state\":");
+    json_write_string(body, state);
+    buf_putc(body, '}');
+    return 409;
+}
+
+static int replay_done(struct job_call *call, int64_t replayed, struct buf *body)
+{
+    struct job_action *action = TABLE_OWNER(call, struct job_action, find.call);
+    if (replayed > 0) {
+        audit_done(call->admin.audit, 0);
+        return action_answer(action, SLICE_LITERAL("ready"), true, body);
+    }
+    action->letter_missed = true;
+    job_call_resolve(&call->admin);
+    return 0;
+}
+
+static int action_replay(struct job_action *action, struct buf *body)
+{
+    if (action->letter_missed)
+        return action_refuse(SLICE_LITERAL("dead"), "job_unreadable",
+                             ", and its dead letter has no payload", body);
+    job_replay_start(&action->find.call, &action->partition_id, action->offset, replay_done);
+    return 0;
+}
+
+static int act_render(struct admin_call *admin, const PGresult *r, struct buf *body)
+{
+    struct job_action *action = TABLE_OWNER(admin, struct job_action, find.call.admin);
+    struct slice state = pg_get_bytes_or_empty(r, 0, ACT_STATE);
+    bool stale = pg_is_null(r, 0, ACT_CHANGED) || state.n == 0;
+    bool changed = !stale && pg_get_int8(r, 0, ACT_CHANGED) > 0;
+    bool ready = slice_is(state, "ready");
+    if (changed || (!stale && slice_is(state, action->cancel ? "cancelled" : "ready"))) {
+        changed |= admin->pg.unsettled;
+        audit_done(admin->audit, changed);
+        if (changed)
+            job_call_wake(&action->find.call, !action->cancel && slice_is(action->source, "timer"),
+                          pg_get_int8(r, 0, ACT_FIRED));
+        return action_answer(action, state, changed, body);
+    }
+    if (!stale && ready && pg_get_bool(r, 0, ACT_ORDERED))
+        return action_refuse(state, "job_is_ordered",
+                             ", but the group reads its partition in order and cannot skip it. "
+                             "Seek past it, or move it to the dead letters when it is next",
+                             body);
+    if (stale || ready || slice_is(state, "retrying")) {
+        job_call_resolve(admin);
+        return 0;
+    }
+    if (!action->cancel && slice_is(state, "dead"))
+        return action_replay(action, body);
+    return action_refuse(state, "job_state",
+                         action->cancel
+                             ? "; only a scheduled, ready or retrying job can be cancelled"
+                             : "; only a scheduled, retrying or dead job can be run",
+                         body);
+}
+
+static void act_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct job_action *action = TABLE_OWNER(job, struct job_action, find.call.admin.pg.job);
+    job_call_bind(&action->find.call, params);
+    pg_param_text(params, slice_of(action->cancel ? "cancel" : "run"));
+    pg_param_text(params, action->source);
+    pg_param_uuid(params, &action->id);
+    pg_param_int8(params, action->number);
+}
+
+static int action_found(struct job_find *find, const PGresult *r, struct buf *body)
+{
+    struct job_action *action = TABLE_OWNER(find, struct job_action, find);
+    struct admin_call *admin = &find->call.admin;
+    struct arena *arena = request_arena(admin->r);
+    (void)body;
+    action->source = arena_copy(arena, pg_get_bytes(r, 0, JOB_SOURCE));
+    action->id = pg_get_uuid(r, 0, JOB_ID);
+    action->number = pg_get_int8(r, 0, JOB_NUMBER);
+    if (pg_is_null(r, 0, JOB_PARTITION_ID)) {
+        find->call.group = SLICE_LITERAL(""); /* a timer belongs to all groups */
+    } else {
+        struct uuid id = pg_get_uuid(r, 0, JOB_PARTITION_ID);
+        action->partition_id = job_id_partition(&id);
+        action->offset = pg_get_int8(r, 0, JOB_OFFSET);
+    }
+    if (admin->audit == NULL)
+        admin->audit =
+            AUDIT_BEGIN(admin, action->cancel ? "job.cancel" : "job.run",
+                        {"queue", find->call.queue}, {"group", find->call.group},
+                        {"partition", arena_copy(arena, pg_get_bytes(r, 0, JOB_PARTITION))},
+                        {"transaction_id", find->transaction_id});
+    admin_call_next(admin, &act_statement, act_build, act_render);
+    return 0;
+}
+
+static void action_start(const struct route_call *c, bool cancel)
+{
+    struct job_action *action = arena_zarray(request_arena(c->r), 1, sizeof *action);
+    action->cancel = cancel;
+    action->find.found = action_found;
+    if (!job_find_init(&action->find, c))
+        return;
+    if (cancel)
+        job_call_resolve(&action->find.call.admin);
+    else
+        key_guard_await(&action->find.call.admin, job_call_resolve);
+}
+
+void job_handle_cancel(const struct route_call *c)
+{
+    action_start(c, true);
+}
+
+void job_handle_run(const struct route_call *c)
+{
+    action_start(c, false);
+}

@@ -1,0 +1,177 @@
+/* GET /api/v1/jobs/:queue: the counts by state, and a page of jobs. */
+#include "worker/jobs/jobs.h"
+
+#include "wire/input.h"
+#include "wire/json_write.h"
+#include "worker/core/listing.h"
+#include "worker/jobs/job_call.h"
+#include "worker/jobs/job_row.h"
+
+enum {
+    LIST_DEFAULT_LIMIT = 50,
+    LIST_BYTES = 16 << 20, /* a page ends with the job that exceeds this */
+};
+
+PG_STATEMENT(counts_statement, "job_counts",
+             "select row_to_json(c)::text from queen.job_counts_v1($1, $2) as c", PG_UUID, PG_TEXT);
+
+PG_STATEMENT(page_statement, "job_page",
+             "select " JOB_ROW_SQL ", state from queen.job_page_v1($1, $2, $3, $4, $5, $6, $7)",
+             PG_UUID, PG_TEXT, PG_TEXT_ARRAY, PG_TEXT, PG_UUID, PG_INT8, PG_INT4);
+enum { PAGE_STATE = JOB_COLUMNS };
+
+/* In the order of a listing without a state. */
+static const char *const states[] = {"running", "retrying",  "ready",    "scheduled",
+                                     "dead",    "cancelled", "completed"};
+enum { STATE_COUNT = sizeof states / sizeof *states };
+
+struct job_list {
+    struct job_call call;
+    size_t state, state_count; /* a range of `states` */
+    int64_t limit;
+    /* The place at which the page before has ended; source is empty for the first page. */
+    struct slice source;
+    struct uuid id;
+    int64_t number;
+    struct slice counts; /* JSON */
+};
+
+static size_t state_index(struct slice name)
+{
+    size_t i = 0;
+    while (i < STATE_COUNT && !slice_is(name, states[i]))
+        i++;
+    return i;
+}
+
+static void after_write(const PGresult *r, int row, struct buf *body)
+{
+    char id[UUID_TEXT_SIZE];
+    struct uuid uuid = pg_get_uuid(r, row, JOB_ID);
+    struct slice state = pg_get_bytes(r, row, PAGE_STATE),
+                 source = pg_get_bytes(r, row, JOB_SOURCE);
+    uuid_format(&uuid, id);
+    buf_printf(body, "\"%.*s.%.*s.%.*s.%lld\"", SLICE_ARGS(state), SLICE_ARGS(source),
+               (int)sizeof id, id, (long long)pg_get_int8(r, row, JOB_NUMBER));
+}
+
+static struct slice after_take_part(struct slice *rest)
+{
+    const char *dot = memchr(rest->p, '.', rest->n);
+    struct slice part = {rest->p, dot != NULL ? (size_t)(dot - rest->p) : rest->n};
+    size_t taken = part.n + (dot != NULL);
+    *rest = (struct slice){rest->p + taken, rest->n - taken};
+    return part;
+}
+
+static bool after_read(struct job_list *list, struct slice after)
+{
+    enum { MOST_DIGITS = 17 };
+    size_t state = state_index(after_take_part(&after));
+    list->source = after_take_part(&after);
+    if (state < list->state || state >= list->state + list->state_count || list->source.n == 0 ||
+        !uuid_read(after_take_part(&after), &list->id) || after.n == 0 || after.n > MOST_DIGITS)
+        return false;
+    list->state_count -= state - list->state;
+    list->state = state;
+    for (size_t i = 0; i < after.n; i++) {
+        if (after.p[i] < '0' || after.p[i] > '9')
+            return false;
+        list->number = list->number * 10 + (after.p[i] - '0');
+    }
+    return true;
+}
+
+static void page_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct job_list *list = TABLE_OWNER(job, struct job_list, call.admin.pg.job);
+    job_call_bind(&list->call, params);
+    PG_ARRAY(params, PG_TEXT, list->state_count, slice_of(states[list->state + i]));
+    if (list->source.n > 0) {
+        pg_param_text(params, list->source);
+        pg_param_uuid(params, &list->id);
+        pg_param_int8(params, list->number);
+    } else {
+        pg_param_null(params);
+        pg_param_null(params);
+        pg_param_null(params);
+    }
+    pg_param_int4(params, (int32_t)list->limit);
+}
+
+static int page_render(struct admin_call *admin, const PGresult *r, struct buf *body)
+{
+    const struct job_list *list = TABLE_OWNER(admin, struct job_list, call.admin);
+    struct segment_iter segment = {0};
+    int row = 0;
+    buf_putc(body, '{');
+    job_call_write_names(&list->call, body);
+    BUF_PUT_LITERAL(body, ",\"consumerGroups\":");
+    buf_put_slice(body, list->call.groups);
+    BUF_PUT_LITERAL(body, ",\"counts\":");
+    buf_put_slice(body, list->counts);
+    BUF_PUT_LITERAL(body, ",\"jobs\":[");
+    for (; row < PQntuples(r) && !pg_is_null(r, row, JOB_SOURCE) && body->n < LIST_BYTES; row++) {
+        if (row > 0)
+            buf_putc(body, ',');
+        buf_putc(body, '{');
+        job_row_write(admin->w, r, row, &segment, body);
+        buf_putc(body, '}');
+    }
+    BUF_PUT_LITERAL(body, "],\"nextAfter\":");
+    if (row > 0 && row < PQntuples(r))
+        after_write(r, row - 1, body);
+    else
+        BUF_PUT_LITERAL(body, "null");
+    buf_putc(body, '}');
+    return 200;
+}
+
+static void counts_build(struct pg_job *job, struct pg_params *params)
+{
+    job_call_bind(TABLE_OWNER(job, struct job_call, admin.pg.job), params);
+}
+
+static int counts_render(struct admin_call *admin, const PGresult *r, struct buf *body)
+{
+    struct job_list *list = TABLE_OWNER(admin, struct job_list, call.admin);
+    (void)body;
+    list->counts = arena_copy(request_arena(admin->r), pg_get_bytes(r, 0, 0));
+    admin_call_next(admin, &page_statement, page_build, page_render);
+    return 0;
+}
+
+static int list_resolved(struct job_call *call, struct buf *body)
+{
+    if (call->ambiguous)
+        return job_call_refuse_ambiguous(call, body);
+    admin_call_next(&call->admin, &counts_statement, counts_build, counts_render);
+    return 0;
+}
+
+void jobs_handle_list(const struct route_call *c)
+{
+    struct job_list *list = arena_zarray(request_arena(c->r), 1, sizeof *list);
+    struct json_value unused;
+    const struct json_field fields[] = {{"state", &unused}, {"after", &unused}, {"limit", &unused}};
+    struct slice state, after;
+    list->call.resolved = list_resolved;
+    list->limit = LIST_DEFAULT_LIMIT;
+    if (!job_call_init(&list->call, c, fields, sizeof fields / sizeof *fields) ||
+        !job_call_read_text(&list->call, fields[0], &state) ||
+        !job_call_read_text(&list->call, fields[1], &after) ||
+        !job_call_read_int(&list->call, fields[2], &list->limit))
+        return;
+    list->limit = input_clamp("limit", list->limit, 0, LISTING_MAX_LIMIT);
+    list->state = state.n > 0 ? state_index(state) : 0;
+    list->state_count = state.n > 0 ? 1 : STATE_COUNT;
+    if (list->state == STATE_COUNT)
+        request_answer_error(c->r, 400,
+                             "state must be scheduled, ready, running, retrying, completed, dead "
+                             "or cancelled");
+    else if (after.n > 0 && !after_read(list, after))
+        request_answer_error(c->r, 400,
+                             "after must be the nextAfter of a page with the same state");
+    else
+        job_call_resolve(&list->call.admin);
+}

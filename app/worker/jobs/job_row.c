@@ -1,0 +1,68 @@
+/* Joins a job's state, which SQL has rendered, with its message. */
+#include "worker/jobs/job_row.h"
+
+#include "base/logger.h"
+#include "wire/json_write.h"
+#include "worker/core/listing.h"
+#include "worker/core/payload.h"
+
+static bool row_read_frame(struct worker *w, const PGresult *r, int row,
+                           struct segment_iter *segment, struct frame *frame)
+{
+    struct err err;
+    if (pg_is_null(r, row, JOB_BLOB)) {
+        *frame = (struct frame){.transaction_id = pg_get_bytes_or_empty(r, row, JOB_TXN),
+                                .payload = pg_get_bytes_or_empty(r, row, JOB_PAYLOAD)};
+        if (!pg_is_null(r, row, JOB_MESSAGE_ID))
+            frame->message_id = pg_get_uuid(r, row, JOB_MESSAGE_ID);
+        return !pg_is_null(r, row, JOB_PAYLOAD);
+    }
+    struct slice blob = pg_get_bytes(r, row, JOB_BLOB);
+    if (blob.n > 0 && !segment_open(w->unpacker, blob, segment, &err))
+        logger_error("jobs", "the segment of a job cannot be read: %s", err.text);
+    struct segment_iter it = *segment;
+    for (int32_t left = pg_get_int4(r, row, JOB_INDEX); left >= 0; left--)
+        if (!segment_next(&it, frame))
+            return false;
+    return true;
+}
+
+static void row_write_address(const PGresult *r, int row, struct buf *body)
+{
+    listing_write_text(body, "partition", r, row, JOB_PARTITION);
+    if (pg_is_null(r, row, JOB_PARTITION_ID)) {
+        BUF_PUT_LITERAL(body, ",\"partitionId\":null,\"offset\":null");
+        return;
+    }
+    struct uuid id = pg_get_uuid(r, row, JOB_PARTITION_ID);
+    BUF_PUT_LITERAL(body, ",\"partitionId\":");
+    json_write_uuid(body, &id);
+    buf_printf(body, ",\"offset\":%lld", (long long)pg_get_int8(r, row, JOB_OFFSET));
+}
+
+void job_row_write(struct worker *w, const PGresult *r, int row, struct segment_iter *segment,
+                   struct buf *body)
+{
+    struct frame frame = {0};
+    struct payload payload;
+    struct slice status = pg_get_bytes(r, row, JOB_STATUS);
+    bool readable = row_read_frame(w, r, row, segment, &frame);
+    BUF_PUT_LITERAL(body, "\"transactionId\":");
+    if (readable)
+        json_write_string(body, frame.transaction_id);
+    else
+        BUF_PUT_LITERAL(body, "null");
+    buf_putc(body, ',');
+    buf_put(body, status.p + 1, status.n - 2);
+    listing_write_time(body, "createdAt", r, row, JOB_CREATED_AT);
+    row_write_address(r, row, body);
+    if (!readable) {
+        BUF_PUT_LITERAL(body, ",\"id\":null,\"data\":null");
+        return;
+    }
+    BUF_PUT_LITERAL(body, ",\"id\":");
+    json_write_uuid(body, &frame.message_id);
+    payload_open(&frame, &payload);
+    payload_write_attributes(&payload, SHOW_ALL, 0, body);
+    payload_write_data(w, &payload, body);
+}

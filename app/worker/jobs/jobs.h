@@ -1,0 +1,13 @@
+/* The routes under /api/v1/jobs. sql/functions/job_admin/README.md has their rules. */
+#ifndef WORKER_JOBS_H
+#define WORKER_JOBS_H
+
+#include "worker/core/route_call.h"
+
+void jobs_handle_list(const struct route_call *c);
+void jobs_handle_bulk(const struct route_call *c);
+void job_handle_get(const struct route_call *c);
+void job_handle_cancel(const struct route_call *c);
+void job_handle_run(const struct route_call *c);
+
+#endif

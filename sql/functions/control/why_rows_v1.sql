@@ -1,0 +1,36 @@
+-- why_rows_v1: the open rows of a cursor, each described as why_cursors_v2 describes a cursor with one message.
+--
+-- Parameters: p_offset  only this one; NULL = all
+--             p_limit   most rows: failing ones first, then the oldest
+-- Returns:    reason  leased or retry_pause; NULL = it is ready. blob  its own segment, if it has one
+-- Tables:     log_segments, those of jobs_open_v1 (read)
+-- Locks:      none
+create or replace function queen.why_rows_v1(p_group_id bigint, p_partition_id uuid, p_floor timestamptz, p_now timestamptz,
+                                             p_offset bigint, p_limit bigint)
+returns table (head bigint, oldest timestamptz, failing boolean, attempts int, retries_used int, lease_expired boolean, expiries int,
+               batch_end bigint, last_error queen.nack_error, reason text, leased_until timestamptz, paused_until timestamptz,
+               blob bytea, expiries_since_late_ack int)
+language plpgsql stable
+set enable_seqscan = off
+set enable_bitmapscan = off
+set enable_sort = off
+set plan_cache_mode = force_generic_plan
+set jit = off
+as $$
+#variable_conflict use_column
+begin
+    return query
+    select r."offset", coalesce(r.copied_at, (select h.created_at from queen.log_head_v1(p_partition_id, r."offset") as h)), r.failing,
+           r.attempts, r.failures, r.state = 'ready' and r.leased_at is not null, r.expiries_now,
+           case when r.leased_at is not null then r."offset" end,
+           r.error,
+           case r.state when 'running' then 'leased' when 'retrying' then 'retry_pause' end,
+           case when r.state = 'running' then r.due_at end, case when r.state = 'retrying' then r.due_at end, r.blob,
+           r.expiries_now - r.late_ack_expiries
+    from (select j.*, s.state, queen.job_error_v1(j) as error, queen.job_expiries_v1(j, p_now) as expiries_now,
+                 j.failures > 0 or j.attempts > 1 or (s.state = 'ready' and j.leased_at is not null) as failing
+          from queen.jobs_open_v1(p_group_id, p_partition_id, p_floor) as j, lateral (select queen.job_state_v1(j, p_now) as state) as s
+          where (j."offset" = p_offset) is not false
+          order by failing desc, j."offset" limit p_limit) as r;
+end
+$$;

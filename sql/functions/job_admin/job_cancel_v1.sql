@@ -1,0 +1,50 @@
+-- job_cancel_v1: cancels a group's ready and retrying jobs in one partition.
+--
+-- Parameters: p_group    of job_group_v1
+--             p_offsets  distinct; p_state  only those in this state; NULL = in either
+-- Returns:    how many it has cancelled
+-- Algorithm:  their rows become due at infinity. A job that a job cursor has not reached gets such a row, and job_deal_v1
+--             passes it. An ordered cursor cannot pass a message, so only its retries can be cancelled.
+-- Tables:     log_jobs (insert, update), log_work (insert), those of job_position_v1 and job_cursor_settle_v1
+-- Locks, in order: the cursor FOR UPDATE, log_jobs ascending by offset. For group 0, the caller holds the queue.
+create or replace function queen.job_cancel_v1(p_group queen.log_groups, p_partition_id uuid, p_offsets bigint[], p_state text default null)
+returns bigint
+language plpgsql
+set enable_seqscan = off
+set enable_bitmapscan = off
+set enable_hashjoin = off
+set enable_mergejoin = off
+set plan_cache_mode = force_generic_plan
+set jit = off
+as $$
+declare
+    c_places constant tid[] := queen.job_rows_lock_v1(p_group, p_partition_id, p_offsets);
+    v_at record;
+    v_now timestamptz;
+    v_updated bigint;
+    v_inserted bigint := 0;
+begin
+    if c_places is null and p_group.id <> 0 then
+        return 0;
+    end if;
+    v_now := clock_timestamp();
+    v_at := queen.job_position_v1(p_group, p_partition_id, v_now);
+    update queen.log_jobs j set due_at = 'infinity', leased_at = null, ended_at = v_now, renews = null
+    where j.ctid = any (c_places) and queen.job_state_v1(j, v_now) in ('ready', 'retrying') and (queen.job_state_v1(j, v_now) = p_state) is not false;
+    get diagnostics v_updated = row_count;
+    if p_state is distinct from 'retrying' and queen.job_cursor_is_v1(p_partition_id, p_group.consumer_group) then
+        insert into queen.log_jobs (group_id, partition_id, "offset", due_at, ended_at)
+        select p_group.id, p_partition_id, o, 'infinity', v_now from unnest(p_offsets) as o
+        where o between v_at.committed + 1 and v_at.last
+        on conflict do nothing;
+        get diagnostics v_inserted = row_count;
+    end if;
+    if p_group.id <> 0 and v_updated + v_inserted > 0 then
+        perform queen.job_cursor_settle_v1(p_partition_id, p_group.consumer_group, p_group.id, 'infinity', p_offsets[1]);
+    end if;
+    if p_group.id = 0 and v_inserted > 0 then
+        perform queen.log_work_add_v1(p_group.queue_id, 0, array[p_partition_id]); -- see jobs_cancelled_early_v1
+    end if;
+    return v_updated + v_inserted;
+end
+$$;

@@ -1,0 +1,54 @@
+-- job_change_v1: cancels or runs the jobs at some places. A dead job is run by dlq_retry_step_v1 instead.
+--
+-- Parameters: p_action  cancel or run; p_group  NULL = the queue has none
+--             p_state   as of job_cancel_v1; p_source, p_ids, p_numbers  the places, with the source timer or log
+-- Returns:    changed, fired  as of job_timers_change_v1. changed is NULL if the queue's groups are no longer what the
+--             caller saw, and nothing was done.
+-- Raises:     22023 if group 0 would have more rows than the first pop of a group can copy in good time
+-- Algorithm:  in a queue without a group, a named group is subscribed as by a first pop. Otherwise group 0 gets the rows.
+-- Tables:     those of the functions called
+-- Locks, in order: those of job_timers_change_v1; or the queue FOR UPDATE if it has no group, those of log_group_register_v1
+--             and log_cursors_ensure_v1, the cursors FOR UPDATE ascending, log_jobs ascending by key
+create or replace function queen.job_change_v1(p_action text, p_queue_id uuid, p_group text, p_state text, p_source text,
+                                               p_ids uuid[], p_numbers bigint[], out changed bigint, out fired bigint)
+language plpgsql
+set jit = off
+as $$
+declare
+    c_most_early constant int := 100000;
+    c_groups constant text[] := array_fill(p_group, array[cardinality(p_ids)]);
+    v_group queen.log_groups := queen.job_group_v1(p_queue_id, p_group);
+    v_partition record;
+begin
+    perform queen.await_standby_v1();
+    if p_source = 'timer' then
+        select t.* into changed, fired from queen.job_timers_change_v1(p_action, p_queue_id, p_ids, p_numbers) as t;
+        return;
+    end if;
+    fired := 0;
+    if v_group.id = 0 and p_action = 'cancel' and queen.job_partition_is_v1(p_ids[1]) then
+        perform from queen.queues q where q.id = p_queue_id for update;
+        if not found or exists (select from queen.job_groups_v1(p_queue_id)) then
+            return;
+        elsif p_group is not null then
+            perform queen.log_group_register_v1(array[p_queue_id], array[p_group], '{all}', '{""}', '{null}');
+            v_group := queen.job_group_v1(p_queue_id, p_group);
+            if v_group.id = 0 then
+                return;
+            end if;
+        elsif (select count(*) from queen.log_jobs j where j.group_id = 0 and j.partition_id = p_ids[1]) >= c_most_early then
+            raise exception 'consumerGroup is required: at most % jobs can be cancelled for groups that do not exist yet. '
+                            'Name the group that will read the queue, or clear the queue.', c_most_early using errcode = '22023';
+        end if;
+    end if;
+    if v_group.id <> 0 then
+        perform queen.log_cursors_ensure_v1(p_ids, c_groups);
+        perform from queen.log_cursors_lock_v1(p_ids, c_groups);
+    end if;
+    changed := 0;
+    for v_partition in select u.id, array_agg(u.off) as offsets from unnest(p_ids, p_numbers) as u (id, off) group by u.id order by u.id loop
+        changed := changed + case when p_action = 'run' then queen.job_run_v1(v_group, v_partition.id, v_partition.offsets)
+                                  else queen.job_cancel_v1(v_group, v_partition.id, v_partition.offsets, p_state) end;
+    end loop;
+end
+$$;

@@ -1,0 +1,107 @@
+-- job_find_v1: the place of the job that a transaction id means.
+--
+-- Parameters: p_group  of job_group_v1
+--             p_txn, p_hash  the id and its hash; p_key  the id as text, or '' if no timer can have it as its key
+--             p_partition  '' = any; p_offset  NULL = any. An offset without a partition is one of the job partition.
+-- Returns:    the place (README.md); source is NULL if there is none. With source 'unhashed', the worker must search the
+--             segments of the partition `id` below the offset `number`, whose hashes are purged.
+-- Algorithm:  a waiting timer comes first, then an open row, then the newest message. The search goes back in rounds of
+--             growing age, so that a recent job in one partition does not cost the history of another.
+-- Tables:     log_timers, cancelled_timers, log_jobs, log_partitions, log_catalog, log_dlq, those of job_search_v1 (read)
+-- Locks:      none
+create or replace function queen.job_find_v1(p_group queen.log_groups, p_txn bytea, p_key text, p_hash bytea, p_partition text,
+                                             p_offset bigint, out source text, out id uuid, out number bigint)
+language plpgsql stable
+set enable_seqscan = off
+set enable_bitmapscan = off
+set enable_hashjoin = off
+set enable_mergejoin = off
+set plan_cache_mode = force_generic_plan
+set jit = off
+as $$
+#variable_conflict use_column
+declare
+    c_now constant timestamptz := clock_timestamp();
+    c_queue constant text := (select q.name from queen.queues q where q.id = p_group.queue_id);
+    c_jobs constant uuid := coalesce(queen.job_partition_of_v1(p_group.queue_id), '00000000-0000-0000-0000-000000000000');
+    c_only constant uuid[] := case when p_partition <> '' then array(select queen.partitions_named_v1(p_group.queue_id, p_partition))
+                                   when p_offset is not null then array[c_jobs] end;
+    v_cancelled record;
+    v_since timestamptz;
+    v_until timestamptz := 'infinity';
+begin
+    select 'timer', t.message_id, queen.job_number_v1(t.deliver_at) into source, id, number from queen.log_timers t
+    where p_offset is null and t.queue = c_queue collate "C" and t.timer_key = p_key collate "C"
+      and t.txn = p_txn and p_partition in ('', t.partition);
+    if found then
+        return;
+    end if;
+
+    select 'log', j.partition_id, j."offset" into source, id, number
+    from (select x.* from unnest(c_only) as u (id), queen.job_row_v1(p_group.id, u.id, p_offset) as x
+          union all
+          select x.* from queen.log_cursor_v1(c_jobs, p_group.consumer_group) as c, queen.jobs_open_v1(p_group.id, c_jobs, c.jobs_floor) as x
+          where p_offset is null
+          union all
+          select x.* from queen.log_jobs x where p_offset is null and x.group_id = nullif(p_group.id, 0) and x.partition_id < c_jobs
+          union all
+          select x.* from queen.log_jobs x where p_offset is null and x.group_id = nullif(p_group.id, 0) and x.partition_id > c_jobs) as j
+    where j.hash = p_hash and (j.due_at < 'infinity' or p_offset is not null) is true and (c_only is null or array[j.partition_id] <@ c_only)
+    order by j."offset" + 0 desc limit 1;
+    if found then
+        return;
+    end if;
+
+    select t.message_id, t.cancelled_at into v_cancelled from queen.cancelled_timers t
+    where p_offset is null and t.hash = p_hash and (t.queue_id = p_group.queue_id and p_partition in ('', t.partition)) is true
+    order by t.cancelled_at desc limit 1;
+    foreach v_since in array array[c_now - interval '1 minute', c_now - interval '1 hour', c_now - interval '1 day', '-infinity'] loop
+        v_since := greatest(v_since, v_cancelled.cancelled_at);
+        select 'log', w.id, s.off into source, id, number
+        from (select u.id from unnest(c_only) as u (id)
+              union all
+              (select p.id from queen.log_partitions p
+               where c_only is null and p.queue_id = p_group.queue_id and p.last_write_at >= v_since - interval '2 seconds'
+               order by p.last_write_at desc)) as w
+        cross join lateral (
+            select queen.job_search_v1(w.id, p_hash,
+                       greatest(p_offset, queen.log_offset_at_v1(w.id, v_since) + 1, queen.log_cleared_upto_v1(w.id) + 1),
+                       least(p_offset, queen.log_offset_at_v1(w.id, v_until))) as off
+            offset 0) as s
+        where s.off is not null
+        limit 1;
+        if found then
+            return;
+        elsif v_since = v_cancelled.cancelled_at then
+            select 'cancelled', v_cancelled.message_id, 0 into source, id, number;
+            return;
+        end if;
+        v_until := v_since;
+    end loop;
+
+    select 'letter', d.id, queen.job_number_v1(d.failed_at) into source, id, number
+    from unnest(coalesce(c_only, array(select k.id from queen.log_catalog k where k.queue_id = p_group.queue_id and k.dead > 0
+                                       union
+                                       select w.partition_id from queen.log_listed_v1(p_group.queue_id, 0) as w where w.dead <> 0))) as u (id)
+    cross join lateral queen.dlq_of_address_v1(u.id, p_txn) as l
+    cross join lateral (select * from queen.log_dlq x where x.id = l.id limit 1) as d
+    where d.consumer_group = p_group.consumer_group and (d."offset" = p_offset) is not false
+    order by d.failed_at desc limit 1;
+    if found then
+        return;
+    end if;
+
+    -- A timer that no push has set may have any key.
+    select 'timer', t.message_id, queen.job_number_v1(t.deliver_at) into source, id, number from queen.log_timers t
+    where p_offset is null and t.queue = c_queue collate "C" and t.txn = p_txn and p_partition in ('', t.partition)
+    limit 1;
+    if found then
+        return;
+    end if;
+
+    select 'unhashed', p.id, least(p.txns_start, p_offset + 1) into source, id, number
+    from unnest(coalesce(c_only, array[c_jobs])) as u (id), queen.log_partition_v1(u.id) as p
+    where p.txns_start > greatest(p.log_start, p_offset)
+    order by p.id = c_jobs desc limit 1;
+end
+$$;

@@ -1,0 +1,41 @@
+-- job_get_v1: one job, with its state in the group and in each of the others.
+--
+-- Parameters: p_group  NULL = none; p_txn .. p_offset  as of job_find_v1
+--             p_found  the partition in which the worker has found the id at p_offset; NULL = it has not searched
+-- Returns:    no row if there is no such job. Its place as of job_find_v1; the other columns are NULL with source 'unhashed'.
+--             status  of job_json_v1; groups  the same for each group, as JSON; the others of job_message_v1
+-- Tables:     those of the functions called
+-- Locks:      none
+create or replace function queen.job_get_v1(p_queue_id uuid, p_group text, p_txn bytea, p_key text, p_hash bytea, p_partition text,
+                                            p_offset bigint, p_found uuid)
+returns table (source text, id uuid, number bigint, status text, partition text, partition_id uuid, "offset" bigint,
+               created_at timestamptz, blob bytea, index int, message_id uuid, txn bytea, payload bytea, groups text)
+language plpgsql stable
+set jit = off
+as $$
+#variable_conflict use_variable
+declare
+    c_group constant queen.log_groups := queen.job_group_v1(p_queue_id, p_group);
+    c_now constant timestamptz := clock_timestamp();
+begin
+    if p_found is null then
+        select f.* into source, id, number from queen.job_find_v1(c_group, p_txn, p_key, p_hash, p_partition, p_offset) as f;
+    else
+        select 'log', p_found, p_offset into source, id, number;
+    end if;
+    if source = 'unhashed' then
+        return next;
+    elsif source is not null then
+        return query
+        select source, id, number, s.status, m.partition, m.partition_id, m."offset", m.created_at, m.blob, m.index, m.message_id, m.txn,
+               m.payload,
+               (select '[' || coalesce(string_agg('{"consumerGroup":' || to_json(g.consumer_group) || ',' || substr(j.status, 2), ','
+                                                  order by g.consumer_group), '') || ']'
+                from queen.job_groups_v1(p_queue_id) as g,
+                     queen.job_json_v1(g, case when source = 'letter' then 'log' else source end,
+                                       coalesce(queen.job_partition_v1(m.partition_id), id), coalesce(m."offset", number), c_now) as j (status))
+        from queen.job_json_v1(c_group, source, id, number, c_now) as s (status), queen.job_message_v1(c_group, source, id, number) as m
+        where s.status is not null;
+    end if;
+end
+$$;

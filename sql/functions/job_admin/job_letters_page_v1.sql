@@ -1,0 +1,24 @@
+-- job_letters_page_v1: job_places_v1 for dead jobs.
+--
+-- Algorithm:  as in dlq_matching_v1, the order selects the index.
+-- Tables:     log_dlq (read)
+-- Locks:      none
+create or replace function queen.job_letters_page_v1(p_group queen.log_groups, p_id uuid, p_number bigint, p_limit int)
+returns table (id uuid, number bigint)
+language plpgsql stable
+set enable_seqscan = off
+set enable_sort = off
+set enable_incremental_sort = off
+set plan_cache_mode = force_custom_plan
+set jit = off
+as $$
+declare
+    c_at constant timestamptz := coalesce(queen.job_time_v1(p_number), 'infinity');
+begin
+    return query
+    select d.sort_id, queen.job_number_v1(d.failed_at) from queen.log_dlq d
+    where d.consumer_group = any (array[p_group.consumer_group]) and d.queue_id = p_group.queue_id
+      and d.failed_at <= c_at and (d.failed_at < c_at or d.sort_id > p_id) is true
+    order by d.consumer_group, d.failed_at desc, d.sort_id limit p_limit;
+end
+$$;

@@ -1,0 +1,37 @@
+-- job_plan_v1: what cancelling or running all jobs in a state would do.
+--
+-- Returns:    jobs  how many it would change
+--             skipped  the others: dead letters without a payload, or ready messages that the group reads in order
+-- Tables:     those of job_counts_v1
+-- Locks:      none
+create or replace function queen.job_plan_v1(p_queue_id uuid, p_group text, p_state text, out jobs bigint, out skipped bigint)
+language plpgsql stable
+set enable_seqscan = off
+set enable_bitmapscan = off
+set enable_hashjoin = off
+set enable_mergejoin = off
+set plan_cache_mode = force_generic_plan
+set jit = off
+as $$
+declare
+    c_group constant queen.log_groups := queen.job_group_v1(p_queue_id, p_group);
+    c_jobs constant uuid := queen.job_partition_of_v1(p_queue_id);
+    c_now constant timestamptz := clock_timestamp();
+begin
+    skipped := 0;
+    if p_state = 'scheduled' then
+        jobs := queen.job_scheduled_v1(p_queue_id);
+    elsif p_state = 'dead' then
+        select coalesce(sum(d.letters - d.unreadable), 0), coalesce(sum(d.unreadable), 0) into jobs, skipped from queen.job_dead_v1(c_group, c_now) as d;
+    else
+        jobs := (select count(*) from queen.log_jobs j where j.group_id = nullif(c_group.id, 0) and queen.job_state_v1(j, c_now) = p_state);
+    end if;
+    if p_state = 'ready' then
+        jobs := jobs + coalesce((
+            select p.last - p.committed - (select count(*) from queen.log_jobs j
+                                           where j.group_id = c_group.id and j.partition_id = c_jobs and j."offset" > p.committed)
+            from queen.job_position_v1(c_group, c_jobs, c_now) as p where queen.job_cursor_is_v1(c_jobs, p_group)), 0);
+        skipped := greatest((queen.job_counts_v1(p_queue_id, p_group)).ready - jobs, 0);
+    end if;
+end
+$$;

@@ -1,0 +1,33 @@
+-- job_run_v1: makes a group's retrying jobs in one partition due.
+--
+-- Returns:    how many there were
+-- Tables:     log_jobs (update), those of job_cursor_settle_v1
+-- Locks:      those of job_rows_lock_v1
+create or replace function queen.job_run_v1(p_group queen.log_groups, p_partition_id uuid, p_offsets bigint[])
+returns bigint
+language plpgsql
+set enable_seqscan = off
+set enable_bitmapscan = off
+set enable_hashjoin = off
+set enable_mergejoin = off
+set plan_cache_mode = force_generic_plan
+set jit = off
+as $$
+declare
+    c_places constant tid[] := queen.job_rows_lock_v1(p_group, p_partition_id, p_offsets);
+    v_now timestamptz;
+    v_rows bigint;
+begin
+    if c_places is null then
+        return 0;
+    end if;
+    v_now := clock_timestamp();
+    update queen.log_jobs j set due_at = v_now - interval '1 microsecond'
+    where j.ctid = any (c_places) and queen.job_state_v1(j, v_now) = 'retrying';
+    get diagnostics v_rows = row_count;
+    if v_rows > 0 then
+        perform queen.job_cursor_settle_v1(p_partition_id, p_group.consumer_group, p_group.id, v_now - interval '1 microsecond');
+    end if;
+    return v_rows;
+end
+$$;

@@ -1,0 +1,47 @@
+-- job_step_v1: one step of cancelling or running all jobs in a state. Dead ones have job_letters_v1.
+--
+-- Parameters: p_action .. p_state  as of job_change_v1; p_id, p_number  where the step before has ended; NULL = none
+--             p_began  as the first step has returned it: its time for timers, and otherwise the job partition's last offset
+-- Returns:    changed, fired  as of job_change_v1
+--             id, number  where it has ended; NULL = it was the last
+-- Algorithm:  the places are read without a lock, and at most 1,000 are changed. What is pushed after the first step is
+--             left alone, so that the steps end.
+-- Tables, Locks: those of job_places_v1, job_change_v1 and job_cursor_pass_v1
+create or replace function queen.job_step_v1(p_action text, p_queue_id uuid, p_group text, p_state text, p_id uuid, p_number bigint,
+                                             inout p_began bigint, out changed bigint, out fired bigint, out id uuid, out number bigint)
+language plpgsql
+set jit = off
+as $$
+#variable_conflict use_variable
+declare
+    c_step constant int := 1000;
+    c_source constant text := case when p_state = 'scheduled' then 'timer' else 'log' end;
+    c_jobs constant uuid := queen.job_partition_of_v1(p_queue_id);
+    v_group queen.log_groups := queen.job_group_v1(p_queue_id, p_group);
+    v_places record;
+begin
+    p_began := coalesce(p_began, case when p_state = 'scheduled' then queen.job_number_v1(clock_timestamp())
+                                      else coalesce((select p.last_offset from queen.log_partition_v1(c_jobs) as p), -1) end);
+    select count(*) as seen, array_agg(p.id order by p.ord) filter (where w.wanted) as ids,
+           array_agg(p.number order by p.ord) filter (where w.wanted) as numbers,
+           (array_agg(p.id order by p.ord desc))[1] as id, (array_agg(p.number order by p.ord desc))[1] as number,
+           max(p.number) filter (where w.wanted and p.id = c_jobs) as upto
+    into v_places
+    from queen.job_places_v1(v_group, p_state, c_source, p_id, p_number, c_step, clock_timestamp()) with ordinality as p (source, id, number, ord)
+    cross join lateral (
+        select case when p_state = 'scheduled'
+                    then (select t.created_at <= queen.job_time_v1(p_began) from queen.job_timer_v1(p_queue_id, p.id, p.number) as t)
+                    when p.id = c_jobs then p.number <= p_began
+                    else exists (select from queen.job_row_v1(v_group.id, p.id, p.number)) end as wanted
+        offset 0) as w;
+    select c.* into changed, fired
+    from queen.job_change_v1(p_action, p_queue_id, p_group, p_state, c_source, coalesce(v_places.ids, '{}'), v_places.numbers) as c;
+    if p_state = 'ready' and changed > 0 and v_places.upto is not null and queen.job_cursor_is_v1(c_jobs, p_group) then
+        perform queen.job_cursor_pass_v1(queen.job_group_v1(p_queue_id, p_group), c_jobs, v_places.upto);
+    end if;
+    if v_places.seen = c_step then
+        id := v_places.id;
+        number := case when id = c_jobs and v_places.number >= p_began then 1::bigint << 62 else v_places.number end;
+    end if;
+end
+$$;

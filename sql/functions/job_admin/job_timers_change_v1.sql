@@ -1,0 +1,50 @@
+-- job_timers_change_v1: cancels scheduled jobs for all groups, or runs them now.
+--
+-- Parameters: p_ids, p_numbers  their places, in the order in which they are due
+-- Returns:    changed  how many still waited; fired  timers of the queue that this call has fired. The keeper fires any others.
+-- Algorithm:  a cancelled timer is kept for reports, as long as the hash of a message would be. Its id is free again.
+-- Tables:     log_timers (update, delete), cancelled_timers (insert), queues (read), those of log_timers_fire_v2
+-- Locks, in order: log_timers ascending by key; the queue KEY SHARE, or those of log_timers_fire_v2
+create or replace function queen.job_timers_change_v1(p_action text, p_queue_id uuid, p_ids uuid[], p_numbers bigint[],
+                                                      out changed bigint, out fired bigint)
+language plpgsql
+set enable_seqscan = off
+set enable_bitmapscan = off
+set enable_hashjoin = off
+set enable_mergejoin = off
+set plan_cache_mode = force_generic_plan
+set jit = off
+as $$
+declare
+    v_queue queen.queues;
+    v_places tid[];
+    v_now timestamptz;
+begin
+    select * into v_queue from queen.queues q where q.id = p_queue_id;
+    select array_agg(t.place order by k.ord) into v_places
+    from (select x.timer_key, u.id, u.ord
+          from unnest(p_ids, p_numbers) with ordinality as u (id, number, ord), queen.job_timer_v1(p_queue_id, u.id, u.number) as x
+          order by x.timer_key) as k
+    cross join lateral (select x.ctid as place, x.message_id from queen.log_timers x
+                        where x.queue = v_queue.name collate "C" and x.timer_key = k.timer_key limit 1 for update) as t
+    where t.message_id = k.id;
+    changed := coalesce(cardinality(v_places), 0);
+    fired := 0;
+    v_now := clock_timestamp();
+    if p_action = 'cancel' then
+        with removed as (
+            delete from queen.log_timers t where t.ctid = any (v_places) returning t.*
+        )
+        insert into queen.cancelled_timers (queue_id, message_id, hash, partition, blob, created_at, cancelled_at, kept_until)
+        select p_queue_id, r.message_id, r.hash, r.partition, r.blob, r.created_at, v_now,
+               v_now + make_interval(secs => greatest(v_queue.dedup_window_seconds, v_queue.completed_retention_seconds, 900))
+        from removed r
+        on conflict do nothing;
+    elsif changed > 0 then
+        update queen.log_timers t set visible_at = least(t.visible_at, v_now - (changed - u.ord) * interval '1 microsecond')
+        from unnest(v_places) with ordinality as u (place, ord)
+        where t.ctid = u.place;
+        fired := (select f.fired from queen.log_timers_fire_v2(1000, null, 0, v_queue.name) as f where f.queue is null);
+    end if;
+end
+$$;

@@ -1,0 +1,113 @@
+-- job_ack_v1: the authoritative ack of rows: each item names one, and affects no other.
+--
+-- Parameters: p_partition_id, p_group  the cursor; p_worker  the lease id; '' = none
+--             p_offsets, p_hashes, p_statuses, p_errors, p_delays_ms  aligned; the last two may be NULL
+-- Returns:    a row for each item. outcome: of job_outcome_v1, or for a message without a row:
+--             noop (it is completed again), dead (it has a dead letter), stale (any other nack), unknown (there is no such cursor).
+--             queue: its name, if waiting polls should look again
+-- Algorithm:  of several items for one row, dlq wins over failed, that over retry, and that over completed.
+-- Tables:     log_jobs (update, delete), log_failures (insert), log_dlq, queues, log_groups (read), those of job_cursor_settle_v1
+--             and job_late_ack_v1
+-- Locks, in order: the cursor FOR UPDATE, unless only jobs are completed; log_jobs FOR UPDATE ascending by offset;
+--             those of job_renew_acked_v1
+create or replace function queen.job_ack_v1(p_partition_id uuid, p_group text, p_worker text, p_offsets bigint[], p_hashes bytea[],
+                                            p_statuses text[], p_errors text[], p_delays_ms bigint[])
+returns table (ordinal int, outcome text, queue text)
+language plpgsql
+set enable_seqscan = off
+set enable_bitmapscan = off
+set enable_hashjoin = off
+set enable_mergejoin = off
+set enable_memoize = off
+set plan_cache_mode = force_generic_plan
+set jit = off
+as $$
+#variable_conflict use_column
+declare
+    c_count constant int := cardinality(p_offsets);
+    c_settles constant boolean := 'completed' <> any (p_statuses) or not queen.job_cursor_is_v1(p_partition_id, p_group);
+    v_queue queen.queues;
+    v_group_id bigint;
+    v_cursor queen.log_consumers;
+    v_now timestamptz;
+    v_outcomes text[];
+    v_renews text[];
+begin
+    if not c_settles and p_worker <> '' then
+        select c.queue into queue
+        from queen.job_complete_v1(array_fill(1, array[c_count]), array_fill(p_partition_id, array[c_count]), array_fill(p_group, array[c_count]),
+                                   array_fill(p_worker, array[c_count]), array_fill(coalesce(queen.scope_v1(), ''), array[c_count]),
+                                   p_offsets, p_hashes) as c;
+        if found then
+            outcome := 'completed';
+            for n in 1 .. c_count loop
+                ordinal := n;
+                return next;
+            end loop;
+            return;
+        end if;
+    end if;
+
+    select * into v_queue from queen.log_queue_of_v1(p_partition_id) as q where queen.scope_has_v1(q.name);
+    v_group_id := queen.log_group_id_v1(v_queue.id, p_group);
+    if c_settles and v_group_id is not null then
+        select * into v_cursor from queen.log_cursors_lock_v1(array[p_partition_id], array[p_group]);
+    else
+        select * into v_cursor from queen.log_cursor_v1(p_partition_id, p_group);
+    end if;
+    if (v_cursor.epoch >= v_group_id) is not true then
+        return query select n, 'unknown', null from generate_series(1, c_count) as n;
+        return;
+    end if;
+    perform queen.await_standby_v1();
+    perform from (select distinct o from unnest(p_offsets) as o order by o) as u
+    cross join lateral (select from queen.log_jobs x
+                        where x.group_id = v_group_id and x.partition_id = p_partition_id and x."offset" = u.o
+                        limit 1 for update) as j;
+    v_now := clock_timestamp();
+
+    with items as materialized (
+        select u.*, j.place, (j.job).worker_id, queen.job_renews_v1(j.job, v_now) as renews,
+               case when (j.job).due_at is not null then queen.job_outcome_v1(v_queue, j.job, p_worker, u.hash, u.status, v_now)
+                    when (u.off <= v_cursor.committed) is not true then case when p_worker = '' or u.off is null then 'unresolved' else 'invalid' end
+                    when u.status = 'completed' then 'noop'
+                    when u.status <> 'retry' and queen.job_is_dead_v1(p_partition_id, p_group, u.off) then 'dead'
+                    else 'stale' end as outcome
+        from unnest(p_offsets, p_hashes, p_statuses, p_errors, p_delays_ms) with ordinality as u (off, hash, status, error, delay_ms, ord)
+        left join lateral (select x as job, x.ctid as place from queen.log_jobs x
+                           where x.group_id = v_group_id and x.partition_id = p_partition_id and x."offset" = u.off
+                           limit 1) as j on true
+    ), decided as materialized (
+        select i.*, first_value(i.outcome) over w as final, row_number() over w = 1 and i.acts as wins
+        from (select *, x.outcome in ('completed', 'dropped', 'postponed', 'dying') as acts from items x) as i
+        window w as (partition by i.off, i.acts order by array_position('{dlq,failed,retry,completed}', i.status), i.ord)
+    ), removed as (
+        delete from queen.log_jobs j using decided d
+        where j.ctid = d.place and d.wins and d.outcome in ('completed', 'dropped')
+    ), postponed as (
+        update queen.log_jobs j
+        set due_at = v_now + queen.job_pause_v1(v_queue, d.status, j.failures, d.delay_ms), leased_at = null, ended_at = v_now,
+            failures = j.failures + (d.status = 'failed')::int, last_error = coalesce(d.error, j.last_error), renews = null
+        from decided d
+        where j.ctid = d.place and d.wins and d.outcome = 'postponed'
+    ), counted as (
+        insert into queen.log_failures select p_partition_id from decided d where d.wins and d.outcome = 'dropped'
+    )
+    select array_agg(case when d.acts then d.final else d.outcome end order by d.ord),
+           array_agg(distinct d.worker_id collate "default") filter (where d.wins and d.renews)
+    into v_outcomes, v_renews
+    from decided d;
+    if 'invalid' = any (v_outcomes) then
+        perform queen.job_late_ack_v1(v_group_id, p_partition_id, array(select p_offsets[n] from unnest(array_positions(v_outcomes, 'invalid')) as n));
+    end if;
+    if v_renews is not null then
+        perform queen.job_renew_acked_v1(v_renews);
+    end if;
+    if c_settles then
+        perform queen.job_cursor_settle_v1(p_partition_id, p_group, v_group_id, v_now, p_offsets[1]);
+    end if;
+    return query
+    select o.ord::int, o.outcome, case when c_settles or v_queue.max_concurrency > 0 then v_queue.name end
+    from unnest(v_outcomes) with ordinality as o (outcome, ord);
+end
+$$;

@@ -1,0 +1,109 @@
+-- job_claim_v1: locks a job cursor and serves its claims. Each gets either one job that comes back, or new ones.
+--
+-- Parameters: p_seen     the cursor as the caller has read it
+--             p_start, p_last  the first and last stored offset
+--             p_oldest   when the next new job was pushed; NULL = none may be handed out yet
+--             p_due_upto as of claim_hold_v1; p_due  some row is due
+--             p_claims   their numbers; the arrays after it are by claim number, as of log_pop_multi_v1
+-- Returns:    as job_redeliver_v1 and job_deal_v1, with the claim's width. A claim that minPopWaitTime holds has only hold_ms.
+-- Tables:     those of the functions called
+-- Locks, in order: the cursor FOR UPDATE, those of group_usage_take_v1 and job_redeliver_v1
+create or replace function queen.job_claim_v1(p_queue queen.queues, p_seen queen.log_consumers, p_group_id bigint, p_start bigint,
+                                              p_last bigint, p_oldest timestamptz, p_due_upto timestamptz, p_due boolean,
+                                              p_claims int[], p_budgets int[], p_max_partitions int[], p_lease_seconds int[],
+                                              p_workers text[], p_auto_ack boolean[], p_hold_ms int[], p_most_bytes int,
+                                              p_cut_bytes int, p_chosen text[])
+returns table (claim int, "offset" bigint, lease_seconds int, attempt int, base_offset bigint, take int, created_at timestamptz,
+               blob bytea, last_error text, width int, hold_ms int)
+language plpgsql
+as $$
+#variable_conflict use_column
+declare
+    c_widest constant int := 1000;
+    c_limited constant boolean := queen.claim_is_restricted_v1(p_queue, p_seen.consumer_group);
+    v_cursor queen.log_consumers;
+    v_now timestamptz;
+    v_usage queen.group_usage;
+    v_room int;                             -- jobs that the limits allow; NULL = any number
+    v_pace record;
+    v_widths int[] := p_max_partitions;
+    v_sized boolean[] := p_auto_ack;
+    v_open int[] := p_claims;               -- those that have nothing yet
+    v_ids uuid[] := '{}';                   -- of the jobs that count for a limit
+    v_full_ms int;                          -- until minPopWaitTime ends
+begin
+    select * into v_cursor from queen.log_consumers c
+    where c.partition_id = p_seen.partition_id and c.consumer_group = p_seen.consumer_group
+    order by c.generation desc limit 1 for update;
+    if v_cursor.epoch is distinct from p_seen.epoch then
+        return;
+    end if;
+    if c_limited then
+        v_usage := queen.group_usage_take_v1(p_queue, v_cursor.consumer_group);
+        select case when v_usage is null or r.reason is not null then 0 else least(r.places, r.messages) end into v_room
+        from queen.claim_room_v1(p_queue, v_cursor.consumer_group, clock_timestamp(), v_usage, cardinality(v_usage.leased), null) as r;
+        if v_room = 0 then
+            return;
+        end if;
+    end if;
+    v_now := clock_timestamp();
+    p_start := greatest(p_start, v_cursor.committed + 1);
+
+    if p_due then
+        width := 1;
+        for claim, "offset", lease_seconds, attempt, base_offset, take, created_at, blob, last_error in
+            select * from queen.job_redeliver_v1(p_queue, v_cursor, p_group_id, v_now,
+                                                 case when p_oldest is not null then coalesce(v_cursor.released_at, '-infinity') end,
+                                                 p_claims[1 : coalesce(v_room, c_widest)], p_lease_seconds, p_workers, p_auto_ack, p_most_bytes)
+        loop
+            return next;
+            v_open := array_remove(v_open, claim);
+            if c_limited and take > 0 then
+                v_ids := v_ids || queen.job_id_v1(v_cursor.partition_id, "offset");
+            end if;
+        end loop;
+    end if;
+
+    width := null;
+    if p_oldest is null then
+        v_open := '{}';
+    elsif 0 = any (p_max_partitions) and v_open <> '{}' then
+        v_pace := queen.job_width_v1(v_cursor, p_group_id, v_now, p_last - p_start + 1, p_oldest, cardinality(v_open),
+                                     queen.lease_seconds_v1(p_queue, p_lease_seconds[v_open[1]]));
+        width := v_pace.width;
+        v_cursor.job_leases := v_pace.leases;
+    end if;
+    if p_queue.min_pop_wait_time > 0 and p_oldest > v_now - interval '1 hour' then
+        v_full_ms := p_queue.min_pop_wait_time - 1000 * extract(epoch from v_now - p_oldest);
+    end if;
+    foreach claim in array v_open loop
+        v_sized[claim] := p_max_partitions[claim] = 0 or p_budgets[claim] = 0 or p_chosen[claim] is not null;
+        v_widths[claim] := least(coalesce(nullif(p_max_partitions[claim], 0), width), nullif(p_budgets[claim], 0), c_widest);
+        if v_full_ms > 0 and p_hold_ms[claim] > 0 and p_start + v_widths[claim] - 1 > p_last then
+            hold_ms := least(v_full_ms, p_hold_ms[claim]);
+            return next;
+            v_open := array_remove(v_open, claim);
+        end if;
+    end loop;
+
+    attempt := 1;
+    last_error := null;
+    hold_ms := null;
+    for claim, "offset", lease_seconds, base_offset, take, created_at, blob in
+        select * from queen.job_deal_v1(p_queue, v_cursor, p_group_id, v_now, p_start, p_due_upto, v_open, v_widths, v_sized,
+                                        p_lease_seconds, p_workers, p_auto_ack, v_room - cardinality(v_ids), p_most_bytes, p_cut_bytes)
+    loop
+        width := v_widths[claim];
+        return next;
+        if c_limited then
+            v_ids := v_ids || array(select queen.job_id_v1(v_cursor.partition_id, o) from generate_series("offset", "offset" + take - 1) as o);
+        end if;
+    end loop;
+
+    if c_limited then
+        v_usage.leased := v_usage.leased || case when p_queue.max_concurrency > 0 then v_ids end;
+        perform queen.group_usage_put_v1(v_usage);
+        perform queen.log_pop_charge_v1(array[v_cursor.partition_id], array[v_cursor.consumer_group], array[cardinality(v_ids)]);
+    end if;
+end
+$$;

@@ -1,0 +1,53 @@
+-- job_dead_letters_v1: turns leased rows into dead letters.
+--
+-- Parameters: p_partition_id, p_group  the cursor
+--             p_worker  the lease id, which may have expired; '' = any
+--             p_offsets .. p_errors  aligned, as of log_dlq_head_v1. Without a reason of its own, a letter gets the row's last error.
+-- Returns:    a row for each new dead letter. A repeat finds no row, and files nothing.
+-- Tables:     log_jobs (delete), those of dlq_insert_v1 and job_cursor_settle_v1
+-- Locks, in order: the cursor FOR UPDATE, log_jobs in the order of p_offsets, which must ascend
+create or replace function queen.job_dead_letters_v1(p_partition_id uuid, p_group text, p_worker text, p_offsets bigint[],
+                                                     p_message_ids uuid[], p_txns bytea[], p_payloads bytea[], p_errors text[])
+returns table (off bigint, id uuid)
+language plpgsql
+set enable_seqscan = off
+set enable_bitmapscan = off
+set enable_hashjoin = off
+set enable_mergejoin = off
+set enable_memoize = off
+set plan_cache_mode = force_generic_plan
+set jit = off
+as $$
+#variable_conflict use_column
+declare
+    c_no_reason constant text := 'Retries exhausted';
+    c_group_id constant bigint := queen.log_group_id_v1((select k.queue_id from queen.log_catalog_v1(p_partition_id) as k), p_group);
+    c_max constant int := nullif(coalesce((select q.max_deliveries from queen.log_queue_of_v1(p_partition_id) as q),
+                                          queen.host_default_v1('max_deliveries')::int), 0);
+    v_cursor queen.log_consumers;
+begin
+    select * into v_cursor from queen.log_cursors_lock_v1(array[p_partition_id], array[p_group]);
+    perform from unnest(p_offsets) as u (off),
+                 lateral (select from queen.log_jobs x where x.group_id = c_group_id and x.partition_id = p_partition_id and x."offset" = u.off
+                          limit 1 for update) as l;
+    return query
+    with removed as (
+        delete from queen.log_jobs j
+        using (select u.*, r.place
+               from unnest(p_offsets, p_message_ids, p_txns, p_payloads, p_errors) as u (off, message_id, txn, payload, error)
+               cross join lateral (select x.ctid as place from queen.log_jobs x
+                                   where x.group_id = c_group_id and x.partition_id = p_partition_id and x."offset" = u.off
+                                     and (x.leased_at is not null and p_worker in ('', x.worker_id)) is true
+                                   limit 1) as r) as u
+        where j.ctid = u.place
+        returning u.off, u.message_id, u.txn, u.payload, j.failures, j.created_at,
+                  j.attempts - (j.expiries >= c_max is true)::int as attempts, -- the claim of an exhausted job delivers nothing
+                  coalesce(nullif(u.error, c_no_reason), j.last_error, c_no_reason) as error
+    )
+    select r.off, queen.dlq_insert_v1(v_cursor, r.off, r.error, r.failures, r.message_id, r.txn, r.payload, null, r.created_at, r.attempts)
+    from removed r;
+    if found then
+        perform queen.job_cursor_settle_v1(p_partition_id, p_group, c_group_id, clock_timestamp(), p_offsets[1]);
+    end if;
+end
+$$;

@@ -1,0 +1,26 @@
+-- job_outcome_v1: what an ack does to a row of log_jobs.
+--
+-- Parameters: p_worker  the ack's lease id; '' = none, so the lease is not checked
+-- Returns:    completed, dropped  the row goes
+--             postponed           it waits for its next delivery
+--             dying               it stays leased until job_dead_letters_v1 has filed it
+--             repeat, ignored     nothing changes, because the lease's nack is stored already, or the row has no lease
+--             invalid, unresolved the ack is refused for its lease id, or for its transaction id
+create or replace function queen.job_outcome_v1(p_queue queen.queues, p_job queen.log_jobs, p_worker text, p_hash bytea,
+                                                p_status text, p_now timestamptz)
+returns text
+language sql stable
+as $$
+    select case
+        when not queen.job_has_hash_v1(p_job, p_hash) then 'unresolved'
+        when p_worker = '' and p_job.leased_at is null then
+            case when p_status = 'completed' and p_job.due_at < 'infinity' then 'completed' else 'ignored' end
+        when p_worker <> '' and not queen.job_is_held_v1(p_job, p_worker, p_now) then
+            case when p_job.worker_id = p_worker and p_job.leased_at is null and p_status in ('failed', 'retry')
+                 then 'repeat' else 'invalid' end
+        when p_status = 'completed' then 'completed'
+        when p_status = 'retry' or (p_status = 'failed' and p_job.failures < p_queue.retry_limit) then 'postponed'
+        when p_status <> 'dlq' and not (p_queue.dead_letter_queue or p_queue.dlq_after_max_retries) then 'dropped'
+        when p_job.blob is not null and not queen.host_knows_jobs_v1() then 'postponed' -- such a host cannot read the row's segment
+        else 'dying' end;
+$$;

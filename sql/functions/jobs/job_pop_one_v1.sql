@@ -1,0 +1,105 @@
+-- job_pop_one_v1: job_pop_v1 for claims of one queue and group that each lease one job.
+--
+-- Parameters: p_lease_seconds, p_workers  one element per claim; p_most_bytes  as of log_pop_serve_v1
+-- Returns:    as log_pop_multi_v1, one row for each of the first claims. The caller serves the others.
+-- Algorithm:  a plain group (claim_is_plain_v1) that reads no other partition needs no turns, limits or widths, so two short
+--             statements serve it. New jobs are dealt only if each is stored, small enough and without a row.
+-- Tables:     queues, consumer_groups_metadata, log_groups, log_catalog, log_work, log_partitions, log_segments, log_txns (read),
+--             log_consumers (update), log_jobs (insert), those of job_redeliver_v1
+-- Locks, in order: the cursor FOR UPDATE, waiting at most 0.2 s; those of job_redeliver_v1
+create or replace function queen.job_pop_one_v1(p_queue text, p_group text, p_lease_seconds int[], p_workers text[], p_most_bytes int)
+returns table (claim int, queue text, partition_id uuid, partition text, batch_end bigint, lease_seconds int, attempt int,
+               base_offset bigint, start_idx int, take int, created_at timestamptz, blob bytea, retry_after_ms int,
+               conflation boolean, conflated int, held boolean, auto_partitions int, auto_batch int, blocked boolean, last_error text)
+language plpgsql
+set lock_timeout = '200ms'
+as $$
+#variable_conflict use_column
+declare
+    v_now timestamptz := clock_timestamp();
+    v_queue queen.queues;
+    v_cursor queen.log_consumers;
+    v_seen record;
+    v_served int := 0;
+    v_new int;
+begin
+    select q, g.id as group_id, p.last_offset, d.due, k as cursor into v_seen
+    from queen.queues q
+    join queen.consumer_groups_metadata m on m.queue_id = q.id and m.consumer_group = p_group
+    join queen.log_groups g on g.queue_id = q.id and g.consumer_group = p_group
+    cross join lateral queen.log_catalog_named_v1(q.id, queen.job_partition_name_v1()) as n
+    cross join lateral queen.log_partition_v1(n.id) as p
+    cross join lateral queen.log_cursor_v1(n.id, p_group) as c
+    left join lateral (select true as due from queen.jobs_open_v1(g.id, n.id, c.jobs_floor, v_now) limit 1) as d on true
+    cross join lateral (
+        select x.* from queen.log_consumers x
+        where x.partition_id = n.id and x.consumer_group = p_group
+          and (c.committed < p.last_offset or d.due) and c.epoch >= g.id and queen.job_partition_is_v1(n.id)
+          and queen.claim_is_plain_v1(row(q.*), row(m.*)) and not g.seeding and not queen.job_group_is_ordered_v1(p_group, false)
+          and not exists (select from queen.log_listed_v1(q.id, g.id) as l where l.partition_id <> n.id)
+        order by x.generation desc limit 1 for update) as k
+    where q.name = p_queue and k.epoch = c.epoch and k.committed + 1 >= p.log_start;
+    if not found then
+        return;
+    end if;
+    v_queue := v_seen.q;
+    v_cursor := v_seen.cursor;
+    v_now := clock_timestamp();
+
+    if v_seen.due then
+        return query
+        select r.claim, p_queue, queen.job_id_v1(v_cursor.partition_id, r."offset"), 'Default', r."offset", r.lease_seconds, r.attempt,
+               r.base_offset, (r."offset" - r.base_offset)::int, r.take, r.created_at, r.blob, null::int, false, null::int, false,
+               null::int, null::int, false, r.last_error
+        from queen.job_redeliver_v1(v_queue, v_cursor, v_seen.group_id, v_now,
+                                    case when v_cursor.committed < v_seen.last_offset then coalesce(v_cursor.released_at, '-infinity') end,
+                                    array(select generate_subscripts(p_workers, 1)), p_lease_seconds, p_workers,
+                                    array_fill(false, array[cardinality(p_workers)]), p_most_bytes) as r;
+        get diagnostics v_served = row_count;
+    end if;
+
+    v_new := least(cardinality(p_workers) - v_served, v_seen.last_offset - v_cursor.committed);
+    return query
+    with stored as materialized (
+        select (v_served + o - v_cursor.committed)::int as claim, o, s.base_offset, s.created_at, s.blob
+        from generate_series(v_cursor.committed + 1, v_cursor.committed + v_new) as o
+        cross join lateral (
+            select x.base_offset, x.end_offset, x.created_at, x.blob from queen.log_segments x
+            where x.partition_id = v_cursor.partition_id and x.base_offset <= o
+            order by x.base_offset desc limit 1) as s
+        where s.end_offset >= o and queen.log_answer_size_v1(queen.log_segment_size_v1(s.blob), 1) <= p_most_bytes
+    ), moved as (
+        update queen.log_consumers c
+        set committed = c.committed + w.jobs, total_consumed = c.total_consumed + w.jobs,
+            released_at = case when w.jobs > 0 then v_now else c.released_at end,
+            jobs_floor = coalesce((select j.due_at from queen.jobs_open_v1(v_seen.group_id, v_cursor.partition_id, v_cursor.jobs_floor, v_now) as j
+                                   limit 1), v_now),
+            last_change = w.change, generation = queen.cursor_generation_v1(row(c.*), w.change)
+        from (select case when count(*) = v_new
+                           and not exists (select from queen.log_jobs j
+                                           where j.group_id = v_seen.group_id and j.partition_id = v_cursor.partition_id
+                                             and j."offset" between v_cursor.committed + 1 and v_cursor.committed + v_new)
+                          then v_new else 0 end as jobs,
+                     nextval('queen.log_cursor_changes') as change
+              from stored) as w
+        where c.partition_id = v_cursor.partition_id and c.consumer_group = p_group and c.generation = v_cursor.generation
+        returning w.jobs
+    ), dealt as materialized (
+        select s.*, queen.lease_seconds_v1(v_queue, p_lease_seconds[s.claim]) as seconds
+        from stored s where (select m.jobs > 0 from moved m)
+    ), leased as (
+        insert into queen.log_jobs (group_id, partition_id, "offset", due_at, leased_at, attempts, worker_id, hash)
+        select v_seen.group_id, v_cursor.partition_id, d.o, v_now + make_interval(secs => d.seconds), v_now, 1, p_workers[d.claim],
+               (select substr(t.hashes, 16 * (d.o - d.base_offset)::int + 1, 16) from queen.log_txns t
+                where t.partition_id = v_cursor.partition_id and t.base_offset = d.base_offset)
+        from dealt d
+    )
+    select d.claim, p_queue, queen.job_id_v1(v_cursor.partition_id, d.o), 'Default', d.o, d.seconds, 1, d.base_offset,
+           (d.o - d.base_offset)::int, 1, d.created_at, d.blob, null::int, false, null::int, false, null::int, null::int, false, null::text
+    from dealt d;
+exception when lock_not_available then
+    if v_served > 0 then -- their rows are returned already
+        raise;
+    end if;
+end
+$$;

@@ -1,0 +1,109 @@
+-- job_pop_v1: serves the claims of one group from a job partition, if it is that partition's turn.
+--
+-- Parameters: p_partition  the name that the claims ask for; NULL = any
+--             p_has_turn   job_turn_v1 has chosen the partition already
+--             p_claims     their numbers; the arrays after it are by claim number, as of log_pop_multi_v1
+-- Returns:    as log_pop_multi_v1. partition_id is the id of a run's first job. A claim without any row is left to the
+--             search of ordered partitions, which also mends a missing cursor and reports pauses and limits.
+-- Algorithm:  it looks without a lock first, so that an empty claim writes nothing. One cursor serves all consumers, so it
+--             waits for that. If the wait times out, the claims are told to come again at once.
+-- Tables:     queues, log_groups, log_work, log_partitions (read), those of job_claim_v1 and job_turn_v1
+-- Locks:      those of job_claim_v1, waiting at most 0.2 s. The caller may hold only job cursors with lower keys.
+create or replace function queen.job_pop_v1(p_partition_id uuid, p_partition text, p_group text, p_has_turn boolean,
+                                            p_claims int[], p_budgets int[], p_max_partitions int[], p_lease_seconds int[],
+                                            p_workers text[], p_auto_ack boolean[], p_hold_ms int[], p_most_bytes int,
+                                            p_cut_bytes int, p_chosen text[])
+returns table (claim int, queue text, partition_id uuid, partition text, batch_end bigint, lease_seconds int, attempt int,
+               base_offset bigint, start_idx int, take int, created_at timestamptz, blob bytea, retry_after_ms int,
+               conflation boolean, conflated int, held boolean, auto_partitions int, auto_batch int, blocked boolean, last_error text)
+language plpgsql
+set lock_timeout = '200ms'
+as $$
+#variable_conflict use_column
+declare
+    c_soon constant int := 20;      -- ms, as in log_pop_wait_v1
+    v_now timestamptz := clock_timestamp();
+    v_seen record;
+    v_run record;
+    v_open int[] := p_claims;       -- those without a row so far
+    v_at timestamptz;
+    v_again_ms int;
+begin
+    select q, g.id as group_id, p.last_offset, row(c.*)::queen.log_consumers as cursor, w.start,
+           case when hold.delayed_until is null then h.created_at end as oldest, hold.due_upto,
+           (select true from queen.jobs_open_v1(g.id, p.id, c.jobs_floor, v_now) limit 1) is true as due,
+           p_has_turn or g.seeding or queen.claim_is_restricted_v1(row(q.*), p_group)
+               or (select true from queen.log_listed_v1(q.id, g.id) as l where l.partition_id <> p.id limit 1) is true as contested
+    into v_seen
+    from queen.log_partition_v1(p_partition_id) as p
+    join queen.queues q on q.id = p.queue_id
+    join queen.log_groups g on g.queue_id = q.id and g.consumer_group = p_group
+    join queen.log_cursor_v1(p_partition_id, p_group) as c on c.epoch >= g.id
+    cross join lateral (
+        select greatest(p.log_start, case when q.cleared_before is not null then queen.log_cleared_upto_v1(p.id) + 1 end) as start) as w
+    left join lateral (select x.created_at from queen.log_segments x
+                       where greatest(c.committed + 1, w.start) <= p.last_offset
+                         and x.partition_id = p.id and x.base_offset <= greatest(c.committed + 1, w.start)
+                       order by x.base_offset desc limit 1) as h on true
+    cross join lateral queen.claim_hold_v1(row(c.*), v_now, row(q.*), p.last_offset - c.committed, h.created_at) as hold;
+    if not found then
+        return;
+    elsif v_seen.contested and not p_has_turn then
+        if queen.job_turn_v1(array[(v_seen.q).id], p_partition, p_group) is null then
+            return;
+        end if;
+    end if;
+    queue := (v_seen.q).name;
+    partition := 'Default';
+    conflation := false;
+    held := false;
+    blocked := false;
+
+    if v_seen.oldest is not null or v_seen.due then
+        begin
+            for v_run in
+                select * from queen.job_claim_v1(v_seen.q, v_seen.cursor, v_seen.group_id, v_seen.start, v_seen.last_offset,
+                                                 v_seen.oldest, v_seen.due_upto, v_seen.due, p_claims, p_budgets, p_max_partitions,
+                                                 p_lease_seconds, p_workers, p_auto_ack, p_hold_ms, p_most_bytes, p_cut_bytes, p_chosen)
+            loop
+                claim := v_run.claim;
+                held := v_run.hold_ms is not null;
+                retry_after_ms := v_run.hold_ms;
+                partition_id := case when not held then queen.job_id_v1(p_partition_id, v_run."offset") end;
+                take := case when not held then v_run.take end;
+                batch_end := v_run."offset" + greatest(take, 1) - 1;
+                lease_seconds := v_run.lease_seconds;
+                attempt := v_run.attempt;
+                base_offset := v_run.base_offset;
+                start_idx := v_run."offset" - v_run.base_offset;
+                created_at := v_run.created_at;
+                blob := v_run.blob;
+                last_error := v_run.last_error;
+                auto_partitions := case when p_max_partitions[claim] = 0 then v_run.width end;
+                auto_batch := case when p_budgets[claim] = 0 then v_run.width end;
+                return next;
+                v_open := array_remove(v_open, claim);
+            end loop;
+        exception when lock_not_available then
+            v_again_ms := 0;
+        end;
+    end if;
+    if v_open = '{}' or (v_seen.contested and v_again_ms is null) then
+        return;
+    end if;
+
+    if v_again_ms is null then
+        v_now := clock_timestamp();
+        v_at := queen.job_claimable_at_v1(p_partition_id, p_group, v_now);
+        v_again_ms := case when v_at is not null then least(greatest(ceil(1000 * extract(epoch from v_at - v_now)), c_soon), 2147483647) end;
+    end if;
+    partition_id := null;
+    take := null;
+    blob := null;
+    held := false;
+    retry_after_ms := v_again_ms;
+    foreach claim in array v_open loop
+        return next;
+    end loop;
+end
+$$;

@@ -1,0 +1,75 @@
+-- job_retries_serve_v1: gives each claim a due retry of one of its ordered partitions, if there is one. That uses up the claim.
+--
+-- Parameters and result: as log_pop_serve_v1
+-- Algorithm:  the retry is leased together with its cursor. It waits while an earlier delivery of the partition is unfinished,
+--             because the cursor keeps the counts of that.
+-- Tables:     queues, consumer_groups_metadata, log_groups, log_partitions (read), log_consumers (update), those of job_redeliver_v1
+-- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED, those of job_redeliver_v1: never waits.
+create or replace function queen.job_retries_serve_v1(p_claims int[], p_partition_ids uuid[], p_groups text[], p_lease_seconds int[],
+                                                      p_workers text[], p_auto_ack boolean[], p_queues text[], p_most_bytes int)
+returns table (claim int, rank bigint, queue text, partition_id uuid, partition text, batch_end bigint,
+               lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
+               created_at timestamptz, blob bytea, last_error text)
+language plpgsql
+as $$
+#variable_conflict use_column
+declare
+    c_now constant timestamptz := clock_timestamp();
+    v_served int[] := '{}';
+    v_group text;
+    v_seen record;
+    v_cursor queen.log_consumers;
+    v_change bigint;
+    v_seconds int;
+    v_worker text;
+begin
+    if not queen.host_knows_jobs_v1() then
+        return;
+    end if;
+    for claim, partition_id, v_group, rank in
+        select u.* from unnest(p_claims, p_partition_ids, p_groups) with ordinality as u (claim, id, name, rank)
+        cross join lateral queen.log_cursor_v1(u.id, u.name) as c
+        where c.jobs_floor < c_now and not queen.job_cursor_is_v1(c.partition_id, c.consumer_group)
+        order by u.rank
+    loop
+        continue when claim = any (v_served);
+        select q, g.id as group_id, p.name, locked.cursor into v_seen
+        from (select partition_id as id, claim as number) as u
+        cross join lateral (
+            select x as cursor from queen.log_consumers x, queen.claim_hold_v1(x, c_now) as hold
+            where x.ctid = (select r.place from queen.log_cursor_row_v1(u.id, v_group) as r) and hold.reason is null
+            for update of x skip locked) as locked
+        cross join lateral queen.log_partition_v1(u.id) as p
+        join queen.queues q on q.id = p.queue_id and q.name = coalesce(p_queues[u.number], q.name)
+        join queen.log_groups g on g.queue_id = q.id and g.consumer_group = v_group and g.id <= (locked.cursor).epoch
+        where (greatest((locked.cursor).attempt_offset, (locked.cursor).batch_end) > (locked.cursor).committed
+               and p.last_offset >= greatest((locked.cursor).committed + 1, p.log_start)) is not true
+          and (p_queues is null or exists (select from queen.log_plain_claim_v1(q.id, q.name, v_group, 0)));
+        continue when not found;
+        v_cursor := v_seen.cursor;
+
+        select r."offset", r.lease_seconds, r.attempt, r.base_offset, r."offset" - r.base_offset, r.take, r.created_at, r.blob, r.last_error
+        into batch_end, lease_seconds, attempt, base_offset, start_idx, take, created_at, blob, last_error
+        from queen.job_redeliver_v1(v_seen.q, v_cursor, v_seen.group_id, c_now, null, array[claim], p_lease_seconds, p_workers,
+                                    p_auto_ack, p_most_bytes) as r;
+        if take >= 0 and not p_auto_ack[claim] then
+            v_change := nextval('queen.log_cursor_changes');
+            v_seconds := lease_seconds;
+            v_worker := p_workers[claim];
+            update queen.log_consumers c
+            set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
+                 batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated, sizing, expiries_since_late_ack)
+                = (select * from queen.cursor_leased_v1(row(c.*), c_now, v_worker, v_seconds, -1, c.committed)),
+                last_change = v_change, generation = queen.cursor_generation_v1(row(c.*), v_change)
+            where c.partition_id = v_cursor.partition_id and c.consumer_group = v_group and c.generation = v_cursor.generation;
+        else
+            perform queen.job_cursor_settle_v1(v_cursor.partition_id, v_group, v_seen.group_id, c_now);
+        end if;
+        continue when take is null;
+        queue := (v_seen.q).name;
+        partition := v_seen.name;
+        return next;
+        v_served := v_served || claim;
+    end loop;
+end
+$$;

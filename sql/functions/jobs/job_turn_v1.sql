@@ -1,0 +1,34 @@
+-- job_turn_v1: the job partition that a group's next claim should serve; NULL = none is ready, or an ordered partition goes first.
+--
+-- Parameters: as of log_pop_pending_v2
+-- Algorithm:  the highest priority wins, and then what has been claimable for longest.
+-- Tables:     queues, log_catalog, those of log_pop_pending_v2 and group_room_v1 (read)
+-- Locks:      none
+create or replace function queen.job_turn_v1(p_queue_ids uuid[], p_partition text, p_group text)
+returns uuid
+language plpgsql
+as $$
+declare
+    c_now constant timestamptz := clock_timestamp();
+    v_best record;
+begin
+    select k.id, queen.queue_rank_v1(row(q.*)) as rank, s.claimable_at into v_best
+    from queen.queues q
+    cross join lateral queen.log_catalog_named_v1(q.id, queen.job_partition_name_v1()) as k
+    cross join lateral (select x.claimable_at from queen.log_pop_state_v1(row(q.*), k.id, p_group, c_now) as x offset 0) as s
+    where q.id = any (p_queue_ids) and s.claimable_at < c_now and queen.job_cursor_is_v1(k.id, p_group)
+      and (queen.group_room_v1(q, p_group, c_now)).reason is null
+    order by rank desc, s.claimable_at
+    limit 1;
+    if not found or exists (
+        select from queen.queues q
+        cross join lateral (select queen.queue_rank_v1(row(q.*)) as rank) as r
+        cross join lateral queen.log_pop_pending_v2(array[q.id], p_partition, p_group, c_now, p_want => 1) as k
+        where q.id = any (p_queue_ids) and r.rank >= v_best.rank and k.sure > 0
+          and k.claimable_at < case when r.rank > v_best.rank then c_now else v_best.claimable_at end)
+    then
+        return null;
+    end if;
+    return v_best.id;
+end
+$$;

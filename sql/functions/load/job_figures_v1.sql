@@ -1,0 +1,76 @@
+-- job_figures_v1: what the rows of log_jobs add to the figures of one group in a partition, or of several groups together.
+--
+-- Parameters: aligned, for each group: p_heads  the first stored offset that its cursor has not passed; p_floors  its jobs_floor
+-- Returns:    counts of messages, so one that several groups have open counts once.
+--             pending   to add to the messages from the lowest head on. Cancelled ones can make it negative.
+--             open      with an open row; running, retrying  with a row in that state
+--             waiting   pending, but with nothing to deliver before a pause ends
+--             ahead     with a row, from the lowest head on; head  the first offset from there on that has no row
+--             crashing, slow  rows as of why_crash_loop_v1; unconsumed  rows that total_consumed counts already
+--             oldest    when the first open one was pushed or replayed; ready_at, next_at  when the first ready row fell due,
+--                       and when the first pause ends; active_at  the last delivery or nack
+-- Algorithm:  it reads each row of jobs_counted_v1 once. Callers skip it if no cursor has a floor.
+-- Tables:     log_segments, those of jobs_counted_v1 (read)
+-- Locks:      none
+create or replace function queen.job_figures_v1(p_partition_id uuid, p_group_ids bigint[], p_heads bigint[], p_floors timestamptz[],
+                                                out pending bigint, out open bigint, out running bigint, out retrying bigint,
+                                                out waiting bigint, out ahead bigint, out head bigint, out crashing bigint,
+                                                out slow bigint, out unconsumed bigint, out oldest timestamptz, out ready_at timestamptz,
+                                                out next_at timestamptz, out active_at timestamptz)
+language plpgsql stable
+set work_mem = '32MB'
+set enable_seqscan = off
+set enable_bitmapscan = off
+set enable_sort = off
+set enable_hashjoin = off
+set enable_mergejoin = off
+set enable_memoize = off
+set plan_cache_mode = force_generic_plan
+set jit = off
+as $$
+#variable_conflict use_column
+declare
+    c_now constant timestamptz := clock_timestamp();
+    c_head constant bigint := (select min(h) from unnest(p_heads) as h);
+    v_first bigint;
+    v_ahead bigint[];
+begin
+    with marks as (
+        select j."offset", j.due_at, j.copied_at, j."offset" >= g.head as unpassed, queen.job_state_v1(j, c_now) as state,
+               x.crashing, x.slow, greatest(j.leased_at, j.ended_at) as active_at
+        from unnest(p_group_ids, p_heads, p_floors) as g (id, head, floor)
+        cross join lateral queen.jobs_counted_v1(g.id, p_partition_id, g.floor, g.head) as j
+        cross join lateral queen.why_crash_loop_v1(case when j.leased_at is not null then j."offset" end, queen.job_expiries_v1(j, c_now),
+                                                   queen.job_expiries_v1(j, c_now) - j.late_ack_expiries, false) as x
+        offset 0
+    ), messages as (
+        select m."offset", bool_or(m.state <> 'cancelled') as open, bool_or(m.state = 'running') as running,
+               min(m.due_at) filter (where m.state = 'ready') as ready_at, min(m.due_at) filter (where m.state = 'retrying') as next_at,
+               case when m."offset" < c_head then false -- some group without a row has yet to pass it
+                    else count(*) filter (where m.unpassed) < (select count(*) from unnest(p_heads) as h where h <= m."offset") end as unread,
+               count(*) filter (where m.crashing) as crashing, count(*) filter (where m.slow) as slow,
+               count(*) filter (where not m.unpassed and m.copied_at is null) as unconsumed,
+               min(m.copied_at) filter (where m.state <> 'cancelled') as copied_at, max(m.active_at) as active_at
+        from marks m
+        group by m."offset"
+    )
+    select count(*) filter (where m."offset" < c_head) - count(*) filter (where m."offset" >= c_head and not (m.open or m.unread)),
+           count(*) filter (where m.open), count(*) filter (where m.running), count(m.next_at),
+           count(m.next_at) filter (where m.ready_at is null and not (m.running or m.unread)),
+           array_agg(m."offset") filter (where m."offset" >= c_head), coalesce(sum(m.crashing), 0), coalesce(sum(m.slow), 0),
+           coalesce(sum(m.unconsumed), 0),
+           min(m."offset") filter (where m.unconsumed > 0), min(m.copied_at), min(m.ready_at), min(m.next_at), max(m.active_at)
+    into pending, open, running, retrying, waiting, v_ahead, crashing, slow, unconsumed, v_first, oldest, ready_at, next_at, active_at
+    from messages m;
+
+    ahead := coalesce(cardinality(v_ahead), 0);
+    head := c_head;
+    if ahead > 0 then
+        head := (select c_head + count(*) from (select o, row_number() over (order by o) as n from unnest(v_ahead) as o) as a
+                 where a.o = c_head + a.n - 1);
+    end if;
+    if v_first is not null then
+        oldest := least(oldest, (select h.created_at from queen.log_head_v1(p_partition_id, v_first) as h));
+    end if;
+end
+$$;

@@ -1,0 +1,23 @@
+-- dlq_retry_v1: dlq_move_v1 with onlyFailedGroup.
+--
+-- Returns:    as dlq_move_v1; off is that of the original
+-- Algorithm:  a repeated call finds the row that carries its copy, unless the group has finished that since.
+-- Tables, Locks: those of dlq_retry_step_v1
+create or replace function queen.dlq_retry_v1(p_id uuid, p_queue text, p_hash bytea, p_blob bytea, p_retry boolean,
+                                              out result text, out off bigint)
+language plpgsql
+as $$
+begin
+    off := (select d."offset" from queen.log_dlq d where d.id = p_id);
+    result := 'moved';
+    if queen.dlq_retry_step_v1(array[p_id], null, null, '{1}', array[p_hash], array[p_blob]) then
+        return;
+    end if;
+    perform queen.await_standby_v1();
+    off := (select j."offset" from queen.queues q
+            join queen.log_groups g on g.queue_id = q.id
+            join queen.log_jobs j on j.group_id = g.id and j.copied_at is not null and j.hash = p_hash
+            where p_retry and q.name = p_queue limit 1);
+    result := case when off is null then 'gone' else result end;
+end
+$$;

@@ -1,0 +1,31 @@
+-- outbox_delay_v2: turns delayed messages of the outbox into timers, unless they repeat a message of the log.
+--
+-- Parameters: p_queues .. p_tell  as log_timers_dedup_v1; p_retry is not used
+--             p_timer_*, p_ids    as outbox_delay_v1
+-- Returns:    the rows of log_push_multi_v1, each with the result of outbox_delay_v1; none if no row was moved
+-- Tables:     those of outbox_delay_v1 and log_timers_dedup_v1
+-- Locks, in order: those of outbox_delay_v1, those of log_timers_dedup_v1
+create or replace function queen.outbox_delay_v2(
+    p_queues text[], p_partitions text[], p_counts int[], p_hashes bytea[], p_verified bigint[], p_blobs bytea[],
+    p_request_id uuid, p_retry boolean, p_verified_from bigint[], p_verified_ids uuid[], p_verified_at timestamptz[],
+    p_unverified_at timestamptz[], p_suspect_segments int[], p_suspect_items int[], p_suspect_counts int[],
+    p_suspect_offsets bigint[], p_tell int,
+    p_timer_counts int[], p_timer_hashes bytea[], p_timer_blobs bytea[], p_ids bigint[])
+returns table (ordinal int, status int, partition_id uuid, base_offset bigint, created_at timestamptz,
+               dup_index int[], dup_offset bigint[], accepted boolean, told bytea, unknown_at timestamptz,
+               behind boolean, wait_ms bigint)
+language plpgsql
+as $$
+declare
+    c_wait_ms constant bigint := queen.outbox_delay_v1(p_timer_counts, p_timer_hashes, p_timer_blobs, p_ids);
+begin
+    if c_wait_ms is not null then
+        return query
+        select d.ordinal, d.status, d.partition_id, d.base_offset, d.created_at, d.dup_index, d.dup_offset, d.accepted,
+               d.told, d.unknown_at, d.behind, c_wait_ms
+        from queen.log_timers_dedup_v1(p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id,
+                                       p_verified_from, p_verified_ids, p_verified_at, p_unverified_at, p_suspect_segments,
+                                       p_suspect_items, p_suspect_counts, p_suspect_offsets, p_tell) as d;
+    end if;
+end
+$$;
