@@ -34,6 +34,14 @@ void schedule_condition_bind(const struct admin_call *call, struct pg_params *pa
         pg_param_text(params, call->text[FIRST_TEXT + i]);
 }
 
+void schedule_condition_bind_as_seen(const struct admin_call *call, bool existed,
+                                     struct pg_params *params)
+{
+    const struct slice any = SLICE_LITERAL("[\"*\"]"), *sent = &call->text[FIRST_TEXT];
+    pg_param_text(params, existed && sent[0].n == 0 ? any : sent[0]);
+    pg_param_text(params, existed ? sent[1] : any);
+}
+
 void schedule_send_etag(struct admin_call *call, const PGresult *r)
 {
     struct buf header = {0};

@@ -12,6 +12,11 @@ MUST_CHECK bool schedule_condition_read(struct admin_call *call);
 /* Binds those two. */
 void schedule_condition_bind(const struct admin_call *call, struct pg_params *params);
 
+/* The same after a look that met them. The write also fails if the schedule has been created or
+ * deleted since. */
+void schedule_condition_bind_as_seen(const struct admin_call *call, bool existed,
+                                     struct pg_params *params);
+
 /* Adds the ETag of the schedule in the result's first row to the answer. */
 void schedule_send_etag(struct admin_call *call, const PGresult *r);
 

@@ -19,6 +19,7 @@ struct pause_call {
     struct admin_call admin;
     bool paused; /* the state that is asked for */
     bool dry_run;
+    const struct change_id *ids;
     int64_t updated_us; /* of the schedule as it was read */
     time_t next;        /* the first tick after a resume */
 };
@@ -79,6 +80,8 @@ static int look_render(struct admin_call *call, const PGresult *r, struct buf *b
         return schedule_render_absent(body);
     if (!pg_get_bool(r, 0, SCHEDULE_MEETS_CONDITIONS))
         return schedule_condition_render_failed(call, r, body);
+    if (!change_ids_admit_partition(pause->ids, pg_get_bytes(r, 0, SCHEDULE_PARTITION), call->r))
+        return 0;
     if (pg_get_bool(r, 0, SCHEDULE_PAUSED) == pause->paused)
         return pause_answer(pause, r, call->midway, body);
     bool possible = pause->paused || schedule_find_next(r, 0, &recurrence, &pause->next, &err);
@@ -108,6 +111,7 @@ static void pause_start(const struct route_call *c, bool paused)
     }
     admin_call_init(call, c->w, c->r, schedule_look, schedule_bind_write);
     call->render = look_render;
+    pause->ids = change_guard_ids();
     pause->paused = paused;
     if (!schedule_read_path(call, c) || !schedule_condition_read(call))
         return;

@@ -157,7 +157,11 @@ static void write_build(struct pg_job *job, struct pg_params *params)
     pg_param_text(params, put->partition);
     pg_param_bytea(params, put->stored);
     pg_param_int8(params, put->first * SECOND_US - CLOCK_PG_EPOCH_US);
-    schedule_condition_bind(&put->admin, params);
+    /* After a lost answer, the schedule may have been created by this very call. */
+    if (put->admin.pg.unsettled)
+        schedule_condition_bind(&put->admin, params);
+    else
+        schedule_condition_bind_as_seen(&put->admin, !put->created, params);
     pg_param_int4(params, put->syntax);
 }
 
@@ -165,7 +169,7 @@ static int look_render(struct admin_call *call, const PGresult *r, struct buf *b
 
 static int write_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
-    if (PQntuples(r) == 0) { /* the first tick has passed, or a condition fails by now */
+    if (PQntuples(r) == 0) { /* the first tick has passed, or the schedule has changed */
         admin_call_next(call, schedule_look, schedule_bind_write, look_render);
         return 0;
     }

@@ -41,6 +41,15 @@ describe('schedules', { concurrency: true }, () => {
         assertError(await c.queen.get(schedulePath(queue, key)), 404, /not found/);
     });
 
+    it('one of many simultaneous first PUTs creates the schedule', async () => {
+        for (const payloadOf of [() => 0, (i) => i]) {
+            const queue = unique();
+            const answers = await Promise.all(Array.from({ length: 20 }, (_, i) => put(c.queen, queue, 'k', { everySeconds: NEVER, payload: payloadOf(i) })));
+            assert.equal(answers.filter((answer) => answer.created).length, 1);
+            assert.equal(answers.filter((answer) => answer.changed).length, payloadOf(19) + 1);
+        }
+    });
+
     it('bad input names its field and leaves the schedule as it was', async () => {
         const queue = unique();
         await put(c.queen, queue, 'k');
