@@ -12,7 +12,7 @@ declare namespace Api {
     }
     interface Health { database: string; schema: string; connections?: string; workers: string; flusher: string; keeper: string; storage: string }
     interface Finding { state: string; queue: string | null; consumerGroup: string | null; count: number | null; oldestSeconds: number | null }
-    interface Lease { partition: string; consumerGroup: string; messages: number; ageSeconds: number; expiresAt: string }
+    interface Lease { partition: string; consumerGroup: string; messages: number; ageSeconds: number; expiresAt: string; kind?: 'job'; partitionId?: string }
     interface Leases { leases: Lease[]; total: number }
     interface Rate { messages: number; perSeconds: number }
     interface Limits { paused?: boolean; maxConcurrency?: number | null; rateLimit?: Rate | null }
@@ -44,16 +44,16 @@ declare namespace Api {
     interface Suspects { from: number; to: number; otherPartitions: number; headOnly: boolean }
     interface Cursor {
         partition: string; partitionId: string; consumerGroup: string; state: string; explanation: string; remedy: string;
-        pending: number; oldestSeconds: number | null; attempts: number; retriesUsed: number; retryLimit: number;
+        kind?: 'job' | 'retry'; pending: number; oldestSeconds: number | null; attempts: number; retriesUsed: number; retryLimit: number;
         leasedUntil: string | null; pausedUntil: string | null; delayedUntil: string | null; limitedUntil: string | null;
         expiries: number; batchSize: number; suspects: Suspects | null; lastError: { error: string; at: string; offset: number } | null;
         head: { offset: number; transactionId: string | null; data: unknown } | null;
     }
     interface Message {
         id: string; transactionId: string | null; partitionId: string; queue: string; partition: string; status: string;
-        createdAt: string; traceId: string | null; producerSub: string | null; errorMessage?: string | null;
+        createdAt: string; traceId: string | null; producerSub: string | null; errorMessage?: string | null; attempts?: number; nextRetryAt?: string;
         payloadAvailable: boolean; data: unknown; headers?: object; replayOf?: { id: string; transactionId: string };
-        consumerGroups?: { name: string; consumed: boolean; leaseExpiresAt: string | null }[];
+        consumerGroups?: { name: string; consumed: boolean; state?: string; leaseExpiresAt: string | null }[];
         lastErrors?: { consumerGroup: string; error: string }[];
     }
     interface Fetched { offset: number; transactionId: string; payload: unknown }

@@ -21,14 +21,18 @@ function describeLoss({ exhausted }) {
         + (exhausted.certain ? '' : ' Only a pop for several messages would still receive it.');
 }
 
+/** A job shares the name of its partition with the others, so its id selects it. @param {Api.Cursor | Api.Lease} cursor */
+const selector = ({ kind, partition, partitionId }) => (kind === 'job' && partitionId ? partitionId : partition);
+
 /** @param {string} queue @param {Api.Cursor | Api.Lease} cursor */
-export async function endLease(queue, { consumerGroup, partition }) {
-    const route = path`consumer-groups/${consumerGroup}/queues/${queue}/partitions/${partition}/end-lease`;
+export async function endLease(queue, cursor) {
+    const { consumerGroup, partition, kind } = cursor;
+    const route = path`consumer-groups/${consumerGroup}/queues/${queue}/partitions/${selector(cursor)}/end-lease`;
     /** @type {Api.LeaseEnd} */
     const plan = await post(route, { dryRun: true });
     if (!plan.ended) throw new Error('The lease has already ended.');
     ask({
-        title: `End the lease of ${groupName(consumerGroup)} on ${partition}?`,
+        title: `End the lease of ${groupName(consumerGroup)} on ${kind === 'job' ? 'this job' : partition}?`,
         body: [
             cursorEffects({ skipped: plan.skipped, redelivered: deliveredAgain(plan) }),
             notice('warn', describeLoss(plan) || `${LEASE_WARNING} The lease counts as expired, also for maxDeliveries.`),
@@ -47,17 +51,19 @@ export async function endLease(queue, { consumerGroup, partition }) {
 
 /** The page may be seconds old, so the counts come from a new look at the cursor.
  * @param {string} queue @param {Api.Cursor} shown @param {string} transactionId of its next message */
-export async function deadLetterHead(queue, { partition, partitionId, consumerGroup }, transactionId, reason = 'Moved by an operator') {
+export async function deadLetterHead(queue, shown, transactionId, reason = 'Moved by an operator') {
+    const { partitionId, consumerGroup } = shown;
     /** @type {Api.Why} */
-    const { partitions: [cursor] } = await get(path`resources/queues/${queue}/why`, { consumerGroup, partition });
-    if (cursor?.head?.transactionId !== transactionId) throw new Error('The group has moved past this message.');
+    const { partitions } = await get(path`resources/queues/${queue}/why`, { consumerGroup, partition: selector(shown), limit: 100 });
+    const cursor = partitions.find(({ head }) => head?.offset === shown.head?.offset && head?.transactionId === transactionId);
+    if (!cursor) throw new Error('The group has moved past this message.');
     const { pending, batchSize, leasedUntil } = cursor;
     if (leasedUntil && !isAdmin()) throw new Error('A consumer has leased this message meanwhile. Only an admin can end its lease.');
     ask({
         title: 'Move 1 message to the dead letters?',
         body: [
-            el('p', '', `${groupName(consumerGroup)} skips ${transactionId} and continues with the ${count(pending - 1, 'message')} behind it. `
-                + 'You can replay it later.'),
+            el('p', '', `${groupName(consumerGroup)} skips ${transactionId}`
+                + `${cursor.kind ? '' : ` and continues with the ${count(pending - 1, 'message')} behind it`}. You can replay it later.`),
             cursorEffects({ skipped: 1, redelivered: leasedUntil ? Math.max(batchSize - 1, 0) : 0 }),
             leasedUntil && notice('warn', `This ends the lease. ${LEASE_WARNING}`),
             field('Reason', 'error', { value: reason, required: true }),

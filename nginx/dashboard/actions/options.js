@@ -112,6 +112,21 @@ export const setMaxDeliveries = (queue) => editOptions(queue, {
     proposed: { maxDeliveries: 2 },
 });
 
+/** Whether a job queue still has the spread that 0.4.0 gave it. @param {Api.Queue['options']} options */
+export const spreadsJobs = ({ profile, spread, leaseScope }) => profile === 'jobs' && spread === 1024 && !leaseScope;
+
+/** @param {string} queue */
+export async function leaseEachJob(queue) {
+    askToConfigure(queue, (await loadQueue(queue)).options, {
+        title: `Set spread=null on ${queue}?`,
+        body: 'New jobs are then leased one by one, in push order. Stored jobs drain from their partitions, and a repeated push of one '
+            + 'of them is no longer recognised. Wait until no host runs 0.4.0, because such a host cannot deliver the new jobs.',
+        confirm: 'Save',
+        changes: () => ({ spread: null }),
+        result: 'Saved the options.',
+    });
+}
+
 /** @param {string} queue @param {boolean} paused */
 export async function setQueuePaused(queue, paused) {
     const { options, totals } = await loadQueue(queue), verb = paused ? 'Pause' : 'Resume';

@@ -40,6 +40,7 @@ export function queueAdvice({ state, queue, consumerGroup, count: amount, oldest
         lagging: ['warn', `Up to ${age} behind, with ${messages} in late partitions.`, 'See why'],
         paused: ['warn', `Nothing is delivered, with ${messages} pending.`, 'Resume the queue'],
         group_paused: ['warn', `Nothing is delivered, with ${messages} pending.`, 'Resume the group'],
+        retries_waiting: ['warn', `${messages} will be retried after a pause.`, 'See the errors'],
         dead_letters: ['warn', `${count(amount ?? 0, 'dead letter')}, the newest from the last hour.`, 'Replay or purge', 'dead-letters'],
     };
     const [tone, text, remedy, page = 'queue'] = advice[state] ?? ['warn', '', 'See why']; // a newer host may know more states

@@ -44,7 +44,7 @@ function headMessage(queue, cursor) {
 function cursorReport(context, cursor) {
     const { head, lastError } = cursor;
     return el('article', 'cursor',
-        el('h2', '', badge(cursor.state), cursor.partition, el('span', 'muted', `for ${groupName(cursor.consumerGroup)}`)),
+        el('h2', '', badge(cursor.state), cursor.partition, el('span', 'muted', `${cursor.kind === 'retry' ? 'a retry ' : ''}for ${groupName(cursor.consumerGroup)}`)),
         el('div', '', el('p', '', cursor.explanation), el('p', 'muted', cursor.remedy),
             lastError && el('div', 'last-error',
                 el('p', 'muted', 'Last error, at ', time(lastError.at), lastError.offset !== head?.offset && ', of a later message of the batch'),

@@ -1,6 +1,6 @@
 // One message: its payload, each group's progress, and its traces.
 import { get, path } from '../core/api.js';
-import { groupName } from '../core/format.js';
+import { groupName, number } from '../core/format.js';
 import { el } from '../ui/dom.js';
 import { panel } from '../ui/panel.js';
 import { badge, card, empty, facts, heading, link, queueLink, time } from '../ui/parts.js';
@@ -16,6 +16,8 @@ function details(message) {
             card('Details', facts({
                 'Status': badge(message.status),
                 'Error': message.errorMessage,
+                'Attempts': message.attempts !== undefined && number(message.attempts),
+                'Next retry': message.nextRetryAt && time(message.nextRetryAt),
                 'Queue': queueLink(queue),
                 'Partition': link(partition, 'queue', { queue, partition }),
                 'Pushed': time(message.createdAt),
@@ -28,7 +30,7 @@ function details(message) {
         message.headers && card('Headers', payload(message, 'headers')),
         consumerGroups.length > 0 && card('Groups', table(consumerGroups, [
             ['Group', (row) => link(groupName(row.name), 'queue', { queue, partition, consumerGroup: row.name })],
-            ['Progress', (row) => badge(row.consumed ? 'consumed' : 'pending')],
+            ['Progress', (row) => badge(row.state ?? (row.consumed ? 'consumed' : 'pending'))],
             ['Leased until', (row) => time(row.leaseExpiresAt)],
             ['Last error', (row) => lastErrors.find(({ consumerGroup }) => consumerGroup === row.name)?.error],
         ])));

@@ -5,7 +5,10 @@ import { badge, choice, field, heading, messageLink, queueLink, time } from '../
 import { payloadPreview } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 
-const STATUSES = { '': 'Any', pending: 'Pending', processing: 'Processing', completed: 'Completed', dead_letter: 'Dead letter' };
+const STATUSES = {
+    '': 'Any', pending: 'Pending', processing: 'Processing', retrying: 'Retrying', completed: 'Completed',
+    cancelled: 'Cancelled', dead_letter: 'Dead letter',
+};
 
 /** @param {Record<string, string>} query */
 export function messagesPage(query) {

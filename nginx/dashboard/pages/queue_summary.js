@@ -1,5 +1,5 @@
 // The top of a queue's page, on every tab: its figures, the history of its backlog, its pause and its limits.
-import { editLimits, mayConfigure, setQueuePaused } from '../actions/options.js';
+import { editLimits, leaseEachJob, mayConfigure, setQueuePaused, spreadsJobs } from '../actions/options.js';
 import { loadQueue } from '../actions/queue.js';
 import { get, path } from '../core/api.js';
 import { flowMeter, SECOND_LOOK_MS } from '../core/flow.js';
@@ -19,6 +19,8 @@ function restrictions(queue, options) {
             configurable && action('Resume', () => setQueuePaused(queue, false))),
         limits.length > 0 && notice('info', `Each group is limited to ${limits.join(' and ')}.`,
             configurable && action('Change limits', () => editLimits(queue))),
+        spreadsJobs(options) && notice('info', 'This job queue spreads its jobs over 1,024 partitions, so a long job holds up others. '
+            + 'With spread=null, each job is leased by itself.', configurable && action('Set spread=null', () => leaseEachJob(queue))),
     ];
 }
 

@@ -48,7 +48,7 @@ export function notice(tone, text, action) {
 
 /** @type {Record<string, string>} */
 const TONES = {
-    completed: 'good', running: 'good', processing: 'info', leased: 'info', maintenance: 'warn', retry_pause: 'warn',
+    completed: 'good', running: 'good', processing: 'info', leased: 'info', maintenance: 'warn', retry_pause: 'warn', retries_waiting: 'warn',
     retrying: 'bad', lease_expired: 'bad', dead_letter: 'bad', stopped: 'bad', crash_loop: 'bad', overdue: 'bad', schedules_overdue: 'bad', full: 'bad',
     paused: 'warn', group_paused: 'warn', queue_paused: 'warn', max_concurrency: 'info', rate_limit: 'info',
 };
