@@ -11,9 +11,10 @@
 const FIRST = ['14fe627'];
 const SECOND = ['f596b3d'];
 const THIRD = ['6ce9280'];
+const FOURTH = ['3588317c'];
 const BOTH = [...FIRST, ...SECOND];
 
-/* The same exception for every release. The third moved the files into folders. */
+/* The same exception for the first three releases. The third moved the files into folders. */
 const inAll = (folder, file, exception, earlier = BOTH) =>
     [{ releases: earlier, file, ...exception }, { releases: THIRD, file: `${folder}/${file}`, ...exception }];
 
@@ -23,6 +24,25 @@ const unmatched = (pattern, text) => `The input did not match the regular expres
 const served = (body) => `200 ${body} 200 !== 400`;
 
 const WRONG_RESULTS = [
+    {
+        releases: FOURTH, file: 'system/queue_model', test: 'registry and fusion on', sometimes: true,
+        error: 'the paths that were taken + actual - expected [ true, + false, - true, true ]',
+        corrects: "Pops rode on acks while another host's polls waited, and starved them.",
+    },
+    {
+        releases: FOURTH, file: 'system/frozen_host', test: 'the sessions of every lane can be ended', error: "[…]queen-[…] - ''",
+        corrects: "Every slow session with a lane's name was ended. The test looks for those names in the text of that function.",
+    },
+    {
+        releases: FOURTH, file: 'push/delay', test: 'arrives whole, and is a duplicate for the dedup window from then on',
+        error: "[ + 'duplicate' - 'queued' ]", line: 69,
+        corrects: 'A delayed push was queued although the log had its id. The test ages the receipt, but not the message.',
+    },
+    {
+        releases: FOURTH, file: 'push/delay', test: 'refuses a bad value, and stores nothing of the request',
+        error: '201 [{"index":0,[…]"transaction_id":"b",[…] 201 !== 400', line: 137,
+        corrects: 'An empty deliverAt refused the whole push.',
+    },
     ...inAll('timers', 'timers', {
         test: 'refusals: the whole call, nothing is scheduled', error: '{"results":[…] 200 !== 400', line: 134,
         corrects: 'A timer without a txn was refused.',
@@ -59,10 +79,10 @@ const WRONG_RESULTS = [
             ['rolls back when the source is gone, foreign or another message', "[ 200, false, 'source_gone', + 'QTXN transac' - 'operation 1:' ]"],
         ].map(([test, error]) => ({ releases: THIRD, file: 'transaction/link', test, error })),
     ].map((exception) => ({ ...exception, corrects: 'The error of a rollback did not start with QTXN or QDUP, by which clients recognise it.' })),
-    {
-        releases: THIRD, file: 'status/version', test: 'is reported by /health and by each program', error: "+ '…' - '0.3.0' ^",
+    ...[[THIRD, '0.3.0'], [FOURTH, '0.4.0']].map(([releases, version]) => ({
+        releases, file: 'status/version', test: 'is reported by /health and by each program', error: `+ '…' - '${version}' ^`,
         corrects: 'The test expects the version of its own release.',
-    },
+    })),
     {
         releases: THIRD, file: 'push/max_size', test: 'a blocked queue admits nothing unchecked, and keeps only a few requests waiting',
         error: 'did not happen within 30000 ms: refusals: 0, 4',
@@ -173,10 +193,17 @@ const WRONG_REFUSALS = [
 const ADDITIONS = [
     ...[
         ['the names', "[ 'completedRetentionSeconds', […] - 'profile', […] - 'retryMode', - 'retryScope', - 'spread', 'task', 'ttl', 'windowBuffer' ]"],
-        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: […] - profile: { - enum: [ - 'none', - 'jobs' - ], […]"],
+        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: […] - leaseScope: { - enum: [ - 'partition', - 'message' - ], […]"],
     ].map(([test, error]) => ({
         releases: THIRD, file: 'docs/queue_options', test, error,
-        corrects: "There were no options profile, retryMode and spread. The test compares the list with its release's manual.",
+        corrects: "There were no options leaseScope, profile, retryMode and spread. The test compares the list with its release's manual.",
+    })),
+    ...[
+        ['the names', "[ 'completedRetentionSeconds', ... 'encryptionEnabled', 'enforce', - 'leaseScope', 'leaseTime', ... 'ttl', 'windowBuffer' ]"],
+        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... maxItems: 3, type: 'array' - }, - leaseScope: { - enum: [ - 'partition', - 'message' - ], - type: 'string' }, ... type: 'integer' } }"],
+    ].map(([test, error]) => ({
+        releases: FOURTH, file: 'docs/queue_options', test, error,
+        corrects: "There was no option leaseScope. The test compares the list with its release's manual.",
     })),
     ...inAll('control', 'resources', {
         test: 'partitions', error: "[ 'id', 'name', + 'partition', + 'queue', + 'pending', + 'processing', + 'lagSeconds', - 'queue', 'lastOffset', 'logStart', 'lastWriteAt' ]",
@@ -231,6 +258,49 @@ const ADDITIONS = [
     },
 ];
 
+// 0.4.0 imitated jobs with hidden partitions, and retries with copies of their messages.
+const HIDDEN_PARTITIONS = [
+    ...[
+        ['shows its values in the answers, and none restores the usual ones', "{ […] + leaseScope: 'message', […] + spread: 0, […] - spread: 1024, […] }"],
+        ...[
+            'yields to options that were set before, with it or after it; null restores its value',
+            'survives the create() of a client',
+            'does not put a dormant retentionSeconds into effect',
+            'applies to every new queue that names no profile',
+        ].map((test) => [test, "{ completedRetentionSeconds: …, ... retryLimit: 3, retryMode: 'later', + spread: 0, - spread: 1024, […]ttl: 3600, windowBuffer: 0 }"]),
+    ].map(([test, error]) => ({ file: 'jobs/profile', test, error, corrects: 'The profile jobs meant spread 1024, under which an ack could complete other jobs.' })),
+    {
+        file: 'push/spread', test: 'holds from the first message of a new queue, whoever creates it',
+        error: 'The expression evaluated to a falsy value: assert.ok(new Set(Object.values(expected)).size > 12)',
+        corrects: 'The profile jobs spread the jobs over hidden partitions, and so lost their order.',
+    },
+    ...[
+        ['lets the partition go on, and returns the message to its group alone', 'pop of q-… gave 204 , expected x 204 !== 200', 67],
+        ['pauses grow, and differ between messages', 'AssertionError [ERR_ASSERTION]', 104],
+        ['obeys every item of a batch, and delivers the retries one at a time', 'after 204 !== 200', 122],
+        ['steps aside with its transaction, or not at all', 'after 204 !== 200', 199],
+        ['keeps a payload encrypted, and copies a large one', '204 !== 200', 255],
+    ].map(([test, error, line]) => ({
+        file: 'jobs/retry_later', test, error, line, corrects: 'A waiting retry was a copy in a timer. The test reads and changes that table.',
+    })),
+    {
+        file: 'jobs/retry_later', test: 'counts a message once, and as pending for maxSize, however often it fails', error: '[ + 0, + 0 - 1, - 1 ]', line: 141,
+        corrects: 'The removal of a group counted the copy as skipped and its original as delivered again, although the message just stays pending.',
+    },
+    {
+        file: 'jobs/retry_later', test: 'lets no client write to a retry partition', error: '201 [{"index":0,[…]"status":"queued"}] 201 !== 400', line: 150,
+        corrects: 'Partition names that begin with __RETRY_, which 0.3.0 had served, were refused.',
+    },
+    {
+        file: 'jobs/retry_later', test: 'returns to a poll that names its partition, also under a limit', error: '200 !== 204', line: 211,
+        corrects: "A retry had the partitionId of a hidden partition. The test pops that one with another group, and now gets the message's own.",
+    },
+    {
+        file: 'system/queue_model', test: 'agrees with the server', error: 'did not happen within 30000 ms: one of these is delivered: […]', line: 85, sometimes: true,
+        corrects: "A retry was leased only by the cursor of a hidden partition. The test ends such a lease in the cursors' table.",
+    },
+].map((exception) => ({ releases: FOURTH, ...exception }));
+
 // These tests play a host of an earlier release by running its SQL themselves. Only the previous release can keep running.
 const OLDER_HOSTS = [
     ...inAll('clients', 'newer_combinations', {
@@ -243,4 +313,4 @@ const OLDER_HOSTS = [
     },
 ].map((exception) => ({ ...exception, corrects: 'The schema kept tables and functions that only hosts of f596b3d used.' }));
 
-export const EXCEPTIONS = [...WRONG_RESULTS, ...WRONG_REFUSALS, ...ADDITIONS, ...OLDER_HOSTS];
+export const EXCEPTIONS = [...WRONG_RESULTS, ...WRONG_REFUSALS, ...ADDITIONS, ...HIDDEN_PARTITIONS, ...OLDER_HOSTS];

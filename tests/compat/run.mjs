@@ -23,7 +23,7 @@ const totals = { passed: 0, excepted: 0 };
 /* The tests that build an old release need the git history. Their current versions cover the releases. */
 async function listFiles(release) {
     const names = await run('git', ['-C', checkout, 'ls-tree', '-r', '--name-only', release, 'tests/e2e']);
-    return names.split('\n').filter((name) => name.endsWith('.test.mjs')).map(shortName).filter((name) => !/(upgrade|released_broker)$/.test(name));
+    return names.split('\n').filter((name) => name.endsWith('.test.mjs')).map(shortName).filter((name) => !/(upgrade|upgrade_seeding|released_broker)$/.test(name));
 }
 
 async function judgeFiles(release, files) {

@@ -1,20 +1,19 @@
-// sql/ holds what this release and the previous one use, and sql/schema.sql shows today's tables.
+// sql/ holds what this release and those that may run beside it use, and sql/schema.sql shows today's tables.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { checkout, run } from '../lib/instance.mjs';
-import { RELEASES, skipWithout } from '../lib/release.mjs';
+import { RUNNING_RELEASES, skipWithout } from '../lib/release.mjs';
 import { openCatalog } from '../sql/catalog.mjs';
 import { readNotes, renderSchema, SCHEMA_FILE } from '../sql/schema.mjs';
 
-const PREVIOUS = RELEASES.at(-1);
-const skip = skipWithout(PREVIOUS, 'the search for unused SQL functions');
+const skip = skipWithout(RUNNING_RELEASES[0], 'the search for unused SQL functions');
 
 const readAll = (folder, pattern) => fs.readdirSync(path.join(checkout, folder), { recursive: true })
     .filter((name) => pattern.test(name)).map((name) => fs.readFileSync(path.join(checkout, folder, name), 'utf8')).join('\n');
-/* A statement in C may get the name of its function from a macro, without the schema. */
-const namedInC = (text) => text.replace(/\/\*[^]*?\*\//g, '').match(/(?<=queen\.)\w+|(?<=")\w+_v\d+(?=")/g);
+/* A statement in C may get the name of its function from a macro, without the schema. One that defines a function does not call it. */
+const namedInC = (text) => text.replace(/\/\*[^]*?\*\//g, '').match(/(?<=(?<!replace function )queen\.)\w+|(?<=")\w+_v\d+(?=")/g);
 const namedInSql = (text) => text.replace(/--.*/g, '').match(/(?<=queen\.)\w+/g) ?? [];
 
 describe('the schema', () => {
@@ -27,7 +26,7 @@ describe('the schema', () => {
                 exists (select from pg_depend where refclassid = 'pg_proc'::regclass and refobjid = p.oid) as attached
             from pg_proc p where pronamespace = 'queen'::regnamespace`);
         if (skip) return;
-        const released = await run('git', ['-C', checkout, 'grep', '-h', '', PREVIOUS, '--', 'app/*.[ch]']);
+        const released = await run('git', ['-C', checkout, 'grep', '-h', '', ...RUNNING_RELEASES, '--', 'app/*.[ch]']);
         called = [...namedInC(readAll('app', /\.[ch]$/)), ...namedInC(released)];
     });
     after(() => catalog?.close());
@@ -42,6 +41,14 @@ describe('the schema', () => {
         assert.deepEqual(notes.filter(([, { subject, comment }]) => comment.length === 0 || subject.startsWith('New:')).map(([name]) => name), []);
     });
 
+    it('keeps the signatures of queen.push and queen.push_as, because grants and views name them', async () => {
+        const shared = 'queue text, partition text, payload anycompatible, transaction_id text DEFAULT NULL::text, '
+            + 'delay_seconds double precision DEFAULT NULL::double precision, deliver_at timestamp with time zone DEFAULT NULL::timestamp with time zone';
+        const rows = await catalog.rows(`select format('%s(%s) %s', proname, pg_get_function_arguments(oid), pg_get_function_result(oid)) as signature
+            from pg_proc where pronamespace = 'queen'::regnamespace and proname in ('push', 'push_as') order by proname`);
+        assert.deepEqual(rows.map((row) => row.signature), [`push(${shared}) uuid`, `push_as(tenant uuid, ${shared}) uuid`]);
+    });
+
     it('has only functions that something reaches', { skip }, () => {
         const published = ['docs', 'deploy', 'nginx'].map((folder) => readAll(folder, /(?<!changelog|architecture|development)\.(md|json|ya?ml|js|sh)$/));
         const reached = new Set([...called, ...published.join('\n').match(/(?<=queen\.)\w+/g), ...functions.filter((f) => f.attached).map((f) => f.name)]);
@@ -51,7 +58,7 @@ describe('the schema', () => {
         assert.deepEqual(functions.map((f) => f.name).filter((name) => !reached.has(name)).sort(), [], 'remove these functions and their tests');
     });
 
-    it(`has every function that this build or ${PREVIOUS} calls`, { skip }, () => {
+    it(`has every function that this build or ${RUNNING_RELEASES.join(' or ')} calls`, { skip }, () => {
         const defined = new Set(functions.map((f) => f.name));
         const wanted = new Set([...called, ...functions.flatMap((f) => namedInSql(f.body))]);
         assert.deepEqual([...wanted].filter((name) => /_v\d+$/.test(name) && !defined.has(name)), []);

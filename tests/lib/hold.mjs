@@ -13,7 +13,7 @@ export async function hold(instance, statement) {
         closed.then(() => reject(new Error(`the session ended: ${statement}`)));
     });
     return async () => {
-        session.stdin.end('rollback;\n');
+        if (!session.stdin.writableEnded) session.stdin.end('rollback;\n');
         await closed;
     };
 }

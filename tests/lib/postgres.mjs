@@ -16,7 +16,7 @@ export const postgresBin = fs.readdirSync('/usr/lib/postgresql').sort((a, b) => 
 
 /* Options for child processes: these servers refuse to run as root. */
 const queenId = (flag) => Number(execFileSync('id', [flag, 'queen']));
-const unprivileged = { cwd: os.tmpdir(), ...(process.getuid() === 0 ? { uid: queenId('-u'), gid: queenId('-g') } : {}) };
+const unprivileged = { cwd: '/', ...(process.getuid() === 0 ? { uid: queenId('-u'), gid: queenId('-g') } : {}) };
 
 export function serverDirectory() {
     const dir = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-db-'));

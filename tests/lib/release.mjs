@@ -6,7 +6,9 @@ import path from 'node:path';
 import { checkout, run } from './instance.mjs';
 
 /* Oldest first. */
-export const RELEASES = ['14fe627', 'f596b3d', '6ce9280'];
+export const RELEASES = ['14fe627', 'f596b3d', '6ce9280', '3588317c'];
+/* Their hosts may keep running on the current schema. migrate refuses to run beside older ones. */
+export const RUNNING_RELEASES = RELEASES.slice(RELEASES.indexOf('6ce9280'));
 
 const git = (...args) => spawnSync('git', ['-C', checkout, ...args], { encoding: 'utf8' });
 
@@ -49,6 +51,8 @@ export async function buildRelease(commit, optimisation = '') {
         // No dependency files: the checkout's Makefile includes every one below build/.
         await run('make', ['-C', partial, `-j${os.cpus().length}`, 'all', 'BUILD=build', `ALL_CFLAGS=-std=c17 -pthread ${optimisation}`],
             { env: { ...process.env, MAKEFLAGS: '' } });
+        // Its test library imports npm packages. The link is relative, so the checkout can move.
+        fs.symlinkSync('../../../tests/node_modules', path.join(partial, 'tests/node_modules'));
         fs.renameSync(partial, tree);
     } finally {
         fs.rmSync(partial, { recursive: true, force: true });

@@ -42,6 +42,7 @@ export async function populate(who, { queue = 'shop.orders', kv = true } = {}) {
     w.letterId = (await w.ok('GET', `${V1}/dlq?queue=${queue}`)).messages[0].id;
     w.queryId = (await w.ok('POST', '/streams/v1/queries', query(w))).query_id;
     await Promise.all([
+        w.ok('POST', `${V1}/configure`, { queue, options: { leaseScope: 'message' } }),
         w.ok('POST', '/streams/v1/cycle', cycle(w)),
         w.ok('POST', `${V1}/traces`, trace(w)),
         w.ok('POST', `${V1}/timers`, { operations: [timer(w, 't')] }),
@@ -149,6 +150,12 @@ export const byQueue = {
     'POST api/v1/schedules/:/*/pause': (w) => [[`${V1}/schedules/${w.queue}/s/pause`, (r) => r.paused && r.changed]],
     'POST api/v1/schedules/:/*/resume': (w) => [[`${V1}/schedules/${w.queue}/s/resume`, (r) => !r.paused && r.queue === w.queue]],
     'POST api/v1/schedules/:/*/run': (w) => [[`${V1}/schedules/${w.queue}/s/run`, 'queued', { transactionId: 'run' }]],
+    'GET api/v1/jobs/:': (w) => [[`${V1}/jobs/${w.queue}?consumerGroup=g`, w.letterId]],
+    'GET api/v1/jobs/:/:': (w) => [[`${V1}/jobs/${w.queue}/held?consumerGroup=g`, w.mark]],
+    'POST api/v1/jobs/:': (w) => [['cancel', 'scheduled'], ['run', 'dead']]
+        .map(([action, state]) => [`${V1}/jobs/${w.queue}`, (r) => r.count === 1, { action, state }]),
+    'POST api/v1/jobs/:/:/cancel': (w) => [[`${V1}/jobs/${w.queue}/${w.mark}/cancel`, (r) => r.changed, {}]],
+    'POST api/v1/jobs/:/:/run': (w) => [[`${V1}/jobs/${w.queue}/dead/run`, (r) => r.changed, { consumerGroup: 'g' }]],
     'POST api/v1/fetch': (w) => [[`${V1}/fetch`, '"held"', { entries: [{ queue: w.queue, partition: w.mark, offset: 0 }] }]],
     'POST api/v1/fetch/offsets': (w) => [[`${V1}/fetch/offsets`, '"offset":0', { entries: [{ queue: w.queue, partition: w.mark, timestamp: 0 }] }]],
     'POST api/v1/partitions/changed': (w) => [[`${V1}/partitions/changed`, w.mark, { entries: [{ queue: w.queue }] }]],

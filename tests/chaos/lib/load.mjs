@@ -188,7 +188,7 @@ export class Load {
     }
 }
 
-function groupBy(list, key) {
+export function groupBy(list, key) {
     const groups = new Map();
     for (const item of list) {
         if (!groups.has(key(item))) groups.set(key(item), []);

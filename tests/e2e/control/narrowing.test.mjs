@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deadLetters } from '../../lib/dead_letters.mjs';
+import { ackOf, jobIds, jobQueue, jobRoutes, wide } from '../../lib/jobs.mjs';
 import { unique, useQueen, ZERO_UUID } from '../../lib/queen.mjs';
 
 const G = { consumerGroup: 'g', subscriptionMode: 'all' };
@@ -115,6 +116,115 @@ describe('input that narrows a change', () => {
             if (answer.status !== 200) failures.push(`${route}: ${answer.text}`);
         }
         assert.deepEqual(failures, []);
+    });
+
+    it("the ids of an action's own target are served, and others are refused", async () => {
+        const [queue, group] = await filled(), other = 'ffffffff-0000-0000-0000-000000000000';
+        const end = `${group}/partitions/Default/end-lease`, seek = `${group}/partitions/Default/seek`;
+        await c.queen.push(queue, ['b']);
+        const take = async () => (await c.queen.take(queue, ['a'], { ...G, batch: 1 })).json;
+        let lease = await take();
+        const { partitionId, leaseId: stale } = lease, file = `messages/${partitionId}/a/dlq`;
+        for (const request of [
+            ({ leaseId }) => [end, { leaseId, partitionId, transactionId: 'a', consumerGroup: 'g' }], ({ messages }) => [end, messages[0]],
+            ({ leaseId }) => [`${end}?leaseId=${leaseId.toUpperCase()}`], () => [end, { partition_id: partitionId, transactionIds: ['a'], offset: 0 }],
+        ]) {
+            const answer = await send(...request(lease));
+            assert.equal(answer.json.ended, true, answer.text);
+            assert.equal((await send(...request(lease))).json.ended, false, 'a repeat');
+            lease = await take();
+        }
+        for (const [name, value] of Object.entries({ leaseId: stale, partitionId: other, transactionId: 'b', offset: 1 })) await refused(end, { [name]: value }, name);
+        await refused(seek, { toEnd: true, partitionId: other }, 'partitionId');
+        await refused(file, { consumerGroup: 'g', endLease: true, leaseId: stale }, 'leaseId');
+        await c.queen.nothing(queue, G);
+        assert.equal((await send(file, { ...lease.messages[0], consumerGroup: 'g', leaseId: lease.leaseId, endLease: true })).json.success, true);
+        for (const dryRun of [true, false]) assert.equal((await send(seek, { toEnd: true, partitionId, dryRun })).status, 200);
+        await c.queen.nothing(queue, G);
+
+        const schedule = (await send(`PUT schedules/${queue}/k`, { everySeconds: 9999, payload: 1, partition: 'p' })).json;
+        for (const action of ['pause', 'resume', 'run']) {
+            await refused(`schedules/${queue}/k/${action}`, { partition: 'other' }, 'partition');
+            assert.equal((await send(`schedules/${queue}/k/${action}`, schedule)).status, 200, action);
+        }
+    });
+
+    const runningJobs = async () => {
+        const queue = await jobQueue(c.queen, jobIds(6)), jobs = [];
+        for (const count of [4, 2]) jobs.push(...(await c.queen.pop(queue, { ...G, ...wide(count) })).json.messages);
+        assert.equal(new Set(jobs.map((job) => job.leaseId)).size, 2);
+        const running = async () => (await jobRoutes(c.queen, queue).list({ state: 'running' })).json.jobs.map((job) => job.transactionId).sort().join(' ');
+        return { queue, jobs, running, partitions: `consumer-groups/g/queues/${queue}/partitions` };
+    };
+
+    it('the ids of running jobs end their leases, and no others', async () => {
+        const { jobs, running, partitions } = await runningJobs(), end = `${partitions}/Default/end-lease`;
+        await refused(end, { leaseId: ZERO_UUID }, 'leaseId');
+        await refused(end, { transactionId: 'other' }, 'transactionId');
+        await refused(end, { leaseId: jobs[4].leaseId, transactionId: 'j0' }, '(leaseId|transactionId)');
+        await refused(`${partitions}/${jobs[0].partitionId}/end-lease`, { leaseId: jobs[4].leaseId }, 'leaseId');
+        await refused(`${partitions}/${jobs[0].partitionId}/end-lease`, { partitionId: jobs[1].partitionId }, 'partitionId');
+        for (const [route, body, left] of [
+            [end, jobs[0], 'j1 j2 j3 j4 j5'], [end, { transactionIds: ['j1'] }, 'j2 j3 j4 j5'], [end, { leaseId: jobs[4].leaseId }, 'j2 j3'],
+            [end, { partitionId: jobs[2].partitionId }, 'j3'], [`${partitions}/${jobs[3].partitionId}/end-lease`, { leaseId: jobs[3].leaseId, offset: 3 }, ''],
+        ]) {
+            for (const ended of [true, false]) {
+                const answer = await send(route, body);
+                assert.equal(answer.json.ended, ended, answer.text);
+                assert.equal(await running(), left);
+            }
+        }
+    });
+
+    it("a job's ids serve a dead letter, and a seek unless another job runs", async () => {
+        const { jobs, running, partitions } = await runningJobs(), seek = `${partitions}/Default/seek`;
+        const file = ({ partitionId, transactionId }, leaseId) => [`messages/${partitionId}/${transactionId}/dlq`, { consumerGroup: 'g', endLease: true, leaseId }];
+        await refused(...file(jobs[4], jobs[0].leaseId), 'leaseId');
+        await refused(seek, { toEnd: true, leaseId: jobs[0].leaseId }, 'leaseId');
+        for (const job of jobs.slice(4)) assert.equal((await send(...file(job, job.leaseId))).json.success, true);
+        await refused(seek, { toEnd: true, partitionId: jobs[0].partitionId }, 'partitionId');
+        assert.equal(await running(), 'j0 j1 j2 j3');
+        assert.equal((await send(seek, { toEnd: true, leaseId: jobs[0].leaseId })).status, 200);
+        assert.equal(await running(), '');
+    });
+
+    it('the ids of a leased retry are served, and those of an earlier message are refused', async () => {
+        const queue = unique(), end = `consumer-groups/g/queues/${queue}/partitions/Default/end-lease`;
+        await c.queen.configure(queue, { retryMode: 'later', retryDelay: 0 });
+        await c.queen.push(queue, ['a', 'b']);
+        await (await c.queen.take(queue, ['a'], { ...G, batch: 1 })).complete();
+        const [nacked] = (await c.queen.take(queue, ['b'], G)).json.messages;
+        await send('ack', ackOf(nacked, 'failed'));
+        await c.queen.take(queue, ['b'], G);
+        for (const [name, value] of Object.entries({ leaseId: nacked.leaseId, transactionId: 'a', offset: 0 })) await refused(end, { [name]: value }, name);
+        for (const ended of [true, false]) assert.equal((await send(end, { transactionId: 'b', offset: 1 })).json.ended, ended);
+        await c.queen.take(queue, ['b'], G);
+    });
+
+    it('a selector or condition that repeats the request or excludes nothing is served', async () => {
+        const [queue, group] = await filled(), time = '2026-03-01T00:00:00Z', failures = [];
+        const { partitionId } = await c.queen.take(queue, ['a'], G);
+        for (const [route, body] of [
+            [`messages/${partitionId}/a/dlq`, { consumerGroup: 'g', group: 'g', endLease: true }],
+            [`${group}/pause`, { queues: [queue], groups: ['g'] }], [`${group}/pause?partition=*`, { partitions: ['*'] }],
+            [`${group}/pause`, { until: 0, olderThan: false, limit: -1 }], [`${group}/pause`, { tenant: '00000000-0000-0000-0000-000000000001' }],
+            [`${group}/pause`, { dryRun: true, dry_run: true }], [`${group}/resume?ifMatch=`, { expectedVersion: '' }],
+            [`${group}/seek`, { timestamp: time, to: time }], [`${group}/partitions/Default/seek`, { toEnd: true, partitions: ['Default'] }],
+            ['consumer-groups/g/subscription', { subscriptionTimestamp: time, from: time }],
+            ['ephemeral/reset', { queue, queueName: queue }], ['system/maintenance/pop?queue=*', { enabled: false }],
+            ['configure', { queue, paused: true, partitions: 8 }], ['configure', { queue: unique(), mode: 'create', ifNotExists: true }],
+            [`PUT kv/${queue}/k`, { value: 1, forever: true, expect: 0, ifNotExists: true, expectedVersion: 0 }],
+            [`DELETE ${group}?group=g`, { queues: [queue] }], [`DELETE resources/queues/${queue}`, { queueName: queue }],
+        ]) {
+            const answer = await send(route, body);
+            if (answer.status !== 200) failures.push(`${route}: ${answer.text}`);
+        }
+        assert.deepEqual(failures, []);
+        await refused(`${group}/pause`, { queues: [queue, 'other'] }, 'queues');
+        await refused(`${group}/pause`, { timestamp: time, from: time }, 'from');
+        await refused(`${group}/pause`, { tenant: 'ffffffff-0000-0000-0000-000000000000' }, 'tenant');
+        await refused('system/maintenance/pop', { enabled: false, tenant: '00000000-0000-0000-0000-000000000001' }, 'tenant');
+        await refused(`PUT kv/${queue}/k`, { value: 1, forever: true, expect: 5, ifNotExists: true }, 'ifNotExists');
     });
 
     it('a condition in a header is refused by an action, and reported by a push', async () => {

@@ -5,8 +5,9 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { freePort, signal, startInstance } from '../../lib/instance.mjs';
+import { jobQueue, spreadAsReleased } from '../../lib/jobs.mjs';
 import { databaseUrl, startPgBouncer, startPostgres } from '../../lib/postgres.mjs';
-import { until } from '../../lib/queen.mjs';
+import { Queen, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
 
 describe('queenctl doctor', () => {
@@ -28,6 +29,15 @@ describe('queenctl doctor', () => {
     it('finds nothing on a sound instance', async () => {
         await finds(/Errors: 0/);
         assert.match(await instance.queenctl('doctor'), /Errors: 0\. Warnings: 0\./);
+    });
+
+    it('recommends spread=null for a job queue of 0.4.0', async () => {
+        const queen = new Queen(instance), queue = await jobQueue(queen, []);
+        await spreadAsReleased(instance, queue);
+        assert.match(await doctor(), new RegExp(`warning: job queues: 1 of them, such as '${queue}', .*queenctl configure QUEUE spread=null`));
+        await queen.configure(queue, { spread: null });
+        assert.match(await doctor(), /ok: +job queues/);
+        queen.close();
     });
 
     it('reports settings that do not fit, and what is not running', async () => {

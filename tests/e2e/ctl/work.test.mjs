@@ -6,6 +6,7 @@ import https from 'node:https';
 import { describe, it } from 'node:test';
 import { makeCertificate, scratchDirectory } from '../../deploy/lib/setup.mjs';
 import { freePort } from '../../lib/instance.mjs';
+import { countJobRows, jobIds } from '../../lib/jobs.mjs';
 import { blocksOf } from '../../lib/markdown.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 import { answer, hangUp, loseAnswer, routeOf, startRelay } from '../docs/relay.mjs';
@@ -293,6 +294,20 @@ describe('queenctl work', { concurrency: 3 }, () => {
             const order = (name) => handler.calls.filter(({ id }) => id.startsWith(`${name}-`)).map(({ id }) => id.at(-1)).join('');
             assert.deepEqual([...names, 'slow'].map(order), ['0123', '01123', '0123', '0123', '0123', '0']);
             assert.deepEqual([most, overlaps], [3, 0]);
+        });
+
+        it('works off a job queue beside long jobs, and repeats only the job that failed', async (t) => {
+            const queue = unique(), long = jobIds(3, 'long'), quick = jobIds(40);
+            await finish(c, ['configure', queue, 'profile=jobs', 'retryDelay=1']);
+            await c.queen.push(queue, [...long, ...quick]);
+            const handler = await startHandler(t, ({ id, headers }, response) => {
+                if (!long.includes(id)) response.writeHead(id === 'j7' && headers['queen-job-attempt'] === '1' ? 500 : 204).end();
+            });
+            const worker = work(t, queue, ['--concurrency', '10', '--post', handler.url]);
+            assert.deepEqual((await worker.outcomes(41)).sort(), [...quick.map((id) => `${id} completed`), 'j7 failed'].sort());
+            for (const { id, response } of handler.calls) if (long.includes(id)) response.end();
+            await worker.done(44);
+            assert.deepEqual([handler.calls.length, await countJobRows(c.instance, queue)], [44, 0]);
         });
 
         it('passes on the ids, the attempt and the last error of a job that returns later', async (t) => {

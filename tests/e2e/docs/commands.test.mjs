@@ -21,7 +21,7 @@ const RECIPES = fs.readdirSync(`${checkout}/docs/recipes`).map((file) => path.ba
 /* Every block of these pages by language, so that none can drop out of the test unnoticed. */
 const PAGES = {
     'README.md': { sh: 3, text: 1, console: 1 },
-    'docs/queues.md': { sh: 5, text: 5 },
+    'docs/queues.md': { sh: 6, text: 6 },
     'docs/recipes/README.md': { sh: 1 },
     'docs/recipes/delays-and-schedules.md': { sh: 3, text: 3 },
     'docs/recipes/exactly-once.md': { sh: 2, text: 2, python: 1 },

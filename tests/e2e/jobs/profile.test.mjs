@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
-const JOBS = { profile: 'jobs', spread: 1024, retryMode: 'later', retryBackoff: 10, retryDelayMax: 3600000, maxDeliveries: 3,
+const JOBS = { profile: 'jobs', leaseScope: 'message', spread: 0, retryMode: 'later', retryBackoff: 10, retryDelayMax: 3600000, maxDeliveries: 3,
     enforce: ['retryDelay', 'maxSize', 'priority'], retentionEnabled: true, completedRetentionSeconds: 604800 };
 const CREATE = { leaseTime: 300, retryLimit: 3, priority: 0, delayedProcessing: 0, windowBuffer: 0, maxSize: 0, retentionSeconds: 0,
     completedRetentionSeconds: 0, encryptionEnabled: false };
@@ -27,8 +27,29 @@ describe('the profile jobs', { concurrency: true }, () => {
         await set(queue, { retryBackoff: 2 });
         await set(queue, { profile: 'jobs', spread: 4 });
         assertHas(await set(queue, { completedRetentionSeconds: 0, profile: 'jobs' }), { ...JOBS, retryBackoff: 2, spread: 4, completedRetentionSeconds: 0 });
-        assertHas(await set(queue, { spread: null }), { spread: 1024, retryBackoff: 2 });
+        assertHas(await set(queue, { spread: null }), { spread: 0, leaseScope: 'message', retryBackoff: 2 });
         assertHas(await set(queue, {}, { mode: 'replace' }), JOBS);
+    });
+
+    it('takes spread 0 without leaseScope as a wish for order', async () => {
+        const queue = unique();
+        assertHas(await set(queue, { profile: 'jobs', spread: 0 }), { ...JOBS, leaseScope: 'partition' });
+        await c.queen.push(queue, ['a', 'b']);
+        await c.queen.take(queue, ['a', 'b'], { batch: 2 });
+        assertHas(await set(queue, { spread: null }), JOBS);
+        const both = await c.queen.post('/api/v1/configure', { queue, options: { spread: 4, leaseScope: 'message' } });
+        assert.match(both.headers['queen-warning'], /leaseScope has no effect until spread is 0/);
+    });
+
+    it('leaves a job queue of 0.4.0 spread, until a call sends spread null', async () => {
+        const [queue, other] = [unique(), unique()], usual = await set(unique(), {});
+        for (const name of [queue, other]) await c.instance.psql(`select queen.configure_v2('${name}', '{"profile":"jobs"}', false)`);
+        const spread = { ...usual, ...JOBS, spread: 1024 };
+        delete spread.leaseScope;
+        assert.deepEqual(await set(queue, { profile: 'jobs' }), spread);
+        assert.deepEqual(await set(queue, {}, { mode: 'replace' }), spread);
+        assertHas(await set(queue, { spread: null }), JOBS);
+        assert.deepEqual(await set(other, { profile: 'none' }), { ...usual, profile: 'none' });
     });
 
     it('survives the create() of a client', async () => {

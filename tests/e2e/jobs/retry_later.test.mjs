@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { assertError, Batch, query, unique, until, useQueen } from '../../lib/queen.mjs';
+import { ackOf, hastenJobs, HOUR, jobRoutes, purgeHashes, retryPauses, workOff } from '../../lib/jobs.mjs';
+import { assertError, query, unique, useQueen } from '../../lib/queen.mjs';
 
-const HOUR = 3600;
 const A = { consumerGroup: 'a', subscriptionMode: 'all' };
 const B = { consumerGroup: 'b', subscriptionMode: 'all' };
 const WAIT = { waitMs: 20000 };
@@ -20,32 +20,24 @@ async function make(messages, options, partition) {
 }
 const letters = async (queue) => (await c.queen.dlq({ queue })).json.messages;
 const depth = async (queue, group) => (await c.queen.get(`/api/v1/resources/queues/${queue}/depth${query({ group })}`)).json;
-const waits = async (queue) => JSON.parse(await c.instance.psql(
-    `select coalesce(json_agg(extract(epoch from deliver_at - created_at) order by deliver_at), '[]') from queen.log_timers where queue = '${queue}'`));
-const item = ({ transactionId, partitionId, leaseId, consumerGroup }, status, rest) => ({ transactionId, partitionId, leaseId, consumerGroup, status, ...rest });
-
-/* Makes the queue's waiting retries due, and wakes the keeper with a timer of another queue. */
-async function hasten(queue) {
-    await c.instance.psql(`update queen.log_timers set deliver_at = now(), visible_at = now() where queue = '${queue}'`);
-    await until(async () => {
-        await c.queen.post('/api/v1/timers', [{ op: 'schedule', queue: 'alarm', timerKey: 'k', txn: 'k', delayMs: 0, payload: btoa('1') }]);
-        return (await waits(queue)).length === 0;
-    }, 'the retries are fired');
-}
-
-/* Completes `count` messages, and resolves to the ids of each delivery. */
-async function deliveries(queue, count, parameters) {
-    const batches = [];
-    while (batches.flat().length < count) {
-        const answer = await c.queen.pop(queue, { wait: true, timeout: 20000, batch: 100, partitions: 10, ...parameters });
-        assert.equal(answer.status, 200, `after ${batches}`);
-        await new Batch(c.queen, answer.json).complete();
-        batches.push(answer.json.messages.map((m) => m.transactionId));
-    }
-    return batches;
-}
+const waits = (queue) => retryPauses(c.instance, queue);
+const hasten = (queue) => hastenJobs(c.queen, queue);
+const deliveries = (queue, count, parameters) => workOff(c.queen, queue, count, { partitions: 10, ...parameters });
 
 describe('retryMode later', { concurrency: 4 }, () => {
+    it('takes no ack of another message for that of a running retry', async () => {
+        const queue = await make(['m0', 'm1', 'm2'], { retryDelay: 1000 * HOUR });
+        const { messages } = await c.queen.take(queue, ['m0', 'm1', 'm2'], { batch: 3 });
+        const leaseless = async (i, status) => (await c.queen.ack(ackOf(messages[i], status, { leaseId: undefined }))).json[0];
+        await leaseless(1, 'failed');
+        const passed = await c.queen.take(queue, ['m0'], { batch: 3 });
+        await leaseless(2, 'dlq');
+        await leaseless(2, 'completed');
+        assert.deepEqual(await letters(queue), []);
+        await passed.ack([['m0', 'retry']]);
+        await c.queen.take(queue, ['m0'], { batch: 3 });
+    });
+
     it('lets the partition go on, and returns the message to its group alone', async () => {
         const queue = unique();
         await c.queen.configure(queue, { retryMode: 'later', retryDelay: 1000 * HOUR });
@@ -65,7 +57,8 @@ describe('retryMode later', { concurrency: 4 }, () => {
         await c.queen.nothing(queue, { consumerGroup: 'late' });
         assert.deepEqual([(await depth(queue, 'a')).pending, (await depth(queue, 'b')).pending, (await depth(queue)).pending], [1, 0, 1]);
         const again = await c.queen.take(queue, ['x'], A, WAIT);
-        const kept = ({ id, data, traceId: trace, headers, partition }) => ({ id, data, trace, headers, partition });
+        const kept = ({ id, data, traceId: trace, headers, partition, partitionId, offset, createdAt }) =>
+            ({ id, data, trace, headers, partition, partitionId, offset, createdAt });
         assert.deepEqual(kept(again.messages[0]), kept(first.messages[0]));
         assert.deepEqual([again.json.partition, again.messages[0].deliveryAttempt, again.messages[0].lastError], ['p', 2, 'line 1\n"line 2"']);
         await again.complete();
@@ -104,7 +97,7 @@ describe('retryMode later', { concurrency: 4 }, () => {
         assert.ok(first.every((s) => s >= 100 && s < 130) && new Set(first).size === 5, String(first));
         await hasten(queue);
         const { json } = await c.queen.pop(queue, { wait: true });
-        await c.queen.ack(item(json.messages[0], 'failed'));
+        await c.queen.ack(ackOf(json.messages[0], 'failed'));
         const [second] = await waits(queue);
         assert.ok(second >= 1000 && second < 1255, String(second));
     });
@@ -117,7 +110,7 @@ describe('retryMode later', { concurrency: 4 }, () => {
         assert.deepEqual(results.map((r) => r.dlq), [false, false, false, true, true, false]);
         assert.deepEqual((await letters(queue)).map((l) => l.transactionId).sort(), ['d', 'e']);
         // f was not named, so it is neither lost nor charged.
-        assert.deepEqual((await deliveries(queue, 2)).flat().sort(), ['f', 'h']);
+        assert.deepEqual(await deliveries(queue, 2), [['f'], ['h']]);
         await hasten(queue);
         assert.deepEqual((await deliveries(queue, 2)).sort(), [['b'], ['g']]);
     });
@@ -126,6 +119,13 @@ describe('retryMode later', { concurrency: 4 }, () => {
         const queue = await make(['a', 'b', 'c'], { retryDelay: 1000 * HOUR });
         await (await c.queen.take(queue, ['a', 'b', 'c'], { batch: 3 })).ack([['a', 'failed'], ['c']]);
         assert.deepEqual(await deliveries(queue, 1), [['b']]);
+    });
+
+    it('finds such a message by its id, also after the hashes are purged', async () => {
+        const queue = await make(['a', 'b', 'c'], { leaseScope: 'message', retryDelay: 1000 * HOUR }, 'p');
+        await (await c.queen.take(queue, ['a', 'b', 'c'], { batch: 3 })).ack([['a', 'failed'], ['c']]);
+        await purgeHashes(c.instance, queue);
+        assert.equal((await jobRoutes(c.queen, queue).cancel('b')).json.state, 'cancelled');
     });
 
     it('counts a message once, and as pending for maxSize, however often it fails', async () => {
@@ -138,23 +138,43 @@ describe('retryMode later', { concurrency: 4 }, () => {
         assert.deepEqual(await totals(), [1, 1, 0, 0]);
         assert.equal((await c.queen.pushItems([{ queue, payload: 1 }])).status, 429);
         const { groups } = (await c.queen.get(`/api/v1/resources/queues/${queue}/why`)).json;
-        assert.deepEqual([groups[0].skippedIfRemoved, groups[0].redeliveredIfRemoved], [1, 1]);
+        assert.deepEqual([groups[0].skippedIfRemoved, groups[0].redeliveredIfRemoved], [0, 0], 'it stays pending, as the head of an ordered partition would');
         await hasten(queue);
         assert.deepEqual(await totals(), [1, 1, 0, 0]);
         await (await c.queen.take(queue, ['x'], A, WAIT)).ack([['x', 'failed']]);
         assert.deepEqual(await totals(), [1, 0, 0, 1]);
     });
 
-    it('lets no client write to a retry partition', async () => {
-        const message = { queue: unique(), partition: '__RETRY_7__p', payload: { n: 1 } };
-        assertError(await c.queen.pushItems([message]), 400, /reserved for retries/);
-        for (const answer of [
-            await c.queen.post('/api/v1/timers', [{ op: 'schedule', timerKey: 'k', delayMs: 0, ...message }]),
-            await c.queen.request('PUT', `/api/v1/schedules/${message.queue}/k`, { body: JSON.stringify({ everySeconds: 60, partition: message.partition, payload: 1 }) }),
-        ]) assert.match(answer.text, /reserved for retries/);
-        await assert.rejects(c.instance.psql(`select queen.push('${message.queue}', '${message.partition}', '1'::json)`), /reserved for retries/);
-        await c.queen.push(message.queue, ['a'], '__RETRY_p');
-        await c.queen.take(message.queue, ['a']);
+    it('treats a partition whose name begins with __RETRY_ like any other', async () => {
+        const queue = await make(['x'], {}, '__RETRY_7__p');
+        await c.instance.psql(`select queen.push('${queue}', '__RETRY_7__p', '1'::json, 'y')`);
+        for (const group of [A, B]) assert.deepEqual((await deliveries(queue, 2, group)).flat(), ['x', 'y']);
+    });
+
+    it('never runs a retry beside another message of its partition', async () => {
+        const queue = await make(['x', 'y', 'z'], { retryDelay: 1000 * HOUR }, 'p');
+        await (await c.queen.take(queue, ['x'], { batch: 1 })).ack([['x', 'failed']]);
+        const running = await c.queen.take(queue, ['y'], { batch: 1 });
+        await hasten(queue);
+        await c.queen.nothing(queue);
+        await running.complete();
+        const retry = await c.queen.take(queue, ['x'], { batch: 5 });
+        await c.queen.nothing(queue);
+        assert.equal((await c.queen.extend(retry.leaseId)).json.renewed, 1);
+        await hastenJobs(c.queen, queue, 'running');
+        const again = await c.queen.take(queue, ['x'], { batch: 5 });
+        assert.deepEqual([again.messages[0].deliveryAttempt, (await retry.ack([['x']]))[0].success], [3, false]);
+        for (let repeat = 0; repeat < 2; repeat++) await again.complete();
+        await c.queen.take(queue, ['z']);
+    });
+
+    it('keeps one budget when retryMode changes', async () => {
+        const queue = await make(['x'], { retryMode: 'inOrder', retryLimit: 2 }, 'p'), dead = [];
+        for (const retryMode of ['later', 'inOrder', 'later']) {
+            dead.push((await (await c.queen.take(queue, ['x'], {}, WAIT)).ack([['x', 'failed']]))[0].dlq);
+            await c.queen.configure(queue, { retryMode });
+        }
+        assert.deepEqual(dead, [false, false, true]);
     });
 
     it('is cleared with its partition', async () => {
@@ -188,7 +208,7 @@ describe('retryMode later', { concurrency: 4 }, () => {
         const queue = await make(['a', 'b'], { retryDelay: 1000 * HOUR }), next = unique();
         await c.queen.push(queue, ['c'], 'other');
         const { messages } = (await c.queen.pop(queue, { batch: 3, partitions: 2 })).json;
-        const acks = messages.map((m) => ({ type: 'ack', ...item(m, m.transactionId === 'b' ? 'dlq' : 'failed') }));
+        const acks = messages.map((m) => ({ type: 'ack', ...ackOf(m, m.transactionId === 'b' ? 'dlq' : 'failed') }));
         const run = (transactionId) => c.queen.post('/api/v1/transaction', { operations: [...acks, { type: 'push', items: [{ queue: next, transactionId, payload: 1 }] }] });
         await c.queen.push(next, ['taken']);
         assert.equal((await run('taken')).json.success, false);
@@ -204,11 +224,8 @@ describe('retryMode later', { concurrency: 4 }, () => {
             const queue = await make(['x'], { retryDelay: 100, ...limit }, 'p');
             const pop = () => c.queen.popPartition(queue, 'p', { ...A, wait: true, timeout: 20000 });
             const [first] = (await pop()).json.messages;
-            const [again] = await Promise.all([pop(), c.queen.ack(item(first, 'failed'))]);
+            const [again] = await Promise.all([pop(), c.queen.ack(ackOf(first, 'failed'))]);
             assert.equal(again.json.messages[0].id, first.id);
-            await c.queen.ack(item(again.json.messages[0], 'retry'));
-            const name = await c.instance.psql(`select name from queen.log_catalog where id = '${again.json.partitionId}'`);
-            assert.equal((await c.queen.popPartition(queue, name, B)).status, 204);
         }
     });
 
@@ -225,14 +242,13 @@ describe('retryMode later', { concurrency: 4 }, () => {
         assert.deepEqual(messages[0].groups, [{ name: 'a', state: 'retrying' }, { name: 'b', state: 'completed' }]);
     });
 
-    it('a seek leaves retries alone; a clear and the removal of the group drop them', async () => {
+    it('a seek back, a clear and the removal of the group drop them', async () => {
         const queue = await make(['x']);
-        const fail = async (rest) => c.queen.ack(item((await c.queen.take(queue, ['x'], A, WAIT)).messages[0], 'failed', rest));
+        const fail = async (rest) => c.queen.ack(ackOf((await c.queen.take(queue, ['x'], A, WAIT)).messages[0], 'failed', rest));
         const rewind = async () => assert.equal((await c.queen.post(`/api/v1/consumer-groups/a/queues/${queue}/seek`, { timestamp: '2020-01-01T00:00:00Z' })).status, 200);
-        await fail();
-        await deliveries(queue, 1, A);
+        await fail({ delaySeconds: HOUR });
         await rewind();
-        assert.equal((await depth(queue, 'a')).pending, 1);
+        assert.deepEqual([(await depth(queue, 'a')).pending, await waits(queue)], [1, []]);
         await fail({ delaySeconds: HOUR });
         await c.queen.request('DELETE', `/api/v1/consumer-groups/a/queues/${queue}`);
         await hasten(queue);
@@ -242,12 +258,11 @@ describe('retryMode later', { concurrency: 4 }, () => {
         assert.deepEqual(await waits(queue), []);
     });
 
-    it('keeps a payload encrypted, and copies a large one', async () => {
+    it('returns an encrypted payload and a large one', async () => {
         const queue = await make(['x'], { encryptionEnabled: true, retryDelay: 1000 * HOUR });
         const payload = randomBytes(1500000).toString('hex');
         await c.queen.pushItems([{ queue, transactionId: 'large', payload }]);
         await (await c.queen.take(queue, ['x', 'large'], { batch: 2 })).ack([['x', 'failed', 'e'.repeat(100000)], ['large', 'failed']]);
-        assert.equal(await c.instance.psql(`select count(*) from queen.log_timers where queue = '${queue}' and position('"t":' in blob) > 0`), '0');
         await hasten(queue);
         const data = {};
         for (let i = 0; i < 2; i++) {
@@ -255,7 +270,7 @@ describe('retryMode later', { concurrency: 4 }, () => {
             assert.equal(answer.status, 200, answer.text);
             const [message] = answer.json.messages;
             data[message.transactionId] = [message.data, message.lastError];
-            await c.queen.ack(item(message, 'completed'));
+            await c.queen.ack(ackOf(message, 'completed'));
         }
         assert.deepEqual(data, { x: [{ t: 'x' }, 'e'.repeat(2000)], large: [payload, undefined] });
     });
@@ -283,7 +298,7 @@ describe('delaySeconds of an ack', { concurrency: 4 }, () => {
                 const second = await c.queen.take(queue, ['x'], { batch: 1 }, WAIT);
                 assert.ok(Date.now() - began >= 400);
                 assert.equal(second.messages[0].deliveryAttempt, 2);
-                const { json } = await c.queen.post('/api/v1/transaction', { operations: [{ type: 'ack', ...item(second.messages[0], 'failed', { delaySeconds: HOUR }) }] });
+                const { json } = await c.queen.post('/api/v1/transaction', { operations: [{ type: 'ack', ...ackOf(second.messages[0], 'failed', { delaySeconds: HOUR }) }] });
                 assert.equal(json.results[0].dlq, status === 'failed', 'only failed uses a retry');
                 if (status === 'retry') await c.queen.nothing(queue);
             });
@@ -293,7 +308,7 @@ describe('delaySeconds of an ack', { concurrency: 4 }, () => {
     it('warns about a value that it cannot obey', async () => {
         const queue = await make(['x'], { retryMode: 'inOrder' });
         for (const [status, delaySeconds, warning] of [['retry', 'soon', /delaySeconds.*ignored/], ['retry', -1, /raised/], ['completed', 5, /needs the status/]]) {
-            const answer = await c.queen.ack(item((await c.queen.take(queue, ['x'])).messages[0], status, { delaySeconds }));
+            const answer = await c.queen.ack(ackOf((await c.queen.take(queue, ['x'])).messages[0], status, { delaySeconds }));
             assert.equal(answer.json[0].success, true);
             assert.match(answer.headers['queen-warning'], warning);
         }
@@ -321,7 +336,7 @@ describe('a replay with onlyFailedGroup', { concurrency: 4 }, () => {
             const [copy] = await replayed(queue, A);
             assert.deepEqual([copy.data, copy.partition, copy.replayOf.transactionId, copy.deliveryAttempt], [{ t: 'x' }, 'p', 'x', 1]);
             await c.queen.nothing(queue, B);
-            await c.queen.ack(item(copy, 'dlq'));
+            await c.queen.ack(ackOf(copy, 'dlq'));
             assert.deepEqual((await letters(queue)).map((l) => `${l.consumerGroup} ${l.partition}`).sort(), ['a p', 'b p']);
         });
     }
@@ -330,7 +345,7 @@ describe('a replay with onlyFailedGroup', { concurrency: 4 }, () => {
         const [queue] = await dead();
         const { json } = await c.queen.post('/api/v1/dlq/replay', { queue, ...only });
         assert.deepEqual([json.replayed, json.copies, json.remaining], [2, 2, 0]);
-        for (const group of [A, B]) await c.queen.ack(item((await replayed(queue, group))[0], 'completed'));
+        for (const group of [A, B]) await c.queen.ack(ackOf((await replayed(queue, group))[0], 'completed'));
         assert.equal((await depth(queue)).pending, 0);
     });
 

@@ -25,9 +25,11 @@ describe('long poll', () => {
     const c = useQueen();
     const parked = async () => (await c.queen.servedCounters()).pop_parked;
     const park = async (...polls) => {
-        const before = await parked();
+        // An earlier poll counts until its claim has ended, even if its client has left.
+        await until(async () => await parked() === 0, 'the earlier polls have ended');
         const started = polls.map((p) => p());
-        await until(async () => (await parked()) >= before + polls.length, `${polls.length} polls are parked`);
+        let count;
+        await until(async () => (count = await parked()) === polls.length, () => `${polls.length} polls are parked, not ${count}`);
         return started;
     };
 

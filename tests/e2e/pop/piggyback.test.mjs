@@ -42,7 +42,7 @@ describe('a pop that follows an ack', () => {
 
     async function subscribedQueue() {
         const queue = unique();
-        await queen.configure(queue);
+        await queen.configure(queue, {}, { namespace: queue });
         await queen.nothing(queue, SINGLE);
         await queen.nothing(queue, SINGLE); // the first pop after the subscription opens the ready board
         return queue;
@@ -104,6 +104,35 @@ describe('a pop that follows an ack', () => {
         });
     }
 
+    /* Leases a message, and parks a poll that could follow its ack. Resolves to whether it did, with `rival` waiting too. */
+    async function followsBeside(rival) {
+        const leaving = new AbortController();
+        const { queue, first, poll, before: count } = await leaseAndWait(SINGLE, { signal: leaving.signal });
+        const { waits } = await rival(queue, { signal: leaving.signal });
+        await first.complete();
+        await Promise.race([poll, waits]);
+        leaving.abort();
+        await parked(0);
+        return await piggybacks() > count;
+    }
+    const localRival = (start) => async (queue, options) => {
+        const waits = start(queue, options);
+        waits.catch(() => {}); // it may be aborted
+        await parked(2);
+        return { waits };
+    };
+
+    /* Twice, because no pop follows an ack while the board asks PostgreSQL. */
+    async function assertYieldsTo(rival) {
+        for (let i = 0; i < 2; i++) assert.equal(await followsBeside(rival), false);
+    }
+
+    it('leaves a chance to a poll that names the partition', () =>
+        assertYieldsTo(localRival((queue, options) => queen.popPartition(queue, 'Default', { ...SINGLE, ...WAIT }, options))));
+
+    it('takes no notice of a poll for another partition', () => until(() =>
+        followsBeside(localRival((queue, options) => queen.popPartition(queue, 'empty', { ...SINGLE, ...WAIT }, options))), 'a pop follows an ack'));
+
     it('gets nothing from a queue that another host has just paused', async () => {
         const { queue, first, poll } = await leaseAndWait();
         await database.instance.psql(`update queen.queues set paused = true where name = '${queue}'`);
@@ -164,5 +193,20 @@ describe('a pop that follows an ack', () => {
         signal(flusher, 'SIGKILL');
         await acked;
         assert.equal((await poll).json.messages[0].transactionId, 'b');
+    });
+
+    // These two come last, because the host remembers such polls for all queues.
+    it('leaves a chance to a discovery poll', () =>
+        assertYieldsTo(localRival((namespace, options) => queen.popDiscover({ ...SINGLE, ...WAIT, namespace }, options))));
+
+    it('leaves a chance to a poll on another host', async () => {
+        await instance.down();
+        await instance.up();
+        await assertYieldsTo(async (queue, options) => {
+            const waits = database.queen.pop(queue, { ...SINGLE, ...WAIT }, options);
+            waits.catch(() => {}); // it may be aborted
+            await until(async () => (await queen.counters()).hosts_waiting > 0, 'the hosts know of each other');
+            return { waits };
+        });
     });
 });

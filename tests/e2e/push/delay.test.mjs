@@ -66,6 +66,7 @@ describe('delayed pushes', () => {
         assert.equal(await waiting(queue), 0);
         const mine = `where message_id = '${first.message_id}'`;
         await sql(`update queen.push_receipts set delivered_at = delivered_at - interval '61 min', kept_until = kept_until - interval '61 min' ${mine}`);
+        await sql(`update queen.log_txns set created_at = created_at - interval '61 min' where partition_id = '${m.partitionId}'`);
         assert.deepEqual(statuses(await push(item(queue, 'a'))), ['queued']);
         await sql('select queen.request_outcomes_purge_v1(1000, 3600)');
         assert.equal(await sql(`select count(*) from queen.push_receipts ${mine}`), '0');
@@ -128,7 +129,7 @@ describe('delayed pushes', () => {
             [{ delaySeconds: 'soon' }, 400, /items\[1\].*delaySeconds must be a number/],
             [{ delaySeconds: 1e30 }, 400, /delaySeconds: the limit is 7776000 s/],
             [{ deliverAt: 'soon' }, 400, /deliverAt/],
-            [{ deliverAt: '' }, 400, /deliverAt/],
+            [{ delaySeconds: true }, 400, /delaySeconds must be a number/],
             [{ deliverAt: '9000-01-01' }, 400, /deliverAt: the limit is 7776000 s/],
             [{ delaySeconds: 1, deliverAt: '2020-01-01' }, 400, /not both/],
             [{ ...HOUR, transactionId: 'a\0' }, 400, /transactionId of a delayed item/],
@@ -136,6 +137,104 @@ describe('delayed pushes', () => {
             [{ ...HOUR, payload: 'x'.repeat(1 << 20) }, 413, /payload.*limit is 1048576/],
         ]) assertError(await c.queen.pushItems([item(queue, 'a', {}), item(queue, 'b', more)]), status, pattern);
         await c.queen.nothing(queue);
+    });
+
+    it('serves values that mean no delay', async () => {
+        const queue = unique();
+        const blanks = ['', ' ', false, 'null', 'None', 'undefined', [], {}, 0, '0', -1];
+        const items = [
+            ...blanks.flatMap((value) => [{ delaySeconds: value }, { deliverAt: value }, { delaySeconds: value, deliverAt: value }]),
+            { deliverAt: '0001-01-01T00:00:00Z' }, { deliverAt: '0000-00-00 00:00:00' }, { deliverAt: '2020-01-01', payload: 'x'.repeat(1 << 20) },
+        ].map((more, i) => item(queue, `m${i}`, more));
+        const later = [item(queue, 'seconds', { ...HOUR, deliverAt: '' }), item(queue, 'time', { delaySeconds: 0, deliverAt: new Date(Date.now() + 3600000) })];
+        assert.match((await c.queen.pushItems([...items, ...later])).headers['queen-warning'], /delaySeconds was read as no delay/);
+        assert.equal((await transact([item(queue, 'transaction', { delaySeconds: '', deliverAt: '' })])).success, true);
+        await c.queen.take(queue, [...items.map((i) => i.transactionId), 'transaction'], { batch: 100 });
+        assert.equal(await waiting(queue), 2);
+    });
+
+    // Each resolves to whether the item was stored, where its caller learns that.
+    const writers = {
+        push: async (...items) => statuses(await push(...items)).every((status) => status === 'queued'),
+        transaction: async (...items) => {
+            const answer = await transact(items);
+            assert.ok(answer.success || answer.reason === 'duplicate', answer.error);
+            return answer.success;
+        },
+        'queen.push': async (...items) => {
+            await sql(items.map((i) => `select queen.push('${i.queue}', null, '1', '${i.transactionId}', ${i.delaySeconds ?? null},
+                ${i.deliverAt ? `'${i.deliverAt}'` : null})`).join(';'));
+            await drained();
+        },
+    };
+    const makeDue = (queue) => sql(`update queen.log_timers set visible_at = now() where queue = '${queue}'`);
+    const fireDue = (queue) => sql('select from queen.log_timers_fire_v2(100)').then(() => waiting(queue));
+    async function delivered(queue) {
+        await makeDue(queue);
+        await until(async () => await fireDue(queue) === 0, 'the timers fire');
+        const answer = await c.queen.pop(queue, { batch: 1000, partitions: 10 });
+        return answer.json?.messages.map((m) => m.transactionId) ?? [];
+    }
+
+    for (const [name, write] of Object.entries(writers)) {
+        it(`${name} creates the queue, and keeps the order of messages that are due together`, async () => {
+            const queue = unique(), at = { deliverAt: new Date(Date.now() + 3600000).toISOString() };
+            const ids = ['created', 'paid', 'shipped', 'delivered', ...Array.from({ length: 150 }, (_, i) => `m${999 - i}`)];
+            await write(...ids.map((id) => item(queue, id, at)));
+            assert.equal((await c.queen.get(`/api/v1/resources/queues/${queue}`)).status, 200);
+            for (const id of ['b', 'a']) await write(item(queue, id, at));
+            assert.deepEqual(await delivered(queue), [...ids, 'b', 'a']);
+        });
+    }
+
+    it('a timer does not overtake one of its partition that another host is firing', async (t) => {
+        const queue = unique();
+        await push(item(queue, 'first'), item(queue, 'second'), item(queue, 'other', { ...HOUR, partition: 'p' }));
+        const release = await hold(c.instance, `select from queen.log_timers where queue = '${queue}' and timer_key = 'first' for key share`);
+        t.after(release);
+        await makeDue(queue);
+        await until(async () => await fireDue(queue) < 3, 'the other partition fires');
+        assert.equal((await timer(queue, 'second')).found, true);
+        await release();
+        assert.deepEqual((await delivered(queue)).filter((id) => id !== 'other'), ['first', 'second']);
+    });
+
+    for (const [what, options] of Object.entries({ 'a new queue': null, spread: { spread: 4 }, maxSize: { enforce: ['maxSize'], maxSize: 100 } })) {
+        it(`a repeat is a duplicate if only one push has a delay: ${what}`, async () => {
+            const queue = unique(), ids = [];
+            if (options) await c.queen.configure(queue, options);
+            for (const [name, write] of Object.entries(writers)) {
+                for (const [kind, first, second] of [['now', {}, HOUR], ['late', HOUR, {}]]) {
+                    const id = `${name}-${kind}`, [original] = await push(item(queue, id, first));
+                    assert.notEqual(await write(item(queue, id, second)), true, id);
+                    const [repeat, fresh] = await push(item(queue, id, second), item(queue, `${id}-new`, second));
+                    assert.deepEqual([repeat.status, repeat.message_id, fresh.status], ['duplicate', original.message_id, 'queued'], id);
+                    await write(item(queue, `${id}-both`, first), item(queue, `${id}-both`, second));
+                    assert.equal((await timer(queue, `${id}-both`)).found, first === HOUR, `the first of ${id} wins`);
+                    ids.push(id, `${id}-new`, `${id}-both`);
+                }
+            }
+            assert.deepEqual((await delivered(queue)).sort(), ids.sort());
+        });
+    }
+
+    it('one of two pushes that meet is a duplicate, whichever has the delay', async (t) => {
+        const queue = unique();
+        await c.queen.push(queue, ['seed']);
+        for (const [id, first, second] of [['a', HOUR, {}], ['b', {}, HOUR], ['c', HOUR, {}]]) {
+            // The first round is the queue's first delayed push, and the others come long after it.
+            await sql(`update queen.queues set delays_since = delays_since - interval '1 hour' where name = '${queue}'`);
+            await far.queen.push(queue, [`${id}-teaches-the-index`]);
+            const release = await hold(c.instance, `select from queen.log_partitions p join queen.queues q on q.id = p.queue_id
+                where q.name = '${queue}' for no key update of p`);
+            t.after(release);
+            const answers = [c.queen.pushItems([item(queue, id, first)])];
+            await blocked(c.instance, 1);
+            answers.push(far.queen.pushItems([item(queue, id, second)]));
+            await blocked(c.instance, 2);
+            await release();
+            assert.deepEqual((await Promise.all(answers)).map((answer) => answer.json[0].status).sort(), ['duplicate', 'queued'], id);
+        }
     });
 
     it('takes thousands among ordinary items', async () => {

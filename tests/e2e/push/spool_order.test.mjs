@@ -23,7 +23,7 @@ describe('order behind the spool', { timeout: 180000 }, () => {
     async function delivered(queue, count) {
         const payloads = [];
         await until(async () => {
-            const answer = await queen.pop(queue, { batch: 1000, autoAck: true });
+            const answer = await queen.pop(queue, { batch: 1000, partitions: 1000, autoAck: true });
             if (answer.status === 200) payloads.push(...answer.json.messages.map((message) => message.data));
             return payloads.length >= count;
         }, `${count} messages arrive`);
@@ -89,6 +89,23 @@ describe('order behind the spool', { timeout: 180000 }, () => {
         assert.deepEqual((await delivered('several-segments', 3)).map((p) => p.n), [1, 2, 3]);
         const payloads = await delivered(queue, producers.reduce((sum, producer) => sum + producer.sent, 0));
         for (const { id, accepted } of producers) assert.deepEqual(payloads.filter((p) => p.id === id).map((p) => p.n), accepted);
+    });
+
+    it('jobs keep their order, whether they were spooled as jobs or for Default', async () => {
+        const scopes = { mixed: ['message', 'partition', 'message'], late: ['partition'] };
+        await withoutKeeper(async () => {
+            await maintenance(true);
+            for (const [queue, list] of Object.entries(scopes)) {
+                for (const [n, leaseScope] of list.entries()) {
+                    await queen.configure(queue, { leaseScope });
+                    assert.equal(await push(queue, n), 'buffered');
+                }
+            }
+            await maintenance(false);
+            await queen.configure('late', { leaseScope: 'message' });
+            assert.equal(await push('late', 1), 'buffered');
+        });
+        assert.deepEqual([await delivered('mixed', 3), await delivered('late', 2)], [[0, 1, 2], [0, 1]]);
     });
 
     it('pushes follow a spool that was written before a restart', async () => {

@@ -1,11 +1,14 @@
-// The option spread: every writer sends a message for Default to the same partition.
+// The options spread and leaseScope: every writer sends a message for Default to the same partition.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import path from 'node:path';
 import { describe, it } from 'node:test';
 import { binaryPush, IDS } from '../../lib/binary_body.mjs';
 import { deadLetters } from '../../lib/dead_letters.mjs';
+import { useFarHost } from '../../lib/far_host.mjs';
+import { hold } from '../../lib/hold.mjs';
 import { checkout, run, signal } from '../../lib/instance.mjs';
+import { wide } from '../../lib/jobs.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 import { makeDue, put } from '../../lib/schedules.mjs';
 
@@ -22,6 +25,14 @@ async function places(queen, queue, count = ID_LIST.length, options = {}) {
     }, `${queue} stores ${count} messages`);
     assert.equal(messages.length, count);
     return Object.fromEntries(messages.map((message) => [message.transactionId, message.partition]));
+}
+
+/* The transaction ids of a queue's `count` messages, which must all be jobs. */
+async function storedJobs(queen, queue, count = ID_LIST.length) {
+    await places(queen, queue, count);
+    const { messages } = (await queen.pop(queue, { consumerGroup: unique(), subscriptionMode: 'all', ...wide(1000) })).json;
+    assert.equal(new Set(messages.map((message) => message.partitionId)).size, count, queue);
+    return messages.map((message) => message.transactionId);
 }
 
 describe('spread', { concurrency: true }, () => {
@@ -50,6 +61,7 @@ describe('spread', { concurrency: true }, () => {
             sql: (queue) => c.instance.psql(ID_LIST.map((id) => `select queen.push('${queue}', null, '1', '${id}')`).join(';')),
             timer: (queue) => queen.post('/api/v1/timers',
                 ID_LIST.map((txn) => ({ op: 'schedule', queue, timerKey: txn, txn, delayMs: 0, data: 1 }))),
+            delay: (queue) => queen.pushItems(items(queue).map((item) => ({ ...item, delaySeconds: 0.01 }))),
         };
         const found = await Promise.all(Object.entries(writers).map(async ([name, write]) => {
             const queue = await spreadQueue();
@@ -61,16 +73,32 @@ describe('spread', { concurrency: true }, () => {
         const [[, first]] = found;
         assert.deepEqual([...new Set(Object.values(first))].sort(), [0, 1, 2, 3, 4, 5, 6].map((k) => `Default-${k}`));
         for (const [name, where] of found) assert.deepEqual(where, first, name);
+
+        await Promise.all(Object.entries(writers).map(async ([name, write]) => {
+            const queue = await spreadQueue({ spread: 0, leaseScope: 'message' });
+            await write(queue);
+            const order = name === 'timer' ? (ids) => [...ids].sort() : (ids) => ids;
+            assert.deepEqual(order(await storedJobs(queen, queue)), order(ID_LIST), name);
+            assert.deepEqual(statuses(await queen.pushItems(items(queue))), ['duplicate'], name);
+        }));
     });
 
-    it('applies to ticks and runs of schedules and to a replay into the queue', async () => {
-        const [queue, source] = [await spreadQueue(), unique()];
+    /* Resolves to the partition that the replay names. */
+    async function tickRunAndReplay(queue) {
+        const source = unique();
         await put(c.queen, queue, 'k');
         await makeDue(c.instance, queue, 0);
         await c.queen.post(`/api/v1/schedules/${queue}/k/run`, {});
         await deadLetters(c.queen, source, ['dead']);
         const [letter] = (await c.queen.dlq({ queue: source })).json.messages;
-        assert.match((await c.queen.post(`/api/v1/dlq/${letter.id}/replay`, { queue })).json.partition, /^Default-\d$/);
+        return (await c.queen.post(`/api/v1/dlq/${letter.id}/replay`, { queue })).json.partition;
+    }
+
+    it('applies to ticks and runs of schedules and to a replay into the queue', async () => {
+        const [queue, jobs] = [await spreadQueue(), await spreadQueue({ spread: 0, leaseScope: 'message' })];
+        assert.match(await tickRunAndReplay(queue), /^Default-\d$/);
+        assert.equal(await tickRunAndReplay(jobs), 'Default');
+        await storedJobs(c.queen, jobs, 3);
         const ids = Object.keys(await places(c.queen, queue, 3));
         assert.deepEqual(statuses(await c.queen.pushItems(items(queue, ids))), ['duplicate']);
     });
@@ -109,21 +137,19 @@ describe('spread', { concurrency: true }, () => {
     });
 });
 
-describe('spread by the default profile, on a host with tenants and a key', () => {
+describe('jobs by the default profile, on a host with tenants and a key', () => {
     const c = useQueen({ workers: 1, env: {
         QUEEN_DEFAULT_PROFILE: 'jobs', QUEEN_PUSH_SPOOL_AFTER_MS: '0', QUEEN_TENANCY_HEADER: 'true', QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32),
     } });
     const postgres = (command) => run(path.join(checkout, 'deploy/private-postgres.sh'), [command, c.instance.runDir], { env: c.instance.env });
-    let expected;
+    const far = useFarHost(c, { workers: 1, env: { QUEEN_TENANCY_HEADER: 'true', QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32) } });
 
     it('holds from the first message of a new queue, whoever creates it', async () => {
         await c.queen.pushItems(items('pushed'));
-        expected = await places(c.queen, 'pushed');
-        assert.ok(new Set(Object.values(expected)).size > 12);
         await c.instance.psql(ID_LIST.map((id) => `select queen.push('sql', null, '1', '${id}')`).join(';'));
         await c.queen.post('/api/v1/timers', ID_LIST.map((txn) => ({ op: 'schedule', queue: 'timer', timerKey: txn, txn, delayMs: 0, data: 1 })));
-        for (const queue of ['sql', 'timer']) {
-            assert.deepEqual(await places(c.queen, queue), expected, queue);
+        for (const queue of ['pushed', 'sql', 'timer']) {
+            await storedJobs(c.queen, queue);
             assert.equal((await c.queen.configure(queue)).options.profile, 'jobs');
         }
     });
@@ -132,12 +158,38 @@ describe('spread by the default profile, on a host with tenants and a key', () =
         const tenant = { headers: { 'X-Queen-Tenant': randomUUID() } };
         await c.queen.post('/api/v1/configure', { queue: 'shared', options: { profile: 'none' } }, tenant);
         for (const options of [tenant, {}]) await c.queen.post('/api/v1/push', { items: items('shared') }, options);
-        assert.deepEqual([...new Set(Object.values(await places(c.queen, 'shared', ID_LIST.length, tenant)))], ['Default']);
-        assert.deepEqual(await places(c.queen, 'shared'), expected);
+        assert.equal((await c.queen.pop('shared', wide(1000), tenant)).json.partitionsClaimed, 1);
+        await storedJobs(c.queen, 'shared');
+    });
+
+    it('holds once configure has answered, on hosts whose poll of the options is stuck', async (t) => {
+        const sql = (text) => c.instance.psql(text);
+        const changes = { on: [{ spread: 0 }, { spread: 7 }], wider: [{ spread: 2 }, { spread: 7 }], off: [{ spread: 7 }, { spread: 0 }],
+            jobs: [{ leaseScope: 'partition' }, { leaseScope: 'message' }] };
+        const configure = (step) => Promise.all(Object.entries(changes).map(([queue, options]) => c.queen.configure(queue, options[step])));
+        await Promise.all([configure(0), c.queen.configure('sample', { spread: 7 })]);
+        const release = await hold(c.instance, 'select pg_advisory_xact_lock(7)');
+        t.after(release);
+        const original = await sql("select pg_get_functiondef('queen.queues_spread_v1'::regproc)");
+        await sql(original.replace('begin', 'begin while not pg_try_advisory_xact_lock_shared(7) loop perform pg_sleep(0.05); end loop;'));
+        await until(async () => await sql("select count(*) from pg_stat_activity where wait_event = 'PgSleep'") === '2', 'both polls are stuck');
+        await sql(original);
+        await configure(1);
+        for (const queue of Object.keys(changes)) {
+            const transaction = { operations: [{ type: 'push', items: items(queue, ID_LIST.slice(12)) }] };
+            assert.deepEqual(statuses(await far.queen.pushItems(items(queue, ID_LIST.slice(0, 12)))), ['queued']);
+            assert.equal((await c.queen.post('/api/v1/transaction', transaction)).json.success, true);
+        }
+        await release();
+        await c.queen.pushItems(items('sample'));
+        for (const queue of ['on', 'wider']) assert.deepEqual(await places(c.queen, queue), await places(c.queen, 'sample'), queue);
+        assert.deepEqual([...new Set(Object.values(await places(c.queen, 'off')))], ['Default']);
+        await storedJobs(c.queen, 'jobs');
+        for (const queue of Object.keys(changes)) assert.deepEqual(statuses(await far.queen.pushItems(items(queue))), ['duplicate']);
     });
 
     it('the spool spreads what a worker took before it knew the option', async () => {
-        await c.queen.configure('secret', { encryptionEnabled: true });
+        await c.queen.configure('secret', { encryptionEnabled: true, spread: 7 });
         await postgres('stop');
         assert.deepEqual(statuses(await c.queen.pushItems(items('secret', ID_LIST.slice(0, 8)))), ['buffered']);
         signal(c.instance.pids().worker, 'SIGKILL');
@@ -147,7 +199,10 @@ describe('spread by the default profile, on a host with tenants and a key', () =
         }, 'a new worker spools');
         await postgres('start');
         await until(async () => (await c.queen.get('/api/v1/system/maintenance')).json.bufferedMessages === 0, 'the spool is empty');
-        for (const queue of ['secret', 'spooled']) assert.deepEqual(await places(c.queen, queue), expected, queue);
+        await c.queen.configure('direct', { spread: 7 });
+        await c.queen.pushItems(items('direct'));
+        assert.deepEqual(await places(c.queen, 'secret'), await places(c.queen, 'direct'));
+        assert.deepEqual(await storedJobs(c.queen, 'spooled'), ID_LIST);
         assert.equal((await c.queen.pop('secret')).json.messages[0].data, 1);
     });
 });

@@ -2,6 +2,7 @@
 // a database that restarts.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { countJobRows, jobQueue } from '../../lib/jobs.mjs';
 import { TIME, UUID, unique, until, useQueen } from '../../lib/queen.mjs';
 
 const c = useQueen();
@@ -390,6 +391,35 @@ describe('POST /streams/v1/cycle', () => {
         assert.equal(Number(counts), total);
         const { messages } = (await c.queen.pop(s.sink, { batch: 1000 })).json;
         assert.deepEqual(messages.map((m) => m.transactionId).sort(), Array.from({ length: total }, (_, i) => `m${i}`).sort());
+    });
+});
+
+describe('a cycle over a message that is leased by itself', { concurrency: 4 }, () => {
+    const step = (s, more) => cycle(s, { push_items: [{ queue: s.sink, payload: 1 }], ...more });
+
+    it('completes a retry', async () => {
+        const s = await stream();
+        await c.queen.configure(s.queue, { retryMode: 'later', retryDelay: 0 });
+        await c.queen.push(s.queue, ['a']);
+        await (await pop(s, ['a'])).ack([['a', 'failed']]);
+        s.batch = await pop(s, ['a']);
+        await done(cycle(s, { ack: { status: 'failed' } }));
+        s.batch = await pop(s, ['a']);
+        await done(step(s));
+        await failed(step(s), GONE);
+        assert.equal(await countJobRows(c.instance, s.queue), 0);
+    });
+
+    it('completes a job of a group with any name, and says which name allows state', async () => {
+        const s = { ...await stream(), queue: await jobQueue(c.queen, ['a']), group: 'own' };
+        s.batch = await pop(s, ['a']);
+        await failed(step(s, { state_ops: [{ type: 'upsert', key: 'k', value: 1 }] }),
+            'a job has no state: use a consumer group named streams.<query>, which reads the jobs in order');
+        await done(cycle(s, { ack: { status: 'failed' } }));
+        s.batch = await pop(s, ['a']);
+        await done(step(s));
+        await failed(step(s), GONE);
+        assert.equal(await countJobRows(c.instance, s.queue), 0);
     });
 });
 

@@ -1,16 +1,16 @@
-// The migration from the last release needs several tables at once, and running calls take them in any order.
+// A migration beside other sessions: calls that take its tables in any order, transactions that stay open, and its own freeze.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
-import { run } from '../../lib/instance.mjs';
+import { run, signal } from '../../lib/instance.mjs';
 import { databaseUrl, startPostgres } from '../../lib/postgres.mjs';
 import { until } from '../../lib/queen.mjs';
-import { queenctl } from '../../lib/queenctl.mjs';
+import { startQueenctl } from '../../lib/queenctl.mjs';
 import { buildRelease, skipWithout } from '../../lib/release.mjs';
 
 const RELEASE = '6ce9280';
 
-describe(`a busy database of ${RELEASE}`, { skip: skipWithout(RELEASE, 'the test of a busy upgrade') }, () => {
+describe(`a busy database of ${RELEASE}`, { skip: skipWithout(RELEASE, 'the test of a busy upgrade'), concurrency: true }, () => {
     let server;
     const url = (user, database) => databaseUrl([server], { user, database });
 
@@ -24,28 +24,97 @@ describe(`a busy database of ${RELEASE}`, { skip: skipWithout(RELEASE, 'the test
 
     after(() => server?.remove());
 
-    /* A session that reads one table and then another, in one transaction after the other, whatever fails. */
-    function caller(t, role, [first, second]) {
-        const session = spawn('psql', ['-Xq', '-d', url(role, `by_${role}`)], { stdio: ['pipe', 'ignore', 'ignore'] });
-        t.after(() => session.kill());
-        session.stdin.on('error', () => {});
-        session.stdin.end(`begin; select from queen.${first}; select pg_sleep(0.1); select from queen.${second}; commit;\n`.repeat(2000));
+    /* A copy of the released database, with its sessions. */
+    async function database(t, name) {
+        await server.psql(`create database ${name} template released owner owner`);
+        const sql = (text) => server.psql(text, { database: name });
+        const count = async (where) => Number(await sql(`select count(*) from pg_stat_activity where datname = '${name}' and ${where}`));
+
+        function session(application, role, input) {
+            const psql = spawn('psql', ['-Xq', '-d', url(role, name)], { env: { ...process.env, PGAPPNAME: application }, stdio: ['pipe', 'ignore', 'pipe'] });
+            t.after(() => psql.kill());
+            let errors = '';
+            psql.stderr.on('data', (text) => (errors += text));
+            psql.stdin.on('error', () => {});
+            psql.stdin.write(input);
+            return { send: (text) => psql.stdin.write(text), errors: () => errors };
+        }
+
+        /* A transaction that stays open after its statement. */
+        async function open(application, statement) {
+            const opened = session(application, 'owner', `begin; ${statement}; select 'open';\n`);
+            await until(() => count(`application_name = '${application}' and state = 'idle in transaction' and query ~ 'open'`), `${application} is open`);
+            return opened;
+        }
+
+        function migrate() {
+            const started = startQueenctl(url('owner', name), ['migrate']);
+            t.after(() => started.child.kill('SIGKILL'));
+            return started;
+        }
+
+        async function assertEnds(migration) {
+            await until(() => migration.child.exitCode !== null, () => `the migration ends:\n${migration.output()}`, 120000);
+            const { code, output } = await migration.ended;
+            assert.equal(code, 0, output);
+        }
+
+        return { sql, count, session, open, migrate, assertEnds };
     }
 
-    async function assertMigrates(t, role, orders) {
-        const sessions = (columns) => server.psql(`select ${columns} from pg_stat_activity where datname = 'by_${role}' and backend_type = 'client backend'`);
-        await server.psql(`create database by_${role} template released owner owner`);
-        for (const order of orders) caller(t, role, order);
-        await until(async () => await sessions('count(*)') === String(orders.length), 'the callers');
-        let result, waits;
-        queenctl(url('owner', `by_${role}`), ['migrate']).then((ended) => (result = ended));
-        await until(async () => (waits = await sessions('pid, application_name, pg_blocking_pids(pid)'), result), () => `the migration, with these sessions and their blockers:\n${waits}`);
-        assert.equal(result.code, 0, result.output);
+    /* Sessions that read one table and then another, in one transaction after the other, whatever fails. */
+    async function assertMigrates(t, name, application, role, orders) {
+        const db = await database(t, name);
+        const callers = orders.map(([first, second]) =>
+            db.session(application, role, `begin; select from queen.${first}; select pg_sleep(0.1); select from queen.${second}; commit;\n`.repeat(2000)));
+        await until(async () => await db.count(`application_name = '${application}'`) === orders.length, 'the callers');
+        await db.assertEnds(db.migrate());
+        return callers.map((caller) => caller.errors()).join('');
     }
 
-    it('is migrated although the calls take its tables in opposite orders', (t) =>
-        assertMigrates(t, 'owner', [['log_groups', 'queues'], ['log_walks', 'queues'], ['queues', 'log_groups'], ['queues', 'log_walks']]));
+    const OPPOSITE = [['log_groups', 'queues'], ['log_walks', 'queues'], ['queues', 'log_groups'], ['queues', 'log_walks']];
 
-    it('is migrated by a role that may not cancel the calls', (t) =>
-        assertMigrates(t, 'reader', [['log_groups', 'queues'], ['log_walks', 'queues']]));
+    it("is migrated although Queen's calls take its tables in opposite orders", async (t) => {
+        assert.match(await assertMigrates(t, 'own', 'queen-pop', 'owner', OPPOSITE), /canceling statement due to user request/);
+    });
+
+    it('is migrated by a role that may not cancel the calls', (t) => assertMigrates(t, 'unprivileged', 'queen-pop', 'reader', OPPOSITE.slice(0, 2)));
+
+    it("cancels no other program's statement", async (t) => {
+        assert.doesNotMatch(await assertMigrates(t, 'others', 'queen-report-tool', 'owner', OPPOSITE.slice(0, 2)), /canceling/);
+    });
+
+    for (const [name, statement] of Object.entries({
+        pg_dump: 'lock table queen.queues, queen.log_catalog, queen.retention_history in access share mode',
+        shop: "select queen.push('orders', 'p', '1')",
+    })) {
+        it(`lets calls pass while ${name} is open, and names it`, async (t) => {
+            const db = await database(t, name);
+            const blocker = await db.open(name, statement);
+            const pid = await db.sql(`select pid from pg_stat_activity where application_name = '${name}'`);
+            const migration = db.migrate();
+            await until(() => migration.output().includes(`session ${pid} (${name}, role owner, from 127.0.0.1, open for `), () => `a warning in:\n${migration.output()}`);
+            await until(() => db.count("application_name = 'queenctl' and wait_event = 'relation'"), 'the next try');
+            await db.sql("set lock_timeout = '30s'; select from queen.queues, queen.log_consumers, queen.retention_history");
+            blocker.send('select from queen.log_consumers; commit;\n');
+            await db.assertEnds(migration);
+            assert.equal(blocker.errors(), '');
+        });
+    }
+
+    it('loses its locks when it freezes, and can be run again', async (t) => {
+        const db = await database(t, 'frozen');
+        await db.sql(`create function public.gate() returns trigger language plpgsql
+                as 'begin set local lock_timeout = 0; perform pg_advisory_xact_lock_shared(1); return new; end';
+            create trigger gate before insert on queen.schema_migrations for each row when (new.number = 431) execute function public.gate()`);
+        const gate = await db.open('gate', 'select pg_advisory_xact_lock(1)');
+        const migration = db.migrate();
+        await until(() => db.count("application_name = 'queenctl' and wait_event = 'advisory'"), 'the migration holds its tables');
+        signal([migration.child.pid], 'SIGSTOP');
+        gate.send('commit;\n');
+        await db.sql("set lock_timeout = '45s'; select from queen.queues");
+        signal([migration.child.pid], 'SIGCONT');
+        assert.equal((await migration.ended).code, 1);
+        await db.assertEnds(db.migrate());
+    });
 });

@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { startInstance } from '../../lib/instance.mjs';
 import { CLOCK_SETTINGS } from '../../lib/model/clock.mjs';
-import { REQUIRED_CASES } from '../../lib/model/coverage.mjs';
-import { JOB_CASES, walkJobs } from '../../lib/model/jobs.mjs';
+import { REQUIRED_CASES, REQUIRED_JOB_CASES } from '../../lib/model/coverage.mjs';
+import { runJobWalks } from '../../lib/model/jobs/walk.mjs';
 import { runWalks } from '../../lib/model/walk.mjs';
 import { Queen } from '../../lib/queen.mjs';
 import { SOAK } from '../../lib/soak.mjs';
@@ -20,6 +20,8 @@ const FIRST_SEED = Number(process.env.QUEEN_TEST_SEED ?? 1);
 const WALKS = Number(process.env.QUEEN_TEST_WALKS ?? FULL_WALKS);
 const STEPS = Number(process.env.QUEEN_TEST_STEPS ?? (IS_QUICK ? 400 : FULL_STEPS));
 const WALKS_PER_DATABASE = 10;
+// The first twelve seeds meet every case. Other seeds need more walks to be sure of the rare ones.
+const IS_FULL = STEPS >= FULL_STEPS && WALKS >= (FIRST_SEED === 1 ? 1 : 8) * FULL_WALKS;
 
 // Shared memory does not see the hours pass, so a waiting pop learns of an expired lease by the fallback poll.
 // That is rare, and a shorter interval would keep all keepers busy.
@@ -48,42 +50,57 @@ async function withTwoHosts(env, action) {
     }
 }
 
+const seedsOf = (settings) => Array.from({ length: WALKS }, (_, i) => FIRST_SEED + i).filter((seed) => seed % SETTINGS.length === settings);
+
+function count(counts, { failures, seen }) {
+    for (const name of seen) counts[name] = (counts[name] ?? 0) + 1;
+    assert.ok(failures.length === 0, failures.join('\n\n'));
+}
+
+function itMetEveryCase(counts, required) {
+    it('met every kind of step and outcome', { skip: !IS_FULL && 'the run is too short' }, (test) => {
+        test.diagnostic(Object.keys(counts).sort().map((name) => `${name} ${counts[name]}`).join('; '));
+        assert.deepEqual(required.filter((name) => !counts[name]), []);
+    });
+}
+
 describe(`the queue model, ${WALKS} walks of ${STEPS} steps from seed ${FIRST_SEED}`, () => {
-    // The first twelve seeds meet every case. Other seeds need more walks to be sure of the rare ones.
-    const isFullRun = STEPS >= FULL_STEPS && WALKS >= (FIRST_SEED === 1 ? 1 : 8) * FULL_WALKS;
     const counts = {};
 
     async function walk(env, seeds) {
         await withTwoHosts({ ...COMMON_SETTINGS, ...env }, async (hosts) => {
-            const { failures, seen } = await runWalks(hosts, seeds, STEPS);
-            for (const name of seen) counts[name] = (counts[name] ?? 0) + 1;
-            assert.ok(failures.length === 0, failures.join('\n\n'));
-            if (!isFullRun && !IS_QUICK) return;
+            count(counts, await runWalks(hosts, seeds, STEPS));
+            if (!IS_FULL && !IS_QUICK) return;
             const counters = await Promise.all(hosts.map((host) => host.counters()));
-            const used = ['ack_fused', 'pop_piggybacks', 'ack_in_order'].map((name) => counters.some((host) => host[name] > 0));
+            const used = ['ack_fused', 'ack_in_order'].map((name) => counters.some((host) => host[name] > 0));
             assert.deepEqual(used, used.map(() => env.QUEEN_ACK_FUSION === '1'), 'the paths that were taken');
+            // A pop seldom rides on an ack here, because both hosts have polls.
+            if (env.QUEEN_ACK_FUSION !== '1') assert.ok(counters.every((host) => host.pop_piggybacks === 0));
         });
     }
 
     describe('agrees with the server', { concurrency: true }, () => {
         SETTINGS.forEach(([name, env], index) => it(name, async () => {
-            const seeds = Array.from({ length: WALKS }, (_, i) => FIRST_SEED + i).filter((seed) => seed % SETTINGS.length === index);
+            const seeds = seedsOf(index);
             if (IS_QUICK && index > 0) seeds.splice(1);
             while (seeds.length > 0) await walk(env, seeds.splice(0, WALKS_PER_DATABASE));
         }));
     });
 
-    it('met every kind of step and outcome', { skip: !isFullRun && 'the run is too short' }, (test) => {
-        test.diagnostic(Object.keys(counts).sort().map((name) => `${name} ${counts[name]}`).join('; '));
-        assert.deepEqual(REQUIRED_CASES.filter((name) => !counts[name]), []);
-    });
+    itMetEveryCase(counts, REQUIRED_CASES);
 });
 
 describe('the model of a job queue', () => {
-    it('agrees with the server', () => withTwoHosts({ QUEEN_FALLBACK_POLL_MS: '100' }, async (hosts) => {
-        for (let seed = FIRST_SEED; seed < FIRST_SEED + WALKS / FULL_WALKS; seed++) {
-            const seen = await walkJobs(hosts, seed, Math.max(STEPS, FULL_STEPS));
-            if (seed === 1) assert.deepEqual(JOB_CASES.filter((name) => !seen.has(name)), []);
+    const counts = {};
+
+    (IS_QUICK ? SETTINGS.slice(0, 1) : SETTINGS).forEach(([name, env], index) => it(`agrees with the server: ${name}`, async () => {
+        const seeds = seedsOf(index);
+        while (seeds.length > 0) {
+            await withTwoHosts({ ...COMMON_SETTINGS, ...env }, async (hosts) => {
+                count(counts, await runJobWalks(hosts, seeds.splice(0, WALKS_PER_DATABASE), STEPS));
+            });
         }
     }));
+
+    itMetEveryCase(counts, REQUIRED_JOB_CASES);
 });

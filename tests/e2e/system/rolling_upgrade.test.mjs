@@ -144,7 +144,7 @@ async function drain(queue, consumerGroup, parameters) {
     return ids;
 }
 
-/* Pauses queenctl migrate for a second before it replaces the functions, so that the old ones run on the new tables. */
+/* Keeps queenctl migrate from replacing the functions for a second, so that it must give way to the calls and try again. */
 async function migrateSlowly() {
     const resume = await hold(old.instance, 'lock table queen.schema_functions');
     let result;
@@ -426,6 +426,9 @@ describe(`a host of ${RELEASE} in a rolling upgrade`, { skip: skipWithout(RELEAS
         it('leaves alone a paused schedule, and one that it cannot parse', async () => {
             const queue = 'mixed', keepers = current.instance.pids().keeper;
             await schedules.put(current, queue, 'last day', { cron: '0 0 L 2 ?', payload: 1 });
+            // The last release knows today's grammar, so this schedule is marked as one of a later grammar.
+            const shiftSyntax = (by) => old.instance.psql(`update queen.schedules set cron_syntax = cron_syntax + ${by} where key = 'last day'`);
+            await shiftSyntax(1);
             for (const key of ['paused', 'plain']) await schedules.put(current, queue, key);
             await schedules.act(current, queue, 'paused', 'pause');
             await schedules.put(old, queue, 'paused', { everySeconds: schedules.NEVER, payload: 2 });
@@ -437,6 +440,7 @@ describe(`a host of ${RELEASE} in a rolling upgrade`, { skip: skipWithout(RELEAS
                 }
                 assert.deepEqual((await get(`schedules/${queue}`)).schedules.slice(0, 2).map((s) => [s.lastFiredAt, s.attempts]), [[null, 0], [null, 0]]);
                 assert.equal(await old.instance.psql('select wait_us is null from queen.schedules_next_v1(null, 0, true)'), 't');
+                await shiftSyntax(-1);
             } finally {
                 signal(keepers, 'SIGCONT');
             }
@@ -453,8 +457,6 @@ describe(`a host of ${RELEASE} in a rolling upgrade`, { skip: skipWithout(RELEAS
     });
 
     it('calls no function that is gone or ambiguous', () => {
-        // A refresh of the ready board that waited for the migration fails once, and its pops search instead.
-        const log = (program) => old.instance.log(program).replaceAll('column m.drained_before does not exist', '');
-        for (const program of ['worker', 'flusher', 'keeper']) assert.doesNotMatch(log(program), /does not exist|is not unique/);
+        for (const program of ['worker', 'flusher', 'keeper']) assert.doesNotMatch(old.instance.log(program), /does not exist|is not unique/);
     });
 });

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { signal, startInstance } from '../../lib/instance.mjs';
+import { ackOf, jobRoutes } from '../../lib/jobs.mjs';
 import { databaseUrl, startPostgres } from '../../lib/postgres.mjs';
 import { Queen, QUEUE_MODE, until } from '../../lib/queen.mjs';
 
@@ -21,6 +22,12 @@ async function leased(queue, parameters) {
     await queen.configure(queue, { dedupWindowSeconds: 0 });
     await queen.push(queue, ['a', 'b']);
     return queen.take(queue, ['a'], { batch: 1, ...parameters });
+}
+
+async function runningJob(queue) {
+    await queen.configure(queue, { leaseScope: 'message' });
+    await queen.push(queue, ['a']);
+    return (await queen.take(queue, ['a'])).messages[0];
 }
 
 async function deadLetter(queue) {
@@ -59,6 +66,12 @@ const CALLS = {
         prepare: leased,
         send: (_, { partitionId, leaseId }) => queen.ack({ transactionId: 'a', partitionId, leaseId, status: 'retry' }),
         check: (queue) => holds(queue, ['a', 'b']),
+    },
+    'job-ack': {
+        statement: /job_(complete|ack)/,
+        prepare: runningJob,
+        send: (_, job) => queen.ack(ackOf(job, 'completed')),
+        check: async (_, { leaseId }) => assert.equal((await queen.extend(leaseId)).json.success, false),
     },
     'stream-cycle': {
         statement: /streams_cycle/,
@@ -177,6 +190,22 @@ const CALLS = {
         send: (queue) => queen.post('/api/v1/dlq/replay', { queue }),
         check: (queue, { id }) => holds(queue, ['b', `dlq:${id}`]),
     },
+    'job-cancel': {
+        statement: /job_act/,
+        prepare: async (queue) => {
+            await queen.configure(queue, { profile: 'jobs' });
+            await queen.push(queue, ['z', 'a', 'b']);
+            await queen.take(queue, ['z']);
+        },
+        send: (queue) => jobRoutes(queen, queue).cancel('a'),
+        check: (queue) => holds(queue, ['b']),
+    },
+    'job-bulk-cancel': {
+        statement: /job_step/,
+        prepare: (queue) => CALLS['job-cancel'].prepare(queue),
+        send: (queue) => jobRoutes(queen, queue).all('cancel', 'ready'),
+        check: (queue) => queen.nothing(queue),
+    },
     trace: {
         statement: /trace_add/,
         prepare: leased,
@@ -246,10 +275,12 @@ describe('a failover while commits wait for the standby', () => {
             workers: 1,
             env: {
                 QUEEN_DATABASE_URL: databaseUrl([primary, standby], { user: 'broker' }), QUEEN_REQUEST_TIMEOUT_MS: '50000',
-                QUEEN_ADMIN_CONNECTIONS: '14', QUEEN_REPORT_CONNECTIONS: '8', QUEEN_KV_CONNECTIONS: '3',
-                QUEEN_ACK_CONNECTIONS: '3', // the worker takes over the flusher's ack if the restart is slow
+                QUEEN_ADMIN_CONNECTIONS: '15', QUEEN_REPORT_CONNECTIONS: '10', QUEEN_KV_CONNECTIONS: '3',
+                QUEEN_ACK_CONNECTIONS: '5', // the worker may take over the flusher's acks, and polls the queue options there
             },
         }));
+        // A sweep that waited for the standby too would hold the locks that the calls need.
+        await primary.psql("create or replace function queen.log_sweep_turn_v1() returns boolean language sql as 'select false'");
         for (const call of [repeat, ...calls]) call.prepared = await call.prepare(call.name);
         await standby.ctl('stop', '-m', 'immediate');
         const answered = Promise.allSettled(calls.map(send));

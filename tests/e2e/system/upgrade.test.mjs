@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { ephemeral } from '../../lib/ephemeral.mjs';
 import { Instance, run } from '../../lib/instance.mjs';
+import { workOff } from '../../lib/jobs.mjs';
 import { makeOld } from '../../lib/old_queue.mjs';
 import { Batch, Queen, query, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
-import { importRelease, RELEASES, skipWithout } from '../../lib/release.mjs';
+import { importRelease, RELEASES, RUNNING_RELEASES, skipWithout } from '../../lib/release.mjs';
 import * as schedules from '../../lib/schedules.mjs';
 
 const SETTINGS = { QUEEN_BUILD_DIR: '', QUEEN_ACK_REGISTRY_MB: '8' };
@@ -192,10 +193,17 @@ const SECOND_RELEASE_DATA = {
         const sql = (text) => queen.instance.psql(text);
         await sql('create role shop; grant usage on schema queen to shop; grant execute on function queen.push, queen.push_as to shop');
         await sql("create function public.notify_shop() returns uuid return queen.push('wrapped', 'p', '1'::text, 't0')");
+        await sql(`create function public.notify_tenant() returns uuid return queen.push_as('${TENANT.headers['X-Queen-Tenant']}', 'wrapped', 'p', '1'::text)`);
         return async () => {
-            await sql('set role shop; select public.notify_shop()');
+            for (const [own, pushing] of [['notify_shop', 'push'], ['notify_tenant', 'push_as']]) {
+                await sql(`revoke execute on function queen.${pushing} from shop`);
+                await assert.rejects(sql(`set role shop; select public.${own}()`), new RegExp(`permission denied for function ${pushing}\\b`));
+                await sql(`grant execute on function queen.${pushing} to shop; set role shop; select public.${own}()`);
+            }
             await take('wrapped', ['t0']);
-            await sql('drop function public.notify_shop, queen.push_without_delay');
+            assert.equal((await get('/api/v1/pop/queue/wrapped?wait=true', TENANT)).messages.length, 1);
+            // Only releases before 0.4.0 leave the last two.
+            await sql('drop function if exists public.notify_shop, public.notify_tenant, queen.push_without_delay, queen.push_as_without_delay');
             await sql(`set role shop; select queen.push('granted', 'p', '1', 't0'), queen.push_as('${TENANT.headers['X-Queen-Tenant']}', 'granted', 'p', '1')`);
             await take('granted', ['t0']);
         };
@@ -385,6 +393,32 @@ const THIRD_RELEASE_DATA = {
     },
 };
 
+// upgrade_retries.test.mjs has the stored retries.
+const FOURTH_RELEASE_DATA = {
+    async 'a delayed push, which a repeat finds'() {
+        const item = { queue: 'delayed', transactionId: 't0', payload: 1 };
+        await queen.configure('delayed');
+        await post('/api/v1/push', { items: [{ ...item, delaySeconds: 3600 }] });
+        return async () => {
+            assertKept(await post('/api/v1/push', { items: [item] }), [{ status: 'duplicate' }]);
+            await queen.nothing('delayed');
+        };
+    },
+
+    async 'a job queue, whose partitions drain after spread=null'() {
+        const { options } = await queen.configure('jobs', { profile: 'jobs' });
+        await queen.push('jobs', IDS);
+        return async () => {
+            assert.deepEqual((await queen.configure('jobs', { profile: 'jobs' })).options, options);
+            assertKept(await post('/api/v1/push', { items: items('jobs') }), IDS.map(() => ({ status: 'duplicate' })));
+            assertKept((await queen.configure('jobs', { spread: null })).options, { ...options, spread: 0, leaseScope: 'message' });
+            await queen.push('jobs', ['new']);
+            assert.deepEqual((await workOff(queen, 'jobs', 4)).flat().sort(), ['new', ...IDS]);
+            await queen.nothing('jobs');
+        };
+    },
+};
+
 // Written during push maintenance, which keeps it out of the log.
 const UNDRAINED = {
     async 'an undrained spool'() {
@@ -467,10 +501,11 @@ for (const commit of RELEASES) {
     describe(`an upgrade from ${commit} keeps`, { skip: skipWithout(commit, 'the upgrade test') }, () => {
         const isFirst = commit === RELEASES[0];
         const settings = isFirst ? SETTINGS : SECOND_RELEASE_SETTINGS;
-        const stored = isFirst ? DATA : { ...DATA, ...SECOND_RELEASE_DATA, ...(commit !== RELEASES[1] && THIRD_RELEASE_DATA) };
+        const stored = Object.assign({}, ...[DATA, SECOND_RELEASE_DATA, THIRD_RELEASE_DATA, FOURTH_RELEASE_DATA].slice(0, RELEASES.indexOf(commit) + 1));
         const undrained = isFirst ? UNDRAINED : { ...UNDRAINED, ...SECOND_RELEASE_UNDRAINED };
         const checks = {};
         const isPrevious = commit === RELEASES.at(-1);
+        const mustStop = !RUNNING_RELEASES.includes(commit);
         let release, refusals;
 
         before(async () => {
@@ -479,7 +514,7 @@ for (const commit of RELEASES) {
             for (const [name, write] of Object.entries(stored)) checks[name] = await write();
             await post('/api/v1/system/maintenance', { enabled: true });
             for (const [name, write] of Object.entries(undrained)) checks[name] = await write();
-            if (!isPrevious) refusals = await migrateWhileRunning();
+            if (mustStop) refusals = await migrateWhileRunning();
 
             queen.instance = new Instance({ ...queen.instance, env: { ...queen.instance.env, QUEEN_BUILD_DIR: process.env.QUEEN_BUILD_DIR } });
             assert.match(await queen.instance.up(), /already up/);
@@ -507,7 +542,7 @@ for (const commit of RELEASES) {
             await until(async () => await queen.instance.psql("select current_setting('queen.storage_full', true)") === 'off', 'headroom.conf applies');
         });
 
-        if (!isPrevious) {
+        if (mustStop) {
             it('its schema while a host of that release is connected', () => {
                 for (const { code, output, changed } of refusals) {
                     assert.match(output, /hosts of a release before [\d.]+ are connected.*Stop them/);
@@ -515,7 +550,7 @@ for (const commit of RELEASES) {
                 }
             });
         }
-        if (commit === RELEASES.at(-2)) {
+        if (commit === RELEASES[1]) {
             it('migrate working beside a host of that release, if there is nothing to do', async (t) => {
                 const old = await release.startInstance({ workers: 1, env: { ...settings, QUEEN_DATABASE_URL: url('queen') } });
                 t.after(() => old.stop());

@@ -178,6 +178,7 @@ describe('transactions and PostgreSQL dying', () => {
         const queue = unique();
         const [postmaster] = c.instance.pids().postmaster;
         process.kill(postmaster, 'SIGKILL');
+        await until(() => !c.instance.pids().postmaster.includes(postmaster), 'PostgreSQL has died');
         const answer = await post({ operations: [pushOp(queue, 'a')] });
         assert.equal(answer.status, 200, answer.text);
         assert.equal(answer.json.success, true);

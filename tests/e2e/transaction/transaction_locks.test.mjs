@@ -1,6 +1,6 @@
 // The lock order of sql/README.md: many clients with random, overlapping bundles, mixed with pushes, fused pops,
-// fused acks, nacks, dead letters, first contacts, seeks, renewals and a keeper that fires timers. No deadlock, no
-// statement that fails, and every committed bundle is there once.
+// fused acks, nacks, dead letters, first contacts, seeks, renewals and a keeper that fires timers, on partitions, retries and jobs.
+// No deadlock, no statement that fails, and every committed bundle is there once.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { sleep, unique, useQueen } from '../../lib/queen.mjs';
@@ -8,7 +8,8 @@ import { sized } from '../../lib/soak.mjs';
 
 const CLIENTS = 24;
 const STEPS = sized(40, 150);
-const QUEUES = 3;
+const OPTIONS = [{}, { retryMode: 'later', retryDelay: 0 }, { leaseScope: 'message', maxDeliveries: 2 }];
+const QUEUES = OPTIONS.length;
 const PARTITIONS = 8;
 const KEYS = 6;
 const GROUPS = ['g1', 'g2', undefined];
@@ -30,7 +31,9 @@ describe('lock order', () => {
         console.log(`# seed ${seed}`);
         const prefix = unique('locks');
         const queues = Array.from({ length: QUEUES }, (_, i) => `${prefix}-${i}`);
-        for (const queue of queues) await c.queen.configure(queue, { leaseTime: 2, retryLimit: 1, retentionEnabled: true, completedRetentionSeconds: 1 });
+        for (const [i, queue] of queues.entries())
+            await c.queen.configure(queue, { leaseTime: 2, retryLimit: 1, retentionEnabled: true, completedRetentionSeconds: 1, ...OPTIONS[i] });
+        const jobs = queues.at(-1);
         // What is committed already: acks of it are tolerated and lock their cursors all the same.
         const settled = [];
         for (const queue of queues) {
@@ -52,19 +55,22 @@ describe('lock order', () => {
         const steps = {
             async push(r) {
                 const items = Array.from({ length: 1 + r(8) }, () => ({ queue: queues[r(QUEUES)], partition: `p${r(PARTITIONS + 1)}`, transactionId: `m${next++}`, payload: { n: next } }));
+                for (let i = r(30); i > 0; i--) items.push({ queue: jobs, transactionId: `m${next++}`, payload: i });
                 const answer = await c.queen.pushItems(items);
                 ok(answer, 201);
                 for (const i of answer.json) assert.equal(i.status, 'queued', answer.text);
             },
             async pop(r) {
                 const consumerGroup = r(40) === 0 ? unique('late') : GROUPS[r(GROUPS.length)];
-                const answer = await c.queen.pop(queues[r(QUEUES)], { batch: 1 + r(30), partitions: 1 + r(PARTITIONS), consumerGroup, autoAck: r(8) === 0 ? true : undefined });
+                const parameters = { batch: 1 + r(30), partitions: 1 + r(PARTITIONS), consumerGroup, autoAck: r(8) === 0 ? true : undefined };
+                const answer = await (r(3) === 0 ? c.queen.popPartition(jobs, 'Default', parameters) : c.queen.pop(queues[r(QUEUES)], parameters));
                 ok(answer, 200, 204);
                 if (answer.status === 200 && answer.json.leaseId) batches.push({ ...answer.json, consumerGroup });
             },
             async ack(r) {
-                const batch = batches.splice(r(batches.length), 1)[0];
+                const at = r(batches.length), batch = batches[at];
                 if (!batch) return;
+                if (r(3) > 0) batches.splice(at, 1);
                 const whole = r(2) === 0;
                 const items = whole ? batch.messages.map((m) => ({ transactionId: m.transactionId, partitionId: m.partitionId })) : marks(batch, r);
                 const answer = await c.queen.ackBatch(items.map((i) => ({ ...i, leaseId: batch.leaseId })), batch.consumerGroup);
@@ -112,8 +118,19 @@ describe('lock order', () => {
                 if (r(2) === 0) ok(await c.queen.post(`/api/v1/consumer-groups/${GROUPS[r(2)]}/queues/${queue}/seek`, { toEnd: true }), 200);
                 else ok(await c.queen.request('DELETE', `/api/v1/consumer-groups/g2/queues/${queue}?deleteMetadata=${r(2) === 0}`), 200, 404);
             },
+            async operate(r) {
+                const cursor = `/api/v1/consumer-groups/${GROUPS[r(2)]}/queues/${jobs}/partitions/Default`;
+                ok(await [
+                    () => c.queen.post(`${cursor}/seek`, { timestamp: new Date(Date.now() - r(1000)) }),
+                    () => c.queen.post(`${cursor}/end-lease`, {}),
+                    () => c.queen.request('DELETE', `/api/v1/queues/${jobs}/clear?partition=Default`),
+                    () => c.queen.post('/api/v1/dlq/replay', { queue: queues[1 + r(2)], consumerGroup: 'g1', onlyFailedGroup: true }),
+                    () => c.queen.post(`/api/v1/jobs/${jobs}`, { consumerGroup: 'g1', action: 'cancel', state: 'ready' }),
+                    () => c.queen.post(`/api/v1/jobs/${jobs}`, { consumerGroup: 'g1', action: 'run', state: ['retrying', 'dead'][r(2)] }),
+                ][r(6)](), 200, 404);
+            },
         };
-        const names = ['push', 'push', 'pop', 'pop', 'pop', 'ack', 'ack', 'transaction', 'transaction', 'transaction', 'transaction', 'kv', 'extend', 'group'];
+        const names = ['push', 'push', 'pop', 'pop', 'pop', 'ack', 'ack', 'transaction', 'transaction', 'transaction', 'transaction', 'kv', 'extend', 'group', 'operate'];
 
         const deadlocks = async () => Number(await c.instance.psql('select sum(deadlocks) from pg_stat_database'));
         const before = await deadlocks();

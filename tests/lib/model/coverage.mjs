@@ -1,4 +1,5 @@
 // The steps and outcomes that a run must contain. A walk that no longer reaches one of them would pass without testing it.
+import { JOB_WEIGHTS } from './jobs/walk.mjs';
 import { FLOW_WEIGHTS, WEIGHTS } from './walk.mjs';
 
 const HOLDS = ['paused', 'group_paused', 'max_concurrency', 'rate_limit'];
@@ -42,4 +43,27 @@ const CASES = {
     replay: ['new copy', 'one copy for several dead letters', 'served by an earlier copy', 'copy of a copy'],
 };
 
-export const REQUIRED_CASES = Object.entries(CASES).flatMap(([topic, names]) => names.map((name) => `${topic}: ${name}`));
+const JOB_CASES = {
+    step: Object.keys(JOB_WEIGHTS),
+    'job delivered': ['again', 'as a replay', 'cut by a limit'],
+    'retry delivered': ['again', 'as a replay'],
+    'stepped aside': ['nacked', 'unnamed', 'after failures in order'],
+    'job ack': ['success', 'success dlq', 'success noop', 'invalid or expired lease', 'already committed', 'repeated nack'],
+    'transaction with acks': ['committed', 'rejected'],
+    'transaction without acks': ['committed', 'rejected'],
+    'retries used up': ['dead', 'dropped'],
+    expired: ['alone', 'with others'],
+    maxDeliveries: ['row given up'],
+    extend: ['renewed', 'too late'],
+    cancel: ['a new job', 'a job that comes back', 'a retry'],
+    run: ['a retry'],
+    kill: ['during an ack'],
+    seek: ['rows deleted', 'rows kept'],
+    clear: ['rows deleted'],
+    'remove group': ['rows deleted'],
+    retention: ['retentionSeconds', 'completedRetentionSeconds', 'maxWaitTimeSeconds', 'row deleted', 'copy deleted'],
+};
+
+const named = (cases) => Object.entries(cases).flatMap(([topic, names]) => names.map((name) => `${topic}: ${name}`));
+export const REQUIRED_CASES = named(CASES);
+export const REQUIRED_JOB_CASES = named(JOB_CASES);

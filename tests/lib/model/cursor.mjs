@@ -34,6 +34,10 @@ export class Cursor {
         return this.batch?.expiresAt > this.queue.now ? this.batch.lease : null;
     }
 
+    get placesTaken() {
+        return this.liveLease ? 1 : 0;
+    }
+
     get state() {
         if (this.liveLease) return 'leased';
         if (this.head >= this.log.end) return 'drained';

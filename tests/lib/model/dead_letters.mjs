@@ -9,11 +9,11 @@ export class DeadLetters {
         this.queue = queue;
     }
 
-    /* The payload of a deleted message is gone, and its dead letter cannot be replayed. */
-    add(cursor, offset) {
+    /* The payload of a deleted message is gone, and its dead letter cannot be replayed, unless it was a copy of its own. */
+    add(cursor, offset, isCopy = false) {
         const { log } = cursor;
         const message = log.messages[offset];
-        this.letters = [...this.letters, { cursor, message, body: offset < log.start ? null : message.body }];
+        this.letters = [...this.letters, { cursor, message, body: offset < log.start && !isCopy ? null : message.body }];
     }
 
     /* Replays those of the chosen dead letters that belong to this log, as one copy of each original.

@@ -8,9 +8,9 @@ export class Flow {
         Object.assign(this, { queue, group });
     }
 
-    /* How many more partitions the group may lease. */
+    /* How many more partitions or jobs the group may lease. */
     get places() {
-        return (this.queue.options.maxConcurrency || Infinity) - this.queue.cursorsOf(this.group).filter(({ liveLease }) => liveLease).length;
+        return (this.queue.options.maxConcurrency || Infinity) - this.queue.cursorsOf(this.group).reduce((sum, { placesTaken }) => sum + placesTaken, 0);
     }
 
     /* How many more messages the group may receive. */

@@ -2,10 +2,8 @@
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import { QUEUE_MODE } from '../queen.mjs';
-import { QueueModel } from './queue.mjs';
 
 export const GROUPS = [QUEUE_MODE, 'g'];
-const PARTITIONS = ['p0', 'p1', 'p2'];
 const REPORTED_LINES = Number(process.env.QUEEN_TEST_HISTORY ?? 30);
 
 export class Tenant {
@@ -16,9 +14,8 @@ export class Tenant {
     lastBody = 0;
 
     /* The tenants of a walk use the same names and ids. Only the payloads tell their messages apart. */
-    constructor(walk, name, headers, options) {
-        Object.assign(this, { walk, name, headers, random: walk.random, namespace: `model${walk.seed}`, queue: `model${walk.seed}.jobs` });
-        this.model = new QueueModel(PARTITIONS, GROUPS, options);
+    constructor(walk, name, headers, model) {
+        Object.assign(this, { walk, name, headers, model, random: walk.random, namespace: `model${walk.seed}`, queue: `model${walk.seed}.jobs` });
     }
 
     request(method, path, body, host = this.walk.host) {

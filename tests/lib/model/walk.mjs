@@ -6,6 +6,7 @@ import { until } from '../wait.mjs';
 import { Unspecified } from './ack.mjs';
 import { passHours, setClockBack } from './clock.mjs';
 import { HOUR, someOptions } from './options.mjs';
+import { QueueModel } from './queue.mjs';
 import * as deliver from './steps_deliver.mjs';
 import * as flow from './steps_flow.mjs';
 import * as operate from './steps_operate.mjs';
@@ -25,8 +26,9 @@ export const FLOW_WEIGHTS = { pauseQueue: 8, pauseGroup: 12, resume: 30, limit: 
 const SHARE_WITH_FLOW = 1 / 3;
 const STEPS = { ...deliver, ...settle, ...operate, ...flow, ...schedule };
 const LEFT_OUT = process.env.QUEEN_TEST_WITHOUT?.split(',') ?? [];
-const stepNames = (weights) => Object.entries(weights).flatMap(([name, weight]) => Array(weight).fill(name)).filter((name) => !LEFT_OUT.includes(name));
-const TENANT_HEADERS = { a: {}, b: { 'x-queen-tenant': '00000000-0000-4000-8000-00000000000b' } };
+export const stepNames = (weights) => Object.entries(weights).flatMap(([name, weight]) => Array(weight).fill(name)).filter((name) => !LEFT_OUT.includes(name));
+const PARTITIONS = ['p0', 'p1', 'p2'];
+export const TENANT_HEADERS = { a: {}, b: { 'x-queen-tenant': '00000000-0000-4000-8000-00000000000b' } };
 
 // The walks share the database's clock, so all follow this schedule. The lengths have no common factor.
 const STEPS_IN_ROUND = [50, 20, 10, 40, 20];
@@ -36,7 +38,7 @@ const ROUNDS_WITH_CLOCK_STEP = 30; // each adds to the age of all messages, whic
 const ROUNDS_BETWEEN_KILLS = 12;
 
 /* The ack registry and the ready board outlive these processes, in the middle of leases. The chaos tests kill them in the middle of requests. */
-async function killAndReplace(host) {
+export async function killAndReplace(host) {
     const running = () => ['worker', 'flusher'].flatMap((kind) => host.instance.pids()[kind]);
     const killed = running();
     signal(killed, 'SIGKILL');
@@ -52,7 +54,8 @@ class Walk {
 
     constructor(hosts, seed) {
         Object.assign(this, { hosts, seed, random: random(seed) });
-        this.tenants = Object.entries(TENANT_HEADERS).map(([name, headers], i) => new Tenant(this, name, headers, someOptions(this.random, 2 * seed + i)));
+        this.tenants = Object.entries(TENANT_HEADERS).map(([name, headers], i) => (
+            new Tenant(this, name, headers, new QueueModel(PARTITIONS, GROUPS, someOptions(this.random, 2 * seed + i)))));
         this.stepNames = new Map(this.tenants.map((t) => [t, stepNames(this.random.chance(SHARE_WITH_FLOW) ? { ...WEIGHTS, ...FLOW_WEIGHTS } : WEIGHTS)]));
     }
 
@@ -95,37 +98,39 @@ class Walk {
     }
 }
 
-async function takeStep(t, name) {
+export async function takeStep(t, name, steps = STEPS) {
     try {
-        if (await STEPS[name](t) !== false) t.model.saw(`step: ${name}`);
+        if (await steps[name](t) !== false) t.model.saw(`step: ${name}`);
     } catch (error) {
         if (!(error instanceof Unspecified)) throw error;
         t.model.saw(`not sent: ${error.message}`);
     }
 }
 
+/* A walk ends at its first failure. */
+export const together = (walks, action) => Promise.all(walks.filter(({ failure }) => !failure).map((walk) => action(walk).catch((error) => {
+    walk.failure = `seed ${walk.seed}, step ${walk.steps}: ${error.code === 'ERR_ASSERTION' ? error.message : error.stack}`;
+})));
+
 /* Runs the walks side by side, so that their requests share commits. Returns each walk's first failure, and the cases that occurred. */
 export async function runWalks(hosts, seeds, steps) {
     const walks = seeds.map((seed) => new Walk(hosts, seed));
-    const together = (action) => Promise.all(walks.filter(({ failure }) => !failure).map((walk) => action(walk).catch((error) => {
-        walk.failure = `seed ${walk.seed}, step ${walk.steps}: ${error.code === 'ERR_ASSERTION' ? error.message : error.stack}`;
-    })));
-    await together((walk) => walk.start());
+    await together(walks, (walk) => walk.start());
     for (let round = 0, done = 0; done < steps; round++) {
         const length = Math.min(STEPS_IN_ROUND[round % STEPS_IN_ROUND.length], steps - done);
         const middle = done + Math.floor(length / 2);
         done += length;
         if (round < ROUNDS_WITH_CLOCK_STEP) {
-            await together((walk) => walk.continueTo(middle));
+            await together(walks, (walk) => walk.continueTo(middle));
             await setClockBack(hosts[0].instance);
             if (round % ROUNDS_BETWEEN_KILLS === ROUNDS_BETWEEN_KILLS - 1) await Promise.all(hosts.map(killAndReplace));
         }
-        await together((walk) => walk.endRound(done));
+        await together(walks, (walk) => walk.endRound(done));
         const hours = HOURS_AFTER_ROUND[round % HOURS_AFTER_ROUND.length];
         await passHours(hosts[0].instance, hours, round < ROUNDS_WITH_CLOCK_STEP);
-        await together((walk) => walk.pass(hours));
+        await together(walks, (walk) => walk.pass(hours));
     }
-    await together((walk) => walk.finish());
+    await together(walks, (walk) => walk.finish());
     return {
         failures: walks.map(({ failure }) => failure).filter(Boolean),
         seen: walks.flatMap(({ tenants }) => tenants).flatMap(({ model }) => model.seen),

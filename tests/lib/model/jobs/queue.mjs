@@ -1,0 +1,75 @@
+// The model of a queue with jobs: the job partition, the ordered Default beside it, and a named partition.
+import { Unspecified } from '../ack.mjs';
+import { QueueModel } from '../queue.mjs';
+import { JobCursor } from './job_cursor.mjs';
+import { RetryCursor } from './retry_cursor.mjs';
+
+export class JobQueueModel extends QueueModel {
+    scheduled = null; // the one delayed message: {log, id, body}
+
+    constructor(groups, options) {
+        super(['Default', 'Default', 'named'], groups, options);
+        [this.jobs, this.ordered, this.named] = this.logs;
+        this.cursors = this.flows.flatMap((flow) => this.logs.map((log) => new (log === this.jobs ? JobCursor : RetryCursor)(this, flow, log)));
+    }
+
+    /* Where a message for this log's partition name goes now. */
+    target(log) {
+        if (log === this.named) return log;
+        return this.options.leaseScope === 'message' ? this.jobs : this.ordered;
+    }
+
+    fire() {
+        const { log, id, body } = this.scheduled;
+        this.target(log).appendSegment([{ id, body }]);
+        this.scheduled = null;
+    }
+
+    /* targetOf: a cursor's new position; null for the end, which leaves the group nothing to do. */
+    seek(cursors, targetOf) {
+        if (targetOf && cursors.some(({ rows, head }) => rows.all.has(head))) throw new Unspecified('a row that an empty pop may have passed');
+        for (const cursor of cursors) {
+            const next = targetOf?.(cursor) ?? cursor.log.end;
+            if (cursor.rows.remove(({ offset }) => !targetOf || (offset >= next && offset < cursor.next)) > 0) this.saw('seek: rows deleted');
+            if (cursor.rows.all.size > 0) this.saw('seek: rows kept');
+            cursor.moveTo(next);
+        }
+    }
+
+    clear(logs) {
+        const cursors = logs.flatMap((log) => this.cursorsOn(log));
+        if (cursors.some(({ log, batch }) => batch && log.start === log.end)) throw new Unspecified('a clear of an empty partition with a lease');
+        if (cursors.some(({ rows }) => rows.all.size > 0)) this.saw('clear: rows deleted');
+        for (const log of logs) log.start = log.end;
+        this.seek(cursors, null);
+    }
+
+    removeGroup(flow) {
+        for (const cursor of this.cursorsOf(flow.group)) {
+            if (cursor.rows.remove(() => true) > 0) this.saw('remove group: rows deleted');
+            cursor.startAnew();
+        }
+        flow.spent = [];
+    }
+
+    /* With onlyFailedGroup. If the group has the message open, that row stands for the copy. */
+    replay(letters) {
+        if (letters.some(({ cursor, message }) => message.offset >= cursor.head)) throw new Unspecified('a replay ahead of its cursor');
+        for (const { cursor: { rows }, message: { offset } } of letters) {
+            if ((rows.all.get(offset)?.dueAt ?? Infinity) === Infinity) rows.add(offset, { id: undefined, dueAt: this.now, copiedAt: this.now });
+        }
+        this.deadLetters.letters = this.deadLetters.letters.filter((letter) => !letters.includes(letter));
+    }
+
+    pass(seconds) {
+        this.now += seconds;
+        for (const log of this.logs) {
+            const { start } = log, cursors = this.cursorsOn(log);
+            log.applyRetention(Math.min(...cursors.flatMap(({ next, rows }) => [next, rows.firstOpen])));
+            for (const cursor of cursors) {
+                cursor.rows.applyRetention(start);
+                cursor.forgetDeletedFailure?.();
+            }
+        }
+    }
+}

@@ -1,0 +1,93 @@
+// The model of one group on an ordered partition, with the retries and replays that step aside.
+import { ack } from '../ack.mjs';
+import { Cursor } from '../cursor.mjs';
+import { Rows } from './rows.mjs';
+
+export class RetryCursor extends Cursor {
+    rows = new Rows(this);
+    retry = null; // {lease, expiresAt}: a row's lease, which holds the whole partition
+
+    get liveLease() {
+        return this.retry?.expiresAt > this.queue.now ? this.retry.lease : super.liveLease;
+    }
+
+    /* A retry waits until an earlier delivery has run its course. */
+    get isUnderWay() {
+        return this.head < this.log.end && (this.batch !== null || this.lastBatch?.from >= this.next);
+    }
+
+    get isClaimable() {
+        return !this.flow.hold && (this.state === 'ready' || (this.state === 'drained' && this.rows.inState('ready').length > 0));
+    }
+
+    /* As of JobCursor. The other model knows the sizes of batches. */
+    deliver(lease, offset, count) {
+        const { rows, queue } = this;
+        const due = this.liveLease || this.isUnderWay || this.state === 'retry_pause' ? [] : rows.inState('ready');
+        if (due.length > 0) {
+            const row = rows.due(offset, due) ?? due[0];
+            queue.saw(`retry delivered: ${row.copiedAt === null ? 'again' : 'as a replay'}`);
+            if (!lease.autoAck) Object.assign(this, { retry: { lease, expiresAt: queue.now + lease.seconds }, batch: null, lastBatch: null });
+            return [rows.deliver(row, lease)];
+        }
+        const { messages = [], attempt } = this.pop(lease, { batch: Math.min(count, lease.size), autoAck: lease.autoAck, leaseSeconds: lease.seconds }) ?? {};
+        this.retry = null;
+        return messages.map((message) => ({ ...message, attempt }));
+    }
+
+    /* lease: the live one. */
+    ack(lease, marks) {
+        if (this.retry?.lease === lease) {
+            const result = this.rows.all.has(marks[0].offset) ? this.rows.ack(lease, marks[0]) : null;
+            this.moveTo(this.next);
+            return [result];
+        }
+        const end = Math.min(...marks.filter(({ status, delaySeconds }) => status === 'retry' && !delaySeconds).map(({ offset }) => offset));
+        const obeyed = marks.filter(({ offset }) => offset < end);
+        if (this.queue.options.retryMode !== 'later' || obeyed.every(({ status }) => status === 'completed')) return ack(this, lease, marks);
+        const dead = this.#stepAside(lease, obeyed);
+        return marks.map((mark) => ({ success: true, dlq: dead.includes(mark) }));
+    }
+
+    /* Only a completion below the first nack stands for the messages before it. Returns the marks that made dead letters. */
+    #stepAside(lease, marks) {
+        const firstNack = Math.min(...marks.filter(({ status }) => status !== 'completed').map(({ offset }) => offset));
+        const from = Math.max(this.head, ...marks.filter(({ offset }) => offset < firstNack).map(({ offset }) => offset + 1));
+        const end = Math.max(...marks.map(({ offset }) => offset + 1));
+        const dead = [];
+        for (let offset = from; offset < end; offset++) {
+            const mark = marks.find((one) => one.offset === offset) ?? { status: 'retry' };
+            if (mark.status === 'completed') continue;
+            const failures = offset === this.failures.offset ? this.failures.count : 0;
+            this.queue.saw(`stepped aside: ${!mark.id ? 'unnamed' : failures > 0 ? 'after failures in order' : 'nacked'}`);
+            if (this.rows.settle(this.rows.add(offset, { lease, attempts: this.batch.attempt, failures }), mark)) dead.push(mark);
+        }
+        this.moveTo(end);
+        return dead;
+    }
+
+    extend(lease, seconds) {
+        if (this.liveLease !== lease) return 0;
+        this.rows.extend(lease, seconds);
+        this.setExpiry(Math.max((this.retry ?? this.batch).expiresAt, this.queue.now + seconds));
+        return 1;
+    }
+
+    setExpiry(expiresAt) {
+        if (this.retry) this.retry = { ...this.retry, expiresAt };
+        else super.setExpiry(expiresAt);
+    }
+
+    endLease() {
+        if (!this.liveLease) return false;
+        this.rows.expire();
+        this.setExpiry(this.queue.now);
+        return true;
+    }
+
+    moveTo(next) {
+        super.moveTo(next);
+        this.rows.expire();
+        this.retry = null;
+    }
+}

@@ -1,0 +1,138 @@
+// The model of the messages that one group has open outside a batch: jobs, retries and replays.
+import { ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE } from '../../queen.mjs';
+import { HOUR } from '../options.mjs';
+
+const NEW_ROW = { dueAt: 0, lease: null, leased: false, alone: true, attempts: 0, failures: 0, expiries: 0, error: undefined, copiedAt: null };
+
+export class Rows {
+    all = new Map(); // by offset: NEW_ROW's members, with offset, id and body. The id of a replayed copy is known once it is delivered.
+
+    constructor(cursor) {
+        Object.assign(this, { cursor, queue: cursor.queue });
+    }
+
+    add(offset, members) {
+        const { id, body } = this.cursor.log.messages[offset];
+        const row = { ...NEW_ROW, offset, id, body, ...members };
+        this.all.set(offset, row);
+        return row;
+    }
+
+    remove(isGone) {
+        const gone = [...this.all.values()].filter(isGone);
+        for (const { offset } of gone) this.all.delete(offset);
+        return gone.length;
+    }
+
+    stateOf({ dueAt, leased }) {
+        if (dueAt === Infinity) return 'cancelled';
+        if (dueAt <= this.queue.now) return 'ready';
+        return leased ? 'running' : 'retrying';
+    }
+
+    inState(...states) {
+        return [...this.all.values()].filter((row) => states.includes(this.stateOf(row)));
+    }
+
+    heldBy(lease) {
+        return this.inState('running').filter((row) => row.lease === lease);
+    }
+
+    /* Those that a pop files as dead letters instead of delivering them. */
+    get exhausted() {
+        const { maxDeliveries } = this.queue.options;
+        return this.inState('ready').filter((row) => maxDeliveries > 0 && row.expiries + (row.leased && row.alone) >= maxDeliveries);
+    }
+
+    /* The due row at this offset, if none of `others` is older. Within an hour, the random part of a pause decides. */
+    due(offset, others) {
+        const hourOf = ({ dueAt }) => Math.floor(dueAt / HOUR);
+        const row = this.inState('ready').find((one) => one.offset === offset);
+        return row && others.every((other) => hourOf(other) >= hourOf(row)) ? row : undefined;
+    }
+
+    /* Returns the message as a pop shows it. */
+    deliver(row, lease, alone = true) {
+        if (row.leased) this.queue.saw(`expired: ${row.alone ? 'alone' : 'with others'}`);
+        if (!lease.autoAck && this.exhausted.includes(row)) return { offset: row.offset, id: 'a dead letter' };
+        Object.assign(row, { expiries: row.expiries + (row.leased && row.alone), attempts: row.attempts + 1, lease, leased: true, alone,
+            dueAt: this.queue.now + lease.seconds });
+        if (lease.autoAck) this.all.delete(row.offset);
+        this.cursor.flow.spend(1);
+        return { offset: row.offset, id: row.id, body: row.body, attempt: row.attempts, error: row.error };
+    }
+
+    extend(lease, seconds) {
+        const rows = this.heldBy(lease);
+        for (const row of rows) row.dueAt = Math.max(row.dueAt, this.queue.now + seconds);
+        return rows.length;
+    }
+
+    expire() {
+        const rows = this.inState('running');
+        for (const row of rows) row.dueAt = this.queue.now;
+        return rows.length;
+    }
+
+    bury(row) {
+        this.queue.deadLetters.add(this.cursor, row.offset, row.copiedAt !== null);
+        this.all.delete(row.offset);
+    }
+
+    /* Applies a mark to its row, and returns whether that became a dead letter. */
+    settle(row, { status, error, delaySeconds }) {
+        const { retryLimit, deadLetterQueue } = this.queue.options;
+        const usedUp = status === 'failed' && row.failures >= retryLimit;
+        if (usedUp) this.queue.saw(`retries used up: ${deadLetterQueue ? 'dead' : 'dropped'}`);
+        if (status === 'dlq' || (usedUp && deadLetterQueue)) {
+            this.bury(row);
+            return true;
+        }
+        if (status === 'completed' || usedUp) this.all.delete(row.offset);
+        const pause = delaySeconds ?? (status === 'failed' ? this.#pause(row.failures) : 0);
+        if (status === 'failed') row.failures++;
+        Object.assign(row, { dueAt: this.queue.now + pause, leased: false, error: error ?? row.error });
+        return false;
+    }
+
+    #pause(retriesUsed) {
+        const { enforce, retryMode, retryDelay, retryBackoff, retryDelayMax } = this.queue.options;
+        return retryMode === 'later' || enforce.includes('retryDelay') ? Math.min(retryDelay * retryBackoff ** retriesUsed, retryDelayMax) / 1000 : 0;
+    }
+
+    /* lease: the one that the ack names, or null. Returns the ack's result. */
+    ack(lease, mark) {
+        const row = this.all.get(mark.offset);
+        if (!row) return this.#ackWithoutRow(lease, mark);
+        if (row.id !== mark.id) return { error: ERROR_UNRESOLVABLE };
+        if (!lease && !row.leased && (mark.status !== 'completed' || row.dueAt === Infinity)) return { success: true };
+        if (lease && !this.heldBy(lease).includes(row)) {
+            const repeats = row.lease === lease && !row.leased && ['failed', 'retry'].includes(mark.status);
+            if (repeats) this.queue.saw('job ack: repeated nack');
+            return repeats ? { success: true } : { error: ERROR_LEASE };
+        }
+        if (row.lease?.renews && row.leased) this.extend(row.lease, row.lease.seconds);
+        return { success: true, dlq: this.settle(row, mark) };
+    }
+
+    #ackWithoutRow(lease, { offset, status }) {
+        if (offset >= this.cursor.next) return { error: lease ? ERROR_LEASE : ERROR_UNRESOLVABLE };
+        if (status === 'completed') return { success: true, noop: true };
+        const isDead = this.queue.deadLetters.letters.some(({ cursor, message }) => cursor === this.cursor && message.offset === offset);
+        return isDead && status !== 'retry' ? { success: true, dlq: true } : { error: ERROR_COMMITTED };
+    }
+
+    /* The first message that holds back completedRetentionSeconds. */
+    get firstOpen() {
+        return Math.min(...this.inState('ready', 'running', 'retrying').filter(({ copiedAt }) => copiedAt === null).map(({ offset }) => offset));
+    }
+
+    /* A copy outlasts its original, and has an age of its own. */
+    applyRetention(formerStart) {
+        const { maxWaitTimeSeconds, retentionEnabled, retentionSeconds } = this.queue.options;
+        const limit = Math.min(maxWaitTimeSeconds || Infinity, (retentionEnabled && retentionSeconds) || Infinity);
+        const isCut = ({ offset, copiedAt, dueAt }) => offset < this.cursor.log.start && (copiedAt === null || (dueAt === Infinity && offset >= formerStart));
+        if (this.remove(isCut) > 0) this.queue.saw('retention: row deleted');
+        if (this.remove(({ copiedAt }) => copiedAt !== null && this.queue.now - copiedAt >= limit) > 0) this.queue.saw('retention: copy deleted');
+    }
+}

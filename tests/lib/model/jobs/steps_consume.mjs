@@ -1,0 +1,196 @@
+// The steps of producers and consumers. Each takes a Tenant, and returns false if it had nothing to do.
+import { until } from '../../wait.mjs';
+import { HOUR } from '../options.mjs';
+import { popTarget, pushItem, queuePath, receive } from '../steps_deliver.mjs';
+import { GROUPS } from '../tenant.mjs';
+import { JobCursor } from './job_cursor.mjs';
+
+const STATUSES = ['completed', 'completed', 'completed', 'failed', 'failed', 'failed', 'failed', 'retry', 'dlq'];
+const RECENT = 10; // deliveries that a slow client may come back to
+
+const isJobId = (partitionId) => partitionId[14] === '8';
+const messageText = ({ offset, id, body, attempt, error }) => `@${offset} ${id} ${body} #${attempt} ${error ?? ''}`;
+const resultText = (result) => [result.error?.split(':')[0], ...['success', 'dlq', 'noop'].filter((flag) => result[flag])].filter(Boolean).join(' ');
+const ackText = ({ cursor, lease }, marks) => `${cursor.name} L${lease?.grantedAt} [${marks.map((m) => `${m.id}:${m.status}${m.delaySeconds ? ' later' : ''}`)}]`;
+
+export function someMessage(t, log = t.random.chance(0.3) ? t.model.named : t.model.jobs) {
+    return { log: t.model.target(log), id: `m${++t.lastBody}`, body: `b${t.lastBody}` };
+}
+
+export async function push(t, messages = Array.from({ length: 1 + t.random.below(6) }, () => someMessage(t))) {
+    const results = await t.call('POST', '/push', { items: messages.map((message) => pushItem(t, message)) });
+    t.expect(`push [${messages.map(({ log, id }) => `${t.model.logs.indexOf(log)}:${id}`)}]`, results.map(({ status }) => status), t.model.push(messages));
+}
+
+export function pushAgain(t) {
+    const log = t.model.target(t.model.jobs), message = log.messages.at(-1);
+    return log.isDuplicate(message.id) && push(t, [{ ...message, log }]);
+}
+
+export async function pushDelayed(t) {
+    if (t.model.scheduled) return false;
+    const message = t.model.scheduled = someMessage(t);
+    const [{ status }] = await t.call('POST', '/push', { items: [{ ...pushItem(t, message), delaySeconds: HOUR / 2 }] });
+    t.expect(`delayed push ${message.id}`, status, 'queued');
+}
+
+export async function awaitDelayed(t) {
+    if (!t.model.scheduled) return;
+    await until(async () => (await t.call('GET', `/timers/${t.queue}`)).rows.every(({ txn }) => txn !== t.model.scheduled.id), 'the delayed push is stored');
+    t.model.fire();
+}
+
+export const listLetters = async (t) => (await t.call('GET', `/dlq?queue=${t.queue}&limit=1000`)).messages;
+
+/* Any pop may file a row that has used up maxDeliveries. */
+async function followFilings(t, cursors) {
+    if (cursors.every(({ rows }) => rows.exhausted.length === 0)) return;
+    const listed = await listLetters(t);
+    for (const cursor of cursors) {
+        for (const row of cursor.rows.exhausted) {
+            const known = t.model.deadLetters.letters.filter((letter) => letter.cursor === cursor && letter.body === row.body);
+            if (listed.filter(({ consumerGroup, data }) => consumerGroup === cursor.group && data === row.body).length === known.length) continue;
+            cursor.rows.bury(row);
+            t.model.saw('maxDeliveries: row given up');
+        }
+    }
+}
+
+/* The server chooses among the partitions, and among rows that fell due together. The model says what that choice must deliver. */
+export async function pop(t, group = t.random.pick(GROUPS), partition = t.random.pick([undefined, undefined, 'Default', 'named'])) {
+    const { model, random } = t;
+    const cursors = model.cursorsOf(group).filter(({ log }) => log.name === (partition ?? log.name));
+    const autopilot = cursors.every((cursor) => cursor instanceof JobCursor || !cursor.isClaimable) && random.chance(0.2);
+    const size = autopilot ? undefined : random.pick([1, 1, 3, 8]), autoAck = random.chance(0.05) || undefined;
+    const path = queuePath(t) + (partition ? `/partition/${partition}` : '');
+    const target = popTarget(path, group, { subscriptionMode: 'all', batch: size, partitions: size, autopilot: autopilot || undefined, autoAck });
+    const received = await receive(t, target);
+    await followFilings(t, cursors);
+    const claimable = cursors.filter((cursor) => cursor.isClaimable);
+    t.expect(`${target} with ${claimable.map(({ name }) => name)} claimable`, received.length > 0, claimable.length > 0);
+
+    const lease = { ...model.newLease(), id: received[0]?.leaseId, size, autoAck, seconds: model.options.leaseTime };
+    for (const cursor of cursors) {
+        const own = received.filter((m) => m.partition === cursor.log.name && isJobId(m.partitionId) === cursor instanceof JobCursor);
+        if (own.length > 0) expectDelivery(t, cursor, lease, own);
+    }
+    return received.length > 0;
+}
+
+function expectDelivery(t, cursor, lease, received) {
+    const [first] = received, copy = cursor.rows.all.get(first.offset);
+    if (copy && first.replayOf) copy.id ??= first.transactionId;
+    const messages = cursor.deliver(lease, first.offset, received.length);
+    const isBatch = !(cursor instanceof JobCursor) && cursor.retry?.lease !== lease && !copy;
+    t.expect(`${cursor.name}=L${lease.grantedAt}`,
+        received.map((m) => messageText({ offset: m.offset, id: m.transactionId, body: m.data, attempt: m.deliveryAttempt, error: isBatch ? '' : m.lastError })),
+        messages.map(messageText));
+    for (const [i, { partitionId }] of received.entries()) {
+        const key = `${t.model.logs.indexOf(cursor.log)} ${cursor instanceof JobCursor ? messages[i].offset : ''}`;
+        if (partitionId !== (t.partitionIds.get(key) ?? partitionId)) t.expect(`partitionId of ${key}`, partitionId, t.partitionIds.get(key));
+        t.partitionIds.set(key, messages[i].partitionId = partitionId);
+    }
+    if (!lease.autoAck) t.deliveries.push({ cursor, lease, messages, isBatch });
+}
+
+/* The messages of a delivery that its lease still holds. */
+function held({ cursor, lease, messages, isBatch }) {
+    if (cursor instanceof JobCursor) return messages.filter(({ offset }) => cursor.rows.heldBy(lease).some((row) => row.offset === offset));
+    return cursor.liveLease === lease ? messages.filter(({ offset }) => !isBatch || offset >= cursor.next) : [];
+}
+
+export const liveDeliveries = (t) => t.deliveries.filter((delivery) => held(delivery).length > 0);
+
+/* The other model knows neither the error nor the delay of a nack that stays in order. */
+function someMarks({ random, model }, { isBatch }, messages) {
+    const always = random.pick(messages), staysInOrder = isBatch && model.options.retryMode !== 'later';
+    const marks = messages.filter((message) => message === always || random.chance(0.6)).map(({ offset, id, partitionId }) => {
+        const status = random.pick(STATUSES);
+        const delaySeconds = !staysInOrder && ['failed', 'retry'].includes(status) && random.chance(0.25) ? 1.5 * HOUR : undefined;
+        return { offset, id, partitionId, status, delaySeconds, error: !staysInOrder && status === 'failed' ? `e${model.nextEvent()}` : undefined };
+    });
+    return random.chance(0.5) ? marks.reverse() : marks;
+}
+
+const ackItems = ({ cursor, lease }, marks) => marks.map(({ id, partitionId, status, error, delaySeconds }) => (
+    { transactionId: id, partitionId, leaseId: lease?.id, consumerGroup: cursor.group, status, error, delaySeconds }));
+
+function sendAcks(t, delivery, marks, host) {
+    const body = { consumerGroup: delivery.cursor.group, acknowledgments: ackItems(delivery, marks) };
+    return t.request('POST', '/ack/batch', body, host);
+}
+
+/* Jobs may be acked in parallel, on both hosts. A result that the model leaves open is null. */
+async function expectAcks(t, delivery, marks) {
+    const { cursor, lease } = delivery;
+    const expected = cursor.ack(lease, marks);
+    const calls = cursor instanceof JobCursor && t.random.chance(0.5) ? marks.map((mark) => [mark]) : [marks];
+    const answers = await Promise.all(calls.map((some, i) => sendAcks(t, delivery, some, (t.walk.host + i) % t.walk.hosts.length)));
+    const results = answers.flatMap(({ json }) => json).map(resultText);
+    t.expect(`ack ${ackText(delivery, marks)}`, results, expected.map((result, i) => (result ? resultText(result) : results[i])));
+    if (cursor instanceof JobCursor) for (const text of results) t.model.saw(`job ack: ${text}`);
+}
+
+export function ack(t, delivery = t.random.pick(liveDeliveries(t))) {
+    return delivery !== undefined && expectAcks(t, delivery, someMarks(t, delivery, held(delivery)));
+}
+
+/* Of any message of a recent lease. An ordered cursor answers a repeat as the other model knows, but must not change. */
+export async function lateAck(t) {
+    const delivery = t.random.pick(t.deliveries.slice(-RECENT));
+    const stored = delivery?.messages.filter(({ offset }) => offset >= delivery.cursor.log.start) ?? [];
+    if (stored.length === 0 || delivery.cursor.liveLease === delivery.lease) return false;
+    const marks = someMarks(t, delivery, stored);
+    if (delivery.cursor instanceof JobCursor) return expectAcks(t, { ...delivery, lease: t.random.chance(0.8) ? delivery.lease : null }, marks);
+    t.expect(`late ack ${ackText(delivery, marks)}`, (await sendAcks(t, delivery, marks)).status, 200);
+}
+
+/* An ack that a kill may interrupt, repeated until it is answered. */
+export async function ackUntilAnswered(t) {
+    const delivery = t.random.pick(liveDeliveries(t).filter(({ cursor, messages }) => messages[0].offset >= cursor.log.start));
+    if (!delivery) return;
+    const marks = someMarks(t, delivery, held(delivery));
+    delivery.cursor.ack(delivery.lease, marks);
+    await until(async () => (await sendAcks(t, delivery, marks)).status === 200, 'the ack is answered');
+    t.history.push(`during a kill: ack ${ackText(delivery, marks)}`);
+    t.model.saw('kill: during an ack');
+}
+
+/* The lease is named on the acks, or in requiredLeases. */
+async function sendTransaction(t, delivery, marks, commits) {
+    const step = someMessage(t), required = marks.length === 0 || t.random.chance(0.5);
+    const acks = ackItems({ ...delivery, lease: required ? null : delivery.lease }, marks).map((item) => ({ type: 'ack', ...item }));
+    const { success, reason } = await t.call('POST', '/transaction',
+        { operations: [...acks, { type: 'push', ...pushItem(t, step) }], requiredLeases: required ? [delivery.lease.id] : [] });
+    t.expect(`transaction ${ackText(delivery, marks)}${required ? ' required' : ''}, push ${step.id}`, success ? 'committed' : reason, commits ? 'committed' : 'ack_rejected');
+    if (commits) t.model.push([step]);
+    t.model.saw(`transaction ${marks.length > 0 ? 'with' : 'without'} acks: ${commits ? 'committed' : 'rejected'}`);
+}
+
+export function transaction(t) {
+    const delivery = t.random.pick(liveDeliveries(t).filter(({ cursor, lease, isBatch }) => isBatch || cursor.rows.heldBy(lease).length > 0));
+    if (!delivery) return false;
+    const marks = someMarks(t, delivery, held(delivery));
+    delivery.cursor.ack(delivery.lease, marks);
+    return sendTransaction(t, delivery, marks, true);
+}
+
+/* A step of a job or retry that was acked before, or whose lease is lost, commits nothing. */
+export function lateTransaction(t) {
+    const delivery = t.random.pick(t.deliveries.slice(-RECENT).filter(({ isBatch }) => !isBatch));
+    if (!delivery) return false;
+    if (t.random.chance(0.3)) return sendTransaction(t, delivery, [], held(delivery).length > 0);
+    const marks = someMarks(t, delivery, delivery.messages);
+    return marks.some(({ offset }) => !held(delivery).some((message) => message.offset === offset)) && sendTransaction(t, delivery, marks, false);
+}
+
+export async function extend(t, { lease } = t.random.pick(t.deliveries.slice(-RECENT)) ?? {}, hours = t.random.pick([0.5, 2.5, 30.5])) {
+    if (!lease) return false;
+    const { renewed } = await t.call('POST', `/lease/${lease.id}/extend`, { seconds: hours * HOUR });
+    t.expect(`extend L${lease.grantedAt} by ${hours} h`, renewed, t.model.cursors.reduce((sum, cursor) => sum + cursor.extend(lease, hours * HOUR), 0));
+    t.model.saw(`extend: ${renewed > 0 ? 'renewed' : 'too late'}`);
+}
+
+export async function completeAll(t, deliveries) {
+    for (const delivery of deliveries) await expectAcks(t, delivery, held(delivery).map(({ offset, id, partitionId }) => ({ offset, id, partitionId, status: 'completed' })));
+}

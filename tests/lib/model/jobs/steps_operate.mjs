@@ -1,0 +1,69 @@
+// The steps of an operator, and the reads that compare the stored state with the model.
+import { query } from '../../queen.mjs';
+import { Unspecified } from '../ack.mjs';
+import { HOUR, someLimits } from '../options.mjs';
+import { GROUPS } from '../tenant.mjs';
+import { listLetters, pop } from './steps_consume.mjs';
+
+const letterText = ({ cursor, body }) => `${cursor.group}/${cursor.log.name} ${body}`;
+const listedText = ({ consumerGroup, partition, data }) => `${consumerGroup}/${partition} ${data}`;
+const groupPath = (t, group, partition) => `/consumer-groups/${group}/queues/${t.queue}${partition ? `/partitions/${partition}` : ''}`;
+
+function someCursors(t, partitions) {
+    const group = t.random.pick(GROUPS), partition = t.random.pick(partitions);
+    return { path: groupPath(t, group, partition), cursors: t.model.cursorsOf(group).filter(({ log }) => log.name === (partition ?? log.name)) };
+}
+
+export async function configure(t, options) {
+    await t.call('POST', '/configure', { queue: t.queue, options });
+    Object.assign(t.model.options, options);
+    t.history.push(`configure ${JSON.stringify(options)}`);
+}
+
+export const changeLeaseScope = (t) => configure(t, { leaseScope: t.random.pick(['message', 'message', 'partition']) });
+export const changeRetryMode = (t) => configure(t, { retryMode: t.random.pick(['later', 'later', 'inOrder']) });
+export const limit = (t) => configure(t, t.random.chance(0.6) ? { maxConcurrency: null, rateLimit: null } : someLimits(t.random));
+
+export async function seek(t) {
+    const { path, cursors } = someCursors(t, [undefined, 'Default', 'named']), hours = t.random.pick([0, 1, 1, 3]);
+    const offsetOf = ({ log }) => log.messages.slice(log.start).find(({ offset }) => log.age(offset) < hours * HOUR)?.offset ?? log.end;
+    t.model.seek(cursors, hours === 0 ? null : offsetOf);
+    const target = hours === 0 ? { toEnd: true } : { timestamp: new Date(Date.now() - (hours - 0.5) * HOUR * 1000) };
+    t.expect(`seek ${cursors.map(({ name, next }) => `${name}@${next}`)}, ${hours} h ago`, (await t.call('POST', `${path}/seek`, target)).success, true);
+}
+
+export async function clear(t) {
+    const partition = t.random.pick([undefined, 'Default', 'named']);
+    t.model.clear(t.model.logs.filter(({ name }) => name === (partition ?? name)));
+    t.expect(`clear ${partition ?? 'all'}`, (await t.request('DELETE', `/queues/${t.queue}/clear${query({ partition })}`)).status, 200);
+}
+
+/* The group's next pop registers it again. Acks of its former leases would find no cursor. */
+export async function removeGroup(t) {
+    const flow = t.random.pick(t.model.flows);
+    t.expect(`remove ${flow.group}`, (await t.request('DELETE', groupPath(t, flow.group))).status, 200);
+    t.model.removeGroup(flow);
+    await pop(t, flow.group, null);
+}
+
+export async function endLease(t) {
+    const { path, cursors } = someCursors(t, ['Default', 'named']);
+    if (t.model.options.maxDeliveries > 0 && cursors.some(({ batch }) => batch)) throw new Unspecified('a batch that a pop may give up unseen');
+    t.expect(`end-lease ${path}`, (await t.call('POST', `${path}/end-lease`, {})).ended, cursors.filter((cursor) => cursor.endLease()).length > 0);
+}
+
+/* A listing has no offsets, so a replay by id skips dead letters that look alike. */
+export async function replay(t) {
+    const letters = t.model.deadLetters.letters.filter(({ body }) => body), letter = t.random.pick(letters);
+    if (!letter) return false;
+    const { group } = letter.cursor, listed = (await listLetters(t)).filter((one) => listedText(one) === letterText(letter));
+    const byId = listed.length === 1 && t.random.chance(0.7);
+    t.model.replay(byId ? [letter] : letters.filter(({ cursor }) => cursor.group === group));
+    const answer = await (byId ? t.request('POST', `/dlq/${listed[0].id}/replay`, { onlyFailedGroup: true })
+        : t.request('POST', '/dlq/replay', { queue: t.queue, consumerGroup: group, onlyFailedGroup: true }));
+    t.expect(`replay ${byId ? letterText(letter) : group}`, answer.status, 200);
+}
+
+export async function inspect(t) {
+    t.expect('dead letters', (await listLetters(t)).map(listedText).sort(), t.model.deadLetters.letters.map(letterText).sort());
+}

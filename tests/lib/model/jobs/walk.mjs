@@ -1,0 +1,107 @@
+// Seeded random walks over a queue with jobs and retries, on two hosts. Each step goes to the server and to the model.
+import { random } from '../../random.mjs';
+import { sleep } from '../../wait.mjs';
+import { passHours } from '../clock.mjs';
+import { HOUR, someOptions } from '../options.mjs';
+import { GROUPS, Tenant } from '../tenant.mjs';
+import { killAndReplace, stepNames, takeStep, TENANT_HEADERS, together } from '../walk.mjs';
+import { JobQueueModel } from './queue.mjs';
+import * as consume from './steps_consume.mjs';
+import * as operate from './steps_operate.mjs';
+import * as routes from './steps_routes.mjs';
+
+export const JOB_WEIGHTS = {
+    push: 14, pushAgain: 2, pushDelayed: 2, pop: 110, ack: 60, lateAck: 14, transaction: 12, lateTransaction: 10, extend: 6,
+    changeLeaseScope: 3, changeRetryMode: 4, limit: 3, seek: 3, clear: 1, removeGroup: 1, endLease: 4, replay: 6, inspect: 4,
+    cancel: 6, run: 4, actOnRetries: 1, actOnScheduled: 2, countJobs: 8,
+};
+const STEPS = { ...consume, ...operate, ...routes };
+const STEPS_IN_ROUND = 30;
+const HOURS_AFTER_ROUND = [1, 1, 2, 1, 1, 1, 5, 1, 1, 2, 26];
+const ROUNDS_BETWEEN_KILLS = 5;
+
+/* Leases and pauses end on half hours, which the random part of a pause does not carry to the next full one. */
+function someJobOptions(rng, seed) {
+    const options = someOptions(rng, seed);
+    const deadLetterQueue = options.deadLetterQueue || options.maxDeliveries > 0;
+    return { ...options, deadLetterQueue, dlqAfterMaxRetries: deadLetterQueue, leaseScope: 'partition', retryMode: 'later', retryScope: 'message',
+        leaseTime: rng.pick([0.5, 1.5]) * HOUR, retryDelay: rng.pick([0, 500]) * HOUR, retryBackoff: 3, retryDelayMax: 1500 * HOUR,
+        retryLimit: 1 + rng.below(3), dedupWindowSeconds: rng.pick([1, 24]) * HOUR };
+}
+
+class JobWalk {
+    steps = 0;
+    hours = 0;
+    host = 0;
+    failure = null;
+
+    constructor(hosts, seed) {
+        Object.assign(this, { hosts, seed, random: random(seed) });
+        const [name, headers] = this.random.pick(Object.entries(TENANT_HEADERS));
+        this.t = new Tenant(this, name, headers, new JobQueueModel(GROUPS, someJobOptions(this.random, seed)));
+    }
+
+    async start() {
+        const { t } = this;
+        for (const options of [t.model.options, { leaseScope: 'message' }]) {
+            await operate.configure(t, options);
+            await consume.push(t, t.model.logs.map((log) => consume.someMessage(t, log)));
+        }
+        for (const group of GROUPS) await consume.pop(t, group, null);
+    }
+
+    async round() {
+        const names = stepNames(JOB_WEIGHTS);
+        for (let i = 0; i < STEPS_IN_ROUND; i++) {
+            this.steps++;
+            if (this.random.chance(0.3)) this.host = this.random.below(this.hosts.length);
+            await takeStep(this.t, this.random.pick(names), STEPS);
+        }
+    }
+
+    /* Under maxDeliveries no batch expires: the other model knows what follows. */
+    async endRound(hours) {
+        if (this.t.model.options.maxDeliveries === 0) return;
+        for (const batch of consume.liveDeliveries(this.t).filter(({ isBatch }) => isBatch)) await consume.extend(this.t, batch, hours + 0.5);
+    }
+
+    async pass(hours) {
+        this.hours += hours;
+        this.t.model.pass(hours * HOUR);
+        await consume.awaitDelayed(this.t);
+    }
+
+    /* Whatever the model has ready must be delivered, and nothing else. */
+    async drain() {
+        const { t } = this;
+        await operate.configure(t, { maxConcurrency: null, rateLimit: null });
+        for (const group of GROUPS) {
+            do await consume.completeAll(t, consume.liveDeliveries(t));
+            while (await consume.pop(t, group, null));
+        }
+        await operate.inspect(t);
+    }
+}
+
+/* Returns each walk's first failure, and the cases that occurred. */
+export async function runJobWalks(hosts, seeds, steps) {
+    const walks = seeds.map((seed) => new JobWalk(hosts, seed));
+    const all = (action) => together(walks, action);
+    async function pass(hours) {
+        await all((walk) => walk.endRound(hours));
+        await passHours(hosts[0].instance, hours, false);
+        await all((walk) => walk.pass(hours));
+    }
+    await all((walk) => walk.start());
+    for (let round = 1; round <= steps / STEPS_IN_ROUND; round++) {
+        await all((walk) => walk.round());
+        if (round % ROUNDS_BETWEEN_KILLS === 0) {
+            await Promise.all([all(({ t }) => consume.ackUntilAnswered(t)), sleep(round % 4).then(() => Promise.all(hosts.map(killAndReplace)))]);
+        }
+        await pass(HOURS_AFTER_ROUND[round % HOURS_AFTER_ROUND.length]);
+    }
+    await all((walk) => walk.drain());
+    await pass(2); // every pause ends
+    await all((walk) => walk.drain());
+    return { failures: walks.map(({ failure }) => failure).filter(Boolean), seen: walks.flatMap(({ t }) => t.model.seen) };
+}
