@@ -32,7 +32,7 @@ const BEYOND_SCHEMA = [
     // A time's distance from now
     'deliverAt: the limit is',
     // The grammar of cron and of a header to search for, the names of zones, and values that only an earlier answer can supply
-    '"cron', '"timezone', 'its name is empty', 'cursor is damaged', 'after is not the nextAfter',
+    '"cron', '"timezone', 'its name is empty', 'cursor is damaged', 'after is not the nextAfter', 'after must be the nextAfter',
     // NUL at any depth of an unknown queue option
     'unsupported Unicode escape sequence',
     // The bytes of all query parameters together
@@ -40,6 +40,7 @@ const BEYOND_SCHEMA = [
     // One query parameter depends on another
     'more than ten years apart', 'points between from and to', 'namespace or task is required', 'header or text is required',
     'conflation requires', 'conflation cannot be combined', 'onlyFailedGroup', 'timers_count_page_parameters', 'timers_count_prefix_required',
+    'for the action', 'group_required',
     // Rules over all operations of a call
     'kv_duplicate_key_in_call', 'kv_too_many_keys', 'kv keys in one transaction', 'locks_duplicate_in_call', 'locks_too_many_keys',
     'appears more than once in one call',
@@ -56,7 +57,7 @@ const PAYLOAD = Buffer.from('{"a":1}').toString('base64');
 
 /* The values that exist for a populated caller, by the name of the field or parameter. */
 function stored(w, operation) {
-    const transactionId = { deadLetterMessage: ['next'], deleteDeadLetter: ['dead'], retryMessage: ['dead'] }[operation.operationId];
+    const transactionId = { deadLetterMessage: ['next'], deleteDeadLetter: ['dead'], retryMessage: ['dead'], cancelJob: [w.mark] }[operation.operationId];
     // Each new group receives the messages again.
     const groups = operation.operationId.startsWith('pop') ? Array.from({ length: 200 }, (_, i) => `g${i}`) : ['g'];
     return Object.fromEntries([

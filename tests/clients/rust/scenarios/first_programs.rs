@@ -9,22 +9,22 @@ use tokio::time::{sleep, timeout};
 
 /// The jobs in the order in which they started.
 #[derive(Clone, Default)]
-struct Runs(Arc<Mutex<Vec<u64>>>);
+pub struct Runs(Arc<Mutex<Vec<u64>>>);
 
 impl Runs {
     /// Returns how often the job has run.
-    fn add(&self, message: &Message) -> usize {
+    pub fn add(&self, message: &Message) -> usize {
         let job = message.data.as_u64().expect("a number");
         let mut runs = self.0.lock().unwrap();
         runs.push(job);
         runs.iter().filter(|run| **run == job).count()
     }
 
-    fn list(&self) -> Vec<u64> {
+    pub fn list(&self) -> Vec<u64> {
         self.0.lock().unwrap().clone()
     }
 
-    fn sorted(&self) -> Vec<u64> {
+    pub fn sorted(&self) -> Vec<u64> {
         let mut runs = self.list();
         runs.sort();
         runs
@@ -32,7 +32,7 @@ impl Runs {
 }
 
 /// Runs the consumers of the group `g` until the queue is drained. Returns its dead letters.
-async fn drain<F>(name: &str, consumers: usize, consume: impl FnOnce(QueueBuilder) -> F) -> Outcome<Vec<u64>>
+pub async fn drain<F>(name: &str, consumers: usize, consume: impl FnOnce(QueueBuilder) -> F) -> Outcome<Vec<u64>>
 where
     F: Future<Output = queen_mq::Result<ConsumeSummary>>,
 {

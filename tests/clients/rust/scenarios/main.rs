@@ -6,6 +6,7 @@ mod consume;
 mod ephemeral;
 mod first_programs;
 mod groups;
+mod jobs;
 mod kv;
 mod locks;
 mod messages;
