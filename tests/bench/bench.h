@@ -28,6 +28,7 @@ struct bench {
     const char *load;   /* of flood */
     const char *prefix; /* of queue names: unique per run */
     int connections, batch, messages, queues, partitions, seconds;
+    int jobs;        /* 1: pushes go to Default, and a pop takes a partition for each message */
     int spread;      /* partitions that the messages of one push go to */
     int windows;     /* of `seconds` each, one after the other */
     int timeout_ms;  /* after which a client of flood gives up */

@@ -46,10 +46,10 @@ void bench_push_body(struct bench *b, struct buf *out, int queue, int partition,
     for (int i = 0; i < b->messages; i++) {
         if (i > 0)
             buf_putc(out, ',');
-        buf_printf(out,
-                   "{\"queue\":\"%s-%d\",\"partition\":\"p%d\",\"transactionId\":\"%s-%llu\","
-                   "\"payload\":",
-                   b->prefix, queue, (partition + i % b->spread) % b->partitions, b->prefix,
+        buf_printf(out, "{\"queue\":\"%s-%d\",", b->prefix, queue);
+        if (!b->jobs)
+            buf_printf(out, "\"partition\":\"p%d\",", (partition + i % b->spread) % b->partitions);
+        buf_printf(out, "\"transactionId\":\"%s-%llu\",\"payload\":", b->prefix,
                    (unsigned long long)b->next_id++);
         payload_put(b, out, due_us);
         buf_putc(out, '}');
@@ -79,6 +79,8 @@ void bench_pop_target(struct bench *b, struct buf *out, int queue, bool wait)
         BUF_PUT_LITERAL(out, "&autopilot=true");
     else
         buf_printf(out, "&batch=%d", b->batch);
+    if (b->jobs && b->batch > 0)
+        buf_printf(out, "&partitions=%d", b->batch);
 }
 
 /* The text from behind `key` to the next quote; *answer moves behind it. */

@@ -111,6 +111,7 @@ make bench                             # measures everything and rewrites both p
 QUEEN_BENCH_RESUME=1 make bench        # repeats only the parts that did not finish
 QUEEN_BENCH_ONLY=queen,kv make bench   # prints some parts and leaves the pages alone
 QUEEN_BENCH_ONLY=previous make bench   # compares with the last release, or the build directory in QUEEN_BENCH_PREVIOUS
+QUEEN_BENCH_ONLY=job-rows make bench   # job queues against that build, with retries, and under an open snapshot
 \`\`\`
 
 \`parts.mjs\` lists the parts, including longer runs for idle cost and sustained load. The output of a run has more detail, such as commits and CPU time per message.

@@ -30,14 +30,14 @@ const separately = ({ pop, run, ack }, consumers, query) => Array.from({ length:
   }
 });
 
-/** The consumers share a local queue, as the peer's do. A batch is acked when all its jobs have run, since an ack commits an offset.
+/** The consumers share a local queue, as the peer's do. A batch is acked when all its jobs have run.
  * @param {Consumer} queen @param {number} consumers @param {number} size */
 function withLocalQueue({ pop, run, ack }, consumers, size) {
   const waiting = [], changes = new EventEmitter().setMaxListeners(0);
   async function fetch() {
     for (;;) {
       while (waiting.length > size / 2) await once(changes, 'taken');
-      const messages = await pop(`batch=${size / FETCHERS}`), batch = { size: messages.length, acks: [] };
+      const messages = await pop(`batch=${size / FETCHERS}&partitions=${size / FETCHERS}`), batch = { size: messages.length, acks: [] };
       waiting.push(...messages.map((message) => ({ message, batch })));
       changes.emit('fetched');
     }
@@ -53,9 +53,9 @@ function withLocalQueue({ pop, run, ack }, consumers, size) {
   return [...Array.from({ length: FETCHERS }, fetch), ...Array.from({ length: consumers }, consume)];
 }
 
-/** @param {{url: string}} instance @param {string} queue @param {{options?: object, pop?: string, localQueue?: number}} settings
+/** @param {{url: string}} instance @param {string} queue @param {{pop?: string, localQueue?: number}} settings
  * @returns {Promise<JobSystem>} */
-export async function queenJobs({ url }, queue, { options = {}, pop = 'batch=1', localQueue = -1 }) {
+export async function queenJobs({ url }, queue, { pop = 'batch=1', localQueue = -1 }) {
   const agent = new http.Agent({ keepAlive: true });
   /** @type {Call} */
   const call = (target, body) => new Promise((resolve, reject) => {
@@ -65,7 +65,7 @@ export async function queenJobs({ url }, queue, { options = {}, pop = 'batch=1',
         .on('end', () => (Number(response.statusCode) < 300 ? resolve(text && JSON.parse(text)) : reject(new Error(`${target}: ${text}`))));
     }).on('error', reject).end(JSON.stringify(body));
   });
-  await call('configure', { queue, options: { profile: 'jobs', ...options } });
+  await call('configure', { queue, options: { profile: 'jobs' } });
   return {
     add: (jobs) => call('push', { items: jobs.map((payload) => ({ queue, payload })) }),
     async consume(consumers, handle) {

@@ -6,7 +6,6 @@ import { RUNS } from './patterns.mjs';
 import { line, median, round } from './report.mjs';
 
 export const JOB_LOAD = { jobs: 10000, emptyJobs: 50000, consumers: 50, quickMs: 10, slowMs: 2000, steadyJobs: 4000, steadyPerSecond: 500 };
-const SPREADS = [64, 256, 1024];
 
 /** @typedef {import('./job_systems.mjs').JobSystem} JobSystem */
 
@@ -65,7 +64,7 @@ export async function jobs() {
       'seconds for the mixed jobs, with a local queue': async () => [await mixed(await queen({ localQueue: 500 })), await mixed(await peer(500))],
       'seconds for the mixed jobs, one at a time': async () => [await mixed(await queen({})), await mixed(await peer(-1))],
       'empty jobs a second, one at a time': async () => [await rate(await queen({}), JOB_LOAD.jobs), await rate(await peer(-1), JOB_LOAD.jobs)],
-      'empty jobs a second, in batches': async () => [await rate(await queen({ pop: 'batch=500&partitions=10' })), await rate(await peer(500))],
+      'empty jobs a second, in batches': async () => [await rate(await queen({ pop: 'batch=500&partitions=500' })), await rate(await peer(500))],
     };
     for (const [load, pair] of Object.entries(loads)) {
       const runs = [];
@@ -74,8 +73,8 @@ export async function jobs() {
         [load, ...[0, 1].map((side) => round(median(runs.map((run) => run[side])))), round(median(runs.map(([ours, theirs]) => ours / theirs)), 2)]);
     }
     /** @type {[string, () => Promise<JobSystem>][]} */
-    const systems = SPREADS.map((spread) => [`Queen, \`spread\` ${spread}`, () => queen({ options: { spread } })]);
-    for (const [name, make] of [...systems, ['graphile-worker', () => peer(500)]]) {
+    const systems = [['Queen', () => queen({})], ['graphile-worker', () => peer(500)]];
+    for (const [name, make] of systems) {
       const waits = await steady(await make()), at = (/** @type {number} */ share) => round(waits[Math.floor(share * waits.length)], 2);
       line('Waits of jobs', ['system', 'median, ms', '99th percentile, ms', 'over 100 ms, %'],
         [name, at(0.5), at(0.99), round(100 * waits.filter((ms) => ms > 100).length / waits.length, 2)]);

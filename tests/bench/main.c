@@ -22,6 +22,7 @@ static _Noreturn void usage(void)
                     "  --tenant UUID     X-Queen-Tenant of every request\n"
                     "  --partitions N    spread in a queue (1)\n"
                     "  --spread N        partitions that the messages of one push go to (1)\n"
+                    "  --jobs 1          push to Default, and pop as many partitions as messages\n"
                     "  --rate R          messages a second, open loop; 0 = closed loop (0)\n"
                     "  --expect N        push: end after N messages; drain: N are there\n"
                     "  --windows N       measure N times --seconds, a report for each (1)\n"

@@ -77,7 +77,7 @@ ${consumers} consumers in one Node process work off a backlog, from a queue with
 
 ${results.table('Jobs', 4)}
 
-A job waits while an earlier one of its partition runs. This is how long the quick jobs waited in one run, with mixed jobs arriving at ${steadyPerSecond} a second. Queen's consumers pop one at a time, and graphile-worker has its local queue.
+This is how long the quick jobs waited in one run, with mixed jobs arriving at ${steadyPerSecond} a second. Queen's consumers pop one at a time, and graphile-worker has its local queue.
 
 ${results.table('Waits of jobs', 4)}`;
 }

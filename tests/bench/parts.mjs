@@ -1,6 +1,7 @@
 // The parts of the benchmark, by the names that QUEEN_BENCH_ONLY takes.
 import { baselines } from './baselines.mjs';
 import { ceiling } from './ceiling.mjs';
+import { jobRows } from './job_rows.mjs';
 import { jobs } from './jobs.mjs';
 import { delayedLoads, latency, queenLoads } from './loads.mjs';
 import { million } from './million.mjs';
@@ -44,10 +45,12 @@ export const PARTS = {
   l: mixed,
   plans,
   previous,
+  ...jobRows,
 };
 
 /** Names for several parts. */
 export const GROUPS = {
   peers: Object.keys(peers),
+  'job-rows': Object.keys(jobRows),
   patterns: process.env.QUEEN_BENCH_ROWS?.split(',') ?? Object.keys(patterns),
 };

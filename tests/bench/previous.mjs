@@ -12,7 +12,7 @@ const FIGURES = { rate: 'msg/s', microseconds: 'CPU µs/msg', walBytes: 'WAL B/m
 const HEADER = ['load', ...Object.values(FIGURES).flatMap((unit) => [`ratio of ${unit}`, 'current (previous)'])];
 
 /** The options of its instances. A release also brings its scripts and its nginx configuration. */
-async function previousBuild() {
+export async function previousBuild() {
   if (process.env.QUEEN_BENCH_PREVIOUS) return { env: { QUEEN_BUILD_DIR: path.resolve(process.env.QUEEN_BENCH_PREVIOUS) } };
   const reason = skipWithout(RELEASES.at(-1), 'without QUEEN_BENCH_PREVIOUS, the comparison');
   if (reason) throw new Error(reason);
