@@ -76,7 +76,17 @@ info:
     | `dryRun`, in the body or the query | By a route without a dry run. A lease extension ignores it. |
     | A condition such as `ifNotExists` or `expectedVersion` | By every route but a lease extension. Keys take `expect`. |
     | `If-Match`, `If-None-Match` | By `configure`, timers, deletions and other actions, if the condition could fail. These have no entity tags, so `If-None-Match` with a tag passes, and so does `If-Match: *` where nothing is created. Keys and schedules obey them. A push or ack ignores them with a warning. |
-    | A selector such as `partition`, `queue` or `until` | By a pause, seek, reset, maintenance switch or similar action that has no such field, unless it repeats the path or the body. A `configure` that pauses refuses a group or partition. |
+    | A selector such as `partition`, `queue` or `until` | By a pause, seek, reset, maintenance switch or similar action that has no such field, if it could exclude something. A `configure` that pauses refuses a group or partition. |
+
+    Input that narrows nothing is served: a selector that repeats the path, the body or the caller's tenant, also under another name or as a list; `*`; and a limit of 0, `false` or -1.
+    So are the ids of the action's own target, while other ids get 400:
+
+    | Route | Checks |
+    |---|---|
+    | `end-lease` | `leaseId` and `partitionId`; without `leaseId`, also that a `transactionId` or `offset` belongs to the lease. Among running jobs, it ends only those that the ids name. |
+    | The seek of a partition | `leaseId`, `partitionId`, and that no job runs which they do not name |
+    | Moving a message to the dead letters | `leaseId` |
+    | Pausing, resuming or running a schedule | `partition` |
 
     ## Deletions
 
@@ -291,6 +301,33 @@ tags:
       The copy expires like any message. If one of those two options deletes it before `audit` has read it, `audit` has neither the message nor a dead letter.
 
       A replay to another queue or partition makes one copy for each dead letter, and removes no other dead letters.
+  - name: Jobs
+    description: |
+      These routes serve a queue with `leaseScope: "message"`, which the profile `jobs` sets. Any other queue gets 409 with the code `not_a_job_queue`.
+
+      ## Groups
+
+      A job has a state in each consumer group. `consumerGroup` may be left out if the queue has one group, or if the job is scheduled. Otherwise the call gets 400 (`group_required`),
+      and an unknown group gets 404 (`no_such_group`). Both list the `consumerGroups`.
+
+      While a queue has no group, every stored job is ready. A cancel then holds for all groups that come later, for up to 100,000 jobs.
+      A cancel that names a group holds only for it, and subscribes it from the oldest message.
+
+      ## Ids
+
+      If several jobs share a transaction id, it means a scheduled one, or else the newest that runs or waits for a retry, or else the newest. `partition` and `offset` select another, and are the quickest look-up.
+      The search goes back from the newest job. Once the hashes of old jobs are purged, it reads at most 100,000 more stored batches, and only those of `Default` unless `partition` is given.
+
+      The id of a cancelled scheduled job is free again. That of any other job stays a duplicate for the dedup window, because other groups may still run it.
+
+      ## Ordered messages
+
+      Messages in named partitions are counted and listed too, and their retries under `retryMode: "later"` can be cancelled and run. Any other ready message there gets 409 (`job_is_ordered`) when it is cancelled,
+      and so does every job of a conflating group or a stream query.
+
+      ## Input
+
+      A POST takes its fields in the body or in the query. Any other field or parameter gets 400.
   - name: Traces
     description: |
       Traces outlive their queue, but are then no longer listed by name. The listings ignore `search`, `from` and `to`, with a warning.
@@ -471,6 +508,7 @@ tags:
       - A figure that nothing measures is `null` in JSON and absent from Prometheus, never 0. Examples are `failed` messages and requests per queue.
       - Keepers write the time series once a minute. A host that crashes loses up to a minute of counts. `workerId` names an instance by its run directory.
       - `analytics/queue-parked-replicas` gives the most long polls that waited at once on each queue in each worker. Workers count them every five seconds.
+        A tenant, or a token with a `queues` claim, gets the sum of all workers, with an empty `hostname` and `workerId` 0.
         Here `workerId` is a process id. Polls by namespace or task, fetches and ephemeral queues are not counted.
       - `ingested`, `processed` and `status/analytics` are derived from offsets, so they include timers, `autoAck` and stream cycles.
       - The overview's bytes, segment counts and lags are refreshed once a minute, from a sample above 10,000 table pages or 100,000 cursors. `statsAge` gives their age,
@@ -1200,7 +1238,7 @@ paths:
                   partitionsReady: {type: integer}
                   conflation: {type: boolean}
                   effectivePending: {type: integer}
-                  waitingRetries: {type: integer, description: 'Retries that wait for their time, if there are any. pending includes them, and no partition does.'}
+                  waitingRetries: {type: integer, description: 'Messages with a retry that waits for its time, if there are any. pending includes them, each once.'}
                   effectiveReady: {type: integer}
                   partitions:
                     type: array
@@ -1252,6 +1290,9 @@ paths:
         | `lease_expired` | is ready again, because its lease expired |
         | `retrying` | is ready again, because it was not completed |
         | `waiting` | is ready, and no consumer has taken it |
+
+        Each open job, and each retry under `retryMode: "later"`, has an entry of its own. Its `kind` is `job` or `retry`. The jobs that were never delivered share one entry.
+        A job's `partitionId` in `partition` selects its entry.
 
         `head` has only `offset` and `createdAt` if its segment is unreadable or the answer is already very large.
 
@@ -1381,6 +1422,7 @@ paths:
                         retriesUsed: {type: integer}
                         retryLimit: {type: integer}
                         expiries: {type: integer, description: Leases that expired at this head.}
+                        kind: {type: string, enum: [job, retry], description: Absent for the next messages of an ordered partition.}
                         batchSize: {type: integer, description: Unsettled messages of the last delivery.}
                         slowConsumer: {type: boolean, description: Present if an ack arrived after its lease had expired.}
                         suspects:
@@ -1674,9 +1716,9 @@ paths:
                       properties:
                         state:
                           type: string
-                          enum: [pop_maintenance, push_maintenance, crash_loop, full, timers_overdue, schedules_overdue, slow_consumer, lagging, paused, group_paused, dead_letters]
+                          enum: [pop_maintenance, push_maintenance, crash_loop, full, timers_overdue, schedules_overdue, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting]
                           description: >-
-                            A group has at most one finding in a queue. It is lagging five minutes after the queue's own delay has passed.
+                            A group has at most one finding in a queue, besides retries_waiting. It is lagging five minutes after the queue's own delay or a retry's pause has passed.
                             A pause is listed while messages are pending, and dead letters while the newest is under an hour old.
                         queue: {type: [string, 'null']}
                         consumerGroup: {type: [string, 'null']}
@@ -1729,7 +1771,7 @@ paths:
         - $ref: '#/components/parameters/offset'
       responses:
         '200':
-          description: One entry for each partition and group.
+          description: One entry for each partition and group, and for each running job.
           content:
             application/json:
               schema:
@@ -1744,6 +1786,8 @@ paths:
                         partition: {type: string}
                         consumerGroup: {type: string}
                         messages: {type: integer}
+                        kind: {type: string, enum: [job], description: Absent in an ordered partition.}
+                        partitionId: {type: string, description: Of the job. It can stand for the partition's name to end this lease.}
                         ageSeconds: {type: integer, description: Since the pop. A renewal does not reset it.}
                         expiresAt: {type: string, format: date-time}
                   total: {type: integer}
@@ -2048,6 +2092,7 @@ paths:
         The answer says whether a lease was `ended`, and how many messages are `redelivered`. The lease expires at once, which counts towards `maxDeliveries`.
         Acks and renewals under it are refused in that partition, but its consumer is not stopped and may finish the work a second time.
         Without a live lease, it answers `ended: false`. If the expiry uses up `maxDeliveries`, `exhausted` and a warning say so, also in a dry run.
+        In a job queue, `Default` ends the leases of all running jobs of the group. A job's `partitionId` in place of the name ends only its lease.
       tags: [Consumer groups]
       x-access: admin
       parameters:
@@ -2091,6 +2136,8 @@ paths:
       summary: List messages
       description: |
         - A message's status follows the cursor of consumers without a group or, if there is none, the slowest group.
+        - A job, or a retry under `retryMode: "later"`, is `processing` while any group runs it, and `retrying` while any group's retry waits. It is `cancelled` if a group
+          has cancelled it and no other awaits it. Counts such as a queue's `completed` include cancelled messages.
         - A page of messages reads at most 64 MB of segments; further entries show `payloadAvailable: false`. `to` is exact. An unknown `status` lists nothing.
           A time window that ended long ago is slow on many partitions.
         - An `offset` above 10,000 gets 400. `from` and `to` reach older messages.
@@ -2131,6 +2178,9 @@ paths:
                         task: {type: string}
                         status: {type: string}
                         queueStatus: {type: string}
+                        attempts: {type: integer, description: 'Of an open job or retry: its deliveries, in the group that has had most.'}
+                        lastError: {type: string}
+                        nextRetryAt: {type: string, format: date-time}
                         busStatus:
                           type: object
                           properties:
@@ -2213,6 +2263,7 @@ paths:
         | `retrying` | It has failed or its lease has expired, and it will be delivered again. |
         | `completed` | The group has acked it, or set a position past it. |
         | `dead_letter` | The group has a dead letter of it, with this `dlqId` and `reason`. |
+        | `cancelled` | The job or its retry was cancelled for the group. |
         | `skipped` | The group started later, or a seek, a clear or retention moved it past the message. |
 
         A message also shows as `completed` if it was dropped or conflated, or if its dead letter was deleted or replayed. So can one that retention removed
@@ -2267,7 +2318,7 @@ paths:
                             required: [name, state]
                             properties:
                               name: {type: string}
-                              state: {type: string, enum: [pending, processing, retrying, completed, dead_letter, skipped]}
+                              state: {type: string, enum: [pending, processing, retrying, completed, dead_letter, cancelled, skipped]}
                               dlqId: {type: string, format: uuid}
                               reason: {type: [string, 'null']}
                         moreGroups: {type: boolean}
@@ -2317,6 +2368,9 @@ paths:
                   task: {type: string}
                   status: {type: string}
                   queueStatus: {type: string}
+                  attempts: {type: integer, description: 'Of an open job or retry: its deliveries, in the group that has had most.'}
+                  lastError: {type: string}
+                  nextRetryAt: {type: string, format: date-time}
                   busStatus:
                     type: object
                     properties:
@@ -2346,6 +2400,10 @@ paths:
                         name: {type: string}
                         group: {type: string}
                         consumed: {type: boolean}
+                        state: {type: string, enum: [ready, running, retrying, cancelled], description: Present if the group has it open or cancelled as a job or retry.}
+                        attempts: {type: integer}
+                        lastError: {type: string}
+                        nextRetryAt: {type: string, format: date-time}
                         leaseExpiresAt: {type: [string, 'null'], format: date-time}
                   queueConfig:
                     type: object
@@ -2425,7 +2483,7 @@ paths:
       operationId: deadLetterMessage
       summary: Dead-letter the next message of a group
       description: |
-        This takes only the next unleased message of the body's `consumerGroup`. Without a group, it is refused on a queue that only named groups consume.
+        This takes the next unleased message of the body's `consumerGroup`, or any of its unfinished jobs and retries that is not running. Without a group, it is refused on a queue that only named groups consume.
         With `"endLease":true`, which needs the admin role, it ends a live lease and files the message in one transaction. A refused request ends no lease.
       tags: [Messages and dead letters]
       x-access: read-write
@@ -2654,6 +2712,156 @@ paths:
         '200':
           description: OK
           content: {application/json: {schema: {$ref: '#/components/schemas/Replay'}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/jobs/{queue}:
+    get:
+      operationId: listJobs
+      summary: Count and list jobs by state
+      description: >-
+        Scheduled jobs come soonest first, dead and completed ones newest first, and the others in push order. Named partitions follow Default.
+        Without a state, the order is running, retrying, ready, scheduled, dead, cancelled and completed. A page may end early after 16 MiB.
+        The cost of the counts grows with the running, retrying, dead, cancelled and scheduled jobs, but not with the backlog or the completed ones.
+      tags: [Jobs]
+      x-access: read
+      parameters:
+        - $ref: '#/components/parameters/queueInPath'
+        - $ref: '#/components/parameters/consumerGroup'
+        - {name: state, in: query, description: List only jobs in this state., schema: {$ref: '#/components/schemas/JobState'}}
+        - {name: limit, in: query, description: 'Jobs per page, up to 1,000. With 0, only the counts.', schema: {type: integer, format: int64, default: 50}}
+        - $ref: '#/components/parameters/after'
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [queue, consumerGroup, consumerGroups, counts, jobs, nextAfter]
+                properties:
+                  queue: {type: string}
+                  consumerGroup: {type: [string, 'null']}
+                  consumerGroups: {type: array, items: {type: string}, description: 'The groups of the queue, up to 1,000.'}
+                  counts:
+                    type: object
+                    required: [scheduled, ready, running, retrying, completed, dead, cancelled]
+                    properties:
+                      scheduled: {type: integer}
+                      ready: {type: integer}
+                      running: {type: integer}
+                      retrying: {type: integer}
+                      completed: {type: integer}
+                      dead: {type: integer}
+                      cancelled: {type: integer}
+                  jobs: {type: array, items: {$ref: '#/components/schemas/Job'}}
+                  nextAfter: {type: [string, 'null']}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: changeJobs
+      summary: Cancel or run all jobs in a state
+      description: >-
+        cancel takes the states scheduled, ready and retrying. run takes scheduled, retrying and dead. Jobs that are pushed after the call has begun are left alone.
+        It commits in steps of up to 1,000 jobs, so after an error some may have changed. Send it again for the rest.
+      tags: [Jobs]
+      x-access: read-write
+      parameters:
+        - $ref: '#/components/parameters/queueInPath'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [action, state]
+              additionalProperties: false
+              properties:
+                action: {type: string, enum: [cancel, run]}
+                state: {type: string, enum: [scheduled, ready, retrying, dead]}
+                consumerGroup: {$ref: '#/components/schemas/Name'}
+                dryRun: {type: boolean}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [success, queue, consumerGroup, action, state, dryRun, count, skipped]
+                properties:
+                  success: {type: boolean}
+                  queue: {type: string}
+                  consumerGroup: {type: [string, 'null'], description: null if the change holds for all groups.}
+                  action: {type: string}
+                  state: {$ref: '#/components/schemas/JobState'}
+                  dryRun: {type: boolean}
+                  count: {type: integer, description: 'Jobs that changed, or would.'}
+                  skipped: {type: integer, description: 'Jobs in that state that cannot change: ordered messages, or dead letters without a payload.'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/jobs/{queue}/{transactionId}:
+    get:
+      operationId: getJob
+      summary: Show a job, and its state in each group
+      tags: [Jobs]
+      x-access: read
+      parameters:
+        - $ref: '#/components/parameters/queueInPath'
+        - $ref: '#/components/parameters/transactionIdInPath'
+        - $ref: '#/components/parameters/consumerGroup'
+        - $ref: '#/components/parameters/partition'
+        - {name: offset, in: query, description: The offset of the job., schema: {$ref: '#/components/schemas/JobOffset'}}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {$ref: '#/components/schemas/Job'}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/jobs/{queue}/{transactionId}/cancel:
+    post:
+      operationId: cancelJob
+      summary: Cancel a scheduled, ready or retrying job
+      description: >-
+        A scheduled job is cancelled for all groups, and any other for one. A running, completed or dead job gets 409 with its state.
+        A seek back over a cancelled job that the group has passed delivers it again.
+      tags: [Jobs]
+      x-access: read-write
+      parameters:
+        - $ref: '#/components/parameters/queueInPath'
+        - $ref: '#/components/parameters/transactionIdInPath'
+      requestBody:
+        required: false
+        content: {application/json: {schema: {$ref: '#/components/schemas/JobChoice'}}}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {$ref: '#/components/schemas/JobChange'}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/jobs/{queue}/{transactionId}/run:
+    post:
+      operationId: runJob
+      summary: Run a scheduled, retrying or dead job now
+      description: >-
+        A dead job is replayed to its group alone. It keeps its transactionId, and gets a replayOf and a fresh budget of retries.
+        A ready job stays as it is. A running, completed or cancelled job gets 409 with its state.
+      tags: [Jobs]
+      x-access: read-write
+      parameters:
+        - $ref: '#/components/parameters/queueInPath'
+        - $ref: '#/components/parameters/transactionIdInPath'
+      requestBody:
+        required: false
+        content: {application/json: {schema: {$ref: '#/components/schemas/JobChoice'}}}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {$ref: '#/components/schemas/JobChange'}}}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
@@ -3010,6 +3218,9 @@ paths:
     get:
       operationId: listTimers
       summary: List or count timers
+      description: |
+        A waiting retry of a job, or under `retryMode: "later"`, is listed as a timer whose key starts with `retry:`. Its `attempts` and `lastError` are those of the message.
+        Cancelling that timer cancels the retry. In a transaction, the `txn` of that result is null.
       tags: [Timers]
       x-access: read
       parameters:
@@ -3297,7 +3508,9 @@ paths:
     post:
       operationId: fetch
       summary: Read messages from given offsets
-      description: A message that is damaged or cannot be decrypted gives 500.
+      description: |
+        A message that is damaged or cannot be decrypted gives 500.
+        If a queue has messages for `Default` from before and after a change of `leaseScope`, reads by offset see those of the current setting.
       tags: [Reads without a lease]
       x-access: read
       requestBody:
@@ -5064,7 +5277,7 @@ components:
       name: status
       in: query
       description: Only messages in this state.
-      schema: {type: string, enum: [pending, processing, completed, dead_letter]}
+      schema: {type: string, enum: [pending, processing, retrying, completed, cancelled, dead_letter]}
     from: {name: from, in: query, description: Start of the time range. A time series covers up to ten years., schema: {type: string}}
     to: {name: to, in: query, description: 'End of the time range, inclusive. A date alone includes that day, except in a purge of dead letters and in their listing with count=true and limit=1.', schema: {type: string}}
     partitionIdInPath: {name: partitionId, in: path, required: true, schema: {type: string}}
@@ -5198,7 +5411,7 @@ components:
       type: [number, 'null']
       maximum: 7776000
       description: >-
-        Makes the item a timer whose key is its transactionId. 0 is no delay, and a negative number means now.
+        Makes the item a timer whose key is its transactionId. 0 or less is no delay.
         QUEEN_TIMERS_MAX_HORIZON_S sets the maximum.
     DeliverAt: {$ref: '#/components/schemas/Time', description: 'The same with a time, within the same limit. One that has passed means now.'}
     Delay:
@@ -5359,6 +5572,7 @@ components:
         profile: {type: string, enum: [none, jobs]}
         spread: {type: integer, minimum: 0, maximum: 4096}
         retryMode: {type: string, enum: [inOrder, later]}
+        leaseScope: {type: string, enum: [partition, message]}
         retryScope: {type: string, enum: [batch, message]}
         maxDeliveries: {type: integer, minimum: 0, maximum: 1000000}
         enforce: {type: array, maxItems: 3, items: {type: string, enum: [retryDelay, maxSize, priority]}}
@@ -5422,6 +5636,71 @@ components:
         needsOption: {type: string, description: The option has no effect until this other option is true.}
         section: {type: string}
         description: {type: string}
+    JobState:
+      type: string
+      enum: [scheduled, ready, running, retrying, completed, dead, cancelled]
+      description: completed includes jobs that a seek has skipped, and failed ones that have no dead letter.
+    JobTime: {type: [string, 'null'], format: date-time}
+    JobOffset: {type: integer, format: int64, minimum: 0, maximum: 140737488355328}
+    Job:
+      type: object
+      required: [transactionId, state, attempts, lastError, createdAt, partition, partitionId, offset, data]
+      properties:
+        transactionId: {type: [string, 'null'], description: null if the message cannot be read.}
+        state: {$ref: '#/components/schemas/JobState'}
+        attempts: {type: [integer, 'null'], description: Deliveries so far. null for a completed job.}
+        lastError: {type: [string, 'null']}
+        runAt: {$ref: '#/components/schemas/JobTime', description: 'When a scheduled job, a retry or a replay is due.'}
+        startedAt: {$ref: '#/components/schemas/JobTime', description: When a running job was delivered.}
+        leaseExpiresAt: {$ref: '#/components/schemas/JobTime'}
+        failedAt: {$ref: '#/components/schemas/JobTime', description: 'Its last nack, or when it became a dead letter.'}
+        cancelledAt: {$ref: '#/components/schemas/JobTime'}
+        dlqId: {type: [string, 'null'], format: uuid}
+        createdAt: {$ref: '#/components/schemas/JobTime'}
+        partition: {type: string}
+        partitionId: {type: [string, 'null'], format: uuid}
+        offset: {type: [integer, 'null'], description: 'null, like partitionId, for a job that is scheduled or was cancelled then.'}
+        id: {type: [string, 'null'], format: uuid}
+        data: {description: The payload.}
+        decryptionError: {type: string}
+        headers: {$ref: '#/components/schemas/Headers'}
+        replayOf: {$ref: '#/components/schemas/ReplayOf'}
+        traceId: {type: string, format: uuid}
+        producerSub: {type: string}
+        queue: {type: string, description: 'This and the next two fields are absent in a listing.'}
+        consumerGroup: {type: [string, 'null']}
+        groups: {type: array, items: {$ref: '#/components/schemas/JobInGroup'}}
+    JobInGroup:
+      type: object
+      required: [consumerGroup, state]
+      properties:
+        consumerGroup: {type: string}
+        state: {$ref: '#/components/schemas/JobState'}
+        attempts: {type: [integer, 'null']}
+        lastError: {type: [string, 'null']}
+        runAt: {$ref: '#/components/schemas/JobTime'}
+        startedAt: {$ref: '#/components/schemas/JobTime'}
+        leaseExpiresAt: {$ref: '#/components/schemas/JobTime'}
+        failedAt: {$ref: '#/components/schemas/JobTime'}
+        cancelledAt: {$ref: '#/components/schemas/JobTime'}
+        dlqId: {type: [string, 'null'], format: uuid}
+    JobChoice:
+      type: object
+      additionalProperties: false
+      properties:
+        consumerGroup: {$ref: '#/components/schemas/Name'}
+        partition: {$ref: '#/components/schemas/Name'}
+        offset: {$ref: '#/components/schemas/JobOffset'}
+    JobChange:
+      type: object
+      required: [success, queue, consumerGroup, transactionId, state, changed]
+      properties:
+        success: {type: boolean}
+        queue: {type: string}
+        consumerGroup: {type: [string, 'null'], description: null if the change holds for all groups.}
+        transactionId: {type: string}
+        state: {$ref: '#/components/schemas/JobState'}
+        changed: {type: boolean, description: false if the job was in that state already.}
     GroupPause:
       type: object
       required: [success, queue, consumerGroup, paused, changed]
