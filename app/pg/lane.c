@@ -455,6 +455,11 @@ bool pg_lane_connected(const struct pg_lane *lane)
     return lane->up > 0;
 }
 
+bool pg_lane_down_for(const struct pg_lane *lane, int64_t ms)
+{
+    return lane->up == 0 && loop_now_ms(lane->loop) >= lane->lost_ms + (uint64_t)ms;
+}
+
 void lane_notified(struct pg_lane *lane, const char *payload)
 {
     if (lane->notified != NULL)

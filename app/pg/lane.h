@@ -133,6 +133,8 @@ bool pg_lane_in_outage(const struct pg_lane *lane);
 bool pg_lane_closing(const struct pg_lane *lane);
 /* At least one connection is up. */
 bool pg_lane_connected(const struct pg_lane *lane);
+/* None has been up for so long. */
+bool pg_lane_down_for(const struct pg_lane *lane, int64_t ms);
 /* Its first connection was last made through a pooler. */
 bool pg_lane_is_pooled(const struct pg_lane *lane);
 size_t pg_lane_queued(const struct pg_lane *lane);

@@ -257,7 +257,7 @@ struct push_segment *push_partition_take(struct push_fusion *fusion, struct push
 
 bool push_outage(const struct worker *w, uint64_t since_ms)
 {
-    return !pg_lane_connected(w->push_lane) &&
+    return pg_lane_down_for(w->push_lane, w->settings.push_spool_after_ms) &&
            loop_now_ms(w->loop) >= since_ms + (uint64_t)w->settings.push_spool_after_ms;
 }
 

@@ -24,7 +24,8 @@ static void push_gate_poll(struct loop_timer *timer)
     struct worker *w = gate->w;
     uint64_t now = loop_now_ms(w->loop);
     bool decided = !gate->stores || key_guard_can_decide(w, gate->r);
-    bool patient = !decided && (gate->needs_database || pg_lane_connected(w->push_lane));
+    bool outage = pg_lane_down_for(w->push_lane, w->settings.push_spool_after_ms);
+    bool patient = !decided && (gate->needs_database || !outage);
     if (decided && maintenance_is_on(w->shm, MAINTENANCE_PUSH))
         gate->done(gate, GATE_MAINTENANCE);
     else if (decided && spool_order_reached(w->shm, gate->stamp))

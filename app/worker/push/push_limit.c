@@ -170,7 +170,7 @@ static bool limit_is_late(const struct push_limiter *limiter, const struct push_
     const struct settings *s = &limiter->w->settings;
     int64_t left_ms =
         (int64_t)limit->member.call->job.deadline_ms - (int64_t)loop_now_ms(limiter->w->loop);
-    if (limiter->kind->spools && !pg_lane_connected(limiter->lane) &&
+    if (limiter->kind->spools && pg_lane_down_for(limiter->lane, s->push_spool_after_ms) &&
         s->request_timeout_ms - left_ms >= s->push_spool_after_ms)
         return true;
     return left_ms <= LAST_TRY_MS && left_ms <= s->request_timeout_ms / 4;

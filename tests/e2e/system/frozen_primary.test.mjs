@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { startInstance } from '../../lib/instance.mjs';
 import { databaseUrl, startPostgres } from '../../lib/postgres.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
+import { sleep } from '../../lib/wait.mjs';
 
 describe('a silent primary', () => {
     let primary, standby, instance, queen;
@@ -42,8 +43,13 @@ describe('a silent primary', () => {
         const batch = await queen.take('q', ['a', 'b'], { batch: 10 });
         await primary.signal('SIGSTOP');
         const frozenAt = Date.now();
-        await Promise.all([standby.ctl('promote'), queen.push('q', ['c']), batch.complete()]);
+        const early = Promise.all([queen.push('q', ['c']), batch.complete()]);
+        // This push waits for the worker's queue lists, and is older than QUEEN_PUSH_SPOOL_AFTER_MS when the connections move.
+        await sleep(1100);
+        const late = queen.push('other', ['d']);
+        await Promise.all([standby.ctl('promote'), early, late]);
         await queen.take('q', ['c'], { batch: 10 });
+        await queen.take('other', ['d']);
         t.diagnostic(`push, ack and pop served ${Date.now() - frozenAt} ms after the freeze`);
     });
 });
