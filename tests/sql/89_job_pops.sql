@@ -7,11 +7,12 @@ create function pg_temp.claim(p_queue text, p_group text, p_claims int, p_short 
                               p_lease text default 'w')
 returns text language sql as $$
     select string_agg(concat_ws(' ', claim, partition_id, partition, batch_end, lease_seconds, attempt, base_offset, start_idx, take,
-                                blob, last_error), ', ' order by claim) filter (where take >= 0)
-    from (select array[p_claims]) as a (n),
+                                blobs[cardinality(blobs)], last_error), ', ' order by claim) filter (where take >= 0)
+    from (select array[p_claims]) as a (n), lateral (
+         select *, array_agg(blob) filter (where blob is not null) over (rows unbounded preceding) as blobs from
          queen.log_pop_multi_v1(array_fill(p_queue, a.n), array_fill(null::text, a.n), array_fill(p_group, a.n), array_fill(1, a.n),
                                 array_fill(1, a.n), array_fill(600, a.n), array_fill(p_lease, a.n), array_fill(false, a.n),
-                                array_fill('all'::text, a.n), array_fill(''::text, a.n), p_most_bytes => p_most_bytes, p_one_job => p_short) $$;
+                                array_fill('all'::text, a.n), array_fill(''::text, a.n), p_most_bytes => p_most_bytes, p_one_job => p_short)) as r $$;
 create function pg_temp.add(p_queue text, p_prefix text, p_count int) returns text language sql as $$
     select pg_temp.push(p_queue, queen.job_partition_name_v1(), array(select p_prefix || '.' || n from generate_series(1, p_count) as n)) $$;
 create function pg_temp.open(p_queue text, p_group text) returns setof queen.log_jobs language sql as $$
@@ -125,5 +126,35 @@ call pg_temp.rounds(true);
 select cmp_ok(avg(reads) filter (where many), '<=', 1.5 * avg(reads) filter (where not many) + 10,
               what || ' reads as much beside 2,000 running and 2,000 finished jobs')
 from costs group by what;
+
+-- A vacuum that finds the table empty makes every way of reading it look free, and the primary key is the flatter index.
+select pg_temp.do('a', 'rollback');
+select pg_temp.configure('idle' || n, '{"profile": "jobs"}'), pg_temp.pop('idle' || n, 'w') from generate_series(1, 300) as n \g /dev/null
+select pg_temp.configure('due', '{"profile": "jobs"}'), pg_temp.add('due', 'a', 1), pg_temp.claim('due', 'g', 1, true) \g /dev/null
+create temp table due as select * from pg_temp.open('due', 'g');
+delete from queen.log_jobs;
+vacuum queen.log_jobs;
+select pg_temp.add('due', 'b' || n, 1000) from generate_series(1, 20) as n \g /dev/null
+insert into queen.log_jobs (group_id, partition_id, "offset", due_at, attempts, failures)
+select group_id, partition_id, n, now() - n * interval '1 ms', 1, 1 from due, generate_series(1, 20000) as n;
+update queen.log_consumers c set committed = 20000, jobs_floor = now() - interval '1 hour' from due where c.partition_id = due.partition_id;
+create function pg_temp.cost(p_call text) returns numeric language plpgsql as $$
+declare
+    c_before constant numeric := pg_temp.reads();
+    v_done boolean;
+begin
+    execute 'select ' || p_call || ' from due' into v_done;
+    assert v_done, p_call;
+    return pg_temp.reads() - c_before;
+end $$;
+discard plans;
+select cmp_ok(pg_temp.cost(call), '<', 200::numeric, what || ' reads neither the 20,000 due retries nor the 300 other queues')
+from (values ('a pop of one job', $$pg_temp.claim('due', 'g', 1, true) ~ 'Default'$$),
+             ('a general pop', $$pg_temp.claim('due', 'g', 1, false) ~ 'Default'$$),
+             ('the look of a waiting poll', $$queen.job_claimable_at_v1(partition_id, 'g', now()) < now()$$),
+             ('the look of the sweep', $$queen.jobs_are_due_v1(group_id, partition_id, '-infinity', 'infinity')$$)) as c (what, call);
+select is_empty($$select proname from pg_proc
+                  where prosrc ~ 'queen.jobs_(open|counted|cancelled)_v1' and prolang = (select oid from pg_language where lanname = 'plpgsql')
+                    and ('enable_sort=off' = any (proconfig)) is not true$$, 'every function that reads rows by due time turns off sorts');
 
 select * from finish();

@@ -101,7 +101,7 @@ static void pop_render_segment(struct pop_rendering *p, int row)
     int64_t base = pg_get_int8(p->r, row, POP_BASE);
     struct pop_run rest = {base + start, base + start + take - 1};
     struct segment_iter it;
-    if (!segment_open(w->unpacker, pg_get_bytes(p->r, row, POP_BLOB), &it, &err)) {
+    if (!segment_open(w->unpacker, pop_row_blob(p->r, row), &it, &err)) {
         buf_put(&p->lost, &rest, sizeof rest);
         logger_error("pop", "segment at offset %lld cannot be read: %s", (long long)base, err.text);
         return;

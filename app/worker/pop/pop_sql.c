@@ -66,6 +66,13 @@ bool pop_row_is_job(const PGresult *r, int row)
     return job_id_offset(&id) >= 0;
 }
 
+struct slice pop_row_blob(const PGresult *r, int row)
+{
+    while (row > 0 && pg_is_null(r, row, POP_BLOB))
+        row--;
+    return pg_get_bytes(r, row, POP_BLOB);
+}
+
 uint64_t pop_row_queue(const PGresult *r, int row)
 {
     return table_hash(pg_get_bytes(r, row, POP_QUEUE), (struct slice){0});

@@ -55,6 +55,9 @@ PGresult *pop_row_of_grant(const struct pop_call *call, const struct uuid *parti
 /* Whether the row is a run of jobs. Its POP_PARTITION_ID is then the id of the first. */
 bool pop_row_is_job(const PGresult *r, int row);
 
+/* The row's segment, which job_pop_one_v1 sends only with the first of its jobs. */
+struct slice pop_row_blob(const PGresult *r, int row);
+
 /* The hash of the row's queue, as the ready board and wake-ups use it. */
 uint64_t pop_row_queue(const PGresult *r, int row);
 

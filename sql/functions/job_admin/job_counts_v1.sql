@@ -10,6 +10,7 @@ create or replace function queen.job_counts_v1(p_queue_id uuid, p_group text, ou
 language plpgsql stable
 set enable_seqscan = off
 set enable_bitmapscan = off
+set enable_sort = off
 set enable_hashjoin = off
 set enable_mergejoin = off
 set plan_cache_mode = force_generic_plan

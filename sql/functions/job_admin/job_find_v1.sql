@@ -14,6 +14,7 @@ create or replace function queen.job_find_v1(p_group queen.log_groups, p_txn byt
 language plpgsql stable
 set enable_seqscan = off
 set enable_bitmapscan = off
+set enable_sort = off
 set enable_hashjoin = off
 set enable_mergejoin = off
 set plan_cache_mode = force_generic_plan

@@ -7,6 +7,7 @@
 create or replace function queen.job_claimable_at_v1(p_partition_id uuid, p_group text, p_now timestamptz)
 returns timestamptz
 language plpgsql stable
+set enable_sort = off
 as $$
 declare
     c_until constant timestamptz := p_now + interval '1 second';
@@ -17,7 +18,7 @@ begin
                      (select j.due_at from queen.jobs_open_v1(g.id, p.id, c.jobs_floor, c_until) as j limit 1))
         from queen.log_partition_v1(p_partition_id) as p
         join queen.queues q on q.id = p.queue_id
-        join queen.log_groups g on g.queue_id = q.id and g.consumer_group = p_group
+        cross join lateral queen.log_group_v1(q.id, p_group) as g
         cross join queen.log_cursor_v1(p_partition_id, p_group) as c
         left join lateral (select x.created_at from queen.log_head_v1(p.id, c.committed + 1) as x
                            where c.committed < p.last_offset offset 0) as h on true

@@ -39,7 +39,7 @@ begin
               and case when t.scope <> '' then queen.scope_owns_as_v1(t.scope, t.id)
                        else queen.name_tenant_v1(x.name) = queen.tenant_default_v1() end
             limit 1) as q
-        cross join lateral (select x.id from queen.log_groups x where x.queue_id = q.id and x.consumer_group = t.name limit 1) as g
+        cross join lateral queen.log_group_v1(q.id, t.name) as g
         cross join lateral unnest(t.acks, t.workers, t.offsets, t.hashes) as u (ack, worker, off, hash)
         left join lateral (
             select x.ctid as place from queen.log_jobs x

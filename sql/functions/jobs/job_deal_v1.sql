@@ -17,6 +17,7 @@ create or replace function queen.job_deal_v1(p_queue queen.queues, p_cursor quee
                                              p_most_bytes int, p_cut_bytes int)
 returns table (claim int, "offset" bigint, lease_seconds int, base_offset bigint, take int, created_at timestamptz, blob bytea)
 language plpgsql
+set enable_sort = off
 as $$
 #variable_conflict use_column
 declare

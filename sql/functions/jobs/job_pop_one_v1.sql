@@ -2,6 +2,7 @@
 --
 -- Parameters: p_lease_seconds, p_workers  one element per claim; p_most_bytes  as of log_pop_serve_v1
 -- Returns:    as log_pop_multi_v1, one row for each of the first claims. The caller serves the others.
+--             Neighbours mostly share a segment, so blob is NULL if it is that of the row before.
 -- Algorithm:  a plain group (claim_is_plain_v1) that reads no other partition needs no turns, limits or widths, so two short
 --             statements serve it. New jobs are dealt only if each is stored, small enough and without a row.
 -- Tables:     queues, consumer_groups_metadata, log_groups, log_catalog, log_work, log_partitions, log_segments, log_txns (read),
@@ -13,6 +14,7 @@ returns table (claim int, queue text, partition_id uuid, partition text, batch_e
                conflation boolean, conflated int, held boolean, auto_partitions int, auto_batch int, blocked boolean, last_error text)
 language plpgsql
 set lock_timeout = '200ms'
+set enable_sort = off
 as $$
 #variable_conflict use_column
 declare
@@ -21,12 +23,13 @@ declare
     v_cursor queen.log_consumers;
     v_seen record;
     v_served int := 0;
-    v_new int;
+    v_first bigint;     -- the new jobs
+    v_last bigint;
 begin
     select q, g.id as group_id, p.last_offset, d.due, k as cursor into v_seen
     from queen.queues q
-    join queen.consumer_groups_metadata m on m.queue_id = q.id and m.consumer_group = p_group
-    join queen.log_groups g on g.queue_id = q.id and g.consumer_group = p_group
+    cross join lateral (select * from queen.consumer_groups_metadata x where x.queue_id = q.id and x.consumer_group = p_group limit 1) as m
+    cross join lateral queen.log_group_v1(q.id, p_group) as g
     cross join lateral queen.log_catalog_named_v1(q.id, queen.job_partition_name_v1()) as n
     cross join lateral queen.log_partition_v1(n.id) as p
     cross join lateral queen.log_cursor_v1(n.id, p_group) as c
@@ -58,16 +61,19 @@ begin
         get diagnostics v_served = row_count;
     end if;
 
-    v_new := least(cardinality(p_workers) - v_served, v_seen.last_offset - v_cursor.committed);
+    v_first := v_cursor.committed + 1;
+    v_last := least(v_cursor.committed + cardinality(p_workers) - v_served, v_seen.last_offset);
     return query
     with stored as materialized (
-        select (v_served + o - v_cursor.committed)::int as claim, o, s.base_offset, s.created_at, s.blob
-        from generate_series(v_cursor.committed + 1, v_cursor.committed + v_new) as o
-        cross join lateral (
-            select x.base_offset, x.end_offset, x.created_at, x.blob from queen.log_segments x
-            where x.partition_id = v_cursor.partition_id and x.base_offset <= o
-            order by x.base_offset desc limit 1) as s
-        where s.end_offset >= o and queen.log_answer_size_v1(queen.log_segment_size_v1(s.blob), 1) <= p_most_bytes
+        select s.base_offset, s.created_at, s.blob, r.first, r.last,
+               (select substr(t.hashes, 16 * (r.first - s.base_offset)::int + 1, 16 * cardinality(p_workers)) from queen.log_txns t
+                where t.partition_id = s.partition_id and t.base_offset = s.base_offset) as hashes
+        from queen.log_segments s, lateral (select greatest(s.base_offset, v_first) as first, least(s.end_offset, v_last) as last) as r
+        where s.partition_id = v_cursor.partition_id and v_first <= v_last and s.end_offset >= v_first and s.base_offset <= v_last
+          and s.base_offset >= (select h.base_offset from queen.log_segments h
+                                where h.partition_id = v_cursor.partition_id and h.base_offset <= v_first
+                                order by h.base_offset desc limit 1)
+          and queen.log_answer_size_v1(queen.log_segment_size_v1(s.blob), 1) <= p_most_bytes
     ), moved as (
         update queen.log_consumers c
         set committed = c.committed + w.jobs, total_consumed = c.total_consumed + w.jobs,
@@ -75,23 +81,23 @@ begin
             jobs_floor = coalesce((select j.due_at from queen.jobs_open_v1(v_seen.group_id, v_cursor.partition_id, v_cursor.jobs_floor, v_now) as j
                                    limit 1), v_now),
             last_change = w.change, generation = queen.cursor_generation_v1(row(c.*), w.change)
-        from (select case when count(*) = v_new
+        from (select case when sum((s.last - s.first + 1)::int) = v_last - v_first + 1
                            and not exists (select from queen.log_jobs j
                                            where j.group_id = v_seen.group_id and j.partition_id = v_cursor.partition_id
-                                             and j."offset" between v_cursor.committed + 1 and v_cursor.committed + v_new)
-                          then v_new else 0 end as jobs,
+                                             and j."offset" between v_first and v_last)
+                          then v_last - v_first + 1 else 0 end as jobs,
                      nextval('queen.log_cursor_changes') as change
-              from stored) as w
+              from stored s) as w
         where c.partition_id = v_cursor.partition_id and c.consumer_group = p_group and c.generation = v_cursor.generation
         returning w.jobs
     ), dealt as materialized (
-        select s.*, queen.lease_seconds_v1(v_queue, p_lease_seconds[s.claim]) as seconds
-        from stored s where (select m.jobs > 0 from moved m)
+        select n.claim, o, s.base_offset, s.created_at, case when o = s.first then s.blob end as blob,
+               substr(s.hashes, 16 * (o - s.first)::int + 1, 16) as hash, queen.lease_seconds_v1(v_queue, p_lease_seconds[n.claim]) as seconds
+        from stored s, generate_series(s.first, s.last) as o, lateral (select (v_served + o - v_first + 1)::int as claim) as n
+        where (select m.jobs > 0 from moved m)
     ), leased as (
         insert into queen.log_jobs (group_id, partition_id, "offset", due_at, leased_at, attempts, worker_id, hash)
-        select v_seen.group_id, v_cursor.partition_id, d.o, v_now + make_interval(secs => d.seconds), v_now, 1, p_workers[d.claim],
-               (select substr(t.hashes, 16 * (d.o - d.base_offset)::int + 1, 16) from queen.log_txns t
-                where t.partition_id = v_cursor.partition_id and t.base_offset = d.base_offset)
+        select v_seen.group_id, v_cursor.partition_id, d.o, v_now + make_interval(secs => d.seconds), v_now, 1, p_workers[d.claim], d.hash
         from dealt d
     )
     select d.claim, p_queue, queen.job_id_v1(v_cursor.partition_id, d.o), 'Default', d.o, d.seconds, 1, d.base_offset,

@@ -31,13 +31,13 @@ declare
 begin
     select q, g.id as group_id, p.last_offset, row(c.*)::queen.log_consumers as cursor, w.start,
            case when hold.delayed_until is null then h.created_at end as oldest, hold.due_upto,
-           (select true from queen.jobs_open_v1(g.id, p.id, c.jobs_floor, v_now) limit 1) is true as due,
+           queen.jobs_are_due_v1(g.id, p.id, c.jobs_floor, v_now) is true as due,
            p_has_turn or g.seeding or queen.claim_is_restricted_v1(row(q.*), p_group)
                or (select true from queen.log_listed_v1(q.id, g.id) as l where l.partition_id <> p.id limit 1) is true as contested
     into v_seen
     from queen.log_partition_v1(p_partition_id) as p
     join queen.queues q on q.id = p.queue_id
-    join queen.log_groups g on g.queue_id = q.id and g.consumer_group = p_group
+    cross join lateral queen.log_group_v1(q.id, p_group) as g
     join queen.log_cursor_v1(p_partition_id, p_group) as c on c.epoch >= g.id
     cross join lateral (
         select greatest(p.log_start, case when q.cleared_before is not null then queen.log_cleared_upto_v1(p.id) + 1 end) as start) as w

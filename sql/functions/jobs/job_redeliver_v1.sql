@@ -14,6 +14,7 @@ create or replace function queen.job_redeliver_v1(p_queue queen.queues, p_cursor
 returns table (claim int, "offset" bigint, lease_seconds int, attempt int, base_offset bigint, take int,
                created_at timestamptz, blob bytea, last_error text)
 language plpgsql
+set enable_sort = off
 as $$
 #variable_conflict use_column
 declare

@@ -41,7 +41,7 @@ begin
             for update of x skip locked) as locked
         cross join lateral queen.log_partition_v1(u.id) as p
         join queen.queues q on q.id = p.queue_id and q.name = coalesce(p_queues[u.number], q.name)
-        join queen.log_groups g on g.queue_id = q.id and g.consumer_group = v_group and g.id <= (locked.cursor).epoch
+        join lateral queen.log_group_v1(q.id, v_group) as g on g.id <= (locked.cursor).epoch
         where (greatest((locked.cursor).attempt_offset, (locked.cursor).batch_end) > (locked.cursor).committed
                and p.last_offset >= greatest((locked.cursor).committed + 1, p.log_start)) is not true
           and (p_queues is null or exists (select from queen.log_plain_claim_v1(q.id, q.name, v_group, 0)));

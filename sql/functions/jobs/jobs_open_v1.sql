@@ -2,6 +2,8 @@
 --
 -- Parameters: p_floor  the cursor's jobs_floor; NULL = it has no rows
 --             p_until  only those that are due before this time
+-- Algorithm:  the caller must turn off sorts. After a vacuum has found the table empty, the planner would otherwise read
+--             all the cursor's rows by the primary key.
 -- Tables:     log_jobs (read)
 -- Locks:      none
 create or replace function queen.jobs_open_v1(p_group_id bigint, p_partition_id uuid, p_floor timestamptz,

@@ -21,7 +21,7 @@ as $$
         where p.last_offset >= greatest(c.committed + 1, p.log_start)
            or queen.lease_is_live_v1(c.cursor, statement_timestamp())
            or queen.cursor_shows_pace_v1(c.cursor, statement_timestamp())
-           or queen.jobs_are_open_v1(c.group_id, p.id, (c.cursor).jobs_floor)) as busy
+           or queen.jobs_are_due_v1(c.group_id, p.id, (c.cursor).jobs_floor, 'infinity')) as busy
     cross join lateral (
         select x.ctid as place from queen.log_work x
         where x.partition_id = u.id and (busy.group_ids is null or x.group_id <> all (0::bigint || busy.group_ids))
