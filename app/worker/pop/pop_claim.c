@@ -202,6 +202,8 @@ static void pop_claim_done(struct pg_job *job, const struct pg_outcome *outcome)
     }
     const PGresult *r = outcome->result;
     WORKER_COUNT(claim->w, pop_commits, 1);
+    if (PQntuples(r) > 0 && !pg_is_null(r, 0, POP_PARTITION_ID) && pop_row_is_job(r, 0))
+        pacer_gather(&claim->line->pacer, PACER_CLAIM, claim->count);
     size_t settled = 0;
     for (int first = 0, last; first < PQntuples(r); first = last, settled++) {
         size_t i = (size_t)pg_get_int4(r, first, POP_CLAIM) - 1;
