@@ -1,6 +1,7 @@
 // Job queues, and their rows as the database has them.
 import assert from 'node:assert/strict';
-import { Batch, query, unique } from './queen.mjs';
+import { hold } from './hold.mjs';
+import { Batch, query, unique, until } from './queen.mjs';
 
 export const HOUR = 3600;
 
@@ -126,3 +127,19 @@ export const purgeHashes = (instance, queue) => instance.psql(`with purged as (
         update queen.log_partitions set txns_start = last_offset + 1, oldest_txn_at = null
         where queue_id = (select id from queen.queues where name = '${queue}') returning id)
     delete from queen.log_txns where partition_id in (select id from purged)`);
+
+/**
+ * Resolves to a transaction's answer, and to how many rows of the queue's jobs it had locked while it waited for their cursor.
+ * @param {import('./queen.mjs').Queen} queen
+ * @param {string} queue
+ * @param {object} body
+ */
+export async function transactBehindCursor(queen, queue, body) {
+    const { instance } = queen, rows = `from queen.log_jobs where group_id in (${groupsOf(queue)})`;
+    const release = await hold(instance, `select from queen.log_consumers where partition_id in (select partition_id ${rows}) for update`);
+    const answer = queen.post('/api/v1/transaction', body);
+    const locked = await until(() => instance.psql("select pid from pg_stat_activity where wait_event_type = 'Lock' and query ~ 'log_transaction'"), 'it waits')
+        .then(() => instance.psql(`select count(*) - (select count(*) from (select ${rows} for update skip locked) as free) ${rows}`))
+        .finally(release);
+    return { locked: Number(locked), answer: (await answer).json };
+}

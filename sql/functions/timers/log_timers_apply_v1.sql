@@ -7,6 +7,7 @@
 --             p_txns, p_message_ids, p_hashes, p_blobs  the message: transaction id, id, hash, segment of
 --                           one frame. All of these are NULL for a cancel.
 --             p_now         NULL = the transaction's start
+--             p_retries     false: the timer of a retry is absent. For a caller that locks cursors afterwards.
 -- Returns:    per operation its ordinal (1-based), status (scheduled, rescheduled, cancelled, absent,
 --             too_late), deliver_at and the transaction id of the timer. A push is scheduled, taken, or a duplicate
 --             whose txn has the 16 bytes of the first message's id.
@@ -19,7 +20,8 @@
 create or replace function queen.log_timers_apply_v1(p_ops text[], p_queues text[], p_keys text[],
                                                      p_partitions text[], p_delays_us bigint[],
                                                      p_txns bytea[], p_message_ids uuid[],
-                                                     p_hashes bytea[], p_blobs bytea[], p_now timestamptz)
+                                                     p_hashes bytea[], p_blobs bytea[], p_now timestamptz,
+                                                     p_retries boolean default true)
 returns table (ordinal int, status text, deliver_at timestamptz, txn bytea)
 language plpgsql
 as $$
@@ -78,7 +80,7 @@ begin
             delete from queen.log_timers t where t.queue = v_op.queue and t.timer_key = v_op.key
             returning t.txn into txn;
             status := case when found then 'cancelled' when v_seen then 'too_late'
-                           when starts_with(v_op.key, 'retry:') then queen.retry_timer_cancel_v1(v_op.queue, v_op.key) else 'absent' end;
+                           when p_retries then queen.retry_timer_cancel_v1(v_op.queue, v_op.key) else 'absent' end;
         else
             raise exception 'QTIMER op %: unknown operation', v_op.ord - 1 using errcode = '22023';
         end if;

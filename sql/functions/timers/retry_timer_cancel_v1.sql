@@ -2,7 +2,7 @@
 --
 -- Returns:    a status of log_timers_apply_v1
 -- Tables:     log_jobs (update), those of retry_timers_v1 (read)
--- Locks:      its row FOR UPDATE SKIP LOCKED
+-- Locks:      its row FOR UPDATE SKIP LOCKED. The caller must lock no cursor or partition afterwards.
 create or replace function queen.retry_timer_cancel_v1(p_queue text, p_key text)
 returns text
 language plpgsql
@@ -14,7 +14,7 @@ as $$
 declare
     v_job queen.log_jobs;
 begin
-    select (t.job).* into v_job from queen.retry_timers_v1(p_queue, p_key) as t;
+    select (t.job).* into v_job from queen.retry_timers_v1(p_queue, p_key) as t where starts_with(p_key, 'retry:');
     if not found then
         return 'absent';
     end if;

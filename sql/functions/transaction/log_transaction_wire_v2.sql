@@ -22,7 +22,7 @@
 -- Tables:     those of the functions called; request_outcomes (insert)
 -- Locks, in order: kv ascending by (namespace, key), log_timers ascending by (queue, timer_key), those of
 --             queue_room_take_v1 and queues_take_delays_v1, those of log_push_multi_v1 (queues, log_partitions ascending by id), log_consumers
---             ascending by (partition_id, consumer_group).
+--             ascending by (partition_id, consumer_group), log_jobs.
 create or replace function queen.log_transaction_wire_v2(
     p_request_id uuid,
     p_kv_ops jsonb, p_kv_values text[],
@@ -66,7 +66,7 @@ begin
         into v_timers, v_again
         from queen.log_timers_apply_v1(p_timer_ops, p_timer_queues, p_timer_keys, p_timer_partitions,
                                        p_timer_delays_us, p_timer_txns, p_timer_ids, p_timer_hashes,
-                                       p_timer_blobs, null) as t;
+                                       p_timer_blobs, null, false) as t;
         if v_again is not null then
             raise exception 'a delayed transactionId is in use' using errcode = 'QT001', detail = v_again::text;
         end if;
@@ -126,6 +126,13 @@ begin
     end if;
     if p_positions is not null then
         perform queen.positions_apply_v1(p_positions);
+    end if;
+
+    if 'cancel' = any (p_timer_ops) then
+        select jsonb_agg(case when t.result ->> 'status' <> 'absent' then t.result
+                              else t.result || jsonb_build_object('status', queen.retry_timer_cancel_v1(t.queue, t.key)) end order by t.ord)
+        into v_timers
+        from rows from (jsonb_array_elements(v_timers), unnest(p_timer_queues), unnest(p_timer_keys)) with ordinality as t (result, queue, key, ord);
     end if;
 
     v_outcome := jsonb_build_object('kv', coalesce(to_jsonb(v_kv), '[]'), 'timers', coalesce(v_timers, '[]'),

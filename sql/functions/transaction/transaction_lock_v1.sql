@@ -37,7 +37,7 @@ begin
         from queen.log_leased_v1(v_elsewhere, p_lease_pids) as l;
     end if;
 
-    perform from queen.log_cursors_lock_v1(v_pids, v_groups);
+    perform from queen.log_cursors_lock_v1(array(select queen.job_partition_v1(u.id) from unnest(v_pids) as u (id)), v_groups);
     return p_leases = '{}' or not queen.transaction_lease_lost_v1(p_leases, v_pids, v_groups, v_positions);
 end
 $$;

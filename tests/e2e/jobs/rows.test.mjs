@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { hold } from '../../lib/hold.mjs';
-import { ackOf, countJobRows, hastenJobs, HOUR, jobIds, jobQueue, retryPauses, wide, workOff } from '../../lib/jobs.mjs';
+import { ackOf, countJobRows, hastenJobs, HOUR, jobIds, jobQueue, retryPauses, transactBehindCursor, wide, workOff } from '../../lib/jobs.mjs';
 import { Batch, ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE, unique, until, useQueen } from '../../lib/queen.mjs';
 
 const A = { consumerGroup: 'a', subscriptionMode: 'all' };
@@ -349,5 +349,27 @@ describe('open jobs', { concurrency: 4 }, () => {
         assert.deepEqual([kept(copy), copy.replayOf.transactionId], [kept(original), 'x']);
         assert.ok((await ack(copy, 'dlq')).dlq);
         assert.deepEqual((await letters(queue)).map((l) => l.data), [{ t: 'x' }]);
+    });
+});
+
+describe('a transaction with a nack locks the cursor before any job, as a seek does,', () => {
+    const nackOf = (batch) => [{ type: 'ack', ...ackOf(batch.messages[0], 'failed') }];
+
+    it('if it sets a position', async () => {
+        const queue = await make(['j']), other = unique(), batch = await c.queen.take(queue, ['j'], A);
+        await c.queen.push(other, ['m']);
+        const { locked, answer } = await transactBehindCursor(c.queen, queue,
+            { operations: nackOf(batch), requiredLeases: [batch.json.leaseId], positions: [{ queue: other, consumerGroup: 'a', offset: 1 }] });
+        assert.deepEqual([locked, answer.success], [0, true]);
+    });
+
+    it('if it cancels the timer of a retry', async () => {
+        const queue = await make(['waits', 'j']);
+        await ack((await c.queen.take(queue, ['waits'], A)).messages[0], 'failed', { delaySeconds: HOUR });
+        const [{ timerKey }] = (await c.queen.get(`/api/v1/timers/${queue}`)).json.rows;
+        const { locked, answer } = await transactBehindCursor(c.queen, queue,
+            { operations: nackOf(await c.queen.take(queue, ['j'], A)), timers: [{ op: 'cancel', queue, timerKey }] });
+        assert.deepEqual([locked, answer.results.at(-1).status], [0, 'cancelled']);
+        assert.deepEqual(await retryPauses(c.instance, queue), []);
     });
 });
