@@ -32,6 +32,7 @@ as $$
 declare
     c_now constant timestamptz := clock_timestamp();
     c_head constant bigint := (select min(h) from unnest(p_heads) as h);
+    c_far constant bigint := 1::bigint << 52; -- from here on, rows have no place in the log (migrate_retries.c)
     v_first bigint;
     v_ahead bigint[];
 begin
@@ -44,9 +45,10 @@ begin
                                                    queen.job_expiries_v1(j, c_now) - j.late_ack_expiries, false) as x
         offset 0
     ), messages as (
-        select m."offset", bool_or(m.state <> 'cancelled') as open, bool_or(m.state = 'running') as running,
+        select m."offset", m."offset" between c_head and c_far - 1 as ahead,
+               bool_or(m.state <> 'cancelled') as open, bool_or(m.state = 'running') as running,
                min(m.due_at) filter (where m.state = 'ready') as ready_at, min(m.due_at) filter (where m.state = 'retrying') as next_at,
-               case when m."offset" < c_head then false -- some group without a row has yet to pass it
+               case when m."offset" not between c_head and c_far - 1 then false -- some group without a row has yet to pass it
                     else count(*) filter (where m.unpassed) < (select count(*) from unnest(p_heads) as h where h <= m."offset") end as unread,
                count(*) filter (where m.crashing) as crashing, count(*) filter (where m.slow) as slow,
                count(*) filter (where not m.unpassed and m.copied_at is null) as unconsumed,
@@ -54,10 +56,10 @@ begin
         from marks m
         group by m."offset"
     )
-    select count(*) filter (where m."offset" < c_head) - count(*) filter (where m."offset" >= c_head and not (m.open or m.unread)),
+    select count(*) filter (where m.open and not m.ahead) - count(*) filter (where m.ahead and not (m.open or m.unread)),
            count(*) filter (where m.open), count(*) filter (where m.running), count(m.next_at),
            count(m.next_at) filter (where m.ready_at is null and not (m.running or m.unread)),
-           array_agg(m."offset") filter (where m."offset" >= c_head), coalesce(sum(m.crashing), 0), coalesce(sum(m.slow), 0),
+           array_agg(m."offset") filter (where m.ahead), coalesce(sum(m.crashing), 0), coalesce(sum(m.slow), 0),
            coalesce(sum(m.unconsumed), 0),
            min(m."offset") filter (where m.unconsumed > 0), min(m.copied_at), min(m.ready_at), min(m.next_at), max(m.active_at)
     into pending, open, running, retrying, waiting, v_ahead, crashing, slow, unconsumed, v_first, oldest, ready_at, next_at, active_at

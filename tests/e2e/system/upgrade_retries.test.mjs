@@ -147,6 +147,7 @@ const DATA = {
         await dropPartition(old.instance, first.partitionId);
         await nack(await retry('orphaned', 'x', old), 'dlq');
         return async () => {
+            assert.equal(await pending('orphaned', 'a'), 1);
             await current.push('orphaned', ['new x', 'new y'], 'p');
             await nack(await current.take('orphaned', ['new x', 'new y'], { ...A, batch: 2 }), 'failed');
             await hastenJobs(current, 'orphaned');
