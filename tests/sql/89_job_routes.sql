@@ -146,4 +146,14 @@ update queen.cancelled_timers set kept_until = now() - interval '1 second' where
 select queen.jobs_purge_v1(100) \g /dev/null
 select is(array[pg_temp.find('small', 't1'), pg_temp.find('small', 't2')], '{cancelled,null}', 'a cancelled timer is kept until its time');
 
+-- Replays of three cleared messages and of a stored one. No retention reaches the former.
+select pg_temp.make('copies'), pg_temp.add('copies', 'a', 3), pg_temp.pop('copies', 'w'), queen.queue_clear_v2('copies', '', '', null),
+       pg_temp.add('copies', 'b', 1) \g /dev/null
+insert into queen.log_jobs (group_id, partition_id, "offset", due_at, ended_at, created_at, copied_at, blob)
+select queen.log_group_id_v1(pg_temp.queue('copies'), 'g'), pg_temp.jobs('copies'), v.*, '2020-01-01', '2020-01-01', 'x'
+from (values (0, 'infinity', '2020-01-01'), (1, 'infinity', now()), (2, now(), '2020-01-01'), (3, 'infinity', '2020-01-01')) as v;
+select queen.jobs_purge_v1(1000000) \g /dev/null
+select is(array(select "offset" from queen.log_jobs where partition_id = (select pg_temp.jobs('copies')) order by 1), '{1,2,3}',
+          'so is a cancelled replay whose original is gone');
+
 select * from finish();

@@ -92,6 +92,15 @@ begin
         return;
     end if;
 
+    -- A cancelled replay may outlast its original.
+    select 'log', j.partition_id, j."offset" into source, id, number from queen.log_jobs j
+    where p_offset is null and j.group_id = p_group.id and j.copied_at is not null and j.hash = p_hash
+      and (c_only is null or array[j.partition_id] <@ c_only)
+    order by j.copied_at desc limit 1;
+    if found then
+        return;
+    end if;
+
     -- A timer that no push has set may have any key.
     select 'timer', t.message_id, queen.job_number_v1(t.deliver_at) into source, id, number from queen.log_timers t
     where p_offset is null and t.queue = c_queue collate "C" and t.txn = p_txn and p_partition in ('', t.partition)

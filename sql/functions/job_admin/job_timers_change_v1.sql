@@ -2,7 +2,7 @@
 --
 -- Parameters: p_ids, p_numbers  their places, in the order in which they are due
 -- Returns:    changed  how many still waited; fired  timers of the queue that this call has fired. The keeper fires any others.
--- Algorithm:  a cancelled timer is kept for reports, as long as the hash of a message would be. Its id is free again.
+-- Algorithm:  a cancelled timer is kept for reports. Its id is free again.
 -- Tables:     log_timers (update, delete), cancelled_timers (insert), queues (read), those of log_timers_fire_v2
 -- Locks, in order: log_timers ascending by key; the queue KEY SHARE, or those of log_timers_fire_v2
 create or replace function queen.job_timers_change_v1(p_action text, p_queue_id uuid, p_ids uuid[], p_numbers bigint[],
@@ -37,7 +37,7 @@ begin
         )
         insert into queen.cancelled_timers (queue_id, message_id, hash, partition, blob, created_at, cancelled_at, kept_until)
         select p_queue_id, r.message_id, r.hash, r.partition, r.blob, r.created_at, v_now,
-               v_now + make_interval(secs => greatest(v_queue.dedup_window_seconds, v_queue.completed_retention_seconds, 900))
+               v_now + queen.job_cancel_kept_v1(v_queue)
         from removed r
         on conflict do nothing;
     elsif changed > 0 then

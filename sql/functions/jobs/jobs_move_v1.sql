@@ -1,7 +1,7 @@
 -- jobs_move_v1: what a cursor's rows add to the counts of group_move_v1.
 --
 -- Parameters: p_to     the new committed offset
---             p_drops  all rows go, as in a seek to the end or the removal of the group; otherwise those of jobs_seek_v1
+--             p_drops  all open rows go, as in a seek to the end or the removal of the group; otherwise those of jobs_seek_v1
 -- Returns:    leases  the running rows that go
 -- Algorithm:  a message is skipped if it is pending only before the move, and redelivered if it is pending only after it.
 -- Tables:     those of jobs_counted_v1 (read)

@@ -1,5 +1,5 @@
 -- jobs_purge_v1: one bounded step of deleting the rows of removed groups, and the copies that have reached their queue's age limit.
--- It also deletes old cancelled timers, and the rows of group 0 whose messages are gone.
+-- It also deletes old cancelled timers, and the cancelled copies and rows of group 0 whose messages are gone.
 --
 -- Returns:    rows deleted
 -- Algorithm:  it steps through the groups that have rows. A copy's age counts from when it was made, because a replay of an old
@@ -11,6 +11,7 @@ returns bigint
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off
+set enable_sort = off
 set enable_hashjoin = off
 set enable_mergejoin = off
 set enable_memoize = off
@@ -19,7 +20,8 @@ set jit = off
 as $$
 declare
     v_group_id bigint := 0;
-    v_seconds int;
+    v_aged timestamptz;         -- copies from before have reached the limit
+    v_forgotten timestamptz;    -- the same for cancellations
     v_rows bigint;
     v_total bigint;
 begin
@@ -40,18 +42,23 @@ begin
     while v_total < p_max_rows loop
         select j.group_id into v_group_id from queen.log_jobs j where j.group_id > v_group_id order by j.group_id limit 1;
         exit when not found;
-        select least(nullif(q.max_wait_time_seconds, 0), case when q.retention_enabled then nullif(q.retention_seconds, 0) end)
-        into v_seconds
+        select now() - make_interval(secs => least(nullif(q.max_wait_time_seconds, 0),
+                                                   case when q.retention_enabled then nullif(q.retention_seconds, 0) end)),
+               now() - queen.job_cancel_kept_v1(q)
+        into v_aged, v_forgotten
         from queen.log_groups g join queen.queues q on q.id = g.queue_id where g.id = v_group_id;
         if not found then
             delete from queen.log_jobs j
             where j.ctid = any (array(select x.ctid from queen.log_jobs x where x.group_id = v_group_id
                                       limit p_max_rows for update skip locked));
         else
-            continue when v_seconds is null;
             delete from queen.log_jobs j
             where j.ctid = any (array(select x.ctid from queen.log_jobs x
-                                      where x.group_id = v_group_id and x.copied_at < now() - make_interval(secs => v_seconds)
+                                      where x.group_id = v_group_id and x.copied_at < greatest(v_aged, v_forgotten)
+                                        and (x.copied_at < v_aged
+                                             or (x.due_at = 'infinity' and x.ended_at < v_forgotten
+                                                 and not exists (select from queen.log_partition_v1(x.partition_id) as p
+                                                                 where x."offset" between p.log_start and p.last_offset)))
                                       order by x.copied_at limit p_max_rows for update skip locked));
         end if;
         get diagnostics v_rows = row_count;

@@ -1,6 +1,6 @@
 -- jobs_seek_v1: what a move of a cursor does to its rows. Call it before the move.
 --
--- Parameters: p_target  the new committed offset; NULL = the end, which deletes them all
+-- Parameters: p_target  the new committed offset; NULL = the end, which deletes all open ones
 -- Algorithm:  the cursor will deliver what lies ahead of the target, so those rows go, and a job that is cancelled there
 --             stays so only if the cursor had not passed it. Retries behind the target stay, and so do replays of deleted messages.
 --             One that shares the cursor's lease loses that with the cursor.
@@ -20,7 +20,7 @@ begin
               from queen.jobs_in_state_v1(p_group_id, p_cursor.partition_id, p_cursor.jobs_floor, null) as j) as d
         where c.partition_id = p_cursor.partition_id and c.consumer_group = p_cursor.consumer_group and c.generation = p_cursor.generation
           and d.offsets is not null;
-        perform queen.jobs_delete_v1(p_group_id, p_cursor.partition_id);
+        perform queen.jobs_delete_v1(p_group_id, p_cursor.partition_id, p_cancelled => false);
         return;
     end if;
     if queen.lease_is_retry_v1(p_cursor) then

@@ -3,7 +3,7 @@
 -- Parameters: aligned: the dead letters, and their copies as segments of one message. p_message_ids and p_txns are not read.
 -- Returns:    false if one of the dead letters is gone; the caller then plans again
 -- Algorithm:  the row has the letter's place, a segment of its own and a fresh budget. If the group has that message open
---             already, the open row stands for the copy. So does a job that job_dead_letter_v1 took from ahead of the cursor.
+--             already, the open row stands for the copy. So does a stored job ahead of the cursor.
 -- Tables:     log_dlq (delete), log_jobs, log_work (insert), those of dlq_retry_target_v1 and job_cursor_settle_v1
 -- Locks, in order: those of log_cursors_ensure_v1, the cursors FOR UPDATE ascending, the log_dlq rows ascending by id, log_jobs
 create or replace function queen.dlq_retry_step_v1(p_ids uuid[], p_message_ids uuid[], p_txns bytea[],
@@ -34,19 +34,22 @@ begin
         return false;
     end if;
     v_now := clock_timestamp();
-    with restored as (
+    with ahead as materialized (
+        select d.id, d.partition_id, d."offset", g.id as group_id
+        from unnest(p_ids) as u (id)
+        cross join lateral (select * from queen.log_dlq x where x.id = u.id limit 1) as d
+        cross join lateral queen.log_group_v1(d.queue_id, d.consumer_group) as g
+        cross join lateral queen.log_cursor_v1(d.partition_id, d.consumer_group) as c
+        where case when d."offset" > c.committed and queen.job_cursor_is_v1(c.partition_id, c.consumer_group)
+                   then (select d."offset" between p.first and p.last from queen.job_position_v1(row(g.*), d.partition_id, v_now) as p) end
+    ), restored as (
         delete from queen.log_jobs j
-        using (select d.id, d.partition_id, d."offset", t.group_id
-               from unnest(p_ids) as u (id)
-               join queen.log_dlq d on d.id = u.id
-               cross join lateral queen.log_cursor_v1(d.partition_id, d.consumer_group) as c
-               cross join lateral queen.dlq_retry_target_v1(d.id) as t
-               where d."offset" > c.committed offset 0) as a
-        where j.group_id = a.group_id and j.partition_id = a.partition_id and j."offset" = a."offset" and (j.due_at = 'infinity') is true
-          and queen.job_partition_is_v1(a.partition_id)
-        returning a.id
+        where j.ctid = any (array(select (select x.ctid from queen.log_jobs x
+                                          where x.group_id = a.group_id and x.partition_id = a.partition_id and x."offset" = a."offset"
+                                            and (x.due_at = 'infinity') is true)
+                                  from ahead a))
     )
-    delete from queen.log_dlq d where d.id = any (array(select r.id from restored r));
+    delete from queen.log_dlq d where d.id = any (array(select a.id from ahead a));
     insert into queen.log_jobs as j (group_id, partition_id, "offset", due_at, hash, created_at, copied_at, blob)
     select distinct on (t.group_id, d.partition_id, d."offset")
            t.group_id, d.partition_id, d."offset", v_now, u.hash, coalesce(d.created_at, v_now), v_now, u.blob

@@ -60,7 +60,7 @@ begin
             from (select * from due d order by d.visible_at desc, d.updated_at desc, d.message_id desc limit 1) as last
             cross join lateral (select x.ctid, x.queue, x.partition, x.visible_at, x.updated_at, x.message_id
                                 from queen.log_timers x
-                                where x.visible_at >= v_first
+                                where x.visible_at >= v_first and (x.queue = p_queue) is not false
                                   and (x.visible_at, x.updated_at, x.message_id) < (last.visible_at, last.updated_at, last.message_id)
                                 offset 0) as t
             where t.ctid <> all (array(select d.place from due d))

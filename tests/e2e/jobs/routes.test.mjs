@@ -25,6 +25,7 @@ function ok(answer) {
 const ack = async (message, status, rest) => (await c.queen.ack(ackOf(message, status, rest))).json[0];
 const pushLater = async (queue, ids, rest) => (await c.queen.pushItems(
     ids.map((t) => ({ queue, transactionId: t, payload: { t }, delaySeconds: HOUR, ...rest })))).json.map((r) => r.status);
+const seek = async (queue, target) => ok(await c.queen.post(`/api/v1/consumer-groups/a/queues/${queue}/seek`, target));
 const outcome = (answer) => [answer.status, answer.json.state, answer.json.changed];
 
 // The counts, which must agree with the queue's depth.
@@ -258,6 +259,22 @@ describe('cancelling a job', { concurrency: 4 }, () => {
         await c.queen.take(queue, ['j0', 'j1'], { ...B, ...wide(5) });
     });
 
+    it('outlasts a seek to the end', async () => {
+        const { queue, jobs } = await oneOfEach();
+        ok(await jobs.cancel('retrying'));
+        await seek(queue, { toEnd: true });
+        assert.deepEqual(await counts(jobs), { ...NONE, scheduled: 1, dead: 1, cancelled: 2, completed: 3 });
+        assert.deepEqual(await idsOf(jobs, { state: 'cancelled' }), ['retrying', 'cancelled']);
+    });
+
+    it('may be repeated for a replay whose original is gone', async () => {
+        const [queue, jobs] = await make(['j']);
+        await settle(queue, ['j'], 'dlq');
+        ok(await c.queen.request('DELETE', `/api/v1/queues/${queue}/clear`));
+        ok(await jobs.run('j'));
+        for (const changed of [true, false]) assert.deepEqual(outcome(await jobs.cancel('j')), [200, 'cancelled', changed]);
+    });
+
     it('ends an expired lease for good', async () => {
         const [queue, jobs] = await make(['j']);
         const [late] = (await c.queen.take(queue, ['j'], A)).messages;
@@ -293,6 +310,17 @@ describe('running a job', { concurrency: 4 }, () => {
         for (const id of ['completed', 'cancelled']) assert.deepEqual(outcome(await jobs.run(id)), [409, id, undefined]);
         assert.deepEqual(await counts(jobs), { ...NONE, completed: 5, running: 1, cancelled: 1 });
         assert.deepEqual(await pushLater(queue, ['scheduled']), ['duplicate']);
+    });
+
+    it('delivers a dead one once after a seek back', async () => {
+        const [queue, jobs] = await make(['done', 'dead']);
+        await settle(queue, ['done'], 'completed');
+        await settle(queue, ['dead'], 'dlq');
+        await seek(queue, { timestamp: '2020-01-01T00:00:00Z' });
+        ok(await jobs.all('run', 'dead'));
+        assert.deepEqual(await counts(jobs), { ...NONE, ready: 2 });
+        assert.deepEqual((await workOff(c.queen, queue, 2, { ...A, ...wide(1) })).flat().sort(), ['dead', 'done']);
+        assert.deepEqual(await counts(jobs), { ...NONE, completed: 2 });
     });
 
     it('replays a dead one to its group alone', async () => {

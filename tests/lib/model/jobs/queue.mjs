@@ -30,7 +30,7 @@ export class JobQueueModel extends QueueModel {
         if (targetOf && cursors.some(({ rows, head }) => rows.all.has(head))) throw new Unspecified('a row that an empty pop may have passed');
         for (const cursor of cursors) {
             const next = targetOf?.(cursor) ?? cursor.log.end;
-            if (cursor.rows.remove(({ offset }) => !targetOf || (offset >= next && offset < cursor.next)) > 0) this.saw('seek: rows deleted');
+            if (cursor.rows.remove(({ offset, dueAt }) => (targetOf ? offset >= next && offset < cursor.next : dueAt !== Infinity)) > 0) this.saw('seek: rows deleted');
             if (cursor.rows.all.size > 0) this.saw('seek: rows kept');
             cursor.moveTo(next);
         }
@@ -41,6 +41,7 @@ export class JobQueueModel extends QueueModel {
         if (cursors.some(({ log, batch }) => batch && log.start === log.end)) throw new Unspecified('a clear of an empty partition with a lease');
         if (cursors.some(({ rows }) => rows.all.size > 0)) this.saw('clear: rows deleted');
         for (const log of logs) log.start = log.end;
+        for (const { rows } of cursors) rows.remove(() => true);
         this.seek(cursors, null);
     }
 
