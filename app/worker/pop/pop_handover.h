@@ -7,7 +7,7 @@
 #include "worker/pop/pop_sql.h"
 
 /* Columns of log_push_lease_v1 as a claim's: see POP_COLUMNS. */
-#define POP_HANDOVER_COLUMNS "ordinal, " POP_SERVED_COLUMNS("null::text")
+#define POP_HANDOVER_COLUMNS "ordinal, " POP_SERVED_COLUMNS_WITH("null::text")
 
 /* What a statement may serve: for each segment the parked call that is to get it, or NULL. */
 struct pop_handover {

@@ -25,20 +25,17 @@ enum {
     READY_LOOK_LIMIT = 2000, /* partitions that an answer looks at, and names at most */
 };
 
-PG_STATEMENT(
-    ready_statement, "ready_serve",
-    "select claim, " POP_SERVED_COLUMNS("last_error") ", rank"
-                                                      " from queen.log_pop_serve_v1($1, $2, $3, "
-                                                      "$4, $5, $6, $7, $8, $9, p_chosen => $10)"
-                                                      " order by claim, rank, base_offset",
-    PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_TEXT_ARRAY,
-    PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_INT4, PG_TEXT_ARRAY);
+PG_STATEMENT(ready_statement, "ready_serve",
+             "select claim, " POP_SERVED_COLUMNS ", rank"
+             " from queen.log_pop_serve_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, p_chosen => $10)"
+             " order by claim, rank, base_offset",
+             PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
+             PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_INT4, PG_TEXT_ARRAY);
 #define SIMPLE_STATEMENT(variable, name, function)                                                 \
     PG_STATEMENT(variable, name,                                                                   \
-                 "select claim, " POP_SERVED_COLUMNS(                                              \
-                     "last_error") ", rank"                                                        \
-                                   " from queen." function "($1, $2, $3, $4, $5, $6, $7, $8, $9)"  \
-                                   " order by claim, rank, base_offset",                           \
+                 "select claim, " POP_SERVED_COLUMNS ", rank"                                      \
+                 " from queen." function "($1, $2, $3, $4, $5, $6, $7, $8, $9)"                    \
+                 " order by claim, rank, base_offset",                                             \
                  PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,        \
                  PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_INT4)
 SIMPLE_STATEMENT(one_statement, "ready_one", "log_pop_one_v1");

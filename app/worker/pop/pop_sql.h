@@ -34,10 +34,11 @@ enum {
     " auto_partitions, auto_batch, blocked, last_error"
 
 /* The same of log_pop_serve_v1 behind POP_CLAIM, and whether something is left behind the batch. */
-#define POP_SERVED_COLUMNS(last_error)                                                             \
+#define POP_SERVED_COLUMNS_WITH(last_error)                                                        \
     "queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset, start_idx,"   \
     " take, created_at, blob, null::int, false, null::int, false, null::int, null::int,"           \
     " false, " last_error ", more"
+#define POP_SERVED_COLUMNS POP_SERVED_COLUMNS_WITH("last_error")
 enum { POP_MORE = POP_LAST_ERROR + 1 };
 
 /* Binds p_chosen of log_pop_serve_v1. */
