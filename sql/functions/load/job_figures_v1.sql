@@ -1,7 +1,7 @@
 -- job_figures_v1: what the rows of log_jobs add to the figures of one group in a partition, or of several groups together.
 --
 -- Parameters: aligned, for each group: p_heads  the first stored offset that its cursor has not passed; p_floors  its jobs_floor
--- Returns:    counts of messages, so one that several groups have open counts once.
+-- Returns:    counts of messages, so one that several groups have open counts once. All are NULL if there is no such row.
 --             pending   to add to the messages from the lowest head on. Cancelled ones can make it negative.
 --             open      with an open row; running, retrying  with a row in that state
 --             waiting   pending, but with nothing to deliver before a pause ends
@@ -31,11 +31,19 @@ as $$
 #variable_conflict use_column
 declare
     c_now constant timestamptz := clock_timestamp();
-    c_head constant bigint := (select min(h) from unnest(p_heads) as h);
     c_far constant bigint := 1::bigint << 52; -- from here on, rows have no place in the log (migrate_retries.c)
+    v_head bigint;
+    v_rows boolean;
     v_first bigint;
     v_ahead bigint[];
 begin
+    select min(g.head), bool_or((select true from queen.jobs_counted_v1(g.id, p_partition_id, g.floor, g.head) limit 1))
+    into v_head, v_rows
+    from unnest(p_group_ids, p_heads, p_floors) as g (id, head, floor);
+    if v_rows is null then
+        return;
+    end if;
+
     with marks as (
         select j."offset", j.due_at, j.copied_at, j."offset" >= g.head as unpassed, queen.job_state_v1(j, c_now) as state,
                x.crashing, x.slow, greatest(j.leased_at, j.ended_at) as active_at
@@ -45,10 +53,10 @@ begin
                                                    queen.job_expiries_v1(j, c_now) - j.late_ack_expiries, false) as x
         offset 0
     ), messages as (
-        select m."offset", m."offset" between c_head and c_far - 1 as ahead,
+        select m."offset", m."offset" between v_head and c_far - 1 as ahead,
                bool_or(m.state <> 'cancelled') as open, bool_or(m.state = 'running') as running,
                min(m.due_at) filter (where m.state = 'ready') as ready_at, min(m.due_at) filter (where m.state = 'retrying') as next_at,
-               case when m."offset" not between c_head and c_far - 1 then false -- some group without a row has yet to pass it
+               case when m."offset" not between v_head and c_far - 1 then false -- some group without a row has yet to pass it
                     else count(*) filter (where m.unpassed) < (select count(*) from unnest(p_heads) as h where h <= m."offset") end as unread,
                count(*) filter (where m.crashing) as crashing, count(*) filter (where m.slow) as slow,
                count(*) filter (where not m.unpassed and m.copied_at is null) as unconsumed,
@@ -66,10 +74,10 @@ begin
     from messages m;
 
     ahead := coalesce(cardinality(v_ahead), 0);
-    head := c_head;
+    head := v_head;
     if ahead > 0 then
-        head := (select c_head + count(*) from (select o, row_number() over (order by o) as n from unnest(v_ahead) as o) as a
-                 where a.o = c_head + a.n - 1);
+        head := (select v_head + count(*) from (select o, row_number() over (order by o) as n from unnest(v_ahead) as o) as a
+                 where a.o = v_head + a.n - 1);
     end if;
     if v_first is not null then
         oldest := least(oldest, (select h.created_at from queen.log_head_v1(p_partition_id, v_first) as h));
