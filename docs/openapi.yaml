@@ -5502,7 +5502,7 @@ components:
         leaseId: {type: string}
         consumerGroup: {type: string}
         deliveryAttempt: {type: integer}
-        lastError: {type: string, description: 'Of a retry that has stepped aside. Its partition is the original one, but partitionId and offset are those of the retry partition.'}
+        lastError: {type: string, description: 'The error of the last nack, for a job or a retry that comes back.'}
         queue: {type: string}
     Batch:
       type: object
