@@ -114,10 +114,11 @@ void options_read(struct options *o, struct bench *b, int argc, char **argv,
     b->connections = 64;
     b->messages = b->queues = b->partitions = b->spread = b->windows = 1;
     b->payload_size = 100;
-    b->next_id = (uint64_t)clock_wall_us(); /* another run may push under the same prefix */
     b->batch = 100;
     b->seconds = 10;
     options_parse(o, argc, argv, usage);
+    /* Another run may push under the same prefix: later, or through another host. */
+    b->next_id = (uint64_t)clock_wall_us() + (uint64_t)o->port * 10000000000;
     if (o->cpu >= 0)
         pin(o->cpu);
     text_make(b);
