@@ -34,7 +34,7 @@ begin
         union all
         select queen.job_partition_v1(p_partition_id), queen.job_offset_v1(p_partition_id) where p_partition_id is not null
     loop
-        v_misfit := queen.change_ids_misfit_v1(p_ids, v_target.id, p_group, v_target.job);
+        v_misfit := queen.change_ids_misfit_v1(p_ids, v_target.id, p_group, v_target.job, p_ends_all or p_partition_id is not null);
         v_fits := v_fits or v_misfit is null;
         v_field := coalesce(v_misfit, v_field);
         continue when not p_ends_all;

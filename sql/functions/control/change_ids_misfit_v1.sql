@@ -1,13 +1,15 @@
 -- change_ids_misfit_v1: the first field among a request's ids that names another partition, lease or message than a cursor has.
 --
 -- Parameters: p_ids  as of change_ids_check_v1; p_offset  of the one job that is meant; NULL = the whole partition
+--             p_fences  the change acts even where there is no lease
 -- Returns:    NULL if all fit
--- Algorithm:  any lease id fits where there is no lease, so a change that ended the lease can be repeated.
+-- Algorithm:  where there is no lease, any lease id fits, so that ending one can be repeated. With p_fences only the cursor's last does.
 --             Beside the lease id of a batch, a message adds nothing, and is not looked up.
 --             Where rows hold the leases, each id must be that of a row which the ids mean together.
 -- Tables:     log_catalog, log_groups, log_consumers, log_txns, log_jobs (read)
 -- Locks:      none
-create or replace function queen.change_ids_misfit_v1(p_ids text, p_partition_id uuid, p_group text, p_offset bigint)
+create or replace function queen.change_ids_misfit_v1(p_ids text, p_partition_id uuid, p_group text, p_offset bigint,
+                                                      p_fences boolean default false)
 returns text
 language plpgsql stable
 set enable_seqscan = off
@@ -41,7 +43,7 @@ begin
             when 'partitionId' then lower(i.value) = p_partition_id::text
                 or (queen.job_partition_v1(job.id) = p_partition_id and (queen.job_offset_v1(job.id) = p_offset) is not false
                     and (queen.job_offset_v1(job.id) in (select l."offset" from leased l) or not exists (select from leased)))
-            when 'leaseId' then lower(i.value) in (select l.worker_id from leased l where l.named) or not exists (select from leased)
+            when 'leaseId' then lower(i.value) in (select l.worker_id from leased l where l.named) or not (p_fences or exists (select from leased))
             when 'offset' then i.value in (select l."offset"::text from leased l where l.named)
             else i.value in (select encode(l.hash, 'hex') from leased l where l.named) end is not true
         limit 1;
@@ -59,7 +61,8 @@ begin
     select i.field into v_field from ids i
     where case when i.kind = 'partitionId'
                    then coalesce(queen.job_partition_v1(queen.job_id_read_v1(i.value))::text, lower(i.value)) = p_partition_id::text
-               when i.kind = 'leaseId' then v_cursor.partition_id is not null and lower(i.value) = coalesce(v_cursor.worker_id, lower(i.value))
+               when i.kind = 'leaseId' then v_cursor.partition_id is not null
+                   and lower(i.value) = coalesce(v_cursor.worker_id, case when p_fences then v_cursor.released_worker else lower(i.value) end)
                when exists (select from ids l where l.kind = 'leaseId') then true
                when i.kind = 'offset' then i.value in (select m.n::text from messages m)
                else i.value in (select m.hash from messages m) end is not true
