@@ -29,10 +29,8 @@ PG_STATEMENT(subscription_statement, "group_subscription",
 
 /* An empty partition is every partition, an empty time the end. */
 PG_STATEMENT(seek_statement, "group_seek",
-             "select * from queen.group_seek_v2("
-             "queen.change_ids_check_v1($5, $1, $2, $3, null, true), $2,"
-             " nullif($3, ''), $4 = '', $4)",
-             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
+             "select * from queen.group_seek_v2($1, $2, nullif($3, ''), $4 = '', $4, $5)", PG_TEXT,
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
 enum { SEEK_CURSORS, SEEK_SKIPPED, SEEK_REDELIVERED };
 
 PG_STATEMENT(preview_statement, "group_seek_preview",

@@ -48,8 +48,7 @@ enum { DELETE_COUNT, DELETE_QUEUE, DELETE_PARTITION };
 
 PG_STATEMENT(dead_letter_statement, "message_dead_letter",
              "select refusal, redelivered from queen.message_dead_letter_v3($8, $1, $3, $4, $5, $6,"
-             " timestamptz 'epoch' + $9 * interval '1 microsecond', $7,"
-             " queen.change_ids_check_v1($11, $2, null, null, $1), $10)",
+             " timestamptz 'epoch' + $9 * interval '1 microsecond', $7, $2, $10, $11)",
              DEAD_LETTER_TYPES, PG_UUID, PG_INT8, PG_BOOL, PG_TEXT);
 enum { FILING_REFUSAL, FILING_REDELIVERED };
 

@@ -3,7 +3,7 @@
 -- Parameters: p_ids  as of change_ids_check_v1; p_offset  of the one job that is meant; NULL = the whole partition
 --             p_fences  the change acts even where there is no lease
 -- Returns:    NULL if all fit
--- Algorithm:  where there is no lease, any lease id fits, so that ending one can be repeated. With p_fences only the cursor's last does.
+-- Algorithm:  where there is no lease, any lease id fits, so that ending one can be repeated. With p_fences none does.
 --             Beside the lease id of a batch, a message adds nothing, and is not looked up.
 --             Where rows hold the leases, each id must be that of a row which the ids mean together.
 -- Tables:     log_catalog, log_groups, log_consumers, log_txns, log_jobs (read)
@@ -62,7 +62,7 @@ begin
     where case when i.kind = 'partitionId'
                    then coalesce(queen.job_partition_v1(queen.job_id_read_v1(i.value))::text, lower(i.value)) = p_partition_id::text
                when i.kind = 'leaseId' then v_cursor.partition_id is not null
-                   and lower(i.value) = coalesce(v_cursor.worker_id, case when p_fences then v_cursor.released_worker else lower(i.value) end)
+                   and lower(i.value) = coalesce(v_cursor.worker_id, case when not p_fences then lower(i.value) end)
                when exists (select from ids l where l.kind = 'leaseId') then true
                when i.kind = 'offset' then i.value in (select m.n::text from messages m)
                else i.value in (select m.hash from messages m) end is not true

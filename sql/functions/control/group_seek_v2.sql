@@ -5,6 +5,7 @@
 --             p_to_end     to last_offset; else just before the first segment at or after ..
 --             p_timestamp  .. this time: text as the client sent it; what does not parse is refused with
 --                          SQLSTATE 22007
+--             p_ids        of change_ids_check_v1
 -- Returns:    cursors  their number; 0 = no such queue or partition
 --             skipped, redelivered  the sums of group_move_v1 and jobs_move_v1
 -- Algorithm:  cursors that do not exist are made, unless the subscription already puts them at the target.
@@ -15,7 +16,7 @@
 -- Locks, in order: the queues row KEY SHARE; the log_groups row FOR NO KEY UPDATE; those of log_cursors_make_v1;
 --             log_consumers FOR UPDATE ascending by partition_id. No push waits for these.
 create or replace function queen.group_seek_v2(p_group text, p_queue text, p_partition text,
-                                               p_to_end boolean, p_timestamp text,
+                                               p_to_end boolean, p_timestamp text, p_ids text default '',
                                                out cursors bigint, out skipped bigint, out redelivered bigint)
 language plpgsql
 set enable_seqscan = off
@@ -60,6 +61,7 @@ begin
     perform queen.log_cursors_make_v1(v_group, v_ids, false, true);
 
     perform from queen.log_cursors_lock_v1(v_ids, array_fill(p_group, array[cardinality(v_ids)]));
+    perform queen.change_ids_check_v1(p_ids, p_group, p_queue, p_partition, null, true);
     for v_rows in
         select row(c.*)::queen.log_consumers as cursor, t.target, m.*
         from unnest(v_ids) as u (id)

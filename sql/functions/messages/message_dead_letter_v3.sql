@@ -6,6 +6,7 @@
 --             p_error  the reason
 --             p_group  whose cursor moves
 --             p_end_lease  a live lease is ended instead of refusing the call; NULL = the caller's route lacks this
+--             p_ids  of change_ids_check_v1
 -- Returns:    refusal      NULL when it was filed, else why not; a refused call ends no lease
 --             redelivered  the other messages of the lease that it ended; NULL = it ended none
 -- Algorithm:  the next message is the first stored one behind the group's cursor; a live lease may
@@ -19,7 +20,7 @@
 --             group's log_consumers row FOR UPDATE; its rows of log_jobs
 create or replace function queen.message_dead_letter_v3(p_id uuid, p_partition_id uuid, p_off bigint, p_message_id uuid,
                                                         p_txn bytea, p_payload bytea, p_created_at timestamptz,
-                                                        p_error text, p_group text, p_end_lease boolean,
+                                                        p_error text, p_group text, p_end_lease boolean, p_ids text default '',
                                                         out refusal text, out redelivered bigint)
 language plpgsql
 set enable_seqscan = off
@@ -31,6 +32,7 @@ declare
     c_cursor constant text := case when c_named then 'the group''s cursor' else 'the queue-mode cursor' end;
     c_not_next constant text := 'another message is next: one can be dead-lettered only at ' || c_cursor;
     c_leased constant text := 'the next messages are leased to a consumer';
+    c_asked_id constant uuid := p_partition_id;
     v_row queen.log_consumers;
     v_next bigint;
     v_leased boolean;
@@ -57,6 +59,7 @@ begin
     end if;
     v_group_id := queen.log_group_id_v1((select k.queue_id from queen.log_catalog_v1(p_partition_id) as k), p_group);
     select * into v_job from queen.log_jobs j where j.group_id = v_group_id and j.partition_id = p_partition_id and j."offset" = p_off for update;
+    perform queen.change_ids_check_v1(p_ids, p_group, null, null, c_asked_id);
     select greatest(h.base_offset, v_row.committed + 1) into v_next from queen.log_head_v1(p_partition_id, v_row.committed + 1) as h;
     v_alone := v_job.due_at is not null or (p_off > v_next and queen.job_cursor_is_v1(p_partition_id, p_group)) is true;
     v_leased := case when v_alone then queen.job_state_v1(v_job, clock_timestamp()) is not distinct from 'running'

@@ -149,15 +149,15 @@ describe('input that narrows a change', () => {
         }
     });
 
-    it('a lease that others have had since neither seeks nor files a dead letter, also while nothing is leased', async () => {
+    it('a lease that has ended neither seeks nor files a dead letter, also while nothing is leased', async () => {
         for (const leaseScope of ['partition', 'message']) {
             const queue = await jobQueue(c.queen, ['a', 'b', 'c'], { leaseScope }), take = (id) => c.queen.take(queue, [id], { ...G, batch: 1 });
             const first = await take('a'), { leaseId } = first.json;
             await first.complete();
-            await (await take('b')).complete();
-            const { partitionId } = (await jobRoutes(c.queen, queue).get('c')).json;
+            await c.queen.take(queue, ['b'], { ...G, batch: 1, autoAck: true });
+            const { partitionId } = leaseScope === 'message' ? (await jobRoutes(c.queen, queue).get('c')).json : first;
             await refused(`consumer-groups/g/queues/${queue}/partitions/Default/seek`, { toEnd: true, leaseId }, 'leaseId');
-            await refused(`messages/${partitionId ?? first.partitionId}/c/dlq`, { consumerGroup: 'g', leaseId }, 'leaseId');
+            await refused(`messages/${partitionId}/c/dlq`, { consumerGroup: 'g', leaseId }, 'leaseId');
             await take('c');
         }
     });
