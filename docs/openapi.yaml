@@ -84,7 +84,7 @@ info:
     | Route | Checks |
     |---|---|
     | `end-lease` | `leaseId` and `partitionId`; without `leaseId`, also that a `transactionId` or `offset` belongs to the lease. Among running jobs, it ends only those that the ids name. |
-    | The seek of a partition | `leaseId`, `partitionId`, and that no job runs which they do not name |
+    | The seek of a partition | `leaseId`, `partitionId`, and that no job runs which they do not name. The seek ends that lease, so a repeat with its id gets 400. |
     | Moving a message to the dead letters | `leaseId` |
     | Pausing, resuming or running a schedule | `partition` |
 
@@ -327,7 +327,7 @@ tags:
 
       ## Input
 
-      A POST takes its fields in the body or in the query. Any other field or parameter gets 400.
+      A POST takes its fields in the body or in the query. As with a `DELETE`, any other field or parameter gets 400 if it might narrow the change.
   - name: Traces
     description: |
       Traces outlive their queue, but are then no longer listed by name. The listings ignore `search`, `from` and `to`, with a warning.

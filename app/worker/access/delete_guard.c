@@ -91,6 +91,13 @@ static bool field_is_harmless(const struct guard *g, struct slice name, struct s
            matches_any(name, transport_options) || repeats_path(g, name, value);
 }
 
+bool delete_guard_ignores(const struct route_call *c, const struct delete_rule *rule,
+                          struct slice name, struct slice value)
+{
+    struct guard g = {c, rule, request_arena(c->r), input_current()->query};
+    return field_is_harmless(&g, name, value);
+}
+
 /* Nothing, or a cache buster without a name, as in ?1772359200. */
 static bool is_bare_number(const struct guard *g, struct slice name, struct slice value)
 {

@@ -5,6 +5,7 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
+#include "worker/access/delete_guard.h"
 #include "worker/timers/timer_ops.h"
 #include "worker/wait/wake.h"
 
@@ -16,33 +17,41 @@ PG_STATEMENT(queue_statement, "job_queue",
              PG_TEXT, PG_TEXT);
 enum { QUEUE_ID, QUEUE_GROUP, QUEUE_OBSTACLE, QUEUE_GROUPS, QUEUE_NAMED, QUEUE_SPREAD };
 
-static bool input_refuse_unknown(const struct input_screen *screen, struct slice name,
-                                 struct slice value, struct err *err)
+struct job_screen {
+    struct input_screen screen;
+    struct route_call call;
+};
+
+static bool input_may_ignore(const struct input_screen *screen, struct slice name,
+                             struct slice value, struct err *err)
 {
-    (void)screen;
-    (void)value;
-    return err_set(err, "%.*s is not supported here, so nothing was changed", INPUT_QUOTE(name));
+    static const struct delete_rule one = {.path_fields = {"queue", "transactionId"}};
+    static const struct delete_rule all = {.path_fields = {"queue"}};
+    const struct route_call *c = &TABLE_OWNER(screen, struct job_screen, screen)->call;
+    return delete_guard_ignores(c, c->names[1].n > 0 ? &one : &all, name, value) ||
+           err_set(err, "%.*s is not supported here, so nothing was changed", INPUT_QUOTE(name));
 }
 
-static bool input_check_change(struct request *r, const struct json_field *fields, size_t count,
-                               struct err *err)
+static bool input_check_change(const struct route_call *c, const struct json_field *fields,
+                               size_t count, struct err *err)
 {
-    static const struct input_screen strict = {input_refuse_unknown};
     struct input *input = input_current();
     struct slice name, value;
-    input->screen = &strict;
-    if (!json_field_optional_body(request_body(r), fields, count, err))
+    struct job_screen *strict = arena_alloc(input->arena, sizeof *strict);
+    *strict = (struct job_screen){{input_may_ignore}, *c};
+    input->screen = &strict->screen;
+    if (!json_field_optional_body(request_body(c->r), fields, count, err))
         return err_prefix(err, "bad body");
     for (const char *p = input->query.p;
          input->query.n > 0 && uri_pair(&p, input->query.p + input->query.n, &name, &value);) {
         size_t i = 0;
         while (i < count && !slice_is(name, fields[i].name))
             i++;
-        if (i == count && name.n > 0)
-            return input_refuse_unknown(&strict, name, value, err);
-        if (i == count || !json_present(*fields[i].out))
-            continue;
-        if (!uri_decode(value, true, input->arena, &value) ||
+        if (!uri_decode(value, true, input->arena, &value))
+            return err_set(err, "%.*s has a bad percent escape", INPUT_QUOTE(name));
+        if (i == count && name.n > 0 && !input_may_ignore(input->screen, name, value, err))
+            return false;
+        if (i < count && json_present(*fields[i].out) &&
             !slice_equal(value, json_prose(*fields[i].out, input->arena)))
             return err_set(err, "%s differs between the query and the body", fields[i].name);
     }
@@ -63,7 +72,7 @@ bool job_call_init(struct job_call *call, const struct route_call *c,
     call->queue = c->names[0];
     int status = scope_queue(scope_of(c->r), "queue", &call->queue, &err);
     if (status == 0 && slice_is(request_head(c->r)->method, "POST") &&
-        !input_check_change(c->r, all, count + 1, &err))
+        !input_check_change(c, all, count + 1, &err))
         status = 400;
     if (status != 0) {
         request_answer_error(c->r, status, "%s", err.text);

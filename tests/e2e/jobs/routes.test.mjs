@@ -149,6 +149,16 @@ describe('looking at jobs', { concurrency: 4 }, () => {
         assert.deepEqual(await counts(jobs), { ...NONE, ready: 1 });
     });
 
+    it('serves input that narrows nothing, with a warning', async () => {
+        const [queue, jobs] = await make(['j', 'k']);
+        assertError(await jobs.cancel('j', { transactionId: 'k' }), 400, /transactionId is not supported/);
+        for (const transactionId of ['j', '']) assertError(await jobs.all('cancel', 'ready', { transactionId }), 400, /transactionId is not supported/);
+        const answer = await jobs.cancel('j', { reason: 'obsolete', queue, transactionId: 'j', dryRun: false });
+        assert.deepEqual(outcome(answer), [200, 'cancelled', true]);
+        assert.match(answer.headers['queen-warning'], /reason/);
+        assert.equal(ok(await c.queen.post(`/api/v1/jobs/${queue}?queue=${queue}&_=1`, { action: 'cancel', state: 'ready' })).count, 1);
+    });
+
     it('takes any id, and tells repeated ids apart by their offsets', async () => {
         const odd = ['a/b c?d#e%f+ü', 'cancel', '..x', 'l'.repeat(1000)], [queue, jobs] = await make(odd, { dedupWindowSeconds: 0 });
         for (const id of odd) assert.deepEqual([ok(await jobs.cancel(id)).transactionId, ok(await jobs.get(id)).state], [id, 'cancelled']);
