@@ -31,6 +31,7 @@ export class JobLoad {
     #queue;
     #running = true;
     #producing = true;
+    #advancing = false; // then some pushes ignore OPEN_AT_MOST
     /** @type {Set<string>} */ #pushed = new Set();
     /** Of "<group>/<id>". @type {Set<string>} */ #completed = new Set();
     /** @type {Map<string, number>} */ #failures = new Map();
@@ -48,7 +49,7 @@ export class JobLoad {
     produce(host) {
         const name = `p${this.#producers.length}`;
         this.#producers.push(this.#repeat(() => this.#producing, async (round) => {
-            if (round % 4 === 0 || this.#missing().length < OPEN_AT_MOST) await this.push(host, `${name}-${round}`);
+            if ((this.#advancing && round % 4 === 0) || this.#missing().length < OPEN_AT_MOST) await this.push(host, `${name}-${round}`);
             await sleep(40);
         }));
     }
@@ -78,7 +79,9 @@ export class JobLoad {
     /** Waits until every client has made so many more rounds. @param {number} count */
     async advance(count) {
         const wanted = this.#rounds.map((rounds) => rounds + count);
+        this.#advancing = true;
         await this.#until(() => this.#rounds.every((rounds, i) => rounds >= wanted[i]), () => `the clients reach rounds ${wanted}, not ${this.#rounds}`);
+        this.#advancing = false;
     }
 
     /** Stops the producers, waits until both groups have completed every job, and stops the consumers. */

@@ -42,7 +42,7 @@ describe('a pop of jobs', { concurrency: 4 }, () => {
     it('gives each job to one of many simultaneous pops', async () => {
         const ids = jobIds(120), queue = await make(ids);
         await (await c.queen.take(queue, ['j0'], A)).complete();
-        const answers = await Promise.all(jobIds(40).map(() => c.queen.pop(queue, { ...A, ...wide(3) })));
+        const answers = await Promise.all(jobIds(40).map(() => c.queen.pop(queue, { ...A, ...wide(3), wait: true, timeout: 20000 })));
         assert.deepEqual(answers.flatMap((a) => a.json.messages).map((m) => m.offset).sort((x, y) => x - y), ids.map((_, i) => i).slice(1));
     });
 

@@ -116,7 +116,8 @@ describe('a pop that follows an ack', () => {
         return await piggybacks() > count;
     }
     const localRival = (start) => async (queue, options) => {
-        const waits = start(queue, options);
+        assert.equal((await start(queue, SINGLE)).status, 204); // a poll counts as parked before its first look has ended
+        const waits = start(queue, { ...SINGLE, ...WAIT }, options);
         waits.catch(() => {}); // it may be aborted
         await parked(2);
         return { waits };
@@ -128,10 +129,10 @@ describe('a pop that follows an ack', () => {
     }
 
     it('leaves a chance to a poll that names the partition', () =>
-        assertYieldsTo(localRival((queue, options) => queen.popPartition(queue, 'Default', { ...SINGLE, ...WAIT }, options))));
+        assertYieldsTo(localRival((queue, ...rest) => queen.popPartition(queue, 'Default', ...rest))));
 
     it('takes no notice of a poll for another partition', () => until(() =>
-        followsBeside(localRival((queue, options) => queen.popPartition(queue, 'empty', { ...SINGLE, ...WAIT }, options))), 'a pop follows an ack'));
+        followsBeside(localRival((queue, ...rest) => queen.popPartition(queue, 'empty', ...rest))), 'a pop follows an ack'));
 
     it('gets nothing from a queue that another host has just paused', async () => {
         const { queue, first, poll } = await leaseAndWait();
@@ -197,7 +198,7 @@ describe('a pop that follows an ack', () => {
 
     // These two come last, because the host remembers such polls for all queues.
     it('leaves a chance to a discovery poll', () =>
-        assertYieldsTo(localRival((namespace, options) => queen.popDiscover({ ...SINGLE, ...WAIT, namespace }, options))));
+        assertYieldsTo(localRival((namespace, parameters, options) => queen.popDiscover({ ...parameters, namespace }, options))));
 
     it('leaves a chance to a poll on another host', async () => {
         await instance.down();

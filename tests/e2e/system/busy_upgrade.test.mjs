@@ -9,6 +9,11 @@ import { startQueenctl } from '../../lib/queenctl.mjs';
 import { buildRelease, skipWithout } from '../../lib/release.mjs';
 
 const RELEASE = '6ce9280';
+// A try is so brief that a session for each look could miss them all.
+const AWAIT_NEXT_TRY = `set statement_timeout = '120s'; do $$ begin
+    while not exists (select from pg_locks join pg_database d on d.oid = database where d.datname = current_database() and not granted) loop
+        perform pg_sleep(0.05);
+    end loop; end $$`;
 
 describe(`a busy database of ${RELEASE}`, { skip: skipWithout(RELEASE, 'the test of a busy upgrade'), concurrency: true }, () => {
     let server;
@@ -94,7 +99,7 @@ describe(`a busy database of ${RELEASE}`, { skip: skipWithout(RELEASE, 'the test
             const pid = await db.sql(`select pid from pg_stat_activity where application_name = '${name}'`);
             const migration = db.migrate();
             await until(() => migration.output().includes(`session ${pid} (${name}, role owner, from 127.0.0.1, open for `), () => `a warning in:\n${migration.output()}`);
-            await until(() => db.count("application_name = 'queenctl' and wait_event = 'relation'"), 'the next try');
+            await db.sql(AWAIT_NEXT_TRY);
             await db.sql("set lock_timeout = '30s'; select from queen.queues, queen.log_consumers, queen.retention_history");
             blocker.send('select from queen.log_consumers; commit;\n');
             await db.assertEnds(migration);

@@ -13,7 +13,7 @@ describe('a silent primary', () => {
         standby = await primary.addStandby();
         // The standby comes first, so migrate must skip it. No statement timeout can rescue a request.
         const env = { QUEEN_DATABASE_URL: databaseUrl([standby, primary]), QUEEN_STMT_TIMEOUT_MS: '600000', QUEEN_REQUEST_TIMEOUT_MS: '600000' };
-        instance = await startInstance({ workers: 1, env });
+        instance = await startInstance({ workers: 1, env: { ...env, QUEEN_PUSH_SPOOL_AFTER_MS: '600000' } });
         queen = new Queen(instance);
         await queen.configure('q', { dedupWindowSeconds: 0 });
         await queen.push('q', ['a']);
@@ -44,7 +44,7 @@ describe('a silent primary', () => {
         await primary.signal('SIGSTOP');
         const frozenAt = Date.now();
         const early = Promise.all([queen.push('q', ['c']), batch.complete()]);
-        // This push waits for the worker's queue lists, and is older than QUEEN_PUSH_SPOOL_AFTER_MS when the connections move.
+        // After a second the worker's queue lists are old, so the next push waits for them while the connections move.
         await sleep(1100);
         const late = queen.push('other', ['d']);
         await Promise.all([standby.ctl('promote'), early, late]);

@@ -7,7 +7,7 @@ import { deadLetters } from '../../lib/dead_letters.mjs';
 import { hold } from '../../lib/hold.mjs';
 import { signal, startInstance } from '../../lib/instance.mjs';
 import { Batch, Queen, sleep, until } from '../../lib/queen.mjs';
-import { queenctl } from '../../lib/queenctl.mjs';
+import { startQueenctl } from '../../lib/queenctl.mjs';
 import { importRelease, RELEASES, skipWithout } from '../../lib/release.mjs';
 import * as schedules from '../../lib/schedules.mjs';
 
@@ -144,22 +144,19 @@ async function drain(queue, consumerGroup, parameters) {
     return ids;
 }
 
-/* Keeps queenctl migrate from replacing the functions for a second, so that it must give way to the calls and try again. */
+/* Keeps queenctl migrate from replacing the functions until it has given way to the calls, so that it must try again. */
 async function migrateSlowly() {
     const resume = await hold(old.instance, 'lock table queen.schema_functions');
-    let result;
-    const migrated = queenctl(databaseUrl(), ['migrate']).then((ended) => (result = ended));
-    const paused = async () => await old.instance.psql("select count(*) from pg_locks where relation = 'queen.schema_functions'::regclass and not granted") !== '0';
+    const { child, output, ended } = startQueenctl(databaseUrl(), ['migrate']);
     try {
-        await until(async () => result ?? await paused(), 'the migrations');
-        await sleep(1000);
+        await until(() => child.exitCode !== null || /the migration waits.*\(psql,/.test(output()), 'the migrations', 120000);
     } catch (error) {
         const sessions = await old.instance.psql("select pid, application_name, pg_blocking_pids(pid) from pg_stat_activity where state = 'active'");
         throw new Error(`${error.message}. The active sessions and their blockers:\n${sessions}`);
     } finally {
         await resume();
     }
-    return migrated;
+    return ended;
 }
 
 const pending = async (queue, group) => (await get(`resources/queues/${queue}/depth?group=${group}`)).pending;

@@ -27,7 +27,7 @@ describe('lock order', () => {
     const c = useQueen({ workers: 3, env: { RETENTION_INTERVAL: '100', QUEEN_TRANSACTION_CONNECTIONS: '6' } });
 
     it('has no deadlocks', { timeout: 240000 }, async () => {
-        const seed = Number(process.env.QUEEN_TEST_SEED ?? Date.now() % 1e9);
+        const seed = Number(process.env.QUEEN_TEST_SEED ?? sized(1, Date.now() % 1e9));
         console.log(`# seed ${seed}`);
         const prefix = unique('locks');
         const queues = Array.from({ length: QUEUES }, (_, i) => `${prefix}-${i}`);
