@@ -27,6 +27,8 @@ declare
     c_jobs constant uuid := coalesce(queen.job_partition_of_v1(p_group.queue_id), '00000000-0000-0000-0000-000000000000');
     c_only constant uuid[] := case when p_partition <> '' then array(select queen.partitions_named_v1(p_group.queue_id, p_partition))
                                    when p_offset is not null then array[c_jobs] end;
+    c_rounds constant timestamptz[] := case when p_offset is null
+                                            then array[c_now - interval '1 minute', c_now - interval '1 hour', c_now - interval '1 day'] end;
     v_cancelled record;
     v_since timestamptz;
     v_until timestamptz := 'infinity';
@@ -56,7 +58,7 @@ begin
     select t.message_id, t.cancelled_at into v_cancelled from queen.cancelled_timers t
     where p_offset is null and t.hash = p_hash and (t.queue_id = p_group.queue_id and p_partition in ('', t.partition)) is true
     order by t.cancelled_at desc limit 1;
-    foreach v_since in array array[c_now - interval '1 minute', c_now - interval '1 hour', c_now - interval '1 day', '-infinity'] loop
+    foreach v_since in array c_rounds || '-infinity'::timestamptz loop
         v_since := greatest(v_since, v_cancelled.cancelled_at);
         select 'log', w.id, s.off into source, id, number
         from (select u.id from unnest(c_only) as u (id)
