@@ -109,6 +109,8 @@ function someMarks({ random, model }, { isBatch }, messages) {
         const delaySeconds = !staysInOrder && ['failed', 'retry'].includes(status) && random.chance(0.25) ? 1.5 * HOUR : undefined;
         return { offset, id, partitionId, status, delaySeconds, error: !staysInOrder && status === 'failed' ? `e${model.nextEvent()}` : undefined };
     });
+    const firstNack = marks.find(({ status }) => status !== 'completed'); // a plain retry stays in order in any mode
+    if (isBatch && firstNack?.status === 'retry' && !firstNack.delaySeconds) for (const mark of marks) mark.error = undefined;
     return random.chance(0.5) ? marks.reverse() : marks;
 }
 
