@@ -774,6 +774,13 @@ paths:
     post:
       operationId: ackBatch
       summary: Acknowledge several messages
+      description: |
+        With `next`, the call also pops for the same group, and answers `{"results": ..., "next": ...}`.
+
+        - The pop never waits. `next` is null where a pop would get 204.
+        - It needs a pop's rights, and counts towards `QUEEN_TENANT_RATE_LIMIT`.
+        - A refused or failed pop does not undo the acks, and a refused ack does not prevent the pop. If the whole call gets an error from the broker, it keeps no new lease.
+        - A repeat of the call pops again. The messages of a lost answer return when their lease expires, or at once if the client disconnected before the answer was sent.
       tags: [Messaging]
       x-access: read-write
       requestBody:
@@ -787,10 +794,16 @@ paths:
                 consumerGroup: {$ref: '#/components/schemas/Name'}
                 acknowledgments: {type: array, items: {$ref: '#/components/schemas/Ack'}}
                 answer: {type: string, enum: [counts]}
+                next: {$ref: '#/components/schemas/Next'}
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {$ref: '#/components/schemas/AckAnswer'}}}
+          content:
+            application/json:
+              schema:
+                anyOf:
+                  - $ref: '#/components/schemas/AckAnswer'
+                  - $ref: '#/components/schemas/AckAnswerWithNext'
         default: {$ref: '#/components/responses/Error'}
   /api/v1/lease/{leaseId}/extend:
     post:
@@ -5539,6 +5552,39 @@ components:
         error: {type: string, description: The reason kept with a dead letter.}
         delaySeconds: {$ref: '#/components/schemas/AckDelay'}
         consumerGroup: {$ref: '#/components/schemas/Name'}
+    Next:
+      type: object
+      description: The fields mean what they mean in a pop, and have the same defaults.
+      required: [queue]
+      properties:
+        queue: {$ref: '#/components/schemas/Name'}
+        partition: {$ref: '#/components/schemas/Name'}
+        batch: {type: integer, format: int64}
+        partitions: {type: integer, format: int64}
+        leaseSeconds: {type: integer, format: int64}
+        autoAck: {type: boolean}
+        commitOnDelivery: {type: boolean}
+        subscriptionMode: {type: string, enum: [all, new]}
+        subscriptionFrom: {$ref: '#/components/schemas/Text'}
+        conflation: {type: boolean}
+        autopilot: {type: boolean}
+    AckAnswerWithNext:
+      type: object
+      required: [results, next]
+      properties:
+        results: {$ref: '#/components/schemas/AckAnswer'}
+        next:
+          anyOf:
+            - type: 'null'
+            - $ref: '#/components/schemas/Batch'
+            - type: object
+              required: [success, status, error, messages]
+              properties:
+                success: {type: boolean, enum: [false]}
+                status: {type: integer, description: The HTTP status that the pop would have got.}
+                error: {type: string}
+                code: {type: string}
+                messages: {type: array, maxItems: 0}
     AckAnswer:
       anyOf:
         - type: array

@@ -94,6 +94,12 @@ void request_answer(struct request *r, int status, const char *content_type, str
     if (c->stage != CHANNEL_OPEN && c->stage != CHANNEL_PARKED)
         die("answer to a request in stage %d", (int)c->stage);
     c->stage = CHANNEL_OPEN;
+    if (r->capture != NULL) {
+        struct request_capture *capture = r->capture;
+        r->capture = NULL;
+        capture->answered(capture, status, body);
+        return;
+    }
     r->answer = *body;
     *body = (struct buf){0};
     request_input_report(r, status);
@@ -113,6 +119,11 @@ void request_answer(struct request *r, int status, const char *content_type, str
     answer_put(c, buf_slice(&r->answer));
     FCGX_Finish_r(&c->fcgi);
     channel_finished(c);
+}
+
+void request_capture_answer(struct request *r, struct request_capture *capture)
+{
+    r->capture = capture;
 }
 
 void answer_free(struct channel *c)

@@ -169,7 +169,7 @@ void channel_overloaded(struct channel *c)
 }
 
 /* Contract 1, section 6: those who are refused together do not come back together. */
-static void request_answer_later(struct request *r, const char *code, const char *text)
+void request_answer_later(struct request *r, const char *code, const char *text)
 {
     struct buf body = {0};
     char header[32];

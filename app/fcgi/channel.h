@@ -53,6 +53,7 @@ struct request {
     struct arena arena;
     struct buf answer_headers; /* complete lines, from request_add_header() */
     struct input input;
+    struct request_capture *capture;
     const void *identity;            /* the application's */
     void *state;                     /* the application's */
     void *scope;                     /* the application's */

@@ -104,10 +104,19 @@ void request_drop(struct request *r);
 void request_answer(struct request *r, int status, const char *content_type, struct slice headers,
                     struct buf *body);
 
+/* Lets a handler serve a part of another's request. The next answer goes to answered(), which takes
+ * the bytes out of body. The request stays open, and is no longer parked. */
+struct request_capture {
+    void (*answered)(struct request_capture *capture, int status, struct buf *body);
+};
+/* NULL: the next answer goes to the client. */
+void request_capture_answer(struct request *r, struct request_capture *capture);
+
 /* Answers with a json-c tree (wire/json_tree.h), and releases it. */
 void request_answer_json(struct request *r, int status, struct json_object *tree);
 
-/* 429 with Retry-After. */
+/* 429 with Retry-After, once the body has been read. code and text are literals without quotes. */
+void request_answer_later(struct request *r, const char *code, const char *text);
 void request_answer_overloaded(struct request *r);
 
 /* {"error":"<text>"} with the text escaped. */

@@ -104,6 +104,16 @@ struct board_turn board_take(struct shm *shm, struct board_key key, uint32_t tru
     return turn;
 }
 
+bool board_has_ready(struct shm *shm, struct board_key key)
+{
+    struct board_visit v = board_enter(shm, key.queue);
+    const struct board_list *list = board_list_find(&v, key);
+    bool has =
+        list != NULL && list->looked != 0 && !list->closed && list->queues[ENTRY_READY].length > 0;
+    board_leave(&v);
+    return has;
+}
+
 bool board_is_drained(struct shm *shm, struct board_key key, const struct uuid *partition)
 {
     struct board_visit v = board_enter(shm, key.queue);

@@ -44,6 +44,9 @@ MUST_CHECK struct board_turn board_take(struct shm *shm, struct board_key key, u
 MUST_CHECK bool board_is_drained(struct shm *shm, struct board_key key,
                                  const struct uuid *partition);
 
+/* Whether board_take() would name a partition now. */
+MUST_CHECK bool board_has_ready(struct shm *shm, struct board_key key);
+
 /* Whether a leased partition may be leased again as soon as its batch is acked: it has more, no
  * other has been ready for long, and PostgreSQL need not be asked for others. If no other is ready,
  * nobody else may be waiting: neither by board_want() within trust_ms, nor as the caller knows. */

@@ -1,11 +1,8 @@
-/* POST /api/v1/ack and /ack/batch: from the body to groups, and the answer (seed "POST /api/v1/ack
- * and /ack/batch"). */
+/* POST /api/v1/ack and /ack/batch: from the body to running groups. */
 #include "worker/ack/ack.h"
 
 #include "log/job_id.h"
 #include "wire/json_field.h"
-#include "wire/json_write.h"
-#include "worker/core/observe.h"
 
 enum {
     ACK_MAX_ITEMS = 100000, /* bounds the memory of one request */
@@ -176,101 +173,27 @@ static bool ack_parse_items(struct ack_request *ack, const struct json_value *va
     return ok;
 }
 
-static void ack_write_item(struct buf *out, size_t index, const struct ack_item *item)
-{
-    BUF_PUT_LITERAL(out, "{\"index\":");
-    buf_put_int(out, (int64_t)index);
-    BUF_PUT_LITERAL(out, ",\"transactionId\":");
-    json_write_string(out, item->transaction_id);
-    BUF_PUT_LITERAL(out, ",\"success\":");
-    json_write_bool(out, item->success);
-    BUF_PUT_LITERAL(out, ",\"error\":");
-    if (item->error.p == NULL)
-        BUF_PUT_LITERAL(out, "null");
-    else
-        json_write_string(out, item->error);
-    BUF_PUT_LITERAL(out, ",\"leaseReleased\":");
-    json_write_bool(out, item->lease_released);
-    BUF_PUT_LITERAL(out, ",\"dlq\":");
-    json_write_bool(out, item->dlq);
-    BUF_PUT_LITERAL(out, ",\"noop\":");
-    json_write_bool(out, item->noop);
-    if (item->group->conflated >= 0 && item == item->group->items[0]) {
-        BUF_PUT_LITERAL(out, ",\"conflated\":");
-        buf_put_int(out, item->group->conflated);
-    }
-    buf_putc(out, '}');
-}
-
-/* Logs the first refused item only: the items of a batch tend to fail for one reason. */
-static void ack_log_refusal(const struct ack_request *ack)
-{
-    for (const struct ack_item *item = ack->items; item < ack->items + ack->count; item++) {
-        if (item->success)
-            continue;
-        struct uuid id = ack_item_partition(item);
-        struct observed_message message = {&id, ack->consumer_group, item->transaction_id,
-                                           item->error};
-        observe_message(ack->w, ack->r, "ack refused", message);
-        return;
-    }
-}
-
-static void ack_answer_counts(const struct ack_request *ack)
-{
-    struct buf body = {0};
-    struct slice error = {0};
-    size_t failed = 0;
-    for (size_t i = 0; i < ack->count; i++)
-        if (!ack->items[i].success && failed++ == 0)
-            error = ack->items[i].error;
-    WORKER_COUNT(ack->w, ack_failed, failed);
-    buf_printf(&body, "{\"count\":%zu,\"success\":%zu,\"failed\":%zu,\"error\":", ack->count,
-               ack->count - failed, failed);
-    if (failed == 0)
-        BUF_PUT_LITERAL(&body, "null");
-    else
-        json_write_string(&body, error);
-    buf_putc(&body, '}');
-    request_answer(ack->r, 200, NULL, (struct slice){0}, &body);
-}
-
-static void ack_answer(struct ack_request *ack)
-{
-    struct buf body = {0};
-    if (ack->unknown) {
-        BUF_PUT_LITERAL(&body, "{\"error\":\"outcome_unknown: the ack may or may not have applied; "
-                               "send it again\",\"code\":\"outcome_unknown\"}");
-        request_answer(ack->r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
-        return;
-    }
-    WORKER_COUNT(ack->w, ack_items, ack->count);
-    ack_log_refusal(ack);
-    if (ack->counts_only) {
-        ack_answer_counts(ack);
-        return;
-    }
-    buf_reserve(&body, ack->count * 192 + 2);
-    buf_putc(&body, '[');
-    for (size_t i = 0; i < ack->count; i++) {
-        if (i > 0)
-            buf_putc(&body, ',');
-        WORKER_COUNT(ack->w, ack_failed, !ack->items[i].success);
-        ack_write_item(&body, i, &ack->items[i]);
-    }
-    buf_putc(&body, ']');
-    request_answer(ack->r, 200, NULL, (struct slice){0}, &body);
-}
-
 /* Nacks of jobs wait for each other at their cursor, and would take every connection meanwhile. */
 static size_t ack_running_max(const struct ack_group *next)
 {
     return next->jobs && !next->all_completed ? 1 : ACK_RUNNING_MAX;
 }
 
+static enum pop_next_acks ack_kind(const struct ack_request *ack)
+{
+    bool jobs = true;
+    for (const struct ack_group *g = ack->groups; g != NULL; g = g->next) {
+        if (!g->all_completed)
+            return NEXT_AFTER_NACKS;
+        jobs &= g->jobs;
+    }
+    return jobs ? NEXT_AFTER_JOBS : NEXT_AFTER_MESSAGES;
+}
+
 /* Starts groups, but not all of thousands: others acknowledge too. One may end at once. */
 static void ack_start_some(struct ack_request *ack)
 {
+    bool first = ack->next == ack->groups;
     ack->open++; /* the request must not end meanwhile */
     ack->starting = true;
     while (ack->next != NULL && ack->running < ack_running_max(ack->next)) {
@@ -285,6 +208,8 @@ static void ack_start_some(struct ack_request *ack)
             ack_group_start(g);
     }
     ack->starting = false;
+    if (first && ack->pop != NULL)
+        pop_next_overlap(ack->pop, ack_kind(ack));
     if (--ack->open == 0)
         ack_answer(ack);
 }
@@ -314,29 +239,32 @@ static void ack_start_groups(struct ack_request *ack)
     ack_start_some(ack);
 }
 
-static void ack_run(struct ack_request *ack, const struct json_value *values, bool single)
+static void ack_run(struct ack_request *ack, const struct json_value *values, bool single,
+                    struct json_value next)
 {
     struct err err;
-    if (ack->count == 0) {
-        ack_answer(ack);
-        return;
-    }
     ack->items = arena_zarray(request_arena(ack->r), ack->count, sizeof *ack->items);
     if (!ack_parse_items(ack, values, single, &err)) {
         request_answer_error(ack->r, 400, "bad body: %s", err.text);
         return;
     }
+    if (next.type == JSON_OBJECT)
+        ack->pop = pop_next_new(ack->w, ack->r, next, ack->consumer_group);
+    else if (json_present(next))
+        input_warn("next was ignored: it must be an object with queue, found %s",
+                   json_type_name(next.type));
     ack_start_groups(ack);
 }
 
-/* Reads what both routes share; list is NULL for a single ack. NULL: refused and answered. */
+/* Reads what both routes share; list and next are NULL for a single ack. NULL: refused and
+ * answered. */
 static struct ack_request *ack_begin(struct worker *w, struct request *r, struct json_value *body,
-                                     struct json_value *list)
+                                     struct json_value *list, struct json_value *next)
 {
     struct err err;
     struct json_value group, answer;
     const struct json_field fields[] = {
-        {"consumerGroup", &group}, {"answer", &answer}, {"acknowledgments", list}};
+        {"consumerGroup", &group}, {"answer", &answer}, {"acknowledgments", list}, {"next", next}};
     struct ack_request *ack = arena_zarray(request_arena(r), 1, sizeof *ack);
     ack->w = w;
     ack->r = r;
@@ -367,18 +295,18 @@ static struct ack_request *ack_begin(struct worker *w, struct request *r, struct
 void ack_handle_single(const struct route_call *c)
 {
     struct json_value body;
-    struct ack_request *ack = ack_begin(c->w, c->r, &body, NULL);
+    struct ack_request *ack = ack_begin(c->w, c->r, &body, NULL, NULL);
     if (ack == NULL)
         return;
     ack->count = 1;
-    ack_run(ack, &body, true);
+    ack_run(ack, &body, true, (struct json_value){0});
 }
 
 void ack_handle_batch(const struct route_call *c)
 {
     struct request *r = c->r;
-    struct json_value body, list, element;
-    struct ack_request *ack = ack_begin(c->w, r, &body, &list);
+    struct json_value body, list, next, element;
+    struct ack_request *ack = ack_begin(c->w, r, &body, &list, &next);
     if (ack == NULL)
         return;
     if (list.type != JSON_ARRAY) {
@@ -398,5 +326,5 @@ void ack_handle_batch(const struct route_call *c)
     it = json_iterate(list);
     for (size_t i = 0; json_next(&it, &element); i++)
         values[i] = element;
-    ack_run(ack, values, false);
+    ack_run(ack, values, false, next);
 }

@@ -36,6 +36,9 @@ void ack_dead_letters_filed(struct worker *w, struct request *r, const struct uu
 /* Files the dead letter at the offset; then ends the group. */
 void ack_dead_letter_start(struct ack_group *g, int64_t offset);
 
+/* Once every group is decided. */
+void ack_answer(const struct ack_request *ack);
+
 /* The way to the flusher and back. */
 MUST_CHECK bool ack_pipe_start(struct worker *w, struct err *err);
 void ack_pipe_stop(struct worker *w);

@@ -5,6 +5,7 @@
 #include "log/txn_hash.h"
 #include "shm/registry.h"
 #include "worker/core/dead_letter.h"
+#include "worker/pop/pop_next.h"
 #include "worker/pop/pop_piggyback.h"
 
 enum ack_status { ACK_COMPLETED, ACK_FAILED, ACK_RETRY, ACK_DLQ };
@@ -65,8 +66,9 @@ struct ack_request {
     size_t open;            /* groups not decided yet */
     size_t running;         /* those of them that are started */
     bool starting;
-    bool counts_only; /* "answer":"counts" */
-    bool unknown;     /* some group's outcome could not be settled: the answer is 503 */
+    bool counts_only;     /* "answer":"counts" */
+    bool unknown;         /* some group's outcome could not be settled: the answer is 503 */
+    struct pop_next *pop; /* NULL without the field next */
     void (*group_done)(struct ack_request *ack);
 };
 

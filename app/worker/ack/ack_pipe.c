@@ -176,6 +176,11 @@ static bool ack_record_write(const struct ack_group *g, char message[ACK_RECORD_
     return true;
 }
 
+static struct pop_call *ack_own_pop(const struct ack_request *ack)
+{
+    return ack->pop != NULL && ack->groups->next == NULL ? pop_next_rider(ack->pop) : NULL;
+}
+
 bool ack_pipe_send(struct ack_group *g)
 {
     struct worker *w = g->request->w;
@@ -186,7 +191,7 @@ bool ack_pipe_send(struct ack_group *g)
         return false;
     if (g->single)
         pop_piggyback_offer(&g->piggyback, w, g->queue, g->request->consumer_group,
-                            &g->partition_id, g->part.upto + 1);
+                            &g->partition_id, g->part.upto + 1, ack_own_pop(g->request));
     g->ticket = ++pipe->next_ticket;
     enum fifo_result result = ack_record_write(g, message, &length)
                                   ? fifo_write(pipe->out_fd, message, length)

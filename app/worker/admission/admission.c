@@ -42,6 +42,8 @@ struct ticket {
     bool sent_back;      /* to a line, when its body turned out to expand */
 };
 
+static const char rate_limited[] = "the tenant has exceeded QUEEN_TENANT_RATE_LIMIT";
+
 static struct ticket *ticket_of(const struct request *r)
 {
     return request_ticket(r);
@@ -80,8 +82,7 @@ static void ticket_refuse(struct ticket *t, enum refusal_reason reason)
     }
     admission_set_reason(t->r, reason);
     if (reason == REFUSED_TENANT_RATE)
-        request_refuse_for_now(t->r, "rate_limited",
-                               "the tenant has exceeded QUEEN_TENANT_RATE_LIMIT");
+        request_refuse_for_now(t->r, "rate_limited", rate_limited);
     else if (reason == REFUSED_TENANT_POLLS)
         request_refuse_for_now(t->r, "too_many_polls",
                                "the tenant has reached QUEEN_TENANT_MAX_POLLS");
@@ -214,7 +215,7 @@ static void ticket_queue(struct ticket *t)
 static bool ticket_charge(struct ticket *t)
 {
     int64_t limit = t->w->settings.tenant_rate_limit;
-    if (limit == 0 || t->charged || ticket_settles(t) || t->work == WORK_WATCH)
+    if (limit == 0 || t->charged)
         return true;
     t->charged = true;
     return tenant_take_request(t->w->shm, t->tenant, (uint64_t)limit, clock_mono_us());
@@ -225,7 +226,7 @@ static void ticket_enter(struct ticket *t, enum work work, void (*start)(struct 
     t->work = work;
     t->start = start;
     t->entrance = ticket_entrance(t);
-    if (!ticket_charge(t))
+    if (!ticket_settles(t) && work != WORK_WATCH && !ticket_charge(t))
         ticket_refuse(t, REFUSED_TENANT_RATE);
     else if (work_rules(work)->pace == PACE_FREE)
         start(t->r);
@@ -300,7 +301,24 @@ bool admission_dispatched_before(const struct request *r)
 
 void admission_refuse(struct request *r)
 {
-    ticket_refuse(ticket_of(r), REFUSED_BACKLOG);
+    admission_set_reason(r, REFUSED_BACKLOG);
+    request_answer_overloaded(r);
+}
+
+bool admission_charge(struct request *r)
+{
+    if (ticket_charge(ticket_of(r)))
+        return true;
+    admission_set_reason(r, REFUSED_TENANT_RATE);
+    request_answer_later(r, "rate_limited", rate_limited);
+    return false;
+}
+
+void admission_part_refused(struct request *r, enum work part)
+{
+    struct ticket *t = ticket_of(r);
+    refusals_add(t->w->shm, work_rules(part)->kind, t->refused ? t->reason : REFUSED_MEMORY);
+    t->refused = false;
 }
 
 uint64_t admission_deadline_ms(const struct request *r)

@@ -29,6 +29,12 @@ bool admission_dispatched_before(const struct request *r);
 /* Answers 429 to a request that has waited too long in a line outside admission. */
 void admission_refuse(struct request *r);
 
+/* For an ack that also does other work: counts it against its tenant's rate limit, from which acks
+ * are exempt. False: refused and answered. */
+MUST_CHECK bool admission_charge(struct request *r);
+/* Counts a 429 that only this other work got. */
+void admission_part_refused(struct request *r, enum work part);
+
 /* Until when the request may try, counted from its arrival. */
 uint64_t admission_deadline_ms(const struct request *r);
 

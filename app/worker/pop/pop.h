@@ -63,6 +63,7 @@ struct pop_call {
     uint64_t missed_ms;      /* its first claim came back empty; 0 = not yet */
     bool looked;             /* its first claim was sent */
     uint64_t claim_until_ms; /* no claim starts later: the caller may be gone before its answer */
+    struct pop_return **receipt; /* if set, gets the means to hand back what is delivered */
     /* The request, copied: the call may outlive it. Slices point into text. */
     bool wait, auto_ack, discovery, pinned;
     bool commits_late; /* autoAck by way of a lease, so auto_ack is false: pop_encrypted.h */

@@ -193,6 +193,17 @@ static void pop_call_search_again(struct pop_call *call)
     pop_call_again(call, &call->w->pop->searched);
 }
 
+static struct pop_return *pop_call_leases(const struct pop_call *call, const PGresult *r, int first,
+                                          int last)
+{
+    struct pop_return *back = pop_return_new(call, (size_t)(last - first));
+    for (int row = first; row < last; row++) {
+        struct uuid id = pg_get_uuid(r, row, POP_PARTITION_ID);
+        pop_return_add(back, pop_row_queue(r, row), &id);
+    }
+    return back;
+}
+
 void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int last)
 {
     if (pg_get_int4(r, first, POP_TAKE) == 0) {
@@ -204,12 +215,7 @@ void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int l
     if (call->set != NULL)
         pop_park_served(call->set);
     if (call->r == NULL) {
-        struct pop_return *back = pop_return_new(call, (size_t)(last - first));
-        for (int row = first; row < last; row++) {
-            struct uuid id = pg_get_uuid(r, row, POP_PARTITION_ID);
-            pop_return_add(back, pop_row_queue(r, row), &id);
-        }
-        pop_return_send(back);
+        pop_return_send(pop_call_leases(call, r, first, last));
         pop_call_free(call);
         return;
     }
@@ -229,6 +235,8 @@ void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int l
     }
     WORKER_COUNT(call->w, pop_messages, (size_t)messages);
     answer_room_spare_disk(call->w, call->r, body.n);
+    if (call->receipt != NULL)
+        *call->receipt = pop_call_leases(call, r, first, last);
     if (call->commits_late)
         pop_encrypted_commit(call, r, first, last, &body);
     else

@@ -9,7 +9,6 @@
 struct piggyback_group {
     struct fair_list held; /* calls, oldest first */
     struct pop_engine *engine;
-    struct board_key key;
     size_t in_flight;
     uint64_t arrivals;       /* calls held so far */
     struct loop_timer limit; /* for a flusher that is slow or stopped */
@@ -43,7 +42,6 @@ static void group_leave(struct piggyback *p)
 {
     struct piggyback_group *group = p->group;
     p->group = NULL;
-    p->call = NULL;
     group_release(group, --group->in_flight == 0 ? UINT64_MAX : p->arrivals);
     if (group->in_flight > 0) {
         group_watch(group);
@@ -75,27 +73,34 @@ bool pop_piggyback_hold(struct pop_call *call)
     return true;
 }
 
+/* Counts the ack as one that pops may be held for. */
+static void group_join(struct piggyback *p, struct pop_engine *engine, struct board_key key)
+{
+    p->group =
+        (struct piggyback_group *)fair_open(&engine->piggybacks, group_hash(key), sizeof *p->group);
+    if (p->group->in_flight++ == 0) {
+        p->group->engine = engine;
+        p->group->limit.fire = group_overdue;
+    }
+    p->arrivals = p->group->arrivals;
+}
+
 void pop_piggyback_offer(struct piggyback *p, struct worker *w, uint64_t queue, struct slice group,
-                         const struct uuid *partition, int64_t offset)
+                         const struct uuid *partition, int64_t offset, struct pop_call *own)
 {
     struct board_key key = {queue, table_hash(group, (struct slice){0})};
     if (w->stopping || !w->settings.ready_board ||
         !board_may_continue(w->shm, key, partition, (uint32_t)w->settings.fallback_poll_ms,
                             slot_hosts_wait(w->shm)))
         return;
-    p->group =
-        (struct piggyback_group *)fair_open(&w->pop->piggybacks, group_hash(key), sizeof *p->group);
-    if (p->group->in_flight++ == 0) {
-        p->group->engine = w->pop;
-        p->group->key = key;
-        p->group->limit.fire = group_overdue;
-    }
-    p->arrivals = p->group->arrivals;
+    bool has_own = own != NULL && pop_call_key(own).queue == queue && call_may_ride(own);
+    if (!has_own)
+        group_join(p, w->pop, key);
     p->partition = *partition;
     p->offset = offset;
     struct pop_call *call = pop_park_first(w->pop, key);
     if (call == NULL || !call_may_ride(call))
-        call = FAIR_FIRST(&p->group->held, struct pop_call);
+        call = has_own ? own : FAIR_FIRST(&p->group->held, struct pop_call);
     if (call == NULL || !slice_equal(call->group, group))
         return;
     pop_call_move(call, POP_CLAIMING, NULL, false);
@@ -107,7 +112,7 @@ static void piggyback_deliver(const struct piggyback *p, struct slice grant)
     struct pop_call *call = p->call;
     PGresult *r = pop_row_of_grant(call, &p->partition, p->offset, grant);
     WORKER_COUNT(call->w, pop_piggybacks, 1);
-    board_served(call->w->shm, p->group->key, &p->partition,
+    board_served(call->w->shm, pop_call_key(call), &p->partition,
                  (uint64_t)pg_get_int4(r, 0, POP_LEASE_SECONDS) * 1000, p->offset,
                  pg_get_bool(r, 0, POP_MORE));
     pop_call_set_policy(call, POP_PLAIN);
@@ -117,23 +122,23 @@ static void piggyback_deliver(const struct piggyback *p, struct slice grant)
 
 void pop_piggyback_end(struct piggyback *p, struct slice grant)
 {
-    if (p->group == NULL)
-        return;
     if (p->call != NULL) {
         pop_call_begin(p->call); /* only now, so that a slow flusher keeps no other poll parked */
         if (grant.n > 0)
             piggyback_deliver(p, grant);
         else
-            pop_call_again(p->call, &p->group->engine->named);
+            pop_call_again(p->call, &p->call->w->pop->named);
+        p->call = NULL;
     }
-    group_leave(p);
+    if (p->group != NULL)
+        group_leave(p);
 }
 
 void pop_piggyback_lost(struct piggyback *p)
 {
     if (p->call != NULL) {
         p->back = pop_return_new(p->call, 1);
-        pop_return_add(p->back, p->group->key.queue, &p->partition);
+        pop_return_add(p->back, pop_call_key(p->call).queue, &p->partition);
         pop_call_change_lease(p->call);
     }
     pop_piggyback_end(p, (struct slice){0});

@@ -36,7 +36,7 @@ static void pop_return_build(struct pg_job *job, struct pg_params *params)
     pg_param_text(params, (struct slice){back->lease_text, UUID_TEXT_SIZE});
 }
 
-static void pop_return_free(struct pop_return *back)
+void pop_return_free(struct pop_return *back)
 {
     free(back->partitions);
     free(back->queues);

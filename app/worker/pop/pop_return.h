@@ -15,7 +15,8 @@ struct pop_return *pop_return_new(const struct pop_call *call, size_t most);
 /* `queue` is a hash. A partition that is added several times in a row counts once. */
 void pop_return_add(struct pop_return *back, uint64_t queue, const struct uuid *partition);
 
-/* Takes ownership of `back`. */
+/* Both take ownership of `back`. */
+void pop_return_free(struct pop_return *back);
 void pop_return_send(struct pop_return *back);
 
 #endif
