@@ -7,11 +7,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** @typedef {{transactionId: string, partitionId: string, leaseId: string, data: any}} Message */
-/** @typedef {'completed' | 'failed' | 'retry'} Status */
+/** @typedef {{status: 'completed' | 'failed' | 'retry', error?: string}} Outcome */
 
 const { QUEEN_URL = 'http://127.0.0.1:6632', QUEEN_TOKEN, LEASE_SECONDS = '60' } = process.env;
 const [queue = 'invoices', consumerGroup = 'billing'] = process.argv.slice(2);
 const leaseSeconds = Number(LEASE_SECONDS);
+const SIZE = { batch: '10', partitions: '1' }; // ten messages of one partition, or one job
 let stopping = false;
 
 /**
@@ -51,24 +52,26 @@ async function call(path, { body, attempts = 5 }) {
 }
 
 /**
- * A refused ack or renewal has status 200 too, so read `success`.
+ * A refused ack or renewal has status 200 too, so read `success`. If `next` fails, it has no messages, and the poll meets the error.
  * @param {Message} message
- * @param {Status} status
- * @param {string} [error]
- * @returns {Promise<boolean>}
+ * @param {Outcome} outcome
+ * @param {boolean} fetchNext whether the same request also pops
+ * @returns {Promise<{accepted: boolean, next: Message[]}>}
  */
-async function ack({ transactionId, partitionId, leaseId }, status, error) {
-    const answer = await call('ack', { body: { transactionId, partitionId, leaseId, consumerGroup, status, error } });
-    const accepted = answer?.[0].success === true;
-    console.log(transactionId, accepted ? status : 'unconfirmed');
-    return accepted;
+async function ack({ transactionId, partitionId, leaseId }, outcome, fetchNext) {
+    const acknowledgments = [{ transactionId, partitionId, leaseId, ...outcome }];
+    const next = fetchNext ? { queue, ...SIZE, leaseSeconds } : undefined;
+    const answer = await call('ack/batch', { body: { consumerGroup, acknowledgments, next } });
+    const accepted = (answer?.results ?? answer)?.[0].success === true;
+    console.log(transactionId, accepted ? outcome.status : 'unconfirmed');
+    return { accepted, next: answer?.next?.messages ?? [] };
 }
 
 /**
  * "retry" hands back this message and all later ones at once, and uses up no retry.
  * @param {Message} message
  * @param {AbortSignal} leaseLost
- * @returns {Promise<{status: Status, error?: string}>}
+ * @returns {Promise<Outcome>}
  */
 async function outcomeOf(message, leaseLost) {
     if (stopping || leaseLost.aborted) return { status: 'retry' };
@@ -80,23 +83,29 @@ async function outcomeOf(message, leaseLost) {
     }
 }
 
-/** @param {Message[]} messages one partition's messages, in order and under one lease */
-async function consumeBatch(messages) {
+/**
+ * @param {Message[]} messages one partition's messages, in order and under one lease
+ * @param {boolean} polled the lease lasts for the queue's leaseTime, which may be shorter than the timer's interval
+ * @returns {Promise<Message[]>} the batch that the last ack has fetched
+ */
+async function consumeBatch(messages, polled) {
     const lost = new AbortController();
     const renew = async () => {
         const path = `lease/${encodeURIComponent(messages[0].leaseId)}/extend`;
         const answer = await call(path, { body: { seconds: leaseSeconds } }).catch(console.error);
         if (!answer?.success) lost.abort();
     };
-    await renew(); // The queue's leaseTime may be shorter than the timer's interval.
+    if (polled) await renew();
     const timer = setInterval(renew, leaseSeconds * 1000 / 3);
     try {
         for (const message of messages) {
-            const { status, error } = await outcomeOf(message, lost.signal);
-            const accepted = await ack(message, status, error);
+            const outcome = await outcomeOf(message, lost.signal);
+            const completed = outcome.status === 'completed', last = message === messages.at(-1);
+            const { accepted, next } = await ack(message, outcome, completed && last && !stopping);
             // After a refusal or any other status, another consumer may have the rest of the batch.
-            if (!accepted || status !== 'completed') break;
+            if (!accepted || !completed || last) return next;
         }
+        return [];
     } finally {
         clearInterval(timer);
     }
@@ -110,8 +119,9 @@ for (const signal of ['SIGTERM', 'SIGINT']) {
 }
 
 // The poll is short and never cancelled, because an answer that is already on its way carries a lease.
-const query = new URLSearchParams({ consumerGroup, batch: '10', wait: 'true', timeout: '5000' });
+const query = new URLSearchParams({ consumerGroup, ...SIZE, wait: 'true', timeout: '5000' });
 while (!stopping) {
     const answer = await call(`pop/queue/${encodeURIComponent(queue)}?${query}`, { attempts: 1 });
-    if (answer?.messages.length) await consumeBatch(answer.messages);
+    let messages = answer?.messages ?? [];
+    for (let polled = true; messages.length > 0; polled = false) messages = await consumeBatch(messages, polled);
 }

@@ -33,6 +33,8 @@ final class LeaseLost extends Exception
 
 final class Consumer
 {
+    private const SIZE = ['batch' => 10, 'partitions' => 1]; // ten messages of one partition, or one job
+
     private bool $stopping = false;
     private float $renewAt = 0;
 
@@ -54,24 +56,24 @@ final class Consumer
     public function run(): void
     {
         // The poll is short and never cancelled, because an answer that is already on its way carries a lease.
-        $query = http_build_query(['consumerGroup' => $this->group, 'batch' => 10, 'wait' => 'true', 'timeout' => 5000]);
+        $query = http_build_query(['consumerGroup' => $this->group, ...self::SIZE, 'wait' => 'true', 'timeout' => 5000]);
         while (!$this->stopping) {
             $answer = $this->call('pop/queue/' . rawurlencode($this->queue) . "?$query", attempts: 1);
             $this->renewAt = 0; // The queue's leaseTime may be short, so a new lease is renewed at once.
-            foreach ($answer['messages'] ?? [] as $message) {
-                if (!$this->consume($message)) {
-                    break; // Another consumer may have the rest of the batch.
-                }
+            $messages = $answer['messages'] ?? [];
+            while ($message = array_shift($messages)) {
+                $messages = $this->ack($message, $this->outcomeOf($message), $messages);
             }
         }
     }
 
     /**
-     * Returns whether the message is completed. "retry" hands back this message and all later ones at once, and uses up no retry.
+     * "retry" hands back this message and all later ones at once, and uses up no retry.
      *
      * @param array<string, mixed> $message
+     * @return array{status: string, error?: string}
      */
-    private function consume(array $message): bool
+    private function outcomeOf(array $message): array
     {
         $outcome = ['status' => 'retry'];
         try {
@@ -87,11 +89,33 @@ final class Consumer
         } catch (Throwable $error) {
             $outcome = ['status' => 'failed', 'error' => $error->getMessage()];
         }
+        return $outcome;
+    }
+
+    /**
+     * Returns the messages to work on: the rest of the batch, or the next batch, which the last ack fetches.
+     *
+     * @param array<string, mixed> $message
+     * @param array{status: string, error?: string} $outcome
+     * @param list<array<string, mixed>> $rest
+     * @return list<array<string, mixed>>
+     */
+    private function ack(array $message, array $outcome, array $rest): array
+    {
+        $completed = $outcome['status'] === 'completed';
         $ids = array_intersect_key($message, array_flip(['transactionId', 'partitionId', 'leaseId']));
+        $body = ['consumerGroup' => $this->group, 'acknowledgments' => [[...$ids, ...$outcome]]];
+        if ($completed && $rest === [] && !$this->stopping) {
+            $body['next'] = ['queue' => $this->queue, ...self::SIZE, 'leaseSeconds' => $this->leaseSeconds];
+            $this->renewAt = hrtime(true) / 1e9 + $this->leaseSeconds / 3;
+        }
+        $answer = $this->call('ack/batch', $body);
         // A refused ack or renewal has status 200 too, so read `success`.
-        $accepted = $this->call('ack', [...$ids, ...$outcome, 'consumerGroup' => $this->group])[0]['success'] ?? false;
+        $accepted = ($answer['results'] ?? $answer)[0]['success'] ?? false;
         echo $message['transactionId'], ' ', $accepted ? $outcome['status'] : 'unconfirmed', "\n";
-        return $accepted && $outcome['status'] === 'completed';
+        // If `next` fails, it has no messages, and the poll meets the error.
+        // After a refusal or any other status, another consumer may have the rest of the batch.
+        return $answer['next']['messages'] ?? ($accepted && $completed ? $rest : []);
     }
 
     private function keepLease(string $leaseId): void

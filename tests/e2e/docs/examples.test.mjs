@@ -56,6 +56,23 @@ describe('the consumer examples', { timeout: 240000 }, () => {
                 assert.match(letter.errorMessage, /the total must be positive/);
             });
 
+            const backlog = Object.fromEntries(Array.from({ length: 21 }, (_, i) => [`m${i}`, VALID]));
+
+            it('fetches each further batch with an ack', async (t) => {
+                const fault = (route, n, example) => (route === 'ack' && n === 21 ? example.signal('SIGTERM') : undefined);
+                const example = await consume(t, program, backlog, { env: { LEASE_SECONDS: 3600 }, fault });
+                assert.equal(await example.ended(), 0);
+                assert.deepEqual(example.lines(), Object.keys(backlog).map((id) => `${id} completed`));
+                assert.deepEqual(example.requests.map((r) => r.route), ['pop', 'lease', ...Array(21).fill('ack')]);
+            });
+
+            it('hands back a batch that an ack fetches while it stops', async (t) => {
+                const fault = (route, n, example) => (route === 'ack' && n === 20 ? example.signal('SIGTERM') : undefined);
+                const example = await consume(t, program, backlog, { fault });
+                assert.equal(await example.ended(), 0);
+                assert.deepEqual([example.lines().at(-1), await example.available()], ['m20 retry', ['m20']]);
+            });
+
             it('outlasts an empty poll, 429, 5xx and broken connections, and obeys Retry-After', async (t) => {
                 const cutShort = (response) => response.writeHead(200, { 'Content-Length': 99 }).write('{"mess', () => response.destroy());
                 const faults = { pop: [answer(429, {}, { 'Retry-After': 1 }), answer(204), cutShort], lease: [answer(502, 'down')] };
