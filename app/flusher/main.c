@@ -2,8 +2,8 @@
  * instance. Starts the parts, says every ten seconds what it did, stops in order. */
 #include "base/logger.h"
 #include "base/program.h"
+#include "flusher/committer.h"
 #include "flusher/intake.h"
-#include "flusher/shard.h"
 #include "flusher/verdict.h"
 #include "pg/supply.h"
 
@@ -17,7 +17,6 @@
 #include <unistd.h>
 
 enum {
-    SHARDS_MAX = 64, /* as QUEEN_ACK_FUSION_SHARDS allows */
     SWEEP_MS = 5000, /* slots of processes that died */
     SUMMARY_MS = 10000,
     LOCK_MS = 200,   /* for a cursor: the other acks of its statement wait with it */
@@ -32,87 +31,55 @@ struct flusher {
     struct shm *shm;
     struct slot slot;
     struct intake *intake;
-    struct shard_shared shared;
-    struct shard shards[SHARDS_MAX];
-    size_t shard_count;
-    struct loop_task flush; /* at the end of a round: idle shards send what has gathered */
-    struct loop_timer hold; /* liveness: the same, should anything have been forgotten */
+    struct committer committer;
+    struct loop_task flush; /* at the end of a round: sends what has gathered */
     struct loop_timer heartbeat, summary, drain_limit;
     uint64_t swept_at_ms;
     struct loop_io signals;
-    bool flooded; /* PENDING_MAX was reached */
+    bool flooded;  /* PENDING_MAX was reached */
+    bool may_hang; /* a heartbeat has met the commit that is on its way */
     bool stopping;
 };
 
-static void flusher_flush(struct flusher *f)
-{
-    for (size_t i = 0; i < f->shard_count; i++)
-        shard_flush(&f->shards[i]);
-}
-
 static void flusher_flush_task(struct loop_task *task)
 {
-    flusher_flush(TABLE_OWNER(task, struct flusher, flush));
-}
-
-static void flusher_hold_arm(struct flusher *f)
-{
-    if (f->shared.pending > 0 && !loop_timer_armed(&f->hold))
-        loop_timer_set(f->loop, &f->hold,
-                       loop_now_ms(f->loop) + (uint64_t)f->settings.ack_fusion_hold_ms);
+    committer_flush(&TABLE_OWNER(task, struct flusher, flush)->committer);
 }
 
 static void flusher_read_on(struct flusher *f)
 {
-    f->flooded &= f->shared.pending > PENDING_MAX / 2;
+    f->flooded &= f->committer.pending > PENDING_MAX / 2;
     if (!f->flooded)
         intake_resume(f->intake);
 }
 
-static void flusher_hold(struct loop_timer *timer)
-{
-    struct flusher *f = TABLE_OWNER(timer, struct flusher, hold);
-    flusher_read_on(f);
-    flusher_flush(f);
-    flusher_hold_arm(f);
-}
-
-static bool flusher_is_busy(const struct flusher *f)
-{
-    for (size_t i = 0; i < f->shard_count; i++)
-        if (!f->shards[i].busy)
-            return false;
-    return true;
-}
-
-/* While every shard has a commit on its way, acks gather in the FIFO: reading each as it comes
- * would only cost wake-ups. */
+/* While a commit is on its way, acks gather in the FIFO: reading each as it comes
+ * would only cost wake-ups. Not so behind one that may hang, because an ack's deadline starts
+ * when it is read. */
 static bool flusher_take(const struct ack_record *record, struct slice tail, void *owner)
 {
     struct flusher *f = owner;
-    struct slice partition = {(const char *)record->partition_id.bytes, sizeof(struct uuid)};
-    size_t shard = table_hash(partition, (struct slice){0}) % f->shard_count;
     slot_count(&f->slot.counters->flusher_requests, 1);
-    shard_add(&f->shards[shard], record, tail);
+    committer_add(&f->committer, record, tail);
     loop_task_queue(f->loop, &f->flush);
-    flusher_hold_arm(f);
-    if (f->shared.pending >= PENDING_MAX && !f->flooded) {
+    if (f->committer.pending >= PENDING_MAX && !f->flooded) {
         f->flooded = true;
         logger_warn("ack-fusion", "too many acks wait for PostgreSQL: reading no more for now");
     }
-    return !f->flooded && !flusher_is_busy(f);
+    return !f->flooded && (!f->committer.busy || f->may_hang);
 }
 
 static void flusher_stop_when_drained(void *owner)
 {
     struct flusher *f = owner;
-    if (f->stopping && f->shared.pending == 0 && verdict_box_empty(f->shared.verdicts))
+    if (f->stopping && f->committer.pending == 0 && verdict_box_empty(f->committer.verdicts))
         loop_stop(f->loop);
 }
 
 static void flusher_idle(void *owner)
 {
     struct flusher *f = owner;
+    f->may_hang = false;
     loop_task_queue(f->loop, &f->flush);
     flusher_read_on(f);
     flusher_stop_when_drained(f);
@@ -123,8 +90,10 @@ static void flusher_heartbeat(struct loop_timer *timer)
     struct flusher *f = TABLE_OWNER(timer, struct flusher, heartbeat);
     uint64_t now = loop_now_ms(f->loop);
     slot_heartbeat(&f->slot);
+    f->may_hang = f->committer.busy;
+    flusher_read_on(f);
     supply_tend(&f->slot);
-    atomic_store_explicit(&f->slot.counters->database_reconnects, pg_lane_lost(f->shared.lane),
+    atomic_store_explicit(&f->slot.counters->database_reconnects, pg_lane_lost(f->committer.lane),
                           memory_order_relaxed);
     if (now >= f->swept_at_ms + SWEEP_MS) {
         f->swept_at_ms = now;
@@ -137,7 +106,7 @@ static void flusher_heartbeat(struct loop_timer *timer)
 
 static void flusher_summarise(struct flusher *f)
 {
-    struct shard_shared *s = &f->shared;
+    struct committer *s = &f->committer;
     if (s->commits > 0)
         logger_info("ack-fusion",
                     "coalesce summary commits=%" PRIu64 " rows=%" PRIu64 " rows_per_commit=%.1f",
@@ -155,7 +124,8 @@ static void flusher_summary(struct loop_timer *timer)
 static void flusher_drain_limit(struct loop_timer *timer)
 {
     struct flusher *f = TABLE_OWNER(timer, struct flusher, drain_limit);
-    logger_warn("flusher", "%zu acks still open after %d ms: exiting", f->shared.pending, DRAIN_MS);
+    logger_warn("flusher", "%zu acks still open after %d ms: exiting", f->committer.pending,
+                DRAIN_MS);
     loop_stop(f->loop);
 }
 
@@ -171,7 +141,7 @@ static void flusher_signal(struct loop_io *io, uint32_t events)
     f->stopping = true;
     intake_stop(f->intake);
     loop_timer_set(f->loop, &f->drain_limit, loop_now_ms(f->loop) + DRAIN_MS);
-    flusher_flush(f);
+    committer_flush(&f->committer);
     flusher_stop_when_drained(f);
 }
 
@@ -211,7 +181,7 @@ static bool flusher_start(struct flusher *f, struct err *err)
     if (!shm_attach(s, &f->shm, err) || !slot_claim(f->shm, SLOT_FLUSHER, &f->slot, err))
         return false;
     f->loop = loop_new();
-    f->shared = (struct shard_shared){
+    f->committer = (struct committer){
         .loop = f->loop,
         .verdicts = verdict_box_new(f->loop, f->shm, s->run_dir, worker_slots,
                                     flusher_stop_when_drained, f),
@@ -225,12 +195,9 @@ static bool flusher_start(struct flusher *f, struct err *err)
                                   .connections = (int)s->flusher_connections,
                                   .statement_timeout_ms = (uint64_t)s->statement_timeout_ms,
                                   .lock_timeout_ms = LOCK_MS};
-    f->shared.lane = pg_lane_new(f->loop, &lane);
-    f->shard_count = (size_t)s->ack_fusion_shards;
-    for (size_t i = 0; i < f->shard_count; i++)
-        shard_init(&f->shards[i], &f->shared);
+    f->committer.lane = pg_lane_new(f->loop, &lane);
+    committer_init(&f->committer);
     f->flush.run = flusher_flush_task;
-    f->hold.fire = flusher_hold;
     f->heartbeat.fire = flusher_heartbeat;
     f->summary.fire = flusher_summary;
     f->drain_limit.fire = flusher_drain_limit;
@@ -245,11 +212,10 @@ static bool flusher_start(struct flusher *f, struct err *err)
 
 static void flusher_stop(struct flusher *f)
 {
-    f->shared.closing = true;
-    pg_lane_free(f->shared.lane);
-    for (size_t i = 0; i < f->shard_count; i++)
-        shard_close(&f->shards[i]);
-    verdict_box_free(f->shared.verdicts);
+    f->committer.closing = true;
+    pg_lane_free(f->committer.lane);
+    committer_close(&f->committer);
+    verdict_box_free(f->committer.verdicts);
     flusher_summarise(f);
     intake_free(f->intake);
     slot_release(&f->slot);
@@ -271,8 +237,7 @@ int main(int argc, char **argv)
         logger_error("flusher", "cannot start: %s", err.text);
         return EXIT_FAILURE;
     }
-    logger_info("flusher", "ready: %zu shards, %" PRId64 " connections", f.shard_count,
-                f.settings.flusher_connections);
+    logger_info("flusher", "ready: %" PRId64 " connections", f.settings.flusher_connections);
     program_ready();
     loop_limit_rounds(LOOP_ROUND_MAX_S);
     loop_run(f.loop);

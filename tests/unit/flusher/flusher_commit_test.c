@@ -24,7 +24,7 @@ static void test_verdict_follows_the_commit(void **state)
 }
 
 /* While one commit waits, all that comes gathers into the next. */
-static void test_busy_shard_accumulates(void **state)
+static void test_busy_flusher_accumulates(void **state)
 {
     (void)state;
     enum { COUNT = 400 };
@@ -215,7 +215,7 @@ int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_verdict_follows_the_commit, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_busy_shard_accumulates, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_busy_flusher_accumulates, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_acks_of_a_lease_keep_their_order, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_bad_row_fails_alone, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_broken_connection_is_settled, set_up, tear_down),

@@ -231,7 +231,6 @@ static inline int set_up(void **state)
     (void)setenv("QUEEN_DATABASE_URL", pg.conninfo, 1);
     (void)setenv("QUEEN_ACK_REGISTRY_MB", "1", 1);
     (void)setenv("QUEEN_WORKER_SLOTS", "4", 1);
-    (void)setenv("QUEEN_ACK_FUSION_SHARDS", "1", 1);
     (void)unsetenv("QUEEN_ACK_VERDICT_TIMEOUT_MS");
     (void)unsetenv("QUEEN_STMT_TIMEOUT_MS");
     assert_true(settings_load(&settings, &err));

@@ -1,5 +1,5 @@
-/* Flushing a shard: one set-based statement for a batch, its retries, its verdicts. */
-#include "flusher/shard.h"
+/* One set-based statement for a batch, its retries, its verdicts. */
+#include "flusher/committer.h"
 
 #include "base/logger.h"
 #include "flusher/jobs.h"
@@ -26,38 +26,38 @@ PG_STATEMENT(ack_completed, "ack_completed",
              "select ordinal, released, queue from queen.log_ack_completed_v1($1, $2, $3, $4, $5)",
              PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_TEXT_ARRAY);
 
-static struct fold_batch *shard_first(struct shard *s)
+static struct fold_batch *committer_first(struct committer *c)
 {
-    return TAILQ_FIRST(&s->batches);
+    return TAILQ_FIRST(&c->batches);
 }
 
-void shard_add(struct shard *s, const struct ack_record *record, struct slice tail)
+void committer_add(struct committer *c, const struct ack_record *record, struct slice tail)
 {
-    struct fold_batch *b = TAILQ_LAST(&s->batches, fold_batch_list);
+    struct fold_batch *b = TAILQ_LAST(&c->batches, fold_batch_list);
     enum fold_kind kind = record->hashes_length == 0                 ? FOLD_BY_OFFSET
                           : job_id_offset(&record->partition_id) < 0 ? FOLD_BY_HASH
                                                                      : FOLD_JOBS;
     while (b != NULL && b->kind != kind) /* it must not overtake an ack of its own lease */
         b = fold_has_lease(b, record, tail) ? NULL : TAILQ_PREV(b, fold_batch_list, link);
     /* The statement of a batch is chosen before its rows are fixed. */
-    bool sealed = b != NULL && b == shard_first(s) &&
-                  (s->sealed || (s->busy && record->queue_length > 0 && !b->leases));
-    s->shared->pending++;
+    bool sealed = b != NULL && b == committer_first(c) &&
+                  (c->sealed || (c->busy && record->queue_length > 0 && !b->leases));
+    c->pending++;
     if (b != NULL && !sealed && fold_add(b, record, tail))
         return;
     b = fold_batch_new();
     b->kind = kind;
-    b->deadline_ms = loop_now_ms(s->shared->loop) + s->shared->patience_ms;
-    TAILQ_INSERT_TAIL(&s->batches, b, link);
+    b->deadline_ms = loop_now_ms(c->loop) + c->patience_ms;
+    TAILQ_INSERT_TAIL(&c->batches, b, link);
     if (!fold_add(b, record, tail))
         die("an empty batch took no record");
 }
 
 /* The rows of the statement that is being built: [*from, *end). */
-static void shard_range(struct shard *s, size_t *from, size_t *end)
+static void committer_range(struct committer *c, size_t *from, size_t *end)
 {
-    *from = s->one_by_one ? s->row : 0;
-    *end = s->one_by_one ? s->row + 1 : shard_first(s)->count;
+    *from = c->one_by_one ? c->row : 0;
+    *end = c->one_by_one ? c->row + 1 : committer_first(c)->count;
 }
 
 static struct slice lease_text(const struct uuid *id, char text[UUID_TEXT_SIZE])
@@ -66,15 +66,15 @@ static struct slice lease_text(const struct uuid *id, char text[UUID_TEXT_SIZE])
     return (struct slice){text, UUID_TEXT_SIZE};
 }
 
-static void shard_build(struct pg_job *job, struct pg_params *params)
+static void committer_build(struct pg_job *job, struct pg_params *params)
 {
-    struct shard *s = TABLE_OWNER(job, struct shard, job);
-    const struct fold_batch *b = shard_first(s);
+    struct committer *c = TABLE_OWNER(job, struct committer, job);
+    const struct fold_batch *b = committer_first(c);
     char text[UUID_TEXT_SIZE];
     size_t from, end;
     /* Until now records could still join; from here on a repeat must be of the same rows. */
-    s->sealed = true;
-    shard_range(s, &from, &end);
+    c->sealed = true;
+    committer_range(c, &from, &end);
     struct fold_row *const *rows = b->rows + from;
     if (b->kind == FOLD_JOBS) {
         jobs_bind(rows, end - from, params);
@@ -100,64 +100,64 @@ static void shard_build(struct pg_job *job, struct pg_params *params)
     }
 }
 
-static void shard_answer(const struct fold_waiter *w, enum ack_verdict verdict, void *owner)
+static void committer_answer(const struct fold_waiter *w, enum ack_verdict verdict, void *owner)
 {
-    struct shard *s = owner;
-    s->shared->pending--;
+    struct committer *c = owner;
+    c->pending--;
     struct verdict_record record = {.ticket = w->ticket,
                                     .worker_generation = w->worker_generation,
                                     .verdict = (uint16_t)verdict,
                                     .queue = w->row->queue};
-    verdict_send(s->shared->verdicts, w->worker_slot, record, w->row->grant);
+    verdict_send(c->verdicts, w->worker_slot, record, w->row->grant);
 }
 
-static void shard_submit(struct shard *s)
+static void committer_submit(struct committer *c)
 {
-    const struct fold_batch *b = shard_first(s);
-    s->job.statement = b->kind == FOLD_JOBS      ? &jobs_statement
+    const struct fold_batch *b = committer_first(c);
+    c->job.statement = b->kind == FOLD_JOBS      ? &jobs_statement
                        : b->kind == FOLD_BY_HASH ? &ack_completed
                        : b->leases               ? &ack_lease
                                                  : &ack_multi;
-    s->job.deadline_ms = shard_first(s)->deadline_ms;
-    pg_lane_submit(s->shared->lane, &s->job);
+    c->job.deadline_ms = committer_first(c)->deadline_ms;
+    pg_lane_submit(c->lane, &c->job);
 }
 
-static void shard_again(struct loop_timer *timer)
+static void committer_again(struct loop_timer *timer)
 {
-    shard_submit(TABLE_OWNER(timer, struct shard, again));
+    committer_submit(TABLE_OWNER(timer, struct committer, again));
 }
 
 /* The first batch is answered whole. */
-static void shard_finish(struct shard *s)
+static void committer_finish(struct committer *c)
 {
-    struct fold_batch *b = shard_first(s);
-    TAILQ_REMOVE(&s->batches, b, link);
+    struct fold_batch *b = committer_first(c);
+    TAILQ_REMOVE(&c->batches, b, link);
     fold_batch_free(b);
-    s->busy = s->sealed = s->unsettled = s->one_by_one = s->complained = false;
-    s->tries = 0;
-    if (!s->shared->closing)
-        s->shared->idle(s->shared->owner);
+    c->busy = c->sealed = c->unsettled = c->one_by_one = c->complained = false;
+    c->tries = 0;
+    if (!c->closing)
+        c->idle(c->owner);
 }
 
 /* In one-by-one mode: on to the next row without an answer. Otherwise, or with none left: done. */
-static void shard_next(struct shard *s)
+static void committer_next(struct committer *c)
 {
-    if (s->one_by_one) {
-        s->row = fold_unanswered(shard_first(s), s->row);
-        if (s->row < shard_first(s)->count) {
-            shard_submit(s);
+    if (c->one_by_one) {
+        c->row = fold_unanswered(committer_first(c), c->row);
+        if (c->row < committer_first(c)->count) {
+            committer_submit(c);
             return;
         }
     }
-    shard_finish(s);
+    committer_finish(c);
 }
 
-static void shard_answer_range(struct shard *s, enum ack_verdict verdict)
+static void committer_answer_range(struct committer *c, enum ack_verdict verdict)
 {
     size_t from, end;
-    shard_range(s, &from, &end);
+    committer_range(c, &from, &end);
     for (size_t i = from; i < end; i++)
-        (void)fold_answer_row(shard_first(s), i, verdict, shard_answer, s);
+        (void)fold_answer_row(committer_first(c), i, verdict, committer_answer, c);
 }
 
 /* The row's grant is valid until `grant` is used again. */
@@ -180,12 +180,11 @@ static enum ack_verdict hash_verdict(const PGresult *r, int i, struct fold_row *
     return ACK_COMMITTED;
 }
 
-static void shard_committed(struct shard *s, const PGresult *r)
+static void committer_committed(struct committer *c, const PGresult *r)
 {
-    struct shard_shared *shared = s->shared;
-    struct fold_batch *b = shard_first(s);
+    struct fold_batch *b = committer_first(c);
     size_t from, end;
-    shard_range(s, &from, &end);
+    committer_range(c, &from, &end);
     struct buf grant = {0};
     for (int i = 0; i < PQntuples(r); i++) {
         int32_t ordinal = pg_get_int4(r, i, 0);
@@ -195,98 +194,97 @@ static void shard_committed(struct shard *s, const PGresult *r)
         enum ack_verdict verdict = b->kind == FOLD_BY_OFFSET
                                        ? positional_verdict(r, i, b->rows[index], &grant)
                                        : hash_verdict(r, i, b->rows[index]);
-        (void)fold_answer_row(b, index, verdict, shard_answer, s);
+        (void)fold_answer_row(b, index, verdict, committer_answer, c);
     }
     buf_free(&grant);
     /* A row that the statement says nothing about: its worker asks for itself. */
-    shard_answer_range(s, s->unsettled ? ACK_UNKNOWN : ACK_REJECTED);
+    committer_answer_range(c, c->unsettled ? ACK_UNKNOWN : ACK_REJECTED);
     uint64_t advanced = (uint64_t)PQntuples(r);
-    shared->commits++;
-    shared->rows += advanced;
-    slot_count(&shared->counters->flusher_commits, 1);
-    slot_count(&shared->counters->flusher_rows, advanced);
-    shard_next(s);
+    c->commits++;
+    c->rows += advanced;
+    slot_count(&c->counters->flusher_commits, 1);
+    slot_count(&c->counters->flusher_rows, advanced);
+    committer_next(c);
 }
 
 /* Once a batch: an outage is not to fill the log. */
-static void shard_complain(struct shard *s, const struct pg_outcome *outcome)
+static void committer_complain(struct committer *c, const struct pg_outcome *outcome)
 {
-    if (!s->complained)
-        logger_warn("ack-fusion", "flush of %zu rows: %s%s%s", shard_first(s)->count,
+    if (!c->complained)
+        logger_warn("ack-fusion", "flush of %zu rows: %s%s%s", committer_first(c)->count,
                     outcome->sqlstate, *outcome->sqlstate ? " " : "", outcome->text);
-    s->complained = true;
+    c->complained = true;
 }
 
-static bool shard_try_again(struct shard *s, const struct pg_outcome *outcome)
+static bool committer_try_again(struct committer *c, const struct pg_outcome *outcome)
 {
-    uint64_t at = loop_now_ms(s->shared->loop) + pg_retry_ms(&s->tries);
-    if (s->shared->closing || !pg_outcome_may_pass(outcome) || at >= shard_first(s)->deadline_ms)
+    uint64_t at = loop_now_ms(c->loop) + pg_retry_ms(&c->tries);
+    if (c->closing || !pg_outcome_may_pass(outcome) || at >= committer_first(c)->deadline_ms)
         return false;
-    loop_timer_set(s->shared->loop, &s->again, at);
+    loop_timer_set(c->loop, &c->again, at);
     return true;
 }
 
-static void shard_done(struct pg_job *job, const struct pg_outcome *outcome)
+static void committer_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct shard *s = TABLE_OWNER(job, struct shard, job);
+    struct committer *c = TABLE_OWNER(job, struct committer, job);
     if (outcome->status == PG_DONE) {
-        shard_committed(s, outcome->result);
+        committer_committed(c, outcome->result);
         return;
     }
-    s->unsettled |= outcome->status == PG_UNKNOWN;
+    c->unsettled |= outcome->status == PG_UNKNOWN;
     if (strcmp(outcome->sqlstate, LOCK_NOT_AVAILABLE) == 0) {
         /* Somebody holds one of these rows for long. The others must not wait with it: each worker
          * asks for its own. */
-        shard_answer_range(s, s->unsettled ? ACK_UNKNOWN : ACK_NOT_TRIED);
-        shard_next(s);
+        committer_answer_range(c, c->unsettled ? ACK_UNKNOWN : ACK_NOT_TRIED);
+        committer_next(c);
         return;
     }
-    slot_count(&s->shared->counters->flusher_errors, 1);
-    shard_complain(s, outcome);
-    if (shard_try_again(s, outcome))
+    slot_count(&c->counters->flusher_errors, 1);
+    committer_complain(c, outcome);
+    if (committer_try_again(c, outcome))
         return;
-    if (outcome->status == PG_REFUSED && !s->one_by_one && shard_first(s)->count > 1 &&
-        !s->shared->closing && loop_now_ms(s->shared->loop) < shard_first(s)->deadline_ms) {
+    if (outcome->status == PG_REFUSED && !c->one_by_one && committer_first(c)->count > 1 &&
+        !c->closing && loop_now_ms(c->loop) < committer_first(c)->deadline_ms) {
         /* One bad row must not fail its neighbours. */
-        s->one_by_one = true;
-        s->row = 0;
-        shard_submit(s);
+        c->one_by_one = true;
+        c->row = 0;
+        committer_submit(c);
         return;
     }
     /* What may have committed, or may do so yet, is for the worker to ask: it has time left. */
-    enum ack_verdict verdict = s->unsettled ? ACK_UNKNOWN
+    enum ack_verdict verdict = c->unsettled ? ACK_UNKNOWN
                                : outcome->status == PG_NOT_SENT || pg_outcome_may_pass(outcome)
                                    ? ACK_NOT_TRIED
                                    : ACK_FLUSH_ERROR;
     if (outcome->status == PG_REFUSED)
-        shard_answer_range(s, verdict);
+        committer_answer_range(c, verdict);
     else
-        (void)fold_answer_rest(shard_first(s), verdict, shard_answer, s);
-    shard_next(s);
+        (void)fold_answer_rest(committer_first(c), verdict, committer_answer, c);
+    committer_next(c);
 }
 
-void shard_init(struct shard *s, struct shard_shared *shared)
+void committer_init(struct committer *c)
 {
-    *s = (struct shard){.shared = shared,
-                        .job = {.build = shard_build, .done = shard_done},
-                        .again = {.fire = shard_again}};
-    TAILQ_INIT(&s->batches);
+    c->job = (struct pg_job){.build = committer_build, .done = committer_done};
+    c->again.fire = committer_again;
+    TAILQ_INIT(&c->batches);
 }
 
-void shard_flush(struct shard *s)
+void committer_flush(struct committer *c)
 {
-    if (s->busy || shard_first(s) == NULL)
+    if (c->busy || committer_first(c) == NULL)
         return;
-    s->busy = true;
-    shard_submit(s);
+    c->busy = true;
+    committer_submit(c);
 }
 
-void shard_close(struct shard *s)
+void committer_close(struct committer *c)
 {
-    loop_timer_cancel(s->shared->loop, &s->again);
-    while (shard_first(s) != NULL) {
-        (void)fold_answer_rest(shard_first(s), s->unsettled ? ACK_UNKNOWN : ACK_NOT_TRIED,
-                               shard_answer, s);
-        shard_finish(s);
+    loop_timer_cancel(c->loop, &c->again);
+    while (committer_first(c) != NULL) {
+        (void)fold_answer_rest(committer_first(c), c->unsettled ? ACK_UNKNOWN : ACK_NOT_TRIED,
+                               committer_answer, c);
+        committer_finish(c);
     }
 }
