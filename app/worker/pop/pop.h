@@ -89,7 +89,7 @@ struct pop_engine {
     struct pop_line discovery; /* the same over many queues, one call in a statement */
     struct pop_line large;     /* searches for large answers, one call in a statement: pop_size.h */
     struct loop_timer room_timer; /* while the large line waits for memory */
-    struct pop_ready *ready;
+    struct pop_refresh *ready;
     struct fair_queue piggybacks; /* by queue and group: pop_piggyback.c */
     struct table sets; /* by key */
     uint64_t waiting;  /* calls with wait=true, for the gauge that other workers look at */

@@ -11,6 +11,7 @@
 #include "worker/pop/pop_gather.h"
 #include "worker/pop/pop_park.h"
 #include "worker/pop/pop_ready.h"
+#include "worker/pop/pop_refresh.h"
 #include "worker/pop/pop_size.h"
 
 #include <stdio.h>
@@ -154,7 +155,7 @@ static void pop_claim_empty(const struct pop_claim *claim, struct pop_call *call
                          : pg_get_bool(r, row, POP_BLOCKED) ? POP_LACKS_ROOM
                                                             : POP_LACKS_WORK;
     if (lack == POP_LACKS_ROOM)
-        pop_ready_close(call, claim->asked_us);
+        pop_refresh_close(call, claim->asked_us);
     pop_call_empty(call, pg_is_null(r, row, POP_RETRY_MS) ? -1 : pg_get_int4(r, row, POP_RETRY_MS),
                    lack);
 }

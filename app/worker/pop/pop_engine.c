@@ -6,6 +6,7 @@
 #include "worker/pop/pop_claim.h"
 #include "worker/pop/pop_park.h"
 #include "worker/pop/pop_ready.h"
+#include "worker/pop/pop_refresh.h"
 
 enum { KEEPER_SILENT_MS = 2000 }; /* beyond its interval */
 
@@ -29,7 +30,7 @@ void pop_lane_idle(void *worker)
 {
     struct worker *w = worker;
     pop_lines_wake(w->pop);
-    pop_ready_lane_idle(w->pop);
+    pop_refresh_lane_idle(w->pop);
 }
 
 void pop_watch_keeper(struct worker *w)

@@ -6,17 +6,12 @@
 
 /* Sets up the engine's named line. */
 void pop_ready_start(struct pop_engine *engine);
-void pop_ready_lane_idle(struct pop_engine *engine);
 
 /* Tells the board that the row's batch is leased, and whether more messages follow it. */
 void pop_ready_leased(const struct pop_call *call, const PGresult *r, int row, bool more);
 
 /* The same for every batch in rows [first, last) of a search. */
 void pop_ready_note(const struct pop_call *call, const PGresult *r, int first, int last);
-
-/* A pause or a limit blocked a search that was sent at asked_us (clock_mono_us()). The board stops
- * serving the group, so that the end of any of its leases wakes its polls. */
-void pop_ready_close(const struct pop_call *call, uint64_t asked_us);
 
 /* pop_call_deliver() for rows of POP_SERVED_COLUMNS, after pop_ready_leased(). */
 void pop_ready_deliver(struct pop_call *call, const PGresult *r, int first, int last);
