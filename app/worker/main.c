@@ -17,7 +17,6 @@
 #include "worker/wait/waiters.h"
 #include "worker/wait/wake.h"
 #include "worker/pop/pop_engine.h"
-#include "worker/push/push.h"
 #include "worker/push/push_dispatch.h"
 #include "worker/push/push_spool.h"
 #include "worker/push/push_whole.h"

@@ -14,7 +14,7 @@
 #include "worker/call/admin.h"
 #include "worker/core/payload.h"
 #include "worker/core/queue_list.h"
-#include "worker/push/push.h"
+#include "worker/push/push_types.h"
 #include "worker/wait/wake.h"
 
 #define REPLAY_ID_PREFIX "dlq:"

@@ -8,6 +8,7 @@
 #include "worker/push/push_binary.h"
 #include "worker/push/push_delay.h"
 #include "worker/push/push_spool.h"
+#include "worker/push/push_types.h"
 #include "worker/push/push_whole.h"
 
 #include <stdio.h>

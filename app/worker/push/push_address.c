@@ -1,5 +1,5 @@
 /* Where an item goes, and its transaction id: for JSON items, binary items and links alike. */
-#include "worker/push/push.h"
+#include "worker/push/push_types.h"
 
 #include "log/spread.h"
 #include "worker/access/key_guard.h"

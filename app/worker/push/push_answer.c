@@ -1,5 +1,5 @@
 /* The answer to a push, sent when its last item is settled. */
-#include "worker/push/push.h"
+#include "worker/push/push_types.h"
 
 #include "wire/json_write.h"
 #include "worker/core/observe.h"

@@ -3,7 +3,7 @@
 #define WORKER_PUSH_BINARY_H
 
 #include "wire/binary_body.h"
-#include "worker/push/push.h"
+#include "worker/push/push_types.h"
 
 /* In the request's arena. */
 struct push_binary {

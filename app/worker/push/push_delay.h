@@ -4,7 +4,7 @@
 #ifndef WORKER_PUSH_DELAY_H
 #define WORKER_PUSH_DELAY_H
 
-#include "worker/push/push.h"
+#include "worker/push/push_types.h"
 #include "worker/timers/timer_ops.h"
 
 #define PUSH_KEY_TAKEN                                                                             \

@@ -3,7 +3,7 @@
 #define WORKER_PUSH_FUSION_H
 
 #include "worker/batch/pacer.h"
-#include "worker/push/push.h"
+#include "worker/push/push_types.h"
 
 /* A segment to be: the items that will be one log_segments row. */
 struct push_segment {

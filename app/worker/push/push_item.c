@@ -1,6 +1,6 @@
 /* Reading an item that a request wants stored. For the push
  * route, transactions and stream sinks. */
-#include "worker/push/push.h"
+#include "worker/push/push_types.h"
 
 #include "wire/json_field.h"
 #include "worker/access/key_guard.h"

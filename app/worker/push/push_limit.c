@@ -5,7 +5,7 @@
 #include "pg/retry.h"
 #include "worker/admission/admission.h"
 #include "worker/admission/running.h"
-#include "worker/push/push.h"
+#include "worker/push/push_types.h"
 
 enum {
     CHECK_MAX = 1024,                  /* requests */

@@ -5,7 +5,7 @@
 #define WORKER_PUSH_LINK_H
 
 #include "log/attributes.h"
-#include "worker/push/push.h"
+#include "worker/push/push_types.h"
 
 /* In the request's arena. The item's message is complete only after push_links_read(). */
 struct push_link {

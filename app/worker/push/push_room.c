@@ -5,7 +5,7 @@
 #include "wire/json_write.h"
 #include "worker/admission/admission.h"
 #include "worker/core/queue_list.h"
-#include "worker/push/push.h"
+#include "worker/push/push_types.h"
 
 #include <inttypes.h>
 

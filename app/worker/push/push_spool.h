@@ -2,7 +2,7 @@
 #ifndef WORKER_PUSH_SPOOL_H
 #define WORKER_PUSH_SPOOL_H
 
-#include "worker/push/push.h"
+#include "worker/push/push_types.h"
 
 MUST_CHECK bool push_spool_start(struct worker *w, struct err *err);
 /* After the loop has ended. What was not written yet was not answered either. */

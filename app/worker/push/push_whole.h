@@ -3,7 +3,7 @@
 #ifndef WORKER_PUSH_WHOLE_H
 #define WORKER_PUSH_WHOLE_H
 
-#include "worker/push/push.h"
+#include "worker/push/push_types.h"
 
 /* After the push lane exists. */
 void push_whole_start(struct worker *w);

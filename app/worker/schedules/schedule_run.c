@@ -12,7 +12,7 @@
 #include "worker/access/key_guard.h"
 #include "worker/core/payload.h"
 #include "worker/core/queue_list.h"
-#include "worker/push/push.h"
+#include "worker/push/push_types.h"
 #include "worker/schedules/schedule_condition.h"
 #include "worker/schedules/schedule_row.h"
 #include "worker/wait/wake.h"
