@@ -15,15 +15,13 @@ describe('ack fast path', () => {
         await c.queen.push(queue, transactionIds);
         return { queue, batch: await c.queen.take(queue, transactionIds.slice(0, parameters.batch), parameters) };
     };
-    /* How the counters of acks moved while fn ran. Other tests of a shared instance may ack at the
-     * same time, so figures are lower bounds unless the instance is this file's own. */
+    /* How the counters of acks moved while fn ran. The pool lends an instance to one file at a time. */
     const counted = async (fn) => {
         const before = await c.queen.counters();
         await fn();
         const after = await c.queen.counters();
         return Object.fromEntries(Object.keys(after).map((k) => [k, after[k] - before[k]]));
     };
-    const alone = () => !process.env.QUEEN_TEST_URL;
 
     it('whole batches take it, acked through whatever worker, also another than delivered them', async () => {
         const batches = await Promise.all(Array.from({ length: 60 }, () => leased(['a', 'b', 'c'])));
@@ -46,7 +44,7 @@ describe('ack fast path', () => {
                 assert.ok(moved.flusher_commits <= moved.flusher_rows);
                 assert.equal(moved.flusher_errors, 0);
             } else assert.equal(moved.ack_fused, 0);
-            if (alone()) assert.equal(moved.ack_hash, 0);
+            assert.equal(moved.ack_hash, 0);
         } else {
             assert.equal(moved.ack_registry_hits, 0);
             assert.equal(moved.ack_fused, 0);
@@ -68,7 +66,7 @@ describe('ack fast path', () => {
                 await batch.ack(marks);
             });
             assert.ok(moved.ack_hash >= 1, JSON.stringify(moved));
-            if (alone()) assert.equal(moved.ack_registry_hits, 0);
+            assert.equal(moved.ack_registry_hits, 0);
         });
     }
 
@@ -94,7 +92,7 @@ describe('ack fast path', () => {
             assert.deepEqual(await ack('c'), [[true, false, true]]);
             assert.deepEqual(await ack('d', 'e'), [[true, true, false], [true, true, false]]);
         });
-        if (registry() && fusion()) assert.ok(alone() ? moved.ack_in_order === 2 : moved.ack_in_order >= 2, JSON.stringify(moved));
+        if (registry() && fusion()) assert.equal(moved.ack_in_order, 2, JSON.stringify(moved));
         await c.queen.take(queue, ['f']);
     });
 
