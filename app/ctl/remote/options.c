@@ -65,6 +65,9 @@ static const struct {
     [OPT_POST] = {.name = "post"},
     [OPT_TIMEOUT] = {"timeout", .max = 7 * 86400, .seconds = true},
     [OPT_SECRET_FILE] = {.name = "secret-file"},
+    [OPT_UNTIL_EMPTY] = {"until-empty", .flag = true},
+    [OPT_DEAD_ON] = {.name = "dead-on"},
+    [OPT_LATER_ON] = {.name = "later-on"},
 };
 
 static bool options_parse_number(int id, const char *value, int64_t *number)
@@ -145,10 +148,30 @@ static bool options_refuse(uint64_t taken, char **argv, int code)
     return options_unknown(taken, argv[0], optopt == 0 ? argv[optind - 1] : letter);
 }
 
+static bool options_keep(uint64_t taken, int id, const char *value, struct options *out)
+{
+    /* Without --post, --header is a filter, of which the API takes one. */
+    uint64_t repeatable = OPT(SECRET_FILE) | OPT(DEAD_ON) | OPT(LATER_ON) |
+                          (options_among(taken, OPT_POST) ? OPT(HEADER) : 0);
+    if (out->value[id] == NULL) {
+        out->value[id] = value;
+        return true;
+    }
+    if (!options_among(repeatable, id))
+        return terminal_error("--%s is given twice", known[id].name);
+    if (out->repeat_count == OPTIONS_REPEATS_MAX)
+        return terminal_error("--%s is given too often; options may be repeated %d times in all",
+                              known[id].name, OPTIONS_REPEATS_MAX);
+    out->repeats[out->repeat_count].id = (enum option_id)id;
+    out->repeats[out->repeat_count++].value = value;
+    return true;
+}
+
 static bool options_read(uint64_t taken, int argc, char **argv, struct options *out)
 {
-    struct option table[OPT_COUNT + 1] = {0};
-    for (int id = 0, count = 0; id < OPT_COUNT; id++)
+    /* --u means --url, also beside --until-empty. */
+    struct option table[OPT_COUNT + 2] = {{"u", required_argument, NULL, options_code(OPT_URL)}};
+    for (int id = 0, count = 1; id < OPT_COUNT; id++)
         if (id < OPT_FROM_ITEM || options_among(taken, id))
             table[count++] =
                 (struct option){known[id].name, known[id].flag ? no_argument : required_argument,
@@ -159,11 +182,10 @@ static bool options_read(uint64_t taken, int argc, char **argv, struct options *
             id++;
         if (id == OPT_COUNT)
             return options_refuse(taken, argv, code);
-        if (out->value[id] != NULL)
-            return terminal_error("--%s is given twice", known[id].name);
+        if (!options_keep(taken, id, known[id].flag ? "" : optarg, out))
+            return false;
         if (!known[id].flag && !options_check_value(id, optarg))
             return false;
-        out->value[id] = known[id].flag ? "" : optarg;
     }
     return true;
 }
@@ -201,6 +223,34 @@ bool options_parse(const struct syntax *syntax, int argc, char **argv, struct op
     out->argument_count = count - (count > 0);
     return count == 0 || utf8_valid(slice_of(out->queue)) ||
            terminal_error("the queue name is not valid UTF-8");
+}
+
+const char *options_value(const struct options *options, enum option_id id, int index)
+{
+    if (index == 0)
+        return options->value[id];
+    for (int i = 0; i < options->repeat_count; i++)
+        if (options->repeats[i].id == id && --index == 0)
+            return options->repeats[i].value;
+    return NULL;
+}
+
+const char *options_operand(const struct options *options, int index)
+{
+    if (index == 0)
+        return options->queue;
+    return index <= options->argument_count ? options->arguments[index - 1] : NULL;
+}
+
+bool options_check_operands(const struct options *options, const char *what)
+{
+    for (int i = 0; i < options->argument_count; i++) {
+        if (*options->arguments[i] == '\0')
+            return terminal_error("a %s is empty", what);
+        if (!utf8_valid(slice_of(options->arguments[i])))
+            return terminal_error("a %s is not valid UTF-8", what);
+    }
+    return true;
 }
 
 int64_t options_number(const struct options *options, enum option_id id, int64_t fallback)

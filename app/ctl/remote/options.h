@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/err.h"
 
+#include <limits.h>
 #include <stdint.h>
 
 enum option_id {
@@ -53,17 +54,31 @@ enum option_id {
     OPT_POST,
     OPT_TIMEOUT,
     OPT_SECRET_FILE,
+    OPT_UNTIL_EMPTY,
+    OPT_DEAD_ON,
+    OPT_LATER_ON,
     OPT_COUNT,
 };
 
 /* An option as a member of a set. */
 #define OPT(name) (UINT64_C(1) << OPT_##name)
 
+enum {
+    OPTIONS_ANY_NUMBER = INT_MAX, /* as max_arguments */
+    OPTIONS_REPEATS_MAX = 100,    /* of all options together */
+};
+
 struct options {
     const char *value[OPT_COUNT]; /* NULL if not given; "" for a flag */
     const char *queue;            /* the first argument, or NULL */
     char *const *arguments;       /* those after it */
     int argument_count;
+    /* The values after an option's first; read them with options_value(). */
+    struct {
+        enum option_id id;
+        const char *value;
+    } repeats[OPTIONS_REPEATS_MAX];
+    int repeat_count;
     /* What `value` points to for a relative time. */
     char from[CLOCK_ISO_SIZE], to[CLOCK_ISO_SIZE], at[CLOCK_ISO_SIZE];
 };
@@ -76,6 +91,16 @@ struct syntax {
 /* Prints the reason on failure. */
 MUST_CHECK bool options_parse(const struct syntax *syntax, int argc, char **argv,
                               struct options *out);
+
+/* The option's values in the order given, from index 0; NULL after the last. Only queenctl work
+ * takes several, of --header, --secret-file, --dead-on and --later-on. */
+const char *options_value(const struct options *options, enum option_id id, int index);
+
+/* The arguments, from index 0, which is `queue`; NULL after the last. */
+const char *options_operand(const struct options *options, int index);
+
+/* Refuses an argument that is empty or not UTF-8. `what` names it, such as "queue name". */
+MUST_CHECK bool options_check_operands(const struct options *options, const char *what);
 
 int64_t options_number(const struct options *options, enum option_id id, int64_t fallback);
 

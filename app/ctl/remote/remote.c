@@ -6,7 +6,6 @@
 #include "ctl/remote/terminal.h"
 #include "ctl/remote/usage.h"
 
-#include <limits.h>
 #include <locale.h>
 
 #define PAGE     (OPT(LIMIT) | OPT(OFFSET))
@@ -38,7 +37,7 @@ static const struct remote {
     {"end-lease", NULL, command_end_lease, {1, 1, CHANGE, CURSOR}},
     {"pause", NULL, command_pause, {1, 1, SETTING | OPT(GROUP), 0}},
     {"resume", NULL, command_resume, {1, 1, SETTING | OPT(GROUP), 0}},
-    {"configure", NULL, command_configure, {1, INT_MAX, SETTING, 0}},
+    {"configure", NULL, command_configure, {1, OPTIONS_ANY_NUMBER, SETTING, 0}},
     {"clear", NULL, command_clear, {1, 1, CHANGE | OPT(OVERRIDE) | OPT(PARTITION), 0}},
     {"delete", NULL, command_delete, {1, 1, CHANGE | OPT(OVERRIDE), 0}},
     {"timers", "list", command_timers_list, {1, 1, OPT(LIMIT) | OPT(AFTER), 0}},
