@@ -777,7 +777,7 @@ paths:
       description: |
         With `next`, the call also pops for the same group, and answers `{"results": ..., "next": ...}`.
 
-        - The pop never waits. `next` is null where a pop would get 204.
+        - The pop never waits. `next` is null where a pop would get 204, and may be null after a fault has delayed the acks. Go on with a poll.
         - It needs a pop's rights, and counts towards `QUEEN_TENANT_RATE_LIMIT`.
         - A refused or failed pop does not undo the acks, and a refused ack does not prevent the pop. If the whole call gets an error from the broker, it keeps no new lease.
         - A repeat of the call pops again. The messages of a lost answer return when their lease expires, or at once if the client disconnected before the answer was sent.

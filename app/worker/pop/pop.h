@@ -48,6 +48,12 @@ struct pop_set {
     struct slice key; /* owned */
 };
 
+/* What a call has delivered, for a caller that holds its answer back. */
+struct pop_receipt {
+    struct pop_return *leases; /* NULL: nothing */
+    uint64_t stale_ms;         /* half of the lease is over then */
+};
+
 struct pop_call {
     struct worker *w;
     struct request *r; /* NULL: the client left, or was answered, while the claim was on its way */
@@ -63,9 +69,10 @@ struct pop_call {
     uint64_t missed_ms;      /* its first claim came back empty; 0 = not yet */
     bool looked;             /* its first claim was sent */
     uint64_t claim_until_ms; /* no claim starts later: the caller may be gone before its answer */
-    struct pop_return **receipt; /* if set, gets the means to hand back what is delivered */
+    struct pop_receipt *receipt; /* may be NULL */
     /* The request, copied: the call may outlive it. Slices point into text. */
     bool wait, auto_ack, discovery, pinned;
+    bool of_ack;       /* the answer to an ack waits for it: pop_next.h */
     bool commits_late; /* autoAck by way of a lease, so auto_ack is false: pop_encrypted.h */
     int32_t batch, partitions; /* 0: SQL chooses (autopilot) */
     bool default_batch;        /* autopilot, but batch is the default: SQL may deliver less */

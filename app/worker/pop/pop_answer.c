@@ -176,7 +176,7 @@ void pop_call_declined(struct pop_call *call, const PGresult *r, int row, struct
     call->looked = false; /* so a poll with a short timeout still gets its claim */
     /* A pop without wait has a short deadline, which is meant for a database that is away. */
     uint64_t patient_ms = call->started_ms + (uint64_t)w->settings.request_timeout_ms;
-    if (!call->wait && call->deadline_ms < patient_ms)
+    if (!call->wait && !call->of_ack && call->deadline_ms < patient_ms)
         call->deadline_ms = patient_ms;
     loop_timer_set(w->loop, &call->deadline_timer, call->deadline_ms);
     if (call->bytes > (size_t)answer_room_most(w))
@@ -236,7 +236,10 @@ void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int l
     WORKER_COUNT(call->w, pop_messages, (size_t)messages);
     answer_room_spare_disk(call->w, call->r, body.n);
     if (call->receipt != NULL)
-        *call->receipt = pop_call_leases(call, r, first, last);
+        *call->receipt =
+            (struct pop_receipt){pop_call_leases(call, r, first, last),
+                                 loop_now_ms(call->w->loop) +
+                                     (uint64_t)pg_get_int4(r, first, POP_LEASE_SECONDS) * 1000 / 2};
     if (call->commits_late)
         pop_encrypted_commit(call, r, first, last, &body);
     else

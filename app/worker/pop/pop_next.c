@@ -23,7 +23,7 @@ struct pop_next {
     struct pop_params params;
     enum next_stage stage;
     struct pop_call *idle;      /* until pop_next_overlap(), if the pop may start early */
-    struct pop_return *leases;  /* what the early call has delivered */
+    struct pop_receipt early;   /* what the early call has delivered */
     int pop_status, ack_status; /* 0 = not answered yet */
     struct buf answer;
     struct slice results;
@@ -70,8 +70,8 @@ static void next_answer(struct pop_next *next)
     else
         buf_put_slice(&body, next->results);
     buf_free(&next->answer);
-    if (next->leases != NULL)
-        pop_return_free(next->leases);
+    if (next->early.leases != NULL)
+        pop_return_free(next->early.leases);
     request_capture_answer(next->r, NULL);
     request_answer(next->r, next->ack_status, NULL, (struct slice){0}, &body);
 }
@@ -79,19 +79,20 @@ static void next_answer(struct pop_next *next)
 static void next_discard(struct pop_next *next)
 {
     buf_free(&next->answer);
-    if (next->leases != NULL)
-        pop_return_send(next->leases);
-    next->leases = NULL;
+    if (next->early.leases != NULL)
+        pop_return_send(next->early.leases);
+    next->early.leases = NULL;
 }
 
 static void next_continue(struct pop_next *next)
 {
     if (next->ack_status == 0 || next->stage == NEXT_EARLY)
         return;
-    if (next->left || next->ack_status != 200) {
+    bool stale = next->early.leases != NULL && loop_now_ms(next->w->loop) >= next->early.stale_ms;
+    if (stale || next->left || next->ack_status != 200) {
         next_discard(next);
     } else if (next->stage == NEXT_UNSTARTED ||
-               (next->stage == NEXT_TRIED && next->leases == NULL && next->released)) {
+               (next->stage == NEXT_TRIED && next->early.leases == NULL && next->released)) {
         next_discard(next);
         next->stage = NEXT_FINAL;
         request_on_leave(next->r, NULL);
@@ -110,7 +111,7 @@ static void next_answered(struct request_capture *capture, int status, struct bu
     next->answer = *body;
     *body = (struct buf){0};
     /* Slow acks must not make the worker hold any number of answers. */
-    if (next->ack_status == 0 && next->leases != NULL &&
+    if (next->ack_status == 0 && next->early.leases != NULL &&
         !request_reserve(next->r, next->answer.n)) {
         next_discard(next);
         next->stage = NEXT_UNSTARTED;
@@ -138,7 +139,7 @@ struct pop_next *pop_next_new(struct worker *w, struct request *r, struct json_v
     if (admission_charge(r) && pop_params_from_next(w, r, object, group, &next->params) &&
         !next->params.auto_ack && next->params.from_error == NULL) {
         next->idle = pop_call_new(w, r, &next->params);
-        next->idle->receipt = &next->leases;
+        next->idle->receipt = &next->early;
     }
     return next;
 }
@@ -148,11 +149,14 @@ struct pop_call *pop_next_rider(const struct pop_next *next)
     return next->idle;
 }
 
-/* A partition that the acks release would take its turn after those that are ready. */
-static bool next_has_other_work(const struct pop_call *call)
+/* A pop of several partitions or jobs could come back short. A partition that the acks release
+ * would take its turn after those that are ready. */
+static bool next_may_overlap(const struct pop_call *call, enum pop_next_acks acks)
 {
-    return pop_ready_serves(call) && (call->partitions == 1 || call->batch == 1) &&
-           board_has_ready(call->w->shm, pop_call_key(call));
+    if (acks == NEXT_AFTER_NACKS || (call->partitions != 1 && call->batch != 1))
+        return false;
+    return acks == NEXT_AFTER_JOBS ||
+           (pop_ready_serves(call) && board_has_ready(call->w->shm, pop_call_key(call)));
 }
 
 void pop_next_overlap(struct pop_next *next, enum pop_next_acks acks)
@@ -161,8 +165,7 @@ void pop_next_overlap(struct pop_next *next, enum pop_next_acks acks)
     next->idle = NULL;
     if (call == NULL)
         return;
-    if (call->state == POP_IDLE &&
-        (acks == NEXT_AFTER_JOBS || (acks == NEXT_AFTER_MESSAGES && next_has_other_work(call))))
+    if (call->state == POP_IDLE && next_may_overlap(call, acks))
         pop_call_claim(call);
     if (call->state == POP_IDLE) {
         pop_call_free(call);

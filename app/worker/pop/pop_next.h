@@ -4,7 +4,7 @@
  * It normally starts when the acks are decided. To save the wait for a second commit, it starts
  * early if it rides on its ack (pop_piggyback.h), or is unlikely to need what the acks release. An
  * early pop that gets nothing is repeated if they have released something. Its lease is handed back
- * if the client is not told of it. */
+ * if the client is not told of it, or if slow acks have used up half of it. */
 #ifndef WORKER_POP_NEXT_H
 #define WORKER_POP_NEXT_H
 

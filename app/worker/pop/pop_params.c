@@ -300,6 +300,7 @@ bool pop_params_from_next(struct worker *w, struct request *r, struct json_value
         return pop_refuse(r, 400, "consumerGroup must be that of the acks, or be left out");
     if (p->wait || p->timeout != 0)
         input_warn("next never waits, so its wait and timeout were ignored");
+    p->of_ack = true;
     p->wait = false;
     p->timeout = 0;
     return pop_check(w, r, p);

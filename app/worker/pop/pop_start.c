@@ -55,6 +55,7 @@ struct pop_call *pop_call_new(struct worker *w, struct request *r, const struct 
     call->r = r;
     call->discovery = p->discovery;
     call->pinned = p->pinned;
+    call->of_ack = p->of_ack;
     call->wait = p->wait;
     call->auto_ack = p->auto_ack;
     call->conflation = p->conflation;

@@ -73,7 +73,7 @@ describe('an ack with next', () => {
     });
 
     /* Resolves once the ack waits for a stopped flusher. */
-    async function ackIntoStoppedFlusher(t, makeQueue, options) {
+    async function ackIntoStoppedFlusher(t, makeQueue, options, fields) {
         const { queue, batch, next } = await until(async () => {
             const fused = await counter('ack_fused'), started = await start(makeQueue);
             return await counter('ack_fused') > fused && started;
@@ -81,7 +81,7 @@ describe('an ack with next', () => {
         const { flusher } = c.instance.pids(), earlier = await c.queen.counters();
         signal(flusher, 'SIGSTOP');
         t.after(() => signal(flusher, 'SIGCONT'));
-        const answer = ackNext(c.queen, batch, next, options);
+        const answer = ackNext(c.queen, batch, { ...next, ...fields }, options);
         answer.catch(() => {}); // it may be aborted
         await until(async () => await counter('ack_requests') > earlier.ack_requests, 'the ack has arrived');
         return { queue, flusher, answer, earlier };
@@ -96,6 +96,16 @@ describe('an ack with next', () => {
         assert.deepEqual(idsOf((await answer).json.next), ['j3']);
         return early;
     }, 'the claim comes first'));
+
+    it('delivers no lease that has run out while its ack was slow', async (t) => {
+        const { queue, flusher, answer, earlier } = await ackIntoStoppedFlusher(t, jobQueue, {}, { leaseSeconds: 1 });
+        await until(async () => await counter('pop_messages') > earlier.pop_messages, 'the job is claimed');
+        const taken = await c.queen.take(queue, ['j3'], { ...SINGLE, ...WAIT });
+        signal(flusher, 'SIGCONT');
+        const { json } = await answer;
+        assert.deepEqual([json.results[0].success, json.next], [true, null]);
+        await taken.complete();
+    });
 
     for (const [kind, makeQueue] of [['an ordered queue', orderedQueue], ['a job queue', jobQueue]]) {
         it(`hands the new lease of ${kind} back if its client has left`, (t) => until(async () => {
