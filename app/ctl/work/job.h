@@ -13,9 +13,11 @@ enum { JOB_OUTPUT_BYTES = 1000 };
 enum job_outcome {
     JOB_COMPLETED,
     JOB_FAILED,
-    JOB_POSTPONED, /* for delay_s */
-    JOB_UNSTARTED, /* the handler never saw it */
-    JOB_STOPPED,   /* the worker is stopping, or has lost the lease */
+    JOB_UNAVAILABLE, /* 502, 503, 504 or a broken connection: the job may not be the cause */
+    JOB_DEAD,        /* failed, and not to be retried */
+    JOB_POSTPONED,   /* for delay_s */
+    JOB_UNSTARTED,   /* the handler never saw it */
+    JOB_STOPPED,     /* the worker is stopping, or has lost the lease */
 };
 
 struct job {
@@ -31,6 +33,7 @@ struct job {
     enum job_outcome outcome;
     struct buf error; /* any bytes; empty for a completed job */
     int64_t delay_s;
+    bool throttled; /* postponed, and the whole worker is asked to slow down for delay_s */
 };
 
 void job_free(struct job *job);

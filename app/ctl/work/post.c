@@ -157,11 +157,14 @@ static void exchange_judge_answer(const struct exchange *exchange)
         return;
     }
     job->delay_s = status == 429 || status == 503 ? exchange_delay_s(exchange) : 0;
+    job->throttled = status == 429 && job->delay_s > 0;
+    enum job_outcome outcome = job->delay_s > 0                 ? JOB_POSTPONED
+                               : status >= 502 && status <= 504 ? JOB_UNAVAILABLE
+                                                                : JOB_FAILED;
     if (location != NULL)
-        job_end(job, JOB_FAILED, "HTTP %ld, a redirect to %s that is not followed", status,
-                location);
+        job_end(job, outcome, "HTTP %ld, a redirect to %s that is not followed", status, location);
     else
-        job_end(job, job->delay_s > 0 ? JOB_POSTPONED : JOB_FAILED, "HTTP %ld", status);
+        job_end(job, outcome, "HTTP %ld", status);
     job_quote_output(job, buf_slice(&exchange->body));
 }
 
@@ -179,7 +182,7 @@ static void exchange_judge_failure(const struct exchange *exchange, const struct
     else if (result == CURLE_OPERATION_TIMEDOUT)
         job_end(job, JOB_FAILED, "timed out after %lld s", (long long)post->handler.timeout_s);
     else
-        job_end(job, JOB_FAILED, "no complete answer: %s", exchange_error(exchange, result));
+        job_end(job, JOB_UNAVAILABLE, "no complete answer: %s", exchange_error(exchange, result));
     job_quote_output(job, buf_slice(&exchange->body));
 }
 

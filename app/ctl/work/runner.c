@@ -1,6 +1,7 @@
 /* Follows a command to its end: copies its output, and ends its process group when time is up. */
 #include "ctl/work/runner.h"
 
+#include "ctl/remote/terminal.h"
 #include "ctl/work/attributes.h"
 #include "ctl/work/deadline.h"
 #include "ctl/work/output.h"
@@ -212,6 +213,12 @@ void runner_open(struct runner *runner, char *const *argv, int stdout_fd)
             buf_put(&runner->inherited, variable, sizeof *variable);
     output_prepare();
     (void)signal(SIGCHLD, SIG_DFL); /* if it is ignored, exit codes are lost */
+}
+
+bool runner_configure(struct runner *runner, const struct options *options)
+{
+    (void)runner;
+    return options->value[OPT_HEADER] == NULL || terminal_error("--header needs --post");
 }
 
 void runner_close(struct runner *runner)

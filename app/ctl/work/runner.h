@@ -2,6 +2,7 @@
 #ifndef CTL_WORK_RUNNER_H
 #define CTL_WORK_RUNNER_H
 
+#include "ctl/remote/options.h"
 #include "ctl/work/handler.h"
 
 struct runner {
@@ -14,6 +15,10 @@ struct runner {
 /* `runner` starts zeroed. Commands get the environment as it is now, so call this before a client
  * adds the broker's settings file, with its passwords. */
 void runner_open(struct runner *runner, char *const *argv, int stdout_fd);
+
+/* Call it after runner_open(). False, with the reason printed, for wrong usage. */
+MUST_CHECK bool runner_configure(struct runner *runner, const struct options *options);
+
 void runner_close(struct runner *runner);
 
 #endif
