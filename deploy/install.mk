@@ -61,10 +61,18 @@ install-help:
 	$(Q)install -D -m 644 -t "$(DESTDIR)$(PREFIX)/share/man/man1" docs/queenctl.1
 	$(Q)install -D -m 644 deploy/queenctl.bash "$(DESTDIR)$(PREFIX)/share/bash-completion/completions/queenctl"
 
-# The tests of earlier releases use this file with their own docs, which have no recipes.
+# The manual links to the READMEs beside the code, so they are installed with it. The content of docs/ moves
+# up one level, and the links follow. The tests of earlier releases use this file with their own, fewer pages.
+install_pages = set -e; for page in $(wildcard $1); do sed '$($2)' $$page | install -D -m 644 /dev/stdin "$(TO_DOC)/$${page\#docs/}"; done
+LINKS_OF_MANUAL  := s|](\.\./|](|g
+LINKS_OF_RECIPES := s|](\.\./\.\./|](../|g
+LINKS_OF_READMES := s|\(]([./]*\)docs/|\1|g
+READMES = README.md tests/bench/README.md $(shell find -H $(wildcard app deploy nginx sql) -name node_modules -prune -o -name README.md -print)
 install-docs:
-	$(Q)install -D -m 644 -t "$(TO_DOC)" docs/*.md docs/openapi.yaml docs/*.png
-	$(Q)$(if $(wildcard docs/recipes),install -D -m 644 -t "$(TO_DOC)/recipes" docs/recipes/*.md)
+	$(Q)$(call install_pages,docs/*.md,LINKS_OF_MANUAL)
+	$(Q)$(call install_pages,docs/recipes/*.md,LINKS_OF_RECIPES)
+	$(Q)$(call install_pages,$(READMES) sql/schema.sql,LINKS_OF_READMES)
+	$(Q)install -m 644 -t "$(TO_DOC)" docs/openapi.yaml $(wildcard docs/*.png docs/*.svg)
 	$(Q)install -D -m 644 -t "$(TO_DOC)/examples" docs/examples/*.mjs docs/examples/*.php docs/examples/*.py
 
 .PHONY: deb test-package test-systemd

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { describe, it } from 'node:test';
-import { checkout } from '../../lib/instance.mjs';
+import { checkout, run } from '../../lib/instance.mjs';
 import { anchorsOf, relativeLinksOf } from '../../lib/markdown.mjs';
 
 function pagesBelow(folder) {
@@ -29,6 +29,16 @@ describe('the links of', () => {
             assert.deepEqual(relativeLinksOf(page).filter((link) => !resolves(targetOf(page, link))), []);
         });
     }
+
+    it('the installed manual resolve within it', async (t) => {
+        const stage = fs.mkdtempSync(`${checkout}/build/docs-`);
+        t.after(() => fs.rmSync(stage, { recursive: true }));
+        await run('make', ['-C', checkout, 'install-docs', `DESTDIR=${stage}`, 'PREFIX=/usr'], { env: { PATH: process.env.PATH } });
+        const root = path.relative(checkout, `${stage}/usr/share/doc/queen`);
+        const targets = pagesBelow(root).flatMap((page) => relativeLinksOf(page).map((link) => ({ page, ...targetOf(page, link) })));
+        assert.deepEqual(targets.filter((target) => !target.file.startsWith(`${root}/`) || !resolves(target)), []);
+        assert.ok(targets.some(({ file }) => file === `${root}/changelog.md`));
+    });
 
     it('README.md reach every page of the manual', () => {
         const linked = relativeLinksOf('README.md').map((link) => targetOf('README.md', link).file);
