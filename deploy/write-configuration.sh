@@ -52,7 +52,7 @@ Two defaults depend on how Queen is started:
 | `QUEEN_RUN_DIR` | `.run` in the checkout | `/var/lib/queen` | `/run/queen` |
 | `QUEEN_DATABASE_URL` | a private cluster | a private cluster | libpq's defaults |
 
-This table is generated (`make docs`) from the table that the programs read, `app/base/settings.def`.
+[Operations](operations.md#services) explains the workers, the flusher and the keeper. `make docs` writes this table from `app/base/settings.def`.
 
 END
-env -i PATH="$PATH" "$1" config --markdown
+env -i PATH="$PATH" "$1" config --markdown | sed 's/| `\{2\} |/|  |/'
