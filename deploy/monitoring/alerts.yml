@@ -100,6 +100,16 @@ groups:
           summary: "Messages were dead-lettered in the last 15 minutes."
           runbook_url: docs/troubleshooting.md#queendeadletters
 
+      - alert: QueenJobsFailing
+        expr: >-
+          (max by (job, tenant, queue, group) (queen_jobs_recent{outcome="failed"}) >= 5)
+          > max by (job, tenant, queue, group) (queen_jobs_recent{outcome="completed"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Most recent jobs of {{ $labels.queue }} have failed in group {{ $labels.group }}."
+          runbook_url: docs/troubleshooting.md#queenjobsfailing
+
       - alert: QueenSpoolNotDraining
         expr: queen_file_buffer_pending > 0
         for: 15m

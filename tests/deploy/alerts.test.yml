@@ -298,3 +298,28 @@ tests:
             exp_annotations:
               summary: The database's disk is nearly full, or c cannot read it.
               runbook_url: docs/troubleshooting.md#queenstoragelow
+
+  - interval: 1m
+    input_series:
+      - series: queen_jobs_recent{instance="a", job="queen", queue="q", group="g", outcome="failed"}
+        values: 0x20 15x20 9x5
+      - series: queen_jobs_recent{instance="a", job="queen", queue="q", group="g", outcome="completed"}
+        values: 20x20 5x20 11x5
+      - series: queen_jobs_recent{instance="a", job="queen", queue="q", tenant="t", group="g", outcome="failed"}
+        values: 10x47
+      - series: queen_jobs_recent{instance="a", job="queen", queue="q", tenant="t", group="g", outcome="completed"}
+        values: 90x47
+      - series: queen_jobs_recent{instance="a", job="queen", queue="few", group="g", outcome="failed"}
+        values: 4x47
+      - series: queen_jobs_recent{instance="a", job="queen", queue="few", group="g", outcome="completed"}
+        values: 0x47
+    alert_rule_test:
+      - {alertname: QueenJobsFailing, eval_time: 20m, exp_alerts: []}
+      - alertname: QueenJobsFailing
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {job: queen, queue: q, group: g, severity: warning}
+            exp_annotations:
+              summary: Most recent jobs of q have failed in group g.
+              runbook_url: docs/troubleshooting.md#queenjobsfailing
+      - {alertname: QueenJobsFailing, eval_time: 43m, exp_alerts: []}

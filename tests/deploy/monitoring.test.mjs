@@ -34,6 +34,7 @@ describe('monitoring', () => {
             scrape_configs: [{ job_name: 'queen', scrape_interval: '1s', metrics_path: '/metrics/prometheus', static_configs: [{ targets: [`127.0.0.1:${c.instance.port}`] }] }],
         }));
         prometheus = spawn('prometheus', [`--config.file=${dir}/prometheus.yml`, `--storage.tsdb.path=${dir}/tsdb`, `--web.listen-address=127.0.0.1:${port}`], { stdio: 'ignore' });
+        await c.queen.configure('mail', { profile: 'jobs' });
         await c.queen.push('orders', ['a', 'b', 'c']);
         await (await c.queen.take('orders', ['a'], { consumerGroup: 'bill"ing', batch: 1 })).ack([['a', 'dlq']]);
         await c.instance.psql("update queen.log_segments set created_at = created_at - interval '1 hour'");

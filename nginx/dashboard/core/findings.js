@@ -33,6 +33,7 @@ export function queueAdvice({ state, queue, consumerGroup, count: amount, oldest
         pop_maintenance: ['bad', 'No consumer receives messages.', 'End maintenance', 'system'],
         push_maintenance: ['bad', 'New messages wait in the spool.', 'End maintenance', 'system'],
         crash_loop: ['bad', `Leases keep expiring, and block ${messages}.`, 'Find the poison message'],
+        jobs_failing: ['bad', `Most of the recent jobs have failed: ${count(amount ?? 0, 'job')} are dead or will be retried.`, 'See the errors'],
         full: ['bad', `Pushes are refused, with ${messages} pending.`, 'Make room'],
         timers_overdue: ['bad', overdue('timer'), 'Show the timers', 'timers'],
         schedules_overdue: ['bad', overdue('schedule'), 'Show the schedules', 'schedules'],

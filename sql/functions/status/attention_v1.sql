@@ -4,8 +4,9 @@
 -- Returns:    the answer of GET /api/v1/resources/attention, as text
 -- Algorithm:  a group gets one finding, the most urgent of its cursors, and one for its waiting retries. A message is late
 --             five minutes after the queue's own delays have passed. Of timers and schedules, only the caller's that are due
---             first count; one that failed is due again within a minute.
--- Tables:     queues, log_dlq, log_timers, schedules, those of why_cursors_v2, queue_load_v1 and maintenance_get_v1 (read)
+--             first count; one that failed is due again within a minute. Failing jobs are a finding of their own,
+--             because a group whose jobs are all dead has nothing pending.
+-- Tables:     queues, log_dlq, log_timers, schedules, those of why_cursors_v2, job_outcomes_v1, queue_load_v1 and maintenance_get_v1 (read)
 -- Locks:      none
 create or replace function queen.attention_v1(p_limit int, p_offset int)
 returns text
@@ -18,7 +19,8 @@ declare
     c_now constant timestamptz := clock_timestamp();
     c_late constant timestamptz := c_now - interval '5 minutes';
     c_due constant int := 10000;
-    c_urgency constant text[] := '{pop_maintenance, push_maintenance, crash_loop, full, timers_overdue, schedules_overdue,
+    c_least_failed constant int := 5; -- as in the alert QueenJobsFailing
+    c_urgency constant text[] := '{pop_maintenance, push_maintenance, crash_loop, jobs_failing, full, timers_overdue, schedules_overdue,
                                    slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting}';
 begin
     return (
@@ -53,6 +55,13 @@ begin
             union all
             select 'retries_waiting', c.name, c.consumer_group, sum(c.retrying), null
             from cursors c where c.retrying > 0 group by c.name, c.consumer_group
+            union all
+            select 'jobs_failing', q.name, g.consumer_group, o.failed, null
+            from mine q
+            cross join lateral queen.log_catalog_named_v1(q.id, queen.job_partition_name_v1()) as k
+            cross join lateral (select x as member, x.consumer_group from queen.job_groups_v1(k.queue_id) as x offset 0) as g
+            cross join lateral queen.job_outcomes_v1(g.member, k.id) as o
+            where o.failed >= c_least_failed and o.failed > o.completed
             union all
             select v.state, q.name, null, l.pending, null
             from queen.queue_load_v1(array(select m.id from mine m where m.paused or queen.queue_is_limited_v1(m.max_size, m.enforce))) as l

@@ -38,6 +38,10 @@ as $$
         ('queen_group_paused', 'gauge', 'Present, as 1, while the group or its queue is paused.'),
         ('queen_backlog_omitted_series', 'gauge', 'Queues and groups with a backlog that exceed the limit of 1,000 each.'),
         ('queen_backlog_measurement_age_seconds', 'gauge', 'Time since the backlog was measured.'),
+        ('queen_jobs', 'gauge', 'Jobs of the group, by state.'),
+        ('queen_jobs_oldest_ready_age_seconds', 'gauge', 'How long the oldest ready job of the group has been ready.'),
+        ('queen_jobs_recent', 'gauge', 'The jobs that the group took last, by outcome. Failed ones are dead or will be retried.'),
+        ('queen_jobs_omitted_groups', 'gauge', 'Groups of job queues that exceed the limit of 1,000.'),
         ('queen_database_oldest_transaction_age_seconds', 'gauge', 'Age of the oldest open or prepared transaction in the database.'),
         ('queen_dlq_depth', 'gauge', 'Dead letters, counted once a minute.'),
         ('queen_dlq_depth_by_queue', 'gauge', 'Dead letters of the queues that have most, counted once a minute.'),
@@ -68,6 +72,12 @@ as $$
         cross join lateral jsonb_array_elements(s.value -> 'series') as e
         join queen.queues q on q.id = (e.value ->> 0)::uuid
         where s.topic = 'backlog'
+    ), jobs as materialized (
+        select concat_ws(',', queen.prometheus_queue_v1(q.name), queen.prometheus_label_v1('group', e.value ->> 'group')) as labels, e.value
+        from queen.stats s
+        cross join lateral jsonb_array_elements(s.value -> 'groups') as e
+        join queen.queues q on q.id = (e.value ->> 'queue')::uuid
+        where s.topic = 'jobs'
     ), late (what, number, seconds) as (
         select 'timers', count(*), coalesce(extract(epoch from now() - min(t.visible_at)), 0)
         from ((select x.visible_at from queen.log_timers x where x.visible_at <= now() order by x.visible_at limit 10000)
@@ -126,6 +136,16 @@ as $$
             ('queen_backlog_omitted_series', '', queen.json_number_v1(s.value, 'omitted')),
             ('queen_backlog_measurement_age_seconds', '', queen.seconds_since_v1(s.measured_at))) as v (family, labels, value)
         where s.topic = 'backlog'
+        union all
+        select v.family, '{' || j.labels || ',' || queen.prometheus_label_v1(v.label, e.key) || '}', e.value::bigint
+        from jobs j
+        cross join (values ('queen_jobs', 'states', 'state'), ('queen_jobs_recent', 'outcomes', 'outcome')) as v (family, member, label)
+        cross join lateral jsonb_each_text(j.value -> v.member) as e
+        union all
+        select 'queen_jobs_oldest_ready_age_seconds', '{' || j.labels || '}', (j.value ->> 'age')::bigint from jobs j
+        union all
+        select 'queen_jobs_omitted_groups', '', queen.json_number_v1(s.value, 'omitted')
+        from queen.stats s where s.topic = 'jobs' and exists (select from jobs)
         union all
         select 'queen_database_oldest_transaction_age_seconds', '', queen.seconds_since_v1(least(
             (select min(a.xact_start) from pg_stat_activity a

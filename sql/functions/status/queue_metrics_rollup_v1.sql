@@ -9,8 +9,8 @@
 --             written nor consumed gets no row in the series, and what did not change is not written again. What was there before the first look at a
 --             queue counts only when the queue is young:
 --             made since the last look at any, or in the last five minutes.
--- Tables:     queues, log_segments (sample), log_catalog, those of queue_load_v1 and metrics_backlog_v1 (read), queue_usage,
---             queue_metrics_minute, stats, backlog_minutes, backlog_changes (insert, update), queue_usage, log_failures,
+-- Tables:     queues, log_segments (sample), log_catalog, those of queue_load_v1, metrics_backlog_v1 and metrics_jobs_v1 (read),
+--             queue_usage, queue_metrics_minute, stats, backlog_minutes, backlog_changes (insert, update), queue_usage, log_failures,
 --             backlog_minutes, backlog_changes (delete)
 -- Locks:      advisory (try)
 create or replace function queen.queue_metrics_rollup_v1(p_min_age_s int, out queues bigint, out partitions bigint)
@@ -139,7 +139,7 @@ begin
     select count(*), coalesce(sum(k.partitions), 0)::bigint into queues, partitions from look k;
 
     insert into queen.stats (topic, value, measured_at)
-    values ('backlog', queen.metrics_backlog_v1(1000, c_cursors::int), v_now)
+    values ('backlog', queen.metrics_backlog_v1(1000, c_cursors::int), v_now), ('jobs', queen.metrics_jobs_v1(1000), v_now)
     on conflict (topic) do update set value = excluded.value, measured_at = excluded.measured_at;
 
     insert into queen.backlog_minutes (minute) values (c_minute) on conflict do nothing;

@@ -1,0 +1,32 @@
+-- metrics_jobs_v1: measures the groups of all tenants' job queues, for the scrapes of the next minute.
+--
+-- Parameters: p_groups  how many are kept: in turn those with the most recent failures, ready jobs and waiting time
+-- Returns:    {omitted, groups: [{queue: its id, group: null if the queue has none, age: in seconds,
+--             states: of job_counts_v1, outcomes: of job_outcomes_v1}]}
+-- Tables:     queues, log_catalog, those of the functions called (read)
+-- Locks:      none
+create or replace function queen.metrics_jobs_v1(p_groups int)
+returns jsonb
+language sql stable
+set jit = off
+as $$
+    with measured as materialized (
+        select q.id, g.consumer_group, c.ready, o.failed, to_jsonb(c) as states, to_jsonb(o) as outcomes,
+               case when c.ready > 0 then queen.job_ready_since_v1(q.id, coalesce(g.consumer_group, '')) end as since
+        from (select x.id, k.id as partition_id
+              from queen.queues x
+              left join lateral queen.log_catalog_named_v1(x.id, queen.job_partition_name_v1()) as k on true
+              where k.id is not null or queen.spread_in_effect_v1(x.spread, x.lease_scope) < 0 offset 0) as q
+        left join lateral queen.job_groups_v1(q.id) as g on true
+        cross join lateral queen.job_counts_v1(q.id, g.consumer_group) as c
+        cross join lateral queen.job_outcomes_v1(g, q.partition_id) as o
+    )
+    select jsonb_build_object(
+        'omitted', (select count(*) from measured) - count(*),
+        'groups', coalesce(jsonb_agg(jsonb_build_object('queue', k.id, 'group', k.consumer_group, 'age', queen.seconds_since_v1(k.since),
+                                                        'states', k.states, 'outcomes', k.outcomes)), '[]'))
+    from (select m.* from measured m
+          order by least(count(*) over (order by m.failed desc), count(*) over (order by m.ready desc), count(*) over (order by m.since)),
+                   m.failed desc, m.id, m.consumer_group
+          limit p_groups) as k;
+$$;
