@@ -10,6 +10,9 @@ _queenctl() {
         case "$command $previous" in
         'dlq dlq') words='list reasons replay purge add' ;;
         'schedule schedule') words='list show set delete pause resume run' ;;
+        'jobs jobs') words='list show run cancel' ;;
+        'jobs --state') words='scheduled ready running retrying completed dead cancelled' ;;
+        'dlq --by') words='cause reason' ;;
         'timers timers') words='list show cancel' ;;
         'tenant tenant') words='list delete id' ;;
         'seek --to') words='start end' ;;

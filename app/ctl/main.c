@@ -136,6 +136,14 @@ static const struct command commands[] = {
      "--secret-file FILE or QUEENCTL_WORK_SECRET signs the requests.\n"
      "SIGTERM lets running jobs finish; a second one ends them.",
      work_command},
+    {TASK_MESSAGES, "jobs",
+     "[list] QUEUE [--state STATE] [--limit N] [--after CURSOR] | show|run|cancel QUEUE ID...",
+     "List, show, run or cancel the jobs of a job queue.\n"
+     "STATE is scheduled, ready, running, retrying, completed, dead or cancelled.\n"
+     "run makes a scheduled or retrying job ready now, and replays a dead one.\n"
+     "run and cancel take --dry-run and --yes, and --state instead of ids for all such jobs.\n"
+     "A queue with several consumer groups needs --group GROUP, except for show.",
+     remote_command},
     {TASK_MESSAGES, "schedule",
      "list [QUEUE] [--limit N] [--after CURSOR] | show|set|delete|pause|resume|run QUEUE KEY",
      "Manage recurring messages.\n"
@@ -150,9 +158,10 @@ static const struct command commands[] = {
      remote_command},
     {TASK_REPAIR, "dlq", "list|reasons [QUEUE] | replay|purge|add QUEUE [--dry-run] [--yes]",
      "List, replay, purge or add dead letters.\n"
-     "reasons counts them by reason. add takes a group's next message, and --end-lease if it is "
-     "leased.\n"
-     "Filters: --group, --partition, --reason, --from TIME, --to TIME; --limit, --offset.\n"
+     "reasons counts them by cause, or with --json by exact reason; --by cause|reason chooses.\n"
+     "add takes a group's next message, and --end-lease if it is leased.\n"
+     "Filters: --group, --partition, --cause, --reason, --from TIME, --to TIME; --limit, "
+     "--offset.\n"
      "Every consumer group of the queue receives a replayed message again,\n"
      "or with --only-failed-group only the group of the dead letter.",
      remote_command},
@@ -281,7 +290,7 @@ static void general_help(FILE *out)
         "Commands that work on the local instance must run as the instance's user.\n\n"
         "Exit codes: 0 done; 1 failed, the reason is on stderr; 2 wrong usage;\n"
         "3 the broker is unavailable, or (status) the database cannot be reached;\n"
-        "4 not authorised; 5 no such queue, partition, group, timer or schedule.\n",
+        "4 not authorised; 5 no such queue, partition, group, job, timer or schedule.\n",
         out);
 }
 

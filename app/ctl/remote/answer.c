@@ -77,7 +77,11 @@ const char *answer_text(struct arena *arena, struct json_value object, const cha
 
 const char *answer_duration(struct arena *arena, struct json_value object, const char *path)
 {
-    long long seconds = answer_int(object, path);
+    return answer_seconds(arena, answer_int(object, path));
+}
+
+const char *answer_seconds(struct arena *arena, long long seconds)
+{
     struct buf out = {0};
     if (seconds < MINUTE)
         buf_printf(&out, "%llds", seconds);

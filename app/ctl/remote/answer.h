@@ -28,6 +28,7 @@ const char *answer_text(struct arena *arena, struct json_value object, const cha
 
 /* A number of seconds, such as "3m 20s". */
 const char *answer_duration(struct arena *arena, struct json_value object, const char *path);
+const char *answer_seconds(struct arena *arena, long long seconds);
 
 /* Formats text into the arena. */
 const char *answer_format(struct arena *arena, const char *format, ...) PRINTF_LIKE(2, 3);

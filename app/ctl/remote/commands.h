@@ -28,6 +28,10 @@ MUST_CHECK bool command_schedule_delete(struct client *client, const struct opti
 MUST_CHECK bool command_schedule_pause(struct client *client, const struct options *options);
 MUST_CHECK bool command_schedule_resume(struct client *client, const struct options *options);
 MUST_CHECK bool command_schedule_run(struct client *client, const struct options *options);
+MUST_CHECK bool command_jobs_list(struct client *client, const struct options *options);
+MUST_CHECK bool command_jobs_show(struct client *client, const struct options *options);
+MUST_CHECK bool command_jobs_run(struct client *client, const struct options *options);
+MUST_CHECK bool command_jobs_cancel(struct client *client, const struct options *options);
 MUST_CHECK bool command_dlq_list(struct client *client, const struct options *options);
 MUST_CHECK bool command_dlq_reasons(struct client *client, const struct options *options);
 MUST_CHECK bool command_dlq_replay(struct client *client, const struct options *options);

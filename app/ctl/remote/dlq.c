@@ -1,4 +1,5 @@
 /* The commands that change dead letters: dlq replay and purge. */
+#include "ctl/remote/cause.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/terminal.h"
 
@@ -8,7 +9,8 @@ enum { REPLAY_STEP = 1000 };
 static bool replay_call(struct client *client, const struct options *options, const char *to,
                         long long limit)
 {
-    static const enum option_id filters[] = {OPT_GROUP, OPT_PARTITION, OPT_REASON, OPT_FROM};
+    static const enum option_id filters[] = {OPT_GROUP, OPT_PARTITION, OPT_REASON, OPT_CAUSE,
+                                             OPT_FROM};
     struct json_object *body = json_tree_new();
     json_tree_add_text(body, "queue", options->queue);
     for (size_t i = 0; i < sizeof filters / sizeof *filters; i++)
@@ -41,7 +43,8 @@ static bool replay_steps(struct client *client, const struct options *options, l
 
 bool command_dlq_replay(struct client *client, const struct options *options)
 {
-    if (!replay_call(client, options, options->value[OPT_TO], 0))
+    if (!replay_call(client, options, options->value[OPT_TO], 0) ||
+        !cause_was_applied(client, options))
         return false;
     struct json_value plan = client->answer;
     long long matching = answer_int(plan, "remaining"), unreadable = answer_int(plan, "unreadable");
@@ -89,7 +92,7 @@ bool command_dlq_purge(struct client *client, const struct options *options)
         return false;
     client_path(client, "dlq?count=true&limit=1&queue=:", options->queue);
     client_filters(client, options);
-    if (!client_call(client, "GET", NULL))
+    if (!client_call(client, "GET", NULL) || !cause_was_applied(client, options))
         return false;
     long long matching = answer_int(client->answer, "total");
     terminal_note("Dead letters to delete permanently: %lld.", matching);

@@ -1,6 +1,7 @@
 /* The commands that print one page of a listing: queues, lag, dlq list and dlq reasons. */
 #include "base/clock.h"
 #include "base/exit_code.h"
+#include "ctl/remote/cause.h"
 #include "ctl/remote/columns.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/terminal.h"
@@ -58,6 +59,14 @@ static const struct column reason_columns[] = {
     {0},
 };
 
+static const struct column cause_columns[] = {
+    {"COUNT", "count", COLUMN_NUMBER},
+    {"QUEUE", "queue", COLUMN_NAME},
+    {"LAST FAILED", "lastFailedAt", COLUMN_NAME},
+    {"CAUSE", "cause", COLUMN_NAME},
+    {0},
+};
+
 static bool listing_show(struct client *client, const struct options *options,
                          const struct listing *listing)
 {
@@ -66,7 +75,7 @@ static bool listing_show(struct client *client, const struct options *options,
     client_filters(client, options);
     client_parameter(client, "limit", "100");
     client_parameter(client, "sort", listing->sort);
-    if (!client_call(client, "GET", NULL))
+    if (!client_call(client, "GET", NULL) || !cause_was_applied(client, options))
         return false;
     struct json_value page = client->answer;
     long long total = answer_int(page, "total");
@@ -78,7 +87,10 @@ static bool listing_show(struct client *client, const struct options *options,
     }
     if (options->value[OPT_WATCH])
         (void)fputs(isatty(STDOUT_FILENO) ? "\033[H\033[2J" : "\n", stdout);
-    long long shown = columns_print(listing->columns, answer_each(page, listing->member));
+    /* The answer decides, because an older broker counts by reason whatever it is asked. */
+    bool by_cause = answer_has(answer_first(page, "reasons"), "cause");
+    long long shown = columns_print(by_cause ? cause_columns : listing->columns,
+                                    answer_each(page, listing->member));
     if (total == 0)
         terminal_note("No %s.", listing->noun);
     else if (shown < total)
@@ -130,7 +142,9 @@ bool command_dlq_list(struct client *client, const struct options *options)
 
 bool command_dlq_reasons(struct client *client, const struct options *options)
 {
-    const struct listing reasons = {"dlq/reasons", "reasons", "dead-letter reasons", reason_columns,
-                                    NULL};
+    /* Scripts rely on the JSON having a row for each reason. */
+    bool by_cause = options->value[OPT_BY] == NULL && options->value[OPT_JSON] == NULL;
+    const struct listing reasons = {by_cause ? "dlq/reasons?groupBy=cause" : "dlq/reasons",
+                                    "reasons", "dead-letter reasons", reason_columns, NULL};
     return listing_show(client, options, &reasons);
 }

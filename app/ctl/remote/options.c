@@ -68,7 +68,28 @@ static const struct {
     [OPT_UNTIL_EMPTY] = {"until-empty", .flag = true},
     [OPT_DEAD_ON] = {.name = "dead-on"},
     [OPT_LATER_ON] = {.name = "later-on"},
+    [OPT_STATE] = {"state", .parameter = "state"},
+    [OPT_CAUSE] = {"cause", .parameter = "cause"},
+    [OPT_BY] = {"by", .parameter = "groupBy"},
 };
+
+/* Abbreviations that keep their meaning in a command that also takes the rival option. */
+static const struct {
+    const char *name;
+    enum option_id meant, rival;
+} abbreviations[] = {
+    {"u", OPT_URL, OPT_UNTIL_EMPTY}, {"c", OPT_CACERT, OPT_CAUSE}, {"ca", OPT_CACERT, OPT_CAUSE}};
+enum { ABBREVIATION_COUNT = sizeof abbreviations / sizeof *abbreviations };
+
+static bool options_is_state(const char *value)
+{
+    static const char *const states[] = {"scheduled", "ready", "running",  "retrying",
+                                         "completed", "dead",  "cancelled"};
+    for (size_t i = 0; i < sizeof states / sizeof *states; i++)
+        if (strcmp(value, states[i]) == 0)
+            return true;
+    return false;
+}
 
 static bool options_parse_number(int id, const char *value, int64_t *number)
 {
@@ -97,6 +118,11 @@ static bool options_check_value(int id, const char *value)
         return terminal_error("--%s is not valid UTF-8", known[id].name);
     if (id == OPT_SORT && strcmp(value, "name") != 0 && strcmp(value, "pending") != 0)
         return terminal_error("--sort must be name or pending");
+    if (id == OPT_BY && strcmp(value, "cause") != 0 && strcmp(value, "reason") != 0)
+        return terminal_error("--by must be cause or reason");
+    if (id == OPT_STATE && !options_is_state(value))
+        return terminal_error(
+            "--state must be scheduled, ready, running, retrying, completed, dead or cancelled");
     struct json_value json;
     struct err err;
     if (known[id].json && !json_validate(slice_of(value), &json, &err))
@@ -169,9 +195,13 @@ static bool options_keep(uint64_t taken, int id, const char *value, struct optio
 
 static bool options_read(uint64_t taken, int argc, char **argv, struct options *out)
 {
-    /* --u means --url, also beside --until-empty. */
-    struct option table[OPT_COUNT + 2] = {{"u", required_argument, NULL, options_code(OPT_URL)}};
-    for (int id = 0, count = 1; id < OPT_COUNT; id++)
+    struct option table[ABBREVIATION_COUNT + OPT_COUNT + 1] = {0};
+    int count = 0;
+    for (int i = 0; i < ABBREVIATION_COUNT; i++)
+        if (options_among(taken, (int)abbreviations[i].rival))
+            table[count++] = (struct option){abbreviations[i].name, required_argument, NULL,
+                                             options_code((int)abbreviations[i].meant)};
+    for (int id = 0; id < OPT_COUNT; id++)
         if (id < OPT_FROM_ITEM || options_among(taken, id))
             table[count++] =
                 (struct option){known[id].name, known[id].flag ? no_argument : required_argument,

@@ -57,6 +57,9 @@ enum option_id {
     OPT_UNTIL_EMPTY,
     OPT_DEAD_ON,
     OPT_LATER_ON,
+    OPT_STATE,
+    OPT_CAUSE,
+    OPT_BY,
     OPT_COUNT,
 };
 

@@ -2,6 +2,7 @@
 #include "ctl/remote/remote.h"
 
 #include "base/exit_code.h"
+#include "ctl/remote/cause.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/remote/usage.h"
@@ -11,11 +12,13 @@
 #define PAGE     (OPT(LIMIT) | OPT(OFFSET))
 #define LISTING  (PAGE | OPT(SEARCH) | OPT(SORT))
 #define CURSOR   (OPT(GROUP) | OPT(PARTITION))
-#define LETTERS  (CURSOR | OPT(REASON) | OPT(FROM) | OPT(TO))
+#define LETTERS  (CURSOR | OPT(REASON) | OPT(CAUSE) | OPT(FROM) | OPT(TO))
 #define CHANGE   (OPT(DRY_RUN) | OPT(YES))
 #define INPUT    (OPT(ITEMS) | OPT(FROM_LINE) | OPT(FROM_ITEM) | OPT(ID_PREFIX) | OPT(NEW_IDS))
 #define CRITERIA (OPT(TRANSACTION_ID) | OPT(HEADER) | OPT(TEXT) | OPT(FROM) | OPT(TO))
 #define TIMING   (OPT(CRON) | OPT(EVERY) | OPT(TIMEZONE))
+#define JOB      (CURSOR | OPT(OFFSET))
+#define JOBS     (OPT(GROUP) | OPT(STATE) | OPT(LIMIT) | OPT(AFTER))
 /* Only pause can ask, but a script may add --yes to whatever why suggests. */
 #define SETTING (OPT(OVERRIDE) | OPT(YES))
 
@@ -54,8 +57,13 @@ static const struct remote {
     {"schedule", "pause", command_schedule_pause, {2, 2, OPT(DRY_RUN), 0}},
     {"schedule", "resume", command_schedule_resume, {2, 2, OPT(DRY_RUN), 0}},
     {"schedule", "run", command_schedule_run, {2, 2, OPT(DRY_RUN) | OPT(TRANSACTION_ID), 0}},
+    {"jobs", "list", command_jobs_list, {1, 1, JOBS, 0}},
+    {"jobs", "show", command_jobs_show, {1, OPTIONS_ANY_NUMBER, JOB, 0}},
+    {"jobs", "run", command_jobs_run, {1, OPTIONS_ANY_NUMBER, JOB | OPT(STATE) | CHANGE, 0}},
+    {"jobs", "cancel", command_jobs_cancel, {1, OPTIONS_ANY_NUMBER, JOB | OPT(STATE) | CHANGE, 0}},
+    {"jobs", NULL, command_jobs_list, {1, 1, JOBS, 0}}, /* any other word is a queue */
     {"dlq", "list", command_dlq_list, {0, 1, LETTERS | PAGE, 0}},
-    {"dlq", "reasons", command_dlq_reasons, {0, 1, LETTERS | PAGE, 0}},
+    {"dlq", "reasons", command_dlq_reasons, {0, 1, LETTERS | PAGE | OPT(BY), 0}},
     {"dlq",
      "replay",
      command_dlq_replay,
@@ -71,8 +79,10 @@ static int remote_run(const struct remote *remote, int argc, char **argv)
     (void)setlocale(LC_CTYPE, "C.UTF-8"); /* for the widths of characters */
     if (!options_parse(&remote->syntax, argc, argv, &options))
         return CTL_USAGE;
-    bool done =
-        client_open(&client, &options) && remote->run(&client, &options) && terminal_flush();
+    bool takes_cause = (remote->syntax.optional & OPT(CAUSE)) != 0;
+    bool done = client_open(&client, &options) &&
+                (!takes_cause || cause_from_reason(&client, &options)) &&
+                remote->run(&client, &options) && terminal_flush();
     int code = done ? CTL_OK : client.exit_code;
     client_close(&client);
     return code;

@@ -45,6 +45,14 @@ describe(`queenctl with a broker of ${RELEASE}`, { skip: skipWithout(RELEASE, 't
         assert.match((await ctl(['configure', queue])).out, /\nmaxDeliveries +5/);
     });
 
+    it('refuses --cause, which that broker would read as all dead letters', async () => {
+        const dead = unique();
+        await c.queen.push(dead, ['a']);
+        await (await c.queen.take(dead, ['a'], G)).ack([['a', 'dlq']]);
+        for (const words of [['list'], ['purge', '--yes'], ['replay', '--yes']]) await ctl(['dlq', ...words, dead, '--cause', 'other'], { code: 1 });
+        assert.match((await ctl(['dlq', 'reasons', dead], { warns: true })).out, /REASON\n +1 /);
+    });
+
     it('offers neither to remove a group nor to skip a suspect, and makes up no count', async () => {
         assert.match((await ctl(['unsubscribe', queue, '-g', 'g', '--dry-run'], { warns: true })).err, /no count[^]*g is not idle/);
         await crash(c, batch);

@@ -1,0 +1,122 @@
+/* The table of jobs, and the details of one. */
+#include "ctl/remote/job_print.h"
+
+#include "base/clock.h"
+#include "ctl/remote/answer.h"
+#include "ctl/remote/columns.h"
+#include "ctl/remote/message.h"
+#include "ctl/remote/terminal.h"
+#include "wire/json_write.h"
+#include "wire/timestamp.h"
+
+enum { US_PER_S = 1000000 };
+
+/* The times of a job. The first that it has belongs to its state. */
+static const struct {
+    const char *path, *label;
+} times[] = {{"cancelledAt", "cancelled"},
+             {"startedAt", "started"},
+             {"runAt", "due"},
+             {"failedAt", "failed"},
+             {"createdAt", "pushed"}};
+enum { TIME_COUNT = sizeof times / sizeof *times };
+
+static const struct column job_columns[] = {
+    {"ID", "job.transactionId", COLUMN_NAME},
+    {"STATE", "job.state", COLUMN_NAME},
+    {"ATTEMPTS", "job.attempts", COLUMN_NUMBER},
+    {"WHEN", "when", COLUMN_NAME},
+    {"ERROR", "job.lastError", COLUMN_PROSE},
+    {"PAYLOAD", "job.data", COLUMN_JSON},
+    {0},
+};
+
+/* Such as "due in 3m 20s" or "started 5s ago". */
+static const char *job_when(struct arena *arena, struct json_value job)
+{
+    size_t i = 0;
+    while (i + 1 < TIME_COUNT && !answer_has(job, times[i].path))
+        i++;
+    int64_t us;
+    struct err err;
+    if (!timestamp_parse(slice_of(answer_text(arena, job, times[i].path)), "time", &us, &err))
+        return "-";
+    long long seconds = (us - clock_wall_us()) / US_PER_S;
+    if (seconds > 0)
+        return answer_format(arena, "%s in %s", times[i].label, answer_seconds(arena, seconds));
+    return answer_format(arena, "%s %s ago", times[i].label, answer_seconds(arena, -seconds));
+}
+
+static void job_print_counts(struct arena *arena, struct json_value counts)
+{
+    struct buf line = {0};
+    struct json_value state, count;
+    for (struct json_iter it = json_iterate(counts); json_next_member(&it, &state, &count);)
+        buf_printf(&line, "%s%lld %s", line.n > 0 ? ", " : "", answer_int(count, ""),
+                   answer_text(arena, state, ""));
+    terminal_note("Jobs: %.*s.", (int)line.n, line.p);
+    buf_free(&line);
+}
+
+void job_print_page(struct arena *arena, struct json_value page)
+{
+    struct buf text = {0};
+    struct json_value job, rows;
+    if (answer_get(page, "counts").type == JSON_OBJECT)
+        job_print_counts(arena, answer_get(page, "counts"));
+    buf_putc(&text, '[');
+    for (struct json_iter it = answer_each(page, "jobs"); json_next(&it, &job);) {
+        buf_printf(&text, "%s{\"when\":", text.n > 1 ? "," : "");
+        json_write_string(&text, slice_of(job_when(arena, job)));
+        buf_printf(&text, ",\"job\":%.*s}", SLICE_ARGS(job.raw));
+    }
+    buf_putc(&text, ']');
+    if (json_validate(buf_slice(&text), &rows, NULL))
+        (void)columns_print(job_columns, answer_each(rows, ""));
+    buf_free(&text);
+}
+
+/* A stack trace keeps its lines. They are indented, so none can pass for a field. */
+static void job_print_error(const char *line)
+{
+    for (const char *label = "error:"; *line != '\0'; label = "") {
+        size_t length = strcspn(line, "\n");
+        terminal_print("  %-9s %.*s", label, (int)length, line);
+        line += length + (line[length] == '\n');
+    }
+}
+
+static void job_print_state(struct arena *arena, struct json_value status)
+{
+    const char *group = answer_text(arena, status, "consumerGroup");
+    const char *state = answer_text(arena, status, "state");
+    if (!answer_has(status, "consumerGroup"))
+        terminal_print("State: %s", state);
+    else if (strcmp(group, "__QUEUE_MODE__") == 0)
+        terminal_print("Consumers without a group: %s", state);
+    else
+        terminal_print("Group %s: %s", group, state);
+    if (answer_int(status, "attempts") > 0)
+        terminal_print("  attempts: %lld", answer_int(status, "attempts"));
+    for (size_t i = 0; i + 1 < TIME_COUNT; i++)
+        if (answer_has(status, times[i].path))
+            terminal_print("  %-9s %s", answer_format(arena, "%s:", times[i].label),
+                           answer_text(arena, status, times[i].path));
+    if (answer_has(status, "lastError"))
+        job_print_error(answer_text(arena, status, "lastError"));
+}
+
+void job_print_details(struct arena *arena, struct json_value job, bool each_group)
+{
+    terminal_print("Job %s, queue %s", answer_text(arena, job, "transactionId"),
+                   answer_text(arena, job, "queue"));
+    terminal_print("  pushed:   %s", answer_text(arena, job, "createdAt"));
+    message_print_content(arena, job, "data");
+    if (!each_group || !json_present(answer_first(job, "groups"))) {
+        job_print_state(arena, job);
+        return;
+    }
+    struct json_value status;
+    for (struct json_iter it = answer_each(job, "groups"); json_next(&it, &status);)
+        job_print_state(arena, status);
+}

@@ -1,0 +1,198 @@
+/* queenctl jobs: list, show, run and cancel. */
+#include "base/exit_code.h"
+#include "ctl/remote/commands.h"
+#include "ctl/remote/job_print.h"
+#include "ctl/remote/terminal.h"
+
+/* Handles one job. On failure, client->error says why. */
+typedef bool job_step(struct client *client, const struct options *options, const char *id);
+
+static bool jobs_refused_as(struct client *client, const char *code)
+{
+    return strcmp(answer_text(&client->arena, client->answer, "code"), code) == 0;
+}
+
+/* Prints why the last request failed, and returns false. */
+static bool jobs_fail(struct client *client)
+{
+    if (!jobs_refused_as(client, "group_required"))
+        return terminal_error("%s", client->error.text);
+    struct buf names = {0};
+    struct json_value name;
+    for (struct json_iter it = answer_each(client->answer, "consumerGroups");
+         json_next(&it, &name);)
+        terminal_quote(&names, slice_of(answer_text(&client->arena, name, "")));
+    (void)terminal_error("--group is required, because the queue has several:%.*s", (int)names.n,
+                         names.p);
+    buf_free(&names);
+    client->exit_code = CTL_USAGE;
+    return false;
+}
+
+static bool jobs_send(struct client *client, const struct options *options, const char *method)
+{
+    client_filters(client, options);
+    return client_send(client, method, slice_of(strcmp(method, "POST") == 0 ? "{}" : ""));
+}
+
+bool command_jobs_list(struct client *client, const struct options *options)
+{
+    client_path(client, "jobs/:", options->queue);
+    if (!jobs_send(client, options, "GET"))
+        return jobs_fail(client);
+    if (options->value[OPT_JSON])
+        answer_print(client->answer);
+    else
+        job_print_page(&client->arena, client->answer);
+    if (answer_has(client->answer, "nextAfter"))
+        terminal_note("There are more; continue with --after %s",
+                      answer_text(&client->arena, client->answer, "nextAfter"));
+    return true;
+}
+
+static bool jobs_check_ids(struct client *client, const struct options *options)
+{
+    if (options->argument_count == 0)
+        return client_wrong_usage(client, "a job id is required");
+    if (options_check_operands(options, "job id"))
+        return true;
+    client->exit_code = CTL_USAGE;
+    return false;
+}
+
+/* A job that is missing or in the wrong state does not stop the others. The first such job decides
+ * the exit code. */
+static bool jobs_each(struct client *client, const struct options *options, job_step *step)
+{
+    int code = CTL_OK;
+    for (int i = 0; i < options->argument_count; i++) {
+        arena_free(&client->arena);
+        if (step(client, options, options->arguments[i]))
+            continue;
+        if (!jobs_refused_as(client, "no_such_job") && !answer_has(client->answer, "state"))
+            return jobs_fail(client);
+        (void)terminal_error("%s: %s", options->arguments[i], client->error.text);
+        if (code == CTL_OK)
+            code = client->exit_code;
+    }
+    if (code != CTL_OK)
+        client->exit_code = code;
+    return code == CTL_OK;
+}
+
+/* The route needs one of the groups, and answers for all. A job whose message is gone is known only
+ * to the groups in which it died. */
+static bool job_get_in_any_group(struct client *client, const struct options *options,
+                                 const char *id)
+{
+    struct json_value name;
+    for (struct json_iter it = answer_each(client->answer, "consumerGroups");
+         json_next(&it, &name);) {
+        client_path(client, "jobs/:/:?consumerGroup=:", options->queue, id,
+                    answer_text(&client->arena, name, ""));
+        if (jobs_send(client, options, "GET"))
+            return true;
+        if (client->exit_code != CTL_NOT_FOUND)
+            break;
+    }
+    return false;
+}
+
+static bool job_show(struct client *client, const struct options *options, const char *id)
+{
+    client_path(client, "jobs/:/:", options->queue, id);
+    if (!jobs_send(client, options, "GET") &&
+        !(jobs_refused_as(client, "group_required") && job_get_in_any_group(client, options, id)))
+        return false;
+    if (options->value[OPT_JSON])
+        answer_print(client->answer);
+    else
+        job_print_details(&client->arena, client->answer, options->value[OPT_GROUP] == NULL);
+    return true;
+}
+
+bool command_jobs_show(struct client *client, const struct options *options)
+{
+    return jobs_check_ids(client, options) && jobs_each(client, options, job_show);
+}
+
+/* A dry run only looks the job up. */
+static bool job_change(struct client *client, const struct options *options, const char *id,
+                       const char *action)
+{
+    bool dry_run = options->value[OPT_DRY_RUN];
+    client_path(client, dry_run ? "jobs/:/:" : "jobs/:/:/:", options->queue, id, action);
+    if (!jobs_send(client, options, dry_run ? "GET" : "POST"))
+        return false;
+    const char *verb = answer_is_true(client->answer, "changed") ? "is now" : "was already";
+    if (options->value[OPT_JSON])
+        answer_print(client->answer);
+    else
+        terminal_print("Job %s %s %s.", id, dry_run ? "is" : verb,
+                       answer_text(&client->arena, client->answer, "state"));
+    return true;
+}
+
+static bool job_run(struct client *client, const struct options *options, const char *id)
+{
+    return job_change(client, options, id, "run");
+}
+
+static bool job_cancel(struct client *client, const struct options *options, const char *id)
+{
+    return job_change(client, options, id, "cancel");
+}
+
+static bool jobs_change_state(struct client *client, const struct options *options,
+                              const char *action, const char *done)
+{
+    const char *state = options->value[OPT_STATE];
+    if (options->argument_count > 0 || state == NULL)
+        return client_wrong_usage(client, "give either job ids or --state");
+    if (options->value[OPT_PARTITION] != NULL || options->value[OPT_OFFSET] != NULL)
+        return client_wrong_usage(client, "--partition and --offset need a job id");
+    client_path(client, "jobs/:?action=:", options->queue, action);
+    client_filters(client, options);
+    if (!client_send(client, "POST", SLICE_LITERAL("{\"dryRun\":true}")))
+        return jobs_fail(client);
+    long long count = answer_int(client->answer, "count");
+    terminal_note("Jobs to %s: %lld %s%s.", action, count, state,
+                  strcmp(state, "scheduled") == 0 ? ", for every group" : "");
+    if (answer_int(client->answer, "skipped") > 0)
+        terminal_note("Jobs that stay because they %s: %lld.",
+                      strcmp(state, "dead") == 0 ? "have no payload" : "are read in order",
+                      answer_int(client->answer, "skipped"));
+    bool dry_run = options->value[OPT_DRY_RUN];
+    if (!dry_run && count > 0 &&
+        !(terminal_confirm(options->value[OPT_YES]) &&
+          client_call(client, "POST", json_tree_new())))
+        return false;
+    if (options->value[OPT_JSON])
+        answer_print(client->answer);
+    else if (!dry_run)
+        terminal_print("%s: %lld.", done, answer_int(client->answer, "count"));
+    return true;
+}
+
+static bool jobs_are_named(const struct options *options)
+{
+    return options->argument_count > 0 && options->value[OPT_STATE] == NULL;
+}
+
+bool command_jobs_run(struct client *client, const struct options *options)
+{
+    if (!jobs_are_named(options))
+        return jobs_change_state(client, options, "run", "Jobs made ready");
+    return jobs_check_ids(client, options) && jobs_each(client, options, job_run);
+}
+
+bool command_jobs_cancel(struct client *client, const struct options *options)
+{
+    if (!jobs_are_named(options))
+        return jobs_change_state(client, options, "cancel", "Jobs cancelled");
+    if (!jobs_check_ids(client, options))
+        return false;
+    terminal_note("Jobs to cancel: %d.", options->argument_count);
+    return (options->value[OPT_DRY_RUN] || terminal_confirm(options->value[OPT_YES])) &&
+           jobs_each(client, options, job_cancel);
+}
