@@ -89,15 +89,6 @@ for (const [kind, makeQueue] of [['an ordered queue', orderedQueue], ['a job que
     });
 }
 
-it('next fills every place that its acks free under maxConcurrency', async () => {
-    const queue = await jobQueue(c.queen, jobIds(120), { maxConcurrency: 4 });
-    let batch = await c.queen.take(queue, jobIds(3), wide(3));
-    for (let i = 1; i < 40; i++) {
-        batch = (await ackNext(c.queen, batch, { queue, ...wide(3) })).json.next;
-        assert.equal(batch.messages.length, 3);
-    }
-});
-
 describe('the field next', () => {
     async function start() {
         const queue = await orderedQueue(c.queen, ['a', 'b']);
