@@ -2,9 +2,9 @@
 --
 -- Parameters: p_queue .. p_reason, p_cause  as for dlq_matching_v1
 --             p_limit, p_offset    of the reasons
---             p_by_cause           a row is a cause, with one of its reasons and the number of its different first lines
+--             p_by_cause           a row is a cause, with one of its reasons and the number of its different lines (dlq_line_v1)
 -- Returns:    the answer of GET /api/v1/dlq/reasons, as text
--- Algorithm:  equal first lines are counted before their cause is computed, which costs more.
+-- Algorithm:  equal lines are counted before their cause is computed, which costs more.
 -- Tables:     log_dlq, log_catalog, queues (read)
 -- Locks:      none
 create or replace function queen.dlq_reasons_v1(p_queue text, p_group text, p_partition text, p_from timestamptz,
@@ -21,7 +21,7 @@ as $$
 begin
     return (
         with lines as (
-            select d.queue_id, d.reason, case when p_by_cause then split_part(left(d.error, 1000), E'\n', 1) end as line,
+            select d.queue_id, d.reason, case when p_by_cause then queen.dlq_line_v1(d.error) end as line,
                    count(*) as letters, min(d.failed_at) as first_at, max(d.failed_at) as last_at
             from queen.dlq_matching_v1(p_queue, p_group, p_partition, p_from, p_to, p_reason, null, p_cause) as d
             group by 1, 2, 3
