@@ -9,8 +9,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-enum { CHARACTER_MAX_BYTES = 4 };
-
 void job_free(struct job *job)
 {
     arena_free(&job->arena);
@@ -40,12 +38,6 @@ void job_end(struct job *job, enum job_outcome outcome, const char *format, ...)
     buf_put_slice(&job->error, slice_of(reason.text));
 }
 
-void job_keep_output(struct buf *kept, struct slice more)
-{
-    size_t room = JOB_OUTPUT_BYTES + CHARACTER_MAX_BYTES - kept->n;
-    buf_put(kept, more.p, more.n < room ? more.n : room);
-}
-
 struct slice job_text_start(struct slice text)
 {
     size_t end = 0;
@@ -57,12 +49,4 @@ struct slice job_text_start(struct slice text)
         end += length;
     }
     return (struct slice){text.p, end};
-}
-
-void job_quote_output(struct job *job, struct slice output)
-{
-    output = slice_trim(job_text_start(output));
-    if (output.n > 0)
-        BUF_PUT_LITERAL(&job->error, ": ");
-    buf_put_slice(&job->error, output);
 }

@@ -7,7 +7,7 @@
 
 #include <stdatomic.h>
 
-/* How much of a handler's output becomes the job's error. */
+/* How much of the start of a handler's output becomes the job's error. */
 enum { JOB_OUTPUT_BYTES = 1000 };
 
 enum job_outcome {
@@ -46,12 +46,6 @@ bool job_is_cancelled(struct job *job);
 
 /* Sets the outcome, and begins the error. */
 void job_end(struct job *job, enum job_outcome outcome, const char *format, ...) PRINTF_LIKE(3, 4);
-
-/* Appends to `kept` what still belongs to the start of an output. */
-void job_keep_output(struct buf *kept, struct slice more);
-
-/* Appends the start of the output to the error, if there is any. */
-void job_quote_output(struct job *job, struct slice output);
 
 /* The first JOB_OUTPUT_BYTES of a text, without a part of a character. */
 struct slice job_text_start(struct slice text);

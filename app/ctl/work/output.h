@@ -6,7 +6,10 @@
 
 struct output {
     int fd;
-    struct buf begun;   /* the start of a character, for a terminal */
+    bool by_line;       /* other commands write there too */
+    bool in_line;       /* the last byte added was no newline */
+    bool locked;        /* no other command writes until `pending` is empty */
+    struct buf begun;   /* the start of a line, or of a character for a terminal */
     struct buf pending; /* what is still to be written */
 };
 
@@ -17,7 +20,7 @@ void output_prepare(void);
 void output_add(struct output *output, struct slice bytes);
 
 /* Writes what is pending, for about `ms` at most. False if the rest waits for the reader. After an
- * error it is dropped. */
+ * error it is dropped. Repeat the call until it returns true. */
 MUST_CHECK bool output_flush(struct output *output, int ms);
 
 void output_free(struct output *output);

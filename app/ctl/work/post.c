@@ -1,30 +1,29 @@
 /* One POST for each job, and the outcome that its answer means. */
 #include "ctl/work/post.h"
 
-#include "base/version.h"
+#include "ctl/remote/answer.h"
 #include "ctl/remote/client.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/work/attributes.h"
-#include "ctl/work/signing.h"
+#include "ctl/work/connection.h"
+#include "ctl/work/excerpt.h"
 
-#include <openssl/evp.h>
 #include <stdlib.h>
 #include <time.h>
 
-enum { CONNECT_TIMEOUT_S = 10, DELAY_MAX_S = 365 * 86400 };
+enum { DELAY_MAX_S = 365 * 86400 };
 
 struct exchange {
     struct job *job;
-    CURL *curl;
-    struct buf body;        /* the start of the answer's */
+    struct connection *connection;
+    struct excerpt body;    /* of the answer */
     struct buf retry_after; /* a C string, or empty without such a header */
-    char error[CURL_ERROR_SIZE];
 };
 
 static size_t exchange_receive(const char *bytes, size_t size, size_t count, void *context)
 {
     struct exchange *exchange = context;
-    job_keep_output(&exchange->body, (struct slice){bytes, size * count});
+    excerpt_add(&exchange->body, (struct slice){bytes, size * count});
     return size * count;
 }
 
@@ -72,50 +71,21 @@ static int64_t exchange_delay_s(const struct exchange *exchange)
     return whole + ((double)whole < seconds);
 }
 
-static const char *exchange_error(const struct exchange *exchange, CURLcode result)
-{
-    return *exchange->error != '\0' ? exchange->error : curl_easy_strerror(result);
-}
-
-/* Each job has a connection of its own, and no proxy. Only then does "nothing was sent" tell an
- * unreachable URL from a job that crashed its handler: libcurl resends a request whose kept
- * connection was closed, and a proxy answers in the URL's place. */
-static void exchange_open(struct exchange *exchange, const struct post *post)
-{
-    CURL *curl = exchange->curl = curl_easy_init();
-    if (curl == NULL)
-        die("out of memory");
-    curl_easy_setopt(curl, CURLOPT_URL, post->url);
-    curl_easy_setopt(curl, CURLOPT_PROXY, "");
-    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, exchange->error);
-    curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, (long)CONNECT_TIMEOUT_S);
-    if (post->authorities != NULL)
-        curl_easy_setopt(curl, CURLOPT_CAINFO, post->authorities);
-}
-
-static void exchange_close(struct exchange *exchange)
-{
-    curl_easy_cleanup(exchange->curl);
-    buf_free(&exchange->body);
-    buf_free(&exchange->retry_after);
-}
-
 static CURLcode exchange_post(struct exchange *exchange, const struct post *post,
                               const struct buf *lines)
 {
-    CURL *curl = exchange->curl;
+    CURL *curl = exchange->connection->curl;
     struct curl_slist *headers = NULL;
     for (size_t at = 0; at < lines->n; at += sizeof(char *))
         if ((headers = curl_slist_append(headers, *(char **)(void *)(lines->p + at))) == NULL)
             die("out of memory");
     struct slice payload = job_payload(exchange->job);
     curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
-    curl_easy_setopt(curl, CURLOPT_USERAGENT, "queenctl/" QUEEN_VERSION);
     curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)payload.n);
     curl_easy_setopt(curl, CURLOPT_POSTFIELDS, payload.p);
     curl_easy_setopt(curl, CURLOPT_TIMEOUT, (long)post->handler.timeout_s);
-    curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, 1L);
+    curl_easy_setopt(curl, CURLOPT_FORBID_REUSE,
+                     (long)headers_have(&post->headers, "Connection: close"));
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, exchange_receive);
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, exchange);
     curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, exchange_receive_header);
@@ -123,116 +93,141 @@ static CURLcode exchange_post(struct exchange *exchange, const struct post *post
     curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, exchange_progress);
     curl_easy_setopt(curl, CURLOPT_XFERINFODATA, exchange);
     curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
-    CURLcode result = curl_easy_perform(curl);
+    CURLcode result = connection_perform(exchange->connection);
+    curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 1L); /* the handle outlives the exchange */
     curl_slist_free_all(headers);
     return result;
 }
 
 /* libcurl parses the system's whole bundle of authorities for each connection, which takes tens of
  * milliseconds. Its folder of authorities is read only as needed, so that is tried alone first. */
-static CURLcode exchange_send(struct exchange *exchange, const struct post *post,
-                              const struct buf *lines)
+static CURLcode exchange_post_anew(struct exchange *exchange, const struct post *post,
+                                   const struct buf *lines)
 {
-    exchange_open(exchange, post);
+    exchange->connection = connection_open(post->url, post->authorities);
     if (post->authorities != NULL)
         return exchange_post(exchange, post, lines);
-    curl_easy_setopt(exchange->curl, CURLOPT_CAINFO, NULL);
+    curl_easy_setopt(exchange->connection->curl, CURLOPT_CAINFO, NULL);
     CURLcode result = exchange_post(exchange, post, lines);
     if (result != CURLE_PEER_FAILED_VERIFICATION && result != CURLE_SSL_CACERT_BADFILE)
         return result;
-    curl_easy_cleanup(exchange->curl);
-    exchange_open(exchange, post);
+    connection_close(exchange->connection);
+    exchange->connection = connection_open(post->url, NULL);
     return exchange_post(exchange, post, lines);
 }
 
-static void exchange_judge_answer(const struct exchange *exchange)
+/* A crash can look like a stale connection, which costs no retry. Only a first attempt gets a kept
+ * connection, so that such a job cannot return for ever. */
+static CURLcode exchange_send(struct exchange *exchange, const struct post *post,
+                              const struct buf *lines)
+{
+    exchange->connection = connection_take();
+    if (exchange->connection != NULL && answer_int(exchange->job->message, "deliveryAttempt") == 1)
+        return exchange_post(exchange, post, lines);
+    connection_close(exchange->connection); /* there are never more of them than slots */
+    return exchange_post_anew(exchange, post, lines);
+}
+
+/* libcurl completes a relative redirect with the request's password and query. */
+static void exchange_quote_redirect(const struct exchange *exchange, const struct post *post)
+{
+    const char *location = NULL;
+    curl_easy_getinfo(exchange->connection->curl, CURLINFO_REDIRECT_URL, &location);
+    if (location == NULL)
+        return;
+    char *stripped = secrets_strip_url(location);
+    struct buf shown = {0};
+    buf_put_slice(&shown, slice_of(stripped != NULL ? stripped : "an invalid URL"));
+    secrets_hide(&post->secrets, &shown);
+    buf_printf(&exchange->job->error, ", a redirect to %.*s that is not followed",
+               SLICE_ARGS(buf_slice(&shown)));
+    buf_free(&shown);
+    curl_free(stripped);
+}
+
+static void exchange_judge_answer(const struct exchange *exchange, const struct post *post)
 {
     struct job *job = exchange->job;
     long status = 0;
-    const char *location = NULL;
-    curl_easy_getinfo(exchange->curl, CURLINFO_RESPONSE_CODE, &status);
-    curl_easy_getinfo(exchange->curl, CURLINFO_REDIRECT_URL, &location);
+    curl_easy_getinfo(exchange->connection->curl, CURLINFO_RESPONSE_CODE, &status);
     if (status / 100 == 2) {
         job->outcome = JOB_COMPLETED;
         return;
     }
-    job->delay_s = status == 429 || status == 503 ? exchange_delay_s(exchange) : 0;
-    job->throttled = status == 429 && job->delay_s > 0;
-    enum job_outcome outcome = job->delay_s > 0                 ? JOB_POSTPONED
-                               : status >= 502 && status <= 504 ? JOB_UNAVAILABLE
-                                                                : JOB_FAILED;
-    if (location != NULL)
-        job_end(job, outcome, "HTTP %ld, a redirect to %s that is not followed", status, location);
+    job_end(job, status >= 502 && status <= 504 ? JOB_UNAVAILABLE : JOB_FAILED, "HTTP %ld", status);
+    exchange_quote_redirect(exchange, post);
+    job->delay_s = exchange_delay_s(exchange);
+    if (job->delay_s > 0 && (status == 429 || status == 503))
+        job->outcome = JOB_POSTPONED;
+    codes_apply(&post->codes, status, job);
+    if (job->outcome == JOB_POSTPONED)
+        job->throttled = status == 429;
     else
-        job_end(job, outcome, "HTTP %ld", status);
-    job_quote_output(job, buf_slice(&exchange->body));
+        job->delay_s = 0;
 }
 
 static void exchange_judge_failure(const struct exchange *exchange, const struct post *post,
                                    CURLcode result)
 {
+    const struct connection *connection = exchange->connection;
     struct job *job = exchange->job;
-    long request_bytes = 0;
-    curl_easy_getinfo(exchange->curl, CURLINFO_REQUEST_SIZE, &request_bytes);
+    long request_bytes = 0, answer_bytes = 0;
+    curl_easy_getinfo(connection->curl, CURLINFO_REQUEST_SIZE, &request_bytes);
+    curl_easy_getinfo(connection->curl, CURLINFO_HEADER_SIZE, &answer_bytes);
     if (result == CURLE_ABORTED_BY_CALLBACK)
         job_end(job, JOB_STOPPED, "the request was abandoned");
-    else if (request_bytes == 0)
-        job_end(job, JOB_UNSTARTED, "cannot reach %s: %s", post->shown_url,
-                exchange_error(exchange, result));
+    else if (request_bytes == 0 && !connection->dropped)
+        job_end(job, JOB_UNSTARTED, "cannot reach %s: %s", post->shown_url, connection->error);
     else if (result == CURLE_OPERATION_TIMEDOUT)
         job_end(job, JOB_FAILED, "timed out after %lld s", (long long)post->handler.timeout_s);
+    else if (!connection->opened && connection->unread && answer_bytes == 0)
+        job_end(job, JOB_UNSTARTED, "%s closed a kept connection as a request arrived",
+                post->shown_url);
     else
-        job_end(job, JOB_UNAVAILABLE, "no complete answer: %s", exchange_error(exchange, result));
-    job_quote_output(job, buf_slice(&exchange->body));
+        job_end(job, JOB_UNAVAILABLE, "no complete answer: %s", connection->error);
+}
+
+static void exchange_run(struct job *job, const struct post *post, const struct buf *lines)
+{
+    struct exchange exchange = {.job = job};
+    CURLcode result = exchange_send(&exchange, post, lines);
+    if (result == CURLE_OK) {
+        exchange_judge_answer(&exchange, post);
+        connection_keep(exchange.connection);
+    } else {
+        exchange_judge_failure(&exchange, post, result);
+        connection_close(exchange.connection);
+    }
+    if (job->outcome != JOB_COMPLETED) {
+        excerpt_hide(&exchange.body, &post->secrets);
+        excerpt_quote(job, &exchange.body, NULL);
+    }
+    excerpt_free(&exchange.body);
+    buf_free(&exchange.retry_after);
 }
 
 static void post_run(const struct handler *handler, struct job *job)
 {
-    static const char *const fixed[] = {"Content-Type: application/json", "Connection: close",
-                                        "Expect:"};
     const struct post *post = (const struct post *)handler;
     struct buf lines = {0};
-    buf_put(&lines, fixed, sizeof fixed);
+    buf_put_slice(&lines, buf_slice(&post->headers.lines));
     attributes_list(job, ATTRIBUTE_HEADER, &lines);
-    if (post->key != NULL && !signing_list_headers(post->key, job, &lines)) {
+    if (post->signing.count > 0 && !signing_list_headers(&post->signing, job, &lines))
         job_end(job, JOB_UNSTARTED, "OpenSSL cannot sign the request");
-    } else {
-        struct exchange exchange = {.job = job};
-        CURLcode result = exchange_send(&exchange, post, &lines);
-        if (result == CURLE_OK)
-            exchange_judge_answer(&exchange);
-        else
-            exchange_judge_failure(&exchange, post, result);
-        exchange_close(&exchange);
-    }
+    else
+        exchange_run(job, post, &lines);
     buf_free(&lines);
 }
 
 static bool post_probe(const struct handler *handler, struct err *err)
 {
     const struct post *post = (const struct post *)handler;
-    struct exchange exchange = {0};
-    exchange_open(&exchange, post);
-    curl_easy_setopt(exchange.curl, CURLOPT_CONNECT_ONLY, 1L);
-    CURLcode result = curl_easy_perform(exchange.curl);
-    bool reached = result == CURLE_OK || err_set(err, "cannot reach %s: %s", post->shown_url,
-                                                 exchange_error(&exchange, result));
-    exchange_close(&exchange);
+    struct connection *connection = connection_open(post->url, post->authorities);
+    curl_easy_setopt(connection->curl, CURLOPT_CONNECT_ONLY, 1L);
+    bool reached = connection_perform(connection) == CURLE_OK ||
+                   err_set(err, "cannot reach %s: %s", post->shown_url, connection->error);
+    connection_close(connection);
     return reached;
-}
-
-static bool post_check_url(struct post *post)
-{
-    CURLU *parts = curl_url();
-    bool valid =
-        (strncasecmp(post->url, "http://", 7) == 0 || strncasecmp(post->url, "https://", 8) == 0) &&
-        curl_url_set(parts, CURLUPART_URL, post->url, 0) == CURLUE_OK &&
-        curl_url_set(parts, CURLUPART_USER, NULL, 0) == CURLUE_OK &&
-        curl_url_set(parts, CURLUPART_PASSWORD, NULL, 0) == CURLUE_OK &&
-        curl_url_set(parts, CURLUPART_QUERY, NULL, 0) == CURLUE_OK &&
-        curl_url_get(parts, CURLUPART_URL, &post->shown_url, 0) == CURLUE_OK;
-    curl_url_cleanup(parts);
-    return valid || terminal_error("--post must be a URL that starts with http:// or https://");
 }
 
 bool post_open(struct post *post, const struct options *options)
@@ -241,11 +236,24 @@ bool post_open(struct post *post, const struct options *options)
     post->handler.probe = post_probe;
     post->url = options->value[OPT_POST];
     post->authorities = client_authorities(options);
-    return post_check_url(post) && signing_load(options->value[OPT_SECRET_FILE], &post->key);
+    if (strncasecmp(post->url, "http://", 7) == 0 || strncasecmp(post->url, "https://", 8) == 0)
+        post->shown_url = secrets_strip_url(post->url);
+    if (post->shown_url == NULL)
+        return terminal_error("--post must be a URL that starts with http:// or https://");
+    bool has_user = secrets_add_url(&post->secrets, post->url);
+    if (!headers_read(&post->headers, options, &post->secrets))
+        return false;
+    if (has_user && headers_have(&post->headers, "Authorization:"))
+        return terminal_error("give either --header Authorization or a user in the URL of --post");
+    return codes_read(&post->codes, CODES_STATUS, options) &&
+           signing_load(&post->signing, options, &post->secrets);
 }
 
 void post_close(struct post *post)
 {
+    connection_close_kept();
     curl_free(post->shown_url);
-    EVP_PKEY_free(post->key);
+    headers_free(&post->headers);
+    signing_free(&post->signing);
+    secrets_free(&post->secrets);
 }

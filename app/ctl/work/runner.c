@@ -1,16 +1,20 @@
-/* Follows a command to its end: copies its output, and ends its process group when time is up. */
+/* Follows a command to its end: copies its output, and ends its processes when time is up. */
 #include "ctl/work/runner.h"
 
+#include "ctl/remote/answer.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/work/attributes.h"
 #include "ctl/work/deadline.h"
+#include "ctl/work/descendants.h"
+#include "ctl/work/directory.h"
+#include "ctl/work/excerpt.h"
 #include "ctl/work/output.h"
 #include "ctl/work/spawn.h"
 
-#include <errno.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/ioctl.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -18,6 +22,8 @@ enum {
     KILL_AFTER_MS = 3000, /* from SIGTERM to SIGKILL */
     TICK_MAX_MS = 100,    /* how late an exit, a timeout or a cancellation may be noticed */
     CHUNK_BYTES = 16384,
+    ENV_CANNOT_RUN = 126, /* exit codes of env(1) */
+    ENV_NOT_FOUND = 127,
 };
 
 struct run {
@@ -25,7 +31,9 @@ struct run {
     struct job *job;
     uint64_t end_ms;        /* of its timeout */
     struct spawned process; /* an output is -1 after its end */
-    struct buf kept[SPAWN_OUTPUTS];
+    struct program program;
+    const char *mark; /* a variable that only this run has */
+    struct excerpt kept[SPAWN_OUTPUTS];
     struct output copy[SPAWN_OUTPUTS];
     int tick_ms;
 };
@@ -57,7 +65,7 @@ static ssize_t run_copy_chunk(struct run *run, int which)
         run_close_output(run, which);
         return 0;
     }
-    job_keep_output(&run->kept[which], (struct slice){chunk, (size_t)length});
+    excerpt_add(&run->kept[which], (struct slice){chunk, (size_t)length});
     run_pass_on(run, which, (struct slice){chunk, (size_t)length});
     return length;
 }
@@ -93,36 +101,25 @@ static void run_finish_output(struct run *run)
 static bool run_has_exited(const struct run *run)
 {
     siginfo_t info = {0};
-    return waitid(P_PID, (id_t)run->process.pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0 ||
+    return waitid(P_PID, (id_t)run->process.child.pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0 ||
            info.si_pid != 0;
 }
 
 /* Open pipes show that children of the command are still cleaning up. */
-static void run_end_group(struct run *run)
+static void run_end_processes(struct run *run)
 {
     const int *output = run->process.output;
     uint64_t kill_ms = clock_mono_ms() + KILL_AFTER_MS;
-    kill(-run->process.pid, SIGTERM);
+    struct descendants descendants = {.command = run->process.child.pid, .mark = run->mark};
+    descendants_terminate(&descendants);
     while (clock_mono_ms() < kill_ms &&
            (output[SPAWN_STDOUT] >= 0 || output[SPAWN_STDERR] >= 0 || !run_has_exited(run)))
         run_copy_output(run);
-    kill(-run->process.pid, SIGKILL);
-    kill(run->process.pid, SIGKILL); /* it may have joined another group */
+    descendants_kill(&descendants);
 }
 
-/* Standard error comes first, so that much ordinary output cannot hide the reason. */
-static void run_quote_output(struct run *run, struct job *job)
-{
-    struct buf both = {0};
-    buf_put_slice(&both, slice_trim(buf_slice(&run->kept[SPAWN_STDERR])));
-    if (both.n > 0)
-        buf_putc(&both, '\n');
-    buf_put_slice(&both, buf_slice(&run->kept[SPAWN_STDOUT]));
-    job_quote_output(job, buf_slice(&both));
-    buf_free(&both);
-}
-
-static void run_follow(struct run *run, struct job *job)
+/* False if the command turns out not to have started. */
+static bool run_follow(struct run *run, struct job *job, struct err *err)
 {
     int64_t timeout_s = run->runner->handler.timeout_s;
     run->end_ms = timeout_s > 0 ? clock_mono_ms() + (uint64_t)timeout_s * SECOND_MS : UINT64_MAX;
@@ -131,56 +128,62 @@ static void run_follow(struct run *run, struct job *job)
         cancelled = job_is_cancelled(job);
         late = clock_mono_ms() >= run->end_ms;
         if (cancelled || late)
-            run_end_group(run);
+            run_end_processes(run);
         else
             run_copy_output(run);
     }
-    int status = 0;
-    if (waitpid(run->process.pid, &status, 0) < 0)
-        die("waitpid: %s", strerror(errno));
+    int status = spawn_wait(&run->process);
+    int code = !cancelled && !late && WIFEXITED(status) ? WEXITSTATUS(status) : 0;
     run_finish_output(run);
+    if ((code == ENV_CANNOT_RUN || code == ENV_NOT_FOUND) && !program_check_env(&run->program, err))
+        return false;
     if (cancelled)
         job_end(job, JOB_STOPPED, "the command was ended");
     else if (late)
         job_end(job, JOB_FAILED, "timed out after %lld s", (long long)timeout_s);
     else if (WIFSIGNALED(status))
         job_end(job, JOB_FAILED, "killed by signal %d", WTERMSIG(status));
-    else if (WEXITSTATUS(status) != 0)
-        job_end(job, JOB_FAILED, "exit code %d", WEXITSTATUS(status));
+    else if (code != 0)
+        job_end(job, JOB_FAILED, "exit code %d", code);
     else
         job->outcome = JOB_COMPLETED;
+    /* Standard error comes first, so that much ordinary output cannot hide the reason. */
     if (job->outcome == JOB_FAILED)
-        run_quote_output(run, job);
+        excerpt_quote(job, &run->kept[SPAWN_STDERR], &run->kept[SPAWN_STDOUT]);
+    codes_apply(&run->runner->codes, code, job);
+    return true;
 }
 
-static bool runner_explain(const struct runner *runner, int error, struct err *err)
+static bool run_start(struct run *run, struct job *job, struct err *err)
 {
-    return err_set(err, "cannot start %s: %s%s", *runner->argv, strerror(error),
-                   error == ENOEXEC ? " (a script needs a #! line)" : "");
+    static atomic_ullong runs;
+    struct buf variables = {0};
+    const char *end = NULL;
+    run->mark =
+        answer_format(&job->arena, ATTRIBUTE_VARIABLE_PREFIX "RUN=%d-%llu", getpid(), ++runs);
+    attributes_list(job, ATTRIBUTE_VARIABLE, &variables);
+    buf_put_slice(&variables, buf_slice(&run->runner->inherited));
+    buf_put(&variables, &run->mark, sizeof run->mark);
+    buf_put(&variables, &end, sizeof end);
+    int error = spawn_start(&run->program, run->runner->argv, (char *const *)(void *)variables.p,
+                            job_payload(job), &run->process);
+    buf_free(&variables);
+    return error == 0 || program_explain(&run->program, error, err);
 }
 
 static void runner_run(const struct handler *handler, struct job *job)
 {
-    struct run run = {.runner = (const struct runner *)handler, .job = job, .tick_ms = 1};
-    run.copy[SPAWN_STDOUT].fd = run.runner->stdout_fd;
-    run.copy[SPAWN_STDERR].fd = STDERR_FILENO;
-    struct buf variables = {0};
+    const struct runner *runner = (const struct runner *)handler;
+    struct run run = {.runner = runner, .job = job, .tick_ms = 1};
+    run.copy[SPAWN_STDOUT] = (struct output){.fd = runner->stdout_fd, .by_line = runner->parallel};
+    run.copy[SPAWN_STDERR] = (struct output){.fd = STDERR_FILENO, .by_line = runner->parallel};
     struct err err;
-    const char *end = NULL;
-    attributes_list(job, ATTRIBUTE_VARIABLE, &variables);
-    buf_put_slice(&variables, buf_slice(&run.runner->inherited));
-    buf_put(&variables, &end, sizeof end);
-    int error = spawn_start(run.runner->argv, (char *const *)(void *)variables.p, job_payload(job),
-                            &run.process);
-    buf_free(&variables);
-    if (error != 0) {
-        runner_explain(run.runner, error, &err);
-        job_end(job, JOB_UNSTARTED, "%s", err.text);
-        return;
-    }
-    run_follow(&run, job);
+    if (!program_open(&run.program, *runner->argv, &err) || !run_start(&run, job, &err) ||
+        !run_follow(&run, job, &err))
+        job_end(job, JOB_UNSTARTED, "cannot start %s: %s", *runner->argv, err.text);
+    program_close(&run.program);
     for (int i = 0; i < SPAWN_OUTPUTS; i++) {
-        buf_free(&run.kept[i]);
+        excerpt_free(&run.kept[i]);
         output_free(&run.copy[i]);
     }
 }
@@ -188,8 +191,10 @@ static void runner_run(const struct handler *handler, struct job *job)
 static bool runner_probe(const struct handler *handler, struct err *err)
 {
     const struct runner *runner = (const struct runner *)handler;
-    int error = spawn_find(*runner->argv);
-    return error == 0 || runner_explain(runner, error, err);
+    struct program program;
+    bool found = program_open(&program, *runner->argv, err) && program_check_env(&program, err);
+    program_close(&program);
+    return found || err_prefix(err, "cannot start %s", *runner->argv);
 }
 
 static bool runner_passes_on(const char *variable)
@@ -212,13 +217,17 @@ void runner_open(struct runner *runner, char *const *argv, int stdout_fd)
         if (runner_passes_on(*variable))
             buf_put(&runner->inherited, variable, sizeof *variable);
     output_prepare();
-    (void)signal(SIGCHLD, SIG_DFL); /* if it is ignored, exit codes are lost */
+    directory_prepare();
+    prctl(PR_SET_CHILD_SUBREAPER, 1); /* so that a timeout finds the orphans of a command */
+    (void)signal(SIGCHLD, SIG_DFL);   /* if it is ignored, exit codes are lost */
 }
 
 bool runner_configure(struct runner *runner, const struct options *options)
 {
-    (void)runner;
-    return options->value[OPT_HEADER] == NULL || terminal_error("--header needs --post");
+    runner->parallel = options_number(options, OPT_CONCURRENCY, 1) > 1;
+    if (options->value[OPT_HEADER] != NULL)
+        return terminal_error("--header needs --post");
+    return codes_read(&runner->codes, CODES_EXIT, options);
 }
 
 void runner_close(struct runner *runner)

@@ -3,6 +3,7 @@
 #define CTL_WORK_RUNNER_H
 
 #include "ctl/remote/options.h"
+#include "ctl/work/codes.h"
 #include "ctl/work/handler.h"
 
 struct runner {
@@ -10,6 +11,8 @@ struct runner {
     char *const *argv;
     int stdout_fd;        /* where the command's standard output is copied to */
     struct buf inherited; /* a `char *` for each variable */
+    bool parallel;        /* several commands may run at once */
+    struct codes codes;
 };
 
 /* `runner` starts zeroed. Commands get the environment as it is now, so call this before a client

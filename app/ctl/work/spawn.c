@@ -1,20 +1,18 @@
 /* The descriptors, signals and process group that a command starts with. */
 #include "ctl/work/spawn.h"
 
-#include "base/buf.h"
-
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 struct launch {
-    const char *path;
+    const struct program *program;
+    struct awaited *child;
     char *const *argv, *const *environment;
     int standard[3]; /* what becomes descriptors 0, 1 and 2 */
 };
@@ -34,53 +32,17 @@ static int spawn_open_input(struct slice input, int *fd)
     return 0;
 }
 
-static int spawn_check_file(const char *path)
-{
-    struct stat file;
-    if (stat(path, &file) != 0 || access(path, X_OK) != 0)
-        return errno;
-    return S_ISREG(file.st_mode) ? 0 : EACCES;
-}
-
-/* `path` becomes a C string. */
-static int spawn_locate(const char *name, struct buf *path)
-{
-    if (strchr(name, '/') != NULL) {
-        buf_put(path, name, strlen(name) + 1);
-        return spawn_check_file(name);
-    }
-    int error = ENOENT;
-    const char *folder = getenv("PATH");
-    if (folder == NULL)
-        folder = "/bin:/usr/bin";
-    do {
-        int length = (int)strcspn(folder, ":");
-        buf_clear(path);
-        buf_printf(path, "%.*s%s%s%c", length, folder, length > 0 ? "/" : "", name, '\0');
-        int found = spawn_check_file(path->p);
-        if (found == 0 || found == EACCES)
-            error = found;
-        folder += length;
-    } while (error != 0 && *folder++ != '\0');
-    return error;
-}
-
-int spawn_find(const char *name)
-{
-    struct buf path = {0};
-    int error = spawn_locate(name, &path);
-    buf_free(&path);
-    return error;
-}
-
 /* Runs in the child, on the parent's memory, so it makes only system calls. It writes an errno to
  * the descriptor `report` if the program does not start. */
 static _Noreturn void spawn_exec(const struct launch *launch, pid_t parent, int report)
 {
     enum { REPORT_FD = STDERR_FILENO + 1 };
+    launch->child->pid = getpid();
     sigset_t none;
     sigemptyset(&none);
     bool ready = setpgid(0, 0) == 0 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent;
+    if (ready && launch->program->directory != AT_FDCWD)
+        ready = fchdir(launch->program->directory) == 0;
     for (int fd = 0; ready && fd <= STDERR_FILENO; fd++)
         ready = dup2(launch->standard[fd], fd) == fd && fcntl(fd, F_SETFD, 0) == 0;
     if (ready && dup2(report, REPORT_FD) == REPORT_FD) {
@@ -89,7 +51,7 @@ static _Noreturn void spawn_exec(const struct launch *launch, pid_t parent, int 
         closefrom(report + 1); /* libcurl's sockets are not closed on exec */
         (void)signal(SIGPIPE, SIG_DFL);
         sigprocmask(SIG_SETMASK, &none, NULL);
-        execve(launch->path, launch->argv, launch->environment);
+        execve(launch->program->path.p, launch->argv, launch->environment);
     }
     int error = errno;
     (void)!write(report, &error, sizeof error);
@@ -98,12 +60,13 @@ static _Noreturn void spawn_exec(const struct launch *launch, pid_t parent, int 
 
 /* posix_spawn() cannot set the signal for the parent's death, and fork() would copy the mappings
  * of up to 2000 threads for each job. */
-static int spawn_with(const struct launch *launch, pid_t *pid)
+static int spawn_with(const struct launch *launch)
 {
     int report[2];
     if (pipe2(report, O_CLOEXEC) != 0)
         return errno;
     pid_t parent = getpid();
+    reaper_spare(launch->child);
     /* NOLINTBEGIN(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork) */
     pid_t child = vfork();
     if (child == 0)
@@ -114,7 +77,10 @@ static int spawn_with(const struct launch *launch, pid_t *pid)
     if (child > 0 && read(report[0], &error, sizeof error) > 0)
         waitpid(child, NULL, 0);
     close(report[0]);
-    *pid = child;
+    if (error != 0)
+        reaper_forget(launch->child);
+    else
+        launch->child->pid = child; /* an emulator may turn vfork() into fork() */
     return error;
 }
 
@@ -124,24 +90,20 @@ static void spawn_close(int fd)
         close(fd);
 }
 
-int spawn_start(char *const *argv, char *const *environment, struct slice input,
-                struct spawned *out)
+int spawn_start(const struct program *program, char *const *argv, char *const *environment,
+                struct slice input, struct spawned *out)
 {
     int payload, pipes[SPAWN_OUTPUTS][2] = {{-1, -1}, {-1, -1}};
-    struct buf path = {0};
     int error = spawn_open_input(input, &payload);
-    if (error == 0)
-        error = spawn_locate(*argv, &path);
     for (int i = 0; error == 0 && i < SPAWN_OUTPUTS; i++)
         error = pipe2(pipes[i], O_CLOEXEC) == 0 ? 0 : errno;
     if (error == 0)
         error =
-            spawn_with(&(struct launch){path.p,
+            spawn_with(&(struct launch){program,
+                                        &out->child,
                                         argv,
                                         environment,
-                                        {payload, pipes[SPAWN_STDOUT][1], pipes[SPAWN_STDERR][1]}},
-                       &out->pid);
-    buf_free(&path);
+                                        {payload, pipes[SPAWN_STDOUT][1], pipes[SPAWN_STDERR][1]}});
     spawn_close(payload);
     for (int i = 0; i < SPAWN_OUTPUTS; i++) {
         out->output[i] = pipes[i][0];
@@ -150,4 +112,13 @@ int spawn_start(char *const *argv, char *const *environment, struct slice input,
             spawn_close(pipes[i][0]);
     }
     return error;
+}
+
+int spawn_wait(struct spawned *process)
+{
+    int status = 0;
+    if (waitpid(process->child.pid, &status, 0) < 0)
+        die("waitpid: %s", strerror(errno));
+    reaper_forget(&process->child);
+    return status;
 }

@@ -2,24 +2,22 @@
 #ifndef CTL_WORK_SPAWN_H
 #define CTL_WORK_SPAWN_H
 
-#include "base/err.h"
-#include "base/slice.h"
-
-#include <sys/types.h>
+#include "ctl/work/program.h"
+#include "ctl/work/reaper.h"
 
 enum { SPAWN_STDOUT, SPAWN_STDERR, SPAWN_OUTPUTS };
 
 struct spawned {
-    pid_t pid;                 /* also that of its group */
+    struct awaited child;      /* its pid is also that of its group */
     int output[SPAWN_OUTPUTS]; /* pipes, for the caller to read and close */
 };
 
 /* `input` becomes its standard input. Returns 0, or the errno that kept it from starting.
  * The program is killed when the calling thread ends, so that thread must wait for it. */
-MUST_CHECK int spawn_start(char *const *argv, char *const *environment, struct slice input,
-                           struct spawned *out);
+MUST_CHECK int spawn_start(const struct program *program, char *const *argv,
+                           char *const *environment, struct slice input, struct spawned *out);
 
-/* 0 if the name leads to an executable file, by itself or on the PATH; otherwise an errno. */
-MUST_CHECK int spawn_find(const char *name);
+/* Waits for its end, and returns the status as waitpid() gives it. */
+int spawn_wait(struct spawned *process);
 
 #endif

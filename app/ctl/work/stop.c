@@ -5,6 +5,7 @@
 #include "base/exit_code.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/work/deadline.h"
+#include "ctl/work/reaper.h"
 
 #include <pthread.h>
 #include <signal.h>
@@ -50,9 +51,19 @@ static void *stop_take_signals(void *unused)
     _exit(first_failure);
 }
 
+static bool stop_start_thread(void *(*run)(void *))
+{
+    pthread_t thread;
+    int error = pthread_create(&thread, NULL, run, NULL);
+    if (error != 0)
+        return terminal_error("cannot start a thread: %s", strerror(error));
+    pthread_detach(thread);
+    return true;
+}
+
 bool stop_watch_signals(void)
 {
-    static const int numbers[] = {SIGTERM, SIGINT, SIGHUP};
+    static const int numbers[] = {SIGTERM, SIGINT, SIGHUP, SIGQUIT};
     sigemptyset(&signals);
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
         struct sigaction action;
@@ -60,12 +71,7 @@ bool stop_watch_signals(void)
             sigaddset(&signals, numbers[i]);
     }
     pthread_sigmask(SIG_BLOCK, &signals, NULL);
-    pthread_t thread;
-    int error = pthread_create(&thread, NULL, stop_take_signals, NULL);
-    if (error != 0)
-        return terminal_error("cannot start a thread: %s", strerror(error));
-    pthread_detach(thread);
-    return true;
+    return stop_start_thread(stop_take_signals) && stop_start_thread(reaper_run);
 }
 
 void stop_with_failure(int exit_code)

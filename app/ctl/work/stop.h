@@ -12,8 +12,8 @@ enum stop_stage {
     STOP_ABORT, /* running jobs are ended and given back */
 };
 
-/* From now on, each SIGTERM, SIGINT or SIGHUP advances the stage. Call it before any other thread
- * starts, because they must inherit the blocked signals. */
+/* From now on, each SIGTERM, SIGINT, SIGHUP or SIGQUIT advances the stage, and orphans are reaped.
+ * Call it before any other thread starts, because they must inherit the blocked signals. */
 MUST_CHECK bool stop_watch_signals(void);
 
 /* Begins to drain. The first such call decides the exit code. */

@@ -1,0 +1,93 @@
+/* The exception comes first, because the first line of an error is the dead letter's reason. */
+#include "ctl/work/excerpt.h"
+
+#include "ctl/work/exception.h"
+
+enum {
+    SEARCHED_BYTES = 16384, /* at each end, for an exception */
+    /* With JOB_OUTPUT_BYTES and the status, these fit the 2000 bytes that the broker keeps. */
+    EXCEPTION_BYTES = 200,
+    END_BYTES = 700,
+};
+
+void excerpt_add(struct excerpt *excerpt, struct slice more)
+{
+    struct buf *text = &excerpt->text;
+    buf_put_slice(text, more);
+    if (text->n < (size_t)3 * SEARCHED_BYTES)
+        return;
+    excerpt->gap = SEARCHED_BYTES;
+    memmove(text->p + excerpt->gap, text->p + text->n - SEARCHED_BYTES, SEARCHED_BYTES);
+    text->n = excerpt->gap + SEARCHED_BYTES;
+}
+
+/* The gap may have cut a secret in two, so the bytes beside it are dropped. */
+void excerpt_hide(struct excerpt *excerpt, const struct secrets *secrets)
+{
+    struct buf *text = &excerpt->text, end = {0};
+    if (excerpt->gap > 0) {
+        buf_put(&end, text->p + excerpt->gap, text->n - excerpt->gap);
+        text->n = excerpt->gap;
+    }
+    secrets_hide(secrets, text);
+    if (excerpt->gap == 0)
+        return;
+    secrets_hide(secrets, &end);
+    excerpt->gap = text->n = text->n > secrets->longest ? text->n - secrets->longest : 0;
+    if (end.n > secrets->longest)
+        buf_put(text, end.p + secrets->longest, end.n - secrets->longest);
+    buf_free(&end);
+}
+
+/* The position, moved back to the start of its UTF-8 character. */
+static size_t text_boundary(struct slice text, size_t at)
+{
+    if (at >= text.n)
+        return text.n;
+    for (int back = 0; back < 3 && at > 0 && ((uint8_t)text.p[at] & 0xc0) == 0x80; back++)
+        at--;
+    return at;
+}
+
+/* An end that only repeats the start is left out. */
+static void text_put_ends(struct buf *out, struct slice text)
+{
+    if (text.n <= JOB_OUTPUT_BYTES + END_BYTES) {
+        buf_put_slice(out, text);
+        return;
+    }
+    size_t from = text_boundary(text, text.n - END_BYTES);
+    struct slice start = slice_trim(job_text_start(text)), end = {text.p + from, text.n - from};
+    buf_put_slice(out, start);
+    if (memmem(start.p, start.n, end.p, end.n) != NULL)
+        return;
+    BUF_PUT_LITERAL(out, "\n[...]\n");
+    buf_put_slice(out, end);
+}
+
+void excerpt_quote(struct job *job, const struct excerpt *chief, const struct excerpt *lesser)
+{
+    struct buf both = {0};
+    struct slice exception = exception_find(buf_slice(&chief->text));
+    if (lesser != NULL && exception.n == 0)
+        exception = exception_find(buf_slice(&lesser->text));
+    buf_put_slice(&both, slice_trim(buf_slice(&chief->text)));
+    if (lesser != NULL && both.n < JOB_OUTPUT_BYTES) {
+        buf_putc(&both, '\n');
+        buf_put_slice(&both, buf_slice(&lesser->text));
+    }
+    struct slice text = slice_trim(buf_slice(&both));
+    if (text.n > 0)
+        BUF_PUT_LITERAL(&job->error, ": ");
+    if (exception.n > text.n || !slice_equal(exception, (struct slice){text.p, exception.n})) {
+        buf_put(&job->error, exception.p, text_boundary(exception, EXCEPTION_BYTES));
+        buf_putc(&job->error, '\n');
+    }
+    text_put_ends(&job->error, text);
+    buf_free(&both);
+}
+
+void excerpt_free(struct excerpt *excerpt)
+{
+    buf_free(&excerpt->text);
+}
