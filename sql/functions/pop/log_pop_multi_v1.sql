@@ -83,16 +83,7 @@ begin
             return;
         end if;
     end if;
-    for v_try in 1 .. 2 loop
-        select array_agg(q.id order by u.ord), array_agg(q.min_pop_wait_time order by u.ord), array_agg(k.id order by u.ord),
-               array_agg(u.ord::int) filter (where queen.claim_is_restricted_v1(row(q.*), p_groups[u.ord]))
-        into v_ids, v_waits, v_job_ids, v_restricted
-        from unnest(p_queues) with ordinality as u (name, ord)
-        left join queen.queues q on q.name = u.name
-        left join queen.log_catalog k on k.queue_id = q.id and k.name = queen.job_partition_name_v1();
-        exit when array_position(v_ids, null) is null;
-        perform queen.log_queue_create_v1(p_queues);
-    end loop;
+    select * into v_ids, v_waits, v_job_ids, v_restricted from queen.pop_queues_v1(p_queues, p_groups);
     select r.registered, r.conflation into v_registered, v_conflation
     from queen.log_group_register_v1(v_ids, p_groups, p_sub_modes, p_sub_froms, p_conflate) as r;
     if v_served > 0 then
@@ -102,12 +93,7 @@ begin
 
     if array_remove(v_job_ids, null) <> '{}' and queen.host_knows_jobs_v1() then
         for v_jobs in
-            select u.id, u.partition, u.name, array_agg(u.ord::int) as claims
-            from unnest(v_job_ids, p_partitions, p_groups, v_registered, v_conflation) with ordinality
-                 as u (id, partition, name, registered, conflates, ord)
-            where queen.job_partition_is_v1(u.id) and u.registered and coalesce(u.partition, 'Default') = 'Default'
-              and not queen.job_group_is_ordered_v1(u.name, u.conflates)
-            group by u.id, u.name, u.partition
+            select * from queen.pop_job_cursors_v1(v_job_ids, p_partitions, p_groups, v_registered, v_conflation) as u
             order by u.id, u.name
         loop
             for claim, queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset, start_idx, take, created_at,
@@ -126,12 +112,7 @@ begin
     end if;
 
     if true = any (v_conflation) then
-        -- One message a partition: only the number of partitions limits such a claim.
-        select array_agg(case when u.conflates then 2147483647 else u.budget end order by u.ord),
-               array_agg(case when u.conflates then coalesce(u.width, 1) else u.max_partitions end order by u.ord)
-        into v_budgets, v_max_partitions
-        from unnest(v_conflation, p_budgets, p_max_partitions, p_widths) with ordinality
-            as u (conflates, budget, max_partitions, width, ord);
+        select * into v_budgets, v_max_partitions from queen.pop_conflated_sizes_v1(v_conflation, p_budgets, p_max_partitions, p_widths);
     end if;
     if 0 = any (v_budgets) or 0 = any (v_max_partitions) then
         select * into v_budgets, v_max_partitions, v_known_claims, v_known_ids
@@ -146,33 +127,15 @@ begin
                                                from unnest(v_conflation, p_hold_ms) as u (c, h)));
     end if;
 
-    select array_agg(case when u.registered and u.hold is null then u.target end order by u.ord),
-           array_agg(u.id order by u.target) filter (where u.first),
-           array_agg(u.partition order by u.target) filter (where u.first),
-           array_agg(u.consumer_group order by u.target) filter (where u.first)
-    into v_claim_targets, v_target_ids, v_target_partitions, v_target_groups
-    from (select w.*, dense_rank() over (order by w.id, w.partition, w.consumer_group)::int as target,
-                 row_number() over (partition by w.id, w.partition, w.consumer_group order by w.ord) = 1 as first
-          from unnest(v_ids, p_partitions, p_groups, v_registered, v_holds) with ordinality
-               as w (id, partition, consumer_group, registered, hold, ord)) as u;
+    select * into v_claim_targets, v_target_ids, v_target_partitions, v_target_groups
+    from queen.pop_targets_v1(v_ids, p_partitions, p_groups, v_registered, v_holds);
     select array_agg(t.claim), array_agg(t.partition_id) into v_claims, v_partitions
     from queen.log_pop_take_v1(array(select generate_series(1, cardinality(v_target_ids))), v_target_ids,
                                v_target_partitions, v_target_groups, v_claim_targets, v_budgets,
                                v_max_partitions, v_known_claims, v_known_ids) as t;
     if v_holds is not null and v_claims is not null then
-        -- What was pushed since the look above is held too, and not served alone.
-        select array_agg(coalesce(u.hold, u.later) order by u.ord) into v_holds
-        from unnest(v_holds, queen.log_pop_hold_v1(v_ids, p_partitions, p_groups, v_budgets, v_waits,
-                                                   array(select case when c.conflates or c.ord <> all (v_claims)
-                                                                     then 0 else c.hold_ms end
-                                                         from unnest(v_conflation, p_hold_ms) with ordinality
-                                                              as c (conflates, hold_ms, ord)
-                                                         order by c.ord)))
-             with ordinality as u (hold, later, ord);
-        select array_agg(u.claim order by u.ord), array_agg(u.partition_id order by u.ord)
-        into v_claims, v_partitions
-        from unnest(v_claims, v_partitions) with ordinality as u (claim, partition_id, ord)
-        where v_holds[u.claim] is null;
+        select * into v_holds, v_claims, v_partitions
+        from queen.pop_hold_again_v1(v_ids, p_partitions, p_groups, v_budgets, v_waits, v_conflation, p_hold_ms, v_holds, v_claims, v_partitions);
     end if;
     v_limited := (v_claims && v_restricted) is true;
     if v_limited then
@@ -180,13 +143,8 @@ begin
         from queen.log_pop_admit_v1(v_claims, v_partitions, p_partitions, p_groups, v_budgets) as a;
     end if;
     if true = any (v_conflation) then
-        select array_agg(u.claim order by u.ord) filter (where not v_conflation[u.claim]),
-               array_agg(u.partition_id order by u.ord) filter (where not v_conflation[u.claim]),
-               array_agg(u.cap order by u.ord) filter (where not v_conflation[u.claim]),
-               array_agg(u.claim order by u.ord) filter (where v_conflation[u.claim]),
-               array_agg(u.partition_id order by u.ord) filter (where v_conflation[u.claim])
-        into v_claims, v_partitions, v_caps, v_newest_claims, v_newest_partitions
-        from unnest(v_claims, v_partitions, v_caps) with ordinality as u (claim, partition_id, cap, ord);
+        select * into v_claims, v_partitions, v_caps, v_newest_claims, v_newest_partitions
+        from queen.pop_conflated_apart_v1(v_claims, v_partitions, v_caps, v_conflation);
     end if;
 
     return query

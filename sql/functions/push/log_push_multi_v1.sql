@@ -56,15 +56,13 @@ set jit = off
 as $$
 #variable_conflict use_column
 declare
-    c_retry_horizon constant interval := interval '10 minutes';
-    c_gap_pairs constant int := 4096;   -- pushed times unseen hashes; the search is faster for more
     c_waiting constant bigint := 1::bigint << 62; -- not negative, which workers of 0.4.0 would not survive
     v_count constant int := coalesce(cardinality(p_queues), 0);
     v_ids uuid[];           -- by ordinal; NULL once the segment is decided
     v_all uuid[];           -- by ordinal, as are:
     v_windows int[];        -- s
-    v_complete boolean[];   -- nothing in the window is left to search; NULL = deduplication is off
-    v_quiet boolean[];      -- nothing is vouched for, and nothing was pushed within the window
+    v_complete boolean[];   -- this and the next: see push_lock_v1
+    v_quiet boolean[];
     v_accepted boolean[];
     v_told bytea[];
     v_unknown timestamptz[];
@@ -73,76 +71,23 @@ declare
     v_items int[];
     v_offsets bigint[];
     v_limited int[];        -- ordinals
-    v_locked int;
     v_row record;
 begin
-    if v_count is distinct from cardinality(p_partitions) or v_count is distinct from cardinality(p_counts)
-       or v_count is distinct from cardinality(p_hashes) or v_count is distinct from cardinality(p_verified)
-       or v_count is distinct from cardinality(p_blobs) then
-        raise exception 'QMULTI misaligned arrays' using errcode = '22023';
-    end if;
-    for i in 1 .. v_count loop
-        if coalesce(p_queues[i], '') = '' or coalesce(p_partitions[i], '') = '' or p_blobs[i] is null
-           or (case when p_counts[i] > 0 then length(p_hashes[i]) = 16 * p_counts[i]
-                    else p_counts[i] = 0 and p_blobs[i] = '' and p_hashes[i] <> '' and length(p_hashes[i]) % 16 = 0 end) is not true then
-            raise exception 'QPUSH bad segment %: queue "%", partition "%", % messages, % bytes of hashes, % bytes',
-                i, p_queues[i], p_partitions[i], p_counts[i], length(p_hashes[i]), length(p_blobs[i])
-                using errcode = '22023';
-        end if;
-    end loop;
-
-    for v_try in 1 .. 2 loop
-        select array_agg(p.id order by u.ord), array_agg(q.dedup_window_seconds order by u.ord),
-               array_agg(u.ord) filter (where p_unlimited and p_counts[u.ord] > 0 and queen.queue_is_limited_v1(q.max_size, q.enforce))
-        into v_all, v_windows, v_limited
-        from unnest(p_queues, p_partitions) with ordinality as u (queue, partition, ord)
-        join queen.queues q on q.name = u.queue
-        cross join lateral queen.log_catalog_named_v1(q.id, u.partition) as p;
-        exit when coalesce(cardinality(v_all), 0) = v_count;
-        perform queen.log_provision_v1(p_queues, p_partitions);
-    end loop;
-
-    select count(*), array_agg(l.complete order by l.ord), array_agg(l.quiet order by l.ord) into v_locked, v_complete, v_quiet
-    from (select u.ord,
-                 case when u.secs > 0
-                      then coalesce(u.upto = p.last_offset and coalesce(u.vouched_id = p.id, true)
-                                    and coalesce(u.upto_at = p.last_created_at, true)
-                                    and (coalesce(u.start, 0) <= p.txns_start
-                                         or u.unverified_at < clock_timestamp() - make_interval(secs => u.secs)),
-                                    false) end as complete,
-                 u.upto < 0 and p.last_offset >= 0 and p.last_created_at < now() - make_interval(secs => u.secs) as quiet
-          from (select * from unnest(v_all, v_windows, p_verified, p_verified_from, p_verified_ids, p_verified_at, p_unverified_at)
-                              with ordinality as x (id, secs, upto, start, vouched_id, upto_at, unverified_at, ord)
-                order by x.id) as u
-          cross join lateral (select x.id, x.last_offset, x.last_created_at, x.txns_start from queen.log_partitions x
-                              where x.id = u.id order by x.generation desc limit 1 for no key update) as p) as l;
-    if v_locked is distinct from v_count then
-        raise exception 'QMULTI % of % segments have a partition: a queue was deleted meanwhile',
-            coalesce(v_locked, 0), v_count using errcode = '40001';
-    end if;
-    if v_count > 1 and (select count(distinct u.id) <> count(*) from unnest(v_all, p_counts) as u (id, count) where u.count > 0) then
-        raise exception 'QMULTI a partition is named twice in one call' using errcode = '22023';
-    end if;
+    perform queen.push_segments_check_v1(p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs);
+    select * into v_all, v_windows, v_limited from queen.push_partitions_v1(p_queues, p_partitions, p_counts, p_unlimited);
+    select * into v_complete, v_quiet
+    from queen.push_lock_v1(v_all, v_windows, p_counts, p_verified, p_verified_from, p_verified_ids, p_verified_at, p_unverified_at);
     v_ids := v_all;
     v_accepted := v_complete;
 
     if p_retry or queen.request_is_late_v1(p_request_id) then
         for i in 1 .. v_count loop
-            for v_row in
-                select t.base_offset, t.created_at, t.request_id
-                from queen.log_txns t
-                where t.partition_id = v_all[i]
-                order by t.base_offset desc
-            loop
-                if v_row.request_id = p_request_id then
-                    v_ids[i] := null;
-                    return query select i, 1, v_all[i], v_row.base_offset, v_row.created_at,
-                                        null::int[], null::bigint[], null::boolean,
-                                        null::bytea, null::timestamptz, null::boolean;
-                    exit;
-                end if;
-                exit when v_row.created_at < clock_timestamp() - c_retry_horizon;
-            end loop;
+            return query select i, 1, v_all[i], e.base_offset, e.created_at, null::int[], null::bigint[], null::boolean,
+                                null::bytea, null::timestamptz, null::boolean
+                         from queen.push_earlier_try_v1(v_all[i], p_request_id) as e;
+            if found then
+                v_ids[i] := null;
+            end if;
         end loop;
     end if;
 
@@ -154,50 +99,15 @@ begin
     end loop;
 
     if cardinality(p_suspect_offsets) > 0 then
-        select array_agg(s.segment), array_agg((s.item + o.off - s.off)::int), array_agg(o.off)
-        into v_segments, v_items, v_offsets
-        from unnest(p_suspect_segments, p_suspect_items, p_suspect_counts, p_suspect_offsets)
-             as s (segment, item, count, off)
-        cross join lateral (
-            -- The concatenations read a long value once and not once for each hash.
-            select t.base_offset, t.end_offset, t.hashes || ''::bytea as hashes,
-                   p_hashes[s.segment] || ''::bytea as pushed
-            from queen.log_txns t
-            where t.partition_id = v_all[s.segment] and t.base_offset < s.off + s.count
-              and t.base_offset >= coalesce((select x.base_offset from queen.log_txns x
-                                             where x.partition_id = v_all[s.segment] and x.base_offset <= s.off
-                                             order by x.base_offset desc limit 1), s.off)
-              and t.created_at >= clock_timestamp() - make_interval(secs => v_windows[s.segment])
-            offset 0) as t
-        cross join lateral generate_series(greatest(t.base_offset, s.off),
-                                           least(t.end_offset, s.off + s.count - 1)) as o (off)
-        where v_ids[s.segment] is not null and v_complete[s.segment] is not null
-          and substring(t.hashes from (16 * (o.off - t.base_offset))::int + 1 for 16)
-              = substring(t.pushed from (16 * (s.item + o.off - s.off))::int + 1 for 16);
+        select * into v_segments, v_items, v_offsets
+        from queen.push_suspects_v1(v_ids, v_windows, v_complete, p_hashes, p_suspect_segments, p_suspect_items, p_suspect_counts,
+                                    p_suspect_offsets);
     end if;
 
-    -- Hosts that share a partition miss a few of each other's rows at every push. One statement clears all such
-    -- segments with the result of log_push_search_v1, and leaves any possible duplicate to that function.
     if p_tell > 0 and false = any (v_complete) then
         for v_row in
-            select u.ord, g.told
-            from unnest(v_ids, v_complete, v_windows, p_hashes, p_verified, p_verified_from, p_verified_ids,
-                        p_verified_at, p_unverified_at)
-                 with ordinality as u (id, complete, secs, hashes, upto, start, vouched_id, upto_at, unverified_at, ord)
-            cross join lateral queen.log_partition_v1(u.id) as p
-            cross join lateral (
-                select string_agg(t.hashes, ''::bytea order by t.base_offset) filter (where t.base_offset > u.upto) as told,
-                       bool_or(t.end_offset = u.upto and t.created_at = u.upto_at) as same_log
-                from queen.log_txns t
-                where p.last_offset - u.upto between 1 and least(p_tell, c_gap_pairs * 16 / length(u.hashes))
-                  and t.partition_id = u.id
-                  and t.base_offset >= (select x.base_offset from queen.log_txns x
-                                        where x.partition_id = u.id and x.base_offset <= u.upto
-                                        order by x.base_offset desc limit 1)) as g
-            where not u.complete and u.vouched_id = u.id and g.same_log
-              and (u.start <= p.txns_start or u.unverified_at < clock_timestamp() - make_interval(secs => u.secs))
-              and (select every(position(substring(u.hashes from k.i for 16) in g.told) = 0)
-                   from generate_series(1, length(u.hashes), 16) as k (i))
+            select * from queen.push_gaps_v1(v_ids, v_windows, v_complete, p_hashes, p_tell,
+                                             p_verified, p_verified_from, p_verified_ids, p_verified_at, p_unverified_at)
         loop
             v_complete[v_row.ord] := true;
             v_accepted[v_row.ord] := true;
@@ -255,13 +165,7 @@ begin
     end if;
 
     if 0 = any (p_counts) then
-        -- A log_allocate_v1 that has not seen delays_since yet looks for no timer. A new row version turns it back.
-        update queen.log_partitions p set last_offset = p.last_offset
-        where p.ctid = any (array(select r.place
-                                  from unnest(v_ids, p_queues, p_counts) as u (id, queue, count)
-                                  join queen.queues q on q.name = u.queue
-                                  cross join lateral queen.log_partition_row_v1(u.id) as r
-                                  where u.count = 0 and q.delays_since > now() - interval '1 minute'));
+        perform queen.push_probes_fence_v1(v_ids, p_queues, p_counts);
         return query
         select u.ord::int, 1, p.id, p.last_offset + 1, nullif(p.last_created_at, '-infinity'), null::int[], null::bigint[],
                case when p.last_offset >= 0 then v_accepted[u.ord] end, v_told[u.ord], v_unknown[u.ord], v_behind[u.ord]

@@ -48,24 +48,16 @@ as $$
 declare
     v_count constant int := coalesce(cardinality(p_pids), 0);
     v_now timestamptz;
-    v_cursors queen.log_consumers[]; -- by place, as they were when they were locked
+    v_cursors queen.log_consumers[]; -- this and the next two: see transaction_cursors_v1
+    v_named boolean[];
+    v_repeats boolean[];
     v_cursor queen.log_consumers;
-    v_locked record;
-    v_named boolean[];      -- by place: its holder, live or not, is one of p_leases
-    v_repeats boolean[];    -- by place: this call may repeat the last one of a named lease
     v_whole int[] := '{}';  -- places of recognised batches
     v_workers text[] := '{}';
-    v_settled jsonb;
-    v_passed record;
-    v_rest record;
-    v_bytes bytea;
-    v_hashes bytea[];
     v_passes boolean;       -- an ack may have passed messages that it does not name
     v_answer jsonb;
-    v_refused int;
     v_released boolean[];
     v_dead jsonb[];
-    v_at int;
     v_missing jsonb := '[]';
     v_gaps jsonb[];
     v_jobs boolean[];       -- by place
@@ -95,27 +87,8 @@ begin
         v_jobs[i] := queen.job_offset_v1(p_pids[i]) is not null;
     end loop;
 
-    v_named := array_replace(v_jobs, false, null);
-    for v_locked in
-        select u.ord, row(c.*)::queen.log_consumers as cursor, (c.worker_id in (select unnest(p_leases))) is true as named,
-               p_only_acks and c.released_worker in (select unnest(p_leases)) as repeats
-        from (select queen.job_partition_v1(x.id) as pid, x.consumer_group, x.ord
-              from unnest(p_pids, p_groups, p_statuses) with ordinality as x (id, consumer_group, statuses, ord)
-              where not v_jobs[x.ord] or x.statuses ~ '[^c]'
-              order by pid, x.consumer_group) as u
-        cross join lateral (select * from queen.log_consumers x
-                            where x.partition_id = u.pid and x.consumer_group = u.consumer_group
-                            order by x.generation desc limit 1 for update) as c
-    loop
-        v_cursors[v_locked.ord] := v_locked.cursor;
-        v_named[v_locked.ord] := v_locked.named;
-        v_repeats[v_locked.ord] := v_locked.repeats;
-    end loop;
+    select * into v_cursors, v_named, v_repeats from queen.transaction_cursors_v1(p_leases, p_pids, p_groups, p_statuses, v_jobs, p_only_acks);
     v_now := clock_timestamp();
-    v_refused := array_position(v_named, null);
-    if v_refused is not null then
-        perform queen.transaction_ack_refuse_v1(v_refused, 'unknown');
-    end if;
 
     for v_job in
         select * from queen.job_transaction_acks_v1(p_leases, p_pids, p_groups, p_workers, p_hashes, p_statuses, p_errors, p_only_acks, p_dead_acks,
@@ -129,20 +102,10 @@ begin
         end if;
     end loop;
 
-    perform queen.log_passed_collect_v1(p_leases || p_workers, p_pids, p_groups, p_restores) where false = any (v_jobs);
-    for v_passed in
-        select u.ord::int as place, k as passed
-        from queen.log_passed k
-        join unnest(p_pids, p_groups, p_workers) with ordinality as u (pid, consumer_group, worker, ord)
-            on u.pid = k.partition_id and u.consumer_group = k.consumer_group and u.worker in ('', k.worker_id)
-        where k.worker_id = any (p_leases || p_workers) and k.hashes <> '{}' and false = any (v_jobs)
-    loop
-        v_at := v_passed.place;
-        select * into v_rest from queen.log_passed_take_v1(v_passed.passed, p_hashes[v_at], p_statuses[v_at]);
-        p_hashes[v_at] := v_rest.p_hashes;
-        p_statuses[v_at] := v_rest.p_statuses;
-        p_ends[v_at] := null;
-    end loop;
+    if false = any (v_jobs) then
+        select * into p_hashes, p_statuses, p_ends
+        from queen.transaction_passed_v1(p_leases, p_pids, p_groups, p_workers, p_restores, p_hashes, p_statuses, p_ends);
+    end if;
 
     for i in 1 .. v_count loop
         continue when v_jobs[i];
@@ -170,45 +133,16 @@ begin
     end if;
 
     if v_whole <> '{}' then
-        select min(m.ordinal) into v_refused
-        from queen.log_ack_multi_v1(array(select p_pids[w] from unnest(v_whole) as w),
-                                    array(select p_groups[w] from unnest(v_whole) as w),
-                                    array(select p_ends[w] from unnest(v_whole) as w),
-                                    array(select v_workers[w] from unnest(v_whole) as w),
-                                    array(select p_counts[w] from unnest(v_whole) as w)) as m
-        where not m.ok;
-        if v_refused is not null then
-            perform queen.transaction_ack_refuse_v1(v_whole[v_refused], 'invalid');
-        end if;
+        perform queen.transaction_whole_v1(v_whole, p_pids, p_groups, v_workers, p_ends, p_counts);
     end if;
 
     for i in 1 .. v_count loop
         continue when v_released[i] or v_workers[i] is null;
-        v_bytes := p_hashes[i];
-        v_hashes := array(select substring(v_bytes from 16 * k.n + 1 for 16)
-                          from generate_series(0, length(v_bytes) / 16 - 1) as k (n) order by k.n);
-        v_answer := queen.log_ack_by_hash_v1(
-            p_pids[i], p_groups[i], v_workers[i], v_hashes,
-            array(select queen.ack_status_word_v1(s.letter)
-                  from unnest(string_to_array(p_statuses[i], null)) with ordinality as s (letter, n) order by s.n),
-            p_restores, p_errors -> (i - 1));
+        v_answer := queen.transaction_ack_v1(i, p_pids[i], p_groups[i], v_workers[i], p_hashes[i], p_statuses[i], p_errors -> (i - 1),
+                                             cardinality(p_leases) > 0, p_restores, p_only_acks);
         if v_answer ? 'gaps' then
             v_gaps := v_gaps || (v_answer -> 'gaps' -> 0);
             continue;
-        end if;
-        if v_answer -> 'ok' <> 'true' or (v_answer -> 'repeat' = 'true' and (v_answer -> 'noopHashes' <> '[]' or not p_only_acks)) then
-            perform queen.transaction_ack_refuse_v1(i, 'invalid');
-        end if;
-        if v_answer -> 'unresolvedHashes' <> '[]' then
-            perform queen.transaction_ack_refuse_v1(i, 'unresolved', v_answer -> 'unresolvedHashes' -> 0);
-        end if;
-        v_settled := (v_answer -> 'noopHashes') || (v_answer -> 'staleHashes');
-        if (v_workers[i] <> '' or v_answer ? 'doubted') and v_settled <> '[]'
-           and not (p_only_acks and v_answer -> 'staleHashes' = '[]') then
-            perform queen.transaction_ack_refuse_v1(i, 'stale', v_settled -> 0);
-        end if;
-        if v_workers[i] = '' and cardinality(p_leases) > 0 and jsonb_array_length(v_settled) < length(v_bytes) / 16 then
-            perform queen.transaction_ack_refuse_v1(i, 'invalid');
         end if;
         v_passes := v_passes or (v_answer ->> 'off')::bigint > (v_cursors[i]).committed + 1;
         v_released[i] := v_answer -> 'leaseReleased' = 'true' or v_answer -> 'dlq' = 'true';
@@ -217,17 +151,8 @@ begin
             v_missing := v_missing || queen.transaction_letters_v1(i, p_pids[i], p_groups[i], v_workers[i], v_answer -> 'letters', p_dead_acks,
                                                                    p_dead_offsets, p_dead_ids, p_dead_txns, p_dead_payloads, p_dead_errors);
         elsif v_answer -> 'dlq' = 'true' then
-            select d.at::int into v_at
-            from unnest(p_dead_acks, p_dead_offsets) with ordinality as d (ack, off, at)
-            where d.ack = i and d.off = (v_answer ->> 'off')::bigint;
-            if not found then
-                v_missing := v_missing || jsonb_build_object('ack', i - 1, 'off', v_answer -> 'off',
-                                                             'hash', v_dead[i] -> 0);
-            elsif queen.log_dlq_head_v1(p_pids[i], p_groups[i], v_workers[i], p_dead_offsets[v_at],
-                                        p_dead_ids[v_at], p_dead_txns[v_at], p_dead_payloads[v_at],
-                                        p_dead_errors[v_at]) -> 'ok' <> 'true' then
-                perform queen.transaction_ack_refuse_v1(i, 'invalid');
-            end if;
+            v_missing := v_missing || queen.transaction_head_v1(i, p_pids[i], p_groups[i], v_workers[i], v_answer, p_dead_acks,
+                                                                p_dead_offsets, p_dead_ids, p_dead_txns, p_dead_payloads, p_dead_errors);
         end if;
     end loop;
     if v_gaps is not null then

@@ -1,0 +1,35 @@
+-- push_gaps_v1: the segments whose vouch lacks only a few hashes, of which none is a duplicate.
+--
+-- Parameters: as of log_push_multi_v1
+--             p_ids, p_windows  the partition of each segment, and its dedup window in seconds
+--             A segment whose id is NULL is decided already. p_complete is that of push_lock_v1.
+-- Returns:    the segment, and those hashes
+-- Algorithm:  hosts that share a partition miss a few of each other's rows at every push. This clears all such segments in one
+--             statement. Above 4,096 pairs of a pushed and an unseen hash, log_push_search_v1 is faster.
+-- Tables:     log_partitions, log_txns (read)
+create or replace function queen.push_gaps_v1(p_ids uuid[], p_windows int[], p_complete boolean[], p_hashes bytea[], p_tell int,
+                                              p_verified bigint[], p_verified_from bigint[], p_verified_ids uuid[],
+                                              p_verified_at timestamptz[], p_unverified_at timestamptz[])
+returns table (ord bigint, told bytea)
+language sql
+stable
+as $$
+    select u.ord, g.told
+    from unnest(p_ids, p_complete, p_windows, p_hashes, p_verified, p_verified_from, p_verified_ids,
+                p_verified_at, p_unverified_at)
+         with ordinality as u (id, complete, secs, hashes, upto, start, vouched_id, upto_at, unverified_at, ord)
+    cross join lateral queen.log_partition_v1(u.id) as p
+    cross join lateral (
+        select string_agg(t.hashes, ''::bytea order by t.base_offset) filter (where t.base_offset > u.upto) as told,
+               bool_or(t.end_offset = u.upto and t.created_at = u.upto_at) as same_log
+        from queen.log_txns t
+        where p.last_offset - u.upto between 1 and least(p_tell, 4096 * 16 / length(u.hashes))
+          and t.partition_id = u.id
+          and t.base_offset >= (select x.base_offset from queen.log_txns x
+                                where x.partition_id = u.id and x.base_offset <= u.upto
+                                order by x.base_offset desc limit 1)) as g
+    where not u.complete and u.vouched_id = u.id and g.same_log
+      and (u.start <= p.txns_start or u.unverified_at < clock_timestamp() - make_interval(secs => u.secs))
+      and (select every(position(substring(u.hashes from k.i for 16) in g.told) = 0)
+           from generate_series(1, length(u.hashes), 16) as k (i))
+$$;
