@@ -1,10 +1,11 @@
--- log_ack_at_v1, log_ack_multi_v1: positional acks.
+-- log_ack_multi_v1: positional acks.
 begin;
 \ir helpers.psql
 select no_plan();
 
 create function pg_temp.at(p_queue text, p_worker text, p_upto bigint, p_ok boolean default true, p_count int default 1) returns text language sql as $$
-    select coalesce(a ->> 'error', 'done ' || (a ->> 'acked')) from queen.log_ack_at_v1(pg_temp.pid(p_queue), 'g', p_worker, p_upto, p_ok, p_count) a $$;
+    select coalesce(case when p_ok then (select error from queen.log_ack_multi_v1(array[pg_temp.pid(p_queue)], array['g'], array[p_upto], array[p_worker], array[p_count]))
+                         else (queen.streams_ack_v1(pg_temp.pid(p_queue), 'g', p_worker, false, null, true)).error end, 'done ' || p_count) $$;
 create function pg_temp.batch(p_queue text, p_budget int default 10) returns text language plpgsql as $$
 begin
     perform pg_temp.push(p_queue, 'p', '{a,b,c,d}');
@@ -46,7 +47,7 @@ select is(pg_temp.at('back', 'w', null, false, 0), 'done 0', 'handed back');
 select is(pg_temp.cursor('back'), 'committed -1 attempts 1', 'released, nothing committed, nothing charged');
 select is(pg_temp.pop('back', 'w2', 2), 'p:a,b', 'claimable at once');
 
-select is(queen.log_ack_at_v1(pg_temp.pid('back'), 'nope', 'w2', 1, true, 2) ->> 'error', 'consumer not found', 'unknown group');
+select is((select error from queen.log_ack_multi_v1(array[pg_temp.pid('back')], array['nope'], array[1], array['w2'], array[2])), 'consumer not found', 'unknown group');
 
 -- Many
 select pg_temp.batch('m' || i, 4) from generate_series(1, 4) i;

@@ -52,7 +52,7 @@ select pg_temp.cheap($$select pg_temp.ack('small', 'w', 'x1:completed x2:complet
 select pg_temp.cheap($$select pg_temp.pop('small', 'w', 3, 1, 'g', 'p')$$, 40, 'a pinned pop');
 select pg_temp.cheap($$select string_agg(ok::text, ' ') from queen.log_ack_multi_v1(array[pg_temp.pid('small')], '{g}', '{5}', '{w}', '{3}')$$, 10, 'a positional ack');
 select pg_temp.cheap($$select pg_temp.pop('big', 'w3', 10, 1, 'g', 'p1000')$$, 40, 'a pinned pop in a queue of 2000 partitions');
-select pg_temp.cheap($$select queen.log_ack_at_v1(pg_temp.pid('big', 'p1000'), 'g', 'w3', null, false, 0)::text$$, 10, 'handing it back');
+select pg_temp.cheap($$select queen.streams_ack_v1(pg_temp.pid('big', 'p1000'), 'g', 'w3', false, null, true)::text$$, 10, 'handing it back');
 select pg_temp.cheap($$select left(pg_temp.pop('big', 'w4', 5, 1), 2)$$, 2000 * 4, 'a pop over 2000 pending partitions');
 select pg_temp.cheap($$select string_agg(partition || ':' || take, ' ') from queen.log_pop_serve_v1('{1,2}', array[pg_temp.pid('big', 'p1000'), pg_temp.pid('small')],
                                    '{g,g}', '{10,10}', '{0,0}', '{w5,w5}', '{f,f}', '{big,small}')$$, 40, 'a claim of named partitions');

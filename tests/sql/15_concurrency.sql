@@ -173,7 +173,7 @@ create function pg_temp.drain(p_session int) returns text language sql as $f$
                 insert into got values (r.partition_id, r.base_offset + r.start_idx, r.base_offset + r.start_idx + r.take - 1);
                 v_got := true;
                 if r.claim = 1 then
-                    perform queen.log_ack_at_v1(r.partition_id, 'drain', '%1$s', r.batch_end, true, 1);
+                    perform queen.log_ack_multi_v1(array[r.partition_id], array['drain'], array[r.batch_end], array['%1$s'], array[1]);
                 end if;
             end loop;
             commit;

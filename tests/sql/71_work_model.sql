@@ -28,7 +28,7 @@ begin
     when c_dice < 14 then perform pg_temp.push('q', c_partition, array['a' || p_step, 'b' || p_step]);
     when c_dice < 22 then perform pg_temp.pop('q', 'w', 3, 2, c_group, p_mode => case c_group when 'g0' then 'all' else 'new' end);
     when c_dice < 40 then perform pg_temp.pop('q', 'w', 99, 9, c_group, p_auto => true);
-    when c_dice < 52 then perform queen.log_ack_at_v1(c.partition_id, c_group, 'w', c.batch_end, true, 2) from queen.log_consumers c;
+    when c_dice < 52 then perform queen.log_ack_multi_v1(array[c.partition_id], array[c_group], array[c.batch_end], array['w'], array[2]) from queen.log_consumers c;
     when c_dice < 56 then perform queen.log_dlq_head_v1(c.partition_id, c.consumer_group, 'w', c.committed + 1, null, null, null, 'no') from queen.log_consumers c;
     when c_dice < 58 then delete from queen.log_dlq where partition_id = c_id;
     when c_dice < 61 then perform (queen.group_seek_v2(c_group, 'q', case when random() < 0.5 then c_partition end, random() < 0.5, '1970-01-01Z')).cursors;

@@ -97,8 +97,8 @@ select pg_temp.push('gap', 'p', '{a}');
 select pg_temp.push('gap', 'p', '{b}');
 delete from queen.log_segments where partition_id = pg_temp.pid('gap') and base_offset = 0;
 select is(pg_temp.claim('gap', 'w', 10, 1, 0, true), 'p:b +1 conflates', 'over a retention gap');
-select is(pg_temp.rows($$select total_consumed, committed, queen.log_ack_at_v1(pg_temp.pid('gap'), 'g', 'w', 1, true, 2) from queen.log_consumers where partition_id = pg_temp.pid('gap')$$),
-          '(0,-1,"{""ok"": true, ""acked"": 2}")', 'a positional ack of the span');
+select is(pg_temp.rows($$select total_consumed, committed, (select ok from queen.log_ack_multi_v1(array[pg_temp.pid('gap')], array['g'], array[1], array['w'], array[2])) from queen.log_consumers where partition_id = pg_temp.pid('gap')$$),
+          '(0,-1,t)', 'a positional ack of the span');
 
 -- Autopilot: 0 = choose
 select pg_temp.push('auto', 'p' || i, array(select i || 'm' || j from generate_series(1, 60) j)) from generate_series(1, 4) i;

@@ -20,7 +20,7 @@ create function pg_temp.claim(p_queue text, variadic p_workers text[]) returns t
                                       array_fill('all'::text, a.n), array_fill(''::text, a.n)) as r
           group by r.claim) as c $$;
 create function pg_temp.finish(variadic p_workers text[]) returns void language sql as $$
-    select count(queen.log_ack_at_v1(c.partition_id, 'g', c.worker_id, c.batch_end, true, 1))
+    select count((select ok from queen.log_ack_multi_v1(array[c.partition_id], array['g'], array[c.batch_end], array[c.worker_id], array[1])))
     from queen.log_consumers c where c.worker_id = any (p_workers) $$;
 -- The widths of so many rounds of one consumer.
 create function pg_temp.rounds(p_queue text, p_rounds int) returns text language plpgsql as $$
@@ -84,7 +84,7 @@ begin
     perform pg_temp.pass(p_queue, p_time);
     v_id := (select partition_id from queen.log_consumers where worker_id = p_queue limit 1);
     v_before := pg_temp.fetched();
-    perform queen.log_ack_at_v1(v_id, 'g', p_queue, 0, true, 1);
+    perform queen.log_ack_multi_v1(array[v_id], array['g'], array[0], array[p_queue], array[1]);
     v_rows := pg_temp.fetched() - v_before;
     return (select count(*) from queen.log_consumers
             where worker_id = p_queue and (sizing).renew_at between now() and clock_timestamp() + interval '1 s') || ' renewed, rows ' || v_rows;

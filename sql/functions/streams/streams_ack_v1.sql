@@ -21,7 +21,6 @@ as $$
 declare
     c_gone constant text := 'invalid or expired lease';
     v_row queen.log_consumers;
-    v_done jsonb;
     v_to record;
     v_offset bigint := queen.job_offset_v1(p_partition_id);
 begin
@@ -73,9 +72,16 @@ begin
 
     if p_ok then
         count := coalesce(p_count, least(v_row.batch_end - v_row.committed, 2147483647)::int);
+        select m.error into error
+        from queen.log_ack_multi_v1(array[p_partition_id], array[p_group], array[v_row.batch_end], array[p_lease], array[count]) as m
+        where not m.ok;
+    else
+        update queen.log_consumers c
+        set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at)
+            = (select * from queen.cursor_unleased_v1(clock_timestamp())),
+            last_change = nextval('queen.log_cursor_changes')
+        where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;
     end if;
-    v_done := queen.log_ack_at_v1(p_partition_id, p_group, p_lease, v_row.batch_end, p_ok, count);
-    error := v_done ->> 'error';
     released := error is null;
 end
 $$;
