@@ -111,16 +111,16 @@ static void look_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct ready_look *look = TABLE_OWNER(job, struct ready_look, job);
     struct pop_engine *engine = look->engine;
-    struct ready_question *q;
+    struct ready_question *q, *after = TAILQ_FIRST(&look->questions);
     engine->ready->looking = false;
     if (outcome->status != PG_DONE && !engine->w->stopping)
         logger_warn("pop", "look for claimable partitions failed: %s", outcome->text);
-    for (int row = 0; (q = TAILQ_FIRST(&look->questions)) != NULL; row++) {
+    for (int row = 0; (q = after) != NULL; row++) {
         if (outcome->status == PG_DONE)
             look_answered(look, q, outcome->result, row);
         else if (outcome->status == PG_REFUSED) /* back to searches, and not asked at every pop */
             look_closed(engine->w->shm, q->key, look->asked_us, q->from);
-        TAILQ_REMOVE(&look->questions, q, link);
+        after = TAILQ_NEXT(q, link);
         free(q);
     }
     free(look);
