@@ -73,6 +73,8 @@ void bench_ack_members(const struct bench_message *m, struct buf *out);
  * answer behind them and counts their delivery. Returns their number; with 0 nothing is appended.
  */
 int bench_ack_body(struct bench *b, struct slice *answer, int most, struct buf *out);
+/* Adds `next` to the body of an ack: the pop of bench_pop_target, without waiting. */
+void bench_ack_add_next(const struct bench *b, struct buf *body, int queue);
 /* As bench_pushed, for an ack. */
 bool bench_acked(struct bench *b, int status, struct slice answer);
 
@@ -86,7 +88,7 @@ struct scenario {
     void (*start)(struct bench *b);
 };
 extern const struct scenario scenario_get, scenario_push, scenario_cycle, scenario_drain,
-    scenario_lease, scenario_ack, scenario_wake, scenario_each, scenario_last, scenario_remote,
-    scenario_step, scenario_step_kv, scenario_renew, scenario_kv, scenario_flood;
+    scenario_next, scenario_lease, scenario_ack, scenario_wake, scenario_each, scenario_last,
+    scenario_remote, scenario_step, scenario_step_kv, scenario_renew, scenario_kv, scenario_flood;
 
 #endif

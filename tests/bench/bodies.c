@@ -137,6 +137,19 @@ int bench_ack_body(struct bench *b, struct slice *answer, int most, struct buf *
     return count;
 }
 
+void bench_ack_add_next(const struct bench *b, struct buf *body, int queue)
+{
+    body->n--; /* the closing brace */
+    buf_printf(body, ",\"next\":{\"queue\":\"%s-%d\"", b->prefix, queue);
+    if (b->batch == 0)
+        BUF_PUT_LITERAL(body, ",\"autopilot\":true");
+    else
+        buf_printf(body, ",\"batch\":%d", b->batch);
+    if (b->jobs && b->batch > 0)
+        buf_printf(body, ",\"partitions\":%d", b->batch);
+    BUF_PUT_LITERAL(body, "}}");
+}
+
 bool bench_acked(struct bench *b, int status, struct slice answer)
 {
     if (status == 200 && memmem(answer.p, answer.n, "\"success\":true", 14) != NULL &&

@@ -1,13 +1,12 @@
 // Queues of the profile "jobs" under the load generator: against the previous build, with retries, and under an open snapshot.
 import { hold } from '../lib/hold.mjs';
 import { ackOf, wide } from '../lib/jobs.mjs';
-import { databaseUrl, startPostgres } from '../lib/postgres.mjs';
 import { Queen } from '../lib/queen.mjs';
-import { startDelay } from './loads.mjs';
 import { asArguments, configure, generate, onPlainInstance } from './measure.mjs';
 import { RUNS, SNAPSHOT_SECONDS } from './patterns.mjs';
 import { previousBuild } from './previous.mjs';
-import { line, median, round } from './report.mjs';
+import { compared, line } from './report.mjs';
+import { withDelayedStandby } from './standby.mjs';
 
 const BACKLOG = 30000;  // jobs that are worked off one at a time
 const BATCHED = 100000; // and in batches
@@ -58,23 +57,13 @@ const SETUPS = {
   'two hosts': (build, body) => onPlainInstance({ ...build, workers: '' }, (/** @type {Instance} */ first) => onPlainInstance(
     { ...build, workers: '', env: { ...build.env, QUEEN_DATABASE_URL: `host='${first.runDir}/postgres' user=queen dbname=queen` } },
     (/** @type {Instance} */ second) => body([first, second]))),
-  async 'delayed standby'(build, body) {
-    const primary = await startPostgres({ fsync: 'on' }), relay = await startDelay({ host: '127.0.0.1', port: primary.port });
-    const replica = await primary.addStandby({ port: /** @type {import('node:net').AddressInfo} */ (relay.address()).port });
-    try {
-      return await onPlainInstance({ ...build, workers: '', env: { ...build.env, QUEEN_DATABASE_URL: databaseUrl([primary]) } },
-        (/** @type {Instance} */ host) => body([host]));
-    } finally {
-      await Promise.all([primary.remove(), replica.remove()]);
-      relay.close();
-    }
-  },
+  'delayed standby': (build, body) => withDelayedStandby((url) => onPlainInstance(
+    { ...build, workers: '', env: { ...build.env, QUEEN_DATABASE_URL: url } }, (/** @type {Instance} */ host) => body([host]))),
 };
 
 /** @param {string} load @param {number[][]} pairs each with the figure and its reference */
 function report(load, pairs) {
-  line('Job queues', ['load', 'jobs/s', 'reference', 'ratio'],
-    [load, ...[0, 1].map((side) => round(median(pairs.map((pair) => pair[side])))), round(median(pairs.map(([a, b]) => a / b)), 2)]);
+  line('Job queues', ['load', 'jobs/s', 'reference', 'ratio'], [load, ...compared(pairs)]);
 }
 
 /** @param {string[]} setups @returns {(context: {seconds: number}) => Promise<void>} */

@@ -9,9 +9,10 @@
 #include <string.h>
 
 static const struct scenario *const scenarios[] = {
-    &scenario_get,  &scenario_push,    &scenario_cycle, &scenario_drain, &scenario_lease,
-    &scenario_ack,  &scenario_wake,    &scenario_each,  &scenario_last,  &scenario_remote,
-    &scenario_step, &scenario_step_kv, &scenario_renew, &scenario_kv,    &scenario_flood};
+    &scenario_get,     &scenario_push,  &scenario_cycle,  &scenario_drain,
+    &scenario_next,    &scenario_lease, &scenario_ack,    &scenario_wake,
+    &scenario_each,    &scenario_last,  &scenario_remote, &scenario_step,
+    &scenario_step_kv, &scenario_renew, &scenario_kv,     &scenario_flood};
 
 static _Noreturn void usage(void)
 {

@@ -5,6 +5,7 @@ import { jobRows } from './job_rows.mjs';
 import { jobs } from './jobs.mjs';
 import { delayedLoads, latency, queenLoads } from './loads.mjs';
 import { million } from './million.mjs';
+import { nextParts } from './next.mjs';
 import { overload } from './overload.mjs';
 import { patterns, RUNS, SNAPSHOT_SECONDS } from './patterns.mjs';
 import { peers } from './peers.mjs';
@@ -16,7 +17,7 @@ import { mixed } from './soak.mjs';
 import { standby } from './standby.mjs';
 
 const ALTERNATING = { queen: queenLoads, ...peers, delay: delayedLoads, latency };
-const PAIRED = { security, ...patterns, million, overload, standby, ceiling, jobs }; // each alternates with its own reference
+const PAIRED = { ...nextParts, security, ...patterns, million, overload, standby, ceiling, jobs }; // each alternates with its own reference
 
 /** The runs behind the published pages, in order. `queen:2` is the second run of the part `queen`. */
 export const PUBLISHED = [

@@ -21,6 +21,15 @@ export const round = (n, digits = 3) => Number(Number(n).toPrecision(digits));
 
 export const median = (values) => [...values].sort((a, b) => a - b)[values.length >> 1];
 
+/** Two decimals, also if they are zeros; one from 10 on. @param {number} ratio */
+export const showRatio = (ratio) => ratio.toFixed(ratio < 10 ? 2 : 1);
+
+/** Three cells: the median of each side, and the first of them divided by the second. @param {number[][]} pairs */
+export function compared(pairs) {
+    const [a, b] = [0, 1].map((side) => round(median(pairs.map((pair) => pair[side]))));
+    return [a, b, showRatio(a / b)];
+}
+
 /* Messages that a step of the run handled, by the product's own count. */
 function handled(m, step) {
     return m.count({ push: 'push_messages', ack: 'ack_items' }[step] ?? 'pop_messages');
