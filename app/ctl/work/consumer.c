@@ -117,14 +117,15 @@ static void ack_write(struct buf *body, const struct job *job)
 {
     static const char *const ids[] = {"transactionId", "partitionId", "leaseId", "consumerGroup"};
     buf_printf(body, "{\"status\":\"%s\"",
-               job->outcome == JOB_COMPLETED ? "completed"
-               : job->outcome == JOB_FAILED  ? "failed"
-                                             : "retry");
+               job->outcome == JOB_COMPLETED                                   ? "completed"
+               : job->outcome == JOB_DEAD                                      ? "dlq"
+               : job->outcome == JOB_FAILED || job->outcome == JOB_UNAVAILABLE ? "failed"
+                                                                               : "retry");
     for (size_t i = 0; i < sizeof ids / sizeof *ids; i++) {
         buf_printf(body, ",\"%s\":", ids[i]);
         buf_put_slice(body, answer_get(job->message, ids[i]).raw);
     }
-    if (job->outcome == JOB_FAILED) {
+    if (job->outcome == JOB_FAILED || job->outcome == JOB_UNAVAILABLE || job->outcome == JOB_DEAD) {
         BUF_PUT_LITERAL(body, ",\"error\":");
         json_write_string(body, buf_slice(&job->error));
     }

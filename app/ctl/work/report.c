@@ -11,7 +11,8 @@ static const char *report_outcome(const struct job *job, const struct report *re
 {
     static const char *const words[] = {
         [JOB_COMPLETED] = "completed", [JOB_FAILED] = "failed",    [JOB_POSTPONED] = "postponed",
-        [JOB_UNSTARTED] = "returned",  [JOB_STOPPED] = "returned",
+        [JOB_UNSTARTED] = "returned",  [JOB_STOPPED] = "returned", [JOB_UNAVAILABLE] = "failed",
+        [JOB_DEAD] = "failed",
     };
     return report->dead ? "dead" : job->lease_lost ? "lost" : words[job->outcome];
 }

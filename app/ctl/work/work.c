@@ -24,8 +24,11 @@ enum {
 /* *command is what follows "--", or NULL. */
 static bool work_parse(int argc, char **argv, struct options *options, char ***command)
 {
-    static const struct syntax syntax = {
-        1, 1, OPT(CONCURRENCY) | OPT(POST) | OPT(TIMEOUT) | OPT(SECRET_FILE), OPT(GROUP)};
+    static const struct syntax syntax = {1, 1,
+                                         OPT(CONCURRENCY) | OPT(POST) | OPT(TIMEOUT) |
+                                             OPT(SECRET_FILE) | OPT(HEADER) | OPT(DEAD_ON) |
+                                             OPT(LATER_ON),
+                                         OPT(GROUP)};
     int own = 1;
     while (own < argc && strcmp(argv[own], "--") != 0)
         own++;
@@ -36,6 +39,8 @@ static bool work_parse(int argc, char **argv, struct options *options, char ***c
         return terminal_error("work needs either --post URL or a command after --");
     if (*command != NULL && options->value[OPT_SECRET_FILE] != NULL)
         return terminal_error("--secret-file needs --post");
+    if (*command != NULL && options->value[OPT_HEADER] != NULL)
+        return terminal_error("--header needs --post");
     return *command == NULL || ***command != '\0' || terminal_error("the command is empty");
 }
 
@@ -139,7 +144,8 @@ int work_command(const struct settings *settings, int argc, char **argv)
     if (command != NULL) {
         struct runner runner = {0};
         runner_open(&runner, command, options.value[OPT_JSON] ? STDERR_FILENO : STDOUT_FILENO);
-        code = work_consume(&options, &runner.handler);
+        code = runner_configure(&runner, &options) ? work_consume(&options, &runner.handler)
+                                                   : CTL_USAGE;
         runner_close(&runner);
     } else {
         struct post post = {0};
