@@ -114,6 +114,7 @@ static size_t descendants_select(const struct descendants *descendants, struct p
 static bool descendants_signal(struct descendants *descendants, int number)
 {
     struct buf list = {0};
+    buf_reserve(&list, sizeof(struct process));
     process_list(&list);
     struct process *all = (struct process *)(void *)list.p;
     size_t count = descendants_select(descendants, all, list.n / sizeof *all),

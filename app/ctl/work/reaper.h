@@ -1,4 +1,4 @@
-/* The worker adopts and reaps the processes that commands leave behind, as init would. */
+/* Reaps the processes that commands leave behind, as init would. */
 #ifndef CTL_WORK_REAPER_H
 #define CTL_WORK_REAPER_H
 
