@@ -14,7 +14,13 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-enum { CONNECT_TIMEOUT_S = 10, REUSE_MS = 200, SWEEP_MS = 50 };
+enum {
+    CONNECT_TIMEOUT_S = 10,
+    REUSE_MS = 200,
+    SWEEP_MS = 50,
+    RECEIVE_BYTES = 4096,
+    SEND_BYTES = 16384
+};
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t wake = PTHREAD_COND_INITIALIZER;
@@ -70,6 +76,8 @@ struct connection *connection_open(const char *url, const char *authorities)
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(curl, CURLOPT_USERAGENT, "queenctl/" QUEEN_VERSION);
     curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, 1L);
+    curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, (long)RECEIVE_BYTES);
+    curl_easy_setopt(curl, CURLOPT_UPLOAD_BUFFERSIZE, (long)SEND_BYTES);
     curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, connection->error);
     curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, (long)CONNECT_TIMEOUT_S);
     curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, connection_open_socket);
