@@ -133,7 +133,9 @@ static const struct command commands[] = {
      "Queen-Job-* headers or QUEEN_JOB_* variables. A 2xx or exit code 0 completes the job.\n"
      "429 or 503 with Retry-After postpones it. Anything else fails it, and so does\n"
      "--timeout SECONDS (1h; 0 = none). An unreachable URL uses up no retries.\n"
-     "--secret-file FILE or QUEENCTL_WORK_SECRET signs the requests.\n"
+     "--dead-on LIST and --later-on LIST name statuses or exit codes, such as 400-499,501,\n"
+     "that dead-letter or postpone a job. --header 'NAME: VALUE' adds a request header.\n"
+     "--secret-file FILE or QUEENCTL_WORK_SECRET signs the requests; repeat it to rotate.\n"
      "SIGTERM lets running jobs finish; a second one ends them.",
      work_command},
     {TASK_MESSAGES, "jobs",

@@ -92,6 +92,14 @@ describe('queenctl dlq reasons', () => {
         assert.equal((await json('dlq', 'purge', queue, '--cause', rows[1][1], '--yes'))[0].deleted, 2);
         assert.equal((await counts(queue)).dead, 1);
     });
+
+    it('purges by an exception only when it is given as a cause', async () => {
+        const queue = await slowQueue(jobIds(2));
+        await work(queue, 'g', ['KeyError: a', 'ValueError: b'].map((last) => ['dlq', `Traceback (most recent call last):\n  File "x"\n${last}`]));
+        const cause = (await ctl(['dlq', 'reasons', queue])).out.match(/Z +(.*KeyError.*)/)[1];
+        assert.match((await ctl(['dlq', 'purge', queue, '--reason', cause, '--yes'])).err, /use --cause/);
+        assert.equal((await json('dlq', 'purge', queue, '--cause', cause, '--yes'))[0].deleted, 1);
+    });
 });
 
 describe('the reports of a job queue', () => {
