@@ -127,12 +127,13 @@ static const struct command commands[] = {
      "--new-ids ignores the ids in the input. It waits 30 s for a full queue, or --max-wait "
      "SECONDS.",
      remote_command},
-    {TASK_MESSAGES, "work", "QUEUE --group GROUP [--concurrency N] (--post URL | -- COMMAND...)",
+    {TASK_MESSAGES, "work", "QUEUE... --group GROUP [--concurrency N] (--post URL | -- COMMAND...)",
      "Run a queue's jobs, by calling a URL or a command.\n"
+     "Of several queues, earlier ones go first. --until-empty exits when nothing is left to run.\n"
      "The payload is the request body or standard input. Ids, attempt and headers arrive as\n"
      "Queen-Job-* headers or QUEEN_JOB_* variables. A 2xx or exit code 0 completes the job.\n"
      "429 or 503 with Retry-After postpones it. Anything else fails it, and so does\n"
-     "--timeout SECONDS (1h; 0 = none). An unreachable URL uses up no retries.\n"
+     "--timeout SECONDS (1h; 0 = none). During an outage of the URL, jobs wait.\n"
      "--dead-on LIST and --later-on LIST name statuses or exit codes, such as 400-499,501,\n"
      "that dead-letter or postpone a job. --header 'NAME: VALUE' adds a request header.\n"
      "--secret-file FILE or QUEENCTL_WORK_SECRET signs the requests; repeat it to rotate.\n"
