@@ -54,6 +54,8 @@ void bench_failed(struct bench *b, int status, struct slice answer);
 
 /* Appends one payload, which starts with the time. */
 void bench_payload(struct bench *b, struct buf *out);
+/* The same with the time when the message was due. */
+void bench_payload_at(struct bench *b, struct buf *out, uint64_t t_us);
 /* Appends the body of a push of --messages messages to `partition`, or to --spread partitions from
  * there on. The delivery latency counts from due_us. */
 void bench_push_body(struct bench *b, struct buf *out, int queue, int partition, uint64_t due_us);

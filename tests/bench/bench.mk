@@ -4,3 +4,5 @@ bench-patterns: all $(BUILD)/bin/loadgen
 	QUEEN_BENCH_ONLY=patterns node tests/bench/bench.mjs
 
 bench bench-patterns: test-tools
+
+$(BUILD)/bin/peer-loadgen: $(BUILD)/tests/bench/pace.o

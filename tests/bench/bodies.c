@@ -24,8 +24,7 @@ void bench_failed(struct bench *b, int status, struct slice answer)
         fprintf(stderr, "loadgen: first error: status %d %.*s\n", status, SLICE_ARGS(answer));
 }
 
-/* t_us: when the message was due. */
-static void payload_put(struct bench *b, struct buf *out, uint64_t t_us)
+void bench_payload_at(struct bench *b, struct buf *out, uint64_t t_us)
 {
     if (b->text_at + b->payload_size > b->text.n)
         b->text_at = 0;
@@ -37,7 +36,7 @@ static void payload_put(struct bench *b, struct buf *out, uint64_t t_us)
 
 void bench_payload(struct bench *b, struct buf *out)
 {
-    payload_put(b, out, clock_mono_us());
+    bench_payload_at(b, out, clock_mono_us());
 }
 
 void bench_push_body(struct bench *b, struct buf *out, int queue, int partition, uint64_t due_us)
@@ -51,7 +50,7 @@ void bench_push_body(struct bench *b, struct buf *out, int queue, int partition,
             buf_printf(out, "\"partition\":\"p%d\",", (partition + i % b->spread) % b->partitions);
         buf_printf(out, "\"transactionId\":\"%s-%llu\",\"payload\":", b->prefix,
                    (unsigned long long)b->next_id++);
-        payload_put(b, out, due_us);
+        bench_payload_at(b, out, due_us);
         buf_putc(out, '}');
     }
     BUF_PUT_LITERAL(out, "]}");

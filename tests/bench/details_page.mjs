@@ -58,7 +58,6 @@ export function detailsPage(results, seconds) {
   const [added, roundTrip] = results.medians('Delay');
   const standbyDelay = results.rows('Standby')[0]?.at(-1);
   const delayed = LOAD_NAMES.map((name) => [name, ratio(results.load(DELAYED, name).rate, results.load(QUEEN, name).rate)]);
-  const latency = results.distinct('Latency').map(([rate]) => [rate, ...results.medians('Latency', rate)]);
   return `# Benchmarks
 
 These results add to the manual's [performance page](../../docs/performance.md), which describes the loads and the method.
@@ -67,7 +66,7 @@ ${whenAndWhere()}
 ## Usage patterns
 
 Each load alternates with its reference in runs of ${SECONDS} s, with one worker unless stated. The ratio is the load's rate divided by the reference's,
-as the median of ${RUNS} such pairs. The row about renewals compares CPU time instead, so lower is better there.
+as the median of ${RUNS} such pairs. Below 1, the load is slower.
 
 ${results.table('Patterns')}
 
@@ -75,11 +74,12 @@ ${manyPartitions(results)}
 
 ${overload(results, seconds)}
 
-## Latency
+## One request for each message
 
-The time from when a push was due until a waiting consumer has the message, at a fixed rate over 20 queues.
+Consumers take one message at a time. The ratio is their rate with \`next\` divided by their rate with two requests; each rate is the median of ${RUNS} alternating runs.
+The delayed standby is the one [described below](#a-synchronous-standby).
 
-${markdown(['msg/s', 'p50 ms', 'p99 ms', 'cores'], latency)}
+${results.table('Next', Infinity)}
 
 ## A remote database
 
@@ -108,7 +108,7 @@ ${results.table('Security')}
 \`\`\`sh
 sudo tests/bench/install-peers.sh      # RabbitMQ, NATS and Redis; starts no service
 make bench                             # measures everything and rewrites both pages
-QUEEN_BENCH_RESUME=1 make bench        # repeats only the parts that did not finish
+QUEEN_BENCH_RESUME=1 make bench        # repeats only the parts that did not finish, and rewrites both pages
 QUEEN_BENCH_ONLY=queen,kv make bench   # prints some parts and leaves the pages alone
 QUEEN_BENCH_ONLY=previous make bench   # compares with the last release, or the build directory in QUEEN_BENCH_PREVIOUS
 QUEEN_BENCH_ONLY=job-rows make bench   # job queues against that build, with retries, and under an open snapshot

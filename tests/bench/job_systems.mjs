@@ -19,7 +19,8 @@ const DIRECTORY = path.join(process.env.QUEEN_BUILD_DIR || path.join(checkout, '
  * @typedef {object} Consumer
  * @property {(query: string) => Promise<any[]>} pop
  * @property {(message: any) => Promise<object>} run resolves to the message's ack
- * @property {(acks: object[]) => void} ack like the peer, it does not wait for the answer */
+ * @property {(acks: object[]) => void} ack like the peer, it does not wait for the answer
+ * @property {(ack: object) => Promise<any>} ackAndFetch resolves to the next message, if there is one */
 
 /** Each consumer pops for itself, and runs those jobs in turn. @param {Consumer} queen @param {number} consumers @param {string} query */
 const separately = ({ pop, run, ack }, consumers, query) => Array.from({ length: consumers }, async () => {
@@ -27,6 +28,14 @@ const separately = ({ pop, run, ack }, consumers, query) => Array.from({ length:
     const acks = [];
     for (const message of await pop(query)) acks.push(await run(message));
     if (acks.length > 0) ack(acks);
+  }
+});
+
+/** Each consumer runs one job at a time, and pops only when its ack brought no other. @param {Consumer} queen @param {number} consumers */
+const withNext = ({ pop, run, ackAndFetch }, consumers) => Array.from({ length: consumers }, async () => {
+  for (;;) {
+    let [message] = await pop('batch=1');
+    while (message) message = await ackAndFetch(await run(message));
   }
 });
 
@@ -53,9 +62,9 @@ function withLocalQueue({ pop, run, ack }, consumers, size) {
   return [...Array.from({ length: FETCHERS }, fetch), ...Array.from({ length: consumers }, consume)];
 }
 
-/** @param {{url: string}} instance @param {string} queue @param {{pop?: string, localQueue?: number}} settings
+/** @param {{url: string}} instance @param {string} queue @param {{pop?: string, localQueue?: number, next?: boolean}} settings
  * @returns {Promise<JobSystem>} */
-export async function queenJobs({ url }, queue, { pop = 'batch=1', localQueue = -1 }) {
+export async function queenJobs({ url }, queue, { pop = 'batch=1', localQueue = -1, next = false }) {
   const agent = new http.Agent({ keepAlive: true });
   /** @type {Call} */
   const call = (target, body) => new Promise((resolve, reject) => {
@@ -80,8 +89,17 @@ export async function queenJobs({ url }, queue, { pop = 'batch=1', localQueue = 
           const ack = call('ack/batch', { acknowledgments, answer: 'counts' }).then(({ failed }) => failed > 0 || acking.delete(ack));
           acking.add(ack);
         },
+        async ackAndFetch(acknowledgment) {
+          const ack = call('ack/batch', { acknowledgments: [acknowledgment], next: { queue, batch: 1 } });
+          acking.add(ack);
+          const answer = await ack;
+          if (!answer.results[0].success || answer.next?.error) throw new Error(`ack with next: ${JSON.stringify(answer)}`);
+          acking.delete(ack);
+          return answer.next?.messages[0];
+        },
       };
-      const loops = localQueue > 0 ? withLocalQueue(queen, consumers, localQueue) : separately(queen, consumers, pop);
+      const unbuffered = next ? withNext : separately;
+      const loops = localQueue > 0 ? withLocalQueue(queen, consumers, localQueue) : unbuffered(queen, consumers, pop);
       for (const loop of loops) loop.catch((error) => stopped || Promise.reject(error));
       return async () => {
         await Promise.all(acking);

@@ -3,9 +3,18 @@ import { sleep } from '../lib/wait.mjs';
 import { GRAPHILE_VERSION, graphileJobs, installGraphile, queenJobs } from './job_systems.mjs';
 import { onPlainInstance } from './measure.mjs';
 import { RUNS } from './patterns.mjs';
-import { line, median, round } from './report.mjs';
+import { compared, line, round } from './report.mjs';
 
 export const JOB_LOAD = { jobs: 10000, emptyJobs: 50000, consumers: 50, quickMs: 10, slowMs: 2000, steadyJobs: 4000, steadyPerSecond: 500 };
+
+/** `localQueue` is the peer's. `rows` has Queen's settings by the row's title; these rows share the peer's runs. */
+const BACKLOGS = [
+  { count: JOB_LOAD.jobs, empty: false, localQueue: 500, rows: { 'mixed jobs, with a local queue': { localQueue: 500 } } },
+  { count: JOB_LOAD.jobs, empty: false, localQueue: -1, rows: { 'mixed jobs, one at a time with `next`': { next: true } } },
+  { count: JOB_LOAD.jobs, empty: true, localQueue: -1,
+    rows: { 'empty jobs, one at a time with `next`': { next: true }, 'empty jobs, one at a time with two requests': {} } },
+  { count: JOB_LOAD.emptyJobs, empty: true, localQueue: 500, rows: { 'empty jobs, in batches': { pop: 'batch=500&partitions=500' } } },
+];
 
 /** @typedef {import('./job_systems.mjs').JobSystem} JobSystem */
 
@@ -31,10 +40,10 @@ async function work(system, count, empty) {
   return { seconds, started };
 }
 
-/** @param {JobSystem} system @param {number} count @param {boolean} empty */
+/** Resolves to jobs a second. @param {JobSystem} system @param {number} count @param {boolean} empty */
 async function backlog(system, count, empty) {
   for (let first = 0; first < count; first += 5000) await system.add(jobsFrom(first, 5000));
-  return (await work(system, count, empty)).seconds;
+  return count / (await work(system, count, empty)).seconds;
 }
 
 /** Resolves to the waits of the quick jobs in ms, ascending, when jobs arrive at a rate that leaves consumers free.
@@ -58,19 +67,17 @@ export async function jobs() {
     let made = 0;
     const queen = (/** @type {object} */ settings) => queenJobs(instance, `jobs${made++}`, settings);
     const peer = (/** @type {number} */ localQueue) => graphileJobs(instance, `jobs${made++}`, { localQueue });
-    const rate = async (/** @type {JobSystem} */ system, count = JOB_LOAD.emptyJobs) => count / await backlog(system, count, true);
-    const mixed = (/** @type {JobSystem} */ system) => backlog(system, JOB_LOAD.jobs, false);
-    const loads = {
-      'seconds for the mixed jobs, with a local queue': async () => [await mixed(await queen({ localQueue: 500 })), await mixed(await peer(500))],
-      'seconds for the mixed jobs, one at a time': async () => [await mixed(await queen({})), await mixed(await peer(-1))],
-      'empty jobs a second, one at a time': async () => [await rate(await queen({}), JOB_LOAD.jobs), await rate(await peer(-1), JOB_LOAD.jobs)],
-      'empty jobs a second, in batches': async () => [await rate(await queen({ pop: 'batch=500&partitions=500' })), await rate(await peer(500))],
-    };
-    for (const [load, pair] of Object.entries(loads)) {
+    for (const { count, empty, localQueue, rows } of BACKLOGS) {
       const runs = [];
-      for (let i = 0; i < RUNS; i++) runs.push(await pair());
-      line('Jobs', ['load', 'Queen', `graphile-worker ${GRAPHILE_VERSION}`, 'ratio'],
-        [load, ...[0, 1].map((side) => round(median(runs.map((run) => run[side])))), round(median(runs.map(([ours, theirs]) => ours / theirs)), 2)]);
+      for (let i = 0; i < RUNS; i++) {
+        const ours = {};
+        for (const [title, settings] of Object.entries(rows)) ours[title] = await backlog(await queen(settings), count, empty);
+        runs.push({ ours, theirs: await backlog(await peer(localQueue), count, empty) });
+      }
+      for (const title of Object.keys(rows)) {
+        line('Jobs', ['load', 'Queen, jobs/s', `graphile-worker ${GRAPHILE_VERSION}, jobs/s`, 'ratio'],
+          [title, ...compared(runs.map(({ ours, theirs }) => [ours[title], theirs]))]);
+      }
     }
     /** @type {[string, () => Promise<JobSystem>][]} */
     const systems = [['Queen', () => queen({})], ['graphile-worker', () => peer(500)]];

@@ -12,6 +12,8 @@ export const DELAY_MS = 2;
 export const LOADS = [
   { name: 'push 1', options: { scenario: 'push', prefix: 'single' } },
   { name: 'pop 1 + ack', options: { scenario: 'drain', prefix: 'single', batch: 1 } },
+  { options: { scenario: 'push', prefix: 'next' } },
+  { name: 'ack with next 1', options: { scenario: 'next', prefix: 'next', batch: 1 } },
   { name: 'thin cycle', options: { scenario: 'cycle', prefix: 'cycle', queues: 100, partitions: 1 } },
   { options: { scenario: 'push', prefix: 'each', messages: 20, warmup: 0 } },
   { name: 'pop 20, ack each', options: { scenario: 'each', prefix: 'each', batch: 20 } },
@@ -20,12 +22,19 @@ export const LOADS = [
 ];
 export const LOAD_NAMES = LOADS.map((load) => load.name).filter(Boolean);
 
+export const LATENCY_LOADS = [200, 2000].map((rate) => ({ scenario: 'cycle', prefix: `at${rate}`, queues: 20, connections: 100, rate }));
+
 export const QUEEN = 'Queen';
 export const DELAYED = 'Queen, delayed';
 
 export function reportLoad(broker, load, { rate, cores, mib, walBytes }) {
   const wal = walBytes === undefined ? [] : [round(walBytes)];
   line('Loads', ['broker', 'load', 'msg/s', 'cores', 'MiB', 'WAL B/msg'], [broker, load, round(rate), round(cores, 2), Math.round(mib), ...wal]);
+}
+
+/** @param {string} broker @param {number} rate @param {{p50_ms: number, p99_ms: number}} delivery @param {number} cores */
+export function reportLatency(broker, rate, delivery, cores) {
+  line('Latency', ['broker', 'msg/s', 'p50 ms', 'p99 ms', 'cores'], [broker, rate, delivery.p50_ms, delivery.p99_ms, round(cores, 2)]);
 }
 
 const total = (parts) => Object.values(parts).reduce((a, b) => a + b);
@@ -38,9 +47,9 @@ export function perMessage(step, m) {
 
 /** `instance` has the database; the load goes to `second` if there is one.
  * @returns {Promise<Record<string, {rate: number, microseconds: number, walBytes: number}>>} by load; CPU time and WAL are per message */
-export async function runLoads(broker, seconds, instance, second) {
+export async function runLoads(broker, seconds, instance, { second, loads = LOADS } = {}) {
   const pushed = {}, results = {};
-  for (const { name, options } of LOADS) {
+  for (const { name, options } of loads) {
     const backlog = options.batch ? { expect: pushed[options.prefix], warmup: 0 } : {};
     const m = await measure(instance, { port: (second ?? instance).port, partitions: 100, seconds, ...options, ...backlog }, second);
     pushed[options.prefix] = m.load.loadgen.pushed;
@@ -80,7 +89,7 @@ export function delayedLoads({ seconds }) {
     const url = `host=127.0.0.1 port=${relay.address().port} user=queen dbname=queen sslmode=disable`;
     try {
       line('Delay', ['added, ms', 'round trip, ms'], [DELAY_MS, round(await roundTripMs(url), 2)]);
-      await onPlainInstance({ workers: '', env: { QUEEN_DATABASE_URL: url } }, (second) => runLoads(DELAYED, seconds, instance, second));
+      await onPlainInstance({ workers: '', env: { QUEEN_DATABASE_URL: url } }, (second) => runLoads(DELAYED, seconds, instance, { second }));
     } finally {
       relay.close();
     }
@@ -89,9 +98,9 @@ export function delayedLoads({ seconds }) {
 
 export function latency({ seconds }) {
   return onInstance({}, async (instance) => {
-    for (const rate of [200, 2000]) {
-      const { load, cpu } = await measure(instance, { scenario: 'cycle', queues: 20, connections: 100, rate, seconds });
-      line('Latency', ['msg/s', 'p50 ms', 'p99 ms', 'cores'], [rate, load.delivery.p50_ms, load.delivery.p99_ms, round(total(cpu), 2)]);
+    for (const options of LATENCY_LOADS) {
+      const { load, cpu } = await measure(instance, { ...options, seconds });
+      reportLatency(QUEEN, options.rate, load.delivery, total(cpu));
     }
   });
 }

@@ -29,7 +29,7 @@ async function commitsBetween(instance, from, to) {
     return Number(await instance.psql(`select count(distinct pg_xact_commit_timestamp(x::text::xid)) from generate_series(${from}, ${to - 1}) x`));
 }
 
-async function counters(instance) {
+export async function counters(instance) {
     return JSON.parse(await instance.queenctl('status', '--json')).counters;
 }
 
@@ -70,7 +70,7 @@ async function using(started, body) {
 export const onInstance = (options, body) => using(startMeasured({ workers: '', ...options }), body);
 
 /* The same without the counting of statements, so not for measure(), except as its second host. */
-export const onPlainInstance = (options, body) => using(startInstance(options), body);
+export const onPlainInstance = ({ start = startInstance, ...options }, body) => using(start(options), body);
 
 /* Creates the partitions that the load generator pushes to, in each of its queues. */
 export function provision(instance, { prefix, queues = 1, partitions }) {

@@ -8,7 +8,7 @@ import { buildRelease, skipWithout } from '../lib/release.mjs';
 import { dashboardPages } from './dashboard_pages.mjs';
 import { asArguments, generate, onPlainInstance } from './measure.mjs';
 import { RUNS } from './patterns.mjs';
-import { line, median, round } from './report.mjs';
+import { line, median, round, showRatio } from './report.mjs';
 
 const RELEASE = 'f596b3d', VERSION = '0.2.0'; // whose schema idle_partitions.sql fills
 const PARTITIONS = Number(process.env.QUEEN_BENCH_PARTITIONS || 1_000_000);
@@ -31,7 +31,7 @@ const failed = (figure) => typeof figure === 'string';
 
 /** The first failure among the figures, or else their summary.
  * @param {Figure[]} figures @param {(values: number[]) => number} summary @returns {Figure} */
-const summarize = (figures, summary, digits = 3) => figures.find(failed) ?? round(summary(figures), digits);
+const summarize = (figures, summary) => figures.find(failed) ?? round(summary(figures));
 const longest = (values) => values.reduce((a, b) => Math.max(a, b));
 
 const idlePartition = () => `p${randomInt(BUSY, PARTITIONS)}`;
@@ -138,7 +138,7 @@ async function reportRatio(title, load, reference) {
   }
   const ratios = rates.map((figure, i) => [figure, references[i]].find(failed) ?? figure / references[i]);
   line('Loads among idle partitions', ['load', 'msg/s', 'ratio', 'goal', 'msg/s, empty'],
-    [title, summarize(rates, median), summarize(ratios, median, 2), '>= 0.8', summarize(references, median)]);
+    [title, summarize(rates, median), ratios.find(failed) ?? showRatio(median(ratios)), '>= 0.8', summarize(references, median)]);
 }
 
 /** @param {Queen} full @param {Queen} empty @param {number} seconds */

@@ -10,7 +10,7 @@ import { sleep } from '../lib/wait.mjs';
 import { asArguments, generate, onPlainInstance, parts } from './measure.mjs';
 import { Neighbour } from './neighbour.mjs';
 import { RUNS } from './patterns.mjs';
-import { line, median, round, target } from './report.mjs';
+import { line, median, round, showRatio, target } from './report.mjs';
 
 export const TIMEOUT_SECONDS = 2;
 /** At three times the capacity, a broker that only queues still answers in time for 1.5 timeouts. */
@@ -165,7 +165,7 @@ class Row {
     const sent = this.multiple * median(this.runs.map((run) => run.sent / run.offered));
     const refusalMs = this.figure('refusedP50Ms');
     line('Overload', ['load', 'capacity, 1/s', 'offered', 'sent', 'served, 1/s', 'of the peak', '429, %', 'median time to a 429, ms', 'timed out, %', 'failed, %'], [
-      this.title, round(this.figure('capacity')), `${this.multiple}×`, `${round(sent, 2)}×`, round(this.figure('rate')), round(this.figure('ofPeak'), 2),
+      this.title, round(this.figure('capacity')), `${this.multiple}×`, `${round(sent, 2)}×`, round(this.figure('rate')), showRatio(this.figure('ofPeak')),
       this.percent('refused'), refusalMs === undefined ? '–' : round(refusalMs, 2), this.percent('timed_out'), this.percent('failed')]);
   }
 

@@ -6,10 +6,11 @@ import { postgresBin } from '../lib/postgres.mjs';
 import { chart } from './chart.mjs';
 import { detailsPage } from './details_page.mjs';
 import { JOB_LOAD } from './jobs.mjs';
-import { LOAD_NAMES, QUEEN } from './loads.mjs';
+import { LATENCY_LOADS, LOAD_NAMES, QUEEN } from './loads.mjs';
 import { RUNS } from './patterns.mjs';
 import { brokers as peers } from './peers/brokers.mjs';
 import { markdown, ratio, Results, show, whenAndWhere } from './results.mjs';
+import { WORK_SLOTS } from './work.mjs';
 
 const BROKERS = [QUEEN, ...peers.map((peer) => peer.name).reverse()];
 
@@ -36,12 +37,28 @@ Each broker runs alone and shares these cores with the load generator. Queen run
 
 - 64 clients each send their next request when the last one is answered. Payloads are 100 bytes and compress to half.
 - Queen has 100 partitions and is reached over HTTP. The other brokers have 100 queues or streams and use their own protocols.
+- With **pop 1 + ack**, a consumer of Queen, NATS or Redis makes two round trips for each message.
+- With **ack with next 1**, it makes one: Queen's ack fetches a message with \`next\`, and NATS and Redis get the ack and the next fetch in one write.
+  RabbitMQ does the same work in both rows: with a prefetch of 1 for each queue, it sends a message when the last one is acked.
 - In the **thin cycle**, single messages pass through 100 queues, each with one consumer that waits, receives and acks.
 - With **ack each**, a consumer waits for the answer to one ack before it sends the next. RabbitMQ does not answer acks, so its consumers never wait.
 - The brokers take turns, and each figure is the median of ${RUNS} runs. A run starts with empty storage and lasts up to ${seconds} s, so checkpoints and vacuum are not included.
 - A run counts only if no request failed and the broker holds the number of messages that the generator counted.
 
 ${markdown(['broker', 'version', 'durability'], durability)}
+`;
+}
+
+function latency(results) {
+  const rows = LATENCY_LOADS.flatMap(({ rate }) => BROKERS.map((broker) => {
+    const [p50, p99, cores] = results.medians('Latency', broker, rate);
+    return [broker, rate, p50, p99, cores];
+  }));
+  return `## Latency
+
+The time from when a push was due until a waiting consumer has the message. Single messages arrive at a fixed rate in ${LATENCY_LOADS[0].queues} queues, each with one consumer.
+
+${markdown(['broker', 'msg/s', 'median, ms', '99th percentile, ms', 'cores'], rows)}
 `;
 }
 
@@ -70,9 +87,11 @@ function backgroundJobs(results) {
   return `## Background jobs
 
 ${consumers} consumers in one Node process work off a backlog, from a queue with \`profile: "jobs"\` and from graphile-worker on the same PostgreSQL. Each figure is the median of ${RUNS} alternating runs.
+A rate counts the time until the last job is done. The ratio is Queen's rate divided by graphile-worker's: below 1, Queen is slower.
 
-- Of the ${show(jobs)} **mixed jobs**, 1% take ${slowMs / 1000} s and the others ${quickMs} ms, and 5% fail once. Each system retries after its default pause, and no consumer waits for its acks.
-- With **a local queue**, the consumers share up to 500 jobs that are fetched ahead. **One at a time**, each fetches its own next job, as in \`queenctl work\`.
+- Of the ${show(jobs)} **mixed jobs**, 1% take ${slowMs / 1000} s and the others ${quickMs} ms, and 5% fail once. Each system retries after its default pause.
+- With **a local queue**, the consumers share up to 500 jobs that are fetched ahead. **One at a time**, each fetches its own next job.
+- With **\`next\`**, the answer to an ack brings that job. With **two requests**, a pop fetches it. Only consumers that use \`next\` wait for their acks.
 - **In batches**, both systems fetch up to 500 of ${show(emptyJobs)} jobs at once. graphile-worker always batches its completions.
 
 ${results.table('Jobs', 4)}
@@ -82,10 +101,18 @@ This is how long the quick jobs waited in one run, with mixed jobs arriving at $
 ${results.table('Waits of jobs', 4)}`;
 }
 
+const worker = (results) => `
+## queenctl work
+
+One \`queenctl work --concurrency ${WORK_SLOTS}\` posts a backlog of jobs to a handler that does nothing: an nginx on the same cores that answers 200. Each figure is the median of ${RUNS} runs.
+Cores and memory are those of the worker alone. RSS counts shared libraries in full; PSS divides them among the processes that use them.
+
+${results.table('Worker', Infinity)}`;
+
 const MORE = `
 ## More figures
 
-[The benchmark's README](../tests/bench/README.md) has latency, overload, a million partitions, a remote database, a standby and the limit of nginx. It also says how to run the benchmark.
+[The benchmark's README](../tests/bench/README.md) has usage patterns, overload, a million partitions, a remote database, a standby and the limit of nginx. It also says how to run the benchmark.
 `;
 
 /** lines: {heading, header, cells} as report.mjs records them. missing: names of the parts that did not finish. */
@@ -93,6 +120,7 @@ export function writePages({ manual, details }, { lines, missing, seconds }) {
   const results = new Results(lines);
   const rates = LOAD_NAMES.map((name) => [name, ...BROKERS.map((broker) => results.load(broker, name).rate)]);
   fs.writeFileSync(path.join(manual, 'performance.svg'), chart(BROKERS, rates));
-  fs.writeFileSync(path.join(manual, 'performance.md'), [comparison(rates, missing), method(results, seconds), sizing(results), backgroundJobs(results), MORE].join('\n'));
+  const sections = [comparison(rates, missing), method(results, seconds), latency(results), sizing(results), backgroundJobs(results), worker(results), MORE];
+  fs.writeFileSync(path.join(manual, 'performance.md'), sections.join('\n'));
   fs.writeFileSync(path.join(details, 'README.md'), detailsPage(results, seconds));
 }

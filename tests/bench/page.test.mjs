@@ -29,14 +29,29 @@ describe('the performance page', () => {
             ...runs(QUEEN, [9000, 20000, 12000]),
             ...runs('Redis streams', [24000, 50000, 1000]),
             ...runs(DELAYED, [1100, 3000, 7000]),
-            ...[9, 4, 2].map((ms) => ({ heading: 'Latency', cells: [200, ms, 10 * ms, 0.5] })),
+            ...[9, 4, 2].map((ms) => ({ heading: 'Latency', cells: [QUEEN, 200, ms, 10 * ms, 0.5] })),
             { heading: 'Patterns', header: ['load', 'reference', 'ratio', 'goal', 'msg/s'], cells: ['KV put', 'single push', 0.7, '>= 0.5', '14,000'] },
             { heading: 'Security', header: ['load', 'feature', 'ratio', 'goal', 'msg/s'], cells: ['single pushes', 'encryption', 0.9, '>= 0.8', 13000] },
         ];
         const page = pageOf(t, lines);
-        assert.deepEqual(page.match(/\d+,000/g), ['12,000', '24,000']);
-        for (const row of ['24,000 (0.5×) |', '| push 1 | 0.25 |', '| 200 | 4 | 40 | 0.5 |', '| KV put | single push | 0.7 |\n']) assert.ok(page.includes(row), row);
+        assert.deepEqual(page.match(/\d\d,000/g), ['12,000', '24,000']);
+        for (const row of ['24,000 (0.50×) |', '| push 1 | 0.25 |', '| 200 | 4 | 40 | 0.5 |', '| KV put | single push | 0.7 |\n']) assert.ok(page.includes(row), row);
         assert.doesNotMatch(page, /goal|>=/);
+    });
+
+    it('tells close rates apart', (t) => {
+        const lines = [[QUEEN, 2110], ['Redis streams', 1940]].map(([broker, rate]) => ({ heading: 'Loads', cells: [broker, 'ack with next 1', rate] }));
+        assert.ok(pageOf(t, lines).includes('| 1,940 (1.09×) |'));
+    });
+
+    it("gives each broker's latency, and the worker's figures of this build only", (t) => {
+        const page = pageOf(t, [
+            { heading: 'Latency', cells: ['NATS JetStream', 2000, 1.5, 7, 0.4] },
+            { heading: 'Worker', header: [...'abcd'], cells: [4100, 0.3, 12, 6] },
+            { heading: 'The worker against the previous build', header: [...'abcd'], cells: ['jobs/s', 4100, 857, '4.78'] },
+        ]);
+        for (const row of ['| NATS JetStream | 2,000 | 1.5 | 7 | 0.4 |', '| Queen | 2,000 | not measured |', '| 4,100 | 0.3 | 12 | 6 |']) assert.ok(page.includes(row), row);
+        assert.doesNotMatch(page, /\| 857/);
     });
 
     it('gives the WAL per message', (t) => {
@@ -76,6 +91,6 @@ describe('the performance page', () => {
         const headline = numbers(/^## Speed\n([^#]+)/m.exec(read('README.md'))[1]);
         assert.deepEqual(headline.filter((number) => !numbers(page).includes(number)), []);
         const worst = Math.min(...[...page.matchAll(/\(([\d.]+)×\)/g)].map((match) => Number(match[1])));
-        assert.ok(headline.includes(String(worst)), `the README does not mention ${worst}`);
+        assert.ok(headline.map(Number).includes(worst), `the README does not mention ${worst}`);
     });
 });

@@ -15,9 +15,10 @@ import * as scenarios from './scenarios.mjs';
 import { security } from './security.mjs';
 import { mixed } from './soak.mjs';
 import { standby } from './standby.mjs';
+import { work } from './work.mjs';
 
 const ALTERNATING = { queen: queenLoads, ...peers, delay: delayedLoads, latency };
-const PAIRED = { ...nextParts, security, ...patterns, million, overload, standby, ceiling, jobs }; // each alternates with its own reference
+const PAIRED = { jobs, work, ...nextParts, standby, ceiling, security, million, overload, ...patterns }; // each alternates with its own reference
 
 /** The runs behind the published pages, in order. `queen:2` is the second run of the part `queen`. */
 export const PUBLISHED = [

@@ -8,7 +8,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
 import { measure, onInstance, onPlainInstance, provision } from './measure.mjs';
-import { line, round } from './report.mjs';
+import { line, round, showRatio } from './report.mjs';
 import { fill } from './scenarios.mjs';
 import { SCRAPE_SECONDS, watched } from './watchers.mjs';
 
@@ -64,11 +64,12 @@ function renew(instance) {
   };
 }
 
-async function compare(load, reference, figure = 'rate') {
+/** `speed` gives a figure of a run for which higher is better. */
+async function compare(load, reference, speed = ({ rate }) => rate) {
   const pairs = [];
   for (let i = 0; i < RUNS; i++) {
     const pair = { reference: await reference(), load: await load() };
-    pairs.push({ ...pair, ratio: pair.load[figure] / pair.reference[figure] });
+    pairs.push({ ...pair, ratio: speed(pair.load) / speed(pair.reference) });
   }
   return pairs.sort((a, b) => a.ratio - b.ratio)[Math.floor(RUNS / 2)];
 }
@@ -82,12 +83,12 @@ async function renewAmongMany(few, many) {
   await many.psql('vacuum analyze');
   const cursors = Number(await many.psql('select count(*) from queen.log_consumers'));
   if (cursors < 100000) throw new Error(`only ${cursors} cursors were created`);
-  return compare(renew(many), renew(few), 'cpu');
+  return compare(renew(many), renew(few), ({ cpu }) => 1 / cpu);
 }
 
 function report(title, referenceTitle, goal, { ratio, load, reference }) {
   const figures = Object.keys(load).map((figure) => `${round(load[figure])} (${round(reference[figure])})`);
-  line('Patterns', HEADER, [title, referenceTitle, round(ratio, 2), goal, ...figures]);
+  line('Patterns', HEADER, [title, referenceTitle, showRatio(ratio), goal, ...figures]);
 }
 
 async function cycleUnderSnapshot(plain, held) {
@@ -123,7 +124,7 @@ const ROWS = {
     (i) => withSecondHost(i, (second) => compare(push(i, second), push(i)))],
   'workers-push': ['single pushes, 4 workers', '1 worker', '>= 0.85', (i) => withWorkers(4, (four) => compare(push(four), push(i)))],
   'workers-cycle': ['thin cycle, 4 workers', '1 worker', '>= 0.85', (i) => withWorkers(4, (four) => compare(cycle(four), cycle(i)))],
-  renew: ['lease renewal with 100,000 cursors, CPU', 'with 100', '<= 1.5', (i) => withWorkers(1, (many) => renewAmongMany(i, many))],
+  renew: ['lease renewals per CPU second, with 100,000 cursors', 'with 100', '>= 0.67', (i) => withWorkers(1, (many) => renewAmongMany(i, many))],
   watched: [`thin cycle with an open dashboard and a scrape every ${SCRAPE_SECONDS} s, in runs of that length`, 'without', '>= 0.95',
     (i) => compare(watched(i, cycle(i, SCRAPE_SECONDS)), cycle(i, SCRAPE_SECONDS))],
 };

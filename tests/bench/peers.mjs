@@ -6,7 +6,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { checkout, freePort, run } from '../lib/instance.mjs';
-import { LOADS, reportLoad } from './loads.mjs';
+import { LATENCY_LOADS, LOADS, reportLatency, reportLoad } from './loads.mjs';
 import { brokers } from './peers/brokers.mjs';
 import { line } from './report.mjs';
 import { usage } from './usage.mjs';
@@ -82,7 +82,7 @@ async function measure(it, { name, options: load }, held, seconds) {
     const ask = (options) => generate(it.broker.peer, it.ports[0], { queues: 100, connections: 64, ...load, seconds, ...options });
     const use = () => ({ ...usage([it.pid]), ms: performance.now() });
     const before = held[load.prefix] ?? 0;
-    if (before === 0) await ask({ connections: 0 });
+    if (before === 0) await ask({ scenario: 'push', connections: 0 });
     const start = use();
     const { total, ...steps } = await ask(before > 0 ? { warmup: 0, expect: before } : {});
     const end = use();
@@ -91,6 +91,7 @@ async function measure(it, { name, options: load }, held, seconds) {
     const step = { push: 'push', cycle: 'delivery' }[load.scenario] ?? 'pop';
     const cores = (1000 * (end.cpu - start.cpu)) / (end.ms - start.ms);
     if (name) reportLoad(it.broker.name, name, { rate: steps[step].msgs_per_s, cores, mib: end.mib });
+    if (load.rate) reportLatency(it.broker.name, load.rate, steps.delivery, cores);
 }
 
 async function runLoads(broker, seconds) {
@@ -99,6 +100,9 @@ async function runLoads(broker, seconds) {
         const held = {};
         line('Durability', ['broker', 'version', 'durability'], [broker.name, broker.version(), it.durability]);
         for (const load of LOADS) await measure(it, load, held, seconds);
+    });
+    await withBroker(broker, async (it) => {
+        for (const options of LATENCY_LOADS) await measure(it, { options }, {}, seconds);
     });
 }
 

@@ -3,11 +3,12 @@ import path from 'node:path';
 import { buildRelease, RELEASES, skipWithout } from '../lib/release.mjs';
 import { autopilotLoads } from './autopilot.mjs';
 import { batchedLoads } from './batched.mjs';
-import { perMessage, runLoads } from './loads.mjs';
+import { LOADS, perMessage, runLoads } from './loads.mjs';
 import { onInstance } from './measure.mjs';
 import { RUNS } from './patterns.mjs';
-import { line, median, round } from './report.mjs';
+import { line, median, round, showRatio } from './report.mjs';
 
+const RELEASED_LOADS = LOADS.filter(({ options }) => options.prefix !== 'next');
 const FIGURES = { rate: 'msg/s', microseconds: 'CPU µs/msg', walBytes: 'WAL B/msg' };
 const HEADER = ['load', ...Object.values(FIGURES).flatMap((unit) => [`ratio of ${unit}`, 'current (previous)'])];
 
@@ -23,7 +24,7 @@ export async function previousBuild() {
 
 /** @param {string} name @param {number} seconds @param {object} options */
 async function runBuild(name, seconds, options) {
-  const results = await onInstance(options, (instance) => runLoads(name, seconds, instance));
+  const results = await onInstance(options, (instance) => runLoads(name, seconds, instance, { loads: RELEASED_LOADS }));
   for (const loads of [autopilotLoads, batchedLoads]) {
     await onInstance(options, async (instance) => {
       for await (const [load, step, measured] of loads(instance, seconds)) results[load] = perMessage(step, measured);
@@ -42,7 +43,7 @@ export async function previous({ seconds }) {
   for (const load of Object.keys(pairs[0].now)) {
     const cells = Object.keys(FIGURES).flatMap((figure) => {
       const typical = (build) => round(median(pairs.map((pair) => pair[build][load][figure])));
-      return [round(median(pairs.map(({ now, before }) => now[load][figure] / before[load][figure])), 2), `${typical('now')} (${typical('before')})`];
+      return [showRatio(median(pairs.map(({ now, before }) => now[load][figure] / before[load][figure]))), `${typical('now')} (${typical('before')})`];
     });
     line('The current build relative to the previous one', HEADER, [load, ...cells]);
   }

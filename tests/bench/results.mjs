@@ -1,10 +1,10 @@
 // The lines of a benchmark run, as the figures and tables of a page.
 import os from 'node:os';
-import { median, round } from './report.mjs';
+import { median, showRatio } from './report.mjs';
 
 export const show = (cell) => (cell === undefined ? 'not measured' : cell.toLocaleString('en-US', { maximumFractionDigits: 4 }));
 export const markdown = (header, rows) => [header, header.map(() => '---'), ...rows].map((row) => `| ${row.map(show).join(' | ')} |`).join('\n');
-export const ratio = (a, b) => (a && b ? round(a / b, 2) : undefined);
+export const ratio = (a, b) => (a && b ? showRatio(a / b) : undefined);
 
 export class Results {
   constructor(lines) {

@@ -5,7 +5,7 @@ import { generateKeyPairSync, randomBytes, randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { sign } from '../lib/tokens.mjs';
 import { configure, measure, onInstance } from './measure.mjs';
-import { line, median, round } from './report.mjs';
+import { line, median, round, showRatio } from './report.mjs';
 
 const seconds = Number(process.env.QUEEN_BENCH_SECONDS ?? 1);
 const rounds = Number(process.env.QUEEN_BENCH_ROUNDS ?? 3);
@@ -40,7 +40,7 @@ async function compare(instances) {
         for (const [i, { name, wanted }] of variants.entries()) {
             const rates = results[i].map((result) => result[load]);
             const ratio = median(rates.map((rate, r) => rate / results[0][r][load]));
-            if (wanted) line('Security', ['load', 'feature', 'ratio', 'goal', 'msg/s'], [load, name, round(ratio, 2), wanted, round(median(rates))]);
+            if (wanted) line('Security', ['load', 'feature', 'ratio', 'goal', 'msg/s'], [load, name, showRatio(ratio), wanted, round(median(rates))]);
         }
     }
 }

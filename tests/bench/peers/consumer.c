@@ -44,7 +44,8 @@ static void consumer_requests(struct session *s)
     /* Waiting consumers ack what there is, the others what one request brought. */
     if (s->pending > 0 && (s->fetched || s->wait)) {
         consumer_ack(s);
-        return;
+        if (!s->with_next)
+            return;
     }
     if (s->fetching && !s->fetched)
         return;

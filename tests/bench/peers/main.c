@@ -12,7 +12,8 @@ enum { GRACE_S = 30 }; /* for connecting, making the queues and the last answers
 
 static const struct peer *const peers[] = {&peer_redis, &peer_nats, &peer_amqp};
 static const struct peer_scenario *const scenarios[] = {&peer_scenario_push, &peer_scenario_cycle,
-                                                        &peer_scenario_drain, &peer_scenario_each};
+                                                        &peer_scenario_drain, &peer_scenario_each,
+                                                        &peer_scenario_next};
 #define COUNT(a) (sizeof(a) / sizeof *(a))
 
 static _Noreturn void usage(void)
@@ -20,6 +21,7 @@ static _Noreturn void usage(void)
     fprintf(stderr, "usage: peer-loadgen --peer NAME --scenario NAME --port N [options]\n"
                     "  --port N          the broker on 127.0.0.1\n" OPTIONS_HELP
                     "  --connections 0   only makes the queues, so that no run measures it\n"
+                    "  --rate R          messages a second, open loop; 0 = closed loop (0)\n"
                     "  --expect N        drain: ends when so many messages are consumed\n"
                     "peers:\n");
     for (size_t i = 0; i < COUNT(peers); i++)

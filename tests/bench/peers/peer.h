@@ -5,6 +5,7 @@
 #define PEERS_PEER_H
 
 #include "../bench.h"
+#include "../pace.h"
 #include "../window.h"
 
 struct run;
@@ -22,6 +23,7 @@ struct session {
     int unconfirmed;
 
     /* Of a producer. */
+    struct pace pace;
     uint64_t turn, sent_us;
     bool writing; /* the last write waits for its confirmations */
 
@@ -29,6 +31,7 @@ struct session {
     int queue;              /* the one that the next request is for */
     bool wait;              /* requests wait at the broker for messages */
     bool each;              /* every message gets its own ack */
+    bool with_next;         /* an ack and the next request go in one write */
     bool fetching, fetched; /* a request was sent; and was answered in full */
     int got;                /* messages that the open request brought */
     int pending;            /* messages received and not acked */
@@ -73,7 +76,7 @@ struct peer_scenario {
     bool (*finished)(const struct run *run);
 };
 extern const struct peer_scenario peer_scenario_push, peer_scenario_cycle, peer_scenario_drain,
-    peer_scenario_each;
+    peer_scenario_each, peer_scenario_next;
 
 /* One run of the generator. */
 struct run {

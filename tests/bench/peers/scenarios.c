@@ -1,23 +1,25 @@
 /* What the sessions of a run do: push, cycle, drain. */
 #include "peer.h"
 
-#include "base/clock.h"
-
-static void producer_send(struct session *s)
+static void producer_send(void *owner, uint64_t due_us)
 {
+    struct session *s = owner;
     struct run *run = s->run;
     struct bench *b = run->b;
     static struct buf payload; /* copied by publish() */
+    if (b->stopping)
+        return;
     uint64_t n = (uint64_t)s->number + (uint64_t)b->connections * s->turn++;
-    s->sent_us = clock_mono_us();
+    s->sent_us = due_us;
     for (int i = 0; i < b->messages; i++) {
         buf_clear(&payload);
-        bench_payload(b, &payload);
+        bench_payload_at(b, &payload, due_us);
         run->peer->publish(s, (int)(n % (uint64_t)b->queues), buf_slice(&payload));
     }
     s->writing = true;
     s->unconfirmed += b->messages;
     run->published += (uint64_t)b->messages;
+    connection_flush(&s->connection);
 }
 
 static void producer_progress(struct session *s)
@@ -29,9 +31,11 @@ static void producer_progress(struct session *s)
         s->writing = false;
         run->confirmed += (uint64_t)run->b->messages;
         bench_done(run->b, STEP_PUSH, s->sent_us, (uint64_t)run->b->messages);
+        pace_continue(&s->pace);
+    } else if (s->pace.send == NULL) {
+        s->pace = (struct pace){.send = producer_send, .owner = s};
+        pace_start(&s->pace, run->b, s->number, run->b->connections);
     }
-    if (!run->b->stopping)
-        producer_send(s);
     run_settle(run);
 }
 
@@ -113,3 +117,13 @@ static void each_progress(struct session *s)
 
 const struct peer_scenario peer_scenario_each = {"each", "as drain: ack each message in turn",
                                                  push_sessions, each_progress, drain_finished};
+
+static void next_progress(struct session *s)
+{
+    s->with_next = true;
+    drain_progress(s);
+}
+
+const struct peer_scenario peer_scenario_next = {
+    "next", "as drain: send each ack together with the next fetch", push_sessions, next_progress,
+    drain_finished};
