@@ -111,7 +111,7 @@ export async function queenJobs({ url }, queue, { pop = 'batch=1', localQueue = 
   };
 }
 
-export const installGraphile = () => run('npm', ['install', '--prefix', DIRECTORY, '--ignore-scripts', `graphile-worker@${GRAPHILE_VERSION}`]);
+export const installGraphile = () => run('npm', ['install', '--prefix', DIRECTORY, '--ignore-scripts', '--prefer-offline', '--no-audit', `graphile-worker@${GRAPHILE_VERSION}`]);
 
 /** With the batching that its manual gives for the highest throughput.
  * @param {{runDir: string}} instance @param {string} schema @param {{localQueue: number}} settings @returns {Promise<JobSystem>} */

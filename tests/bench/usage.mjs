@@ -13,10 +13,12 @@ function mib(pid) {
 }
 
 /* Processor seconds of a process that lives, in nanoseconds where the kernel tells: a tick is charged whole to
- * whoever runs when it comes, which says little of processes that wake for microseconds. */
+ * whoever runs when it comes, which says little of processes that wake for microseconds. Only the ticks include
+ * threads that have ended. */
 function used(pid, ticks) {
     try {
-        return fs.readdirSync(`/proc/${pid}/task`).reduce((sum, id) => sum + Number(fs.readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8').split(' ')[0]), 0) / 1e9;
+        const living = fs.readdirSync(`/proc/${pid}/task`).reduce((sum, id) => sum + Number(fs.readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8').split(' ')[0]), 0) / 1e9;
+        return Math.max(living, ticks / TICKS);
     } catch {
         return ticks / TICKS;
     }

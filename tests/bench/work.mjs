@@ -48,7 +48,7 @@ const runBuild = (build, handler, seconds) => onPlainInstance({ ...build, worker
   process.once('exit', kill);
   try {
     const figures = await watch(host, Number(worker.pid), seconds);
-    const failure = /^.*\b(failed|postponed)\b.*$/m.exec(fs.readFileSync(logFile, 'utf8'));
+    const failure = /^.*\b(failed|postponed|returned|dead|lost) work-\d+ .*$/m.exec(fs.readFileSync(logFile, 'utf8'));
     if (failure) throw new Error(`queenctl work: ${failure[0]}`);
     return figures;
   } finally {
