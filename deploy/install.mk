@@ -67,7 +67,7 @@ install_pages = set -e; for page in $(wildcard $1); do sed '$($2)' $$page | inst
 LINKS_OF_MANUAL  := s|](\.\./|](|g
 LINKS_OF_RECIPES := s|](\.\./\.\./|](../|g
 LINKS_OF_READMES := s|\(]([./]*\)docs/|\1|g
-READMES = README.md tests/bench/README.md $(shell find -H $(wildcard app deploy nginx sql) -name node_modules -prune -o -name README.md -print)
+READMES = README.md tests/README.md tests/bench/README.md $(shell find -H $(wildcard app deploy nginx sql) -name node_modules -prune -o -name README.md -print)
 install-docs:
 	$(Q)$(call install_pages,docs/*.md,LINKS_OF_MANUAL)
 	$(Q)$(call install_pages,docs/recipes/*.md,LINKS_OF_RECIPES)
