@@ -5,6 +5,7 @@
 #include "base/settings_file.h"
 #include "base/version.h"
 #include "ctl/remote/interrupt.h"
+#include "ctl/remote/proxy.h"
 #include "ctl/remote/terminal.h"
 #include "wire/uri.h"
 
@@ -52,7 +53,9 @@ static size_t client_receive_header(const char *line, size_t size, size_t count,
     size_t length = size * count;
     if (length > name.n && strncasecmp(line, name.p, name.n) == 0) {
         struct slice text = slice_trim((struct slice){line + name.n, length - name.n});
-        client_say_once(client, "warning: %.*s", (int)text.n, text.p);
+        const char *expected = client->expected_warning;
+        if (expected == NULL || memmem(text.p, text.n, expected, strlen(expected)) == NULL)
+            client_say_once(client, "warning: %.*s", (int)text.n, text.p);
         client->warned_protected |= memmem(text.p, text.n, protection.p, protection.n) != NULL;
     }
     return length;
@@ -133,6 +136,7 @@ bool client_open(struct client *client, const struct options *options)
     curl_easy_setopt(client->curl, CURLOPT_HEADERDATA, client);
     curl_easy_setopt(client->curl, CURLOPT_XFERINFOFUNCTION, client_progress);
     curl_easy_setopt(client->curl, CURLOPT_NOPROGRESS, 0L);
+    proxy_watch(client->curl, &client->port);
     return true;
 }
 
@@ -243,7 +247,7 @@ static bool client_read_answer(struct client *client)
         client->status == 401 ? "; give a valid token with --token or QUEENCTL_TOKEN" : "");
 }
 
-bool client_send(struct client *client, const char *method, struct slice body)
+CURL *client_prepare(struct client *client, const char *method, struct slice body)
 {
     CURL *curl = client->curl;
     curl_easy_setopt(curl, CURLOPT_URL, arena_cstr(&client->arena, buf_slice(&client->target)));
@@ -257,8 +261,12 @@ bool client_send(struct client *client, const char *method, struct slice body)
     client->answer = (struct json_value){0};
     client->status = 0;
     client->warned_protected = false;
+    return curl;
+}
 
-    CURLcode result = curl_easy_perform(curl);
+bool client_conclude(struct client *client, CURLcode result)
+{
+    CURL *curl = client->curl;
     long request_bytes = 0;
     curl_easy_getinfo(curl, CURLINFO_REQUEST_SIZE, &request_bytes);
     client->sent = request_bytes > 0;
@@ -268,8 +276,15 @@ bool client_send(struct client *client, const char *method, struct slice body)
         (void)err_set(&client->error, "%.*s: %s", SLICE_ARGS(client->base),
                       curl_easy_strerror(result));
     bool done = result == CURLE_OK && client_read_answer(client);
+    if (!done && client->status != 204 && client->answer.type == JSON_ABSENT)
+        proxy_explain(curl, result, client->port, &client->error);
     client->exit_code = client_exit_code(client);
     return done;
+}
+
+bool client_send(struct client *client, const char *method, struct slice body)
+{
+    return client_conclude(client, curl_easy_perform(client_prepare(client, method, body)));
 }
 
 bool client_call(struct client *client, const char *method, struct json_object *body)

@@ -16,9 +16,11 @@ struct client {
     bool warned_protected;    /* it warned that a protected queue was not changed */
     struct err error;         /* why it failed */
     int exit_code;            /* to use if the command fails now */
+    const char *expected_warning; /* a warning that contains this is not shown */
 
     /* Private. */
     CURL *curl;
+    long port; /* of the last attempt to connect */
     struct curl_slist *headers;
     struct buf base, target, received;
     struct json_object *warnings; /* those already shown, as keys */
@@ -51,6 +53,11 @@ MUST_CHECK bool client_send(struct client *client, const char *method, struct sl
 
 /* The same, but prints the error. Releases `body`, which may be NULL. */
 MUST_CHECK bool client_call(struct client *client, const char *method, struct json_object *body);
+
+/* The two halves of client_send(), for a caller that performs the transfer itself. `body` must last
+ * until its end. */
+CURL *client_prepare(struct client *client, const char *method, struct slice body);
+MUST_CHECK bool client_conclude(struct client *client, CURLcode result);
 
 /* The pause that the last answer asked for; 1 if it named none. */
 int64_t client_retry_after_s(const struct client *client);

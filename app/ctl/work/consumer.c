@@ -1,137 +1,235 @@
-/* Pop, renewal and ack of one message at a time, and which failures are worth a repeat. */
+/* The form of each request, and which failures are worth a repeat. */
 #include "ctl/work/consumer.h"
 
+#include "ctl/remote/terminal.h"
 #include "ctl/work/deadline.h"
 #include "wire/json_write.h"
 
-enum {
-    /* A stopping worker lets its polls end. If it hung up, a message that is already on its way
-     * would stay leased, and that expiry would count towards maxDeliveries. */
-    POLL_MS = 2000,
-    REQUEST_TIMEOUT_MS = 15000,
-    LEASE_DEFAULT_S = 60,     /* that of a queue which a pop creates */
-    LEASE_MAX_S = 30 * 86400, /* the longest renewal */
-    LEASE_READ_MIN_MS = 10000,
-    LEASE_READ_PAUSE_FACTOR = 100, /* the read is slow on a queue with very many partitions */
-};
+#include <stdlib.h>
 
-static enum consumer_result consumer_send(struct consumer *consumer, struct client *client,
-                                          const char *method, struct slice body, int64_t timeout_ms)
+enum { REQUEST_TIMEOUT_MS = 15000, WAIT_MAX_MS = 60000 };
+
+static bool consumer_add_call(struct consumer *consumer)
 {
-    arena_free(&client->arena);
-    client_set_timeout(client, timeout_ms);
-    if (client_send(client, method, body))
-        return CONSUMER_DONE;
-    long status = client->status;
-    if (status == 204)
-        return CONSUMER_EMPTY;
-    if (status != 0 && status != 408 && status != 429 && status < 500)
-        return CONSUMER_REFUSED;
-    outage_report(&consumer->outage, client->error.text);
-    return CONSUMER_UNAVAILABLE;
+    struct call *call = mem_zalloc(sizeof *call);
+    TAILQ_INIT(&call->acked);
+    call->older = consumer->calls;
+    consumer->calls = call;
+    if (!client_open(&call->client, &consumer->options))
+        return false;
+    call->client.expected_warning = "\"next\""; /* a broker of 0.4.0 ignores that field */
+    return true;
 }
 
-/* A pop does not tell how long its lease lasts, so the worker names the length itself. */
-static void consumer_read_lease(struct consumer *consumer, struct client *client)
-{
-    uint64_t due_ms = consumer->lease_due_ms, start_ms = clock_mono_ms();
-    if (start_ms < due_ms ||
-        !atomic_compare_exchange_strong(&consumer->lease_due_ms, &due_ms, UINT64_MAX))
-        return;
-    client_path(client, "resources/queues/:?limit=1", consumer->queue);
-    client_set_timeout(client, REQUEST_TIMEOUT_MS);
-    int64_t seconds = client_send(client, "GET", (struct slice){0})
-                          ? answer_int(client->answer, "options.leaseTime")
-                          : 0;
-    if (seconds > 0)
-        consumer->lease_s = seconds < LEASE_MAX_S ? seconds : LEASE_MAX_S;
-    uint64_t pause_ms = (clock_mono_ms() - start_ms) * LEASE_READ_PAUSE_FACTOR;
-    consumer->lease_due_ms =
-        start_ms + (pause_ms > LEASE_READ_MIN_MS ? pause_ms : LEASE_READ_MIN_MS);
-}
-
-void consumer_open(struct consumer *consumer, struct client *client, const char *queue,
-                   const char *group)
+bool consumer_open(struct consumer *consumer, const struct options *options)
 {
     *consumer = (struct consumer){
-        .queue = queue,
-        .group = group,
+        .group = options->value[OPT_GROUP],
         .outage = {.consequence = "waiting for the broker",
                    .recovery = "the broker is available again"},
-        .lease_s = LEASE_DEFAULT_S,
+        .options = *options,
     };
-    consumer_read_lease(consumer, client);
+    if (!consumer_add_call(consumer))
+        return false;
+    /* Only the first client looks for the broker in this host's settings. */
+    consumer->options.value[OPT_URL] =
+        arena_cstr(&consumer->arena, client_url(&consumer->calls->client));
+    consumer->multi = curl_multi_init();
+    if (consumer->multi == NULL)
+        return terminal_error("cannot initialise libcurl");
+    curl_multi_setopt(consumer->multi, CURLMOPT_MAXCONNECTS,
+                      2L * (CONSUMER_CALLS_MAX + options->argument_count));
+    /* A connection that hangs must not take the repeat of a renewal with it. */
+    curl_multi_setopt(consumer->multi, CURLMOPT_PIPELINING, CURLPIPE_NOTHING);
+    return true;
 }
 
-/* Each message has a lease of its own. It holds the partition, which keeps the order, and it holds
- * no other job back. */
-enum consumer_result consumer_pop(struct consumer *consumer, struct client *client, struct job *job)
+void consumer_close(struct consumer *consumer)
 {
-    consumer_read_lease(consumer, client);
-    job->lease_s = consumer->lease_s;
-    client_path(client, "pop/queue/:?batch=1&subscriptionMode=all&wait=true", consumer->queue);
-    client_parameter(client, "consumerGroup", consumer->group);
-    client_parameter(client, "timeout", answer_format(&client->arena, "%d", POLL_MS));
-    client_parameter(client, "leaseSeconds",
-                     answer_format(&client->arena, "%lld", (long long)job->lease_s));
-    enum consumer_result result =
-        consumer_send(consumer, client, "GET", (struct slice){0}, POLL_MS + REQUEST_TIMEOUT_MS);
-    if (result == CONSUMER_DONE && !answer_has(client->answer, "messages")) {
-        (void)err_set(&client->error, "the answer is not that of a pop; check --url");
-        return CONSUMER_REFUSED;
+    while (consumer->calls != NULL) {
+        struct call *call = consumer->calls;
+        consumer->calls = call->older;
+        client_close(&call->client);
+        buf_free(&call->body);
+        free(call);
     }
-    if (result == CONSUMER_UNAVAILABLE || result == CONSUMER_REFUSED)
-        return result;
-    outage_end(&consumer->outage);
-    job->lease_end_ms = clock_mono_ms() + (uint64_t)job->lease_s * SECOND_MS;
-    job->message = answer_first(client->answer, "messages");
-    job->message.raw = arena_copy(&job->arena, job->message.raw);
-    return job->message.type == JSON_OBJECT ? CONSUMER_DONE : CONSUMER_EMPTY;
+    curl_multi_cleanup(consumer->multi);
+    arena_free(&consumer->arena);
 }
 
-bool consumer_renew(struct consumer *consumer, struct client *client, struct job *job)
+bool consumer_has_room(const struct consumer *consumer, enum call_kind kind)
+{
+    return consumer->busy[kind] < CONSUMER_CALLS_MAX;
+}
+
+static struct call *consumer_begin(struct consumer *consumer, enum call_kind kind,
+                                   struct search search)
+{
+    struct call *call = consumer->calls;
+    while (call != NULL && call->busy)
+        call = call->older;
+    if (call == NULL) {
+        if (!consumer_add_call(consumer))
+            die("out of memory");
+        call = consumer->calls;
+    }
+    call->busy = true;
+    call->kind = kind;
+    call->search = search;
+    call->start_ms = clock_mono_ms();
+    buf_clear(&call->body);
+    consumer->busy[kind]++;
+    consumer->reserved += search.slots;
+    return call;
+}
+
+static void consumer_send(struct consumer *consumer, struct call *call, int64_t timeout_ms)
+{
+    client_set_timeout(&call->client, timeout_ms);
+    CURL *curl =
+        client_prepare(&call->client, call->body.n > 0 ? "POST" : "GET", buf_slice(&call->body));
+    curl_easy_setopt(curl, CURLOPT_PRIVATE, call);
+    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+    if (curl_multi_add_handle(consumer->multi, curl) != CURLM_OK)
+        die("out of memory");
+}
+
+void consumer_read_options(struct consumer *consumer, struct source *source)
+{
+    struct call *call = consumer_begin(consumer, CALL_OPTIONS, (struct search){.source = source});
+    client_path(&call->client, "resources/queues/:?limit=1", source->name);
+    consumer_send(consumer, call, REQUEST_TIMEOUT_MS);
+}
+
+void consumer_read_depth(struct consumer *consumer, struct search search)
+{
+    struct call *call = consumer_begin(consumer, CALL_DEPTH, search);
+    client_path(&call->client, "resources/queues/:/depth?limit=1&group=:", search.source->name,
+                consumer->group);
+    consumer_send(consumer, call, REQUEST_TIMEOUT_MS);
+}
+
+static size_t search_batch(struct search search)
+{
+    return source_allows_batches(search.source) ? search.slots : 1;
+}
+
+void consumer_pop(struct consumer *consumer, struct search search, int wait_ms)
+{
+    struct call *call = consumer_begin(consumer, wait_ms > 0 ? CALL_POLL : CALL_POP, search);
+    struct client *client = &call->client;
+    const char *batch = answer_format(&client->arena, "%zu", search_batch(search));
+    call->lease_s = search.source->lease_s;
+    client_path(
+        client,
+        "pop/queue/:?subscriptionMode=all&consumerGroup=:&batch=:&partitions=:&leaseSeconds=:",
+        search.source->name, consumer->group, batch, batch,
+        answer_format(&client->arena, "%lld", (long long)call->lease_s));
+    if (wait_ms > 0) {
+        client_parameter(client, "wait", "true");
+        client_parameter(client, "timeout", answer_format(&client->arena, "%d", wait_ms));
+    }
+    consumer_send(consumer, call, wait_ms + REQUEST_TIMEOUT_MS);
+}
+
+void consumer_renew(struct consumer *consumer, const struct task *task)
 {
     /* A connection that hangs must leave time for another attempt. */
-    int64_t timeout_ms = SECOND_MS + job->lease_s * SECOND_MS / 4;
-    uint64_t end_ms = clock_mono_ms() + (uint64_t)job->lease_s * SECOND_MS;
-    struct buf body = {0};
-    buf_printf(&body, "{\"seconds\":%lld}", (long long)job->lease_s);
-    client_path(client, "lease/:/extend", answer_text(&client->arena, job->message, "leaseId"));
-    enum consumer_result result =
-        consumer_send(consumer, client, "POST", buf_slice(&body),
-                      timeout_ms < REQUEST_TIMEOUT_MS ? timeout_ms : REQUEST_TIMEOUT_MS);
-    buf_free(&body);
-    if (result == CONSUMER_REFUSED)
-        outage_report(&consumer->outage, client->error.text);
-    if (result != CONSUMER_DONE)
-        return false;
-    outage_end(&consumer->outage);
-    if (answer_is_true(client->answer, "success"))
-        job->lease_end_ms = end_ms;
-    else
-        job->lease_lost = true;
-    return !job->lease_lost;
+    int64_t timeout_ms = SECOND_MS + task->job.lease_s * SECOND_MS / 4;
+    struct call *call = consumer_begin(consumer, CALL_RENEWAL, (struct search){0});
+    call->lease_id = arena_cstr(&call->client.arena, slice_of(task->lease_id));
+    buf_printf(&call->body, "{\"seconds\":%lld}", (long long)task->job.lease_s);
+    client_path(&call->client, "lease/:/extend", task->lease_id);
+    consumer_send(consumer, call,
+                  timeout_ms < REQUEST_TIMEOUT_MS ? timeout_ms : REQUEST_TIMEOUT_MS);
 }
 
-static void ack_write(struct buf *body, const struct job *job)
+void consumer_ack(struct consumer *consumer, struct tasks *tasks, struct search search)
 {
-    static const char *const ids[] = {"transactionId", "partitionId", "leaseId", "consumerGroup"};
-    buf_printf(body, "{\"status\":\"%s\"",
-               job->outcome == JOB_COMPLETED                                   ? "completed"
-               : job->outcome == JOB_DEAD                                      ? "dlq"
-               : job->outcome == JOB_FAILED || job->outcome == JOB_UNAVAILABLE ? "failed"
-                                                                               : "retry");
-    for (size_t i = 0; i < sizeof ids / sizeof *ids; i++) {
-        buf_printf(body, ",\"%s\":", ids[i]);
-        buf_put_slice(body, answer_get(job->message, ids[i]).raw);
+    struct call *call = consumer_begin(consumer, CALL_ACK, search);
+    struct buf *body = &call->body;
+    BUF_PUT_LITERAL(body, "{\"consumerGroup\":");
+    json_write_string(body, slice_of(consumer->group));
+    BUF_PUT_LITERAL(body, ",\"acknowledgments\":[");
+    for (struct task *task; (task = task_take(tasks)) != NULL;) {
+        task_write_ack(body, task);
+        buf_putc(body, TAILQ_EMPTY(tasks) ? ']' : ',');
+        TAILQ_INSERT_TAIL(&call->acked, task, step);
     }
-    if (job->outcome == JOB_FAILED || job->outcome == JOB_UNAVAILABLE || job->outcome == JOB_DEAD) {
-        BUF_PUT_LITERAL(body, ",\"error\":");
-        json_write_string(body, buf_slice(&job->error));
+    if (search.slots > 0) {
+        size_t batch = search_batch(search);
+        call->lease_s = search.source->lease_s;
+        BUF_PUT_LITERAL(body, ",\"next\":{\"subscriptionMode\":\"all\",\"queue\":");
+        json_write_string(body, slice_of(search.source->name));
+        buf_printf(body, ",\"batch\":%zu,\"partitions\":%zu,\"leaseSeconds\":%lld}", batch, batch,
+                   (long long)call->lease_s);
     }
-    if (job->outcome == JOB_POSTPONED)
-        buf_printf(body, ",\"delaySeconds\":%lld", (long long)job->delay_s);
     buf_putc(body, '}');
+    client_path(&call->client, "ack/batch");
+    consumer_send(consumer, call, REQUEST_TIMEOUT_MS);
+}
+
+static enum consumer_result call_judge(struct call *call, CURLcode code)
+{
+    struct client *client = &call->client;
+    bool done = client_conclude(client, code);
+    bool pops = call->kind == CALL_POP || call->kind == CALL_POLL;
+    long status = client->status;
+    if (done && pops && !answer_has(client->answer, "messages"))
+        done = err_set(&client->error, "the answer is not that of a pop; check --url");
+    if (done || (pops && status == 204))
+        return CONSUMER_DONE;
+    return status == 0 || status == 408 || status == 429 || status >= 500 ? CONSUMER_UNAVAILABLE
+                                                                          : CONSUMER_REFUSED;
+}
+
+static void consumer_end(struct consumer *consumer, struct call *call, CURLcode code)
+{
+    consumer->busy[call->kind]--;
+    consumer->reserved -= call->search.slots;
+    call->result = call_judge(call, code);
+    if (call->kind == CALL_OPTIONS)
+        return;
+    if (call->result == CONSUMER_UNAVAILABLE ||
+        (call->result == CONSUMER_REFUSED && call->kind == CALL_RENEWAL))
+        outage_report(&consumer->outage, call->client.error.text);
+    else if (call->result == CONSUMER_DONE && call->kind != CALL_ACK)
+        outage_end(&consumer->outage);
+}
+
+bool consumer_is_due(struct consumer *consumer, uint64_t at_ms)
+{
+    if (at_ms > consumer->now_ms && at_ms < consumer->wake_ms)
+        consumer->wake_ms = at_ms;
+    return at_ms <= consumer->now_ms;
+}
+
+void consumer_wait(struct consumer *consumer, void (*receive)(void *context, struct call *call),
+                   void *context)
+{
+    int count, wait_ms = (int)(consumer->wake_ms - consumer->now_ms);
+    CURLMcode code = curl_multi_poll(consumer->multi, NULL, 0, wait_ms, NULL);
+    if (code == CURLM_OK)
+        code = curl_multi_perform(consumer->multi, &count);
+    if (code != CURLM_OK)
+        die("libcurl: %s", curl_multi_strerror(code));
+    consumer->now_ms = clock_mono_ms();
+    consumer->wake_ms = consumer->now_ms + WAIT_MAX_MS;
+    for (const CURLMsg *ended; (ended = curl_multi_info_read(consumer->multi, &count)) != NULL;) {
+        char *pointer = NULL;
+        curl_easy_getinfo(ended->easy_handle, CURLINFO_PRIVATE, &pointer);
+        struct call *call = (void *)pointer;
+        consumer_end(consumer, call, ended->data.result);
+        curl_multi_remove_handle(consumer->multi, ended->easy_handle);
+        receive(context, call);
+        arena_free(&call->client.arena);
+        call->busy = false;
+    }
+}
+
+void consumer_wake(struct consumer *consumer)
+{
+    curl_multi_wakeup(consumer->multi);
 }
 
 /* An ack gets status 200 also while the database is away. Only the item's error tells. */
@@ -145,19 +243,12 @@ static bool ack_error_is_final(const char *error)
     return false;
 }
 
-enum consumer_result consumer_ack(struct consumer *consumer, struct client *client,
-                                  const struct job *job, bool *dead)
+enum consumer_result consumer_judge_ack(struct consumer *consumer, struct call *call,
+                                        struct json_value item)
 {
-    struct buf body = {0};
-    ack_write(&body, job);
-    client_path(client, "ack");
-    enum consumer_result result =
-        consumer_send(consumer, client, "POST", buf_slice(&body), REQUEST_TIMEOUT_MS);
-    buf_free(&body);
-    if (result != CONSUMER_DONE)
-        return result;
-    struct json_value item = answer_first(client->answer, "");
-    *dead = answer_is_true(item, "dlq");
+    struct client *client = &call->client;
+    if (call->result != CONSUMER_DONE)
+        return call->result;
     if (answer_is_true(item, "success")) {
         outage_end(&consumer->outage);
         return CONSUMER_DONE;

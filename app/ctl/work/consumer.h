@@ -1,38 +1,93 @@
-/* The worker's requests to the broker. The slots share a consumer, and each brings its client. */
+/* The worker's requests to the broker. They run side by side in one thread, and share connections.
+ */
 #ifndef CTL_WORK_CONSUMER_H
 #define CTL_WORK_CONSUMER_H
 
-#include "ctl/remote/client.h"
-#include "ctl/work/job.h"
 #include "ctl/work/outage.h"
+#include "ctl/work/task.h"
 
-struct consumer {
-    const char *queue, *group;
-    struct outage outage;
-    _Atomic int64_t lease_s;       /* the queue's leaseTime, as far as it is known */
-    _Atomic uint64_t lease_due_ms; /* when to read it again */
+enum {
+    CONSUMER_CALLS_MAX = 32,  /* of one kind, for callers that ask consumer_has_room() */
+    CONSUMER_REPEAT_MS = 500, /* before an ack or renewal is sent again */
+};
+
+enum call_kind {
+    CALL_OPTIONS,
+    CALL_DEPTH,
+    CALL_POP,
+    CALL_POLL,
+    CALL_ACK,
+    CALL_RENEWAL,
+    CALL_KINDS
 };
 
 enum consumer_result {
     CONSUMER_DONE,
-    CONSUMER_EMPTY,       /* the pop found no job */
     CONSUMER_UNAVAILABLE, /* reported as an outage; the request may be repeated */
-    CONSUMER_REFUSED,     /* client->error says why; a repeat would be refused too */
+    CONSUMER_REFUSED,     /* client.error says why; a repeat would be refused too */
 };
 
-/* Reads the queue's leaseTime, if the broker is available. */
-void consumer_open(struct consumer *consumer, struct client *client, const char *queue,
-                   const char *group);
+/* A search for jobs, which asks one queue after the other. */
+struct search {
+    struct source *source; /* the queue that it has reached */
+    size_t slots;          /* reserved for what it finds; 0 = there is no search */
+    bool separate;         /* it did not begin with an ack */
+    bool final;            /* if it finds nothing, no job is ready or running */
+};
 
-/* Waits a few seconds for one message. `job` starts zeroed. */
-MUST_CHECK enum consumer_result consumer_pop(struct consumer *consumer, struct client *client,
-                                             struct job *job);
+struct call {
+    struct client client;
+    enum call_kind kind;
+    enum consumer_result result;
+    uint64_t start_ms;
+    struct search search;
+    int64_t lease_s;      /* of the jobs that it fetches */
+    struct tasks acked;   /* the receiver of the call empties it */
+    const char *lease_id; /* of a renewal */
+    struct buf body;
+    bool busy;
+    struct call *older;
+};
 
-/* Sets job->lease_lost if the broker says so. False unless the lease was renewed. */
-MUST_CHECK bool consumer_renew(struct consumer *consumer, struct client *client, struct job *job);
+struct consumer {
+    const char *group;
+    struct outage outage;
+    size_t busy[CALL_KINDS]; /* calls that are under way */
+    size_t reserved;         /* the slots of their searches */
 
-/* Sends the job's outcome. *dead tells whether it became a dead letter. */
-MUST_CHECK enum consumer_result consumer_ack(struct consumer *consumer, struct client *client,
-                                             const struct job *job, bool *dead);
+    /* Private. */
+    struct options options;
+    struct arena arena;
+    CURLM *multi;
+    struct call *calls;
+    uint64_t now_ms, wake_ms;
+};
+
+/* Prints the reason on failure. Call consumer_close() either way. */
+MUST_CHECK bool consumer_open(struct consumer *consumer, const struct options *options);
+void consumer_close(struct consumer *consumer);
+
+bool consumer_has_room(const struct consumer *consumer, enum call_kind kind);
+
+/* Each starts a call. */
+void consumer_read_options(struct consumer *consumer, struct source *source);
+void consumer_read_depth(struct consumer *consumer, struct search search);
+void consumer_pop(struct consumer *consumer, struct search search, int wait_ms);
+void consumer_renew(struct consumer *consumer, const struct task *task);
+void consumer_ack(struct consumer *consumer, struct tasks *tasks, struct search search);
+
+/* Whether the time has come. If not, the next consumer_wait() ends then. */
+bool consumer_is_due(struct consumer *consumer, uint64_t at_ms);
+
+/* Waits for the network, a due time or consumer_wake(), and passes on each call that has ended. */
+void consumer_wait(struct consumer *consumer, void (*receive)(void *context, struct call *call),
+                   void *context);
+
+/* For any thread. */
+void consumer_wake(struct consumer *consumer);
+
+/* The result of one item of an ack's answer. */
+enum consumer_result consumer_judge_ack(struct consumer *consumer, struct call *call,
+                                        struct json_value item);
 
 #endif

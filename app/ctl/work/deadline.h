@@ -8,6 +8,9 @@
 
 enum { SECOND_MS = 1000 };
 
+/* A time that clock_mono_ms() does not reach. */
+#define NEVER UINT64_MAX
+
 /* On CLOCK_MONOTONIC. */
 static inline struct timespec deadline_after(int64_t ms)
 {

@@ -2,27 +2,24 @@
 #include "ctl/work/outage.h"
 
 #include "base/clock.h"
-#include "ctl/remote/terminal.h"
+#include "ctl/work/report.h"
 
 enum { REPEAT_MS = 60000, PAUSE_MIN_MS = 250, PAUSE_MAX_MS = 4000 };
 
 void outage_report(struct outage *outage, const char *reason)
 {
-    uint64_t reported_ms = outage->reported_ms, now_ms = clock_mono_ms();
-    if ((reported_ms == 0 || now_ms - reported_ms >= REPEAT_MS) &&
-        atomic_compare_exchange_strong(&outage->reported_ms, &reported_ms, now_ms))
-        terminal_note("queenctl: %s; %s", reason, outage->consequence);
+    uint64_t now_ms = clock_mono_ms();
+    if (outage->reported_ms != 0 && now_ms - outage->reported_ms < REPEAT_MS)
+        return;
+    outage->reported_ms = now_ms;
+    report_note("%s; %s", reason, outage->consequence);
 }
 
 void outage_end(struct outage *outage)
 {
-    if (atomic_exchange(&outage->reported_ms, 0) != 0)
-        terminal_note("queenctl: %s", outage->recovery);
-}
-
-bool outage_lasts(const struct outage *outage)
-{
-    return outage->reported_ms != 0;
+    if (outage->reported_ms != 0)
+        report_note("%s", outage->recovery);
+    outage->reported_ms = 0;
 }
 
 int64_t outage_next_pause_ms(int64_t previous_ms)

@@ -1,14 +1,13 @@
-/* Reports that the broker or the handler is unavailable, once for all slots. */
+/* Reports that the broker or the handler is unavailable. */
 #ifndef CTL_WORK_OUTAGE_H
 #define CTL_WORK_OUTAGE_H
 
-#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 struct outage {
     const char *consequence, *recovery; /* the texts after a reason, and at the end */
-    _Atomic uint64_t reported_ms;       /* 0 = there is no outage */
+    uint64_t reported_ms;               /* 0 = there is no outage */
 };
 
 /* Prints the reason when the outage begins, and then once a minute. */
@@ -16,8 +15,6 @@ void outage_report(struct outage *outage, const char *reason);
 
 /* Prints the recovery, if there was an outage. */
 void outage_end(struct outage *outage);
-
-bool outage_lasts(const struct outage *outage);
 
 /* The pause after one of `previous_ms`, which is 0 at first. It grows to a few seconds. */
 int64_t outage_next_pause_ms(int64_t previous_ms);

@@ -3,15 +3,19 @@
 
 #include "ctl/remote/answer.h"
 #include "ctl/remote/terminal.h"
+#include "ctl/work/printer.h"
 #include "wire/json_write.h"
 
+#include <stdarg.h>
 #include <stdio.h>
+
+enum { NOTE_MAX_BYTES = 4096 };
 
 static const char *report_outcome(const struct job *job, const struct report *report)
 {
     static const char *const words[] = {
         [JOB_COMPLETED] = "completed", [JOB_FAILED] = "failed",    [JOB_POSTPONED] = "postponed",
-        [JOB_UNSTARTED] = "returned",  [JOB_STOPPED] = "returned", [JOB_UNAVAILABLE] = "failed",
+        [JOB_UNSTARTED] = "returned",  [JOB_STOPPED] = "returned", [JOB_UNAVAILABLE] = "returned",
         [JOB_DEAD] = "failed",
     };
     return report->dead ? "dead" : job->lease_lost ? "lost" : words[job->outcome];
@@ -26,6 +30,10 @@ static void report_json(const struct job *job, const struct report *report)
         buf_printf(&line, ",\"%s\":", members[i]);
         buf_put_slice(&line, answer_get(job->message, members[i]).raw);
     }
+    if (report->queue != NULL) {
+        BUF_PUT_LITERAL(&line, ",\"queue\":");
+        json_write_string(&line, slice_of(report->queue));
+    }
     buf_printf(&line, ",\"durationMs\":%llu", (unsigned long long)report->duration_ms);
     if (job->outcome == JOB_POSTPONED)
         buf_printf(&line, ",\"delaySeconds\":%lld", (long long)job->delay_s);
@@ -37,16 +45,19 @@ static void report_json(const struct job *job, const struct report *report)
         BUF_PUT_LITERAL(&line, ",\"ackError\":");
         json_write_string(&line, slice_of(report->ack_error));
     }
-    terminal_print("%.*s}", (int)line.n, line.p);
-    (void)fflush(stdout);
+    buf_putc(&line, '}');
+    printer_add(PRINTER_OUT, buf_slice(&line));
     buf_free(&line);
 }
 
 static void report_text(struct job *job, const struct report *report)
 {
     struct buf line = {0};
-    buf_printf(&line, "%s %s (partition %s, attempt %lld, %llu ms)", report_outcome(job, report),
-               answer_text(&job->arena, job->message, "transactionId"),
+    buf_printf(&line, "%s %s (", report_outcome(job, report),
+               answer_text(&job->arena, job->message, "transactionId"));
+    if (report->queue != NULL)
+        buf_printf(&line, "queue %s, ", report->queue);
+    buf_printf(&line, "partition %s, attempt %lld, %llu ms)",
                answer_text(&job->arena, job->message, "partition"),
                answer_int(job->message, "deliveryAttempt"),
                (unsigned long long)report->duration_ms);
@@ -57,7 +68,7 @@ static void report_text(struct job *job, const struct report *report)
     terminal_escape(&line, buf_slice(&job->error), 0);
     if (report->ack_error != NULL)
         buf_printf(&line, "; the job may run again: %s", report->ack_error);
-    terminal_note("%.*s", (int)line.n, line.p);
+    printer_add(PRINTER_ERR, buf_slice(&line));
     buf_free(&line);
 }
 
@@ -67,4 +78,15 @@ void report_job(struct job *job, const struct report *report, bool json)
         report_json(job, report);
     else
         report_text(job, report);
+}
+
+void report_note(const char *format, ...)
+{
+    char text[NOTE_MAX_BYTES] = "queenctl: ";
+    size_t start = strlen(text);
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text + start, sizeof text - start, format, arguments);
+    va_end(arguments);
+    printer_add(PRINTER_ERR, slice_of(text));
 }

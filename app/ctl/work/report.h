@@ -5,6 +5,7 @@
 #include "ctl/work/job.h"
 
 struct report {
+    const char *queue; /* NULL if the worker has only one */
     uint64_t duration_ms;
     bool dead;             /* the job became a dead letter */
     const char *ack_error; /* why the broker did not confirm the outcome, or NULL */
@@ -12,5 +13,8 @@ struct report {
 
 /* JSON goes to standard output, and text to standard error. */
 void report_job(struct job *job, const struct report *report, bool json);
+
+/* A line about the worker itself, on standard error. */
+void report_note(const char *format, ...) PRINTF_LIKE(1, 2);
 
 #endif

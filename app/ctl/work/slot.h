@@ -1,5 +1,4 @@
-/* A slot does one job at a time: it pops it, keeps its lease while the handler runs, and acks it.
- */
+/* The threads that call the handler, each for one task at a time. They never talk to the broker. */
 #ifndef CTL_WORK_SLOT_H
 #define CTL_WORK_SLOT_H
 
@@ -8,22 +7,26 @@
 
 #include <pthread.h>
 
-/* What all slots share. */
-struct slot_shared {
-    struct consumer consumer;
+struct slots {
     const struct handler *handler;
-    struct outage handler_outage;
-    bool json;
-    atomic_bool refused; /* the broker refused a pop, and a slot has said so */
+    struct consumer *consumer; /* is woken when a task has finished */
+    pthread_t *threads;
+    size_t count;
+    pthread_mutex_t lock; /* guards the members below */
+    pthread_cond_t changed;
+    struct tasks given, finished;
+    bool closing;
 };
 
-struct slot {
-    struct slot_shared *shared;
-    struct client client;
-    pthread_t thread;
-};
+/* Returns 0, or the error number. Call slots_close() either way, when no task is left. */
+MUST_CHECK int slots_open(struct slots *slots, size_t count, const struct handler *handler,
+                          struct consumer *consumer);
+void slots_close(struct slots *slots);
 
-/* The function of a slot's thread. It returns when the worker stops. */
-void *slot_run(void *argument);
+/* A probe ends as JOB_COMPLETED or JOB_UNSTARTED. */
+void slots_start(struct slots *slots, struct task *task);
+
+/* NULL if no task has finished. */
+struct task *slots_take_finished(struct slots *slots);
 
 #endif

@@ -1,11 +1,13 @@
-/* The command line of queenctl work, and the start and end of its slots. */
+/* The command line of queenctl work, and the start and end of its threads. */
 #include "ctl/work/work.h"
 
 #include "base/exit_code.h"
 #include "ctl/remote/terminal.h"
+#include "ctl/work/dispatch.h"
 #include "ctl/work/post.h"
+#include "ctl/work/printer.h"
+#include "ctl/work/report.h"
 #include "ctl/work/runner.h"
-#include "ctl/work/slot.h"
 #include "ctl/work/stop.h"
 
 #include <signal.h>
@@ -16,24 +18,34 @@
 enum {
     TIMEOUT_DEFAULT_S = 3600,
     THREAD_STACK_BYTES = 512 * 1024,
-    /* Two handles of libcurl, each with a socket, and pairs for waking it and for resolving. */
+    /* A command's pipes, or a handle of libcurl with a socket, and a request to the broker. */
     FILES_PER_SLOT = 10,
+    FILES_PER_QUEUE = 2, /* a poll, and a request for its options */
     FILES_SPARE = 32,
 };
+
+static bool work_check_queues(const struct options *options)
+{
+    for (int i = 1; i <= options->argument_count; i++)
+        for (int earlier = 0; earlier < i; earlier++)
+            if (strcmp(options_operand(options, i), options_operand(options, earlier)) == 0)
+                return terminal_error("the queue %s is named twice", options_operand(options, i));
+    return options_check_operands(options, "queue name");
+}
 
 /* *command is what follows "--", or NULL. */
 static bool work_parse(int argc, char **argv, struct options *options, char ***command)
 {
-    static const struct syntax syntax = {1, 1,
+    static const struct syntax syntax = {1, OPTIONS_ANY_NUMBER,
                                          OPT(CONCURRENCY) | OPT(POST) | OPT(TIMEOUT) |
                                              OPT(SECRET_FILE) | OPT(HEADER) | OPT(DEAD_ON) |
-                                             OPT(LATER_ON),
+                                             OPT(LATER_ON) | OPT(UNTIL_EMPTY),
                                          OPT(GROUP)};
     int own = 1;
     while (own < argc && strcmp(argv[own], "--") != 0)
         own++;
     *command = own + 1 < argc ? argv + own + 1 : NULL;
-    if (!options_parse(&syntax, own, argv, options))
+    if (!options_parse(&syntax, own, argv, options) || !work_check_queues(options))
         return false;
     if ((*command != NULL) == (options->value[OPT_POST] != NULL))
         return terminal_error("work needs either --post URL or a command after --");
@@ -45,10 +57,10 @@ static bool work_parse(int argc, char **argv, struct options *options, char ***c
 }
 
 /* The limit is raised no further than needed, because commands inherit it. */
-static bool work_reserve_files(size_t slot_count)
+static bool work_reserve_files(size_t slot_count, size_t queue_count)
 {
     struct rlimit limit;
-    rlim_t needed = FILES_SPARE + FILES_PER_SLOT * slot_count;
+    rlim_t needed = FILES_SPARE + FILES_PER_SLOT * slot_count + FILES_PER_QUEUE * queue_count;
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= needed)
         return true;
     limit.rlim_cur = needed;
@@ -67,70 +79,56 @@ static void work_use_small_stacks(void)
     pthread_attr_destroy(&attributes);
 }
 
-/* Only the first client looks for the broker in this host's settings. */
-static bool work_open_clients(struct slot *slots, size_t count, const struct options *options)
+static void work_announce(const struct dispatch *dispatch)
 {
-    struct arena arena = {0};
-    struct options resolved = *options;
-    bool done = client_open(&slots[0].client, options);
-    resolved.value[OPT_URL] = arena_cstr(&arena, client_url(&slots[0].client));
-    for (size_t i = 1; done && i < count; i++)
-        done = client_open(&slots[i].client, &resolved);
-    arena_free(&arena);
-    return done;
+    struct buf names = {0};
+    for (size_t i = 0; i < dispatch->source_count; i++)
+        buf_printf(&names, "%s%s", i > 0 ? ", " : "", dispatch->sources[i].name);
+    terminal_note("queenctl: working on %.*s for the group %s, %zu at a time", SLICE_ARGS(names),
+                  dispatch->consumer.group, dispatch->slot_count);
+    buf_free(&names);
 }
 
-static void work_run_slots(struct slot *slots, size_t count, struct slot_shared *shared)
+/* Returns the error number if a thread cannot start. */
+static int work_run_threads(struct dispatch *dispatch, const struct handler *handler)
 {
-    size_t started = 0;
-    for (; started < count; started++) {
-        slots[started].shared = shared;
-        int error = pthread_create(&slots[started].thread, NULL, slot_run, &slots[started]);
-        if (error != 0) {
-            stop_with_failure(CTL_FAILED);
-            (void)terminal_error("cannot start %zu threads: %s", count, strerror(error));
-            break;
-        }
+    pthread_t thread;
+    int error = printer_open();
+    if (error != 0)
+        return error;
+    error = slots_open(&dispatch->slots, dispatch->slot_count, handler, &dispatch->consumer);
+    if (error == 0)
+        error = pthread_create(&thread, NULL, dispatch_run, dispatch);
+    if (error == 0) {
+        while (stop_sleep(STOP_DRAIN, INT32_MAX))
+            continue;
+        if (stop_exit_code() == CTL_OK && !dispatch->emptied)
+            report_note("stopping when the running jobs have finished; a second signal ends them");
+        consumer_wake(&dispatch->consumer);
+        pthread_join(thread, NULL);
     }
-    while (stop_sleep(STOP_DRAIN, INT32_MAX))
-        continue;
-    if (stop_exit_code() == CTL_OK)
-        terminal_note("queenctl: stopping when the running jobs have finished; a second signal "
-                      "ends them");
-    while (started > 0)
-        pthread_join(slots[--started].thread, NULL);
+    slots_close(&dispatch->slots);
+    printer_close();
+    return error;
 }
 
 static int work_consume(const struct options *options, struct handler *handler)
 {
-    size_t count = (size_t)options_number(options, OPT_CONCURRENCY, 1);
-    struct slot *slots = mem_zalloc(count * sizeof *slots);
-    struct slot_shared shared = {
-        .handler = handler,
-        .handler_outage = {.consequence = "jobs wait, and use no retries",
-                           .recovery = "the handler is available again"},
-        .json = options->value[OPT_JSON] != NULL,
-    };
+    struct dispatch dispatch;
     handler->timeout_s = options_number(options, OPT_TIMEOUT, TIMEOUT_DEFAULT_S);
     (void)signal(SIGPIPE, SIG_IGN);
     work_use_small_stacks();
-    bool ready = work_reserve_files(count) && work_open_clients(slots, count, options) &&
-                 stop_watch_signals();
-    if (ready) {
-        struct err err;
-        terminal_note("queenctl: working on %s for the group %s, %zu at a time", options->queue,
-                      options->value[OPT_GROUP], count);
-        /* A URL is not probed yet, because its server would log a connection without a request. */
-        if (options->value[OPT_POST] == NULL && !handler->probe(handler, &err))
-            outage_report(&shared.handler_outage, err.text);
-        consumer_open(&shared.consumer, &slots[0].client, options->queue,
-                      options->value[OPT_GROUP]);
-        work_run_slots(slots, count, &shared);
+    bool well = dispatch_open(&dispatch, options, handler) &&
+                work_reserve_files(dispatch.slot_count, dispatch.source_count) &&
+                stop_watch_signals();
+    if (well) {
+        work_announce(&dispatch);
+        int error = work_run_threads(&dispatch, handler);
+        well = error == 0 ||
+               terminal_error("cannot start %zu threads: %s", dispatch.slot_count, strerror(error));
     }
-    for (size_t i = 0; i < count; i++)
-        client_close(&slots[i].client);
-    free(slots);
-    return ready ? stop_exit_code() : CTL_FAILED;
+    dispatch_close(&dispatch);
+    return well ? stop_exit_code() : CTL_FAILED;
 }
 
 int work_command(const struct settings *settings, int argc, char **argv)

@@ -88,7 +88,7 @@ describe('queenctl work', { concurrency: 3 }, () => {
                 crash: hangUp,
             };
             const queue = await jobs(Object.keys(replies), { retryLimit: 1 }), handler = await startHandler(t, ({ id }, response) => replies[id](response));
-            await work(t, queue, ['--post', handler.url]).done(15);
+            await work(t, queue, ['--post', handler.url]).done(17);
             assert.deepEqual(await letters(queue), {
                 error: 'HTTP 500: no such user',
                 long: `HTTP 400: x${'é'.repeat(499)}`,
@@ -98,8 +98,8 @@ describe('queenctl work', { concurrency: 3 }, () => {
                 moved: 'HTTP 307, a redirect to http://127.0.0.1/other that is not followed',
                 crash: 'no complete answer: Empty reply from server',
             });
-            assert.deepEqual(handler.calls.filter(({ id }) => id === 'crash').map(({ headers }) => headers['queen-job-attempt']), ['1', '2']);
-            assert.equal(handler.calls.length, 15);
+            assert.deepEqual(handler.calls.filter(({ id }) => id === 'crash').map(({ headers }) => headers['queen-job-attempt']), ['1', '2', '3']); // the first may have been an outage
+            assert.equal(handler.calls.length, 17);
         });
 
         it('fails a request at --timeout', async (t) => {
@@ -110,14 +110,14 @@ describe('queenctl work', { concurrency: 3 }, () => {
 
         it('postpones a job by Retry-After, in seconds or as a date, without using a retry', async (t) => {
             const waits = { soon: '1', past: 'Sun, 06 Nov 1994 08:49:37 GMT', hour: '3600', date: new Date(Date.now() + 864e5).toUTCString(), ever: '9'.repeat(30) };
-            const queue = await jobs(Object.keys(waits), { retryLimit: 0 });
+            const queue = await jobs(Object.keys(waits), { retryLimit: 0, retryDelayMax: 2e9 });
             const handler = await startHandler(t, ({ id, headers }, response) => {
-                response.writeHead(headers['queen-job-attempt'] === '1' ? (id === 'hour' ? 503 : 429) : 200, { 'Retry-After': waits[id] }).end();
+                response.writeHead(headers['queen-job-attempt'] === '1' ? (id === 'soon' ? 429 : 503) : 200, { 'Retry-After': waits[id] }).end();
             });
             const worker = work(t, queue, ['--post', handler.url]);
             const reports = await worker.done(7);
             const { date, ...delays } = Object.fromEntries(reports.filter((r) => r.outcome === 'postponed').map((r) => [r.transactionId, r.delaySeconds]));
-            assert.deepEqual(delays, { soon: 1, past: 1, hour: 3600, ever: 31536000 });
+            assert.deepEqual(delays, { soon: 1, past: 1, hour: 3600, ever: 2e6 });
             assert.ok(date > 86000 && date <= 86400, date);
             assert.deepEqual((await worker.outcomes(7)).filter((text) => text.endsWith('completed')).sort(), ['past completed', 'soon completed']);
             assert.deepEqual([await letters(queue), await pending(queue), handler.calls.length], [{}, 3, 7]);

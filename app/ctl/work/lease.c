@@ -1,0 +1,47 @@
+/* When a lease is renewed, and when it is lost. If a seek ends only some jobs of a lease, the
+ * renewal does not say which. Those run on, and their acks tell. */
+#include "ctl/work/lease.h"
+
+#include "ctl/work/deadline.h"
+
+enum { RENEWALS_PER_LEASE = 3 };
+
+static uint64_t lease_interval_ms(const struct task *task)
+{
+    return (uint64_t)task->job.lease_s * SECOND_MS / RENEWALS_PER_LEASE;
+}
+
+void lease_confirm(struct task *task, uint64_t at_ms)
+{
+    task->job.lease_end_ms = at_ms + (uint64_t)task->job.lease_s * SECOND_MS;
+    task->renew_due_ms = at_ms + lease_interval_ms(task);
+}
+
+void lease_renew_due(struct consumer *consumer, const struct tasks *held)
+{
+    for (const struct task *task = TAILQ_FIRST(held); task != NULL; task = TAILQ_NEXT(task, held)) {
+        if (task->job.lease_lost || !consumer_is_due(consumer, task->renew_due_ms) ||
+            !consumer_has_room(consumer, CALL_RENEWAL))
+            continue;
+        consumer_renew(consumer, task);
+        for (struct task *each = TAILQ_FIRST(held); each != NULL; each = TAILQ_NEXT(each, held))
+            if (strcmp(each->lease_id, task->lease_id) == 0)
+                each->renew_due_ms = NEVER;
+    }
+}
+
+void lease_end_renewal(const struct call *call, const struct tasks *held)
+{
+    for (struct task *task = TAILQ_FIRST(held); task != NULL; task = TAILQ_NEXT(task, held)) {
+        if (strcmp(task->lease_id, call->lease_id) != 0)
+            continue;
+        uint64_t pause_ms = lease_interval_ms(task);
+        if (call->result != CONSUMER_DONE)
+            task->renew_due_ms =
+                clock_mono_ms() + (pause_ms < CONSUMER_REPEAT_MS ? pause_ms : CONSUMER_REPEAT_MS);
+        else if (answer_is_true(call->client.answer, "success"))
+            lease_confirm(task, call->start_ms);
+        else if (task->running) /* otherwise its own ack may have ended the lease */
+            task->job.lease_lost = true;
+    }
+}

@@ -1,0 +1,61 @@
+/* A queue's options, and when they are read again. */
+#include "ctl/work/source.h"
+
+#include "base/exit_code.h"
+#include "ctl/work/deadline.h"
+#include "ctl/work/report.h"
+
+enum {
+    LEASE_DEFAULT_S = 60,     /* that of a queue which a pop creates */
+    LEASE_MAX_S = 30 * 86400, /* the longest renewal */
+    DELAY_MAX_DEFAULT_S = 300,
+    READ_MIN_MS = 10000,
+    READ_PAUSE_FACTOR = 100, /* the read is slow on a queue with very many partitions */
+    ORDERED_MS = 60000,
+};
+
+void source_open(struct source *source, const char *name)
+{
+    *source = (struct source){.name = name,
+                              .lease_s = LEASE_DEFAULT_S,
+                              .delay_max_s = DELAY_MAX_DEFAULT_S,
+                              .ordered_ms = NEVER};
+}
+
+void source_learn(struct source *source, const struct client *client, uint64_t start_ms)
+{
+    if (client->exit_code == CTL_NOT_FOUND && !source->missing)
+        report_note("the queue %s does not exist yet, so the worker creates it; check the name, or "
+                    "make it a job queue with queenctl configure QUEUE profile=jobs",
+                    source->name);
+    source->missing = client->exit_code == CTL_NOT_FOUND;
+    source->asked = true;
+    source->read_due_ms = clock_mono_ms() + READ_MIN_MS;
+    struct json_value options = answer_get(client->answer, "options");
+    int64_t lease_s = answer_int(options, "leaseTime");
+    int64_t delay_ms = answer_int(options, "retryDelayMax");
+    if (lease_s <= 0)
+        return;
+    source->read_due_ms += (clock_mono_ms() - start_ms) * READ_PAUSE_FACTOR;
+    source->lease_s = lease_s < LEASE_MAX_S ? lease_s : LEASE_MAX_S;
+    source->delay_max_s = delay_ms > 0 ? (delay_ms - 1) / SECOND_MS + 1 : DELAY_MAX_DEFAULT_S;
+    source->leases_jobs = slice_is(answer_get(options, "leaseScope").raw, "\"message\"") &&
+                          answer_int(options, "spread") == 0;
+    source->rate_limited = answer_has(options, "rateLimit") && !answer_is_true(options, "paused");
+}
+
+bool source_note_message(struct source *source, struct json_value message, bool follows)
+{
+    bool ordered = follows || !source->leases_jobs ||
+                   !slice_is(answer_get(message, "partition").raw, "\"Default\"");
+    if (ordered && source->leases_jobs)
+        source->ordered_ms = clock_mono_ms() + ORDERED_MS;
+    else if (!ordered && source->ordered_ms == NEVER)
+        source->ordered_ms = 0;
+    return ordered;
+}
+
+bool source_allows_batches(const struct source *source)
+{
+    return source->leases_jobs && clock_mono_ms() >= source->ordered_ms;
+}
