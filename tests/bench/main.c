@@ -14,7 +14,7 @@ static const struct scenario *const scenarios[] = {
     &scenario_each,    &scenario_last,  &scenario_remote, &scenario_step,
     &scenario_step_kv, &scenario_renew, &scenario_kv,     &scenario_flood};
 
-static _Noreturn void usage(void)
+__attribute__((noreturn)) static void usage(void)
 {
     fprintf(stderr, "usage: loadgen --scenario NAME [options]\n"
                     "  --port N          nginx on 127.0.0.1 (6632)\n" OPTIONS_HELP

@@ -27,7 +27,7 @@ export const PUBLISHED = [
 ];
 
 /** The seconds that a published part gets beyond the usual limit. */
-export const EXTRA_SECONDS = { snapshot: SNAPSHOT_SECONDS.at(-1), million: 900, overload: 600, jobs: 600 };
+export const EXTRA_SECONDS = { snapshot: SNAPSHOT_SECONDS.at(-1), million: 900, overload: 600, jobs: 600, work: 300 };
 
 export const PARTS = {
   ...ALTERNATING,
