@@ -8,9 +8,9 @@ struct source {
     const char *name;
     int64_t lease_s;     /* a pop does not tell its lease's length, so the worker names it */
     int64_t delay_max_s; /* retryDelayMax */
-    bool leases_jobs;  /* each message for Default has a lease of its own */
-    bool rate_limited; /* a pop may be empty although jobs are ready */
-    bool asked;        /* a request for the options has ended, with any result */
+    bool leases_jobs;    /* each message for Default has a lease of its own */
+    bool rate_limited;   /* a pop may be empty although jobs are ready */
+    bool asked;          /* a request for the options has ended, with any result */
     bool missing;
     uint64_t read_due_ms; /* when to read the options again; NEVER during the request */
     uint64_t poll_due_ms; /* the earliest start of a long poll; NEVER during one */
