@@ -21,7 +21,7 @@ const RECIPES = fs.readdirSync(`${checkout}/docs/recipes`).map((file) => path.ba
 /* Every block of these pages by language, so that none can drop out of the test unnoticed. */
 const PAGES = {
     'README.md': { sh: 3, text: 1, console: 1 },
-    'docs/queues.md': { sh: 6, text: 6 },
+    'docs/queues.md': { sh: 5, text: 5 },
     'docs/recipes/README.md': { sh: 1 },
     'docs/recipes/delays-and-schedules.md': { sh: 3, text: 3 },
     'docs/recipes/exactly-once.md': { sh: 2, text: 2, python: 1 },
@@ -32,7 +32,7 @@ const PAGES = {
     'docs/recipes/sql-outbox.md': { sql: 2 },
     'docs/recipes/streams.md': { sh: 2, text: 1 },
     'docs/recipes/traces.md': { sh: 1, text: 1 },
-    'docs/recipes/webhooks.md': { sh: 3, text: 3 },
+    'docs/recipes/webhooks.md': { sh: 3, text: 3, console: 1 },
 };
 
 /* The sh blocks, each with the output that the page shows for it. */
@@ -64,10 +64,10 @@ function paste(t, blocks, url) {
     return shell;
 }
 
-async function assertOutputs(t, blocks, url) {
+async function assertOutputs(t, blocks, url, notes = []) {
     const shell = paste(t, blocks, url);
     await shell.closed;
-    assert.equal(shell.stderr, '');
+    assert.deepEqual(shell.stderr.split('\n').filter((line) => !notes.some((note) => note.test(line))), ['']);
     assert.deepEqual(shell.outputs(), [...blocks.map((block) => block.output), '']);
 }
 
@@ -163,15 +163,19 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
     const EFFECTS = {
         'delays-and-schedules': async () => assert.equal((await queen.get('/api/v1/timers/reminders/cart-8')).json.found, false),
         'exactly-once': async () => assert.deepEqual([await pending('payments', 'shop'), await payloads('receipts')], [0, [{ paid: 30 }]]),
+        jobs: async () => assert.deepEqual((await queen.get('/api/v1/jobs/mail')).json.counts,
+            { scheduled: 0, ready: 1, running: 0, retrying: 0, completed: 1, dead: 0, cancelled: 1 }),
         'locks-and-kv': async () => assert.deepEqual(await payloads('nightly-reports'), [{ rows: 12 }]),
         streams: async () => assert.equal(await pending('readings', 'streams.usage'), 0),
     };
+    /* The lines that a recipe may write to standard error. */
+    const NOTES = { jobs: [/^Created the queue/, /^queenctl: working on mail/, /^completed mail-1 /, /bad address$/, /^Jobs to cancel: 1/] };
     const WITH_OWN_TEST = ['README', 'ordered-events', 'sql-outbox'];
 
     describe('the recipe', { concurrency: 3 }, () => {
         for (const name of RECIPES.filter((recipe) => !WITH_OWN_TEST.includes(recipe))) {
             it(name, async (t) => {
-                await assertOutputs(t, recipeOf(name), instance.url);
+                await assertOutputs(t, recipeOf(name), instance.url, NOTES[name]);
                 await EFFECTS[name]?.();
             });
         }
