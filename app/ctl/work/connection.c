@@ -60,8 +60,6 @@ static int connection_begin(void *context, const char *peer, const char *local, 
     struct connection *connection = context;
     connection->dropped = connection->begun;
     connection->begun = true;
-    if (connection->end_ms == 0)
-        connection->end_ms = clock_mono_ms() + REUSE_MS;
     return connection->dropped ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
 }
 
@@ -144,6 +142,8 @@ static void *connection_sweep(void *unused)
 
 void connection_keep(struct connection *connection)
 {
+    if (connection->end_ms == 0)
+        connection->end_ms = clock_mono_ms() + REUSE_MS;
     pthread_mutex_lock(&lock);
     bool keeps = clock_mono_ms() < connection->end_ms &&
                  (sweeper_state != SWEEPER_NONE ||

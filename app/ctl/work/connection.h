@@ -8,7 +8,7 @@
 
 struct connection {
     CURL *curl;
-    uint64_t end_ms;         /* of its reuse; 0 before the first request */
+    uint64_t end_ms;         /* of its reuse; 0 before the first answer */
     struct connection *next; /* among the kept ones */
 
     /* Of the latest request. */
