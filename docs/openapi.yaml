@@ -2795,6 +2795,7 @@ paths:
                 state: {type: string, enum: [scheduled, ready, retrying, dead]}
                 consumerGroup: {$ref: '#/components/schemas/Name'}
                 dryRun: {type: boolean}
+                cutoff: {type: integer, format: int64, minimum: -1, description: 'From the answer of a dry run for this state. Jobs pushed since then are left alone. It is refused in a dry run, and for dead jobs.'}
       responses:
         '200':
           description: OK
@@ -2810,6 +2811,7 @@ paths:
                   action: {type: string}
                   state: {$ref: '#/components/schemas/JobState'}
                   dryRun: {type: boolean}
+                  cutoff: {type: integer, description: 'In a dry run, unless the state is dead.'}
                   count: {type: integer, description: 'Jobs that changed, or would.'}
                   skipped: {type: integer, description: 'Jobs in that state that cannot change: ordered messages, or dead letters without a payload.'}
         '404': {$ref: '#/components/responses/NotFound'}

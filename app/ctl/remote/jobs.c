@@ -143,6 +143,15 @@ static bool job_cancel(struct client *client, const struct options *options, con
     return job_change(client, options, id, "cancel");
 }
 
+/* The body that spares jobs pushed since the dry run. */
+static struct json_object *jobs_shown(struct json_value dry_run)
+{
+    struct json_object *body = json_tree_new();
+    if (answer_has(dry_run, "cutoff"))
+        json_tree_add_int(body, "cutoff", answer_int(dry_run, "cutoff"));
+    return body;
+}
+
 static bool jobs_change_state(struct client *client, const struct options *options,
                               const char *action, const char *done)
 {
@@ -165,7 +174,7 @@ static bool jobs_change_state(struct client *client, const struct options *optio
     bool dry_run = options->value[OPT_DRY_RUN];
     if (!dry_run && count > 0 &&
         !(terminal_confirm(options->value[OPT_YES]) &&
-          client_call(client, "POST", json_tree_new())))
+          client_call(client, "POST", jobs_shown(client->answer))))
         return false;
     if (options->value[OPT_JSON])
         answer_print(client->answer);

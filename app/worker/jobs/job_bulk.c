@@ -8,9 +8,10 @@
 #include "worker/access/key_guard.h"
 #include "worker/jobs/job_replay.h"
 
-PG_STATEMENT(plan_statement, "job_plan", "select jobs, skipped from queen.job_plan_v1($1, $2, $3)",
+PG_STATEMENT(plan_statement, "job_plan",
+             "select jobs, skipped, queen.job_cutoff_v1($1, $3) from queen.job_plan_v1($1, $2, $3)",
              PG_UUID, PG_TEXT, PG_TEXT);
-enum { PLAN_JOBS, PLAN_SKIPPED };
+enum { PLAN_JOBS, PLAN_SKIPPED, PLAN_CUTOFF };
 
 PG_STATEMENT(step_statement, "job_step",
              "select changed, fired, id, number, p_began"
@@ -23,9 +24,10 @@ struct job_bulk {
     struct slice action, state;
     bool dry_run;
     int64_t count, skipped;
-    bool begun; /* a step has set the members below */
+    int64_t cutoff; /* job_cutoff_v1; INT64_MAX = none yet */
+    bool begun;     /* a step has set the members below */
     struct uuid id;
-    int64_t number, began;
+    int64_t number;
 };
 
 static int bulk_answer(struct job_call *call, int64_t count, struct buf *body)
@@ -38,6 +40,8 @@ static int bulk_answer(struct job_call *call, int64_t count, struct buf *body)
                ",\"action\":\"%.*s\",\"state\":\"%.*s\",\"dryRun\":", SLICE_ARGS(bulk->action),
                SLICE_ARGS(bulk->state));
     json_write_bool(body, bulk->dry_run);
+    if (bulk->dry_run && !slice_is(bulk->state, "dead"))
+        buf_printf(body, ",\"cutoff\":%lld", (long long)bulk->cutoff);
     buf_printf(body, ",\"count\":%lld,\"skipped\":%lld}", (long long)count,
                (long long)bulk->skipped);
     return 200;
@@ -52,12 +56,11 @@ static void step_build(struct pg_job *job, struct pg_params *params)
     if (bulk->begun) {
         pg_param_uuid(params, &bulk->id);
         pg_param_int8(params, bulk->number);
-        pg_param_int8(params, bulk->began);
     } else {
         pg_param_null(params);
         pg_param_null(params);
-        pg_param_null(params);
     }
+    pg_param_int8(params, bulk->cutoff);
 }
 
 static int step_render(struct admin_call *admin, const PGresult *r, struct buf *body)
@@ -80,7 +83,7 @@ static int step_render(struct admin_call *admin, const PGresult *r, struct buf *
     bulk->begun = true;
     bulk->id = pg_get_uuid(r, 0, STEP_ID);
     bulk->number = pg_get_int8(r, 0, STEP_NUMBER);
-    bulk->began = pg_get_int8(r, 0, STEP_BEGAN);
+    bulk->cutoff = pg_get_int8(r, 0, STEP_BEGAN);
     admin_call_step(admin);
     return 0;
 }
@@ -96,8 +99,10 @@ static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *
 {
     struct job_bulk *bulk = TABLE_OWNER(admin, struct job_bulk, call.admin);
     bulk->skipped = pg_get_int8(r, 0, PLAN_SKIPPED);
-    if (bulk->dry_run)
+    if (bulk->dry_run) {
+        bulk->cutoff = pg_get_int8(r, 0, PLAN_CUTOFF);
         return bulk_answer(&bulk->call, pg_get_int8(r, 0, PLAN_JOBS), body);
+    }
     if (admin->audit == NULL)
         admin->audit = AUDIT_BEGIN(admin, slice_is(bulk->action, "run") ? "job.run" : "job.cancel",
                                    {"queue", bulk->call.queue}, {"group", bulk->call.group},
@@ -126,6 +131,10 @@ static bool bulk_check(const struct job_bulk *bulk, struct err *err)
     const char *third = run ? "dead" : "ready";
     if (!run && !slice_is(bulk->action, "cancel"))
         return err_set(err, "action must be run or cancel");
+    if (bulk->cutoff < -1)
+        return err_set(err, "cutoff must be the number that a dry run has answered");
+    if (bulk->cutoff != INT64_MAX && (bulk->dry_run || slice_is(bulk->state, "dead")))
+        return err_set(err, "cutoff cannot be used in a dry run, or with the state dead");
     return slice_is(bulk->state, "scheduled") || slice_is(bulk->state, "retrying") ||
            slice_is(bulk->state, third) ||
            err_set(err, "state must be scheduled, retrying or %s for the action %.*s", third,
@@ -136,13 +145,15 @@ void jobs_handle_bulk(const struct route_call *c)
 {
     struct job_bulk *bulk = arena_zarray(request_arena(c->r), 1, sizeof *bulk);
     struct err err;
-    struct json_value action, state, dry_run;
+    struct json_value action, state, dry_run, cutoff;
     const struct json_field fields[] = {
-        {"action", &action}, {"state", &state}, {"dryRun", &dry_run}};
+        {"action", &action}, {"state", &state}, {"dryRun", &dry_run}, {"cutoff", &cutoff}};
+    bulk->cutoff = INT64_MAX;
     bulk->call.resolved = bulk_resolved;
     if (!job_call_init(&bulk->call, c, fields, sizeof fields / sizeof *fields) ||
         !job_call_read_text(&bulk->call, fields[0], &bulk->action) ||
-        !job_call_read_text(&bulk->call, fields[1], &bulk->state))
+        !job_call_read_text(&bulk->call, fields[1], &bulk->state) ||
+        !job_call_read_int(&bulk->call, fields[3], &bulk->cutoff))
         return;
     if (!change_guard_read_dry_run(dry_run, &bulk->dry_run, &err) || !bulk_check(bulk, &err))
         request_answer_error(c->r, 400, "%s", err.text);

@@ -1,10 +1,10 @@
 -- job_step_v1: one step of cancelling or running all jobs in a state. Dead ones have job_letters_v1.
 --
 -- Parameters: p_action .. p_state  as of job_change_v1; p_id, p_number  where the step before has ended; NULL = none
---             p_began  as the first step has returned it: its time for timers, and otherwise the job partition's last offset
+--             p_began  of job_cutoff_v1, at a dry run or the first step; NULL = now
 -- Returns:    changed, fired  as of job_change_v1
 --             id, number  where it has ended; NULL = it was the last
--- Algorithm:  the places are read without a lock, and at most 1,000 are changed. What is pushed after the first step is
+-- Algorithm:  the places are read without a lock, and at most 1,000 are changed. What is pushed after p_began is
 --             left alone, so that the steps end.
 -- Tables, Locks: those of job_places_v1, job_change_v1 and job_cursor_pass_v1
 create or replace function queen.job_step_v1(p_action text, p_queue_id uuid, p_group text, p_state text, p_id uuid, p_number bigint,
@@ -20,8 +20,7 @@ declare
     v_group queen.log_groups := queen.job_group_v1(p_queue_id, p_group);
     v_places record;
 begin
-    p_began := coalesce(p_began, case when p_state = 'scheduled' then queen.job_number_v1(clock_timestamp())
-                                      else coalesce((select p.last_offset from queen.log_partition_v1(c_jobs) as p), -1) end);
+    p_began := least(p_began, queen.job_cutoff_v1(p_queue_id, p_state));
     select count(*) as seen, array_agg(p.id order by p.ord) filter (where w.wanted) as ids,
            array_agg(p.number order by p.ord) filter (where w.wanted) as numbers,
            (array_agg(p.id order by p.ord desc))[1] as id, (array_agg(p.number order by p.ord desc))[1] as number,

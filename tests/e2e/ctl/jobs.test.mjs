@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { HOUR, ackOf, jobIds, jobQueue, jobRoutes, wide, workOff } from '../../lib/jobs.mjs';
 import { until, useQueen } from '../../lib/queen.mjs';
-import { finish, jsonLines } from './program.mjs';
+import { finish, jsonLines, start } from './program.mjs';
 
 const c = useQueen();
 const ctl = (args, options) => finish(c, args, options);
@@ -76,6 +76,21 @@ describe('queenctl jobs', () => {
         }
         await ctl(['jobs', `${queue}-typo`], { code: 5 });
     });
+
+    for (const [state, delaySeconds] of [['ready', undefined], ['scheduled', 3600]]) {
+        it(`cancels no ${state} job that was pushed while it asked`, async (t) => {
+            const queue = await slowQueue([]), push = (transactionId) => c.queen.pushItems([{ queue, transactionId, payload: 1, delaySeconds }]);
+            await c.queen.nothing(queue, { consumerGroup: 'g' });
+            await push('shown');
+            const asking = start(c, ['-qec', `queenctl jobs cancel ${queue} --state ${state}`, '/dev/null'], { program: 'script' });
+            t.after(() => asking.child.kill('SIGKILL'));
+            await until(() => asking.out.includes('Continue?'), () => asking.out);
+            await push('later');
+            asking.child.stdin.end('y\n');
+            assert.match((await asking.ended).out, /Jobs cancelled: 1\./);
+            assert.match((await ctl(['jobs', queue, '--state', state])).out, /later/);
+        });
+    }
 });
 
 describe('queenctl dlq reasons', () => {
