@@ -6,6 +6,7 @@ import { session } from './core/session.js';
 import { accountControls, signInPage } from './pages/account.js';
 import { deadLettersPage, reasonPage } from './pages/dead_letters.js';
 import { groupsPage } from './pages/groups.js';
+import { jobPage } from './pages/job.js';
 import { kvPage, namespacePage } from './pages/kv.js';
 import { messagePage } from './pages/message.js';
 import { messagesPage } from './pages/messages.js';
@@ -29,7 +30,7 @@ import { restoreTheme, themeButton } from './ui/theme.js';
  * @type {{title: string, pages: Record<string, (query: Record<string, string>) => Content>, shown?: (caller: Api.Caller) => boolean}[]} */
 const SECTIONS = [
     { title: 'Overview', pages: { overview: overviewPage } },
-    { title: 'Queues', pages: { queues: queuesPage, queue: queuePage } },
+    { title: 'Queues', pages: { queues: queuesPage, queue: queuePage, job: jobPage } },
     { title: 'Consumer groups', pages: { groups: groupsPage } },
     { title: 'Messages', pages: { messages: messagesPage, message: messagePage } },
     { title: 'Search', pages: { search: searchPage } },

@@ -56,6 +56,14 @@ declare namespace Api {
         consumerGroups?: { name: string; consumed: boolean; state?: string; leaseExpiresAt: string | null }[];
         lastErrors?: { consumerGroup: string; error: string }[];
     }
+    interface JobStatus {
+        consumerGroup?: string | null; state: string; attempts: number | null; lastError: string | null;
+        runAt: string | null; startedAt: string | null; failedAt: string | null; cancelledAt: string | null;
+    }
+    interface Job extends JobStatus, Pick<Message, 'transactionId' | 'partition' | 'data' | 'headers' | 'replayOf' | 'traceId' | 'producerSub'> {
+        id: string | null; partitionId: string | null; offset: number | null; createdAt: string | null; groups?: JobStatus[];
+    }
+    interface Jobs { consumerGroup: string | null; consumerGroups: string[]; counts: Record<string, number>; jobs: Job[]; nextAfter: string | null }
     interface Fetched { offset: number; transactionId: string; payload: unknown }
     interface Hit {
         queue: string; partition: string; partitionId: string; transactionId: string | null; createdAt: string; data: unknown;

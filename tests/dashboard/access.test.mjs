@@ -38,7 +38,7 @@ describe('dashboard access', () => {
     /* The actions of all pages. No page may show an error. */
     async function offered() {
         const queue = 'north.orders', names = [];
-        for (const [name, query] of [['overview'], ['queue', { queue }], ['queue', { queue, tab: 'options' }], ['groups'], ['dead-letters'],
+        for (const [name, query] of [['overview'], ['queue', { queue, tab: 'diagnosis' }], ['queue', { queue, tab: 'options' }], ['groups'], ['dead-letters'],
             ['reason', { queue }], ['timers', { queue }], ['queues'], ['schedules'], ['namespace', { namespace: 'ns' }]]) {
             await ui.visit(name, query);
             assert.deepEqual(await page.getByRole('alert').allInnerTexts(), []);
@@ -93,7 +93,7 @@ describe('dashboard access', () => {
         const queue = 'north.mail';
         await north.ok('POST', '/mq/api/v1/configure', { queue, options: { protected: true, maxConcurrency: 1 } });
         await ui.visit('queue', { queue, tab: 'options' });
-        await ui.sees('limited to 1 partition');
+        await ui.sees('limited to 1 job');
         assert.deepEqual(await actions(), ['Push a test message']);
     });
 
@@ -128,5 +128,17 @@ describe('dashboard access', () => {
         await ui.press('Sign out');
         await ui.sees('Sign in');
         assert.equal(await page.evaluate(() => Object.values({ ...localStorage, ...sessionStorage }).join('') + document.cookie), '');
+    });
+
+    it('shows jobs to a read-only user, without a way to change them', async () => {
+        const tenant = randomUUID(), admin = bearer(await sign({ role: 'admin', tenant })), queue = 'mail';
+        await queen.post('/mq/api/v1/configure', { queue, options: { profile: 'jobs' } }, admin);
+        await queen.post('/mq/api/v1/push', { items: [{ queue, transactionId: 'welcome', payload: 1 }] }, admin);
+        await signIn({ role: 'read-only', tenant });
+        await ui.visit('queue', { queue, state: 'ready' });
+        assert.deepEqual([await actions(), await page.getByRole('checkbox').count()], [['Find'], 0]);
+        await ui.follow('welcome');
+        await ui.sees('No worker yet');
+        assert.deepEqual(await actions(), []);
     });
 });

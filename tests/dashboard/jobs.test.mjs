@@ -35,7 +35,8 @@ describe('dashboard on a job queue', () => {
         assert.deepEqual([await ui.figure('Status').innerText(), await ui.figure('Attempts').innerText()], ['retrying', '1']);
         assert.equal(await ui.page.locator('tbody .badge').innerText(), 'retrying');
 
-        await ui.visit('queue', { queue });
+        await ui.visit('queue', { queue, tab: 'diagnosis' });
+        assert.doesNotMatch(await ui.page.locator('main').innerText(), /Partition|Default/);
         await ui.press('Move to dead letters', report('second'));
         await ui.confirm('skips second. You can', 'Move', 'Moved 1 message');
         await ui.press('End lease', report('fourth'));
@@ -45,13 +46,89 @@ describe('dashboard on a job queue', () => {
     });
 
     it('recommends spread=null for a job queue of 0.4.0', async () => {
-        const queue = await jobQueue(queen, []);
+        const queue = await jobQueue(queen, [], { spread: 1024 });
         await spreadAsReleased(instance, queue);
+        await queen.push(queue, ['old']);
         await ui.visit('queue', { queue });
+        await ui.sees('Jobs are listed here once');
+        await ui.sees('1', ui.figure('Pending'));
         await ui.press('Set spread=null');
         await ui.confirm('leased one by one', 'Save', 'Saved the options');
         const { spread, leaseScope } = (await api(`resources/queues/${queue}`)).options;
         assert.deepEqual([spread, leaseScope], [0, 'message']);
         await ui.page.getByText('1,024 partitions').waitFor({ state: 'detached' });
+        await ui.figure('Pending').waitFor({ state: 'hidden' });
+        await ui.follow('old');
+        await ui.sees('No worker yet');
+    });
+
+    it('pages jobs, keeps a selection, and reports the jobs that did not change', async () => {
+        const queue = await jobQueue(queen, Array.from({ length: 27 }, (_, i) => `j${i}`));
+        const box = (id) => ui.page.getByLabel(`Select ${id}`, { exact: true });
+        await ui.visit('queue', { queue });
+        await ui.sees('No worker has read');
+        await box('j0').check();
+        await ui.press('Next');
+        await box('j26').check();
+        await queen.take(queue, ['j0']);
+        await ui.press('Refresh');
+        await ui.sees('Running 1');
+        assert.ok(await box('j26').isChecked());
+        await ui.press('Cancel 2 selected');
+        await ui.press('Cancel 2 jobs');
+        await ui.sees('Cancelled 1 of 2 jobs', ui.dialog);
+        assert.match(await ui.dialog.innerText(), /j0.*running/s);
+        await ui.press('Close');
+        await ui.follow('Ready 25');
+        await ui.press('Cancel all');
+        await ui.confirm('all ready jobs', 'Cancel 25 jobs', 'Cancelled 25 jobs');
+        await ui.sees('No job is ready.');
+        await ui.follow('Running 1');
+        await ui.sees('running for');
+        assert.doesNotMatch(await ui.page.locator('main').innerText(), /partition|Default|__/i);
+    });
+
+    it('finds a job with an odd id, and changes it in each group, on a phone', async () => {
+        const id = `<img src=x> a/b?c#d%2F+é${'w'.repeat(90)}`, queue = await jobQueue(queen, [], { retryDelay: 1000 * HOUR });
+        const trace = `Traceback:\n${'  File "job.py", line 1\n'.repeat(50)}KeyError: <b>to</b>\n`;
+        const assertFits = async () => assert.equal(await ui.page.evaluate(() => document.documentElement.scrollWidth), 375);
+        await ui.page.setViewportSize({ width: 375, height: 700 });
+        await queen.post('/api/v1/push', `{"items":[{"queue":"${queue}","transactionId":"${id}","payload":{"n":12345678901234567891}}]}`);
+        for (const [consumerGroup, status] of [['audit', 'failed'], ['mail', 'dlq']]) {
+            await (await queen.take(queue, [id], { consumerGroup, subscriptionMode: 'all' })).ack([[id, status, trace]]);
+        }
+        await ui.visit('queue', { queue });
+        await ui.sees('runs in');
+        assert.deepEqual(await ui.page.locator('.preview').allInnerTexts(), ['{ "n": 12345678901234567891 }', 'KeyError: <b>to</b>']);
+        await assertFits();
+        await ui.page.getByLabel('Group', { exact: true }).selectOption('mail');
+        await ui.sees('Dead 1');
+        await ui.type('Job id', id);
+        await ui.press('Find');
+        await ui.sees('Last error in mail');
+        for (const page of ['search', 'reason']) {
+            await ui.visit(page, { queue, transactionId: id });
+            await ui.follow(id);
+            await ui.sees('Last error in audit');
+        }
+        await assertFits();
+        const states = () => ui.page.locator('tbody .badge').allInnerTexts();
+        await ui.press('Replay');
+        await ui.confirm('the group mail', 'Replay 1 job', 'Replayed 1 job');
+        assert.deepEqual(await states(), ['retrying', 'ready']);
+        await ui.press('Run now');
+        await ui.confirm('the group audit', 'Run 1 job', 'Released 1 job');
+        assert.deepEqual(await states(), ['ready', 'ready']);
+    });
+
+    it('cancels a scheduled job', async () => {
+        const queue = await jobQueue(queen, []);
+        await queen.pushItems([{ queue, transactionId: 'later', payload: 1, delaySeconds: HOUR }]);
+        await ui.visit('queue', { queue, state: 'scheduled' });
+        await ui.follow('later');
+        await ui.sees('No worker yet');
+        await ui.press('Cancel');
+        await ui.confirm('for all groups', 'Cancel 1 job', 'Cancelled 1 job');
+        assert.equal(await ui.page.locator('tbody .badge').innerText(), 'cancelled');
     });
 });

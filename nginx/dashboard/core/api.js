@@ -8,10 +8,11 @@ import { chosenTenant, token } from './session.js';
 const TIMEOUT_MS = 60_000;
 
 export class ApiError extends Error {
-    /** @param {number} status 0 if there was no answer @param {string} message */
-    constructor(status, message) {
+    /** @param {number} status 0 if there was no answer @param {string} message @param {{code?: string, consumerGroups?: string[]}} answer */
+    constructor(status, message, answer = {}) {
         super(message);
         this.status = status;
+        this.answer = answer;
     }
 }
 
@@ -43,7 +44,7 @@ async function exchange(method, target, content, stop) {
     }
     if (response.status === 401) dispatchEvent(new Event('queen-unauthorized'));
     if (!response.ok || answer.success === false) {
-        throw new ApiError(response.status, [answer.error ?? `HTTP ${response.status}`, answer.detail ?? answer.message].filter(Boolean).join(': '));
+        throw new ApiError(response.status, [answer.error ?? `HTTP ${response.status}`, answer.detail ?? answer.message].filter(Boolean).join(': '), answer);
     }
     return { answer, text, warning: response.headers.get('Queen-Warning') };
 }

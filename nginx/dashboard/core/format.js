@@ -42,9 +42,9 @@ export const groupName = (name) => (name === null || name === '__QUEUE_MODE__' ?
 export const leasesText = (leases, oldestSeconds) => (leases > 0 ? `${number(leases)} (${duration(oldestSeconds)})` : '0');
 
 /** The limits on consuming that are set. @param {Api.Limits} limits */
-export function limitTexts({ maxConcurrency, rateLimit }) {
+export function limitTexts({ maxConcurrency, rateLimit }, leased = 'partition') {
     return [
-        maxConcurrency ? `${count(maxConcurrency, 'partition')} at once` : '',
+        maxConcurrency ? `${count(maxConcurrency, leased)} at once` : '',
         rateLimit ? `${count(rateLimit.messages, 'message')} per ${number(rateLimit.perSeconds)} s` : '',
     ].filter(Boolean);
 }

@@ -17,13 +17,20 @@ function remedyLink({ page, query, remedy }, text = remedy) {
     return page === 'system' && !session.caller?.operator ? el('span', 'muted', 'Tell the operator.') : link(text, page, query);
 }
 
+/** A job queue's first tab shows errors. The other remedies are in its diagnosis. @param {Api.Finding} found */
+function adviceWithTab(found) {
+    const advice = queueAdvice(found);
+    if (advice.page !== 'queue' || ['retries_waiting', 'jobs_failing'].includes(found.state)) return advice;
+    return { ...advice, query: { ...advice.query, tab: 'diagnosis' } };
+}
+
 /** The host answers without the database, so it has a panel of its own. */
 export function attention() {
     const card = listing({
         async load(_, page) {
             /** @type {{findings: Api.Finding[], total: number}} */
             const { findings, total } = await get('resources/attention', page);
-            return { rows: findings.map(queueAdvice), total };
+            return { rows: findings.map(adviceWithTab), total };
         },
         render: (rows) => rows.map((advice) => finding(advice, remedyLink(advice))),
         nothing: el('p', 'muted', 'No queue needs attention.'),

@@ -5,8 +5,9 @@ import { groupName, number } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
+import { jobOrMessageLink } from '../ui/job_parts.js';
 import { exactFilter, listing, queueFilter } from '../ui/listing.js';
-import { buttons, choice, heading, link, messageLink, queueLink, time } from '../ui/parts.js';
+import { buttons, choice, heading, link, queueLink, time } from '../ui/parts.js';
 import { payloadPreview, textPreview } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 
@@ -68,7 +69,7 @@ export function reasonPage({ queue, reason, cause, consumerGroup, partition }) {
                 return { rows: /** @type {Api.DeadLetter[]} */ (messages), total };
             },
             render: (rows) => table(rows, [
-                ['Message', (row) => messageLink(row.partitionId, row.transactionId)],
+                ['Message', jobOrMessageLink],
                 ['Partition', (row) => row.partition],
                 ['Group', (row) => groupName(row.consumerGroup)],
                 ['Failed', (row) => time(row.failedAt)],

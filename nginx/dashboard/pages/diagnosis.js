@@ -1,14 +1,16 @@
-// A queue's first tab: why its partitions are not moving, and the remedies.
+// A queue's Diagnosis tab: why its partitions are not moving, and the remedies.
 import { seek } from '../actions/group.js';
 import { deadLetterHead, endLease, showBatch } from '../actions/head.js';
 import { mayConfigure, setMaxDeliveries } from '../actions/options.js';
 import { get, path } from '../core/api.js';
 import { count, duration, groupName, number } from '../core/format.js';
+import { jobOffset } from '../core/jobs.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
+import { jobOrMessageLink } from '../ui/job_parts.js';
 import { exactFilter, listing } from '../ui/listing.js';
-import { badge, buttons, facts, messageLink, time } from '../ui/parts.js';
+import { badge, buttons, facts, time } from '../ui/parts.js';
 import { payloadPreview, textPreview } from '../ui/payload.js';
 import { queueNotices } from './queue_notices.js';
 
@@ -31,7 +33,7 @@ function remedies({ queue, why, configurable }, cursor) {
 function headMessage(queue, cursor) {
     const { head, partitionId } = cursor, batch = suspectBatch(cursor);
     if (!head?.transactionId) return false;
-    const first = messageLink(partitionId, head.transactionId);
+    const first = jobOrMessageLink({ queue, partitionId, transactionId: head.transactionId, consumerGroup: cursor.consumerGroup });
     if (!batch) return [el('p', 'muted', 'Head message: ', first), payloadPreview(head, 'data')];
     return [
         el('p', 'muted', `Suspect batch: ${count(batch.to - batch.from + 1, 'message')} from `, first,
@@ -44,7 +46,8 @@ function headMessage(queue, cursor) {
 function cursorReport(context, cursor) {
     const { head, lastError } = cursor;
     return el('article', 'cursor',
-        el('h2', '', badge(cursor.state), cursor.partition, el('span', 'muted', `${cursor.kind === 'retry' ? 'a retry ' : ''}for ${groupName(cursor.consumerGroup)}`)),
+        el('h2', '', badge(cursor.state), jobOffset(cursor.partitionId) < 0 && cursor.partition,
+            el('span', 'muted', `${cursor.kind === 'retry' ? 'a retry ' : ''}for ${groupName(cursor.consumerGroup)}`)),
         el('div', '', el('p', '', cursor.explanation), el('p', 'muted', cursor.remedy),
             lastError && el('div', 'last-error',
                 el('p', 'muted', 'Last error, at ', time(lastError.at), lastError.offset !== head?.offset && ', of a later message of the batch'),
@@ -64,9 +67,9 @@ function cursorReport(context, cursor) {
 }
 
 /** @param {Record<string, string>} query @param {() => Promise<Api.Queue>} latest the page's last look at the queue */
-export function diagnosis({ queue, ...query }, latest) {
+export function diagnosis({ queue, ...query }, latest, ordered = true) {
     return listing({
-        filters: [exactFilter('Group', 'consumerGroup', query), exactFilter('Partition', 'partition', query)],
+        filters: [exactFilter('Group', 'consumerGroup', query), (ordered || query.partition) && exactFilter('Partition', 'partition', query)],
         async load(filters, page) {
             /** @type {Api.Why} */
             const why = await get(path`resources/queues/${queue}/why`, { ...filters, ...page });

@@ -8,8 +8,11 @@ import { listing, searchAndSort } from '../ui/listing.js';
 import { badge, buttons, heading, link, queueLink } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
+/** @type {import('../ui/table.js').Column<Api.Group>} */
+const PARTITIONS_BEHIND = ['Partitions behind', (row) => number(row.partitionsWithLag), 'figure'];
+
 /** @param {Record<string, string>} query */
-export function groupListing(query) {
+export function groupListing(query, ordered = true) {
     return listing({
         filters: searchAndSort(query),
         async load(filters, page) {
@@ -22,7 +25,7 @@ export function groupListing(query) {
             ['Queue', (row) => queueLink(row.queueName)],
             ['Pending', (row) => number(row.totalLag ?? 0), 'figure'],
             ['Oldest pending', (row) => duration(row.totalLag ? row.maxTimeLag : null), 'figure'],
-            ['Partitions behind', (row) => number(row.partitionsWithLag), 'figure'],
+            ...(ordered ? [PARTITIONS_BEHIND] : []),
             ['', (row) => buttons(
                 mayWrite() && action(row.paused ? 'Resume' : 'Pause', () => setGroupPaused(row.queueName, row.name, !row.paused)),
                 mayWrite() && action('Seek', () => seek(row.queueName, row.name)),

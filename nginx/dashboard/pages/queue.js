@@ -6,15 +6,17 @@ import { address } from '../core/address.js';
 import { get, path } from '../core/api.js';
 import { dormantOptions } from '../core/enforce.js';
 import { duration, groupName, number } from '../core/format.js';
+import { isJobQueue } from '../core/jobs.js';
 import { isAdmin } from '../core/session.js';
 import { action } from '../ui/dialog.js';
-import { el } from '../ui/dom.js';
+import { el, fill } from '../ui/dom.js';
 import { listing, searchAndSort } from '../ui/listing.js';
 import { panel } from '../ui/panel.js';
 import { badge, buttons, deadLetterLink, facts, heading, link, navLink, time } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 import { diagnosis } from './diagnosis.js';
 import { groupListing } from './groups.js';
+import { jobListing } from './jobs.js';
 import { queueSummary } from './queue_summary.js';
 import { pushButton } from './queues.js';
 
@@ -72,11 +74,13 @@ function optionList({ queue }) {
 
 const LINKS = [['Browse messages', 'messages'], ['Search messages', 'search'], ['Browse timers', 'timers'], ['Browse schedules', 'schedules']];
 
-const TABS = [
-    { tab: 'diagnosis', title: 'Diagnosis', render: diagnosis },
-    { tab: 'groups', title: 'Groups', render: groupListing },
-    { tab: 'leases', title: 'Leases', render: leaseListing },
-    { tab: 'partitions', title: 'Partitions', render: partitionListing },
+/** @type {(jobs: boolean) => {tab: string, title: string, render: typeof diagnosis, hidden?: boolean}[]} */
+const tabsOf = (jobs) => [
+    { tab: 'jobs', title: 'Jobs', render: jobListing, hidden: !jobs },
+    { tab: 'diagnosis', title: 'Diagnosis', render: (query, latest) => diagnosis(query, latest, !jobs) },
+    { tab: 'groups', title: 'Groups', render: (query) => groupListing(query, !jobs) },
+    { tab: 'leases', title: 'Leases', render: leaseListing, hidden: jobs },
+    { tab: 'partitions', title: 'Partitions', render: partitionListing, hidden: jobs },
     { tab: 'options', title: 'Options', render: optionList },
 ];
 
@@ -84,16 +88,23 @@ const TABS = [
 export function queuePage(query) {
     const { queue } = query;
     if (!queue) return heading('Queue', 'The dashboard cannot show a queue without a name.');
-    const current = TABS.find(({ tab }) => tab === query.tab) ?? TABS[0];
     const pause = Object.assign(action('Pause', () => setQueuePaused(queue, true)), { hidden: true });
-    const { element, latest } = queueSummary(queue, pause);
+    const { element, latest } = queueSummary(queue, pause), content = el('div', 'stack');
+
+    /** An address can still open a hidden tab. @param {boolean} jobs */
+    function showTabs(jobs) {
+        const tabs = tabsOf(jobs), [jobsTab, diagnosisTab] = tabs;
+        const current = tabs.find(({ tab }) => tab === query.tab) ?? (jobs && !query.partition ? jobsTab : diagnosisTab);
+        fill(content, el('nav', { className: 'tabs', ariaLabel: 'Queue' }, tabs.filter((entry) => !entry.hidden || entry === current)
+            .map(({ tab, title }) => navLink(title, address('queue', { queue, tab }), tab === current.tab))), current.render(query, latest));
+    }
+
+    latest().then(({ options }) => isJobQueue(options), () => false).then(showTabs); // the summary reports a failure
     return [
         heading(queue, LINKS.flatMap(([text, page]) => [' · ', link(text, page, { queue })]).slice(1),
             isAdmin() && [action('Clear', () => clearQueue(queue), 'danger'), action('Delete', () => deleteQueue(queue), 'danger')],
             pause, pushButton(queue)),
         element,
-        el('nav', { className: 'tabs', ariaLabel: 'Queue' },
-            TABS.map(({ tab, title }) => navLink(title, address('queue', { queue, tab }), tab === current.tab))),
-        current.render(query, latest),
+        content,
     ];
 }

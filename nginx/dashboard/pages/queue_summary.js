@@ -1,9 +1,10 @@
-// The top of a queue's page, on every tab: its figures, the history of its backlog, its pause and its limits.
+// The top of a queue's page: its figures, the history of its backlog, its pause and its limits.
 import { editLimits, leaseEachJob, mayConfigure, setQueuePaused, spreadsJobs } from '../actions/options.js';
 import { loadQueue } from '../actions/queue.js';
 import { get, path } from '../core/api.js';
 import { flowMeter, SECOND_LOOK_MS } from '../core/flow.js';
 import { bytes, leasesText, limitTexts, NONE, number } from '../core/format.js';
+import { leasesEachJob } from '../core/jobs.js';
 import { backlogChart } from '../ui/backlog.js';
 import { HISTORY_MINUTES } from '../ui/chart.js';
 import { action } from '../ui/dialog.js';
@@ -13,7 +14,7 @@ import { card, deadLetterLink, facts, link, notice } from '../ui/parts.js';
 
 /** @param {string} queue @param {Api.Queue['options']} options */
 function restrictions(queue, options) {
-    const limits = limitTexts(options), configurable = mayConfigure(options);
+    const limits = limitTexts(options, leasesEachJob(options) ? 'job' : 'partition'), configurable = mayConfigure(options);
     return [
         options.paused && notice('warn', 'This queue is paused. It takes pushes and acks, and delivers nothing.',
             configurable && action('Resume', () => setQueuePaused(queue, false))),
@@ -26,14 +27,15 @@ function restrictions(queue, options) {
 
 /** @param {string} queue @param {Api.Queue} found @param {Api.Activity} activity @param {Api.Leases | false} running
  * @param {import('../core/flow.js').Flow} flow */
-function tiles(queue, { totals, retainedBytes }, activity, running, flow) {
+function tiles(queue, { totals, retainedBytes, options }, activity, running, flow) {
+    const leases = leasesEachJob(options) ? { queue, state: 'running' } : { queue, tab: 'leases' };
     return facts({
         'In / s': number(flow.inRate),
         'Out / s': number(flow.outRate),
         'Waiting polls': number(activity.waitingPolls),
         'Pending': number(totals.pending),
         'Gone in': flow.goneIn,
-        'Leases (oldest)': running ? link(leasesText(running.total, running.leases[0]?.ageSeconds), 'queue', { queue, tab: 'leases' }) : '0',
+        'Leases (oldest)': running ? link(leasesText(running.total, running.leases[0]?.ageSeconds), 'queue', leases) : '0',
         'Dead letters': deadLetterLink(totals.deadLetter, { queue }),
         'Stored': number(totals.total),
         'Size': retainedBytes > 0 ? bytes(retainedBytes) : NONE, // measured once a minute

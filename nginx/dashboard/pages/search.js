@@ -3,8 +3,9 @@ import { updateAddress } from '../core/address.js';
 import { get } from '../core/api.js';
 import { bytes, count, errorText, groupName, NONE, number } from '../core/format.js';
 import { el, fill } from '../ui/dom.js';
+import { jobOrMessageLink } from '../ui/job_parts.js';
 import { exactFilter, queueFilter } from '../ui/listing.js';
-import { badge, button, empty, field, formValues, heading, link, messageLink, notice, queueLink, time } from '../ui/parts.js';
+import { badge, button, empty, field, formValues, heading, link, notice, queueLink, time } from '../ui/parts.js';
 import { payloadPreview } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 
@@ -23,7 +24,7 @@ function groupStates({ queue, partition, groups, moreGroups }) {
 
 /** @param {Api.Hit} hit */
 function hitLink({ inLog, queue, partition, partitionId, transactionId }) {
-    if (inLog) return messageLink(partitionId, transactionId);
+    if (inLog) return jobOrMessageLink({ queue, partitionId, transactionId });
     return [link(transactionId ?? NONE, 'dead-letters', { queue, partition }), el('div', 'muted', 'Only the dead letter is left')];
 }
 

@@ -50,13 +50,14 @@ export function show(title, content) {
  * @param {string} options.title
  * @param {Content} options.body
  * @param {string} options.confirm
+ * @param {string} [options.dismiss]
  * @param {boolean} [options.danger]
  * @param {(values: Record<string, string>, progress: (text: string) => boolean) => Promise<string | (() => void)>} options.run
  *     returns the result's text, or a next step; progress() returns false once the dialog is closed */
-export function ask({ title, body, confirm, danger, run }) {
+export function ask({ title, body, confirm, dismiss = 'Cancel', danger, run }) {
     const status = el('div', { ariaLive: 'polite' });
     const submit = el('button', danger ? 'primary danger' : 'primary', confirm);
-    const form = el('form', 'stack', body, el('footer', 'stack', status, buttons(button('Cancel', () => dialog.close()), submit)));
+    const form = el('form', 'stack', body, el('footer', 'stack', status, buttons(button(dismiss, () => dialog.close()), submit)));
     const dialog = open(title, form);
 
     /** @param {string} text */

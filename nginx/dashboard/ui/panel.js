@@ -27,7 +27,7 @@ function fillKeepingFocus(element, content) {
     const wanted = focused && identity(focused);
     fill(element, content);
     if (!wanted) return;
-    const twin = [...element.querySelectorAll('a, button:enabled')].find((control) => identity(control) === wanted);
+    const twin = [...element.querySelectorAll('a, button:enabled, input')].find((control) => identity(control) === wanted);
     (twin instanceof HTMLElement ? twin : element).focus({ preventScroll: true });
 }
 

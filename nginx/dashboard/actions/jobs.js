@@ -1,0 +1,91 @@
+// Runs, replays and cancels jobs: one, a selection, or all in a state.
+import { ApiError, path, post } from '../core/api.js';
+import { count, errorText, groupName, number } from '../core/format.js';
+import { placeOf } from '../core/jobs.js';
+import { mayWrite } from '../core/session.js';
+import { action, ask, show } from '../ui/dialog.js';
+import { el } from '../ui/dom.js';
+import { refresh } from '../ui/panel.js';
+import { table } from '../ui/table.js';
+
+/** @typedef {{queue: string, consumerGroup?: string}} Scope */
+/** @typedef {typeof CHANGES[number]} Change */
+
+const CHANGES = [
+    { label: 'Run now', verb: 'Run', done: 'Released', route: 'run', states: ['scheduled', 'retrying'], effect: 'The wait ends now.' },
+    { label: 'Replay', verb: 'Replay', done: 'Replayed', route: 'run', states: ['dead'], effect: 'A replayed job gets all its retries again.' },
+    { label: 'Cancel', verb: 'Cancel', done: 'Cancelled', route: 'cancel', states: ['scheduled', 'ready', 'retrying'], effect: 'A cancelled job does not run.' },
+];
+
+/** What the user may do with a job in this state. @param {string} state */
+export const changesFor = (state) => CHANGES.filter(({ states }) => mayWrite() && states.includes(state));
+
+/** @param {Change} change @param {Scope} scope @param {number} amount @param {string[]} states */
+function question({ verb, route, effect }, { consumerGroup }, amount, states) {
+    const confirm = `${verb} ${count(amount, 'job')}`;
+    const body = el('p', '', effect,
+        consumerGroup && states.some((state) => state !== 'scheduled') && ` This applies to the group ${groupName(consumerGroup)}.`,
+        states.includes('scheduled') && ' A scheduled job changes for all groups.');
+    return { title: `${confirm}?`, body, confirm, dismiss: 'Back', danger: route === 'cancel' };
+}
+
+/** @param {Change} change @param {Scope} scope @param {Api.Job[]} jobs @param {(job: Api.Job) => unknown} [changed] */
+function changeEach(change, scope, jobs, changed) {
+    const { queue, consumerGroup } = scope, asked = question(change, scope, jobs.length, jobs.map(({ state }) => state));
+    ask({
+        ...asked,
+        body: [el('pre', '', jobs.map(({ transactionId }) => transactionId).join('\n')), asked.body],
+        async run(_, progress) {
+            /** @type {{job: Api.Job, reason: string}[]} */
+            const failures = [];
+            let done = 0;
+            for (const job of jobs) {
+                if (!progress(`${number(done)} of ${number(jobs.length)} done…`)) break;
+                try {
+                    await post(path`jobs/${queue}/${job.transactionId ?? ''}/${change.route}`, { consumerGroup, ...placeOf(job) });
+                    changed?.(job);
+                    done++;
+                } catch (error) {
+                    failures.push({ job, reason: errorText(error) });
+                    if (error instanceof ApiError && error.status === 0) break; // each further job would wait for the timeout
+                }
+            }
+            if (failures.length === 0) return `${change.done} ${count(done, 'job')}.`;
+            return () => {
+                refresh();
+                show(`${change.done} ${number(done)} of ${count(jobs.length, 'job')}`,
+                    table(failures, [['Job', (row) => row.job.transactionId], ['Why it failed', (row) => row.reason]]));
+            };
+        },
+    });
+}
+
+/** @param {Change} change @param {Scope} scope @param {string} state */
+async function changeAll(change, scope, state) {
+    const target = path`jobs/${scope.queue}`, request = { action: change.route, state, consumerGroup: scope.consumerGroup };
+    const plan = await post(target, { ...request, dryRun: true });
+    ask({
+        ...question(change, scope, plan.count, [state]),
+        title: `${change.verb} all ${state} jobs?`,
+        async run() {
+            const result = await post(target, request);
+            return `${change.done} ${count(result.count, 'job')}.${result.skipped > 0 ? ` ${count(result.skipped, 'job')} could not be changed.` : ''}`;
+        },
+    });
+}
+
+/** @param {Scope} scope @param {Api.Job} job @param {(job: Api.Job) => unknown} [changed] */
+export function jobButtons(scope, job, changed) {
+    return job.transactionId ? changesFor(job.state).map((change) => action(change.label, () => changeEach(change, scope, [job], changed))) : [];
+}
+
+/** Each button acts on the jobs whose state allows it. @param {Scope} scope @param {Api.Job[]} jobs @param {(job: Api.Job) => unknown} changed */
+export function selectionButtons(scope, jobs, changed) {
+    return CHANGES.map((change) => {
+        const fitting = jobs.filter(({ state }) => change.states.includes(state));
+        return fitting.length > 0 && action(`${change.verb} ${number(fitting.length)} selected`, () => changeEach(change, scope, fitting, changed));
+    });
+}
+
+/** @param {Scope} scope @param {string} state */
+export const stateButtons = (scope, state) => changesFor(state).map((change) => action(`${change.verb} all`, () => changeAll(change, scope, state)));

@@ -1,0 +1,30 @@
+// Reads jobs, and says how one is addressed.
+import { ApiError, get } from './api.js';
+
+/** @import {Query} from './address.js' */
+
+/** @param {Api.Queue['options']} options */
+export const leasesEachJob = ({ spread, leaseScope }) => !spread && leaseScope === 'message';
+
+/** Includes the job queues of 0.4.0. @param {Api.Queue['options']} options */
+export const isJobQueue = (options) => (options.spread ? options.profile === 'jobs' : leasesEachJob(options));
+
+/** Without a group, this reads the first one. @param {string} target @param {Query} query */
+export async function getInGroup(target, query) {
+    try {
+        return await get(target, query);
+    } catch (error) {
+        if (!(error instanceof ApiError) || error.answer.code !== 'group_required') throw error;
+        return get(target, { ...query, consumerGroup: error.answer.consumerGroups?.[0] });
+    }
+}
+
+/** Tells a job from others with the same id. @param {Api.Job} job */
+export const placeOf = ({ partition, offset }) => ({ partition, offset: offset ?? undefined });
+
+/** A job's partitionId is a version 8 UUID that ends in its offset plus one. @param {string} partitionId
+ * @returns {number} negative for an ordered message */
+export const jobOffset = (partitionId) => (partitionId[14] === '8' ? parseInt(partitionId.slice(-12), 16) - 1 : -1);
+
+/** The last line that is no stack frame. Frames are indented, or numbered in PHP. @param {string} error */
+export const errorCause = (error) => error.trim().split(/\r?\n/).findLast((line) => /^(?!\s|#\d|Stack trace:|Node\.js v).*\p{L}/u.test(line)) ?? error;

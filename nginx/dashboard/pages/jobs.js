@@ -1,0 +1,95 @@
+// The Jobs tab of a queue: a count and a list for each state, as one group sees them.
+import { jobButtons } from '../actions/jobs.js';
+import { address } from '../core/address.js';
+import { ApiError, path } from '../core/api.js';
+import { groupName, number } from '../core/format.js';
+import { getInGroup, placeOf } from '../core/jobs.js';
+import { el, fill } from '../ui/dom.js';
+import { errorPreview, jobBadge, jobLink, jobTiming } from '../ui/job_parts.js';
+import { listing } from '../ui/listing.js';
+import { buttons, choice, empty, field, formValues, link, notice } from '../ui/parts.js';
+import { payloadPreview } from '../ui/payload.js';
+import { table } from '../ui/table.js';
+import { jobSelection } from './job_selection.js';
+
+/** @import {Scope} from '../actions/jobs.js' */
+
+const STATES = { '': 'All', scheduled: 'Scheduled', ready: 'Ready', running: 'Running', retrying: 'Retrying', dead: 'Dead', cancelled: 'Cancelled', completed: 'Completed' };
+
+/** @param {Scope} scope @param {string} current @param {Api.Jobs['counts']} counts */
+function stateLinks(scope, current, counts) {
+    const total = Object.values(counts).reduce((sum, amount) => sum + amount);
+    return el('nav', { className: 'job-states', ariaLabel: 'States' }, Object.entries(STATES).map(([state, title]) =>
+        el('a', { href: address('queue', { ...scope, tab: 'jobs', state }), ariaCurrent: state === current ? 'page' : null },
+            title, ' ', el('strong', state === 'dead' && counts.dead > 0 ? 'alarming' : '', number(counts[state] ?? total)))));
+}
+
+/** The form stays outside the list, so that an update does not disturb typing. @param {Scope} scope @param {string} state */
+function controls(scope, state) {
+    const groups = el('div', { hidden: true });
+    const form = el('form', { className: 'filters', role: 'search' }, groups,
+        field('Job id', 'transactionId', { type: 'search', placeholder: 'Exact id', required: true }), el('button', '', 'Find'));
+    groups.onchange = () => location.assign(address('queue', { ...scope, tab: 'jobs', state, consumerGroup: formValues(form).consumerGroup }));
+    form.onsubmit = (event) => {
+        event.preventDefault();
+        location.assign(address('job', { ...scope, ...formValues(form) }));
+    };
+
+    /** @param {string[]} names */
+    function showGroups(names) {
+        if (groups.matches(':focus-within')) return;
+        groups.hidden = names.length < 2;
+        fill(groups, choice('Group', 'consumerGroup', Object.fromEntries(names.map((name) => [name, groupName(name)])), scope.consumerGroup));
+    }
+    return { form, showGroups };
+}
+
+/** @param {Scope} scope @param {string} state @param {Api.Job[]} rows @param {Map<string, Api.Job>} selected */
+function jobTable(scope, state, rows, selected) {
+    const { bar, boxes, deselect } = jobSelection(scope, state, rows, selected);
+    return [bar, table(rows, [
+        ['Job', (job) => el('div', boxes.size > 0 ? 'job-tick' : '', boxes.get(job),
+            job.transactionId ? jobLink(job.transactionId, { ...scope, ...placeOf(job) }) : el('span', 'id muted', 'No readable id'))],
+        ['State', jobBadge],
+        ['Attempts', (job) => number(job.attempts), 'figure'],
+        ['When', jobTiming],
+        ['Payload', (job) => payloadPreview(job, 'data')],
+        ['Last error', (job) => errorPreview(job) ?? ''],
+        ['', (job) => boxes.has(job) && buttons(jobButtons(scope, job, deselect)), 'actions'],
+    ])];
+}
+
+/** @param {Record<string, string>} query */
+export function jobListing({ queue, consumerGroup, state = '' }) {
+    /** @type {Scope} The first answer fixes the group, so a selection never moves to another. */
+    const scope = { queue, consumerGroup };
+    const { form, showGroups } = controls(scope, state), selected = new Map(), nothing = empty('');
+
+    /** @param {unknown} error */
+    function explainSpread(error) {
+        if (!(error instanceof ApiError) || error.answer.code !== 'not_a_job_queue') throw error;
+        form.hidden = true;
+        fill(nothing, 'Jobs are listed here once the option spread is null, so that each job is leased by itself. Until then, see the ',
+            link('messages', 'messages', { queue }), ' and the ', link('dead letters', 'dead-letters', { queue }), '.');
+    }
+
+    const element = listing({
+        async load(_, { limit }, after) {
+            /** @type {Api.Jobs | undefined} */
+            const page = await getInGroup(path`jobs/${queue}`, { consumerGroup: scope.consumerGroup, state, limit, after }).catch(explainSpread);
+            if (!page) return { rows: [] };
+            scope.consumerGroup = page.consumerGroup ?? undefined;
+            form.hidden = false;
+            showGroups(page.consumerGroups);
+            fill(nothing, state ? `No job is ${state}.` : 'This queue has no jobs.');
+            const unread = page.consumerGroups.length === 0 && notice('info', 'No worker has read this queue yet. Start one with queenctl work.');
+            return { rows: page.jobs, total: page.counts[state], nextAfter: page.nextAfter, above: [unread, stateLinks(scope, state, page.counts)] };
+        },
+        render: (rows) => jobTable(scope, state, rows, selected),
+        nothing,
+        live: true,
+    });
+    element.classList.add('jobs');
+    element.prepend(form);
+    return element;
+}

@@ -1,0 +1,36 @@
+// The cells that show a job in a table.
+import { address } from '../core/address.js';
+import { duration, localTime } from '../core/format.js';
+import { errorCause, jobOffset } from '../core/jobs.js';
+import { show } from './dialog.js';
+import { el } from './dom.js';
+import { button, messageLink } from './parts.js';
+import { codeBlock } from './payload.js';
+
+/** @param {string} transactionId @param {import('../core/address.js').Query} query */
+export const jobLink = (transactionId, query) => el('a', { className: 'id', title: transactionId, href: address('job', { ...query, transactionId }) }, transactionId);
+
+/** @param {{queue: string, partitionId: string, transactionId: string | null, consumerGroup?: string}} message */
+export function jobOrMessageLink({ queue, partitionId, transactionId, consumerGroup }) {
+    const offset = jobOffset(partitionId);
+    return transactionId && offset >= 0 ? jobLink(transactionId, { queue, consumerGroup, partition: 'Default', offset }) : messageLink(partitionId, transactionId);
+}
+
+/** @type {Record<string, string>} */
+const TONES = { running: 'info', retrying: 'warn', dead: 'bad', completed: 'good' };
+
+/** @param {Api.JobStatus} job */
+export const jobBadge = ({ state }) => el('span', `badge ${TONES[state] ?? ''}`, state);
+
+/** @param {Api.JobStatus} job */
+export const errorPreview = ({ lastError }) => lastError && button(errorCause(lastError), () => show('Last error', codeBlock(lastError)), 'preview');
+
+/** The time that matters in the job's state. @param {Api.Job} job */
+export function jobTiming({ state, runAt, startedAt, failedAt, cancelledAt, createdAt }) {
+    const own = { scheduled: runAt, retrying: runAt, running: startedAt, dead: failedAt, cancelled: cancelledAt }[state], at = own ?? createdAt;
+    if (!at) return null;
+    const seconds = (Date.now() - Date.parse(at)) / 1000, age = duration(Math.max(seconds, 0));
+    const next = seconds < 0 ? `runs in ${duration(-seconds)}` : 'due now';
+    const text = own ? { running: `running for ${age}`, dead: `failed ${age} ago`, cancelled: `cancelled ${age} ago` }[state] ?? next : `pushed ${age} ago`;
+    return el('time', { dateTime: at, title: localTime(at) }, text);
+}
