@@ -25,6 +25,15 @@ const served = (body) => `200 ${body} 200 !== 400`;
 
 const WRONG_RESULTS = [
     {
+        releases: FOURTH, file: 'ctl/work', test: 'postpones a job by Retry-After, in seconds or as a date, without using a retry',
+        error: '{ + ever: 300, + hour: 300, - ever: 31536000, - hour: 3600, past: 1, soon: 1 }',
+        corrects: "A handler could postpone a job beyond the queue's retryDelayMax.",
+    },
+    ...["[ '1', '2', + '3' ]", '{ […]- […] }'].map((error) => ({
+        releases: FOURTH, file: 'ctl/work', test: 'fails a job on any other answer, with the status and the start of the body', error,
+        corrects: 'A 503 or a broken connection used a retry even if no job succeeded, so an outage of the handler made dead letters of all jobs.',
+    })),
+    {
         releases: FOURTH, file: 'system/queue_model', test: 'registry and fusion on', sometimes: true,
         error: 'the paths that were taken + actual - expected [ true, + false, - true, true ]',
         corrects: "Pops rode on acks while another host's polls waited, and starved them.",

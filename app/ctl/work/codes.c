@@ -88,7 +88,7 @@ void codes_apply(const struct codes *codes, long code, struct job *job)
         job->outcome = JOB_POSTPONED;
         if (job->delay_s == 0)
             job->delay_s = codes_delay_s(job);
-    } else if (dead == 1 || (dead > 1 && job->outcome != JOB_POSTPONED)) {
-        job->outcome = JOB_DEAD; /* but 400-499 does not overrule a 429 with Retry-After */
+    } else if (dead == 1 || (dead > 1 && job->outcome == JOB_FAILED)) {
+        job->outcome = JOB_DEAD; /* but a range overrules neither Retry-After nor an outage */
     }
 }

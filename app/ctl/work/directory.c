@@ -15,33 +15,19 @@
 static const char *followed; /* NULL = no link leads to the working directory */
 static _Atomic ino_t last_inode;
 
-/* Capistrano, Deployer and their like call the link "current". */
-static void directory_warn_of_link(const char *own)
-{
-    char link[PATH_MAX + sizeof "/current"], target[PATH_MAX];
-    for (const char *slash = own; slash != NULL; slash = strchr(slash + 1, '/')) {
-        (void)snprintf(link, sizeof link, "%.*s/current", (int)(slash - own), own);
-        if (realpath(link, target) == NULL || strcmp(link, target) == 0)
-            continue;
-        size_t n = strlen(target);
-        if (strncmp(own, target, n) == 0 && (own[n] == '\0' || own[n] == '/'))
-            terminal_note("queenctl: warning: jobs stay in %s when the link %s changes; set "
-                          "PWD=%s%s to follow it",
-                          own, link, link, own + n);
-    }
-}
-
 void directory_prepare(void)
 {
     char own[PATH_MAX], target[PATH_MAX];
     const char *named = getenv("PWD");
     if (getcwd(own, sizeof own) == NULL)
         return;
-    if (named != NULL && *named == '/' && strcmp(named, own) != 0 &&
-        realpath(named, target) != NULL && strcmp(target, own) == 0)
+    if (named == NULL || *named != '/' || realpath(named, target) == NULL ||
+        strcmp(target, own) != 0)
+        terminal_note("queenctl: jobs start in %s; if you deploy by symbolic link, set PWD to the "
+                      "link, so that they follow it",
+                      own);
+    else if (strcmp(named, own) != 0)
         followed = named;
-    else
-        directory_warn_of_link(own);
 }
 
 bool directory_open(int *fd, struct err *err)

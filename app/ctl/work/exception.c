@@ -1,4 +1,4 @@
-/* The stack traces of Python, Node, Java, PHP and Go. */
+/* The stack traces of Python, Node, Java, PHP, Ruby and Go. */
 #include "ctl/work/exception.h"
 
 #include <ctype.h>
@@ -6,6 +6,12 @@
 static bool line_starts(struct slice line, const char *start)
 {
     return line.n >= strlen(start) && memcmp(line.p, start, strlen(start)) == 0;
+}
+
+static bool line_ends(struct slice line, const char *end)
+{
+    size_t n = strlen(end);
+    return line.n >= n && memcmp(line.p + line.n - n, end, n) == 0;
 }
 
 static bool line_has(struct slice line, const char *text)
@@ -29,7 +35,8 @@ static struct slice line_class(struct slice line)
 static bool line_names_exception(struct slice line)
 {
     struct slice name = line_class(line);
-    return line_has(name, "Error") || line_has(name, "Exception") ||
+    return line_ends(name, "Error") || line_ends(name, "Exception") ||
+           (line_has(line, ":in ") && line_ends(line, ")")) ||
            line_starts(line, "Exception in thread ") || line_starts(line, "Caused by: ") ||
            line_starts(line, "panic: ") || line_has(line, "Fatal error") ||
            line_has(line, "Parse error");
@@ -46,7 +53,12 @@ struct slice exception_find(struct slice output)
         struct slice line = slice_trim((struct slice){output.p + start, end - start});
         if (line.n == 0)
             continue;
-        if (line.p > output.p + start) {
+        const char *margin = output.p + start;
+        if (line_starts(line, "| ")) { /* within Python's ExceptionGroup */
+            margin = line.p + 2;
+            line = slice_trim((struct slice){margin, line.n - 2});
+        }
+        if (line.p > margin) {
             after_python_frame |= line_starts(line, "File \"");
             if (line_starts(line, "at ") && heading.n > 0) {
                 found = heading;

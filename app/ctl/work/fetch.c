@@ -154,7 +154,7 @@ void fetch_receive(struct dispatch *dispatch, const struct call *call, struct ta
     if (call->kind == CALL_ACK) {
         /* A broker of 0.4.0 ignores `next`. If it failed, a pop of its own meets the same error. */
         answer = answer_get(answer, "next");
-        if (answer.type == JSON_NULL || answer_has(answer, "messages"))
+        if (answer.type != JSON_ABSENT && !answer_has(answer, "error"))
             fetch_read_pop(dispatch, call, answer, found);
         else
             fetch_continue(dispatch, search);

@@ -4,10 +4,12 @@
 #include "wire/base64.h"
 #include "wire/uri.h"
 
+#include <ctype.h>
 #include <curl/curl.h>
 
 enum {
     SECRET_MIN_BYTES = 4, /* so that ?v=1 does not hide every 1 */
+    WORD_MAX_BYTES = 7,   /* a secret this short may be a part of an ordinary word */
     ESCAPE_MAX_BYTES = 6,
 };
 
@@ -69,7 +71,8 @@ bool secrets_add_url(struct secrets *secrets, const char *url)
     buf_put_slice(&pair, password);
     base64_encode(buf_slice(&pair), &basic);
     secrets_keep(secrets, buf_slice(&basic), 1);
-    secrets_keep(secrets, password.n > 0 ? password : user, 1); /* a user alone is a token */
+    secrets_keep(secrets, password, 1);
+    secrets_keep(secrets, user, password.n > 0 ? WORD_MAX_BYTES + 1 : 1); /* it may be a key */
     buf_free(&pair);
     buf_free(&basic);
     return true;
@@ -121,6 +124,14 @@ static size_t secret_match(struct slice secret, struct slice text)
     return at;
 }
 
+static bool match_is_in_word(struct slice text, size_t at, size_t length)
+{
+    bool after_escape = at >= 3 && text.p[at - 3] == '%';
+    return length <= WORD_MAX_BYTES &&
+           ((at > 0 && isalpha((unsigned char)text.p[at - 1]) && !after_escape) ||
+            (at + length < text.n && isalpha((unsigned char)text.p[at + length])));
+}
+
 void secrets_hide(const struct secrets *secrets, struct buf *text)
 {
     const struct slice *list = (const struct slice *)(const void *)secrets->list.p;
@@ -128,7 +139,9 @@ void secrets_hide(const struct secrets *secrets, struct buf *text)
     for (size_t at = 0, hidden_end = 0; at < text->n; at++) {
         for (size_t i = 0; i < secrets->list.n / sizeof *list; i++) {
             size_t length = secret_match(list[i], (struct slice){text->p + at, text->n - at});
-            if (length > 0 && at >= hidden_end)
+            if (length == 0 || match_is_in_word(buf_slice(text), at, length))
+                continue;
+            if (at >= hidden_end)
                 BUF_PUT_LITERAL(&shown, "***");
             if (hidden_end < at + length)
                 hidden_end = at + length;

@@ -103,6 +103,19 @@ describe('the handlers of queenctl work', { concurrency: 3 }, () => {
         assert.deepEqual(await letters(queue), { 404: 'HTTP 404', 501: 'HTTP 501' });
     });
 
+    it('lets no range in --dead-on turn an outage into dead letters', async (t) => {
+        const handler = await startHandler(t, ({ id }, response) => response.writeHead(Number(id)).end());
+        const worker = work(t, await jobs(['502', '504']), ['--post', handler.url, '--dead-on', '500-599,504']);
+        const outcomes = await firstOutcomes(worker, 2);
+        assert.match(`${outcomes[502]}, ${outcomes[504]}`, /^returned.*, dead$/);
+    });
+
+    it('hides a key that is sent as the user, and no word that only contains a secret', async (t) => {
+        const queue = await jobs(['a']), handler = await startHandler(t, (_, response) => response.writeHead(401).end('privatekey: bad XML in email'));
+        await work(t, queue, ['--post', `${handler.url.replace('//', '//privatekey:X@')}?queue=mail`]).done(1);
+        assert.deepEqual(await letters(queue), { a: 'HTTP 401: ***: bad XML in email' });
+    });
+
     it('takes exit codes for --dead-on and --later-on', async (t) => {
         const worker = work(t, await jobs(['0', '1', '65', '75'], 1), ['--dead-on', '64-78', '--later-on', '75', ...shell('exit $QUEEN_JOB_TRANSACTION_ID')]);
         assert.deepEqual(await firstOutcomes(worker, 4), { 0: 'completed', 1: 'failed', 65: 'dead', 75: 'postponed 1' });
@@ -136,11 +149,14 @@ describe('the handlers of queenctl work', { concurrency: 3 }, () => {
             node: "/a.js:1\nthrow new Gone('user 7');\n^\n\nGone: user 7\n    at f (/a.js:1:7)\n\nNode.js v20.1.0\n",
             php: 'PHP Warning:  odd\nPHP Fatal error:  Uncaught TypeError: no in /a.php:3\nStack trace:\n#0 {main}\n  thrown in /a.php on line 3\n',
             java: `Exception in thread "main" java.lang.RuntimeException: job\n${frames}Caused by: java.io.IOException: full\n${frames}`,
+            ruby: "starting\na.rb:1:in `f': no user (KeyError)\n\tfrom a.rb:2:in `<main>'\n",
+            group: '  + Exception Group Traceback (most recent call last):\n  | ExceptionGroup: errors (1 sub-exception)\n  +-+--- 1 ---\n    | OSError: full\n    +---\n',
+            summary: 'connection refused\nErrors: 0\n',
             other: '',
         };
         for (const [id, text] of Object.entries(outputs)) fs.writeFileSync(`${dir}/${id}`, text);
         const queue = await jobs(Object.keys(outputs));
-        await work(t, queue, shell('cat "$0/$QUEEN_JOB_TRANSACTION_ID" >&2; echo out; [ $QUEEN_JOB_TRANSACTION_ID = other ] && exit 2', dir)).done(7);
+        await work(t, queue, shell('cat "$0/$QUEEN_JOB_TRANSACTION_ID" >&2; echo out; [ $QUEEN_JOB_TRANSACTION_ID = other ] && exit 2', dir)).done(10);
         assert.match((await letters(queue)).key1, /^exit code 1: KeyError: 17\nstarting\n[^\ufffd]*\n\[\.\.\.\]\n[^\ufffd]*\nKeyError: 17$/);
         const { reasons } = (await c.queen.get(`/api/v1/dlq/reasons?queue=${queue}&groupBy=cause`)).json;
         assert.deepEqual(Object.fromEntries(reasons.map(({ cause, count }) => [cause, count])), {
@@ -149,6 +165,9 @@ describe('the handlers of queenctl work', { concurrency: 3 }, () => {
             'exit code 1: Gone: user <*>': 1,
             'exit code 1: PHP Fatal error:  Uncaught TypeError: no in /a.php:<*>': 1,
             'exit code 1: Caused by: java.io.IOException: full': 1,
+            "exit code 1: a.rb:<*>:in `f': no user (KeyError)": 1,
+            'exit code 1: OSError: full': 1,
+            'exit code 1: connection refused': 1,
             'exit code 2: out': 1,
         });
     });
@@ -232,6 +251,6 @@ describe('the handlers of queenctl work', { concurrency: 3 }, () => {
         await until(() => worker.out.split('\n').length === 3, () => worker.err);
         assert.equal(worker.out, `old ${dir}/old\nnew ${dir}/new\n`);
         const service = workThere(unique(), 'env -u PWD');
-        await until(() => service.err.includes(`set PWD=${dir}/current to follow it`), () => service.err);
+        await until(() => service.err.includes(`jobs start in ${dir}/new; if you deploy by symbolic link, set PWD`), () => service.err);
     });
 });
