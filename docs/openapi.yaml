@@ -2648,8 +2648,8 @@ paths:
                       properties:
                         queue: {type: string}
                         reason: {type: string, description: 'With groupBy=cause, an example.'}
-                        cause: {type: string, description: 'With groupBy=cause: the first line of the error, with <*> for each word that holds a digit and each e-mail address, cut to 120 characters.'}
-                        variants: {type: integer, description: 'With groupBy=cause: the number of different first lines.'}
+                        cause: {type: string, description: 'With groupBy=cause: the first line of the error, or the exception of a Python traceback, cut to 120 characters. <*> stands for each e-mail address and each word that holds a digit, except HTTP statuses, exit codes, signals and names of exceptions.'}
+                        variants: {type: integer, description: 'With groupBy=cause: the number of different such lines.'}
                         count: {type: integer}
                         firstFailedAt: {type: string, format: date-time}
                         lastFailedAt: {type: string, format: date-time}

@@ -188,6 +188,15 @@ describe('dashboard', () => {
         assert.equal((await queen.get('/api/v1/resources/queues/live')).status, 404);
     });
 
+    it('purges one Python exception, and not the others that begin with the same line', async () => {
+        for (const name of ['KeyError', 'OSError']) await bury('traces', [name], `Traceback (most recent call last):\n  File "a.py", line 1\n${name}: no`);
+        await ui.visit('dead-letters', { queue: 'traces' });
+        await ui.press('Purge', ui.row('KeyError: no'));
+        await ui.confirm('Purge 1 dead letter?', 'Purge', 'Purged 1 dead letter');
+        assert.equal(await deadLetters('traces'), 1);
+        await queen.delete('traces');
+    });
+
     it('groups dead letters by reason, purges only those it counted, and replays in order', async () => {
         for (const id of ['t1', 't2', 't3']) await bury('mail', [id], `timeout of ${id}\n${'    at send (mail.js:1)\n'.repeat(500)}`);
         await bury('mail', ['n1', 'n2']);

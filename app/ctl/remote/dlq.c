@@ -18,6 +18,8 @@ static bool replay_call(struct client *client, const struct options *options, co
     json_tree_add_text(body, "to", to);
     if (options->value[OPT_ONLY_FAILED_GROUP])
         json_tree_add_bool(body, "onlyFailedGroup", true);
+    if (limit > 0 && answer_has(client->answer, "next"))
+        json_tree_add_text(body, "startAt", answer_text(&client->arena, client->answer, "next"));
     if (limit == 0)
         json_tree_add_bool(body, "dryRun", true);
     else
@@ -65,6 +67,9 @@ bool command_dlq_replay(struct client *client, const struct options *options)
           replay_steps(client, options, wanted, &replayed)))
         return false;
     long long remaining = answer_int(client->answer, "remaining");
+    if (remaining > 0 &&
+        answer_has(client->answer, "next")) /* a step by cause counts only a part */
+        remaining = matching - replayed;
     if (options->value[OPT_JSON])
         terminal_print("{\"replayed\":%lld,\"remaining\":%lld,\"unreadable\":%lld}", replayed,
                        remaining, unreadable);

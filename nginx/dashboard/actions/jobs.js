@@ -68,7 +68,7 @@ async function changeAll(change, scope, state) {
         ...question(change, scope, plan.count, [state]),
         title: `${change.verb} all ${state} jobs?`,
         async run() {
-            const result = await post(target, request);
+            const result = await post(target, { ...request, cutoff: plan.cutoff });
             return `${change.done} ${count(result.count, 'job')}.${result.skipped > 0 ? ` ${count(result.skipped, 'job')} could not be changed.` : ''}`;
         },
     });

@@ -19,9 +19,9 @@ function bulkButtons(filter, suffix = '') {
     return buttons(mayWrite() && action(`Replay${suffix}`, () => replayAll(filter)), isAdmin() && action(`Purge${suffix}`, () => purge(filter), 'danger'));
 }
 
-/** A cause with one variant is shown and selected as that reason, which has an index. A long reason was cut, so other causes may share it.
+/** A cause with one variant is shown and selected as that reason, which has an index. Other causes may share a reason that was cut, or that begins a traceback.
  * @param {Api.Reason} row */
-const selector = ({ reason, cause, variants }) => (!cause || (variants === 1 && reason.length < 100) ? { reason } : { cause });
+const selector = ({ reason, cause, variants }) => (!cause || (variants === 1 && reason.length < 100 && !reason.includes('Traceback (most')) ? { reason } : { cause });
 
 /** @param {Api.Reason & {filter: Filter}} row */
 function reasonCell({ reason, variants = 1, filter }) {

@@ -103,7 +103,8 @@ describe('queenctl dlq reasons', () => {
         assert.equal((await json('dlq', 'reasons', queue, '--by', 'cause'))[0].total, 3);
         assert.match((await ctl(['dlq', 'reasons', queue, '--by', 'reason'])).out, /REASON\n.* no order 4711\n/);
         for (const option of ['--cause', '--reason']) assert.equal((await json('dlq', 'list', queue, option, rows[0][1]))[0].total, 3);
-        assert.equal((await json('dlq', 'replay', queue, '--cause', rows[0][1], '--yes'))[0].replayed, 3);
+        assert.equal((await json('dlq', 'replay', queue, '--cause', rows[0][1], '--limit', '1', '--yes'))[0].remaining, 2);
+        assert.equal((await json('dlq', 'replay', queue, '--cause', rows[0][1], '--yes'))[0].replayed, 2);
         assert.equal((await json('dlq', 'purge', queue, '--cause', rows[1][1], '--yes'))[0].deleted, 2);
         assert.equal((await counts(queue)).dead, 1);
     });
