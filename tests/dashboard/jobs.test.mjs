@@ -32,11 +32,14 @@ describe('dashboard on a job queue', () => {
         await ui.visit('messages', { queue, status: 'retrying' });
         await ui.follow('second');
         await ui.sees('bad address');
+        await ui.sees('Run now');
+        const { partitionId } = await api(`jobs/${queue}/second`);
+        await ui.visit('message', { partitionId, transactionId: 'second' });
         assert.deepEqual([await ui.figure('Status').innerText(), await ui.figure('Attempts').innerText()], ['retrying', '1']);
         assert.equal(await ui.page.locator('tbody .badge').innerText(), 'retrying');
 
         await ui.visit('queue', { queue, tab: 'diagnosis' });
-        assert.doesNotMatch(await ui.page.locator('main').innerText(), /Partition|Default/);
+        assert.doesNotMatch(await ui.page.locator('main').innerText(), /Partition|Default|Seek/);
         await ui.press('Move to dead letters', report('second'));
         await ui.confirm('skips second. You can', 'Move', 'Moved 1 message');
         await ui.press('End lease', report('fourth'));
@@ -86,6 +89,19 @@ describe('dashboard on a job queue', () => {
         await ui.follow('Running 1');
         await ui.sees('running for');
         assert.doesNotMatch(await ui.page.locator('main').innerText(), /partition|Default|__/i);
+    });
+
+    it('does not cancel a job for one group after promising it for all', async () => {
+        const queue = await jobQueue(queen, []);
+        for (const consumerGroup of ['audit', 'mail']) await queen.nothing(queue, { consumerGroup });
+        await queen.pushItems([{ queue, transactionId: 'soon', payload: 1, delaySeconds: HOUR }]);
+        await ui.visit('queue', { queue });
+        await ui.press('Cancel', ui.row('soon'));
+        await ui.sees('for all groups', ui.dialog);
+        await queen.post(`/api/v1/jobs/${queue}/soon/run`, {});
+        await ui.press('Cancel 1 job');
+        await ui.sees('no longer scheduled', ui.dialog);
+        await ui.press('Close');
     });
 
     it('finds a job with an odd id, and changes it in each group, on a phone', async () => {

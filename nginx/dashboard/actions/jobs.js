@@ -42,11 +42,14 @@ function changeEach(change, scope, jobs, changed) {
             for (const job of jobs) {
                 if (!progress(`${number(done)} of ${number(jobs.length)} done…`)) break;
                 try {
-                    await post(path`jobs/${queue}/${job.transactionId ?? ''}/${change.route}`, { consumerGroup, ...placeOf(job) });
+                    // Without a group, the broker refuses a job that has become due for several of them meanwhile.
+                    const group = job.state === 'scheduled' ? {} : { consumerGroup };
+                    await post(path`jobs/${queue}/${job.transactionId ?? ''}/${change.route}`, { ...group, ...placeOf(job) });
                     changed?.(job);
                     done++;
                 } catch (error) {
-                    failures.push({ job, reason: errorText(error) });
+                    const due = job.state === 'scheduled' && error instanceof ApiError && error.answer.code === 'group_required';
+                    failures.push({ job, reason: due ? 'It is no longer scheduled. Change it in each group.' : errorText(error) });
                     if (error instanceof ApiError && error.status === 0) break; // each further job would wait for the timeout
                 }
             }

@@ -26,5 +26,7 @@ export const placeOf = ({ partition, offset }) => ({ partition, offset: offset ?
  * @returns {number} negative for an ordered message */
 export const jobOffset = (partitionId) => (partitionId[14] === '8' ? parseInt(partitionId.slice(-12), 16) - 1 : -1);
 
-/** The last line that is no stack frame. Frames are indented, or numbered in PHP. @param {string} error */
-export const errorCause = (error) => error.trim().split(/\r?\n/).findLast((line) => /^(?!\s|#\d|Stack trace:|Node\.js v).*\p{L}/u.test(line)) ?? error;
+/** queenctl work puts the cause first. In any other error, it is the last line that is no stack frame. Frames are indented, or numbered in PHP.
+ * @param {string} error */
+export const errorCause = (error) => /^(?:HTTP|exit code) \d+(?!.*Traceback).*/.exec(error)?.[0]
+    ?? error.trim().split(/\r?\n/).findLast((line) => /^(?!\s|#\d|Stack trace:|Node\.js v).*\p{L}/u.test(line)) ?? error;

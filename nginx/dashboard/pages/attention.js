@@ -20,8 +20,9 @@ function remedyLink({ page, query, remedy }, text = remedy) {
 /** A job queue's first tab shows errors. The other remedies are in its diagnosis. @param {Api.Finding} found */
 function adviceWithTab(found) {
     const advice = queueAdvice(found);
-    if (advice.page !== 'queue' || ['retries_waiting', 'jobs_failing'].includes(found.state)) return advice;
-    return { ...advice, query: { ...advice.query, tab: 'diagnosis' } };
+    if (advice.page !== 'queue') return advice;
+    const place = ['retries_waiting', 'jobs_failing'].includes(found.state) ? { state: 'retrying' } : { tab: 'diagnosis' };
+    return { ...advice, query: { ...advice.query, ...place } };
 }
 
 /** The host answers without the database, so it has a panel of its own. */

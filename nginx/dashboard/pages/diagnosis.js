@@ -26,7 +26,7 @@ function remedies({ queue, why, configurable }, cursor) {
         configurable && cursor.state === 'crash_loop' && !why.maxDeliveries && action('Set maxDeliveries', () => setMaxDeliveries(queue), 'primary'),
         id && !suspectBatch(cursor) && (isAdmin() || !leased) && action('Move to dead letters', () => deadLetterHead(queue, cursor, id)),
         leased && isAdmin() && action('End lease', () => endLease(queue, cursor)),
-        action('Seek', () => seek(queue, cursor.consumerGroup, cursor.partition)));
+        jobOffset(cursor.partitionId) < 0 && action('Seek', () => seek(queue, cursor.consumerGroup, cursor.partition)));
 }
 
 /** @param {string} queue @param {Api.Cursor} cursor */

@@ -1,7 +1,8 @@
 // Stored messages, newest first.
 import { get } from '../core/api.js';
+import { jobOrMessageLink } from '../ui/job_parts.js';
 import { exactFilter, listing, queueFilter } from '../ui/listing.js';
-import { badge, choice, field, heading, messageLink, queueLink, time } from '../ui/parts.js';
+import { badge, choice, field, heading, queueLink, time } from '../ui/parts.js';
 import { payloadPreview } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 
@@ -27,7 +28,7 @@ export function messagesPage(query) {
                 return { rows: /** @type {Api.Message[]} */ (messages) };
             },
             render: (rows) => table(rows, [
-                ['Message', (row) => messageLink(row.partitionId, row.transactionId)],
+                ['Message', jobOrMessageLink],
                 ['Queue', (row) => queueLink(row.queue)],
                 ['Partition', (row) => row.partition],
                 ['Status', (row) => badge(row.status)],

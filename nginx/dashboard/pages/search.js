@@ -2,6 +2,7 @@
 import { updateAddress } from '../core/address.js';
 import { get } from '../core/api.js';
 import { bytes, count, errorText, groupName, NONE, number } from '../core/format.js';
+import { jobOffset } from '../core/jobs.js';
 import { el, fill } from '../ui/dom.js';
 import { jobOrMessageLink } from '../ui/job_parts.js';
 import { exactFilter, queueFilter } from '../ui/listing.js';
@@ -13,11 +14,12 @@ import { table } from '../ui/table.js';
 const HITS_PER_RUN = 50;
 
 /** @param {Api.Hit} hit */
-function groupStates({ queue, partition, groups, moreGroups }) {
+function groupStates({ queue, partition, partitionId, groups, moreGroups }) {
+    const place = jobOffset(partitionId) < 0 ? { queue, partition } : { queue };
     if (groups.length === 0) return el('span', 'muted', 'No group');
     return [
         ...groups.map(({ name, state, reason }) => el('div', { className: 'group-state', title: reason ?? '' }, badge(state), ' ',
-            link(groupName(name), state === 'dead_letter' ? 'dead-letters' : 'queue', { queue, partition, consumerGroup: name }))),
+            link(groupName(name), state === 'dead_letter' ? 'dead-letters' : 'queue', { ...place, consumerGroup: name }))),
         moreGroups && el('div', 'muted', 'and more groups'),
     ];
 }
