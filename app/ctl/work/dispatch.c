@@ -143,6 +143,7 @@ static void dispatch_end_ack(struct dispatch *dispatch, struct call *call)
         dispatch->occupied += task->follower == NULL;
         enum consumer_result result = consumer_judge_ack(&dispatch->consumer, call, item);
         if (result == CONSUMER_DONE) {
+            pace_acked(&dispatch->pace, task);
             dispatch_pass_slot(dispatch, task, item);
             dispatch_release(dispatch, task, (struct report){.dead = answer_is_true(item, "dlq")});
         } else if (result == CONSUMER_REFUSED || clock_mono_ms() >= task->ack_end_ms ||

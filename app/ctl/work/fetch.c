@@ -101,7 +101,11 @@ static void fetch_continue(struct dispatch *dispatch, struct search search)
         dispatch->search_due_ms = clock_mono_ms() + SEARCH_AGAIN_MS;
         if (search.final) {
             dispatch->emptied = true;
-            stop_with_failure(CTL_OK);
+            bool left = pace_is_in_outage(&dispatch->pace);
+            if (left)
+                report_note("the handler is still unavailable; jobs that it did not answer wait in "
+                            "the queue");
+            stop_with_failure(left ? CTL_FAILED : CTL_OK);
         }
         return;
     }
@@ -121,6 +125,8 @@ static void fetch_fail(struct dispatch *dispatch, const struct call *call)
     } else if (call->start_ms >= dispatch->fetch_due_ms) {
         dispatch->fetch_pause_ms = outage_next_pause_ms(dispatch->fetch_pause_ms);
         dispatch->fetch_due_ms = clock_mono_ms() + (uint64_t)dispatch->fetch_pause_ms;
+        for (size_t i = 0; i < dispatch->source_count; i++)
+            source_ask_again(&dispatch->sources[i], dispatch->fetch_due_ms);
     }
 }
 

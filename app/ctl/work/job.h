@@ -33,7 +33,7 @@ struct job {
     enum job_outcome outcome;
     struct buf error; /* any bytes; empty for a completed job */
     int64_t delay_s;
-    bool throttled; /* postponed, and the whole worker is asked to slow down for delay_s */
+    int64_t throttle_s; /* postponed, and the whole worker is asked to pause this long */
 };
 
 void job_free(struct job *job);

@@ -21,7 +21,7 @@ struct pace {
     uint64_t due_ms;      /* no job is fetched and no probe starts before this time */
     bool unreachable;     /* no job is fetched until handler->probe() succeeds */
     bool slowed;          /* jobs are fetched one by one */
-    uint64_t returned_ms; /* when all jobs that were given back are ready again */
+    uint64_t returned_ms; /* when the jobs are ready again that the first rounds gave back */
 
     /* Private. */
     struct outage outage, throttle;
@@ -31,8 +31,10 @@ struct pace {
     uint64_t slowed_after;      /* only the answer to a later job ends the slowdown */
     int64_t rounds;             /* of failures since the last answer; parallel jobs count once */
     uint64_t round_after;       /* the newest job of the last round */
-    uint64_t outage_ms;         /* the start of the first round */
-    unsigned sacrificed;        /* ordered messages that were failed without evidence since then */
+    uint64_t throttle_end_ms;   /* a job that starts earlier was fetched before the pause */
+    uint64_t partition;         /* a hash of the only one that has failed in these rounds, or 0 */
+    uint64_t outage_ms;         /* since when its present message has failed; 0 = not yet */
+    unsigned sacrificed;        /* ordered messages that were failed without evidence */
     struct suspect suspects[PACE_SUSPECTS];
     size_t suspect_count; /* ever added; the oldest are overwritten */
 };
@@ -44,5 +46,14 @@ void pace_start(struct pace *pace, struct task *task);
 
 /* Learns from a finished job or probe. It sets the job's final outcome and delay. */
 void pace_finish(struct pace *pace, struct task *task);
+
+/* The broker has confirmed the outcome of this job. */
+void pace_acked(struct pace *pace, struct task *task);
+
+/* Whether jobs were given back, and the handler has answered none since. */
+static inline bool pace_is_in_outage(const struct pace *pace)
+{
+    return pace->rounds > 0;
+}
 
 #endif

@@ -161,7 +161,7 @@ static void exchange_judge_answer(const struct exchange *exchange, const struct 
         job->outcome = JOB_POSTPONED;
     codes_apply(&post->codes, status, job);
     if (job->outcome == JOB_POSTPONED)
-        job->throttled = status == 429;
+        job->throttle_s = status == 429 ? job->delay_s : status == 503;
     else
         job->delay_s = 0;
 }

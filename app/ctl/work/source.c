@@ -36,12 +36,21 @@ void source_learn(struct source *source, const struct client *client, uint64_t s
     int64_t delay_ms = answer_int(options, "retryDelayMax");
     if (lease_s <= 0)
         return;
+    source->known = true;
     source->read_due_ms += (clock_mono_ms() - start_ms) * READ_PAUSE_FACTOR;
     source->lease_s = lease_s < LEASE_MAX_S ? lease_s : LEASE_MAX_S;
     source->delay_max_s = delay_ms > 0 ? (delay_ms - 1) / SECOND_MS + 1 : DELAY_MAX_DEFAULT_S;
     source->leases_jobs = slice_is(answer_get(options, "leaseScope").raw, "\"message\"") &&
                           answer_int(options, "spread") == 0;
     source->rate_limited = answer_has(options, "rateLimit") && !answer_is_true(options, "paused");
+}
+
+void source_ask_again(struct source *source, uint64_t at_ms)
+{
+    if (source->known || source->missing || source->read_due_ms == NEVER)
+        return;
+    source->asked = false;
+    source->read_due_ms = at_ms;
 }
 
 bool source_note_message(struct source *source, struct json_value message, bool follows)

@@ -12,7 +12,7 @@ import { startHandler, startWorker } from './worker.mjs';
 const WITHOUT_NEXT = '3588317c';
 const JOBS = { profile: 'jobs', retryDelay: 1 };
 
-describe('the loop of queenctl work', { concurrency: 5 }, () => {
+describe('the loop of queenctl work', { concurrency: 7 }, () => {
     const c = useQueen();
     const work = (t, queue, handler, ...args) => startWorker(t, c, queue, ['--post', handler.url, ...args]);
     const filled = async (ids, options = JOBS) => {
@@ -57,6 +57,45 @@ describe('the loop of queenctl work', { concurrency: 5 }, () => {
             assert.deepEqual([ended(worker, 'dead'), ended(worker, 'failed').length], [poison, 2 * poison.length]);
         });
     }
+
+    it('lets a job die that crashes the handler after the jobs beside it have succeeded', async (t) => {
+        const handler = await startHandler(t, async ({ id }, response) => {
+            if (id !== 'x') return response.end();
+            await reaches(worker, 'completed', 2);
+            return hangUp(response);
+        });
+        const worker = work(t, await filled(['x', 'a', 'b']), handler, '--concurrency', '3');
+        await until(() => ended(worker, 'dead').length === 1 || ended(worker, 'returned').length > 1, () => worker.out);
+        assert.deepEqual(ended(worker, 'dead'), ['x']);
+    });
+
+    it('fails no ordered message in a long outage that several partitions meet', async (t) => {
+        const queue = await filled(['a'], { retryDelayMax: 1, retryLimit: 0 }), handler = await startHandler(t, (_, response) => hangUp(response));
+        await c.queen.push(queue, ['b'], 'other');
+        const reports = await work(t, queue, handler).done(7);
+        assert.deepEqual([...new Set(reports.map(({ outcome }) => outcome))], ['returned']);
+    });
+
+    it('ends --until-empty with an error if only jobs are left that the handler never answers', async (t) => {
+        const worker = work(t, await filled(['x']), await startHandler(t, (_, response) => hangUp(response)), '--until-empty');
+        await worker.says(/the handler is still unavailable/);
+        assert.equal((await worker.ended).code, 1);
+    });
+
+    it('slows down for a maintenance page', async (t) => {
+        const handler = await startHandler(t, (_, response) => response.writeHead(503, { 'Retry-After': '60' }).end());
+        await work(t, await filled(['a', 'b']), handler).says(/slowing down/);
+    });
+
+    it('says that a queue does not exist, also if the broker was away at first', async (t) => {
+        let away = true;
+        const url = await startRelay(t, c.instance.url, (request, response) => {
+            if (!away) return false;
+            away = routeOf(request) !== 'pop';
+            return hangUp(response);
+        });
+        await work(t, unique(), await startHandler(t), '--url', url).says(/does not exist yet/);
+    });
 
     it('slows down as a whole after a 429, and postpones by retryDelayMax at most', async (t) => {
         const times = [];
