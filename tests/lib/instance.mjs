@@ -12,7 +12,7 @@ import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { query } from './query.mjs';
+import { Sessions } from './query.mjs';
 import { until } from './wait.mjs';
 
 export const checkout = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../..');
@@ -64,12 +64,15 @@ export function signal(pids, name) {
 }
 
 export class Instance {
+    #sessions;
+
     constructor({ url, runDir, env, owned }) {
         this.url = url;
         this.port = Number(new URL(url).port);
         this.runDir = runDir;
         this.env = env; // what the instance's processes were started with
         this.owned = owned;
+        this.#sessions = new Sessions({ host: path.join(runDir, 'postgres'), user: 'queen', database: 'queen' });
     }
 
     /* Process ids by kind, as they are now: {worker: [..], flusher: [..], keeper: [..], nginx: [..]
@@ -96,6 +99,11 @@ export class Instance {
         return found;
     }
 
+    /* The ids of all its processes, with those of its own PostgreSQL. */
+    processes() {
+        return processesOf(this.runDir).map(({ pid }) => pid);
+    }
+
     /* SIGKILL until nothing of these kinds is left: a stand-by may take over while the first supervisor
      * is killed. Without kinds: everything. */
     async killAll(...kinds) {
@@ -111,7 +119,7 @@ export class Instance {
     /* Runs SQL, resolves to the unaligned, tuples-only text without the last newline. */
     async psql(sql) {
         const target = this.env.QUEEN_DATABASE_URL; // in any of libpq's forms
-        if (!target) return query({ host: path.join(this.runDir, 'postgres'), user: 'queen', database: 'queen' }, sql);
+        if (!target) return this.#sessions.query(sql);
         const out = await run('psql', ['-X', '-q', '-A', '-t', '-v', 'ON_ERROR_STOP=1', '-d', target, '-c', sql]);
         return out.replace(/\n$/, '');
     }
@@ -204,8 +212,10 @@ export async function copyEmptyCluster(runDir, env = process.env) {
 }
 
 /* stderr on one of the instance's log files makes a process the instance's. */
-function processesOf(runDir) {
-    const logs = path.join(runDir, 'log') + path.sep;
+const processesOf = (runDir) => processesLoggingTo(path.join(runDir, 'log') + path.sep);
+
+/* logs: how the path of their stderr starts. */
+export function processesLoggingTo(logs) {
     return fs.readdirSync('/proc').filter((name) => /^\d+$/.test(name)).flatMap((name) => {
         try {
             const file = fs.readlinkSync(`/proc/${name}/fd/2`);

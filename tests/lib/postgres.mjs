@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { freePort, run, signal } from './instance.mjs';
+import { freePort, processesLoggingTo, run, signal } from './instance.mjs';
 import { query } from './query.mjs';
 import { until } from './wait.mjs';
 
@@ -78,6 +78,10 @@ class Postgres {
 
     log() {
         return fs.readFileSync(path.join(this.dir, 'log'), 'utf8');
+    }
+
+    processes() {
+        return processesLoggingTo(path.join(fs.realpathSync(this.dir), 'log')).map(({ pid }) => pid);
     }
 
     signal(name) {

@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import http from 'node:http';
 import { after, before } from 'node:test';
 import { startInstance } from './instance.mjs';
+import { trackRequest } from './quiet.mjs';
 import { sleep, until } from './wait.mjs';
 
 export const QUEUE_MODE = '__QUEUE_MODE__';
@@ -53,6 +54,7 @@ export class Queen {
                 },
             );
             request.on('error', reject);
+            trackRequest(request);
             if (chunks) {
                 for (const chunk of body) request.write(chunk);
                 request.end();
