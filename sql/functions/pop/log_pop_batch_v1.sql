@@ -3,7 +3,6 @@
 -- Parameters and result: as log_pop_serve_v1, with one row a claim and no autoAck
 -- Algorithm:  the first attempt of a plain claim (claim_is_plain_v1) needs no shared budget and no hold, so one short
 --             statement serves it. Every other claim is passed to log_pop_serve_v1.
---             It saves a quarter of that function's time. For single messages, log_pop_one_v1 saves as much again.
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments (read), log_consumers (update)
 -- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED: never waits.
 create or replace function queen.log_pop_batch_v1(p_claims int[], p_partition_ids uuid[], p_groups text[],

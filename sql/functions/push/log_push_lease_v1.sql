@@ -39,8 +39,7 @@ begin
                                    p_known_upto, p_known_at, p_unknown_at) as a
     ), free as materialized (
         select s.ordinal, s.base_offset, c.place, c.partition_id, q.name as queue, p.name as partition,
-               least(p_counts[s.ordinal], p_budgets[s.ordinal]) as take,
-               queen.lease_seconds_v1(q, p_lease_seconds[s.ordinal]) as lease_seconds, c.attempt
+               least(p_counts[s.ordinal], p_budgets[s.ordinal]) as take, plain.lease_seconds, c.attempt
         from stored s
         cross join lateral queen.log_cursor_row_v1(p_partition_ids[s.ordinal], p_groups[s.ordinal]) as seen
         cross join lateral (
@@ -51,10 +50,9 @@ begin
             limit 1
             for update of x skip locked) as c
         cross join lateral queen.log_partition_v1(c.partition_id) as p
-        join queen.queues q on q.id = p.queue_id
+        cross join lateral (select x.name from queen.queues x where x.id = p.queue_id limit 1) as q
+        cross join lateral queen.log_plain_claim_v1(p.queue_id, q.name, c.consumer_group, p_lease_seconds[s.ordinal]) as plain
         where c.place = seen.place
-          and exists (select 1 from queen.consumer_groups_metadata m
-                      where m.queue_id = q.id and m.consumer_group = c.consumer_group and queen.claim_is_plain_v1(row(q.*), m))
     ), leased as (
         update queen.log_consumers c
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,

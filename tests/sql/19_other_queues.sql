@@ -1,0 +1,65 @@
+-- The data plane reads nothing of other queues, also with statistics, which give the planner other choices than 10_plans.sql sees.
+begin;
+\ir helpers.psql
+\ir data_plane.psql
+select no_plan();
+
+delete from calls where what = 'depth'; -- of all queues
+insert into calls (what, sql) values
+    ('push of jobs', $$select pg_temp.push('j', queen.job_partition_name_v1(), array[$2 || 'a', $2 || 'b']) like 'queued%'$$),
+    ('claim of one job', $$select take = 1 from queen.job_pop_one_v1('j', 'g', '{0}', '{w}', 1000000)$$),
+    ('fused ack of a job', $$select ordinal = 1 from queen.log_jobs j,
+        queen.job_complete_v1('{1}', array[j.partition_id], '{g}', '{w}', '{""}', array[j."offset"], array[pg_temp.hash($2 || 'a')])$$),
+    ('claim of jobs', $$select pg_temp.pop('j', 'w') like 'Default:%'$$),
+    ('ack of a job', $$select outcome = 'completed' from queen.log_jobs j,
+        queen.job_ack_v1(j.partition_id, 'g', 'w', array[j."offset"], array[pg_temp.hash($2 || 'b')], '{completed}', null, null)$$);
+
+create function pg_temp.rows_read() returns numeric language sql as $$
+    select sum(pg_stat_get_xact_tuples_returned(r.oid))
+    from unnest('{queen.queues,queen.consumer_groups_metadata,queen.log_groups,queen.log_catalog}'::regclass[]) as t (oid),
+         lateral (select t.oid union all select indexrelid from pg_index where indrelid = t.oid) as r $$;
+
+create function pg_temp.add_queues(p_count int) returns void language sql as $$
+    select pg_temp.push(name, 'p', '{a}'), pg_temp.pop(name, 'w') from (select gen_random_uuid()::text from generate_series(1, p_count)) as q (name) $$;
+
+create function pg_temp.round() returns table (what text, read numeric) language plpgsql as $$
+declare
+    c_ids constant uuid[] := array[pg_temp.pid('q')];
+    c_name constant text := gen_random_uuid();
+    v_sql text;
+    v_done boolean;
+begin
+    for what, v_sql in select c.what, c.sql from calls c order by c.place loop
+        read := pg_temp.rows_read();
+        execute v_sql into v_done using c_ids, c_name;
+        assert v_done, what;
+        read := pg_temp.rows_read() - read;
+        return next;
+    end loop;
+end $$;
+
+-- The calls that read another row for each of 10 new queues. (A round leaves a few old row versions behind.)
+create function pg_temp.growing() returns text language plpgsql as $$
+declare
+    v_before jsonb;
+begin
+    perform pg_temp.round();
+    select jsonb_object_agg(what, read) into v_before from pg_temp.round();
+    perform pg_temp.add_queues(10);
+    return (select string_agg(format('%s: %s, then %s', what, v_before -> what, read), '; ') from pg_temp.round() where read >= (v_before -> what)::numeric + 10);
+end $$;
+
+select pg_temp.configure('j', '{"profile": "jobs"}'), queen.log_provision_v1('{q,j}', array['p', queen.job_partition_name_v1()]),
+       pg_temp.pop('q', 'w'), pg_temp.pop('j', 'w') \g /dev/null
+-- The tests' own look-ups of a partition must not count.
+set local enable_seqscan = off;
+\set analyze 'analyze queen.queues, queen.consumer_groups_metadata, queen.log_groups, queen.log_catalog, queen.log_partitions, queen.log_consumers'
+select pg_temp.add_queues(10) \g /dev/null
+:analyze;
+select is(pg_temp.growing(), null, 'planned with a dozen queues');
+select pg_temp.add_queues(100) \g /dev/null
+:analyze;
+select is(pg_temp.growing(), null, 'planned with over a hundred');
+
+select * from finish();
+rollback;
