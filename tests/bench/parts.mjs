@@ -15,6 +15,7 @@ import * as scenarios from './scenarios.mjs';
 import { security } from './security.mjs';
 import { mixed } from './soak.mjs';
 import { standby } from './standby.mjs';
+import { statements } from './statements.mjs';
 import { work } from './work.mjs';
 
 const ALTERNATING = { queen: queenLoads, ...peers, delay: delayedLoads, latency };
@@ -47,6 +48,7 @@ export const PARTS = {
   l: mixed,
   plans,
   previous,
+  statements,
   ...jobRows,
 };
 
