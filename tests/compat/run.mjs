@@ -1,6 +1,6 @@
 // node tests/compat/run.mjs [FILE...]: runs the end-to-end tests of each release, unedited, against the current build.
 // Every failure must be listed in exceptions.mjs, and every listed failure must occur unless it is marked `sometimes`.
-// A clock decides some released tests. So a file with a problem runs once more, alone. That run counts, and the last lines show both.
+// A file runs once more only for a failure that races.mjs lists. That run counts, and the last lines show both.
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -8,12 +8,12 @@ import { checkout, run } from '../lib/instance.mjs';
 import { extractRelease, RELEASES, skipWithout } from '../lib/release.mjs';
 import { runFiles } from '../pool/test_files.mjs';
 import { EXCEPTIONS } from './exceptions.mjs';
+import { RACES } from './races.mjs';
 import { judge, shortName } from './verdict.mjs';
 
 const REPORTER = path.join(checkout, 'tests/compat/reporter.mjs');
-// The released tests start the server from these folders.
-const CURRENT_FOLDERS = ['build', 'deploy', 'tests/node_modules'];
-const MOST_REPEATED_FILES = 8; // of a release; more do not fail by chance
+// The released tests start the server from these folders, and learn from them how it stores its data.
+const CURRENT_FOLDERS = ['build', 'deploy', 'tests/node_modules', 'tests/lib/internals'];
 const SUMMARY_WIDTH = 400;
 
 const wanted = process.argv.slice(2).map(shortName);
@@ -27,9 +27,9 @@ async function listFiles(release) {
 }
 
 async function judgeFiles(release, files) {
-    const verdicts = new Map(), listed = EXCEPTIONS.filter((exception) => exception.releases.includes(release));
+    const verdicts = new Map(), applies = ({ releases }) => releases.includes(release);
     const finished = (result) => {
-        const verdict = judge(result, listed);
+        const verdict = judge(result, EXCEPTIONS.filter(applies), RACES.filter(applies));
         verdicts.set(result.file, verdict);
         const outcome = verdict.problems.length === 0 ? 'passed' : 'FAILED';
         console.log([`== ${release} ${shortName(result.file)}: ${outcome} after ${result.seconds} s`, ...verdict.problems].join('\n'));
@@ -42,8 +42,7 @@ async function judgeFiles(release, files) {
 async function runAndRepeat(release, files) {
     const named = (file) => (problem) => `${release} ${shortName(file)}: ${problem}`;
     const { verdicts, complete } = await judgeFiles(release, files);
-    const failed = [...verdicts].filter(([, verdict]) => verdict.problems.length > 0);
-    for (const [file, first] of complete && failed.length <= MOST_REPEATED_FILES ? failed : []) {
+    for (const [file, first] of [...verdicts].filter(([, verdict]) => complete && verdict.raced)) {
         console.log(`== ${release} ${shortName(file)}: runs once more, alone`);
         const again = await judgeFiles(release, [file]);
         if (!again.complete) break;
@@ -76,6 +75,7 @@ async function runRelease(release, names) {
         await allowNewFields(tree);
         for (const folder of CURRENT_FOLDERS) {
             fs.rmSync(path.join(tree, folder), { recursive: true, force: true });
+            fs.mkdirSync(path.dirname(path.join(tree, folder)), { recursive: true });
             fs.symlinkSync(path.join(checkout, folder), path.join(tree, folder));
         }
         await runAndRepeat(release, names.map((name) => path.join(tree, 'tests/e2e', `${name}.test.mjs`)));
@@ -92,9 +92,9 @@ if (skipped) {
 
 const filesOf = {};
 for (const release of RELEASES) filesOf[release] = await listFiles(release);
-for (const { releases, file, test, error, corrects } of EXCEPTIONS) {
-    if (!error || !corrects || !releases.every((release) => filesOf[release]?.includes(file))) {
-        throw new Error(`the exception for "${test}" needs a released file, an error and the wrong result that it corrects`);
+for (const { releases, file, test, error, corrects, race } of [...EXCEPTIONS, ...RACES]) {
+    if (!error || !(corrects ?? race) || !releases.every((release) => filesOf[release]?.includes(file))) {
+        throw new Error(`the exception for "${test}" needs a released file, an error and a reason`);
     }
 }
 const releases = process.env.QUEEN_TEST_RELEASES?.match(/\S+/g)?.map((name) => (name === 'latest' ? RELEASES.at(-1) : name)) ?? RELEASES;

@@ -40,9 +40,10 @@ function causesOf(failure) {
 /**
  * @param {{file: string, code: number | null, output: string}} result of a run with reporter.mjs
  * @param {Exception[]} exceptions of the file's release
- * @returns {{passed: number, excepted: number, problems: string[]}} the first line of a problem names it, and the second gives the error
+ * @param {Exception[]} [races] of the file's release; `raced` says that they explain all of its problems
+ * @returns {{passed: number, excepted: number, problems: string[], raced: boolean}} the first line of a problem names it, and the second gives the error
  */
-export function judge({ file, code, output }, exceptions) {
+export function judge({ file, code, output }, exceptions, races = []) {
     const name = shortName(file);
     const results = output.split('\n').filter((line) => line.startsWith('{"test":')).map((line) => JSON.parse(line));
     const failures = results.filter((result) => 'error' in result).map((result) => ({ ...result, file: name }));
@@ -53,5 +54,7 @@ export function judge({ file, code, output }, exceptions) {
         ...stale.map(({ test }) => `"${test}" no longer fails as listed in tests/compat/exceptions.mjs`),
     ];
     if (results.length === 0 || code !== (failures.length > 0 ? 1 : 0)) problems.push(`the file did not run to its end\nexit code ${code}\n${output}`);
-    return { passed: results.length - failures.length, excepted: unlisted.filter((causes) => causes.length === 0).length, problems };
+    const explained = unlisted.flat().filter((cause) => races.some((race) => covers(race, cause)));
+    const raced = explained.length > 0 && explained.length === problems.length;
+    return { passed: results.length - failures.length, excepted: unlisted.filter((causes) => causes.length === 0).length, problems, raced };
 }

@@ -36,3 +36,17 @@ describe('an exception for a released test', () => {
         assert.match(problems(report(3), rerun)[0], /^"pops" failed/);
     });
 });
+
+describe('a released test file runs again', () => {
+    const failure = (test, a) => JSON.stringify({ test, error: errorOf({ a }) });
+    const again = (code, ...lines) => judge({ file: FILE, code, output: lines.join('\n') }, [], [LISTED]).raced;
+
+    it('for a listed race', () => assert.equal(again(1, failure('pops', 2)), true));
+
+    it('not if anything else is wrong, or nothing', () => {
+        assert.equal(again(1, failure('pops', 3)), false);
+        assert.equal(again(1, failure('pops', 2), failure('acks', 2)), false);
+        assert.equal(again(null, failure('pops', 2)), false);
+        assert.equal(again(0, '{"test":"pops"}'), false);
+    });
+});
