@@ -152,11 +152,12 @@ describe('the handlers of queenctl work', { concurrency: 3 }, () => {
             ruby: "starting\na.rb:1:in `f': no user (KeyError)\n\tfrom a.rb:2:in `<main>'\n",
             group: '  + Exception Group Traceback (most recent call last):\n  | ExceptionGroup: errors (1 sub-exception)\n  +-+--- 1 ---\n    | OSError: full\n    +---\n',
             summary: 'connection refused\nErrors: 0\n',
+            page: '<html>\r\n<head><title>Bad Gateway</title></head>\r\n</html>\r\n',
             other: '',
         };
         for (const [id, text] of Object.entries(outputs)) fs.writeFileSync(`${dir}/${id}`, text);
         const queue = await jobs(Object.keys(outputs));
-        await work(t, queue, shell('cat "$0/$QUEEN_JOB_TRANSACTION_ID" >&2; echo out; [ $QUEEN_JOB_TRANSACTION_ID = other ] && exit 2', dir)).done(10);
+        await work(t, queue, shell('cat "$0/$QUEEN_JOB_TRANSACTION_ID" >&2; echo out; [ $QUEEN_JOB_TRANSACTION_ID = other ] && exit 2', dir)).done(11);
         assert.match((await letters(queue)).key1, /^exit code 1: KeyError: 17\nstarting\n[^\ufffd]*\n\[\.\.\.\]\n[^\ufffd]*\nKeyError: 17$/);
         const { reasons } = (await c.queen.get(`/api/v1/dlq/reasons?queue=${queue}&groupBy=cause`)).json;
         assert.deepEqual(Object.fromEntries(reasons.map(({ cause, count }) => [cause, count])), {
@@ -168,6 +169,7 @@ describe('the handlers of queenctl work', { concurrency: 3 }, () => {
             "exit code 1: a.rb:<*>:in `f': no user (KeyError)": 1,
             'exit code 1: OSError: full': 1,
             'exit code 1: connection refused': 1,
+            'exit code 1: Bad Gateway': 1,
             'exit code 2: out': 1,
         });
     });
