@@ -50,5 +50,7 @@ static inline struct slice slice_trim(struct slice text)
 
 /* For printf("%.*s", SLICE_ARGS(s)); cuts at 512 bytes so that a log or error line stays a line. */
 #define SLICE_ARGS(s) ((int)((s).n > 512 ? 512 : (s).n)), ((s).n > 0 ? (s).p : "")
+/* The same without a cut, for data such as a JSON value. */
+#define SLICE_WHOLE(s) ((int)(s).n), ((s).n > 0 ? (s).p : "")
 
 #endif

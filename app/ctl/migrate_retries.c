@@ -271,7 +271,7 @@ static void copy_write(struct buf *json, struct segment_packer *packer, const st
     struct txn_hash hash = txn_hash_of(frame->transaction_id);
     struct slice retry = retry_attribute(frame);
     if (retry.n > 0)
-        buf_printf(json, ",\"retry\":%.*s", SLICE_ARGS(retry));
+        buf_printf(json, ",\"retry\":%.*s", SLICE_WHOLE(retry));
     json_put_bytes(json, "hash", (struct slice){(const char *)hash.bytes, TXN_HASH_SIZE});
     segment_append(packer, frame);
     json_put_bytes(json, "blob", segment_finish(packer));

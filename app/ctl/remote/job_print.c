@@ -68,7 +68,7 @@ void job_print_page(struct arena *arena, struct json_value page)
     for (struct json_iter it = answer_each(page, "jobs"); json_next(&it, &job);) {
         buf_printf(&text, "%s{\"when\":", text.n > 1 ? "," : "");
         json_write_string(&text, slice_of(job_when(arena, job)));
-        buf_printf(&text, ",\"job\":%.*s}", SLICE_ARGS(job.raw));
+        buf_printf(&text, ",\"job\":%.*s}", SLICE_WHOLE(job.raw));
     }
     buf_putc(&text, ']');
     if (json_validate(buf_slice(&text), &rows, NULL))

@@ -103,7 +103,7 @@ static bool lock_read(struct locks_reader *in, struct json_value element)
     if (!acquire && !holds && !slice_is(op.raw, "\"get\""))
         return lock_refuse(in, "locks_unknown_op", "op must be acquire, renew, release or get");
     in->competes |= !holds;
-    buf_printf(&in->ops, "%s{\"op\":%.*s", in->index > 0 ? "," : "", SLICE_ARGS(op.raw));
+    buf_printf(&in->ops, "%s{\"op\":%.*s", in->index > 0 ? "," : "", SLICE_WHOLE(op.raw));
     if (!lock_copy_name(in, name))
         return false;
     if (json_present(forever) || (takes && !json_present(ttl)))

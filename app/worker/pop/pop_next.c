@@ -38,9 +38,9 @@ static void next_write_error(const struct pop_next *next, struct buf *out)
         !json_pick(answer, fields, sizeof fields / sizeof *fields, NULL) || !json_present(error))
         error = (struct json_value){JSON_STRING, SLICE_LITERAL("\"the pop failed\"")};
     buf_printf(out, "{\"success\":false,\"status\":%d,\"error\":%.*s", next->pop_status,
-               SLICE_ARGS(error.raw));
+               SLICE_WHOLE(error.raw));
     if (json_present(code))
-        buf_printf(out, ",\"code\":%.*s", SLICE_ARGS(code.raw));
+        buf_printf(out, ",\"code\":%.*s", SLICE_WHOLE(code.raw));
     BUF_PUT_LITERAL(out, ",\"messages\":[]}");
     observe_failure(next->r, 200, json_prose(error, request_arena(next->r)));
     if (next->pop_status == 429)

@@ -42,6 +42,14 @@ describe('queenctl jobs', () => {
         assert.match((await ctl(['jobs', queue, '--after', after])).out, /^ID .*\ncompleted .*\n$/);
     });
 
+    it('lists a job with a large payload and a long error', async () => {
+        const queue = await slowQueue(['failed']);
+        await c.queen.pushItems([{ queue, transactionId: 'large', payload: 'p'.repeat(3000) }]);
+        await work(queue, 'g', [['dlq', 'e'.repeat(1500)]]);
+        const { out } = await ctl(['jobs', queue]);
+        for (const row of [/^failed +dead .* eee/m, /^large +ready .*"ppp/m]) assert.match(out, row);
+    });
+
     it('shows a job in each group, and changes it in one', async () => {
         const queue = await everyState();
         await work(queue, undefined, [['completed'], ['completed']]);

@@ -15,7 +15,7 @@ const A = { consumerGroup: 'a', subscriptionMode: 'all', leaseSeconds: HOUR };
 const B = { ...A, consumerGroup: 'b' };
 const NEWCOMER = { ...A, consumerGroup: 'newcomer', batch: 10, partitions: 10 };
 const WAIT = { waitMs: 20000 };
-const ERROR = 'line 1\n"żółć" \u0000';
+const ERROR = `line 1\n${'  at f\n'.repeat(200)}"żółć" \u0000`;
 
 let old, older, current; // hosts of 0.4.0, 0.3.0 and this build
 const served = []; // queues in which the group b has completed everything, and a has only retries left
@@ -60,7 +60,7 @@ const DATA = {
             await hastenJobs(current, 'waiting');
             const third = await retry('waiting', 'x');
             assertRetryOf(third, first, 3);
-            assert.match(third.messages[0].lastError, /^line 1\n"żółć" .$/);
+            assert.match(third.messages[0].lastError, /^line 1\n( {2}at f\n){200}"żółć" .$/);
             assert.equal((await nack(third, 'failed'))[0].dlq, true);
             assertHas((await letters(current, 'waiting'))[0], { transactionId: 'x', consumerGroup: 'a', retryCount: 2, data: { t: 'x' } });
         };
