@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { checkout, run } from '../lib/instance.mjs';
-import { extractRelease, RELEASES, skipWithout } from '../lib/release.mjs';
+import { extractRelease, RELEASES, skipWithout, USES_HISTORY } from '../lib/release.mjs';
 import { runFiles } from '../pool/test_files.mjs';
 import { EXCEPTIONS } from './exceptions.mjs';
 import { RACES } from './races.mjs';
@@ -20,10 +20,9 @@ const wanted = process.argv.slice(2).map(shortName);
 const problems = [], transient = []; // the latter did not recur in a second run
 const totals = { passed: 0, excepted: 0 };
 
-/* The tests that build an old release need the git history. Their current versions cover the releases. */
 async function listFiles(release) {
     const names = await run('git', ['-C', checkout, 'ls-tree', '-r', '--name-only', release, 'tests/e2e']);
-    return names.split('\n').filter((name) => name.endsWith('.test.mjs')).map(shortName).filter((name) => !/(upgrade|upgrade_seeding|released_broker)$/.test(name));
+    return names.split('\n').filter((name) => name.endsWith('.test.mjs') && !USES_HISTORY.test(name)).map(shortName);
 }
 
 async function judgeFiles(release, files) {

@@ -55,6 +55,7 @@ export function judge({ file, code, output }, exceptions, races = []) {
     ];
     if (results.length === 0 || code !== (failures.length > 0 ? 1 : 0)) problems.push(`the file did not run to its end\nexit code ${code}\n${output}`);
     const explained = unlisted.flat().filter((cause) => races.some((race) => covers(race, cause)));
-    const raced = explained.length > 0 && explained.length === problems.length;
+    const cancelled = unlisted.flat().filter(({ error }) => error.startsWith('test did not finish before its parent')); // by a failed hook
+    const raced = explained.length > 0 && explained.length + cancelled.length === problems.length;
     return { passed: results.length - failures.length, excepted: unlisted.filter((causes) => causes.length === 0).length, problems, raced };
 }

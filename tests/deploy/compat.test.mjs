@@ -43,6 +43,11 @@ describe('a released test file runs again', () => {
 
     it('for a listed race', () => assert.equal(again(1, failure('pops', 2)), true));
 
+    it('also if that has cancelled other tests', () => {
+        const cancelled = JSON.stringify({ test: 'acks', error: 'test did not finish before its parent and was cancelled' });
+        assert.deepEqual([again(1, cancelled, failure('pops', 2)), again(1, cancelled)], [true, false]);
+    });
+
     it('not if anything else is wrong, or nothing', () => {
         assert.equal(again(1, failure('pops', 3)), false);
         assert.equal(again(1, failure('pops', 2), failure('acks', 2)), false);

@@ -10,6 +10,9 @@ export const RELEASES = ['14fe627', 'f596b3d', '6ce9280', '3588317c'];
 /* Their hosts may keep running on the current schema. migrate refuses to run beside older ones. */
 export const RUNNING_RELEASES = RELEASES.slice(RELEASES.indexOf('6ce9280'));
 
+/* The test files that build an old release, which needs the git history. Their current versions cover the releases. */
+export const USES_HISTORY = /(upgrade|upgrade_seeding|upgrade_retries|released_broker)\.test\.mjs$/;
+
 const git = (...args) => spawnSync('git', ['-C', checkout, ...args], { encoding: 'utf8' });
 
 export const hasCommit = (commit) => git('cat-file', '-e', `${commit}^{commit}`).status === 0;
