@@ -1,0 +1,13 @@
+// The database's definition of the queue options.
+import { literal } from './sql.mjs';
+
+/* By the option's name. */
+export const optionRules = async (instance) => JSON.parse(await instance.psql(`select json_object_agg(o.option, o) from (
+    select option, type, low, high, refuse, pattern, choices, fields, default_value as "defaultValue", unset_value as "unsetValue", is_unused as "isUnused"
+    from queen.queue_options_v1()) o`));
+
+/* The pause before a retry, in a queue that enforces retryDelay and has no other options than these. */
+export async function retryPauseMs(instance, { retryDelay, retryBackoff }, retry) {
+    const row = JSON.stringify({ enforce: ['retryDelay'], retry_delay: retryDelay, retry_backoff: retryBackoff });
+    return Number(await instance.psql(`select 1000 * extract(epoch from queen.retry_pause_v1(jsonb_populate_record(null::queen.queues, ${literal(row)}), ${retry}))`));
+}

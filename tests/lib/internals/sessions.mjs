@@ -1,0 +1,23 @@
+// Statements with which a session gets in the broker's way, and how the keeper recognises the broker's own sessions.
+import { literal } from './sql.mjs';
+import { partitionIdsSql } from './stored_queue.mjs';
+
+export const lockQueueSql = (queue) => `select from queen.queues where name = ${literal(queue)} for update`;
+export const lockPartitionsSql = (queue) => `select from queen.log_partitions where id in ${partitionIdsSql(queue)} for update`;
+export const lockCursorsSql = (partitionId) => `select from queen.log_consumers where partition_id = ${literal(partitionId)} for update`;
+export const lockTimersSql = (queue) => `select from queen.log_timers where queue = ${literal(queue)} for update`;
+
+/* Each writes a new version of the row, at another place in its table. */
+export const movePartitionSql = (partitionId) => `update queen.log_partitions set created_at = now() where id = ${literal(partitionId)}`;
+export const moveCursorsSql = (partitionId) => `update queen.log_consumers set created_at = now() where partition_id = ${literal(partitionId)}`;
+
+/* Takes the weakest lock on one of the broker's tables. The second statement lets it run in an empty database. */
+export const READ_A_TABLE = 'select from queen.queues limit 0';
+export const IMITATE_SCHEMA = 'create schema queen; create table queen.queues ()';
+
+/* A condition on pg_stat_activity. */
+export const IS_OWN_SESSION = 'queen.session_is_own_v1(application_name)';
+
+/* When a keeper last looked for other hosts with waiting polls, or '' if it has run another statement since. */
+export const lastLookForHosts = (instance) =>
+    instance.psql("select query_start from pg_stat_activity where application_name = 'queen-hosts' and query ~ 'host_waits'");

@@ -1,0 +1,12 @@
+// Turns parts of the broker off in the database, without telling any host.
+
+const KEYS = { kv: 'kv_enabled', timersSchedule: 'timers_schedule_enabled', timersFire: 'timers_fire_enabled' };
+
+/* name: a key of KEYS. */
+export const storeSwitch = (instance, name, enabled) => instance.psql(
+    `insert into queen.system_state (key, value) values ('${KEYS[name]}', '{"enabled":${enabled}}') on conflict (key) do update set value = excluded.value`);
+
+export const forgetSwitch = (instance, name) => instance.psql(`delete from queen.system_state where key = '${KEYS[name]}'`);
+
+/* No keeper sweeps this database again. */
+export const stopSweeps = (instance) => instance.psql("create or replace function queen.log_sweep_turn_v1() returns boolean language sql as 'select false'");

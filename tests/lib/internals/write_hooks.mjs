@@ -1,0 +1,43 @@
+// Code of a test that runs inside the broker's statements.
+import { literal } from './sql.mjs';
+import { partitionIdsSql } from './stored_queue.mjs';
+
+const write = (table, condition = 'true', event = 'insert') => ({ table, condition, event });
+
+/* The writes that beforeWrites() can precede. */
+export const WRITES = {
+    segment: write('log_segments'),
+    segmentOfOne: write('log_segments', 'new.end_offset = new.base_offset'),
+    segmentOfSeveral: (queue) => write('log_segments', `new.end_offset > new.base_offset and new.partition_id in ${partitionIdsSql(queue)}`),
+    lease: write('log_consumers', 'new.worker_id is not null', 'update'),
+    queue: (name) => write('queues', `new.name = ${literal(name)}`),
+    key: (namespace) => write('kv', `new.namespace = ${literal(namespace)}`),
+    timer: write('log_timers'),
+    schedule: write('schedules'),
+    ephemeralMessage: write('ephemeral_messages'),
+};
+
+let hooks = 0;
+
+/* Runs a PL/pgSQL statement before each of these writes. Resolves to a function that ends this.
+ * Each table has its own transaction, which cannot deadlock with the broker. */
+export async function beforeWrites(instance, writes, statement) {
+    const names = [];
+    for (const { table, condition, event } of writes) {
+        const name = `test_hook_${process.pid}_${hooks++}`;
+        await instance.psql(`create function queen.${name}() returns trigger language plpgsql as $$ begin if ${condition} then ${statement}; end if; return new; end $$;
+            create trigger ${name} before ${event} on queen.${table} for each row execute function queen.${name}()`);
+        names.push(name);
+    }
+    return async () => {
+        for (const name of names) await instance.psql(`drop function queen.${name} cascade`);
+    };
+}
+
+/* Resolves to a function that tells how many segments links have read since. log_segment_size_v1 runs once for each. */
+export async function watchLinkReads(instance) {
+    await instance.psql(`create sequence public.segments_read; alter function queen.log_segment_size_v1 rename to real_size;
+        create function queen.log_segment_size_v1(b bytea) returns bigint language sql as
+        $$ select queen.real_size(b) + case when current_query() like '%link_sources%' then 0 * nextval('public.segments_read') else 0 end $$`);
+    return async () => Number(await instance.psql('select last_value * is_called::int from public.segments_read'));
+}
