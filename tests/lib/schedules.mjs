@@ -1,5 +1,6 @@
 // The routes of schedules as functions, and ways to move a schedule's clock.
 import assert from 'node:assert/strict';
+import { changeSchedules } from './internals/schedules.mjs';
 import { until } from './wait.mjs';
 
 export const NEVER = 315360000; // the largest everySeconds
@@ -35,8 +36,7 @@ const base = Math.floor(Date.now() / 1000) - 365 * 86400;
 export const past = (second) => new Date((base + second) * 1000).toISOString().replace('Z', '000Z');
 
 /* Makes the tick at past(second) due in every schedule of the queue. */
-export const makeDue = (instance, queue, second) =>
-    instance.psql(`update queen.schedules set next_at = '${past(second)}' where queen.name_plain_v1(queue) = '${queue}'`);
+export const makeDue = (instance, queue, second) => changeSchedules(instance, queue, { nextAt: past(second) });
 
 export const fired = (queen, queue, key, second, options) => untilSchedule(queen, queue, key, (s) => s.lastFiredAt === past(second), options);
 

@@ -27,7 +27,7 @@ describe('Go client', { concurrency: 4 }, () => {
         const { messages: [m] } = await go.pop(queue);
         const first = await go.renew(m.leaseId);
         assert.ok(first.success && first.newExpiresAt / 1000 > Date.now() + 40000);
-        await sleep(2);
+        await sleep(2); // so that the clock has moved
         assert.ok((await go.renew(m.leaseId)).newExpiresAt > first.newExpiresAt);
         assert.deepEqual(await go.renew('unknown / lease'), { leaseId: 'unknown / lease', success: false, newExpiresAt: null });
     });

@@ -333,7 +333,7 @@ class Transaction {
 
 const groupPath = (group) => `/api/v1/consumer-groups/${encodeURIComponent(group)}`;
 const timerPath = (queue, key) => `/api/v1/timers/${encodeURIComponent(queue)}/${encodeURIComponent(key)}`;
-const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms)); // the client's pause before it tries again
 
 function parameters(values = {}) {
     return new URLSearchParams(Object.entries(values).filter(([, v]) => v !== undefined && v !== null));

@@ -1,7 +1,8 @@
 // The data plane as the JavaScript client uses it: queues, push, pop, consume, ack, renew.
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
-import { Batch, sleep, unique, useQueen } from '../../lib/queen.mjs';
+import { Batch, unique, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 import { JsClient } from './javascript.mjs';
 
 describe('data plane of the JavaScript client', { concurrency: 4 }, () => {
@@ -150,8 +151,8 @@ describe('data plane of the JavaScript client', { concurrency: 4 }, () => {
     it('a push wakes a parked consumer at once, and closing a parked poll leases nothing', async () => {
         const queue = unique();
         const gone = new AbortController();
-        const parked = fetch(`${c.instance.url}${js.popPath(queue, { wait: true, timeoutMs: 20000 })}`, { signal: gone.signal }).catch((e) => e.name);
-        await sleep(200);
+        const parked = c.queen.get(js.popPath(queue, { wait: true, timeoutMs: 60000 }), { signal: gone.signal }).catch((e) => e.name);
+        await quiet(c.instance);
         gone.abort();
         assert.equal(await parked, 'AbortError');
         const waiting = js.pop(queue, { wait: true, timeoutMs: 20000 });

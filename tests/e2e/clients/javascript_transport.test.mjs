@@ -33,9 +33,7 @@ describe('transport of the JavaScript client', () => {
     });
 
     it('a waiting pop that ends empty is 204 at its deadline, well inside the 5 s the client adds', async () => {
-        const started = Date.now();
-        assert.equal(await js.popAnswer(unique(), { wait: true, timeoutMs: 300 }), null);
-        assert.ok(Date.now() - started < 5300);
+        assert.equal(await js.popAnswer(unique(), { wait: true, timeoutMs: 300 }), null); // the client throws when its own deadline passes
     });
 
     it('a connection that was idle for 6 s still serves, requests with a body too', async () => {
@@ -44,7 +42,7 @@ describe('transport of the JavaScript client', () => {
         const push = `POST /api/v1/push HTTP/1.1\r\nHost: queen\r\nContent-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
         connection.write(push);
         assert.equal(JSON.parse((await connection.response()).body)[0].status, 'queued');
-        await sleep(6000);
+        await sleep(6000); // an idle client
         connection.write(push);
         assert.equal(JSON.parse((await connection.response()).body)[0].status, 'duplicate');
         connection.close();

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
+import { expireLease } from '../../lib/internals/stored_leases.mjs';
 import { assertError, Queen, unique, useQueen } from '../../lib/queen.mjs';
 
 class TenantQueen extends Queen {
@@ -14,8 +15,7 @@ class TenantQueen extends Queen {
 
 describe('newer features in combination', { concurrency: 4 }, () => {
     const c = useQueen({ workers: 1, env: { QUEEN_TENANCY_HEADER: 'true', QUEEN_ENCRYPTION_KEY: 'a1'.repeat(32) } });
-    const expire = ({ leaseId }) => c.instance.psql(
-        `update queen.log_consumers set lease_expires_at = now() where worker_id = '${leaseId}'`);
+    const expire = ({ leaseId }) => expireLease(c.instance, leaseId);
     const tenant = (t) => {
         const queen = new TenantQueen(c.instance);
         t.after(() => queen.close());

@@ -9,6 +9,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { describe, it } from 'node:test';
 import { deadLetters, manyDeadLetters, upTo } from '../../lib/dead_letters.mjs';
+import { addAgedRecords, agedRecords } from '../../lib/internals/aged_records.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
 import { finish, jsonLines, start } from './program.mjs';
@@ -42,7 +43,7 @@ describe('queenctl over HTTP', { concurrency: 4 }, () => {
         const arrivals = [];
         const slow = http.createServer((_, response) => {
             arrivals.push(performance.now());
-            setTimeout(() => response.end('{"groups":[],"total":0}'), 320);
+            setTimeout(() => response.end('{"groups":[],"total":0}'), 320); // a slow broker
         }).listen(0, '127.0.0.1');
         t.after(() => slow.close());
         await once(slow, 'listening');
@@ -212,15 +213,11 @@ describe('a broker with tokens, tenants, encryption and limited history', () => 
     });
 
     it('deletes dead letters and traces, each at its own age', async () => {
-        const days = 'from unnest(array[1, 5, 9]) as days', age = "now() - days * interval '1 day'";
-        await c.instance.psql(`
-            insert into queen.log_dlq (partition_id, consumer_group, "offset", error, failed_at)
-            select gen_random_uuid(), 'aged', 0, days, ${age} ${days};
-            insert into queen.message_traces (id, partition_id, transaction_id, consumer_group, event_type, data, created_at)
-            select gen_random_uuid(), gen_random_uuid(), 't', 'aged', 'info', days, ${age} ${days}`);
-        const left = `select (select string_agg(error, ',' order by error) from queen.log_dlq where consumer_group = 'aged'),
-                             (select string_agg(data, ',') from queen.message_traces)`;
-        await until(async () => await c.instance.psql(left) === '1,5|1', 'only the young rows are left');
+        await addAgedRecords(c.instance, [1, 5, 9]);
+        await until(async () => {
+            const { deadLetters, traces } = await agedRecords(c.instance);
+            return deadLetters.join() === '1,5' && traces.join() === '1';
+        }, 'only the young rows are left');
     });
 
     it("work gets its tenant's earlier jobs, and outlasts a restart of the broker during a job", async (t) => {

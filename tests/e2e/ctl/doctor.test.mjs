@@ -5,6 +5,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { freePort, signal, startInstance } from '../../lib/instance.mjs';
+import { forgetMigrations } from '../../lib/internals/migrations.mjs';
 import { jobQueue, spreadAsReleased } from '../../lib/jobs.mjs';
 import { databaseUrl, startPgBouncer, startPostgres } from '../../lib/postgres.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
@@ -66,7 +67,7 @@ describe('queenctl doctor', () => {
     });
 
     it('names the pid of an old transaction', async () => {
-        const ended = assert.rejects(server.psql('select pg_sleep(600)'));
+        const ended = assert.rejects(server.psql('select pg_sleep(600)')); // until it is ended
         const pid = await until(() => server.psql("select pid from pg_stat_activity where wait_event = 'PgSleep'"), 'the transaction');
         assert.match(await doctor('--older-than', '0'), new RegExp(`warning: open transactions: pid ${pid} `));
         await server.psql(`select pg_terminate_backend(${pid})`);
@@ -77,7 +78,7 @@ describe('queenctl doctor', () => {
         const { keeper } = instance.pids();
         signal(keeper, 'SIGSTOP');
         t.after(() => signal(keeper, 'SIGCONT'));
-        await server.psql('delete from queen.schema_migrations where number > 1');
+        await forgetMigrations(server);
         await assert.rejects(instance.queenctl('doctor'), /error: +schema: version 1,.*queenctl migrate/);
         await server.psql("alter system set synchronous_standby_names = 'gone'");
         await server.psql('alter system set fsync = off');

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deadLetters, upTo } from '../../lib/dead_letters.mjs';
+import { damageSegments } from '../../lib/internals/stored_queue.mjs';
 import { unique, useQueen } from '../../lib/queen.mjs';
 import { answer, startRelay } from '../docs/relay.mjs';
 import { finish, jsonLines } from './program.mjs';
@@ -173,8 +174,7 @@ describe('queenctl configure, search and schedule', { concurrency: 4 }, () => {
     it('search warns about messages that it could not read', async () => {
         const queue = unique();
         await c.queen.push(queue, ['a']);
-        await c.instance.psql(`update queen.log_segments set blob = 'damaged' where partition_id in (
-            select p.id from queen.log_partitions p join queen.queues q on q.id = p.queue_id where q.name = '${queue}')`);
+        await damageSegments(c.instance, queue);
         assert.match((await ctl(['search', queue, '--text', 'a'], { warns: true })).err, /found 0[^]*may be incomplete.*damaged: 1/);
     });
 

@@ -6,6 +6,7 @@ import https from 'node:https';
 import { describe, it } from 'node:test';
 import { makeCertificate, scratchDirectory } from '../../deploy/lib/setup.mjs';
 import { freePort } from '../../lib/instance.mjs';
+import { cursorsOfQueue, deleteCursors } from '../../lib/internals/stored_leases.mjs';
 import { countJobRows, jobIds } from '../../lib/jobs.mjs';
 import { blocksOf } from '../../lib/markdown.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
@@ -287,7 +288,7 @@ describe('queenctl work', { concurrency: 3 }, () => {
                 most = Math.max(most, running.add(partition).size);
                 const end = () => running.delete(partition) && response.writeHead(id === 'b-1' && headers['queen-job-attempt'] === '1' ? 500 : 204).end();
                 if (id !== 'slow-0') held.push(end);
-                if (most >= 3) held.splice(0).forEach((each) => setTimeout(each, 5));
+                if (most >= 3) held.splice(0).forEach((each) => setTimeout(each, 5)); // the length of a job
             });
             const worker = work(t, queue, ['--concurrency', '3', '--post', handler.url]);
             await worker.done(21);
@@ -337,8 +338,7 @@ describe('queenctl work', { concurrency: 3 }, () => {
             const queue = await jobs(['a'], { leaseTime: 4 }), broker = await relay(t);
             const worker = work(t, queue, [...broker.args, ...shell('[ $QUEEN_JOB_ATTEMPT = 2 ] || { echo pid $$; exec sleep 600; }')]);
             const [, pid] = await worker.says(/pid (\d+)/);
-            await crash(c, { leaseId: await c.instance.psql(`select c.worker_id from queen.log_consumers c join queen.log_partitions p on p.id = c.partition_id
-                join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`) });
+            await crash(c, (await cursorsOfQueue(c.instance, queue))[0]);
             assert.deepEqual([await worker.outcomes(2), isRunning(pid), broker.count('ack')], [['a lost', 'a completed'], false, 1]);
         });
 
@@ -358,8 +358,7 @@ describe('queenctl work', { concurrency: 3 }, () => {
             const queue = await jobs(['a'], { leaseTime: 30 }), handler = await startHandler(t, () => {}), broker = await relay(t);
             const worker = work(t, queue, [...broker.args, '--post', handler.url]);
             const [{ response }] = await handler.called(1);
-            await c.instance.psql(`delete from queen.log_consumers c using queen.log_partitions p, queen.queues q
-                where p.id = c.partition_id and q.id = p.queue_id and q.name = '${queue}'`);
+            await deleteCursors(c.instance, queue);
             response.end();
             await until(() => worker.reports().length > 0 || broker.count('ack') > 1, 'the end of the first ack');
             assert.deepEqual([broker.count('ack'), worker.reports()[0]?.ackError], [1, 'consumer not found']);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import YAML from 'yaml';
+import { optionRules, retryPauseMs } from '../../lib/internals/option_rules.mjs';
 import { readPage } from '../../lib/markdown.mjs';
 import { assertError, unique, useQueen } from '../../lib/queen.mjs';
 
@@ -20,7 +21,7 @@ function fieldsOf(range) {
     return [...range.replaceAll(',', '').matchAll(/`(\w+)` (\d+) to (\d+)/g)].map(([, name, min, max]) => ({ name, min: Number(min), max: Number(max) }));
 }
 
-/* The JSON schema of what configure accepts for a row of queue_options_v1. */
+/* The JSON schema of what configure accepts for one of optionRules(). */
 function schemaOf({ type, low, high, refuse, pattern, choices, fields }) {
     const integer = (minimum, maximum) => ({ type: 'integer', minimum, maximum });
     switch (type) {
@@ -49,24 +50,24 @@ describe('the table of queue options', () => {
     const configure = (queue, options) => c.queen.post('/api/v1/configure', { queue, options, override: true });
     const stored = async (queue) => (await c.queen.get(`/api/v1/resources/queues/${queue}`)).json.options;
 
-    describe('agrees with queue_options_v1 on', () => {
+    describe('agrees with the database on', () => {
         let product;
         before(async () => {
-            product = JSON.parse(await c.instance.psql('select json_object_agg(o.option, o) from queen.queue_options_v1() as o'));
+            product = await optionRules(c.instance);
         });
 
         it('the names', () => assert.deepEqual(rows.map((row) => row.option).sort(), Object.keys(product).sort()));
 
         it('the defaults and numeric ranges', () => {
             for (const { option, value, unset, numbers } of rows) {
-                const { type, default_value, unset_value, low, high, refuse } = product[option];
-                assert.deepEqual({ option, value, unset, numbers }, { option, value: default_value ?? unset_value, unset: default_value === null,
+                const { type, defaultValue, unsetValue, low, high, refuse } = product[option];
+                assert.deepEqual({ option, value, unset, numbers }, { option, value: defaultValue ?? unsetValue, unset: defaultValue === null,
                     numbers: type === 'integer' ? { low, high, strict: refuse } : undefined });
             }
         });
 
         it('the options without effect', () => {
-            for (const { option, meaning } of rows) assert.equal(meaning.startsWith('No effect'), product[option].is_unused, option);
+            for (const { option, meaning } of rows) assert.equal(meaning.startsWith('No effect'), product[option].isUnused, option);
         });
 
         it('the schema in docs/openapi.yaml', () => {
@@ -91,10 +92,8 @@ describe('the table of queue options', () => {
         assert.equal(documented.enforce.join(), setting('ENFORCE'));
         assert.equal(documented.retryScope, setting('RETRY_SCOPE'));
         assert.equal(String(documented.maxDeliveries), setting('MAX_DELIVERIES'));
-        const pauseMs = async (columns, retry) => Number(await c.instance.psql(`select 1000 * extract(epoch from queen.retry_pause_v1(
-            jsonb_populate_record(null::queen.queues, '${JSON.stringify({ enforce: ['retryDelay'], retry_delay: 1000, ...columns })}'), ${retry}))`));
-        assert.equal(await pauseMs({}, 2), 1000 * documented.retryBackoff);
-        assert.equal(await pauseMs({ retry_backoff: 100 }, 9), documented.retryDelayMax);
+        assert.equal(await retryPauseMs(c.instance, { retryDelay: 1000 }, 2), 1000 * documented.retryBackoff);
+        assert.equal(await retryPauseMs(c.instance, { retryDelay: 1000, retryBackoff: 100 }, 9), documented.retryDelayMax);
     });
 
     for (const { option, range, numbers } of rows) {

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { EPHEMERAL, ephemeral } from '../../lib/ephemeral.mjs';
+import { ageEphemeral, ephemeralPagesRead } from '../../lib/internals/ephemeral.mjs';
 import { assertError, until, useQueen } from '../../lib/queen.mjs';
 
 describe('ephemeral queues', () => {
     const c = useQueen();
     const WAIT = { wait: true, timeout: 60000 };
-    const age = (q, table, column) => c.instance.psql(`update queen.ephemeral_${table} set ${column} = ${column} - interval '1 day'
-        where ${table === 'queues' ? 'id' : 'queue_id'} = (select id from queen.ephemeral_queues where name = '${q.queue}')`);
+    const age = (q, part) => ageEphemeral(c.instance, q.queue, part);
     const subscribed = (q) => until(async () => (await q.listed())?.groups > 0, 'a pop waits');
     async function declared(options) {
         const q = ephemeral(c.queen);
@@ -35,7 +35,7 @@ describe('ephemeral queues', () => {
         for (const [attempts, outcome] of [[1, 'redelivered'], [2, 'acked']]) {
             const messages = await q.pop();
             assert.deepEqual(messages.map((m) => m.attempts), [attempts, attempts]);
-            await age(q, 'leases', 'expires_at');
+            await age(q, 'leases');
             assert.deepEqual(await q.ack([messages[0]], 'failed'), [outcome]);
         }
         assert.deepEqual(await q.pop(), []);
@@ -98,7 +98,7 @@ describe('ephemeral queues', () => {
     it('never delivers a message past ttlSeconds', async () => {
         const q = await declared({ ttlSeconds: 600 });
         await q.push(['old']);
-        await age(q, 'messages', 'created_at');
+        await age(q, 'messages');
         await q.push(['new']);
         assert.deepEqual(await q.take(), ['new']);
         assert.equal((await q.listed()).drops.ttl, 1);
@@ -136,8 +136,8 @@ describe('ephemeral queues', () => {
         const [idle, busy, kept] = [ephemeral(c.queen), ephemeral(c.queen), await declared({ ttlSeconds: 600 })];
         for (const q of [idle, busy, kept]) await q.push([1]);
         await kept.pop({ partition: 'reply' });
-        await Promise.all([age(kept, 'queues', 'used_at'), age(kept, 'messages', 'created_at'), age(kept, 'cursors', 'used_at')]);
-        await age(idle, 'queues', 'used_at');
+        await Promise.all([age(kept, 'queue'), age(kept, 'messages'), age(kept, 'groups')]);
+        await age(idle, 'queue');
         await until(async () => !await idle.listed(), 'the keeper sweeps');
         const { drops, groups } = await kept.listed();
         assert.deepEqual([drops.ttl, groups, await busy.take()], [1, 0, [1]]);
@@ -145,21 +145,7 @@ describe('ephemeral queues', () => {
 
     it('reads few pages per message with plans that were made on empty tables', async () => {
         const COUNT = 3000;
-        await c.instance.psql('truncate queen.ephemeral_queues cascade');
-        await c.instance.psql('vacuum analyze queen.ephemeral_messages, queen.ephemeral_leases');
-        const pages = await c.instance.psql(`do $$
-            declare n int; done boolean;
-            begin
-                foreach n in array array[10, ${COUNT}] loop
-                    perform queen.ephemeral_push_v1('plans', repeat('p', 200), array_fill('1'::bytea, array[n]), array_fill(1, array[n]));
-                    foreach done in array array[false, n > 10] loop
-                        perform queen.ephemeral_ack_v1('plans', repeat('g', 200), array_agg(id), array_agg(done))
-                        from queen.ephemeral_pop_v1('plans', '', repeat('g', 200), n, false, false, '{}');
-                    end loop;
-                    perform queen.ephemeral_reset_v1('plans');
-                end loop;
-            end $$;
-            select sum(pg_stat_get_xact_blocks_fetched(oid)) from pg_class where relname like 'ephemeral%'`);
+        const pages = await ephemeralPagesRead(c.instance, COUNT);
         assert.ok(pages > COUNT && pages < 150 * COUNT, `${pages / COUNT} pages per message`);
     });
 

@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { EPHEMERAL, ephemeral } from '../../lib/ephemeral.mjs';
 import { useFarHost } from '../../lib/far_host.mjs';
 import { signal } from '../../lib/instance.mjs';
+import { ephemeralPayloads } from '../../lib/internals/ephemeral.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
 describe('ephemeral queues and fetch on two hosts', () => {
@@ -20,7 +21,7 @@ describe('ephemeral queues and fetch on two hosts', () => {
         await q.push(['secret']);
         const messages = await waiting;
         assert.equal(messages[0].payload, 'secret');
-        assert.equal(Number(await near.instance.psql("select count(*) from queen.ephemeral_messages where position('secret' in payload) = 0")), 1);
+        assert.deepEqual((await ephemeralPayloads(near.instance)).map((payload) => payload.includes('secret')), [false]);
         assert.deepEqual([await q.pop(), await q.ack(messages)], [[], ['acked']]);
     });
 

@@ -1,7 +1,9 @@
 // If-Match and If-None-Match on writes of one key, through nginx; and the audit lines of deletes.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { expireKey } from '../../lib/internals/kv.mjs';
 import { assertError, unique, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 
 const c = useQueen();
 const read = async (key) => (await c.queen.get(`/api/v1/kv/tags/${key}`)).json.value;
@@ -41,7 +43,7 @@ describe('If-Match', () => {
 
     it('answers 412 for a missing or expired key', async () => {
         const { key, version } = await existing();
-        await c.instance.psql(`update queen.kv set expires_at = now() - interval '1 second' where namespace = 'tags' and key = '${key}'`);
+        await expireKey(c.instance, 'tags', key);
         for (const name of [key, unique()]) {
             for (const tags of ['*', '"0"', `"${version}"`]) {
                 for (const answer of [await put(name, 1, ifMatch(tags)), await remove(name, ifMatch(tags))]) {
@@ -97,6 +99,7 @@ it('each deleted key has an audit line, and a delete without effect has none', a
     await remove(kept.key, ifMatch('"0"'));
     await c.queen.post('/api/v1/kv', [{ op: 'delete', key: kept.key, expect: 0 }, { op: 'delete', key: absent, expect: 0 }, { op: 'delete', key: b.key }]
         .map((op) => ({ ns: 'tags', ...op })));
+    await quiet(c.instance);
     const lines = c.instance.log('worker').split('\n').filter((line) => /kv\.delete outcome="done" count="1" .*namespace="tags"/.test(line));
     assert.deepEqual([a.key, b.key, kept.key, absent].map((key) => lines.filter((line) => line.includes(`key="${key}"`)).length), [1, 1, 0, 0]);
 });

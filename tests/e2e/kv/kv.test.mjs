@@ -1,7 +1,10 @@
 // Key/value: batches, single keys, listings; every refusal with its status; bytes; races; expiry.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { TIME, sleep, unique, until, useQueen } from '../../lib/queen.mjs';
+import { storedKeys } from '../../lib/internals/kv.mjs';
+import { forgetSwitch, storeSwitch } from '../../lib/internals/switches.mjs';
+import { TIME, unique, until, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 
 const c = useQueen();
 const space = () => unique('ns');
@@ -137,7 +140,7 @@ describe('POST /api/v1/kv', () => {
         const [prefix, put] = await run([{ op: 'getPrefix', ns, prefix: 'e' }, { op: 'putIfAbsent', ns, key: 'e', value: 2, ttlSeconds: 1 }]);
         assert.deepEqual(prefix.rows.map((r) => r.value), [2], 'reads of many see the writes of their call');
         assert.equal(put.applied, true);
-        await until(async () => (await c.instance.psql(`select count(*) from queen.kv where namespace = '${ns}'`)) === '1', 'the sweep');
+        await until(async () => (await storedKeys(c.instance, ns)).length === 1, 'the sweep');
         assert.equal((await run([{ op: 'get', ns, key: 'f' }]))[0].found, true);
     });
 
@@ -220,13 +223,13 @@ describe('POST /api/v1/kv', () => {
     it('an operator switches it off and on', async () => {
         const ns = space();
         try {
-            await c.instance.psql(`insert into queen.system_state (key, value) values ('kv_enabled', '{"enabled":false}')`);
+            await storeSwitch(c.instance, 'kv', false);
             const answer = await batch([{ op: 'get', ns, key: 'k' }]);
             await refused(answer, 503, 'kv_disabled', 'kv_disabled');
             assert.equal(answer.headers['retry-after'], '1');
             assert.equal((await run([{ op: 'delete', ns, key: 'k' }]))[0].reason, 'absent', 'deletions go on');
         } finally {
-            await c.instance.psql(`delete from queen.system_state where key = 'kv_enabled'`);
+            await forgetSwitch(c.instance, 'kv');
         }
         await run([{ op: 'get', ns, key: 'k' }]);
     });
@@ -320,8 +323,8 @@ describe('a lost connection', () => {
     it('is no failure of the calls after it', async () => {
         const ns = space();
         await run([{ op: 'put', ns, key: 'k', value: 1, forever: true }]);
-        await c.instance.psql(`select pg_terminate_backend(pid) from pg_stat_activity where application_name like '%kv%'`);
-        await sleep(20);
+        await c.instance.psql(`select pg_terminate_backend(pid, 30000) from pg_stat_activity where application_name like '%kv%'`);
+        await quiet(c.instance);
         assert.equal((await run([{ op: 'get', ns, key: 'k' }]))[0].value, 1);
     });
 });

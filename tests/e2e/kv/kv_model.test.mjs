@@ -6,6 +6,7 @@ import { once } from 'node:events';
 import path from 'node:path';
 import readline from 'node:readline';
 import { it } from 'node:test';
+import { applyKvSql } from '../../lib/internals/kv.mjs';
 import { unique, useQueen } from '../../lib/queen.mjs';
 import { random } from '../../lib/random.mjs';
 import { sized } from '../../lib/soak.mjs';
@@ -130,11 +131,9 @@ function session(instance) {
     const target = instance.env.QUEEN_DATABASE_URL || `host='${path.join(instance.runDir, 'postgres')}' user=queen dbname=queen`;
     const child = spawn('psql', ['-X', '-q', '-A', '-t', '-v', 'ON_ERROR_STOP=1', '-d', target], { stdio: ['pipe', 'pipe', 'inherit'] });
     const lines = readline.createInterface({ input: child.stdout })[Symbol.asyncIterator]();
-    const quote = (text) => (text === undefined ? 'null' : `'${text.replaceAll("'", "''")}'`);
     return {
         async apply(ops, now) {
-            const values = ops.map((op) => quote(op.value === undefined ? undefined : JSON.stringify(op.value)));
-            child.stdin.write(`select unnest(queen.kv_apply_v1(${quote(JSON.stringify(ops))}, array[${values}]::text[], to_timestamp(${now}), false));\n`);
+            child.stdin.write(`${applyKvSql(ops, now)};\n`);
             const results = [];
             while (results.length < ops.length) {
                 const { value, done } = await lines.next();

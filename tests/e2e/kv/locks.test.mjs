@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { blocked, hold } from '../../lib/hold.mjs';
+import { checkKeySql, expireLock } from '../../lib/internals/kv.mjs';
 import { TIME, unique, useQueen } from '../../lib/queen.mjs';
 import { caller } from '../../lib/tenant_routes.mjs';
 
@@ -37,7 +38,7 @@ describe('check', () => {
         it(`keeps writers off a key that is ${state} until the commit`, async () => {
             const put = { op: 'put', ns: unique(), key: 'k', value: 1, forever: true };
             const expect = state === 'present' ? (await kv(put)).version : 0;
-            const release = await hold(c.instance, `select queen.kv_call_v1('${JSON.stringify([{ op: 'check', ns: put.ns, key: 'k', expect }])}', '{null}')`);
+            const release = await hold(c.instance, checkKeySql(put.ns, 'k', expect));
             const write = kv(put);
             await blocked(c.instance, 1).finally(release);
             assert.equal((await write).applied, true);
@@ -75,7 +76,7 @@ describe('locks', () => {
         assert.equal((await lock('release', name, { token: b.token })).released, true);
         assert.equal((await lock('get', name)).held, false);
         const d = await acquire(name);
-        await c.instance.psql(`update queen.kv set expires_at = now() where key = '${name}#0'`);
+        await expireLock(c.instance, name);
         assert.equal((await lock('renew', name, { token: d.token, ttlSeconds: 600 })).renewed, false);
         const e = await acquire(name);
         assert.ok(a.token < b.token && b.token < d.token && d.token < e.token);
@@ -98,7 +99,7 @@ describe('locks', () => {
             assert.deepEqual([stranger.reason, stranger.holders], ['lost', [{ slot: 0, owner: owner ?? null }]]);
             assert.equal((await renew(second)).renewed, true);
             assert.equal((await renew(first)).reason, 'lost');
-            await c.instance.psql(`update queen.kv set expires_at = now() where key = '${name}#0'`);
+            await expireLock(c.instance, name);
             assert.equal((await renew(second)).reason, 'lost');
             await acquire(name, { owner });
             assert.equal((await renew(second)).reason, 'lost');
@@ -154,7 +155,7 @@ describe('locks', () => {
     it('decides the operations of a call independently, and answers in their order', async () => {
         const names = ['z', 'a', 'm'].map((prefix) => unique(prefix));
         await acquire(names[1]);
-        const { results } = await post('locks', { operations: names.map((name) => ({ op: 'acquire', name, ttlSeconds: 5 })) });
+        const { results } = await post('locks', { operations: names.map((name) => ({ op: 'acquire', name, ttlSeconds: 600 })) });
         assert.deepEqual(results.map((r) => [r.index, r.name, r.acquired]), names.map((name, i) => [i, name, i !== 1]));
     });
 

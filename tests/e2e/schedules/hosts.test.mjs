@@ -5,11 +5,15 @@ import { createCipheriv, createHash, randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { blocked, hold } from '../../lib/hold.mjs';
 import { signal, startInstance } from '../../lib/instance.mjs';
+import { addSchedules, changeSchedules, schedulesAreAhead, storedSchedulePayload } from '../../lib/internals/schedules.mjs';
+import { lockPartitionsSql } from '../../lib/internals/sessions.mjs';
+import { countSegmentsWith, deleteQueueRow } from '../../lib/internals/stored_queue.mjs';
+import { copyTimer, timerCount } from '../../lib/internals/timers.mjs';
+import { WRITES, beforeWrites } from '../../lib/internals/write_hooks.mjs';
 import { startPgRelay } from '../../lib/pg_relay.mjs';
 import { assertError, Queen, unique, until, useQueen } from '../../lib/queen.mjs';
 import { act, fired, makeDue, NEVER, past, PATIENCE_MS, put, schedulePath, show, storedIds, tryPut, untilSchedule } from '../../lib/schedules.mjs';
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
-import { addTrigger } from '../../lib/trigger.mjs';
 
 const KEY = 'a1'.repeat(32), OLD_KEY = 'b2'.repeat(32);
 const QUICK = { QUEEN_FALLBACK_POLL_MS: '100' };
@@ -20,7 +24,7 @@ const markOf = (key) => `01${createHash('sha256').update(key, 'hex').digest('hex
 
 function envelope(key, text) {
     const nonce = Buffer.alloc(12), cipher = createCipheriv('aes-256-gcm', Buffer.from(key, 'hex'), nonce);
-    return markOf(key) + Buffer.concat([nonce, cipher.update(text), cipher.final(), cipher.getAuthTag()]).toString('hex');
+    return Buffer.concat([Buffer.from(markOf(key), 'hex'), nonce, cipher.update(text), cipher.final(), cipher.getAuthTag()]);
 }
 
 describe('schedules on two hosts', () => {
@@ -43,16 +47,10 @@ describe('schedules on two hosts', () => {
 
     const sql = (text) => c.instance.psql(text);
     const untilSql = (text) => until(async () => (await sql(text)) === 't', text, PATIENCE_MS);
-    const ofQueue = (queue) => `queue_id = (select id from queen.queues where name = '${queue}')`;
-    const storedStart = (queue) => sql(`select encode(substr(payload, 1, 9), 'hex') from queen.schedules where queue = '${queue}'`);
-    const segmentsWith = (queue, hex) => sql(`select count(*) from queen.log_segments where position('\\x${hex}'::bytea in blob) > 0
-        and partition_id in (select id from queen.log_catalog where ${ofQueue(queue)})`);
+    const storedStart = async (queue) => (await storedSchedulePayload(c.instance, queue)).toString('hex', 0, 9);
+    const segmentsWith = (queue, hex) => countSegmentsWith(c.instance, queue, hex);
 
     const setTimer = (queue, delayMs) => c.queen.post('/api/v1/timers', [{ op: 'schedule', queue, timerKey: 'k', txn: 't', delayMs, payload: 'e30=' }]);
-    /* The copies are due. */
-    const copyTimer = (queue, count) => sql(`insert into queen.log_timers
-        select (jsonb_populate_record(t, jsonb_build_object('timer_key', n, 'visible_at', now()))).*
-        from queen.log_timers t, generate_series(1, ${count}) n where queue = '${queue}'`);
 
     async function withoutKeeperOf(instance, work) {
         const pids = await until(() => instance.pids().keeper.length > 0 && instance.pids().keeper, 'a keeper runs', PATIENCE_MS);
@@ -83,25 +81,24 @@ describe('schedules on two hosts', () => {
         const queue = unique(), count = 3000;
         await c.queen.configure(queue, { dedupWindowSeconds: 0 });
         await c.queen.push(queue, ['first']);
-        const release = await hold(c.instance, `select from queen.log_partitions where ${ofQueue(queue)} for update`);
+        const release = await hold(c.instance, lockPartitionsSql(queue));
         try {
-            await sql(`insert into queen.schedules (queue, key, every_seconds, partition, payload, next_at)
-                select '${queue}', n, ${NEVER}, 'Default', '1', '${past(0)}' from generate_series(1, ${count}) n`);
+            await addSchedules(c.instance, queue, count, { everySeconds: NEVER, nextAt: past(0) });
             await blocked(c.instance, 1);
             signal([...c.instance.pids().keeper, ...keyed.instance.pids().keeper], 'SIGKILL');
         } finally {
             await release();
         }
-        await untilSql(`select bool_and(next_at > now()) from queen.schedules where queue = '${queue}'`);
+        await until(() => schedulesAreAhead(c.instance, queue), 'all have fired', PATIENCE_MS);
         const { messages } = (await c.queen.pop(queue, { ...waiting, batch: 2 * count })).json;
         assert.deepEqual(messages.map((m) => m.transactionId).sort(),
             ['first', ...Array.from({ length: count }, (_, n) => `${n + 1}@${past(0)}`)].sort());
         await c.queen.delete(queue);
     });
 
-    /* While `work` runs, PostgreSQL runs this statement before it stores a row in one of the tables. */
-    async function withTrigger(tables, statement, work) {
-        const remove = await addTrigger(sql, tables, statement);
+    /* While `work` runs, PostgreSQL runs this statement before each of the writes. */
+    async function withTrigger(writes, statement, work) {
+        const remove = await beforeWrites(c.instance, writes, statement);
         try {
             await work();
         } finally {
@@ -111,13 +108,13 @@ describe('schedules on two hosts', () => {
 
     it('timers and schedules are put off although the error is cut, and refused timers hold up no schedule', async () => {
         const [bad, good] = [unique(), unique()];
-        const refuse = `if new.name = '${bad}' then raise exception '%', repeat('é', 200); end if`;
+        const refuse = "raise exception '%', repeat('é', 200)";
         for (const queue of [bad, good]) await put(c.queen, queue, 'k');
-        await sql(`delete from queen.queues where name = '${bad}'`);
-        await withTrigger(['queues'], refuse, async () => {
+        await deleteQueueRow(c.instance, bad);
+        await withTrigger([WRITES.queue(bad)], refuse, async () => {
             await setTimer(bad, 0);
-            await untilSql(`select last_error = repeat('é', 127) from queen.log_timers where queue = '${bad}'`);
-            await copyTimer(bad, 2000);
+            await until(async () => (await c.queen.get(`/api/v1/timers/${bad}/k`)).json.lastError === 'é'.repeat(127), 'the timer is put off', PATIENCE_MS);
+            await copyTimer(c.instance, bad, 2000);
             for (const queue of [bad, good]) await makeDue(c.instance, queue, 0);
             await fired(c.queen, good, 'k', 0);
             await untilSchedule(c.queen, bad, 'k', (s) => s.lastError === 'é'.repeat(127));
@@ -126,14 +123,14 @@ describe('schedules on two hosts', () => {
     });
 
     it('slow schedules that are always due leave timers more than one statement a turn', async () => {
-        const queue = unique(), isTick = 'new.end_offset = new.base_offset';
+        const queue = unique();
         await setTimer(queue, 3600000);
-        await withoutKeeperOf(keyed.instance, () => withTrigger(['log_segments'], `if ${isTick} then perform pg_sleep(1); end if`, async () => {
+        await withoutKeeperOf(keyed.instance, () => withTrigger([WRITES.segmentOfOne], 'perform pg_sleep(1)', async () => { // a tick takes its whole interval
             await put(c.queen, queue, 'k', { everySeconds: 1, payload: 1 });
             await makeDue(c.instance, queue, 0);
             await untilSql("select count(*) > 0 from pg_stat_activity where wait_event = 'PgSleep'");
-            await copyTimer(queue, 1000);
-            await untilSql(`select count(*) = 1 from queen.log_timers where queue = '${queue}'`);
+            await copyTimer(c.instance, queue, 1000);
+            await until(async () => await timerCount(c.instance, queue) === 1, 'the copies have fired', PATIENCE_MS);
             await c.queen.request('DELETE', schedulePath(queue, 'k'));
         }));
         const { messages } = (await c.queen.pop(queue, { ...waiting, batch: 2000 })).json;
@@ -145,7 +142,7 @@ describe('schedules on two hosts', () => {
         const queue = unique();
         await put(c.queen, queue, 'k');
         await sql('create sequence queen.test_tries');
-        await withTrigger(['schedules', 'log_segments'], "perform nextval('queen.test_tries'); raise disk_full", async () => {
+        await withTrigger([WRITES.schedule, WRITES.segment], "perform nextval('queen.test_tries'); raise disk_full", async () => {
             await makeDue(c.instance, queue, 0);
             await untilSql('select is_called from queen.test_tries');
             assertError(await tryPut(c.queen, queue, 'new', { everySeconds: 1, payload: 1 }), 507, /storage_full/);
@@ -176,7 +173,7 @@ describe('schedules on two hosts', () => {
         await withoutKeeperOf(keyed.instance, async () => {
             await makeDue(c.instance, queue, 0);
             await untilSchedule(c.queen, queue, 'k', (s) => /no QUEEN_ENCRYPTION_KEY/.test(s.lastError));
-            await sql(`update queen.schedules set retry_at = 'infinity' where queue = '${queue}'`); // a keeper with a key does not wait
+            await changeSchedules(c.instance, queue, { retryAt: 'infinity' }); // a keeper with a key does not wait
             assert.deepEqual(await storedIds(c.queen, queue), []);
         });
         const shown = await fired(c.queen, queue, 'k', 0);
@@ -185,7 +182,7 @@ describe('schedules on two hosts', () => {
             await makeDue(c.instance, queue, 1);
             await fired(c.queen, queue, 'k', 1);
         });
-        assert.deepEqual([await storedStart(queue), await segmentsWith(queue, markOf(KEY))], [markOf(KEY), '2']);
+        assert.deepEqual([await storedStart(queue), await segmentsWith(queue, markOf(KEY))], [markOf(KEY), 2]);
         const { messages } = (await keyed.pop(queue, { ...waiting, batch: 9 }, admin)).json;
         assert.deepEqual(messages.map((m) => [m.data, m.headers]), Array(2).fill(['secret', { a: 'b' }]));
         const changes = [];
@@ -198,10 +195,10 @@ describe('schedules on two hosts', () => {
         await withoutKeeperOf(c.instance, async () => {
             for (const [queue, key] of [[old, OLD_KEY], [unknown, 'c3'.repeat(32)]]) {
                 await put(c.queen, queue, 'k');
-                await sql(`update queen.schedules set payload = '\\x${envelope(key, '"secret"')}', next_at = '${past(0)}' where queue = '${queue}'`);
+                await changeSchedules(c.instance, queue, { payload: envelope(key, '"secret"'), nextAt: past(0) });
             }
             assert.equal((await fired(keyed, old, 'k', 0, admin)).payload, 'secret');
-            assert.deepEqual([await storedStart(old), await segmentsWith(old, markOf(KEY))], [markOf(KEY), '1']);
+            assert.deepEqual([await storedStart(old), await segmentsWith(old, markOf(KEY))], [markOf(KEY), 1]);
             assert.equal((await untilSchedule(c.queen, unknown, 'k', (s) => /key/.test(s.lastError))).lastFiredAt, null);
             await c.queen.delete(unknown);
         });
@@ -222,7 +219,7 @@ describe('schedules on two hosts', () => {
     it('a run encrypts as a tick does', async () => {
         const queue = unique(), body = { everySeconds: NEVER, payload: 'secret' };
         const run = (host, options) => act(host, queue, 'k', 'run', {}, options);
-        const store = (key) => sql(`update queen.schedules set payload = '\\x${envelope(key, '"secret"')}' where queue = '${queue}'`);
+        const store = (key) => changeSchedules(c.instance, queue, { payload: envelope(key, '"secret"') });
         await put(c.queen, queue, 'k', body);
         await keyed.post('/api/v1/configure', { queue, options: { encryptionEnabled: true } }, admin);
         await until(async () => (await tryPut(c.queen, queue, 'k', body)).status === 503, 'the host without a key refuses', PATIENCE_MS);
@@ -233,7 +230,7 @@ describe('schedules on two hosts', () => {
         assert.equal((await run(c.queen)).status, 200);
         await store('c3'.repeat(32));
         assertError(await run(keyed, admin), 503, /cannot run the schedule.*key/);
-        assert.deepEqual([await segmentsWith(queue, markOf(KEY)), await segmentsWith(queue, markOf(OLD_KEY))], ['2', '1']);
+        assert.deepEqual([await segmentsWith(queue, markOf(KEY)), await segmentsWith(queue, markOf(OLD_KEY))], [2, 1]);
         assert.deepEqual((await keyed.pop(queue, { ...waiting, batch: 9 }, admin)).json.messages.map((m) => m.data), Array(3).fill('secret'));
     });
 

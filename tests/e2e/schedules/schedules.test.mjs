@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { hold } from '../../lib/hold.mjs';
+import { addSchedules, changeSchedules, changeSchedulesSql } from '../../lib/internals/schedules.mjs';
+import { lockPartitionsSql } from '../../lib/internals/sessions.mjs';
 import { assertError, TIME, unique, until, useQueen } from '../../lib/queen.mjs';
 import { act, fired, makeDue, NEVER, past, PATIENCE_MS, put, schedulePath, show, storedIds, tryPut, untilSchedule } from '../../lib/schedules.mjs';
 
@@ -88,7 +90,7 @@ describe('schedules', { concurrency: true }, () => {
         const queue = unique();
         await put(c.queen, queue, 'cron', { cron: '0 0 29 2 *', payload: 1 });
         await put(c.queen, queue, 'every', { everySeconds: NEVER, payload: 1 });
-        await c.instance.psql(`update queen.schedules set next_at = '1972-02-29Z' where queue = '${queue}'`);
+        await changeSchedules(c.instance, queue, { nextAt: '1972-02-29Z' });
         const [cron, every] = await Promise.all(['cron', 'every'].map((key) => untilSchedule(c.queen, queue, key, (s) => s.lastFiredAt)));
         assert.equal(cron.lastFiredAt, `${cron.next[0].slice(0, 4) - 4}-02-29T00:00:00.000000Z`);
         assert.equal(seconds(every.next[0]) - seconds(every.lastFiredAt), NEVER);
@@ -99,7 +101,7 @@ describe('schedules', { concurrency: true }, () => {
     it('a PUT with the same timing keeps a due tick and the rhythm', async () => {
         const queue = unique(), body = { everySeconds: NEVER, payload: 'old' };
         const first = await put(c.queen, queue, 'k', body);
-        await c.instance.psql(`update queen.schedules set next_at = '${past(0)}', retry_at = 'infinity' where queue = '${queue}'`);
+        await changeSchedules(c.instance, queue, { nextAt: past(0), retryAt: 'infinity' });
         const same = await put(c.queen, queue, 'k', body);
         assert.deepEqual([same.created, same.changed, same.updatedAt, same.overdueSince], [false, false, first.updatedAt, past(0)]);
         const other = await put(c.queen, queue, 'k', { ...body, payload: 'new' });
@@ -113,7 +115,7 @@ describe('schedules', { concurrency: true }, () => {
         for (const timing of [{ cron: '0 0 29 2 *' }, { everySeconds: NEVER - 1 }]) {
             const queue = unique();
             await put(c.queen, queue, 'k');
-            await c.instance.psql(`update queen.schedules set next_at = '${past(0)}', retry_at = 'infinity' where queue = '${queue}'`);
+            await changeSchedules(c.instance, queue, { nextAt: past(0), retryAt: 'infinity' });
             const { next, overdueSince } = await put(c.queen, queue, 'k', { ...timing, payload: 1 });
             assert.equal(overdueSince, past(0));
             const schedule = await untilSchedule(c.queen, queue, 'k', (s) => s.lastFiredAt);
@@ -124,7 +126,7 @@ describe('schedules', { concurrency: true }, () => {
     it('after the clock was set back, a new timing starts after the last tick', async () => {
         const queue = unique();
         await put(c.queen, queue, 'k');
-        await c.instance.psql(`update queen.schedules set last_tick_at = '2200-01-01Z', next_at = '2201-01-01Z' where queue = '${queue}'`);
+        await changeSchedules(c.instance, queue, { lastTickAt: '2200-01-01Z', nextAt: '2201-01-01Z' });
         assert.equal((await put(c.queen, queue, 'k', { cron: '* * * * *', payload: 1 })).next[0], '2200-01-01T00:01:00.000000Z');
         assert.equal((await put(c.queen, queue, 'k', { everySeconds: 7, payload: 1 })).next[0], '2200-01-01T00:00:07.000000Z');
     });
@@ -149,14 +151,15 @@ describe('schedules', { concurrency: true }, () => {
         for (const queue of [refused, locked, good]) await put(c.queen, queue, 'k');
         await c.queen.push(locked, ['a']);
         // If each of these had its own wait for the lock, the good one would be minutes late.
-        await c.instance.psql(`insert into queen.schedules (queue, key, every_seconds, partition, payload, next_at)
-            select '${locked}', n, ${NEVER}, 'Default', '1', now() + interval '1 day' from generate_series(1, 200) n`);
-        const release = await hold(c.instance, `select from queen.log_partitions where queue_id = (select id from queen.queues where name = '${locked}') for update`);
+        await addSchedules(c.instance, locked, 200, { everySeconds: NEVER, nextAt: '2200-01-01Z' });
+        const release = await hold(c.instance, lockPartitionsSql(locked));
         try {
-            await c.instance.psql(`update queen.schedules set next_at = '${past(0)}'::timestamptz + (queue = '${good}')::int * interval '1 s',
-                timezone = case when queue = '${zone}' then 'Mars/Olympus' end,
-                partition = case when queue = '${refused}' then (select string_agg(md5(n::text), '') from generate_series(1, 200) n) else partition end
-                where queue in ('${zone}', '${refused}', '${locked}', '${good}')`);
+            await c.instance.psql([
+                changeSchedulesSql(zone, { nextAt: past(0), timezone: 'Mars/Olympus' }),
+                changeSchedulesSql(refused, { nextAt: past(0), partition: Array.from({ length: 200 }, () => crypto.randomUUID()).join('') }),
+                changeSchedulesSql(locked, { nextAt: past(0) }),
+                changeSchedulesSql(good, { nextAt: past(1) }),
+            ].join(';'));
             await fired(c.queen, good, 'k', 1);
             for (const [queue, error] of [[zone, /Mars\/Olympus/], [refused, /index row/], [locked, /locked/]]) {
                 const schedule = await untilSchedule(c.queen, queue, 'k', (s) => error.test(s.lastError));
@@ -167,7 +170,7 @@ describe('schedules', { concurrency: true }, () => {
         }
         await remove(zone, 'k');
         await put(c.queen, refused, 'k');
-        await c.instance.psql(`update queen.schedules set retry_at = now() where queue = '${locked}'`);
+        await changeSchedules(c.instance, locked, { retryAt: 'now' });
         for (const queue of [refused, locked]) {
             const schedule = await fired(c.queen, queue, 'k', 0);
             assert.deepEqual([schedule.overdueSince, schedule.attempts, schedule.lastError], [null, 0, null]);
@@ -204,7 +207,7 @@ describe('pause, resume and run', { concurrency: true }, () => {
         assert.equal((await done(queue, key, 'pause')).changed, false);
         for (const change of [{}, { everySeconds: 1 }, { payload: 2 }]) assert.equal((await put(c.queen, queue, key, { ...body, ...change })).paused, true);
         await put(c.queen, queue, 'later');
-        await c.instance.psql(`update queen.schedules set next_at = '${past(0)}'::timestamptz + (key = 'later')::int * interval '1 s' where queue = '${queue}'`);
+        await c.instance.psql(`${changeSchedulesSql(queue, { nextAt: past(0) })}; ${changeSchedulesSql(queue, { nextAt: past(1) }, 'later')}`);
         await fired(c.queen, queue, 'later', 1);
         const { paused, next, overdueSince, lastFiredAt } = await show(c.queen, queue, key);
         assert.deepEqual([paused, next, overdueSince, lastFiredAt], [true, [], null, null]);

@@ -1,6 +1,8 @@
 // Leases on quiet partitions of a stream, and the listing of partitions with state.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { expireLease } from '../../lib/internals/stored_leases.mjs';
+import { ageStreamState } from '../../lib/internals/streams.mjs';
 import { expireLeases } from '../../lib/old_queue.mjs';
 import { assertError, ERROR_LEASE, unique, useQueen, ZERO_UUID } from '../../lib/queen.mjs';
 import { caller } from '../../lib/tenant_routes.mjs';
@@ -68,7 +70,7 @@ describe('stream claims', () => {
         const s = await quiet('a');
         await c.queen.configure(s.queue, { maxDeliveries: 1 });
         const { lease_id } = await s.claim();
-        await c.instance.psql(`update queen.log_consumers set lease_expires_at = now() where worker_id = '${lease_id}'`);
+        await expireLease(c.instance, lease_id);
         assert.equal((await s.close(s.ids[0], lease_id)).error, ERROR_LEASE);
         await c.queen.push(s.queue, ['x', 'y'], 'a');
         await c.queen.take(s.queue, ['x', 'y'], { ...GROUP, batch: 2 });
@@ -80,7 +82,7 @@ describe('stream claims', () => {
         const second = await s.list({ limit: 2, after: first.next });
         assert.deepEqual([...first.partitions, ...second.partitions].map((p) => p.partition_id), [...s.ids].sort());
         assert.equal(second.next, null);
-        await c.instance.psql(`update queen.stream_state set updated_at = now() - interval '60 days' where partition_id = '${s.ids[1]}'`);
+        await ageStreamState(c.instance, s.ids[1], 60);
         assert.deepEqual((await s.list({ untouched_for_ms: 2 ** 32 })).partitions, [{ partition_id: s.ids[1], partition: 'b' }]);
     });
 

@@ -2,8 +2,13 @@
 // a database that restarts.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { cursorOfLease, expireLease } from '../../lib/internals/stored_leases.mjs';
+import { appendedCount, loseSegments } from '../../lib/internals/stored_queue.mjs';
+import { addStreamState, streamStateValues } from '../../lib/internals/streams.mjs';
 import { countJobRows, jobQueue } from '../../lib/jobs.mjs';
-import { TIME, UUID, unique, until, useQueen } from '../../lib/queen.mjs';
+import { TIME, UUID, unique, until, useQueen, sleep } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
+import { sized } from '../../lib/soak.mjs';
 
 const c = useQueen();
 const GONE = 'invalid or expired lease';
@@ -198,7 +203,7 @@ describe('POST /streams/v1/cycle', () => {
             for (const status of ['completed', 'failed']) await failed(cycle(s, { ...all, ack: { leaseId, status } }), GONE);
         await failed(cycle(s, { ...all, consumer_group: 'another' }), GONE);
         await failed(cycle(s, { ...all, consumer_group: '' }), GONE);
-        await c.queen.instance.psql(`update queen.log_consumers set lease_expires_at = clock_timestamp() - interval '1 s' where worker_id = '${s.batch.leaseId}'`);
+        await expireLease(c.instance, s.batch.leaseId);
         await failed(cycle(s, all), GONE);
         assert.deepEqual(await state(s), {});
         assert.equal((await c.queen.pop(s.sink)).status, 204);
@@ -210,9 +215,9 @@ describe('POST /streams/v1/cycle', () => {
         for (const id of ['a', 'b', 'c', 'd', 'e', 'f']) await c.queen.push(s.queue, [id]);
         s.batch = await pop(s, ['a', 'b', 'c', 'd', 'e', 'f']);
         await c.queen.push(s.queue, ['g']);
-        await c.queen.instance.psql(`delete from queen.log_segments where partition_id = '${s.batch.partitionId}' and base_offset in (1, 2)`);
+        await loseSegments(c.instance, s.batch.partitionId, [1, 2]);
         const keep = async (count) => (await done(cycle(s, { release_lease: false, ack: { count } }))).ack_result;
-        const cursor = async () => Number(await c.queen.instance.psql(`select committed from queen.log_consumers where worker_id = '${s.batch.leaseId}'`));
+        const cursor = async () => (await cursorOfLease(c.instance, s.batch.leaseId)).committed;
         assert.deepEqual(await keep(2), { success: true, count: 2, lease_released: false, dlq: false });
         assert.equal(await cursor(), 3, 'a and d');
         assert.equal((await keep(0)).count, 0);
@@ -231,7 +236,7 @@ describe('POST /streams/v1/cycle', () => {
             assert.deepEqual(answer.ack_result, { success: true, count: 0, lease_released: true, dlq: false });
             assert.deepEqual(await state(s), { seen: status });
             s.batch = await pop(s, ['a', 'b', 'c']);
-            assert.equal(await c.queen.instance.psql(`select batch_retry_count from queen.log_consumers where worker_id = '${s.batch.leaseId}'`), '0');
+            assert.equal((await cursorOfLease(c.instance, s.batch.leaseId)).retries, 0);
         }
     });
 
@@ -346,16 +351,13 @@ describe('POST /streams/v1/cycle', () => {
             for (let round = 0; round < 15; round++) await one(s, round);
             assert.deepEqual(await state(s), { rounds: 14 });
         }));
-        for (const queue of sinks) {
-            const count = await c.queen.instance.psql(`select sum(p.last_offset + 1) from queen.log_partitions p join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`);
-            assert.equal(Number(count), 2 * 6 * 15);
-        }
+        for (const queue of sinks) assert.equal(await appendedCount(c.instance, queue), 2 * 6 * 15);
         assert.doesNotMatch(c.queen.instance.log('postgres'), /deadlock detected/);
     });
 
     it('a running count stays exact while database connections are cut', async () => {
         const s = await stream();
-        const total = 60;
+        const total = sized(24, 60);
         for (let i = 0; i < total; i += 3) await c.queen.push(s.queue, [`m${i}`, `m${i + 1}`, `m${i + 2}`], `p${i % 2}`);
         // Each batch allows two more cuts. Without that bound, a quick cutter lets no cycle finish.
         let cutting = true, cuts = 0, allowed = 0;
@@ -363,7 +365,7 @@ describe('POST /streams/v1/cycle', () => {
         const cutter = (async () => {
             while (cutting) {
                 if (cuts < allowed) cuts += Number(await c.queen.instance.psql(cut));
-                await new Promise((resolve) => setTimeout(resolve, 15));
+                await sleep(15); // the pace of the cuts
             }
         })();
         let committed = 0;
@@ -387,8 +389,7 @@ describe('POST /streams/v1/cycle', () => {
         }
         assert.equal(committed, total);
         assert.ok(cuts > 0);
-        const counts = await c.queen.instance.psql(`select sum(value::int) from queen.stream_state where query_id = '${s.id}'`);
-        assert.equal(Number(counts), total);
+        assert.equal((await streamStateValues(c.instance, s.id)).reduce((sum, count) => sum + count), total);
         const { messages } = (await c.queen.pop(s.sink, { batch: 1000 })).json;
         assert.deepEqual(messages.map((m) => m.transactionId).sort(), Array.from({ length: total }, (_, i) => `m${i}`).sort());
     });
@@ -483,7 +484,7 @@ describe('POST /streams/v1/state/get', () => {
         await refused(get({ ...ask, key_prefix: 5 }), 400, /key_prefix/);
         await refused(get({ ...ask, ripe_at_or_before: '5' }), 400, /ripe_at_or_before must be a number/);
         await refused(get('7'), 400, /^request body must be a JSON object$/);
-        await c.queen.instance.psql(`insert into queen.stream_state (query_id, partition_id, key, value, updated_at) select '${s.id}', '${s.batch.partitionId}', i, '1', now() from generate_series(1, 100001) i`);
+        await addStreamState(c.instance, s.id, s.batch.partitionId, 100001);
         await refused(get(ask), 413, /more than 100000 rows/);
         assert.equal((await rows(s, { key_prefix: '9999' })).length, 11);
     });
@@ -503,7 +504,7 @@ describe('on an instance of its own', () => {
             const batch = await queen.take(queue, ['a']);
             if (next === 'b') await queen.push(queue, ['b']);
             const waiting = [sink, queue].map((q) => queen.pop(q, { wait: true, timeout: 20000 }));
-            await until(async () => (await queen.counters()).pop_parked === 2, 'both wait');
+            await quiet(own.instance);
             const body = { query_id, partition_id: batch.partitionId, ack: { leaseId: batch.leaseId, status, count: 1 }, push_items: [{ queue: sink, payload: 1, transactionId: status }] };
             const { json, text } = await queen.post('/streams/v1/cycle', body);
             assert.equal(json.success, true, text);
@@ -552,7 +553,7 @@ describe('on an instance of its own', () => {
         const kept = await interrupted(body({ ack: { ...ack, count: 1 }, release_lease: false, push_items: [item('x', 'p'), item('y')] }));
         assert.deepEqual(kept.ack_result, { success: true, count: 1, lease_released: false, dlq: false });
         assert.deepEqual(kept.push_results.map((r) => [r.status, r.baseOffset]), [['queued', 0], ['queued', 1]]);
-        assert.equal(await instance.psql(`select committed from queen.log_consumers where worker_id = '${batch.leaseId}'`), '0');
+        assert.equal((await cursorOfLease(instance, batch.leaseId)).committed, 0);
 
         await interrupted(body({ state_ops: [{ type: 'upsert', key: 'k', value: 1 }], push_items: [item('z')] }));
         const released = await interrupted(body({ ack, push_items: [item('old'), item('end')] }));

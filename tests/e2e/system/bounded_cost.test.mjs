@@ -4,12 +4,14 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { describe, it } from 'node:test';
+import { moveCursorsSql, movePartitionSql } from '../../lib/internals/sessions.mjs';
+import { setLeaseId } from '../../lib/internals/stored_leases.mjs';
+import { longestSegment } from '../../lib/internals/stored_queue.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
 describe('bounded cost', () => {
   const c = useQueen({ workers: 1 });
   const number = async (sql) => Number(await c.instance.psql(sql));
-  const partitionsOf = (queue) => `select p.id from queen.log_partitions p join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`;
   const maintenance = (enabled) => c.queen.post('/api/v1/system/maintenance', { enabled });
 
   const WRITERS = {
@@ -31,7 +33,7 @@ describe('bounded cost', () => {
       assert.equal((await first.ack([['t44', 'completed']]))[0].leaseReleased, true);
       const rest = await c.queen.take(queue, ids.slice(45), { batch: 500 });
       assert.deepEqual(rest.messages.map((m) => m.data), items.slice(45).map((item) => item.payload));
-      assert.ok((await number(`select max(end_offset - base_offset) from queen.log_segments where partition_id in (${partitionsOf(queue)})`)) < 40);
+      assert.ok(await longestSegment(c.instance, queue) <= 40);
       const again = await c.queen.pushItems(items.slice(45));
       assert.deepEqual(again.json.map((r) => [r.status, r.message_id]), rest.messages.map((m) => ['duplicate', m.id]));
     });
@@ -44,7 +46,7 @@ describe('bounded cost', () => {
     await c.queen.take(other, ['x']);
     const { leaseId, messages: [{ transactionId, partitionId, partition }] } = (await c.queen.pop(queue, { partitions: 3, batch: 3 })).json;
     // Only a scan of all cursors can find this row.
-    await c.instance.psql(`update queen.log_consumers set worker_id = '${leaseId}' where partition_id in (${partitionsOf(other)})`);
+    await setLeaseId(c.instance, other, leaseId);
     const renewed = async () => (await c.queen.extend(leaseId)).json.renewed;
     assert.equal(await renewed(), 3);
     await c.queen.ack({ transactionId, partitionId, leaseId, status: 'completed' });
@@ -54,14 +56,14 @@ describe('bounded cost', () => {
     assert.deepEqual([await renewed(), await renewed()], [3, 3]);
   });
 
-  for (const table of ['log_partitions', 'log_consumers']) {
-    it(`a push and an ack follow a row of ${table} that moves while they wait for it`, async () => {
+  for (const [row, move] of [['partition', movePartitionSql], ['cursor', moveCursorsSql]]) {
+    it(`a push and an ack follow a ${row}'s row that moves while they wait for it`, async () => {
       const queue = unique();
       await c.queen.push(queue, ['a']);
       const batch = await c.queen.take(queue, ['a']);
       const moved = c.instance.psql(`do $$ begin
-        update queen.${table} set created_at = now() where ${table === 'log_partitions' ? 'id' : 'partition_id'} = '${batch.partitionId}';
-        while not exists (select from pg_locks where not granted) loop perform pg_sleep(0.005); end loop;
+        ${move(batch.partitionId)};
+        while not exists (select from pg_locks where not granted) loop perform pg_sleep(0.005); end loop; -- the pace of the looks
       end $$`);
       await until(() => number("select count(*) from pg_stat_activity where wait_event = 'PgSleep'"), 'the row is held');
       await Promise.all([c.queen.push(queue, ['b']), batch.complete(), moved]);

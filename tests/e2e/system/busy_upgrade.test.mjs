@@ -12,7 +12,7 @@ const RELEASE = '6ce9280';
 // A try is so brief that a session for each look could miss them all.
 const AWAIT_NEXT_TRY = `set statement_timeout = '120s'; do $$ begin
     while not exists (select from pg_locks join pg_database d on d.oid = database where d.datname = current_database() and not granted) loop
-        perform pg_sleep(0.05);
+        perform pg_sleep(0.05); -- the pace of the looks
     end loop; end $$`;
 
 describe(`a busy database of ${RELEASE}`, { skip: skipWithout(RELEASE, 'the test of a busy upgrade'), concurrency: true }, () => {
@@ -71,7 +71,7 @@ describe(`a busy database of ${RELEASE}`, { skip: skipWithout(RELEASE, 'the test
     async function assertMigrates(t, name, application, role, orders) {
         const db = await database(t, name);
         const callers = orders.map(([first, second]) =>
-            db.session(application, role, `begin; select from queen.${first}; select pg_sleep(0.1); select from queen.${second}; commit;\n`.repeat(2000)));
+            db.session(application, role, `begin; select from queen.${first}; select pg_sleep(0.1); select from queen.${second}; commit;\n`.repeat(2000))); // the callers overlap
         await until(async () => await db.count(`application_name = '${application}'`) === orders.length, 'the callers');
         await db.assertEnds(db.migrate());
         return callers.map((caller) => caller.errors()).join('');

@@ -5,13 +5,14 @@ import { once } from 'node:events';
 import os from 'node:os';
 import { after, before, describe, it } from 'node:test';
 import { startInstance } from '../../lib/instance.mjs';
+import { REUSABLE_BYTES, VACUUM_SEGMENTS, rewriteTableSql, sparseSegmentsSql } from '../../lib/internals/storage.mjs';
+import { WRITES, beforeWrites } from '../../lib/internals/write_hooks.mjs';
 import { databaseUrl, psql, startPostgres } from '../../lib/postgres.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
-import { addTrigger } from '../../lib/trigger.mjs';
 
 const FULL = [507, '{"error":"storage_full","code":"storage_full"}'];
-const TABLES = ['log_segments', 'kv', 'log_timers', 'ephemeral_messages'];
+const GROWTH = [WRITES.segment, WRITES.key('n'), WRITES.timer, WRITES.ephemeralMessage];
 
 describe('a database whose disk this host cannot see', () => {
     let server, owner, app, instance, queen;
@@ -57,11 +58,11 @@ describe('a database whose disk this host cannot see', () => {
     }, 'the rows are removed');
 
     it('rewrites a table only when little has to be copied and nobody uses it', async () => {
-        const rewrite = (bytes = 1 << 26) => psql(app, `select name from queen.storage_rewrite_v1(${bytes})`);
+        const rewrite = (bytes = 1 << 26) => psql(app, rewriteTableSql(bytes));
         await makeTable('sparse');
         await psql(owner, 'vacuum queen.sparse');
         assert.equal(await rewrite(), '', 'it is full of live rows');
-        const read = await psql(app, `select from queen.storage_rewrite_v1(1 << 26);
+        const read = await psql(app, `select from (${rewriteTableSql(1 << 26)}) as rewritten;
             select seq_tup_read + idx_tup_fetch from pg_stat_xact_user_tables where relname = 'sparse'`);
         assert.ok(read > 0 && read < 4000, `${read} rows were read to find that out`);
 
@@ -74,7 +75,7 @@ describe('a database whose disk this host cannot see', () => {
         assert.equal(await rewrite(20000), '', 'there is no room for the copy');
         end = await session('select count(*) from queen.sparse');
         assert.equal(await rewrite().finally(end), '', 'the table is in use');
-        end = await session('select count(*) from queen.storage_rewrite_v1(0)');
+        end = await session(`select count(*) from (${rewriteTableSql(0)}) as rewritten`);
         assert.equal(await rewrite().finally(end), '', 'another host is at it');
 
         assert.equal(await rewrite(), 'queen.sparse');
@@ -83,14 +84,13 @@ describe('a database whose disk this host cannot see', () => {
     });
 
     it('measures reusable space once the role may', async () => {
-        await psql(owner, `insert into queen.log_segments select gen_random_uuid(), n, n, now(), repeat('x', 100000)::bytea from generate_series(1, 40) as n;
-            delete from queen.log_segments where base_offset % 2 = 1`);
-        assert.equal(await psql(app, 'select queen.storage_reusable_v1()'), '0');
+        await psql(owner, sparseSegmentsSql(40, 100000));
+        assert.equal(await psql(app, REUSABLE_BYTES), '0');
         await server.psql('create extension pg_freespacemap; grant pg_stat_scan_tables to queen_app', { database: 'queen' });
-        assert.ok(Number(await psql(app, 'select queen.storage_reusable_v1()')) < 100000, 'no vacuum has run');
+        assert.ok(Number(await psql(app, REUSABLE_BYTES)) < 100000, 'no vacuum has run');
         const bytes = await until(async () => {
-            await psql(owner, 'vacuum queen.log_segments');
-            const measured = Number(await psql(app, 'select queen.storage_reusable_v1()'));
+            await psql(owner, VACUUM_SEGMENTS);
+            const measured = Number(await psql(app, REUSABLE_BYTES));
             return measured > 1500000 && measured;
         }, 'the deleted half counts');
         assert.ok(bytes < 2200000, `${bytes} bytes`);
@@ -102,7 +102,7 @@ describe('a database whose disk this host cannot see', () => {
         await queen.push('q', ['before']);
         await queen.push('limited', ['before']);
         await psql(owner, 'create sequence queen.tries');
-        const removeTrigger = await addTrigger((sql) => psql(owner, sql), TABLES, "perform nextval('queen.tries'); raise disk_full");
+        const removeTrigger = await beforeWrites({ psql: (sql) => psql(owner, sql) }, GROWTH, "perform nextval('queen.tries'); raise disk_full");
         const [item, limited] = ['q', 'limited'].map((queue) => ({ queue, payload: 1 }));
         for (const [path, body] of [
             ['/api/v1/push', { items: [item] }],
@@ -133,7 +133,7 @@ describe('a database whose disk this host cannot see', () => {
         await makeTable('slow');
         await thin('slow');
         await vacuumed('slow');
-        await server.psql(`create function stall() returns event_trigger language plpgsql as $$ begin perform pg_sleep(3600); end $$;
+        await server.psql(`create function stall() returns event_trigger language plpgsql as $$ begin perform pg_sleep(3600); end $$; -- until it is cancelled
             create event trigger stall on ddl_command_end when tag in ('ALTER TABLE') execute function stall()`, { database: 'queen' });
         await instance.stop();
         instance = await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL: app, QUEEN_DATA_DIR: os.tmpdir(), QUEEN_DISK_HIGH_PCT: '0' } });

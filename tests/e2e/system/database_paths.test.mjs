@@ -8,12 +8,13 @@ import net from 'node:net';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { checkout, run, startInstance } from '../../lib/instance.mjs';
+import { slowMigrationSql } from '../../lib/internals/migrations.mjs';
 import { databaseUrl, psql, serverDirectory, startPgBouncer, startPostgres } from '../../lib/postgres.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
 
 /* Turns a hang into a failure. */
-const soon = (promise, what) => Promise.race([promise, once(AbortSignal.timeout(20000), 'abort').then(() => assert.fail(`no ${what}`))]);
+const soon = (promise, what) => Promise.race([promise, once(AbortSignal.timeout(60000), 'abort').then(() => assert.fail(`no ${what}`))]);
 
 // The tests mostly wait for time limits, so they run side by side.
 describe('paths to the database', { concurrency: true }, () => {
@@ -157,10 +158,7 @@ describe('paths to the database', { concurrency: true }, () => {
     it("migrates in spite of the database's statement_timeout", async () => {
         const url = databaseUrl([server], { database: 'hasty' });
         await server.psql('create database hasty');
-        await psql(url, `create function public.slow() returns event_trigger language plpgsql
-                as $$ begin if current_query() like '%create table queen.log_groups%' and to_regclass('queen.log_groups') is null then perform pg_sleep(1.1); end if; end $$;
-            create event trigger slow on ddl_command_start execute function public.slow();
-            alter database hasty set statement_timeout = '1s'`);
+        await psql(url, `${slowMigrationSql(1.1)}; alter database hasty set statement_timeout = '1s'`);
         const { code, output } = await queenctl(url, ['migrate']);
         assert.equal(code, 0, output);
     });

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { signal, startInstance } from '../../lib/instance.mjs';
+import { FOREIGN_SCHEMAS, forgetMigrations } from '../../lib/internals/migrations.mjs';
+import { WRITES, beforeWrites } from '../../lib/internals/write_hooks.mjs';
 import { databaseUrl, psql, startPgBouncer, startPostgres } from '../../lib/postgres.mjs';
 import { Queen, unique, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
@@ -43,15 +45,14 @@ describe('database set-ups', () => {
 
     /* The distinct settings under which a few pushes are stored. */
     async function settingsOfPushes(queen, instance) {
-        await instance.psql(`create table if not exists public.seen (settings text); truncate public.seen;
-            create or replace function public.note() returns trigger language plpgsql as $$ begin insert into public.seen select ${SETTINGS}; return null; end $$;
-            create or replace trigger note after insert on queen.log_segments for each row execute function public.note()`);
+        await instance.psql('create table if not exists public.seen (settings text); truncate public.seen');
+        await beforeWrites(instance, [WRITES.segment], `insert into public.seen select ${SETTINGS}`);
         const queue = unique();
         for (let i = 0; i < 6; i++) await queen.push(queue, [`m${i}`]);
         return instance.psql('select distinct settings from public.seen');
     }
 
-    const endSessions = (database) => server.psql(`select pg_terminate_backend(pid) from pg_stat_activity where datname = '${database}'`);
+    const endSessions = (database) => server.psql(`select pg_terminate_backend(pid, 30000) from pg_stat_activity where datname = '${database}'`);
 
     it('raises synchronous_commit=off and keeps a stronger level', async () => {
         await withBroker(await migratedDatabase('direct'), async (queen, instance) => {
@@ -116,8 +117,8 @@ describe('database set-ups', () => {
 
     it('leaves a foreign schema queen untouched', async () => {
         const url = await newDatabase('foreign_schema');
-        for (const table of ['queues', 'schema_migrations']) {
-            await psql(url, `drop schema if exists queen cascade; create schema queen; create table queen.${table} (id int)`);
+        for (const { table, create } of FOREIGN_SCHEMAS) {
+            await psql(url, `drop schema if exists queen cascade; ${create}`);
             const { code, output } = await queenctl(url, ['migrate']);
             assert.equal(code, 1);
             assert.match(output, /belongs to another program.*separate database/);
@@ -140,7 +141,7 @@ describe('database set-ups', () => {
             assert.equal(await health('status', 'database', 'schema'), '503 unhealthy connected missing');
             await instance.psql('alter schema elsewhere rename to queen');
             assert.equal(await health('schema'), '200 ready');
-            await instance.psql('delete from queen.schema_migrations where number > 1');
+            await forgetMigrations(instance);
             assert.equal(await health('schema'), '503 outdated');
         });
     });

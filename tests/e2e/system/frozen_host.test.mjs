@@ -6,6 +6,8 @@ import fs from 'node:fs';
 import os from 'node:os';
 import { after, before, describe, it } from 'node:test';
 import { signal, startInstance } from '../../lib/instance.mjs';
+import { IMITATE_SCHEMA, IS_OWN_SESSION, READ_A_TABLE } from '../../lib/internals/sessions.mjs';
+import { WRITES, beforeWrites } from '../../lib/internals/write_hooks.mjs';
 import { databaseUrl, startPostgres } from '../../lib/postgres.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
@@ -51,15 +53,14 @@ describe('frozen processes', () => {
     it('hosts that freeze while they receive a pop lose their locks, and go on when they thaw', { timeout: 90000 }, async (t) => {
         const names = ['tcp', 'unix'], { queen } = hosts.other;
         const flood = "copy (select repeat('x', 1000) from generate_series(1, 1000000)) to stdout";
-        const holding = `begin; select from queen.queues limit 0; ${flood}`;
+        const holding = `begin; ${READ_A_TABLE}; ${flood}`;
         session(t, url, 'queen-backup', holding);
         session(t, url, 'queen-pop', flood);
-        session(t, databaseUrl([server], { database: 'other' }), 'queen-pop', `create schema queen; create table queen.queues (); ${holding}`);
+        session(t, databaseUrl([server], { database: 'other' }), 'queen-pop', `${IMITATE_SCHEMA}; ${holding}`);
         await until(async () => await count("wait_event = 'ClientWrite'") === 3, "sessions that are not this broker's wait for their clients");
 
         // The claim waits at this gate, so that its answer is sent only after the freeze.
-        await server.psql(`create function gate() returns trigger language plpgsql as 'begin perform pg_advisory_xact_lock_shared(1); return new; end';
-            create trigger gate before update on queen.log_consumers for each row when (new.worker_id is not null) execute function gate()`);
+        await beforeWrites(server, [WRITES.lease], 'perform pg_advisory_xact_lock_shared(1)');
         for (const [name, bytes] of [['tcp', 12e6], ['unix', 1e6]]) {
             await hosts[name].queen.pushItems([{ queue: name, transactionId: 'a', payload: randomBytes(bytes).toString('base64') }]);
         }
@@ -77,7 +78,7 @@ describe('frozen processes', () => {
         } finally {
             signal(frozen, 'SIGCONT');
         }
-        assert.match(hosts.other.instance.log('keeper'), /ended the database session \d+ of queen-pop/);
+        await until(() => /ended the database session \d+ of queen-pop/.test(hosts.other.instance.log('keeper')), 'the keeper logs it');
         for (const answer of await Promise.all(pops)) assert.notEqual(answer.status, 200);
         for (const name of names) {
             await until(async () => (await hosts[name].queen.get('/health')).status === 200, `${name} is healthy`);
@@ -90,7 +91,7 @@ describe('frozen processes', () => {
 
     it('the sessions of every lane can be ended', async () => {
         assert.equal(await server.psql(`select distinct application_name from pg_stat_activity where usename = 'app' and application_name ~ '^queen-(?!backup)'
-            and not queen.session_is_own_v1(application_name)`), '');
+            and not ${IS_OWN_SESSION}`), '');
     });
 
     it('a frozen worker, flusher and keeper are reported and replaced, and so is nginx', { timeout: 90000 }, async (t) => {

@@ -45,7 +45,7 @@ describe('a silent primary', () => {
         const frozenAt = Date.now();
         const early = Promise.all([queen.push('q', ['c']), batch.complete()]);
         // After a second the worker's queue lists are old, so the next push waits for them while the connections move.
-        await sleep(1100);
+        await sleep(1100); // outlasts the queue lists
         const late = queen.push('other', ['d']);
         await Promise.all([standby.ctl('promote'), early, late]);
         await queen.take('q', ['c'], { batch: 10 });

@@ -2,20 +2,19 @@
 // whatever wakes a poll here within PROMPT_MS is a hint.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
-import { Batch, sleep, unique, until, useQueen } from '../../lib/queen.mjs';
+import { lastLookForHosts } from '../../lib/internals/sessions.mjs';
+import { Batch, unique, until, useQueen } from '../../lib/queen.mjs';
 
 const PROMPT_MS = 20000;
 const LONG = { wait: true, timeout: 50000, batch: 1 };
 const env = { QUEEN_FALLBACK_POLL_MS: '60000' };
 const ids = (answer) => (answer.status === 200 ? answer.json.messages.map((m) => m.transactionId) : []);
 
-async function promptly(promise, what) {
-    const late = sleep(PROMPT_MS).then(() => Promise.reject(new Error(`not within ${PROMPT_MS} ms: ${what}`)));
-    late.catch(() => {});
-    return Promise.race([promise, late]);
-}
+const promptly = (promise, what) =>
+    Promise.race([promise, once(AbortSignal.timeout(PROMPT_MS), 'abort').then(() => assert.fail(`not within ${PROMPT_MS} ms: ${what}`))]);
 
 const parked = (queen, count) => until(async () => (await queen.servedCounters()).pop_parked >= count, `${count} polls are parked`);
 /* Until the keeper of this host knows that polls wait on another. */
@@ -136,7 +135,7 @@ describe('a host that is alone', () => {
         const looks = new Set();
         await until(async () => {
             await c.queen.push(queue, [unique()]);
-            looks.add(await c.instance.psql("select query_start from pg_stat_activity where application_name = 'queen-hosts' and query ~ 'host_waits'"));
+            looks.add(await lastLookForHosts(c.instance));
             return looks.size > 2;
         }, 'the keeper has thought of other hosts twice');
         leaving.abort();

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { startInstance } from '../../lib/instance.mjs';
+import { OUTDATE_FUNCTION, RECORD_CHANGES, SCHEMA_CHANGES } from '../../lib/internals/migrations.mjs';
 import { databaseUrl, psql, startPostgres } from '../../lib/postgres.mjs';
 import { Queen } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
@@ -88,19 +89,15 @@ describe('least privilege', () => {
     });
 
     it('the role cannot change the schema', async () => {
-        for (const sql of ['create table queen.t ()', 'alter table queen.kv add n int', 'truncate queen.kv', 'drop function queen.uuid_v7_v1', 'delete from queen.schema_migrations']) {
+        for (const sql of SCHEMA_CHANGES) {
             await assert.rejects(psql(app, sql), /permission denied|must be owner/);
         }
-        await psql(owner, "update queen.schema_functions set checksum = 'old' where name = 'uuid_v7_v1.sql'");
+        await psql(owner, OUTDATE_FUNCTION);
         await expectCtl(app, ['migrate'], 1, /run queenctl migrate as its owner/);
     });
 
     it('the role cannot edit the record of migrations and functions', async () => {
-        for (const table of ['queen.schema_migrations', 'queen.schema_functions']) {
-            for (const sql of [`insert into ${table} default values`, `update ${table} set name = name`, `delete from ${table}`]) {
-                await assert.rejects(psql(app, sql), /permission denied/, sql);
-            }
-        }
+        for (const sql of RECORD_CHANGES) await assert.rejects(psql(app, sql), /permission denied/, sql);
     });
 
     it('the grant covers what later migrations create', async () => {

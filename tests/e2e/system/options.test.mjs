@@ -8,6 +8,7 @@ import { describe, it } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { checkout, startInstance } from '../../lib/instance.mjs';
 import { Queen, unique, until, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 import { SOAK } from '../../lib/soak.mjs';
 
 const e2e = path.join(checkout, 'tests/e2e');
@@ -99,7 +100,7 @@ describe('settings', { concurrency: 2 }, () => {
             const started = Date.now();
             assert.equal((await queen.pop(unique(), { wait: true })).status, 204);
             const ms = Date.now() - started;
-            assert.ok(ms >= 1000 && ms < 10000, `${ms} ms`);
+            assert.ok(ms >= 1000 && ms < 30000, `${ms} ms`); // without the setting it waits for 30 s
         });
 
         it('a batch that one worker delivered takes the fast path through another', { timeout: 120000 }, async () => {
@@ -116,6 +117,7 @@ describe('settings', { concurrency: 2 }, () => {
             await until(async () => (await queen.get('/health')).status === 200, 'it serves');
             const before = await queen.counters();
             for (const batch of batches) assert.ok((await batch.complete()).every((r) => r.leaseReleased && !r.noop));
+            await quiet(instance);
             const after = await queen.counters();
             assert.equal(after.ack_registry_hits - before.ack_registry_hits, 10);
             assert.equal(after.ack_fused - before.ack_fused, 10);

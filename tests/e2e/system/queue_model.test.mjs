@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { startInstance } from '../../lib/instance.mjs';
-import { CLOCK_SETTINGS } from '../../lib/model/clock.mjs';
+import { CLOCK_SETTINGS } from '../../lib/internals/clock.mjs';
 import { REQUIRED_CASES, REQUIRED_JOB_CASES } from '../../lib/model/coverage.mjs';
 import { runJobWalks } from '../../lib/model/jobs/walk.mjs';
 import { runWalks } from '../../lib/model/walk.mjs';
@@ -14,11 +14,13 @@ import { SOAK } from '../../lib/soak.mjs';
 
 const FULL_WALKS = 12;
 const FULL_STEPS = 600;
-// make test walks one seed for each but the first settings, and just far enough for a kill and a week to occur.
+// make test walks a few seeds, and just far enough for a kill and a week to occur. Its job walks end soon after their first kill.
 const IS_QUICK = !SOAK && !process.env.QUEEN_TEST_SEED && !process.env.QUEEN_TEST_WALKS;
 const FIRST_SEED = Number(process.env.QUEEN_TEST_SEED ?? 1);
 const WALKS = Number(process.env.QUEEN_TEST_WALKS ?? FULL_WALKS);
 const STEPS = Number(process.env.QUEEN_TEST_STEPS ?? (IS_QUICK ? 400 : FULL_STEPS));
+const JOB_STEPS = Number(process.env.QUEEN_TEST_STEPS ?? (IS_QUICK ? 180 : FULL_STEPS));
+const QUICK_WALKS = [2, 0, 1]; // for each of SETTINGS
 const WALKS_PER_DATABASE = 10;
 // The first twelve seeds meet every case. Other seeds need more walks to be sure of the rare ones.
 const IS_FULL = STEPS >= FULL_STEPS && WALKS >= (FIRST_SEED === 1 ? 1 : 8) * FULL_WALKS;
@@ -80,9 +82,9 @@ describe(`the queue model, ${WALKS} walks of ${STEPS} steps from seed ${FIRST_SE
     }
 
     describe('agrees with the server', { concurrency: true }, () => {
-        SETTINGS.forEach(([name, env], index) => it(name, async () => {
+        SETTINGS.forEach(([name, env], index) => it(name, { skip: IS_QUICK && QUICK_WALKS[index] === 0 && 'make soak runs it' }, async () => {
             const seeds = seedsOf(index);
-            if (IS_QUICK && index > 0) seeds.splice(1);
+            if (IS_QUICK) seeds.splice(QUICK_WALKS[index]);
             while (seeds.length > 0) await walk(env, seeds.splice(0, WALKS_PER_DATABASE));
         }));
     });
@@ -97,7 +99,7 @@ describe('the model of a job queue', () => {
         const seeds = seedsOf(index);
         while (seeds.length > 0) {
             await withTwoHosts({ ...COMMON_SETTINGS, ...env }, async (hosts) => {
-                count(counts, await runJobWalks(hosts, seeds.splice(0, WALKS_PER_DATABASE), STEPS));
+                count(counts, await runJobWalks(hosts, seeds.splice(0, WALKS_PER_DATABASE), JOB_STEPS));
             });
         }
     }));

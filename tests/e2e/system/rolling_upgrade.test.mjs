@@ -70,7 +70,7 @@ class Load {
             const answer = await request();
             if (answer.status < 300) return Object.assign(answer, { repeated });
             assert.ok(answer.status === 503 && Date.now() - started < 30000, `${request} got ${answer.status} ${answer.text} after ${Date.now() - started} ms`);
-            await sleep(50);
+            await sleep(50); // a client's pause before it tries again
         }
     }
 
@@ -84,7 +84,7 @@ class Load {
         const answer = await this.#send(() => old.pushItems([{ queue, partition, transactionId, payload: n }]));
         assert.match(answer.json[0].status, answer.repeated ? /^(queued|duplicate|buffered)$/ : /^(queued|buffered)$/);
         this.#note(this.pushed, queue, partition, transactionId);
-        await sleep(15);
+        await sleep(15); // the pace of the load
     }
 
     async #consume(queue, consumerGroup, parameters, settle) {

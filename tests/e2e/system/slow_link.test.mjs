@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
+import { READ_A_TABLE } from '../../lib/internals/sessions.mjs';
 import { until, useQueen } from '../../lib/queen.mjs';
 
 describe('a slow link to the database', () => {
@@ -31,7 +32,7 @@ describe('a slow link to the database', () => {
             await sending(Object.keys(pops).length);
         }
         const seek = c.queen.post('/api/v1/consumer-groups/__QUEUE_MODE__/queues/blocking/seek', { timestamp: '2000-01-01T00:00:00Z' });
-        session(t, 'queen-pop', "begin; select from queen.queues limit 0; copy (select repeat('x', 1000) from generate_series(1, 1000000)) to stdout");
+        session(t, 'queen-pop', `begin; ${READ_A_TABLE}; copy (select repeat('x', 1000) from generate_series(1, 1000000)) to stdout`);
         await until(() => c.instance.log('keeper').match(/\d+ of queen-pop/g)?.length >= 2, 'two sessions are ended', 40000);
         assert.equal((await seek).status, 200);
         await sending(1);

@@ -5,6 +5,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { signal, startInstance } from '../../lib/instance.mjs';
+import { addQueueRow } from '../../lib/internals/stored_queue.mjs';
+import { stopSweeps } from '../../lib/internals/switches.mjs';
 import { ackOf, jobRoutes } from '../../lib/jobs.mjs';
 import { databaseUrl, startPostgres } from '../../lib/postgres.mjs';
 import { Queen, QUEUE_MODE, until } from '../../lib/queen.mjs';
@@ -156,7 +158,7 @@ const CALLS = {
     },
     'tenant-delete': {
         statement: /^queenctl.* commit$/m,
-        prepare: () => queen.instance.psql(`insert into queen.queues (name) values ('${TENANT}/q')`),
+        prepare: () => addQueueRow(queen.instance, `${TENANT}/q`),
         send: () => queen.instance.queenctl('tenant', 'delete', TENANT).then((text) => ({ status: 200, text }), () => ({ status: 503 })),
         check: async () => assert.ok(!(await queen.instance.queenctl('tenant', 'list')).includes(TENANT)),
     },
@@ -280,7 +282,7 @@ describe('a failover while commits wait for the standby', () => {
             },
         }));
         // A sweep that waited for the standby too would hold the locks that the calls need.
-        await primary.psql("create or replace function queen.log_sweep_turn_v1() returns boolean language sql as 'select false'");
+        await stopSweeps(primary);
         for (const call of [repeat, ...calls]) call.prepared = await call.prepare(call.name);
         await standby.ctl('stop', '-m', 'immediate');
         const answered = Promise.allSettled(calls.map(send));

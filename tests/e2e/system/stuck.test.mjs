@@ -5,6 +5,7 @@ import path from 'node:path';
 import { describe, it } from 'node:test';
 import { blocked, hold } from '../../lib/hold.mjs';
 import { signal } from '../../lib/instance.mjs';
+import { lockCursorsSql, lockQueueSql } from '../../lib/internals/sessions.mjs';
 import { Batch, sleep, unique, until, useQueen } from '../../lib/queen.mjs';
 
 describe('stuck', () => {
@@ -37,7 +38,7 @@ describe('stuck', () => {
         const queue = unique();
         const locked = await lease(queue);
         const others = await Promise.all(Array.from({ length: 20 }, () => lease(unique())));
-        const release = await hold(c.instance, `select 1 from queen.log_consumers where partition_id = '${locked.partitionId}' for update`);
+        const release = await hold(c.instance, lockCursorsSql(locked.partitionId));
         const waiting = locked.complete();
         await blocked(c.instance, 1);
         for (const batch of others) assert.ok((await batch.complete()).every((r) => r.success));
@@ -50,9 +51,9 @@ describe('stuck', () => {
         const { flusher } = c.instance.pids();
         await c.queen.push(queue, ['a', 'b', 'c']);
         const first = await c.queen.take(queue, ['a'], { batch: 1 });
-        const release = await hold(c.instance, `select 1 from queen.log_consumers where partition_id = '${first.partitionId}' for update`);
+        const release = await hold(c.instance, lockCursorsSql(first.partitionId));
         const ack = c.queen.post('/api/v1/ack/batch', { acknowledgments: [{ ...first.messages[0], partitionId: first.partitionId, leaseId: first.leaseId, status: 'completed' }] });
-        await sleep(60);
+        await blocked(c.instance, 1);
         signal(flusher, 'SIGSTOP'); // what PostgreSQL answers is heard by nobody
         try {
             await release();
@@ -75,7 +76,7 @@ describe('stuck', () => {
         await c.queen.push(queue, ['a']);
         await (await c.queen.take(queue, ['a'], { consumerGroup })).complete();
         await c.queen.request('DELETE', `/api/v1/consumer-groups/${consumerGroup}?deleteMetadata=false`);
-        const release = await hold(c.instance, `select 1 from queen.queues where name = '${queue}' for update`);
+        const release = await hold(c.instance, lockQueueSql(queue));
         const { pop_claims: before } = await c.queen.counters();
         try {
             assert.equal((await c.queen.pop(queue, { consumerGroup })).status, 204);
@@ -110,7 +111,7 @@ describe('stuck', () => {
         const acks = [];
         for (const batch of leased) {
             acks.push(batch.complete());
-            await sleep(50);
+            await sleep(50); // spreads the acks over the second in which the workers notice
         }
         for (const ack of acks) assert.ok((await ack).every((r) => r.success && r.leaseReleased));
         await until(async () => {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { startInstance } from '../../lib/instance.mjs';
+import { encryptedQueues } from '../../lib/internals/stored_queue.mjs';
 import { JobLoad } from '../../lib/job_load.mjs';
 import { ackOf, hastenJobs, HOUR, jobIds, retryPauses, workOff } from '../../lib/jobs.mjs';
 import { conversionIsDue, countLeftovers, damageRetries, dropPartition, groupId, holdConversion, partitionRests, retriesFired, RETRY_RELEASE } from '../../lib/old_retries.mjs';
@@ -131,7 +132,7 @@ const DATA = {
         succeeded(await old.ackBatch(messages.map((m, i) => ackOf(m, 'failed', { delaySeconds: i * HOUR })), 'a', TENANT));
         return async () => {
             await current.nothing('secret', A);
-            const storedName = await current.instance.psql('select name from queen.queues where encryption_enabled');
+            const [storedName] = await encryptedQueues(current.instance);
             await hastenJobs({ instance: current.instance, configure() {} }, storedName);
             for (const { id } of messages) {
                 const [message] = (await pop(current)).messages;

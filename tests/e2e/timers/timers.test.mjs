@@ -2,8 +2,14 @@
 // timer once: in masses, with several firing at a time, across kills of the keeper and of everything.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { run as runProgram, signal } from '../../lib/instance.mjs';
+import { hold } from '../../lib/hold.mjs';
+import { signal } from '../../lib/instance.mjs';
+import { lockTimersSql } from '../../lib/internals/sessions.mjs';
+import { storeSwitch } from '../../lib/internals/switches.mjs';
+import { damageTimers, fireAllTimers, fireTimers, makeTimersDue } from '../../lib/internals/timers.mjs';
+import { WRITES, beforeWrites } from '../../lib/internals/write_hooks.mjs';
 import { TIME, UUID_V7, sleep, unique, until, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 
 const base64 = (text) => Buffer.from(text).toString('base64');
 const timer = (queue, timerKey, more = {}) =>
@@ -215,7 +221,7 @@ describe('timers', () => {
     it('a parked consumer gets the message, with the promised id, at its time', async (t) => {
         const queue = unique('t');
         const parked = c.queen.pop(queue, { wait: true, timeout: 30000 });
-        await until(async () => (await c.queen.counters()).pop_parked > 0, 'the pop is parked');
+        await quiet(c.instance);
         const payload = '{"big":12345678901234567890,"b":1.0,"a":"\\u0000"}';
         const [promise] = await run(c, [timer(queue, 'k', { delayMs: 700.5, payload: base64(payload), partition: 'p', txn: 'a\u0000b' })]);
         const answer = await parked;
@@ -280,11 +286,18 @@ describe('timers', () => {
 
     it('one whose message cannot be stored does not hold up the others', async () => {
         const queue = unique('t');
-        await run(c, [timer(queue, 'bad', { delayMs: 2000 })]);
-        await c.instance.psql(`update queen.log_timers set hash = 'x' where queue = '${queue}'`);
-        const good = await run(c, [timer(queue, 'good', { delayMs: 2500 }), timer(queue, 'better', { delayMs: 1500 })]);
+        const fire = (timersFire) => c.queen.post('/api/v1/system/kv-timers', { timersFire });
+        const good = [];
+        await fire(false);
+        try {
+            await run(c, [timer(queue, 'bad', { delayMs: 0 })]);
+            await damageTimers(c.instance, queue);
+            good.push(...await run(c, [timer(queue, 'good', { delayMs: 0 }), timer(queue, 'later', { delayMs: 500 })]));
+        } finally {
+            await fire(true);
+        }
         assertOnce(await drain(c, queue, 2), good);
-        const read = (await one('GET', queue, 'bad')).json;
+        const read = await until(() => one('GET', queue, 'bad').then(({ json }) => json.attempts !== 0 && json), 'the failure is recorded');
         assert.ok(read.found && read.attempts >= 1 && read.lastError.length > 0, JSON.stringify(read));
         assert.equal((await one('DELETE', queue, 'bad')).json.status, 'cancelled');
     });
@@ -293,7 +306,7 @@ describe('timers', () => {
         const queue = unique('t');
         const [late, first] = await run(c, [timer(queue, 'late'), timer(queue, 'first', { delayMs: 0 })]);
         assertOnce(await drain(c, queue, 1), [first]);
-        await c.instance.psql(`update queen.log_timers set visible_at = now() - interval '1 hour' where queue = '${queue}'`);
+        await makeTimersDue(c.instance, queue, 3600);
         assert.deepEqual((await drain(c, queue, 1)).map((m) => m.id), [late.messageId]);
     });
 
@@ -305,44 +318,36 @@ describe('timers', () => {
             assertOnce(messages, results);
             return new Set(messages.map((m) => m.createdAt)).size;
         };
-        await c.instance.psql(`create function public.alone() returns trigger language plpgsql as $$ begin
-                if new.end_offset > new.base_offset and exists (select from queen.log_partitions p join queen.queues q on q.id = p.queue_id
-                                                                where p.id = new.partition_id and q.name = '${queue}') then
-                    raise exception 'not together' using errcode = '22023';
-                end if;
-                return new;
-            end $$;
-            create trigger alone before insert on queen.log_segments for each row execute function public.alone()`);
+        const allow = await beforeWrites(c.instance, [WRITES.segmentOfSeveral(queue)], "raise exception 'not together' using errcode = '22023'");
         try {
             assert.equal(await times(), 5);
         } finally {
-            await c.instance.psql('drop trigger alone on queen.log_segments; drop function public.alone()');
+            await allow();
         }
         assert.equal(await times(), 1);
     });
 
     it('an operator switches scheduling and firing off and on', async () => {
         const queue = unique('t');
-        const set = (key, enabled) => c.instance.psql(`insert into queen.system_state (key, value) values ('${key}', '{"enabled":${enabled}}')
-            on conflict (key) do update set value = excluded.value`);
         await run(c, [timer(queue, 'x')]);
-        await set('timers_schedule_enabled', false);
+        await storeSwitch(c.instance, 'timersSchedule', false);
         try {
             const answer = await post(c, [timer(queue, 'k')]);
             await refused(answer, 503, 'timers_disabled', 'timers_disabled');
             assert.equal(answer.headers['retry-after'], '1');
             assert.equal((await one('DELETE', queue, 'x')).json.status, 'cancelled');
         } finally {
-            await set('timers_schedule_enabled', true);
+            await storeSwitch(c.instance, 'timersSchedule', true);
         }
-        await set('timers_fire_enabled', false);
+        await storeSwitch(c.instance, 'timersFire', false);
         let results;
         try {
             results = await run(c, [timer(queue, 'k', { delayMs: 0 })]);
-            await sleep(100);
+            await quiet(c.instance);
+            await fireTimers(c.instance); // in case the keeper has not tried yet
             assert.equal((await one('GET', queue, 'k')).json.found, true);
         } finally {
-            await set('timers_fire_enabled', true);
+            await storeSwitch(c.instance, 'timersFire', true);
         }
         assertOnce(await drain(c, queue, 1), results);
     });
@@ -354,10 +359,10 @@ describe('without the fallback poll', () => {
 
     it('the keeper hears of a timer, and the parked consumers of every worker of its message', async () => {
         const queue = unique('t');
-        const parked = Array.from({ length: 6 }, (_, i) => c.queen.pop(queue, { wait: true, timeout: 25000, autoAck: true, consumerGroup: `g${i}` }));
-        await until(async () => (await c.queen.counters()).pop_parked === 6, 'the pops are parked');
-        const [later] = await run(c, [timer(queue, 'later', { delayMs: 3000 })]);
-        const [promise] = await run(c, [timer(queue, 'k', { delayMs: 300 })]);
+        const parked = Array.from({ length: 6 }, (_, i) => c.queen.pop(queue, { wait: true, timeout: 25000, batch: 1, autoAck: true, consumerGroup: `g${i}` }));
+        await run(c, [timer(queue, 'distant')]);
+        await quiet(c.instance);
+        const [promise, later] = await run(c, [timer(queue, 'k', { delayMs: 300 }), timer(queue, 'later', { delayMs: 2000 })]);
         for (const answer of await Promise.all(parked)) {
             assert.equal(answer.status, 200);
             assertOnce(answer.json.messages, [promise]);
@@ -368,7 +373,7 @@ describe('without the fallback poll', () => {
     it('the keeper hears of a schedule, and a parked consumer of its tick', async () => {
         const queue = unique('t');
         const poll = c.queen.pop(queue, { wait: true, timeout: 50000, batch: 1 });
-        await until(async () => (await c.queen.counters()).pop_parked === 1, 'the pop is parked');
+        await quiet(c.instance);
         await c.queen.request('PUT', `/api/v1/schedules/${queue}/k`, { body: '{"everySeconds":1,"payload":1}' });
         const answer = await poll;
         await c.queen.delete(queue);
@@ -382,26 +387,20 @@ describe('without the fallback poll', () => {
         await sleep(1100); // so that the next search starts from the first timer, and the one after it resumes
         await run(c, [timer(queue, 'first', { delayMs: 0 })]);
         await drain(c, queue, 1);
-        await c.instance.psql(`update queen.log_timers set visible_at = now() - interval '1 hour' where queue = '${queue}'`);
+        await makeTimersDue(c.instance, queue, 3600);
         await run(c, [timer(queue, 'next', { delayMs: 0 })]);
-        await drain(c, queue, 2, 10000);
+        await drain(c, queue, 2);
     });
 
     it('a timer whose commit was slow fires before one that is scheduled after it', async () => {
         const queue = unique('t');
         await run(c, [timer(queue, 'slow')]);
-        const holder = c.instance.psql(`do $$ begin
-            perform from queen.log_timers where queue = '${queue}' for update;
-            while not exists (select from queen.queues where name = '${queue}-other') loop perform pg_sleep(0.02); end loop;
-        end $$`);
-        await until(async () => Number(await c.instance.psql(
-            "select count(*) from pg_stat_activity where datname = current_database() and wait_event = 'PgSleep'")) > 0, 'the timer is locked');
+        const release = await hold(c.instance, lockTimersSql(queue));
         await run(c, [timer(`${queue}-other`, 'ends-the-wait', { delayMs: 1500 })]);
-        await run(c, [timer(queue, 'slow', { delayMs: 0 })]);
+        await Promise.all([run(c, [timer(queue, 'slow', { delayMs: 0 })]), drain(c, `${queue}-other`, 1).finally(release)]);
         await run(c, [timer(queue, 'after', { delayMs: 0 })]);
-        const [first] = await drain(c, queue, 1, 10000);
+        const [first] = await drain(c, queue, 1);
         assert.equal(first.transactionId, 'txn-slow');
-        await holder;
     });
 });
 
@@ -434,18 +433,12 @@ describe('timers across failures', () => {
 
     it('several hosts fire at the same time', async () => {
         const queue = unique('t');
-        await c.instance.psql(`create procedure public.fire_all(inout total bigint) language plpgsql as $$ begin
-            while exists (select from queen.log_timers where queue = '${queue}') loop
-                total := total + (select coalesce(max(fired), 0) from queen.log_timers_fire_v2(3) where queue is null);
-                commit;
-                perform pg_sleep(0.01);
-            end loop;
-        end $$`);
-        const results = await run(c, due(queue, 250, (i) => 500 + i * 4));
-        const other = async () => Number(await c.instance.psql('call public.fire_all(0)'));
-        const [messages, ...fired] = await Promise.all([drain(c, queue, 250), other(), other()]);
-        assertOnce(messages, results);
-        assert.ok(fired[0] + fired[1] > 0, 'the others had some');
+        await until(async () => {
+            const results = await run(c, due(queue, 250, (i) => 500 + i * 4));
+            const [messages, ...fired] = await Promise.all([drain(c, queue, 250), fireAllTimers(c.instance, queue), fireAllTimers(c.instance, queue)]);
+            assertOnce(messages, results);
+            return fired[0] + fired[1] > 0;
+        }, 'the others had some');
     });
 
     it('database connections break', async () => {
@@ -453,7 +446,7 @@ describe('timers across failures', () => {
         const results = await run(c, due(queue, 100, (i) => 300 + i * 20));
         for (let i = 0; i < 5; i++) {
             await c.instance.psql(`select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'queen-timers'`);
-            await sleep(200);
+            await sleep(200); // spreads the breaks over the timers
         }
         assertOnce(await drain(c, queue, 100), results);
     });
@@ -463,7 +456,7 @@ describe('timers across failures', () => {
         const results = await run(c, due(queue, 200, (i) => 300 + i * 15));
         const taken = [...await takeSome(queue)];
         await c.instance.killAll();
-        await runProgram('sleep', ['1']);
+        await sleep(1000); // the length of the outage
         await c.instance.up();
         const rest = await drain(c, queue, 200 - taken.length);
         assertOnce([...taken, ...rest], results);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
+import { watchLinkReads } from '../../lib/internals/write_hooks.mjs';
 import { assertError, unique, useQueen } from '../../lib/queen.mjs';
 
 const LIMIT = 4 << 20;
@@ -63,12 +64,9 @@ describe('links', () => {
         const [{ messages: left }, { messages: right }] = [await source(40), await source(40)];
         const target = unique();
         const order = left.flatMap((m, i) => [m, right[39 - i]]);
-        // log_segment_size_v1 runs once for each segment that is returned.
-        await c.instance.psql(`create sequence public.segments_read; alter function queen.log_segment_size_v1 rename to real_size;
-            create function queen.log_segment_size_v1(b bytea) returns bigint language sql as
-            $$ select queen.real_size(b) + case when current_query() like '%link_sources%' then 0 * nextval('public.segments_read') else 0 end $$`);
+        const segmentsRead = await watchLinkReads(c.instance);
         assert.equal((await commit(order.map((m, i) => link(target, m, { partition: `p${i % 2}` })))).json.success, true);
-        assert.equal(await c.instance.psql('select last_value from public.segments_read'), '2');
+        assert.equal(await segmentsRead(), 2);
     });
 
     it('rolls back when the source is gone, foreign or another message', async () => {

@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
-import { expireLeases, makeOld, partitionsOf } from '../../lib/old_queue.mjs';
+import { agePassedRanges, passedRangeCount, purgePassedRanges } from '../../lib/internals/stored_leases.mjs';
+import { expireLeases, makeOld } from '../../lib/old_queue.mjs';
 import { Batch, unique, until, useQueen } from '../../lib/queen.mjs';
 
 describe('a step after a plain ack', { concurrency: 4 }, () => {
-    const c = useQueen({ workers: 1 });
+    const c = useQueen();
     const far = useFarHost(c, { workers: 1, env: { QUEEN_ACK_REGISTRY: '0', QUEEN_ACK_FUSION: '0' } });
     const lease = async (ids, queue = unique()) => {
         await c.queen.push(queue, [...ids]);
@@ -64,7 +65,7 @@ describe('a step after a plain ack', { concurrency: 4 }, () => {
             for (const marks of [[['a']], [['c'], ['b']], [['d'], ['e', 'dlq'], ['f']]]) await on(batch).ack(marks);
             await on(await c.queen.take(batch.json.queue, ['f'])).complete();
             await on(await lease('xyz', batch.json.queue)).complete();
-            assert.equal(await c.instance.psql(`select count(*) from queen.log_passed_ranges where partition_id in ${partitionsOf(batch.json.queue)}`), '0');
+            assert.equal(await passedRangeCount(c.instance, batch.json.queue), 0);
             for (const id of 'abcdef') assert.equal(await step(batch, id), 'ack_rejected');
         });
     }
@@ -115,9 +116,11 @@ describe('a step after a plain ack', { concurrency: 4 }, () => {
     it('is refused an hour after its lease, when the keeper has purged the record', async () => {
         const [kept, purged] = [await lease('ab'), await lease('ab')];
         for (const batch of [kept, purged]) await batch.ack([['b']]);
-        await c.instance.psql(`update queen.log_passed_ranges set lease_expires_at = now() - interval '61 minutes' where worker_id = '${purged.leaseId}'`);
-        await until(async () => await c.instance.psql(`do 'begin perform queen.log_passed_purge_v1(1000, 3600); end';
-            select count(*) from queen.log_passed_ranges where worker_id = '${purged.leaseId}'`) === '0', 'the purge');
+        await agePassedRanges(c.instance, purged.leaseId, 61);
+        await until(async () => {
+            await purgePassedRanges(c.instance);
+            return await passedRangeCount(c.instance, purged.json.queue) === 0;
+        }, 'the purge');
         assert.deepEqual([await step(kept, 'a'), await step(purged, 'a')], [true, 'ack_rejected']);
     });
 

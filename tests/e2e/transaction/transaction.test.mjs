@@ -2,7 +2,12 @@
 // with nothing left of it; leases; nacks and dead letters.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { cursorsOfQueue } from '../../lib/internals/stored_leases.mjs';
+import { hasQueueRow, loseSegments, storedDeadLetters } from '../../lib/internals/stored_queue.mjs';
+import { forgetSwitch, storeSwitch } from '../../lib/internals/switches.mjs';
+import { WRITES, beforeWrites } from '../../lib/internals/write_hooks.mjs';
 import { ERROR_LEASE, ERROR_UNRESOLVABLE, TIME, UUID_V7, unique, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 
 const base64 = (text) => Buffer.from(text).toString('base64');
 const pushOp = (queue, transactionId, more = {}) => ({ type: 'push', queue, transactionId, payload: { t: transactionId }, ...more });
@@ -37,7 +42,6 @@ describe('transaction', () => {
     }
 
     const kvGet = async (key) => (await c.queen.get(`/api/v1/kv/txn/${key}`)).json;
-    const sql = (text) => c.instance.psql(text);
     /* Pushes and pops; the batch. */
     async function batch(queue, ids, parameters = {}) {
         await c.queen.push(queue, ids);
@@ -152,8 +156,7 @@ describe('transaction', () => {
             assert.equal(r.length, operations.length + 1);
             for (const queue of queues) {
                 await c.queen.nothing(queue, { batch: 1000, partitions: 100 });
-                assert.equal(await sql(`select count(*), min(committed), max(committed), count(worker_id) from queen.log_consumers c join queen.log_partitions p on p.id = c.partition_id
-                    join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`), '20|1|1|0');
+                assert.deepEqual((await cursorsOfQueue(c.instance, queue)).map((row) => [row.committed, row.leaseId]), Array(20).fill([1, null]));
             }
             await c.queen.take(target, ['sum']);
         });
@@ -272,14 +275,13 @@ describe('transaction', () => {
     describe('nacks', () => {
         it('failed charges the budget, retry does not, the lowest signal clamps', async () => {
             const queue = unique();
-            const cursor = () => sql(`select committed, batch_retry_count, worker_id is null from queen.log_consumers c join queen.log_partitions p on p.id = c.partition_id
-                join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`);
+            const cursor = async () => (await cursorsOfQueue(c.instance, queue)).flatMap((row) => [row.committed, row.retries, row.leaseId === null]);
             let b = await batch(queue, ['a', 'b', 'c']);
             await committed({ operations: [ackOp(b.messages[0]), ackOp(b.messages[1], { status: 'oops' }), ackOp(b.messages[2])], requiredLeases: [b.leaseId] });
-            assert.equal(await cursor(), '0|1|t');
+            assert.deepEqual(await cursor(), [0, 1, true]);
             b = await c.queen.take(queue, ['b', 'c'], { batch: 10 });
             await committed({ operations: [ackOp(b.messages[0], { status: 'retry', leaseId: b.leaseId })] });
-            assert.equal(await cursor(), '0|1|t');
+            assert.deepEqual(await cursor(), [0, 1, true]);
         });
 
         it('a dead letter is filed with the transaction, with its payload and reason', async () => {
@@ -312,11 +314,10 @@ describe('transaction', () => {
             for (let p = 0; p < 3; p++) await c.queen.push(queue, ['a', 'b'], `p${p}`);
             const { json } = await c.queen.pop(queue, { batch: 100, partitions: 10 });
             const gone = json.messages.find((m) => m.partition === 'p1').partitionId;
-            await sql(`delete from queen.log_segments where partition_id = '${gone}'`);
+            await loseSegments(c.instance, gone);
             const r = await committed({ operations: json.messages.filter((m) => m.transactionId === 'a').map((m) => ackOp(m, { status: 'dlq' })), requiredLeases: [json.leaseId] });
             assert.deepEqual(r.map((x) => x.dlq), [true, true, true]);
-            assert.equal(await sql(`select count(*), count(payload), min("offset"), max("offset") from queen.log_dlq d join queen.log_partitions p on p.id = d.partition_id
-                join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`), '3|2|0|0');
+            assert.deepEqual((await storedDeadLetters(c.instance, queue)).map((row) => [row.offset, row.hasPayload]).sort(), [[0, false], [0, true], [0, true]]);
         });
 
         it('a rollback after them leaves no dead letter and no charge', async () => {
@@ -344,7 +345,7 @@ describe('transaction', () => {
             const answer = await refused(body, reason, error, status);
             assert.equal((await kvGet(key)).found, false);
             assert.equal((await c.queen.get(`/api/v1/timers/${target}/k`)).json.found, false);
-            assert.equal(await sql(`select count(*) from queen.queues where name = '${target}'`), '0');
+            assert.equal(await hasQueueRow(c.instance, target), false);
             await c.queen.nothing(source);
             await b.complete();
             return answer;
@@ -381,16 +382,15 @@ describe('transaction', () => {
         });
         it('db_error', async () => {
             const trap = unique('trap');
-            await sql(`create function public.trap() returns trigger language plpgsql as $$ begin if new.name = '${trap}' then raise 'sprung'; end if; return new; end $$;
-                create trigger trap before insert on queen.queues for each row execute function public.trap()`);
+            const disarm = await beforeWrites(c.instance, [WRITES.queue(trap)], "raise 'sprung'");
             try {
                 await nothingOf('db_error', (body) => body.operations.push(pushOp(trap, 'x')), 200, 'sprung');
             } finally {
-                await sql('drop trigger trap on queen.queues; drop function public.trap()');
+                await disarm();
             }
         });
         it('a switched-off rider', async () => {
-            await sql(`insert into queen.system_state (key, value) values ('kv_enabled', '{"enabled":false}') on conflict (key) do update set value = excluded.value`);
+            await storeSwitch(c.instance, 'kv', false);
             try {
                 const b = await batch(unique(), ['m']);
                 const queue = unique();
@@ -399,7 +399,7 @@ describe('transaction', () => {
                 await c.queen.nothing(queue);
                 await b.complete();
             } finally {
-                await sql(`delete from queen.system_state where key = 'kv_enabled'`);
+                await forgetSwitch(c.instance, 'kv');
             }
         });
     });
@@ -456,10 +456,12 @@ describe('transaction', () => {
     });
 
     it('recognised batches are taken by position, others by hash, with the same outcome', async () => {
+        await quiet(c.instance);
         const before = await c.queen.counters();
         const b = await batch(unique(), ['a', 'b', 'c']);
         await committed({ operations: b.messages.map((m) => ackOp(m)), requiredLeases: [b.leaseId] });
-        assert.equal(await sql(`select committed, total_consumed, released_worker = '${b.leaseId}' from queen.log_consumers where partition_id = '${b.partitionId}'`), '2|3|t');
+        assert.deepEqual((await cursorsOfQueue(c.instance, b.json.queue)).map((row) => [row.committed, row.consumed, row.releasedLeaseId]), [[2, 3, b.leaseId]]);
+        await quiet(c.instance);
         const after = await c.queen.counters();
         assert.equal(after.transactions - before.transactions, 1);
         assert.equal(after.ack_items - before.ack_items, 3);

@@ -3,13 +3,18 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
+import { storedKeys, storedValue } from '../../lib/internals/kv.mjs';
+import { appendedCount } from '../../lib/internals/stored_queue.mjs';
+import { WRITES, beforeWrites } from '../../lib/internals/write_hooks.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
+import { sized } from '../../lib/soak.mjs';
 
 const pushOp = (queue, transactionId, more = {}) => ({ type: 'push', queue, transactionId, payload: { t: transactionId }, ...more });
 const ackOp = (message, more = {}) => ({ type: 'ack', transactionId: message.transactionId, partitionId: message.partitionId, ...more });
 
 describe('transactions over connections that break', () => {
-    const near = useQueen({ workers: 1 });
+    const near = useQueen();
     // Each cut lengthens the pause before the next connection, so a try that must succeed needs a distant deadline.
     const far = useFarHost(near, { workers: 1, env: { QUEEN_REQUEST_TIMEOUT_MS: '50000' } });
     const hasty = useFarHost(near, { workers: 1, env: { QUEEN_REQUEST_TIMEOUT_MS: '3000' } });
@@ -26,11 +31,11 @@ describe('transactions over connections that break', () => {
         const body = { operations: [pushOp(target, 'x'), ackOp(b.messages[0]), ackOp(b.messages[1], { status: 'dlq', error: 'bad' })], requiredLeases: [b.leaseId],
             kv: [{ op: 'incr', ns: 'retry', key, delta: 1, forever: true }], timers: [{ op: 'schedule', queue: target, timerKey: key, delayMs: 3600000, txn: 't', payload: 'e30=' }] };
         const times = async () => {
-            const messages = await near.instance.psql(`select coalesce(sum(last_offset + 1), 0) from queen.log_partitions p join queen.queues q on q.id = p.queue_id where q.name = '${target}'`);
-            const value = await near.instance.psql(`select coalesce(max(value), '0') from queen.kv where namespace = 'retry' and key = '${key}'`);
+            const messages = await appendedCount(near.instance, target);
+            const value = await storedValue(near.instance, 'retry', key) ?? '0';
             const dead = (await near.queen.dlq({ queue: source })).json.messages.length;
             const left = (await near.queen.pop(source, { batch: 10 })).status === 204;
-            return [Number(messages), Number(value), dead, left];
+            return [messages, Number(value), dead, left];
         };
         return { body, times };
     }
@@ -100,12 +105,11 @@ describe('transactions over connections that break', () => {
 
     it('a try that is lost, then errors until the deadline: they tell nothing of the first one', async () => {
         const ns = unique('full');
-        await near.instance.psql(`create function queen.test_full() returns trigger language plpgsql as $$ begin raise disk_full; end $$;
-            create trigger test_full before insert on queen.kv for each row when (new.namespace = '${ns}') execute function queen.test_full()`);
+        const freeDisk = await beforeWrites(near.instance, [WRITES.key(ns)], 'raise disk_full');
         await connected();
         hasty.relay.cut('transaction', 'before');
         const answer = await hasty.queen.post('/api/v1/transaction', { kv: [{ op: 'put', ns, key: 'k', value: 1, forever: true }] });
-        await near.instance.psql('drop function queen.test_full cascade');
+        await freeDisk();
         assert.equal(hasty.relay.hits, 1);
         assert.deepEqual([answer.status, answer.json.code], [503, 'outcome_unknown'], answer.text);
     });
@@ -121,7 +125,7 @@ describe('transactions and PostgreSQL dying', () => {
         await c.queen.push(queue, ['a', 'b']);
         const b = await c.queen.take(queue, ['a'], { batch: 1 });
         const waits = [c.queen.pop(other, { wait: true, timeout: 20000 }), c.queen.pop(queue, { wait: true, timeout: 20000 })];
-        await until(async () => (await c.queen.counters()).pop_parked >= 2, 'both are parked');
+        await quiet(c.instance);
         assert.equal((await post({ operations: [ackOp(b.messages[0]), pushOp(other, 'x')], requiredLeases: [b.leaseId] })).json.success, true);
         const got = await Promise.all(waits);
         assert.deepEqual(got.map((a) => a.json.messages[0].transactionId), ['x', 'b']); // without wake-ups both would be 204
@@ -142,7 +146,7 @@ describe('transactions and PostgreSQL dying', () => {
             }
         };
         const clients = Array.from({ length: 8 }, client);
-        for (let round = 0; round < 3; round++) {
+        for (let round = 0; round < sized(2, 3); round++) {
             const [size] = [answers.size];
             await until(() => answers.size > size + 40, 'transactions go through');
             const [postmaster] = c.instance.pids().postmaster;
@@ -151,7 +155,7 @@ describe('transactions and PostgreSQL dying', () => {
             await until(() => c.instance.psql('select 1').catch(() => false), 'it answers', 60000);
         }
         const size = answers.size;
-        await until(() => answers.size > size + 40, 'transactions go through again', 60000);
+        await until(() => answers.size > size + 40 && [...answers.values()].filter((verdict) => verdict === 'committed').length > 100, 'transactions go through again', 60000);
         stop = true;
         await Promise.all(clients);
 
@@ -162,7 +166,7 @@ describe('transactions and PostgreSQL dying', () => {
                 if (got.status === 204) break;
                 for (const m of got.json.messages) seen.set(m.transactionId, (seen.get(m.transactionId) ?? 0) + 1);
             }
-        const counts = new Map((await c.instance.psql(`select key, value from queen.kv where namespace = 'txn'`)).split('\n').map((line) => line.split('|')));
+        const counts = new Map((await storedKeys(c.instance, 'txn')).map(({ key, value }) => [key, value]));
         let committedCount = 0;
         for (const [id, verdict] of answers) {
             const parts = [seen.get(`${id}-a`) ?? 0, seen.get(`${id}-b`) ?? 0, Number(counts.get(id) ?? 0)];

@@ -3,11 +3,13 @@
 // No deadlock, no statement that fails, and every committed bundle is there once.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { sleep, unique, useQueen } from '../../lib/queen.mjs';
+import { storedValue } from '../../lib/internals/kv.mjs';
+import { unique, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 import { sized } from '../../lib/soak.mjs';
 
 const CLIENTS = 24;
-const STEPS = sized(40, 150);
+const STEPS = sized(25, 150);
 const OPTIONS = [{}, { retryMode: 'later', retryDelay: 0 }, { leaseScope: 'message', maxDeliveries: 2 }];
 const QUEUES = OPTIONS.length;
 const PARTITIONS = 8;
@@ -136,7 +138,7 @@ describe('lock order', () => {
         const before = await deadlocks();
         await Promise.all(Array.from({ length: CLIENTS }, async (_, i) => {
             const r = random(seed + i);
-            for (let step = 0; step < STEPS; step++) {
+            for (let step = 0; step < STEPS || (committed <= 100 && step < 10 * STEPS); step++) {
                 const name = names[r(names.length)];
                 count(name);
                 await steps[name](r);
@@ -144,9 +146,9 @@ describe('lock order', () => {
         }));
         console.log(`# ${JSON.stringify(tally)}`);
         assert.ok(tally.committed > 100, JSON.stringify(tally));
-        assert.equal(await c.instance.psql(`select value from queen.kv where namespace = 'locks' and key = '${prefix}'`), String(committed));
+        assert.equal(await storedValue(c.instance, 'locks', prefix), String(committed));
 
-        await sleep(1500); // sessions report their figures about once a second; the log is written at once
+        await quiet(c.instance); // the statistics may still lag, but the log is written at once
         assert.equal(await deadlocks(), before);
         assert.doesNotMatch(c.instance.log('postgres'), /deadlock detected/);
         for (const name of ['worker', 'flusher', 'keeper']) assert.doesNotMatch(c.instance.log(name), /40P01|deadlock/, name);

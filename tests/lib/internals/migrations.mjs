@@ -13,7 +13,7 @@ export const RECORD_CHANGES = ['queen.schema_migrations', 'queen.schema_function
     .flatMap((table) => [`insert into ${table} default values`, `update ${table} set name = name`, `delete from ${table}`]);
 
 /* Each creates another program's schema queen, with a table that is named like one of the broker's. */
-export const FOREIGN_SCHEMAS = ['queues', 'schema_migrations'].map((table) => `create schema queen; create table queen.${table} (id int)`);
+export const FOREIGN_SCHEMAS = ['queues', 'schema_migrations'].map((table) => ({ table, create: `create schema queen; create table queen.${table} (id int)` }));
 
 /* SQL that makes one migration of an empty database take at least this long. */
 export const slowMigrationSql = (seconds) => `create function public.slow() returns event_trigger language plpgsql as $$ begin

@@ -99,6 +99,6 @@ export async function abandon(t) {
     const cursor = t.random.pick(t.model.cursors.filter(({ heldState, suspectsPoison }) => heldState === 'ready' && !suspectsPoison));
     if (!cursor) return false;
     await popPartition(t, cursor, { leaseSeconds: 1 });
-    await sleep(1050);
+    await sleep(1050); // outlasts the lease
     cursor.setExpiry(t.model.now);
 }

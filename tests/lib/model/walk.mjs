@@ -1,10 +1,10 @@
 // A seeded random walk of two tenants over two hosts. Every step goes to the server and to the model, and the answers must agree.
 // The steps depend on the seed alone, whichever walks run beside it.
 import { signal } from '../instance.mjs';
+import { passHours, setClockBack } from '../internals/clock.mjs';
 import { random } from '../random.mjs';
 import { until } from '../wait.mjs';
 import { Unspecified } from './ack.mjs';
-import { passHours, setClockBack } from './clock.mjs';
 import { HOUR, someOptions } from './options.mjs';
 import { QueueModel } from './queue.mjs';
 import * as deliver from './steps_deliver.mjs';

@@ -1,7 +1,7 @@
 // Seeded random walks over a queue with jobs and retries, on two hosts. Each step goes to the server and to the model.
 import { random } from '../../random.mjs';
 import { sleep } from '../../wait.mjs';
-import { passHours } from '../clock.mjs';
+import { passHours } from '../../internals/clock.mjs';
 import { HOUR, someOptions } from '../options.mjs';
 import { GROUPS, Tenant } from '../tenant.mjs';
 import { killAndReplace, stepNames, takeStep, TENANT_HEADERS, together } from '../walk.mjs';
@@ -96,7 +96,7 @@ export async function runJobWalks(hosts, seeds, steps) {
     for (let round = 1; round <= steps / STEPS_IN_ROUND; round++) {
         await all((walk) => walk.round());
         if (round % ROUNDS_BETWEEN_KILLS === 0) {
-            await Promise.all([all(({ t }) => consume.ackUntilAnswered(t)), sleep(round % 4).then(() => Promise.all(hosts.map(killAndReplace)))]);
+            await Promise.all([all(({ t }) => consume.ackUntilAnswered(t)), sleep(round % 4).then(() => Promise.all(hosts.map(killAndReplace)))]); // varies the moment of the kill
         }
         await pass(HOURS_AFTER_ROUND[round % HOURS_AFTER_ROUND.length]);
     }

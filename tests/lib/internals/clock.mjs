@@ -1,5 +1,4 @@
 // Lets hours pass by moving the stored times back, and runs the keeper's purges. Sets the clock back by moving them forward.
-// No other file of the model test knows the database.
 
 const PURGES = [
     'log_txns_purge_v1(100, 10000)',
