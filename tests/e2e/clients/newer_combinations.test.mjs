@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { expireLease } from '../../lib/internals/stored_leases.mjs';
+import { expireLeases } from '../../lib/internals/cursors.mjs';
 import { assertError, Queen, unique, useQueen } from '../../lib/queen.mjs';
 
 class TenantQueen extends Queen {
@@ -15,7 +15,7 @@ class TenantQueen extends Queen {
 
 describe('newer features in combination', { concurrency: 4 }, () => {
     const c = useQueen({ workers: 1, env: { QUEEN_TENANCY_HEADER: 'true', QUEEN_ENCRYPTION_KEY: 'a1'.repeat(32) } });
-    const expire = ({ leaseId }) => expireLease(c.instance, leaseId);
+    const expire = (batch) => expireLeases(c.instance, batch);
     const tenant = (t) => {
         const queen = new TenantQueen(c.instance);
         t.after(() => queen.close());

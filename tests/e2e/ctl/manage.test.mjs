@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deadLetters, upTo } from '../../lib/dead_letters.mjs';
-import { damageSegments } from '../../lib/internals/stored_queue.mjs';
+import { damageSegments } from '../../lib/internals/segments.mjs';
 import { unique, useQueen } from '../../lib/queen.mjs';
 import { answer, startRelay } from '../docs/relay.mjs';
 import { finish, jsonLines } from './program.mjs';

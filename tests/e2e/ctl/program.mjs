@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
 import { checkout } from '../../lib/instance.mjs';
-import { expireLease } from '../../lib/internals/stored_leases.mjs';
+import { expireLeases } from '../../lib/internals/cursors.mjs';
 
 export const PATH = `${path.resolve(checkout, process.env.QUEEN_BUILD_DIR ?? 'build', 'bin')}:${process.env.PATH}`;
 
@@ -31,4 +31,4 @@ export async function finish(c, args, { input = '', code = 0, warns = false, ...
 export const jsonLines = (text) => text.split('\n').slice(0, -1).map((line) => JSON.parse(line));
 
 /* The consumer of a batch dies, and its lease runs out. */
-export const crash = (c, batch) => expireLease(c.instance, batch.leaseId);
+export const crash = (c, batch) => expireLeases(c.instance, batch);

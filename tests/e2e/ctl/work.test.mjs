@@ -6,7 +6,7 @@ import https from 'node:https';
 import { describe, it } from 'node:test';
 import { makeCertificate, scratchDirectory } from '../../deploy/lib/setup.mjs';
 import { freePort } from '../../lib/instance.mjs';
-import { cursorsOfQueue, deleteCursors } from '../../lib/internals/stored_leases.mjs';
+import { deleteCursors, storedCursors } from '../../lib/internals/cursors.mjs';
 import { countJobRows, jobIds } from '../../lib/jobs.mjs';
 import { blocksOf } from '../../lib/markdown.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
@@ -338,7 +338,7 @@ describe('queenctl work', { concurrency: 3 }, () => {
             const queue = await jobs(['a'], { leaseTime: 4 }), broker = await relay(t);
             const worker = work(t, queue, [...broker.args, ...shell('[ $QUEEN_JOB_ATTEMPT = 2 ] || { echo pid $$; exec sleep 600; }')]);
             const [, pid] = await worker.says(/pid (\d+)/);
-            await crash(c, (await cursorsOfQueue(c.instance, queue))[0]);
+            await crash(c, (await storedCursors(c.instance, queue))[0]);
             assert.deepEqual([await worker.outcomes(2), isRunning(pid), broker.count('ack')], [['a lost', 'a completed'], false, 1]);
         });
 

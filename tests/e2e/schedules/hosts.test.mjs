@@ -6,10 +6,11 @@ import { after, before, describe, it } from 'node:test';
 import { blocked, hold } from '../../lib/hold.mjs';
 import { signal, startInstance } from '../../lib/instance.mjs';
 import { addSchedules, changeSchedules, schedulesAreAhead, storedSchedulePayload } from '../../lib/internals/schedules.mjs';
+import { segmentBytes } from '../../lib/internals/segments.mjs';
 import { lockPartitionsSql } from '../../lib/internals/sessions.mjs';
-import { countSegmentsWith, deleteQueueRow } from '../../lib/internals/stored_queue.mjs';
+import { deleteQueueRow } from '../../lib/internals/stored_queue.mjs';
 import { copyTimer, timerCount } from '../../lib/internals/timers.mjs';
-import { WRITES, beforeWrites } from '../../lib/internals/write_hooks.mjs';
+import { beforeWrites, WRITES } from '../../lib/internals/write_hooks.mjs';
 import { startPgRelay } from '../../lib/pg_relay.mjs';
 import { assertError, Queen, unique, until, useQueen } from '../../lib/queen.mjs';
 import { act, fired, makeDue, NEVER, past, PATIENCE_MS, put, schedulePath, show, storedIds, tryPut, untilSchedule } from '../../lib/schedules.mjs';
@@ -48,7 +49,7 @@ describe('schedules on two hosts', () => {
     const sql = (text) => c.instance.psql(text);
     const untilSql = (text) => until(async () => (await sql(text)) === 't', text, PATIENCE_MS);
     const storedStart = async (queue) => (await storedSchedulePayload(c.instance, queue)).toString('hex', 0, 9);
-    const segmentsWith = (queue, hex) => countSegmentsWith(c.instance, queue, hex);
+    const segmentsWith = async (queue, hex) => (await segmentBytes(c.instance, queue)).filter((bytes) => bytes.includes(hex, 'hex')).length;
 
     const setTimer = (queue, delayMs) => c.queen.post('/api/v1/timers', [{ op: 'schedule', queue, timerKey: 'k', txn: 't', delayMs, payload: 'e30=' }]);
 

@@ -1,9 +1,8 @@
 // Leases on quiet partitions of a stream, and the listing of partitions with state.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { expireLease } from '../../lib/internals/stored_leases.mjs';
+import { expireLeases } from '../../lib/internals/cursors.mjs';
 import { ageStreamState } from '../../lib/internals/streams.mjs';
-import { expireLeases } from '../../lib/old_queue.mjs';
 import { assertError, ERROR_LEASE, unique, useQueen, ZERO_UUID } from '../../lib/queen.mjs';
 import { caller } from '../../lib/tenant_routes.mjs';
 
@@ -70,7 +69,7 @@ describe('stream claims', () => {
         const s = await quiet('a');
         await c.queen.configure(s.queue, { maxDeliveries: 1 });
         const { lease_id } = await s.claim();
-        await expireLease(c.instance, lease_id);
+        await expireLeases(c.instance, { leaseId: lease_id });
         assert.equal((await s.close(s.ids[0], lease_id)).error, ERROR_LEASE);
         await c.queen.push(s.queue, ['x', 'y'], 'a');
         await c.queen.take(s.queue, ['x', 'y'], { ...GROUP, batch: 2 });

@@ -2,8 +2,9 @@
 // a database that restarts.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { cursorOfLease, expireLease } from '../../lib/internals/stored_leases.mjs';
-import { appendedCount, loseSegments } from '../../lib/internals/stored_queue.mjs';
+import { expireLeases, storedCursor } from '../../lib/internals/cursors.mjs';
+import { appendedCount } from '../../lib/internals/partitions.mjs';
+import { deleteSegments } from '../../lib/internals/segments.mjs';
 import { addStreamState, streamStateValues } from '../../lib/internals/streams.mjs';
 import { countJobRows, jobQueue } from '../../lib/jobs.mjs';
 import { TIME, UUID, unique, until, useQueen, sleep } from '../../lib/queen.mjs';
@@ -203,7 +204,7 @@ describe('POST /streams/v1/cycle', () => {
             for (const status of ['completed', 'failed']) await failed(cycle(s, { ...all, ack: { leaseId, status } }), GONE);
         await failed(cycle(s, { ...all, consumer_group: 'another' }), GONE);
         await failed(cycle(s, { ...all, consumer_group: '' }), GONE);
-        await expireLease(c.instance, s.batch.leaseId);
+        await expireLeases(c.instance, s.batch);
         await failed(cycle(s, all), GONE);
         assert.deepEqual(await state(s), {});
         assert.equal((await c.queen.pop(s.sink)).status, 204);
@@ -215,9 +216,9 @@ describe('POST /streams/v1/cycle', () => {
         for (const id of ['a', 'b', 'c', 'd', 'e', 'f']) await c.queen.push(s.queue, [id]);
         s.batch = await pop(s, ['a', 'b', 'c', 'd', 'e', 'f']);
         await c.queen.push(s.queue, ['g']);
-        await loseSegments(c.instance, s.batch.partitionId, [1, 2]);
+        await deleteSegments(c.instance, s.batch, [1, 2]);
         const keep = async (count) => (await done(cycle(s, { release_lease: false, ack: { count } }))).ack_result;
-        const cursor = async () => (await cursorOfLease(c.instance, s.batch.leaseId)).committed;
+        const cursor = async () => (await storedCursor(c.instance, s.batch)).committed;
         assert.deepEqual(await keep(2), { success: true, count: 2, lease_released: false, dlq: false });
         assert.equal(await cursor(), 3, 'a and d');
         assert.equal((await keep(0)).count, 0);
@@ -236,7 +237,7 @@ describe('POST /streams/v1/cycle', () => {
             assert.deepEqual(answer.ack_result, { success: true, count: 0, lease_released: true, dlq: false });
             assert.deepEqual(await state(s), { seen: status });
             s.batch = await pop(s, ['a', 'b', 'c']);
-            assert.equal((await cursorOfLease(c.instance, s.batch.leaseId)).retries, 0);
+            assert.equal((await storedCursor(c.instance, s.batch)).retries, 0);
         }
     });
 
@@ -553,7 +554,7 @@ describe('on an instance of its own', () => {
         const kept = await interrupted(body({ ack: { ...ack, count: 1 }, release_lease: false, push_items: [item('x', 'p'), item('y')] }));
         assert.deepEqual(kept.ack_result, { success: true, count: 1, lease_released: false, dlq: false });
         assert.deepEqual(kept.push_results.map((r) => [r.status, r.baseOffset]), [['queued', 0], ['queued', 1]]);
-        assert.equal((await cursorOfLease(instance, batch.leaseId)).committed, 0);
+        assert.equal((await storedCursor(instance, batch)).committed, 0);
 
         await interrupted(body({ state_ops: [{ type: 'upsert', key: 'k', value: 1 }], push_items: [item('z')] }));
         const released = await interrupted(body({ ack, push_items: [item('old'), item('end')] }));

@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { describe, it } from 'node:test';
+import { setLeaseId } from '../../lib/internals/cursors.mjs';
+import { storedSegments } from '../../lib/internals/segments.mjs';
 import { moveCursorsSql, movePartitionSql } from '../../lib/internals/sessions.mjs';
-import { setLeaseId } from '../../lib/internals/stored_leases.mjs';
-import { longestSegment } from '../../lib/internals/stored_queue.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
 describe('bounded cost', () => {
@@ -33,7 +33,7 @@ describe('bounded cost', () => {
       assert.equal((await first.ack([['t44', 'completed']]))[0].leaseReleased, true);
       const rest = await c.queen.take(queue, ids.slice(45), { batch: 500 });
       assert.deepEqual(rest.messages.map((m) => m.data), items.slice(45).map((item) => item.payload));
-      assert.ok(await longestSegment(c.instance, queue) <= 40);
+      assert.ok((await storedSegments(c.instance, queue)).every((s) => s.lastOffset - s.firstOffset < 40));
       const again = await c.queen.pushItems(items.slice(45));
       assert.deepEqual(again.json.map((r) => [r.status, r.message_id]), rest.messages.map((m) => ['duplicate', m.id]));
     });

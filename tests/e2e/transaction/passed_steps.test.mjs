@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
-import { agePassedRanges, passedRangeCount, purgePassedRanges } from '../../lib/internals/stored_leases.mjs';
+import { agePassedRanges, passedRangeCount, purgePassedRanges } from '../../lib/internals/passed_ranges.mjs';
 import { expireLeases, makeOld } from '../../lib/old_queue.mjs';
 import { Batch, unique, until, useQueen } from '../../lib/queen.mjs';
 

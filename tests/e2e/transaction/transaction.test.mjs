@@ -2,10 +2,11 @@
 // with nothing left of it; leases; nacks and dead letters.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { cursorsOfQueue } from '../../lib/internals/stored_leases.mjs';
-import { hasQueueRow, loseSegments, storedDeadLetters } from '../../lib/internals/stored_queue.mjs';
+import { storedCursors } from '../../lib/internals/cursors.mjs';
+import { deleteSegments } from '../../lib/internals/segments.mjs';
+import { hasQueueRow, storedDeadLetters } from '../../lib/internals/stored_queue.mjs';
 import { forgetSwitch, storeSwitch } from '../../lib/internals/switches.mjs';
-import { WRITES, beforeWrites } from '../../lib/internals/write_hooks.mjs';
+import { beforeWrites, WRITES } from '../../lib/internals/write_hooks.mjs';
 import { ERROR_LEASE, ERROR_UNRESOLVABLE, TIME, UUID_V7, unique, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
 
@@ -156,7 +157,7 @@ describe('transaction', () => {
             assert.equal(r.length, operations.length + 1);
             for (const queue of queues) {
                 await c.queen.nothing(queue, { batch: 1000, partitions: 100 });
-                assert.deepEqual((await cursorsOfQueue(c.instance, queue)).map((row) => [row.committed, row.leaseId]), Array(20).fill([1, null]));
+                assert.deepEqual((await storedCursors(c.instance, queue)).map((row) => [row.committed, row.leaseId]), Array(20).fill([1, null]));
             }
             await c.queen.take(target, ['sum']);
         });
@@ -275,7 +276,7 @@ describe('transaction', () => {
     describe('nacks', () => {
         it('failed charges the budget, retry does not, the lowest signal clamps', async () => {
             const queue = unique();
-            const cursor = async () => (await cursorsOfQueue(c.instance, queue)).flatMap((row) => [row.committed, row.retries, row.leaseId === null]);
+            const cursor = async () => (await storedCursors(c.instance, queue)).flatMap((row) => [row.committed, row.retries, row.leaseId === null]);
             let b = await batch(queue, ['a', 'b', 'c']);
             await committed({ operations: [ackOp(b.messages[0]), ackOp(b.messages[1], { status: 'oops' }), ackOp(b.messages[2])], requiredLeases: [b.leaseId] });
             assert.deepEqual(await cursor(), [0, 1, true]);
@@ -314,7 +315,7 @@ describe('transaction', () => {
             for (let p = 0; p < 3; p++) await c.queen.push(queue, ['a', 'b'], `p${p}`);
             const { json } = await c.queen.pop(queue, { batch: 100, partitions: 10 });
             const gone = json.messages.find((m) => m.partition === 'p1').partitionId;
-            await loseSegments(c.instance, gone);
+            await deleteSegments(c.instance, { partitionId: gone });
             const r = await committed({ operations: json.messages.filter((m) => m.transactionId === 'a').map((m) => ackOp(m, { status: 'dlq' })), requiredLeases: [json.leaseId] });
             assert.deepEqual(r.map((x) => x.dlq), [true, true, true]);
             assert.deepEqual((await storedDeadLetters(c.instance, queue)).map((row) => [row.offset, row.hasPayload]).sort(), [[0, false], [0, true], [0, true]]);
@@ -460,7 +461,7 @@ describe('transaction', () => {
         const before = await c.queen.counters();
         const b = await batch(unique(), ['a', 'b', 'c']);
         await committed({ operations: b.messages.map((m) => ackOp(m)), requiredLeases: [b.leaseId] });
-        assert.deepEqual((await cursorsOfQueue(c.instance, b.json.queue)).map((row) => [row.committed, row.consumed, row.releasedLeaseId]), [[2, 3, b.leaseId]]);
+        assert.deepEqual((await storedCursors(c.instance, b.json.queue)).map((row) => [row.committed, row.consumed, row.releasedLeaseId]), [[2, 3, b.leaseId]]);
         await quiet(c.instance);
         const after = await c.queen.counters();
         assert.equal(after.transactions - before.transactions, 1);

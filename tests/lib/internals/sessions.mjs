@@ -1,9 +1,9 @@
 // Statements with which a session gets in the broker's way, and how the keeper recognises the broker's own sessions.
+import { partitionsOf } from './partitions.mjs';
 import { literal } from './sql.mjs';
-import { partitionIdsSql } from './stored_queue.mjs';
 
 export const lockQueueSql = (queue) => `select from queen.queues where name = ${literal(queue)} for update`;
-export const lockPartitionsSql = (queue) => `select from queen.log_partitions where id in ${partitionIdsSql(queue)} for update`;
+export const lockPartitionsSql = (queue) => `select from queen.log_partitions where id in ${partitionsOf(queue)} for update`;
 export const lockCursorsSql = (partitionId) => `select from queen.log_consumers where partition_id = ${literal(partitionId)} for update`;
 export const lockTimersSql = (queue) => `select from queen.log_timers where queue = ${literal(queue)} for update`;
 

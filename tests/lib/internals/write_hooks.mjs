@@ -1,6 +1,6 @@
 // Code of a test that runs inside the broker's statements.
+import { partitionsOf } from './partitions.mjs';
 import { literal } from './sql.mjs';
-import { partitionIdsSql } from './stored_queue.mjs';
 
 const write = (table, condition = 'true', event = 'insert') => ({ table, condition, event });
 
@@ -8,7 +8,7 @@ const write = (table, condition = 'true', event = 'insert') => ({ table, conditi
 export const WRITES = {
     segment: write('log_segments'),
     segmentOfOne: write('log_segments', 'new.end_offset = new.base_offset'),
-    segmentOfSeveral: (queue) => write('log_segments', `new.end_offset > new.base_offset and new.partition_id in ${partitionIdsSql(queue)}`),
+    segmentOfSeveral: (queue) => write('log_segments', `new.end_offset > new.base_offset and new.partition_id in ${partitionsOf(queue)}`),
     lease: write('log_consumers', 'new.worker_id is not null', 'update'),
     queue: (name) => write('queues', `new.name = ${literal(name)}`),
     key: (namespace) => write('kv', `new.namespace = ${literal(namespace)}`),
