@@ -43,7 +43,7 @@ insert into calls (what, sql) values
     ('depth', $$select pending = 0 from queen.queue_load_v1(array(select id from queen.queues))$$),
     ('retention', $$select segments > 0 from queen.log_retention_cut_v1($1[1], null, 'infinity', 99)$$);
 
--- Other rounds only leave old versions behind, as 3,000 messages would.
+-- Other rounds only leave old versions behind, as p_churn messages would.
 create procedure pg_temp.rounds(p_from int, p_to int, p_churn int) language plpgsql as $$
 declare
     c_ids constant uuid[] := array[pg_temp.pid('q')];
@@ -66,11 +66,11 @@ end $$;
 
 select pg_temp.configure('q', '{"dedupWindowSeconds": 0}'), pg_temp.push('q', 'p', '{x}'), pg_temp.pop('q', 'w', p_auto => true);
 call pg_temp.rounds(1, 40, 100);
-call pg_temp.rounds(41, 80, 3000);
+call pg_temp.rounds(41, 80, pg_temp.sized(1000, 3000));
 analyze; -- few live rows in many pages make a bitmap scan look cheap
 call pg_temp.rounds(81, 120, 0);
 select cmp_ok(avg(blocks) filter (where n between s.low and s.low + 39), '<=', 1.5 * avg(blocks) filter (where n <= 40),
-              what || ' costs the same after 3,000 more messages, ' || s.name)
+              what || ' costs the same after many more messages, ' || s.name)
 from costs, (values (41, 'without statistics'), (81, 'with statistics')) as s (low, name) group by what, s.low, s.name;
 
 -- One partition keeps its lease while 40,000 rows enter and leave the list.

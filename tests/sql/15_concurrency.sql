@@ -131,9 +131,10 @@ select is(pg_temp.fetch('a'), '1', 'and keeps what the first set');
 
 -- Load: three sessions push to the same partitions in changing orders, half of the ids the same.
 -- (A loop of small transactions: one statement would be one.)
-create function pg_temp.loop(p_session int) returns text language sql as $f$
+select pg_temp.sized(50, 150) as rounds \gset
+create function pg_temp.loop(p_session int, p_rounds int) returns text language sql as $f$
     select format($q$do $d$ declare v_parts text[]; r record; begin
-        for i in 1 .. 150 loop
+        for i in 1 .. %2$s loop
             select array_agg('p' || k order by md5(%1$s || '/' || i || '/' || k)) into v_parts from generate_series(1, 3) k;
             for r in select p.ordinal, p.status from queen.log_push_multi_v1('{load,load,load}', v_parts, '{2,2,2}',
                 array(select pg_temp.hash('s' || i) || pg_temp.hash('%1$s/' || i) from generate_series(1, 3)), '{-1,-1,-1}', '{x,x,x}', queen.uuid_v7_v1(), false) as p
@@ -142,12 +143,12 @@ create function pg_temp.loop(p_session int) returns text language sql as $f$
             end loop;
             commit;
         end loop;
-    end $d$$q$, p_session) $f$;
-select dblink_send_query('a', pg_temp.loop(1)), dblink_send_query('b', pg_temp.loop(2)), dblink_send_query('c', pg_temp.loop(3)) \g /dev/null
+    end $d$$q$, p_session, p_rounds) $f$;
+select dblink_send_query(n, pg_temp.loop(i::int, :rounds)) from unnest('{a,b,c}'::text[]) with ordinality as t (n, i) \g /dev/null
 select is(r.status, 'DO', 'session ' || n || ' without deadlock') from unnest('{a,b,c}'::text[]) n, lateral dblink_get_result(n) as r (status text);
 select count(*) from unnest('{a,b,c}'::text[]) n, lateral dblink_get_result(n) as r (status text) \g /dev/null
 select is(pg_temp.rows($$select p.name, p.last_offset from queen.log_partitions p where p.queue_id = (select id from queen.queues where name = 'load') order by 1$$),
-          '(p1,599) (p2,599) (p3,599)', 'each partition has each id once: 150 shared and 3 x 150 own');
+          format('(p1,%1$s) (p2,%1$s) (p3,%1$s)', 4 * :rounds - 1), 'each partition has each id once: one shared and three own in each round');
 select is((select count(*) from (select s.*, lag(s.end_offset, 1, -1::bigint) over w as before, lag(s.created_at) over w as earlier from queen.log_segments s
            join queen.log_partitions p on p.id = s.partition_id where p.queue_id = (select id from queen.queues where name = 'load')
            window w as (partition by s.partition_id order by s.base_offset)) t
@@ -184,8 +185,9 @@ select dblink_send_query(n, pg_temp.drain(i::int)) from sessions \g /dev/null
 select is(r.status, 'DO', 'consumer ' || n || ' without deadlock') from sessions, lateral dblink_get_result(n) as r (status text);
 select count(*) from sessions, lateral dblink_get_result(n) as r (status text) \g /dev/null
 create temp table got as select n, t.* from sessions, dblink(n, 'select * from got') as t (partition_id uuid, first bigint, last bigint);
-select is((select count(*) || ' ' || count(distinct (partition_id, o)) from got, generate_series(first, last) o), '1800 1800', 'each message once');
-select is((select string_agg(distinct c.committed::text, ' ') from queen.log_consumers c where c.consumer_group = 'drain'), '599', 'all consumed');
+select is((select count(*) || ' ' || count(distinct (partition_id, o)) from got, generate_series(first, last) o),
+          format('%1$s %1$s', 12 * :rounds), 'each message once');
+select is((select string_agg(distinct c.committed::text, ' ') from queen.log_consumers c where c.consumer_group = 'drain'), (4 * :rounds - 1)::text, 'all consumed');
 
 -- An owner gets one permit of a semaphore, whatever happens while its other request is uncommitted.
 create function pg_temp.permit(p_op text, p_name text, p_owner text, p_token bigint default null) returns text language sql as $$
@@ -198,7 +200,7 @@ select pg_temp.send('b', pg_temp.permit('acquire', 'freed', 'me')), pg_temp.bloc
 select matches(pg_temp.fetch('b'), '"slot":1.*"already":true', 'a lower slot is freed between two acquires');
 
 update queen.kv set key = 'ending#1', expires_at = clock_timestamp() + interval '0.5 s' where key = 'freed#1' returning version \gset
-select pg_temp.do('a', 'begin'), pg_temp.on('a', pg_temp.permit('renew', 'ending', 'me', :version)), pg_sleep(0.5),
+select pg_temp.do('a', 'begin'), pg_temp.on('a', pg_temp.permit('renew', 'ending', 'me', :version)), pg_sleep(0.5), -- outlasts the permit
        pg_temp.send('b', pg_temp.permit('acquire', 'ending', 'me')), pg_temp.blocked('b'), pg_temp.do('a', 'commit'),
        pg_temp.fetch('b') \g /dev/null
 select is((select count(*) from queen.lock_permits_v1('queen-locks', 'ending', now())), 1::bigint, 'the permit expires during its renewal');

@@ -49,21 +49,21 @@ begin
     end loop;
 end $$;
 
--- Compares the cost after 192 runs with that after 768, or 1,920 in make soak.
+-- Compares the cost after few runs with that after many.
 create procedure pg_temp.flat(p_name text, p_table regclass, p_before text, p_sql text, inout result text default null)
 language plpgsql as $$
 declare
     v_few numeric := 0;
     v_many numeric := 0;
 begin
-    call pg_temp.repeat(p_table, p_before, p_sql, 192, v_few);
-    call pg_temp.repeat(p_table, p_before, p_sql, pg_temp.sized(768, 1920) - 192, v_many);
+    call pg_temp.repeat(p_table, p_before, p_sql, pg_temp.sized(128, 192), v_few);
+    call pg_temp.repeat(p_table, p_before, p_sql, pg_temp.sized(384, 1920) - pg_temp.sized(128, 192), v_many);
     result := cmp_ok(v_many, '<=', 1.5 * v_few, p_name);
 end $$;
 
 -- Cost. The counter is planned without statistics, the rest with those of a table that has one row.
 call pg_temp.flat('a counter', 'queen.kv', '', $$select incr('counter'), kv('get', 'counter')$$);
-select is(kv('get', 'counter') -> 'value', to_jsonb(pg_temp.sized(768, 1920)), 'which counts across generations');
+select is(kv('get', 'counter') -> 'value', to_jsonb(pg_temp.sized(384, 1920)), 'which counts across generations');
 analyze queen.kv;
 call pg_temp.flat('a lock', 'queen.kv', '', $$
     select permit('release', 'l', permit('renew', 'l', permit('acquire', 'l') -> 'token') -> 'token')$$);
@@ -98,7 +98,7 @@ declare
 begin
     perform dblink_exec('a', 'begin'), pg_temp.on('a', format('select incr(%L)', p_key)), dblink_send_query('b', p_sql);
     while pg_blocking_pids(c_pid) = '{}' loop
-        perform pg_sleep(0.01);
+        perform pg_sleep(0.01); -- the pace of the looks
     end loop;
     perform pg_temp.on('a', format('select count(incr(%L)) from generate_series(1, 39)', p_key)), dblink_exec('a', 'commit');
     perform from dblink_get_result('b') as t (x text);

@@ -1,4 +1,4 @@
--- Reading, purging and replaying dead letters costs the same with ten times the dead letters and idle partitions.
+-- Reading, purging and replaying dead letters costs the same with five times the dead letters and idle partitions (ten in make soak).
 -- Each call is measured in buffers without statistics, with fresh ones, and with misleading ones.
 \ir helpers.psql
 select no_plan();
@@ -94,19 +94,20 @@ begin
     return v_after - v_before;
 end $$;
 
+select pg_temp.sized(10000, 20000) as many \gset
 select pg_temp.grow(1, 2000) \g /dev/null
 select pg_temp.upkeep();
 select queen.log_sweep_v1(500, 20); -- raises the floor
 insert into small select * from pg_temp.costs();
 select pg_temp.rows_by_cause() as by_cause \gset
-select pg_temp.grow(2001, 20000) \g /dev/null
+select pg_temp.grow(2001, :many) \g /dev/null
 select pg_temp.upkeep();
 select queen.log_sweep_v1(500, 20); -- raises the floor
 select pg_temp.flat('without statistics');
 select cmp_ok(pg_temp.rows_by_cause(), '<', 1.5 * :by_cause, 'the first step of a replay by cause reads no more rows');
-select cmp_ok(pg_temp.rows_by_cause(20000), '<', 1.5 * :by_cause, 'nor does a late one');
-select is((select min(convert_from(transaction_id, 'utf8')) from queen.dlq_replay_plan_v2('q', '', '', null, null, '', 50, 'common', md5('qp20000')::uuid)),
-          't20000', 'which starts at the given dead letter');
+select cmp_ok(pg_temp.rows_by_cause(:many), '<', 1.5 * :by_cause, 'nor does a late one');
+select is((select min(convert_from(transaction_id, 'utf8')) from queen.dlq_replay_plan_v2('q', '', '', null, null, '', 50, 'common', md5('qp' || :many)::uuid)),
+          't' || :many, 'which starts at the given dead letter');
 analyze queen.log_dlq, queen.log_partitions, queen.queues, queen.message_traces, queen.message_trace_names;
 select pg_temp.flat('with fresh statistics');
 

@@ -84,7 +84,7 @@ begin
 end $$;
 
 select setseed(0.24), pg_temp.configure('q', '{}');
-select cmp_ok(pg_temp.walk(pg_temp.sized(210, 700)), '>', pg_temp.sized(60, 200), 'all steps agree, many of them with resting partitions');
+select cmp_ok(pg_temp.walk(pg_temp.sized(120, 700)), '>', pg_temp.sized(34, 200), 'all steps agree, many of them with resting partitions');
 
 select * from finish();
 rollback;

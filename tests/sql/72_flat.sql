@@ -1,4 +1,4 @@
--- Every route costs about the same beside 600 idle partitions as beside 6,000, with or without statistics.
+-- Every route costs about the same beside 600 idle partitions as beside 3,000 (6,000 in make soak), with or without statistics.
 -- Cost is the rows and index entries that are read, and the buffers. Each statement commits.
 \ir helpers.psql
 select no_plan();
@@ -106,7 +106,7 @@ from unnest('{"",pending,processing,completed,dead_letter}'::text[]) as s;
 select pg_temp.grow(1, 600);
 select pg_temp.upkeep();
 select format('select pg_temp.measure(%L, %L, %L)', 'small', name, sql) from routes \gexec
-select pg_temp.grow(601, 6000);
+select pg_temp.grow(601, pg_temp.sized(3000, 6000));
 select pg_temp.upkeep();
 select format('select pg_temp.measure(%L, %L, %L)', 'without statistics', name, sql) from routes \gexec
 analyze;

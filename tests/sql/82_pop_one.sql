@@ -43,7 +43,7 @@ begin
     end loop;
     return v_served;
 end $$;
-select cmp_ok(pg_temp.compare(120), '>', 40, 'random claims get the same rows and leave the same cursors');
+select cmp_ok(pg_temp.compare(pg_temp.sized(60, 120)), '>', pg_temp.sized(20, 40), 'random claims get the same rows and leave the same cursors');
 
 select pg_temp.push('plain', 'p', '{a,b}'), pg_temp.push('plain', 'p', '{c,d}'), pg_temp.pop('plain', 'w', 1), pg_temp.ack('plain', 'w', 'a:completed') \g /dev/null
 set local track_functions = 'all';

@@ -66,7 +66,7 @@ begin
     end loop;
     return (select string_agg(distinct s, ', ') from unnest(v_seen) as s);
 end $$;
-select is(pg_temp.compare(200), 'advanced, leased, left out, not leased, released', 'random acks leave the same cursors');
+select is(pg_temp.compare(pg_temp.sized(100, 200)), 'advanced, leased, left out, not leased, released', 'random acks leave the same cursors');
 
 -- Acks a of a, b, c, after p_change. Answers with the message that it leases.
 create function pg_temp.follow(p_queue text, p_change text default 'select', p_named text default null, p_most int default 4000,

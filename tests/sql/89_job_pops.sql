@@ -57,7 +57,7 @@ begin
             queen.job_ack_v1(v_id, g, 'w', a.offsets, a.hashes, a.statuses, null, null);
     end loop;
 end $$;
-select lives_ok('select pg_temp.compare(100)', 'random claims get the same jobs and leave the same rows');
+select lives_ok('select pg_temp.compare(pg_temp.sized(50, 100))', 'random claims get the same jobs and leave the same rows');
 
 begin;
 select pg_temp.configure('plain', '{"profile": "jobs", "retryDelay": 0}'), pg_temp.add('plain', 'a', 5), pg_temp.claim('plain', 'g', 1, false) \g /dev/null

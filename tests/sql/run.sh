@@ -11,7 +11,7 @@ set -eu
 # (pg_prove cannot take a conninfo with "=" in it.)
 if [ "${1:-}" = --one ]; then
     copy=queen_test_$$
-    psql -qX -d "$QUEEN_TEST_DATABASE_URL dbname=postgres" -c "create database $copy template $QUEEN_TEST_TEMPLATE" || exit 1
+    psql -qX -d "$QUEEN_TEST_DATABASE_URL dbname=postgres" -c "create database $copy template $QUEEN_TEST_TEMPLATE $QUEEN_TEST_COPYING" || exit 1
     status=0
     QUEEN_TEST_DATABASE_URL="$QUEEN_TEST_DATABASE_URL dbname=$copy"
     psql -qAtX -P pager=off -v ON_ERROR_STOP=1 -d "$QUEEN_TEST_DATABASE_URL" -f "$2" || status=$?
@@ -41,9 +41,16 @@ if [ -z "${QUEEN_TEST_DATABASE_URL:-}" ]; then
     fi
     $as_postgres "$bin/initdb" -D "$private/data" --no-sync --auth=trust -U queen -E UTF8 --locale=C.UTF-8 >"$private/initdb.log" 2>&1 ||
         { cat "$private/initdb.log" >&2; exit 1; }
-    # The broker turns jit off in its sessions too.
+    # The broker turns jit off in its sessions too. The other settings only save time.
+    cat >>"$private/data/postgresql.conf" <<'END'
+jit = off
+fsync = off
+full_page_writes = off
+wal_init_zero = off
+autovacuum = off
+END
     $as_postgres "$bin/pg_ctl" -D "$private/data" -w -l "$private/postgres.log" start \
-        -o "-c listen_addresses='' -c unix_socket_directories='$private' -c fsync=off -c jit=off" >/dev/null ||
+        -o "-c listen_addresses='' -c unix_socket_directories='$private'" >/dev/null ||
         { cat "$private/postgres.log" >&2; exit 1; }
     $as_postgres "$bin/createdb" -h "$private" -U queen scratch
     QUEEN_TEST_DATABASE_URL="host=$private user=queen dbname=scratch"
@@ -71,8 +78,12 @@ run_sql -f - <<'END'
 select format('alter table %s set (autovacuum_enabled = off)', oid::regclass)
 from pg_class where relnamespace = 'queen'::regnamespace and relkind = 'r' \gexec
 END
+# Or every copy would plan its catalog queries without statistics.
+run_sql -c 'vacuum (freeze, analyze) pg_attribute, pg_class, pg_depend, pg_index, pg_proc, pg_type'
 QUEEN_TEST_TEMPLATE=$(run_sql -At -c 'select quote_ident(current_database())')
-export QUEEN_TEST_TEMPLATE
+# From version 15 on, the default is to write every page to the WAL.
+QUEEN_TEST_COPYING=$(run_sql -At -c "select 'strategy file_copy' where current_setting('server_version_num')::int >= 150000")
+export QUEEN_TEST_TEMPLATE QUEEN_TEST_COPYING
 
 cd "$here"
 if [ $# -eq 0 ]; then
