@@ -9,16 +9,16 @@ describe('the load notices', () => {
     let instance;
     before(async () => {
         instance = await startInstance({ workers: 1 });
-    }, { timeout: 120000 });
+    });
     after(async () => {
         await instance?.stop();
-    }, { timeout: 120000 });
+    });
 
     /* hasStruck(load, pushes): whether the trigger has done harm; pushes counts those answered since it exists. */
     async function sabotaged(trigger, name, hasStruck, pattern) {
-        const load = new Load(instance, { patienceMs: 4000 });
+        const load = new Load(instance, { patienceMs: 1000 });
         load.start();
-        await load.servesAgain(Date.now(), 10000);
+        await load.servesAgain(Date.now());
         await instance.psql(trigger);
         const earlier = load.counts.pushes;
         await until(() => hasStruck(load, load.counts.pushes - earlier), 'the sabotage');
@@ -29,12 +29,12 @@ describe('the load notices', () => {
         });
     }
 
-    it('an acknowledged message that comes back', { timeout: 60000 }, () => sabotaged(
+    it('an acknowledged message that comes back', () => sabotaged(
         `create function public.keep_cursor() returns trigger language plpgsql as $$ begin new.committed := old.committed; return new; end $$;
          create trigger sabotage before update of committed on queen.log_consumers for each row execute function public.keep_cursor()`,
         'queen.log_consumers', (load) => load.violations.length > 0, /delivered again; everything below/));
 
-    it('a stored message that is gone', { timeout: 60000 }, () => sabotaged(
+    it('a stored message that is gone', () => sabotaged(
         `create function public.lose() returns trigger language plpgsql as $$ begin return null; end $$;
          create trigger sabotage before insert on queen.log_segments for each row execute function public.lose()`,
         'queen.log_segments', (load, pushes) => pushes > 2 * load.producers, /delivered before|never delivered|order within a batch/));

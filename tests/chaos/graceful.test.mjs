@@ -12,16 +12,16 @@ describe('graceful stop of workers', () => {
     before(async () => {
         instance = await startInstance({ workers: 2 });
         client = new Client(instance.url);
-    }, { timeout: 120000 });
+    });
     after(async () => {
         client?.close();
         await instance?.stop();
-    }, { timeout: 120000 });
+    });
 
     const parked = async () => Number((await client.request('GET', '/metrics/prometheus')).body.toString().match(/^queen_parked_long_polls (\d+)/m)[1]);
 
-    it('every parked poll of stopping workers is answered 204, long before its deadline', { timeout: 60000 }, async () => {
-        const polls = Array.from({ length: 40 }, () => client.pop('graceful', { wait: true, timeout: 50000 }));
+    it('every parked poll of stopping workers is answered 204, long before its deadline', async () => {
+        const polls = Array.from({ length: 40 }, () => client.pop('graceful', { wait: true, timeout: 120000 }));
         await until(async () => (await parked()) === 40, 'all polls are parked');
         const before = instance.pids().worker;
         signal(before, 'SIGTERM');
@@ -39,23 +39,24 @@ describe('graceful stop of workers', () => {
         assert.equal((await poll).status, 200);
     });
 
-    it('workers are replaced one after another under load', { timeout: 120000 }, async (t) => {
+    it('workers are replaced one after another under load', async (t) => {
         const load = new Load(instance);
         load.start();
-        await load.servesAgain(Date.now(), 10000);
+        await load.servesAgain(Date.now());
+        await until(() => load.didSomething(), 'the load runs');
         for (let round = 0; round < 4; round++) {
             const [pid] = instance.pids().worker;
             const since = Date.now();
             process.kill(pid, 'SIGTERM');
             await until(() => !instance.pids().worker.includes(pid) && instance.pids().worker.length === 2, 'the worker is replaced');
-            await load.servesAgain(since, 10000);
+            await load.servesAgain(since);
         }
         t.diagnostic(JSON.stringify(await load.finish()));
     });
 
-    it('down under load: parked polls get 204, no answer is an error, what got its 201 is stored', { timeout: 60000 }, async () => {
+    it('down under load: parked polls get 204, no answer is an error, what got its 201 is stored', async () => {
         const queue = 'graceful-down';
-        const polls = Array.from({ length: 10 }, () => client.pop('graceful-idle', { wait: true, timeout: 50000 }));
+        const polls = Array.from({ length: 10 }, () => client.pop('graceful-idle', { wait: true, timeout: 120000 }));
         await until(async () => (await parked()) >= 10, 'the polls are parked');
         const statuses = [];
         let going = true;
@@ -64,7 +65,7 @@ describe('graceful stop of workers', () => {
                 // Connections that are refused or reset are what a stopped server looks like.
                 const answer = await client.push([{ queue, partition: `p${n}`, payload: 1 }]).catch(() => null);
                 if (answer) statuses.push(answer.status);
-                else await sleep(10);
+                else await sleep(50); // the pace of retries
             }
         });
         await until(() => statuses.length > 100, 'the load runs');

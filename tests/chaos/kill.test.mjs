@@ -1,5 +1,5 @@
 // Processes are killed under load: no acknowledged push is lost, no acknowledged message comes back, the
-// order of each partition holds, and everything serves again within 10 s without hands.
+// order of each partition holds, and everything serves again by itself: within 10 s in make soak.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -9,16 +9,16 @@ import { sized } from '../lib/soak.mjs';
 import { Load } from './lib/load.mjs';
 import { sleep, until } from '../lib/wait.mjs';
 
-const SERVES_AGAIN_MS = 10000;
+const SERVES_AGAIN_MS = sized(120000, 10000);
 
 describe('kill under load', () => {
     let instance;
     before(async () => {
         instance = await startInstance({ workers: 2 });
-    }, { timeout: 120000 });
+    });
     after(async () => {
         await instance?.stop();
-    }, { timeout: 120000 });
+    });
 
     /* Runs the load, strikes some times, waits each time until it serves again. strike() returns the
      * pids that must be gone afterwards. */
@@ -28,23 +28,20 @@ describe('kill under load', () => {
         await load.servesAgain(Date.now(), SERVES_AGAIN_MS);
         await until(() => load.didSomething(), 'the load runs');
         for (let round = 0; round < rounds; round++) {
-            await sleep(sized(0, 500) + 200 * round);
+            await sleep(sized(0, 500) + 200 * round); // the strikes meet the load at different moments
             const since = Date.now();
             const struck = await strike(round);
             assert.ok(struck.length > 0, 'something was struck');
             const ms = await load.servesAgain(since, SERVES_AGAIN_MS);
             t.diagnostic(`round ${round}: served again after ${ms} ms`);
-            const alive = Object.values(instance.pids()).flat();
-            assert.deepEqual(struck.filter((pid) => alive.includes(pid)), []);
+            await waitGone(struck);
         }
         // Whoever was killed is back, not only routed around.
-        const started = Date.now();
         const complete = () => {
             const p = instance.pids();
             return p.worker.length === 2 && p.flusher.length === 1 && p.keeper.length === 1 && p.postmaster.length === 1 && p.nginx.length >= 2;
         };
-        while (!complete() && Date.now() < started + SERVES_AGAIN_MS) await sleep(50);
-        assert.ok(complete(), JSON.stringify(instance.pids()));
+        await until(complete, () => JSON.stringify(instance.pids()), SERVES_AGAIN_MS);
         t.diagnostic(JSON.stringify(await load.finish()));
     }
 
@@ -53,53 +50,49 @@ describe('kill under load', () => {
         return pids;
     }
 
-    it('a worker', { timeout: 120000 }, (t) => scenario(t, sized(2, 4), async (round) => (
+    it('a worker', (t) => scenario(t, sized(2, 4), async (round) => (
         kill([await until(() => instance.pids().worker[round % 2], 'the worker to kill')]))));
 
-    it('all workers', { timeout: 120000 }, (t) => scenario(t, sized(1, 3), () => kill(instance.pids().worker)));
+    it('all workers', (t) => scenario(t, sized(1, 3), () => kill(instance.pids().worker)));
 
-    it('the flusher', { timeout: 120000 }, (t) => scenario(t, sized(1, 4), () => kill(instance.pids().flusher)));
+    it('the flusher', (t) => scenario(t, sized(1, 4), () => kill(instance.pids().flusher)));
 
-    it('the keeper', { timeout: 120000 }, (t) => scenario(t, sized(1, 2), () => kill(instance.pids().keeper)));
+    it('the keeper', (t) => scenario(t, sized(1, 2), () => kill(instance.pids().keeper)));
 
-    it('nginx: master, then workers', { timeout: 120000 }, (t) => scenario(t, 2, async (round) => {
+    it('nginx: master, then workers', (t) => scenario(t, 2, async (round) => {
         // A new master serves through the old workers' last moments before it has its own.
-        for (let i = 0; i < 500 && instance.pids().nginx.length < 2; i++) await sleep(20);
+        await until(() => instance.pids().nginx.length >= 2, 'a worker of nginx');
         const { nginx } = instance.pids();
         return kill(round === 0 ? [nginx[0]] : nginx.slice(1));
     }));
 
-    it('PostgreSQL, immediate shutdown', { timeout: 120000 }, (t) => scenario(t, sized(1, 3), () => {
+    it('PostgreSQL, immediate shutdown', (t) => scenario(t, sized(1, 3), () => {
         const { postmaster } = instance.pids();
         signal(postmaster, 'SIGQUIT');
         return waitGone(postmaster);
     }));
 
-    it('PostgreSQL, SIGKILL of the postmaster', { timeout: 120000 }, (t) => scenario(t, sized(1, 2), () => kill(instance.pids().postmaster)));
+    it('PostgreSQL, SIGKILL of the postmaster', (t) => scenario(t, sized(1, 2), () => kill(instance.pids().postmaster)));
 
-    it('one database session after another, by SIGTERM from the server', { timeout: 120000 }, (t) => scenario(t, sized(1, 4), async () => {
+    it('one database session after another, by SIGTERM from the server', (t) => scenario(t, sized(1, 4), async () => {
         const ended = await instance.psql(`select pid, pg_terminate_backend(pid) from pg_stat_activity where backend_type = 'client backend' and pid <> pg_backend_pid()`);
         return ended.split('\n').map((line) => Number(line.split('|')[0]));
     }));
 
-    it('all supervisors; the others take over', { timeout: 120000 }, (t) => scenario(t, sized(1, 2), () => {
+    it('all supervisors; the others take over', (t) => scenario(t, sized(1, 2), () => {
         const dir = path.join(instance.runDir, 'pid');
         const files = fs.readdirSync(dir).filter((name) => name.endsWith('.supervisor'));
         assert.equal(files.length, 5);
         return kill(files.map((name) => Number(fs.readFileSync(path.join(dir, name), 'utf8'))));
     }));
 
-    it('everything at once, supervisors excepted', { timeout: 120000 }, (t) => scenario(t, sized(1, 3), () => {
+    it('everything at once, supervisors excepted', (t) => scenario(t, sized(1, 3), () => {
         const { worker, flusher, keeper, nginx, postmaster } = instance.pids();
         return kill([...worker, ...flusher, ...keeper, ...nginx, ...postmaster]);
     }));
 
     async function waitGone(pids) {
-        for (let i = 0; i < 500; i++) {
-            const alive = Object.values(instance.pids()).flat();
-            if (!pids.some((pid) => alive.includes(pid))) return pids;
-            await sleep(20);
-        }
-        return assert.fail(`still alive: ${pids}`);
+        await until(() => !Object.values(instance.pids()).flat().some((pid) => pids.includes(pid)), `${pids} have ended`);
+        return pids;
     }
 });

@@ -5,7 +5,7 @@ import { after, before, it } from 'node:test';
 import { Client } from '../lib/http.mjs';
 import { startInstance } from '../lib/instance.mjs';
 import { sized } from '../lib/soak.mjs';
-import { sleep } from '../lib/wait.mjs';
+import { sleep, until } from '../lib/wait.mjs';
 
 const QUEUE = 'shared';
 const PARTITIONS = ['a', 'b'];
@@ -15,10 +15,10 @@ const STRIKES = sized(6, 12);
 let instance;
 before(async () => {
     instance = await startInstance({ workers: 3 });
-}, { timeout: 120000 });
+});
 after(async () => {
     await instance?.stop();
-}, { timeout: 120000 });
+});
 
 class Producer {
     constructor(number) {
@@ -53,18 +53,19 @@ async function stored(client, partition) {
     }
 }
 
-it('workers that are killed or frozen in their turn', { timeout: 60000 }, async (t) => {
+it('workers that are killed or frozen in their turn', async (t) => {
     const producers = Array.from({ length: PRODUCERS }, (_, i) => new Producer(i));
     let going = true;
     const pushing = producers.map(async (p) => {
         while (going) await p.push();
     });
     for (let strike = 0; strike < STRIKES; strike++) {
-        await sleep(200);
+        const rounds = producers.map((p) => p.rounds);
+        await until(() => producers.every((p, i) => p.rounds > rounds[i] + 2) && instance.pids().worker.length === 3, 'all go on');
         const { worker } = instance.pids();
         const pid = worker[strike % worker.length];
         process.kill(pid, strike % 2 === 0 ? 'SIGKILL' : 'SIGSTOP');
-        await sleep(100);
+        await sleep(100); // how long a worker stays frozen
         if (strike % 2 === 1) process.kill(pid, 'SIGCONT');
     }
     going = false;

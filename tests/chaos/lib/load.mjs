@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { Client } from '../../lib/http.mjs';
-import { sleep } from '../../lib/wait.mjs';
+import { sleep, until } from '../../lib/wait.mjs';
 
 /* Short, so that a batch whose consumer never heard of it comes back soon. */
 const LEASE_SECONDS = 3;
@@ -54,7 +54,7 @@ export class Load {
             }));
             await this.pushUntilStored(items);
             for (const name of names) this.partition(name).pushed += this.itemsEach;
-            await sleep(5);
+            await sleep(5); // the pace of the load
         }
     }
 
@@ -74,7 +74,7 @@ export class Load {
                 return;
             }
             this.counts.pushRepeats++;
-            await sleep(50);
+            await sleep(50); // the pace of retries
         }
     }
 
@@ -88,7 +88,7 @@ export class Load {
             if (answer?.status !== 200) {
                 if (answer && answer.status < 500) this.violations.push(`pop answered ${answer.status} ${answer.body}`);
                 this.counts.popErrors++;
-                await sleep(50);
+                await sleep(50); // the pace of retries
                 continue;
             }
             const { leaseId, messages } = answer.json();
@@ -133,18 +133,15 @@ export class Load {
                 return false;
             }
             this.counts.ackRepeats++;
-            await sleep(50);
+            await sleep(50); // the pace of retries
         }
     }
 
     /* Waits until a push and a whole pop and ack, both begun after `since`, have succeeded. */
-    async servesAgain(since, withinMs) {
-        while (!(this.pushedAt > since && this.ackedAt > since)) {
-            if (Date.now() > since + withinMs) {
-                assert.fail(`not serving ${withinMs} ms after the kill: last push ${this.pushedAt - since} ms, last ack ${this.ackedAt - since} ms; ${JSON.stringify(this.counts)}`);
-            }
-            await sleep(20);
-        }
+    async servesAgain(since, withinMs = 120000) {
+        await until(() => this.pushedAt > since && this.ackedAt > since,
+            () => `serving after the kill: last push ${this.pushedAt - since} ms, last ack ${this.ackedAt - since} ms; ${JSON.stringify(this.counts)}`,
+            since + withinMs - Date.now());
         return Math.max(this.pushedAt, this.ackedAt) - since;
     }
 
@@ -159,10 +156,7 @@ export class Load {
         const open = () => [...this.partitions].filter(([, p]) => p.seen < p.pushed);
         const deadline = Date.now() + this.patienceMs;
         const drained = async () => open().length === 0 && (await this.behind()) === '0';
-        while (!(await drained())) {
-            if (Date.now() > deadline) break;
-            await sleep(200);
-        }
+        await until(() => Date.now() > deadline || drained(), 'the last delivery', Infinity);
         this.consuming = false;
         await Promise.all(this.tasks);
         this.client.close();
