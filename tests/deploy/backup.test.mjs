@@ -140,7 +140,7 @@ describe('a command that cannot succeed', () => {
 
 describe('an interrupted restore', () => {
     it('a restore shows its progress, and changes nothing when it is interrupted or killed', async (t) => {
-        await sql(`create function public.stall() returns event_trigger language plpgsql as 'begin perform pg_sleep(50); end';
+        await sql(`create function public.stall() returns event_trigger language plpgsql as 'begin perform pg_sleep(600); end'; -- until the restore is ended
             create event trigger stall on ddl_command_start when tag in ('create index') execute function public.stall()`);
         t.after(() => sql('drop event trigger stall'));
         const stalled = (count) => until(async () => await sql("select count(*) from pg_stat_activity where query ~ '^CREATE.* INDEX'") === count, `${count} stalled`);
@@ -167,7 +167,7 @@ describe('a restore that fails its verification', () => {
         await sql(`delete from queen.outbox;
             create function public.stall_migrate() returns event_trigger language plpgsql as $$ begin
                 if current_setting('application_name') not like 'queenctl%' then return; end if;
-                while not exists (select from queen.outbox where transaction_id = 'during') loop perform pg_sleep(0.05); end loop;
+                while not exists (select from queen.outbox where transaction_id = 'during') loop perform pg_sleep(0.05); end loop; -- the pace of the looks
                 raise 'no room';
             end $$;
             create event trigger stall_migrate on ddl_command_start when tag in ('create function') execute function public.stall_migrate()`);

@@ -14,17 +14,19 @@ const ONE_WAY_FOLDERS = ['worker/batch', 'worker/pop', 'worker/push'];
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 const build = resolve(checkout, process.env.QUEEN_BUILD_DIR ?? 'build');
 
-function symbols(folder, source, which) {
-  const object = join(build, 'app', folder, `${basename(source, '.c')}.o`);
-  const lines = execFileSync('nm', ['--portability', '--extern-only', which, object], { encoding: 'utf8' });
-  return lines.match(/^\S+/gm) ?? [];
+/** Pairs of a symbol and its source file. One call reads all files, because nm takes long to load its plugins. */
+function symbols(folder, sources, which) {
+  const objects = sources.map((source) => `${basename(source, '.c')}.o`);
+  const lines = execFileSync('nm', ['--portability', '--print-file-name', '--extern-only', which, ...objects], { cwd: join(build, 'app', folder), encoding: 'utf8' });
+  return [...lines.matchAll(/^(\S+)\.o: (\S+)/gm)].map(([, file, name]) => [name, `${file}.c`]);
 }
 
 /** Maps each source file to the others in its folder that it uses. The build may still hold objects of removed files. */
 function callGraph(folder) {
   const sources = readdirSync(join(checkout, 'app', folder)).filter((name) => name.endsWith('.c'));
-  const owners = new Map(sources.flatMap((source) => symbols(folder, source, '--defined-only').map((name) => [name, source])));
-  const used = (source) => symbols(folder, source, '--undefined-only').flatMap((name) => owners.get(name) ?? []);
+  const owners = new Map(symbols(folder, sources, '--defined-only'));
+  const uses = symbols(folder, sources, '--undefined-only');
+  const used = (source) => uses.filter(([, user]) => user === source).flatMap(([name]) => owners.get(name) ?? []);
   return new Map(sources.map((source) => [source, new Set(used(source))]));
 }
 

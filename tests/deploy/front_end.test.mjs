@@ -4,8 +4,9 @@ import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { Client } from '../lib/http.mjs';
 import { signal, startInstance } from '../lib/instance.mjs';
-import { ZERO_UUID as UUID } from '../lib/queen.mjs';
-import { sleep } from '../lib/wait.mjs';
+import { Queen, ZERO_UUID as UUID } from '../lib/queen.mjs';
+import { quiet } from '../lib/quiet.mjs';
+import { until } from '../lib/wait.mjs';
 
 describe('the front end without workers', () => {
     let instance;
@@ -13,22 +14,18 @@ describe('the front end without workers', () => {
     before(async () => {
         instance = await startInstance({ workers: 2 });
         client = new Client(instance.url);
-    }, { timeout: 60000 });
+    });
     after(async () => {
         client?.close();
         await instance?.stop();
-    }, { timeout: 60000 });
+    });
 
     const push = () => client.push([{ queue: 'front-end', payload: 1 }]);
-    const healthy = async () => {
-        for (let i = 0; i < 200; i++) {
-            if ((await client.request('GET', '/health')).status === 200) return;
-            await sleep(50);
-        }
-        assert.fail('not healthy again within 10 s');
-    };
+    const healthy = () => until(async () => (await client.request('GET', '/health')).status === 200, 'healthy again');
 
-    it('a worker dies in mid-request: a POST is told that the outcome is unknown, a pop a timeout', { timeout: 60000 }, async () => {
+    it('a worker dies in mid-request: a POST is told that the outcome is unknown, a pop a timeout', async (t) => {
+        const queen = new Queen(instance);
+        t.after(() => queen.close());
         // A request that nginx could not write into a kept connection waits for the next worker and is
         // served by it: the rounds go on until each kind was caught in the middle.
         const caught = new Set();
@@ -36,15 +33,15 @@ describe('the front end without workers', () => {
             await Promise.all(Array.from({ length: 64 }, () => client.request('GET', '/health'))); // kept connections
             const { worker } = instance.pids();
             signal(worker, 'SIGSTOP');
-            const answers = Promise.all([push(), client.request('DELETE', '/api/v1/resources/queues/front-end'), client.pop('front-end')]);
-            await sleep(500);
+            const answers = Promise.all([queen.pushItems([{ queue: 'front-end', payload: 1 }]), queen.delete('front-end'), queen.pop('front-end')]);
+            await quiet(instance);
             signal(worker, 'SIGKILL');
             for (const [i, answer] of (await answers).entries()) {
                 if (answer.status < 300) continue;
-                assert.equal(answer.status, 503, answer.body.toString());
+                assert.equal(answer.status, 503, answer.text);
                 assert.match(answer.headers['content-type'], /^application\/json/);
-                if (i === 2) assert.match(answer.json().error, /timeout/);
-                else assert.equal(answer.body.toString(), '{"error":"outcome_unknown","code":"outcome_unknown"}');
+                if (i === 2) assert.match(answer.json.error, /timeout/);
+                else assert.equal(answer.text, '{"error":"outcome_unknown","code":"outcome_unknown"}');
                 caught.add(i);
             }
             await healthy();
@@ -52,7 +49,7 @@ describe('the front end without workers', () => {
         assert.equal(caught.size, 3);
     });
 
-    it('no worker listens: 503 unavailable with Retry-After, with "timeout" in the text of a pop', { timeout: 60000 }, async () => {
+    it('no worker listens: 503 unavailable with Retry-After, with "timeout" in the text of a pop', async () => {
         const { supervisor, worker } = instance.pids();
         // The supervisors are frozen, so that nothing comes back before we looked.
         signal(supervisor, 'SIGSTOP');
@@ -60,14 +57,12 @@ describe('the front end without workers', () => {
         try {
             signal([multiwatch, ...worker], 'SIGKILL');
             // nginx notices the end of its kept connections one by one; until then an outcome is unknown.
-            let code;
-            for (let i = 0; i < 400 && code !== 'unavailable'; i++) {
-                await sleep(25);
+            await until(async () => {
                 // One that was just being started is no worker yet when the others are killed.
                 const left = instance.pids().worker;
                 signal(left, 'SIGKILL');
-                code = left.length === 0 ? (await client.request('GET', '/health')).json().code : '';
-            }
+                return left.length === 0 && (await client.request('GET', '/health')).json().code === 'unavailable';
+            }, 'nginx finds no worker');
             const [pushed, pop] = await Promise.all([push(), client.pop('front-end', { wait: 'true' })]);
             assert.deepEqual([pushed.status, pushed.body.toString()], [503, '{"error":"unavailable","code":"unavailable"}']);
             assert.match(pushed.headers['retry-after'], /^[1-5]$/);
@@ -90,28 +85,37 @@ describe('the front end without workers', () => {
 });
 
 describe('the front end with too many requests', () => {
-    it('more than the limit at a time: 429 with Retry-After; room again when some have ended', { timeout: 60000 }, async () => {
+    /* Starts polls that stay until a push. Resolves to them once each is refused or parked in a worker. */
+    async function crowd(client, queue, length) {
+        let answered = 0;
+        const polls = Array.from({ length }, (_, i) => client.pop(queue, { consumerGroup: `g${i}`, wait: true, timeout: 120000 }).finally(() => answered++));
+        const parked = async () => Number(/^queen_parked_long_polls (\d+)/m.exec((await client.request('GET', '/metrics/prometheus')).body)[1]);
+        await until(async () => answered + await parked() === length, 'each poll is refused or parked');
+        return polls;
+    }
+
+    it('more than the limit at a time: 429 with Retry-After; room again when some have ended', async () => {
         const instance = await startInstance({ workers: 1, env: { QUEEN_FRONT_MAX_REQUESTS: '10' } });
         const client = new Client(instance.url);
         try {
-            const pops = Array.from({ length: 16 }, () => client.pop('crowd', { wait: true, timeout: 2000 }));
-            await Promise.any(pops); // a refusal
+            const pops = await crowd(client, 'crowd', 16);
             for (const path of ['/health', '/status', '/metrics', '/metrics/prometheus']) assert.equal((await client.request('GET', path)).status, 200, path);
+            assert.equal((await client.push([{ queue: 'crowd', payload: 1 }])).status, 201);
             const answers = await Promise.all(pops);
             const refused = answers.filter((a) => a.status === 429);
-            assert.deepEqual(answers.map((a) => a.status).sort(), [...Array(10).fill(204), ...Array(6).fill(429)]);
+            assert.deepEqual(answers.map((a) => a.status).sort(), [...Array(10).fill(200), ...Array(6).fill(429)]);
             for (const answer of refused) {
                 assert.equal(answer.body.toString(), '{"error":"overloaded","code":"overloaded"}');
                 assert.match(answer.headers['retry-after'], /^[1-5]$/);
             }
-            assert.equal((await client.push([{ queue: 'crowd', payload: 1 }])).status, 201);
+            assert.equal((await client.pop('crowd')).status, 200);
         } finally {
             client.close();
             await instance.stop();
         }
     });
 
-    it('a nearly full disk: pushes are refused with 507, the rest goes on', { timeout: 60000 }, async () => {
+    it('a nearly full disk: pushes are refused with 507, the rest goes on', async () => {
         const instance = await startInstance({ workers: 1, env: { QUEEN_DATA_DIR: '/', QUEEN_DISK_HIGH_PCT: '0' } });
         const client = new Client(instance.url);
         try {
@@ -137,14 +141,15 @@ describe('the front end with too many requests', () => {
         }
     });
 
-    it('workers that take few connections: 429 for what they have no room for, and nobody waits for one', { timeout: 60000 }, async () => {
+    it('workers that take few connections: 429 for what they have no room for, and nobody waits for one', async () => {
         const instance = await startInstance({ workers: 1, env: { QUEEN_MAX_CONNECTIONS: '40' } });
         const client = new Client(instance.url);
         try {
             for (let round = 0; round < 3; round++) {
-                const answers = await Promise.all(Array.from({ length: 60 }, () => client.pop('crowd', { wait: true, timeout: 1000 })));
-                const statuses = answers.map((a) => a.status);
-                assert.deepEqual([...new Set(statuses)].sort(), [204, 429]);
+                const queue = `crowd-${round}`, polls = await crowd(client, queue, 60);
+                assert.equal((await client.push([{ queue, payload: 1 }])).status, 201);
+                const statuses = (await Promise.all(polls)).map((a) => a.status);
+                assert.deepEqual([...new Set(statuses)].sort(), [200, 429]);
             }
         } finally {
             client.close();

@@ -7,6 +7,7 @@ import http from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { checkout, freePort, run } from '../lib/instance.mjs';
 import { until } from '../lib/queen.mjs';
+import { sized } from '../lib/soak.mjs';
 import { machineEnvironment } from './lib/machine.mjs';
 import { assertRoundTrip, asUser, curl, isRoot, makeCertificate, scratchDirectory } from './lib/setup.mjs';
 
@@ -15,7 +16,7 @@ const env = { PATH: `${process.env.PATH}:/usr/sbin` };
 const make = (...args) => run('make', ['--no-print-directory', '-C', checkout, ...args], { env });
 const install = (...args) => make('--old-file=all', 'install', ...args);
 
-describe('an installed Queen', { timeout: 300000 }, () => {
+describe('an installed Queen', () => {
     const prefix = scratchDirectory();
     const units = `${prefix}/lib/systemd/system`, settings = `${prefix}/etc/queen/queen.env`, socket = `${prefix}/run/queen/worker.sock`;
     const queen = (command) => run(`${prefix}/bin/queen`, [command], { env });
@@ -110,7 +111,7 @@ describe('an installed Queen', { timeout: 300000 }, () => {
     });
 
     it("the units' commands start, report readiness, serve, reload and stop", async () => {
-        const port = await freePort(), user = await asUser('queen'), machine = await machineEnvironment(prefix, { cores: 256, files: 20000 });
+        const port = await freePort(), user = await asUser('queen'), machine = await machineEnvironment(prefix, { cores: sized(6, 256), files: 20000 });
         fs.writeFileSync(settings, `QUEEN_PORT=${port}\n`);
         fs.mkdirSync(`${prefix}/run/queen`, { recursive: true });
         if (isRoot) fs.chownSync(`${prefix}/run/queen`, user.uid, user.gid);

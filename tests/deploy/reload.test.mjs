@@ -5,9 +5,10 @@ import { after, before, describe, it } from 'node:test';
 import { Client } from '../lib/http.mjs';
 import { checkout, run, signal, startInstance } from '../lib/instance.mjs';
 import { unique, until } from '../lib/queen.mjs';
+import { sized } from '../lib/soak.mjs';
 import { assertRoundTrip, curl, makeCertificate, scratchDirectory } from './lib/setup.mjs';
 
-describe('changing a running instance', { timeout: 300000 }, () => {
+describe('changing a running instance', () => {
     let dir, instance, client;
     const configure = (...lines) => fs.writeFileSync(`${dir}/queen.env`, ['QUEEN_WORKERS=1', ...lines].join('\n'));
     const makeReload = (env = {}) => run(`${checkout}/deploy/queen.sh`, ['reload'], { env: { ...instance.env, ...env } });
@@ -49,7 +50,7 @@ describe('changing a running instance', { timeout: 300000 }, () => {
                 assert.equal((await client.request('GET', '/status')).status, 200);
             }
         };
-        const loops = Promise.allSettled(Array.from({ length: 16 }, () => loop(unique())));
+        const loops = Promise.allSettled(Array.from({ length: sized(4, 16) }, () => loop(unique())));
         try {
             await until(() => requests > 100, 'load');
             await change();
@@ -60,10 +61,10 @@ describe('changing a running instance', { timeout: 300000 }, () => {
         return requests;
     }
 
-    it('scales from 1 to 8 workers and back without a failed request or a cut poll', async (t) => {
+    it('scales from one worker to several and back without a failed request or a cut poll', async (t) => {
         await withParkedPoll(async () => {
             const requests = await underLoad(async () => {
-                for (const n of [8, 1]) {
+                for (const n of [sized(4, 8), 1]) {
                     assert.match(await instance.queenctl('scale', String(n)), new RegExp(`^workers: ${n} `));
                     await workersBecome(n + 1); // the first worker still holds the poll
                 }

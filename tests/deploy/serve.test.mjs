@@ -11,7 +11,7 @@ import { assertRoundTrip, asUser, curl, isRoot, scratchDirectory } from './lib/s
 
 const script = `${checkout}/deploy/queen.sh`;
 
-describe('the scripts, as containers use them', { timeout: 300000 }, () => {
+describe('the scripts, as containers use them', () => {
     it("a user without an account serves from root's volume, waits for the database and logs on stdout", { skip: !isRoot }, async (t) => {
         const user = { uid: 54321, gid: 54322 }, volume = scratchDirectory(), port = await freePort(), server = await startPostgres();
         fs.chownSync(volume, 0, user.gid);

@@ -28,7 +28,7 @@ async function startOn(t, machine, env) {
 
 async function assertServes(instance, workers) {
     await until(() => instance.pids().worker.length === workers, () => `${workers} workers, not ${instance.pids().worker.length}`);
-    await Promise.all(Array.from({ length: 16 }, (_, i) => assertRoundTrip(instance.url, `queue-${i}`)));
+    await Promise.all(Array.from({ length: sized(2, 16) }, (_, i) => assertRoundTrip(instance.url, `queue-${i}`)));
 }
 
 describe('control groups', () => {
@@ -117,7 +117,7 @@ describe("the bundled nginx's limits", () => {
 
 describe('default settings with the private cluster', () => {
     // Each of the two largest machines starts 64 workers and some 500 database sessions.
-    for (const machine of MACHINES.slice(0, sized(3, 4))) {
+    for (const machine of MACHINES.slice(0, sized(2, 4))) {
         it(`${machine.cores} cores, ${machine.files} files, ${machine.shmMb} MiB of /dev/shm: starts, reloads and serves`, async (t) => {
             const instance = await startOn(t, machine);
             assert.match(await instance.queenctl('reload'), new RegExp(`workers: ${machine.workers} `));
