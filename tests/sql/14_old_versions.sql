@@ -65,10 +65,11 @@ begin
 end $$;
 
 select pg_temp.configure('q', '{"dedupWindowSeconds": 0}'), pg_temp.push('q', 'p', '{x}'), pg_temp.pop('q', 'w', p_auto => true);
-call pg_temp.rounds(1, 40, 100);
-call pg_temp.rounds(41, 80, pg_temp.sized(1000, 3000));
+select pg_temp.sized(20, 40) as rounds \gset
+call pg_temp.rounds(1, :rounds, 100);
+call pg_temp.rounds(41, 40 + :rounds, pg_temp.sized(1000, 3000));
 analyze; -- few live rows in many pages make a bitmap scan look cheap
-call pg_temp.rounds(81, 120, 0);
+call pg_temp.rounds(81, 80 + :rounds, 0);
 select cmp_ok(avg(blocks) filter (where n between s.low and s.low + 39), '<=', 1.5 * avg(blocks) filter (where n <= 40),
               what || ' costs the same after many more messages, ' || s.name)
 from costs, (values (41, 'without statistics'), (81, 'with statistics')) as s (low, name) group by what, s.low, s.name;
