@@ -9,7 +9,6 @@ import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import { Client } from '../lib/http.mjs';
 import { checkout, freePort, run, signal, startInstance } from '../lib/instance.mjs';
-import { sized } from '../lib/soak.mjs';
 import { until } from '../lib/wait.mjs';
 
 const script = path.join(checkout, 'deploy', 'queen.sh');
@@ -56,7 +55,7 @@ function assertNothingLeft(instance) {
 describe('life of an instance', () => {
     // The tests share it. Most find it in the state that they need.
     let instance;
-    before(async () => { instance = await startInstance({ up: false, workers: sized(1, 2), env: { RETENTION_INTERVAL: '7000' } }); });
+    before(async () => { instance = await startInstance({ up: false, env: { RETENTION_INTERVAL: '7000' } }); });
     after(() => instance.stop());
     const running = async () => await status(instance.url) === 200 || instance.up();
     const stopped = () => processes(instance.runDir).length === 0 || instance.down();
