@@ -50,7 +50,7 @@ export class JobLoad {
         const name = `p${this.#producers.length}`;
         this.#producers.push(this.#repeat(() => this.#producing, async (round) => {
             if ((this.#advancing && round % 4 === 0) || this.#missing().length < OPEN_AT_MOST) await this.push(host, `${name}-${round}`);
-            await sleep(40);
+            await sleep(40); // the pace of the load
         }));
     }
 

@@ -1,7 +1,12 @@
 // Job queues, and their rows as the database has them.
 import assert from 'node:assert/strict';
 import { hold } from './hold.mjs';
+import { countLockedJobRows, lockCursorsOfJobRowsSql, makeJobsDue, transactionIsBlocked } from './internals/job_rows.mjs';
 import { Batch, query, unique, until } from './queen.mjs';
+
+export { countJobRows, retryPauses } from './internals/job_rows.mjs';
+export { spreadAsReleased } from './internals/released_jobs.mjs';
+export { purgeHashes } from './internals/txns.mjs';
 
 export const HOUR = 3600;
 
@@ -34,47 +39,13 @@ export async function jobQueue(queen, ids, options) {
 }
 
 /**
- * Gives a job queue the options that 0.4.0 stored.
- * @param {import('./instance.mjs').Instance} instance
- * @param {string} queue
- */
-export async function spreadAsReleased(instance, queue) {
-    await instance.psql(`update queen.queues set spread = 1024, lease_scope = null where name = '${queue}'`);
-}
-
-/** @type {(queue: string) => string} */
-const groupsOf = (queue) => `select g.id from queen.log_groups g join queen.queues q on q.id = g.queue_id where q.name = '${queue}'`;
-
-/**
- * Seconds that each waiting retry of a queue has to wait in all, lowest first.
- * @param {import('./instance.mjs').Instance} instance
- * @param {string} queue
- * @returns {Promise<number[]>}
- */
-export async function retryPauses(instance, queue) {
-    return JSON.parse(await instance.psql(`select coalesce(json_agg(extract(epoch from due_at - ended_at) order by due_at - ended_at), '[]')
-        from queen.log_jobs j where group_id in (${groupsOf(queue)}) and queen.job_state_v1(j, clock_timestamp()) = 'retrying'`));
-}
-
-/** @type {(instance: import('./instance.mjs').Instance, queue: string) => Promise<number>} */
-export const countJobRows = async (instance, queue) =>
-    Number(await instance.psql(`select count(*) from queen.log_jobs where group_id in (${groupsOf(queue)})`));
-
-/**
  * Ends the pauses of a queue's retries, or the leases of its running jobs and retries, as the passing of time would.
  * @param {import('./queen.mjs').Queen} queen
  * @param {string} queue
  * @param {'retrying' | 'running'} [state]
  */
 export async function hastenJobs(queen, queue, state = 'retrying') {
-    await queen.instance.psql(`with due as (
-            update queen.log_jobs j set due_at = now() - interval '1 ms'
-            where group_id in (${groupsOf(queue)}) and queen.job_state_v1(j, now()) = '${state}' returning j.*)
-        update queen.log_consumers c
-        set jobs_floor = least(c.jobs_floor, d.due_at),
-            lease_expires_at = case when c.worker_id = d.worker_id then d.due_at else c.lease_expires_at end
-        from due d join queen.log_groups g on g.id = d.group_id
-        where c.partition_id = d.partition_id and c.consumer_group = g.consumer_group`);
+    await makeJobsDue(queen.instance, queue, state);
     await queen.configure(queue); // wakes its polls
 }
 
@@ -119,27 +90,17 @@ export function jobRoutes(queen, queue, fields) {
 }
 
 /**
- * Purges the hashes of a queue's transaction ids, as the passing of time would.
- * @param {import('./instance.mjs').Instance} instance
- * @param {string} queue
- */
-export const purgeHashes = (instance, queue) => instance.psql(`with purged as (
-        update queen.log_partitions set txns_start = last_offset + 1, oldest_txn_at = null
-        where queue_id = (select id from queen.queues where name = '${queue}') returning id)
-    delete from queen.log_txns where partition_id in (select id from purged)`);
-
-/**
  * Resolves to a transaction's answer, and to how many rows of the queue's jobs it had locked while it waited for their cursor.
  * @param {import('./queen.mjs').Queen} queen
  * @param {string} queue
  * @param {object} body
  */
 export async function transactBehindCursor(queen, queue, body) {
-    const { instance } = queen, rows = `from queen.log_jobs where group_id in (${groupsOf(queue)})`;
-    const release = await hold(instance, `select from queen.log_consumers where partition_id in (select partition_id ${rows}) for update`);
+    const { instance } = queen;
+    const release = await hold(instance, lockCursorsOfJobRowsSql(queue));
     const answer = queen.post('/api/v1/transaction', body);
-    const locked = await until(() => instance.psql("select pid from pg_stat_activity where wait_event_type = 'Lock' and query ~ 'log_transaction'"), 'it waits')
-        .then(() => instance.psql(`select count(*) - (select count(*) from (select ${rows} for update skip locked) as free) ${rows}`))
+    const locked = await until(() => transactionIsBlocked(instance), 'it waits')
+        .then(() => countLockedJobRows(instance, queue))
         .finally(release);
-    return { locked: Number(locked), answer: (await answer).json };
+    return { locked, answer: (await answer).json };
 }

@@ -2,6 +2,7 @@
 // The settings of the instance decide what is expected: QUEEN_ACK_REGISTRY, QUEEN_ACK_FUSION.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { storedCursors } from '../../lib/internals/cursors.mjs';
 import { ERROR_LEASE, Queen, unique, useQueen } from '../../lib/queen.mjs';
 
 const off = (value) => ['0', 'false', 'no', 'off'].includes(String(value ?? '').trim().toLowerCase());
@@ -154,8 +155,6 @@ describe('ack fast path', () => {
             { transactionId: m.transactionId, partitionId: m.partitionId, leaseId: m.leaseId, status: 'completed' })))));
         for (const a of acked) assert.ok(a.json.every((r) => r.success && r.leaseReleased && !r.noop), a.text);
         await c.queen.nothing(queue, { partitions: 100 });
-        const consumed = String(await c.instance.psql(`select count(*), sum(total_consumed) from queen.log_consumers c
-            join queen.log_partitions p on p.id = c.partition_id join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`)).trim();
-        assert.equal(consumed, '100|200');
+        assert.deepEqual((await storedCursors(c.instance, queue)).map(({ consumed }) => consumed), Array(100).fill(2));
     });
 });

@@ -1,6 +1,7 @@
 // A repeated ack must not settle other messages when its id occurs again.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { storedCursor } from '../../lib/internals/cursors.mjs';
 import { makeOld } from '../../lib/old_queue.mjs';
 import { unique, useQueen } from '../../lib/queen.mjs';
 
@@ -14,8 +15,7 @@ describe('acks of an id that occurs again', { concurrency: 4 }, () => {
         for (const id of ids) await c.queen.push(queue, [id]);
         return queue;
     };
-    const committed = async (batch) =>
-        Number(await c.instance.psql(`select committed from queen.log_consumers where partition_id = '${batch.partitionId}'`));
+    const committed = async ({ partitionId }) => (await storedCursor(c.instance, { partitionId })).committed;
 
     // Each letter is an id: the batch, the calls, and what is left.
     for (const [ids, calls, left] of [

@@ -186,7 +186,7 @@ describe('ack status', { concurrency: 8 }, () => {
     });
 
     it('200 with an error per item: a partitionId that is no UUID is unresolvable', async () => {
-        for (const partitionId of ['17', 'nonsense', "x'; drop table queen.log_consumers; --", '8f1c…', '0198f2c1-9a7b-7d20-8e31-4c5d6e7f8a9', '0198f2c1-9a7b-7d20-8e31-4c5d6e7f8a9g', 'a\u0000b']) {
+        for (const partitionId of ['17', 'nonsense', "x'; drop schema queen cascade; --", '8f1c…', '0198f2c1-9a7b-7d20-8e31-4c5d6e7f8a9', '0198f2c1-9a7b-7d20-8e31-4c5d6e7f8a9g', 'a\u0000b']) {
             for (const leaseId of [undefined, '0198f2c1-9a7b-7d20-8e31-4c5d6e7f8a90']) {
                 const answer = await c.queen.ack({ transactionId: 't', partitionId, leaseId, status: 'completed' });
                 assert.equal(answer.status, 200, answer.text);

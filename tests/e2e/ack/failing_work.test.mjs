@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
-import { queenctl } from '../../lib/queenctl.mjs';
+import { endRetryPause, expireLeases, storedCursor } from '../../lib/internals/cursors.mjs';
 import { assertError, ERROR_LEASE, unique, useQueen } from '../../lib/queen.mjs';
+import { queenctl } from '../../lib/queenctl.mjs';
 
 const HOUR = 3600000;
 const PAUSED = { enforce: ['retryDelay'], retryDelay: HOUR };
@@ -24,13 +25,10 @@ describe('failing work', { concurrency: 4 }, () => {
         await batch.ack([[messages[0], 'failed']]);
         return batch;
     };
-    const expire = ({ leaseId }) => c.instance.psql(
-        `update queen.log_consumers set lease_expires_at = now() where worker_id = '${leaseId}'`);
+    const expire = ({ leaseId }) => expireLeases(c.instance, { leaseId }, 0);
 
     /* Ends the partition's pause, and resolves to its length in hours. */
-    const endPause = async ({ partitionId }) => Number(await c.instance.psql(`
-        with ended as (update queen.log_consumers set released_at = now() where partition_id = '${partitionId}')
-        select round(extract(epoch from released_at - now()) / 3600) from queen.log_consumers where partition_id = '${partitionId}'`));
+    const endPause = async ({ partitionId }) => Math.round(await endRetryPause(c.instance, { partitionId }) / 3600) || 0; // never -0
 
     /* Drains the queue with a consumer that crashes on "poison". Resolves to the deliveries. */
     async function drain(queue, parameters, queen = c.queen) {
@@ -64,7 +62,8 @@ describe('failing work', { concurrency: 4 }, () => {
         for (let attempt = 2; attempt <= 4; attempt++) {
             [batch] = await Promise.all([c.queen.take(queue, ['a'], {}, { waitMs: 20000 }), batch.ack([['a', 'failed']])]);
             assert.equal(batch.messages[0].deliveryAttempt, attempt);
-            assert.equal(await c.instance.psql(`select lease_acquired_at >= released_at from queen.log_consumers where worker_id = '${batch.leaseId}'`), 't');
+            const { leasedAt, releasedAt } = await storedCursor(c.instance, batch);
+            assert.ok(releasedAt !== null && leasedAt >= releasedAt);
         }
     });
 

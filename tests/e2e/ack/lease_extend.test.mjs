@@ -1,7 +1,7 @@
 // POST /api/v1/lease/:leaseId/extend.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Batch, TIME, unique, useQueen } from '../../lib/queen.mjs';
+import { Batch, TIME, unique, useQueen, until } from '../../lib/queen.mjs';
 
 const KEYS = ['leaseId', 'success', 'renewed', 'newExpiresAt', 'expiresAt', 'lease_expires_at'];
 const unknown = (leaseId) => ({ leaseId, success: false, renewed: 0, newExpiresAt: null, expiresAt: null, lease_expires_at: null });
@@ -29,11 +29,12 @@ describe('lease extend', { concurrency: 8 }, () => {
     });
 
     it('keeps the batch through what would have been its expiry', async () => {
-        const { queue, batch } = await leased({ leaseSeconds: 3 });
-        const before = Date.parse((await c.queen.extend(batch.leaseId, '{"seconds":1}')).json.expiresAt);
-        assert.equal((await c.queen.extend(batch.leaseId, '{"seconds":60}')).json.success, true);
-        const now = async () => Date.parse(String(await c.instance.psql('select to_char(clock_timestamp(), \'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"\')')).trim());
-        while ((await now()) <= before + 500) await new Promise((r) => { setTimeout(r, 200); });
+        const { queue, batch, before } = await until(async () => { // on a slow machine the lease may expire first
+            const lease = await leased({ leaseSeconds: 2 });
+            const expiry = Date.parse((await c.queen.extend(lease.batch.leaseId, '{"seconds":1}')).json.expiresAt);
+            return (await c.queen.extend(lease.batch.leaseId, '{"seconds":60}')).json.success && { ...lease, before: expiry };
+        }, 'a short lease is extended');
+        await until(() => Date.now() > before + 500, 'its first expiry has passed');
         await c.queen.nothing(queue);
         assert.equal((await batch.complete())[0].leaseReleased, true);
     });

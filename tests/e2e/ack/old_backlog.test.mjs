@@ -4,7 +4,12 @@ import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
 import { hold } from '../../lib/hold.mjs';
-import { deleteOld, expireLeases, makeOld, partitionsOf } from '../../lib/old_queue.mjs';
+import { storedCursors } from '../../lib/internals/cursors.mjs';
+import { storeOptions } from '../../lib/internals/host_knowledge.mjs';
+import { lockPartitionsSql } from '../../lib/internals/log_locks.mjs';
+import { damageSegments, repeatSegment } from '../../lib/internals/segments.mjs';
+import { deleteRebuiltHashes } from '../../lib/internals/txns.mjs';
+import { deleteOld, expireLeases, makeOld } from '../../lib/old_queue.mjs';
 import { Batch, ERROR_COMMITTED, ERROR_UNRESOLVABLE, unique, useQueen } from '../../lib/queen.mjs';
 
 const ABC = ['a', 'b', 'c'];
@@ -32,8 +37,7 @@ describe('an old backlog', { concurrency: 4 }, () => {
         assert.equal(answer.json.success, true, answer.text);
     };
     const deadLetters = async (queue) => (await c.queen.dlq({ queue })).json.messages.map((m) => m.data.t).sort();
-    const pending = (queue) => c.instance.psql(`select sum(p.last_offset - c.committed) from queen.log_partitions p
-        join queen.log_consumers c on c.partition_id = p.id where p.id in ${partitionsOf(queue)}`).then(Number);
+    const pending = async (queue) => (await storedCursors(c.instance, queue)).map((cursor) => cursor.pending).reduce((a, b) => a + b);
 
     for (const [how, extra] of [['under its lease', {}], ['without the lease', NO_LEASE]]) {
         it(`is acked one by one ${how}`, async () => {
@@ -131,7 +135,7 @@ describe('an old backlog', { concurrency: 4 }, () => {
 
     it('is acked around a damaged segment', async () => {
         const queue = await old([['a'], ['b'], ['c']]);
-        await c.instance.psql(`update queen.log_segments set blob = 'junk' where base_offset = 1 and partition_id in ${partitionsOf(queue)}`);
+        await damageSegments(c.instance, queue, [1]);
         assert.equal(await ack(await c.queen.take(queue, ['a', 'c']), 'c'), 'released');
     });
 
@@ -153,14 +157,14 @@ describe('an old backlog', { concurrency: 4 }, () => {
         await c.queen.push(queue, ['b', 'a']);
         const batch = await c.queen.take(queue, ['a', 'b', 'a']);
         await ack(batch, 'a');
-        await c.instance.psql(`delete from queen.log_old_txns where partition_id = '${batch.partitionId}'`);
+        await deleteRebuiltHashes(c.instance, batch);
         await deleteOld(c, queue);
         assert.equal(await ack(batch, 'a'), 'noop');
     });
 
     it("is deleted without a lock that conflicts with a cursor's foreign key check", async () => {
         const queue = await old();
-        const release = await hold(c.instance, `select from queen.log_partitions where id in ${partitionsOf(queue)} for key share`);
+        const release = await hold(c.instance, lockPartitionsSql(queue, { mode: 'key share' }));
         await deleteOld(c, queue).finally(release);
         await c.queen.nothing(queue);
     });
@@ -168,9 +172,7 @@ describe('an old backlog', { concurrency: 4 }, () => {
     it('shows and dead-letters the head of a group behind 5,000 segments', async () => {
         const queue = await old([['a'], ['b'], ['c'], ['filler']]);
         const { partitionId } = await c.queen.take(queue, ['a', 'b'], { consumerGroup: 'g', batch: 2, autoAck: true });
-        await c.instance.psql(`insert into queen.log_segments select partition_id, n, n, created_at, blob
-            from queen.log_segments, generate_series(4, 5100) as n where partition_id = '${partitionId}' and base_offset = 3;
-            update queen.log_partitions set last_offset = 5100, txns_start = 5101 where id = '${partitionId}'`);
+        await repeatSegment(c.instance, { partitionId }, 3, 5100);
         for (const t of ['a', 'c']) assert.deepEqual((await c.queen.get(`/api/v1/messages/${partitionId}/${t}`)).json.data, { t });
         for (const t of ['c', 'filler', 'filler']) {
             const answer = await c.queen.post(`/api/v1/messages/${partitionId}/${t}/dlq`, { consumerGroup: 'g' });
@@ -205,7 +207,7 @@ describe('an old backlog', { concurrency: 4 }, () => {
             assert.equal(await fail(queue, await c.queen.take(queue, ['a', 'b'])), 'released');
             await c.queen.nothing(queue);
             const poll = c.queen.take(queue, ['b'], {}, WAIT);
-            await c.instance.psql(`update queen.queues set max_wait_time_seconds = 86400 where name = '${queue}'`);
+            await storeOptions(c.instance, queue, { maxWaitTimeSeconds: 86400 });
             await poll;
         });
     });

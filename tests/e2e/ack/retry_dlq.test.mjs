@@ -1,6 +1,7 @@
 // The retry budget, dead letters, dropping, and what is recorded with a dead letter.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { deleteSegments } from '../../lib/internals/segments.mjs';
 import { unique, useQueen } from '../../lib/queen.mjs';
 import { rawMessages } from '../../lib/raw_json.mjs';
 
@@ -200,7 +201,7 @@ describe('retry and dlq', { concurrency: 8 }, () => {
     it('a poison message whose segment is gone is filed without payload instead of redelivering for ever', async () => {
         const queue = await make(['a']);
         const batch = await c.queen.take(queue, ['a']);
-        await c.instance.psql(`delete from queen.log_segments where partition_id = '${batch.partitionId}'`);
+        await deleteSegments(c.instance, batch);
         const [r] = await batch.ack([['a', 'dlq', 'why']]);
         assert.deepEqual([r.success, r.leaseReleased, r.dlq], [true, true, true]);
         const [letter] = await letters(queue);

@@ -2,7 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { blocked, hold } from '../../lib/hold.mjs';
+import { lockCursorsSql } from '../../lib/internals/log_locks.mjs';
+import { damageSegments } from '../../lib/internals/segments.mjs';
 import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 import { caller } from '../../lib/tenant_routes.mjs';
 
 const c = useQueen();
@@ -55,7 +58,7 @@ describe('fetch', () => {
         const entry = { queue: await filled(), offset: 4 };
         assert.deepEqual((await read([entry], { minBytes: 10, maxWaitMs: 50 })).map(ids), ['e']);
         const waiting = read([entry], { minBytes: 10, maxWaitMs: 30000 });
-        await until(async () => (await c.queen.counters()).pop_parked > 0, 'the fetch waits');
+        await quiet(c.instance);
         await c.queen.push(entry.queue, ['f']);
         assert.deepEqual((await waiting).map(ids), ['ef']);
     });
@@ -63,7 +66,7 @@ describe('fetch', () => {
     it('fails on a damaged segment instead of skipping it', async () => {
         const queue = await filled();
         const { partitionId } = await c.queen.take(queue, ['a'], { batch: 1 });
-        await c.instance.psql(`update queen.log_segments set blob = 'x' where partition_id = '${partitionId}' and base_offset = 3`);
+        await damageSegments(c.instance, { partitionId }, [3]);
         assertError(await c.queen.post('/api/v1/fetch', { entries: [{ queue, offset: 0 }] }), 500, /entry 0: offset 3/);
         await c.queen.delete(queue);
     });
@@ -121,7 +124,7 @@ describe('partitions/changed', () => {
     it('keeps safeTime before a write that has not committed', async () => {
         const queue = await filled();
         const { partitionId, leaseId } = await c.queen.take(queue, ['a'], { batch: 1 });
-        const release = await hold(c.instance, `select 1 from queen.log_consumers where partition_id = '${partitionId}' for update`);
+        const release = await hold(c.instance, lockCursorsSql({ partitionId }));
         const commit = c.queen.post('/api/v1/transaction', { operations: [
             { type: 'push', items: [{ queue, payload: 1 }] }, { type: 'ack', transactionId: 'a', partitionId, leaseId }] });
         const { safeTime } = await blocked(c.instance, 1).then(() => changed({ queue })).finally(release);

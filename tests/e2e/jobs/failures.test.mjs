@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { blocked, hold } from '../../lib/hold.mjs';
 import { signal } from '../../lib/instance.mjs';
+import { lockJobCursorsSql, lockJobLeaseSql } from '../../lib/internals/job_rows.mjs';
 import { ackOf, hastenJobs, HOUR, jobIds, jobQueue, retryPauses, wide, workOff } from '../../lib/jobs.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 import { sized } from '../../lib/soak.mjs';
@@ -22,7 +23,7 @@ describe('a kill of the worker and the flusher', () => {
         const complete = (job) => c.queen.ack(ackOf(job, 'completed'));
         assert.ok((await Promise.all(confirmed.map(complete))).every(({ json }) => json[0].success));
 
-        const release = await hold(c.instance, `select from queen.jobs_lease_lock_v1('${jobs[0].leaseId}')`);
+        const release = await hold(c.instance, lockJobLeaseSql(jobs[0].leaseId));
         const answers = Promise.all(interrupted.map(complete));
         await blocked(c.instance, 1);
         signal([...c.instance.pids().worker, ...c.instance.pids().flusher], 'SIGKILL');
@@ -53,7 +54,7 @@ describe('thousands of nacks in one call', () => {
                 const queue = await jobQueue(c.queen, ['other'], { retryDelay: 1000 * HOUR }), other = await c.queen.take(queue, ['other']);
                 await c.queen.push(queue, jobIds(COUNT), partition);
                 const messages = await leaseAll(queue, COUNT), [{ partitionId }] = messages;
-                const release = await hold(c.instance, `select from queen.log_consumers where partition_id = queen.job_partition_v1('${partitionId}') for update`);
+                const release = await hold(c.instance, lockJobCursorsSql(partitionId));
                 const nacked = send(messages.map((message) => ackOf(message, 'failed', { error: 'down' })));
                 await blocked(c.instance, 1).then(async () => {
                     assert.equal((await c.queen.extend(other.leaseId)).json.renewed, 1);

@@ -1,6 +1,7 @@
 // The profile "jobs": the defaults that it changes, and what undoes them.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { configureAsReleased } from '../../lib/internals/released_jobs.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
 const JOBS = { profile: 'jobs', leaseScope: 'message', spread: 0, retryMode: 'later', retryBackoff: 10, retryDelayMax: 3600000, maxDeliveries: 3,
@@ -43,7 +44,7 @@ describe('the profile jobs', { concurrency: true }, () => {
 
     it('leaves a job queue of 0.4.0 spread, until a call sends spread null', async () => {
         const [queue, other] = [unique(), unique()], usual = await set(unique(), {});
-        for (const name of [queue, other]) await c.instance.psql(`select queen.configure_v2('${name}', '{"profile":"jobs"}', false)`);
+        for (const name of [queue, other]) await configureAsReleased(c.instance, name, { profile: 'jobs' });
         const spread = { ...usual, ...JOBS, spread: 1024 };
         delete spread.leaseScope;
         assert.deepEqual(await set(queue, { profile: 'jobs' }), spread);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
+import { deadOffsets } from '../../lib/internals/segments.mjs';
 import { ackOf, hastenJobs, HOUR, jobRoutes, purgeHashes, retryPauses, workOff } from '../../lib/jobs.mjs';
 import { assertError, query, unique, useQueen } from '../../lib/queen.mjs';
 
@@ -82,7 +83,7 @@ describe('retryMode later', { concurrency: 4 }, () => {
         }
         assert.deepEqual((await letters(queue)).map((l) => [l.transactionId, l.partitionId, l.partition, l.errorMessage, l.retryCount, l.data]),
             [['x', origin, 'p', 'try 3', 2, { t: 'x' }]]);
-        assert.equal(await c.instance.psql(`select "offset" from queen.log_dlq where partition_id = '${origin}'`), '1');
+        assert.deepEqual(await deadOffsets(c.instance, { partitionId: origin }), [1]);
         assert.deepEqual([await waits(queue), (await depth(queue)).pending], [[], 0]);
         await c.queen.post('/api/v1/dlq/replay', { queue });
         const [copy] = (await c.queen.pop(queue, A)).json.messages;
@@ -279,8 +280,7 @@ describe('retryMode later', { concurrency: 4 }, () => {
         const ids = Array.from({ length: 2000 }, (_, i) => `m${i}`);
         const queue = await make(ids, { retryDelay: 1000 * HOUR });
         const batch = await c.queen.take(queue, ids, { batch: 2000 });
-        await c.instance.psql(`delete from queen.log_txns where partition_id = '${batch.partitionId}';
-            update queen.log_partitions set txns_start = last_offset + 1, oldest_txn_at = null where id = '${batch.partitionId}'`);
+        await purgeHashes(c.instance, batch);
         assert.ok((await batch.ack(ids.map((id) => [id, 'failed', 'down']))).every((r) => r.success));
         assert.equal((await depth(queue)).waitingRetries, 2000);
     });

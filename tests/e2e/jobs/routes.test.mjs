@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ackOf, hastenJobs, HOUR, jobIds, jobQueue, jobRoutes, purgeHashes, wide, workOff } from '../../lib/jobs.mjs';
 import { assertError, ERROR_LEASE, query, TIME, unique, until, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 
 const A = { consumerGroup: 'a' };
 const B = { consumerGroup: 'b' };
@@ -351,7 +352,7 @@ describe('a waiting poll', () => {
         await postpone(queue, ['ordered']);
         for (const id of ['scheduled', 'retrying', 'dead', 'ordered']) {
             const poll = c.queen.take(queue, [id], A, { waitMs: 20000 });
-            await until(async () => (await c.queen.servedCounters()).pop_parked > 0, 'the poll waits');
+            await quiet(c.instance);
             ok(await jobs.run(id));
             await poll;
         }

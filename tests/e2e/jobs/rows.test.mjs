@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { hold } from '../../lib/hold.mjs';
+import { countOrphanedJobRows, jobLeaseLeft, jobPartition, lockJobCursorsSql, setJobLeaseLeft } from '../../lib/internals/job_rows.mjs';
+import { deleteHashes } from '../../lib/internals/txns.mjs';
 import { ackOf, countJobRows, hastenJobs, HOUR, jobIds, jobQueue, retryPauses, transactBehindCursor, wide, workOff } from '../../lib/jobs.mjs';
 import { Batch, ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE, unique, until, useQueen } from '../../lib/queen.mjs';
 
@@ -117,7 +119,7 @@ describe('a pop of jobs', { concurrency: 4 }, () => {
 
     it('waits for a busy cursor, while completions pass it', async () => {
         const queue = await make(jobIds(2)), first = await c.queen.take(queue, ['j0']);
-        const release = await hold(c.instance, `select from queen.log_consumers where partition_id = queen.job_partition_v1('${first.partitionId}') for update`);
+        const release = await hold(c.instance, lockJobCursorsSql(first.partitionId));
         const second = c.queen.take(queue, ['j1'], {}, WAIT);
         await first.complete().finally(release);
         await second;
@@ -178,8 +180,7 @@ describe('an ack of a job', { concurrency: 4 }, () => {
     it('tells jobs with one id apart, also after their hashes are purged', async () => {
         const queue = await make(['x'], { dedupWindowSeconds: 0 });
         await c.queen.push(queue, ['x']);
-        await c.instance.psql(`delete from queen.log_txns where partition_id in (
-            select k.id from queen.log_catalog k join queen.queues q on q.id = k.queue_id where q.name = '${queue}')`);
+        await deleteHashes(c.instance, queue);
         const { messages } = await c.queen.take(queue, ['x', 'x'], wide(2));
         assert.ok((await ack(messages[1], 'completed')).success && (await ack(messages[0], 'failed')).success);
         assert.equal((await c.queen.take(queue, ['x'], wide(2))).messages[0].offset, 0);
@@ -227,11 +228,10 @@ describe('an ack of a job', { concurrency: 4 }, () => {
 
     it('renews the rest of a lease that autopilot has sized', async () => {
         const queue = await make(jobIds(3)), batch = await c.queen.take(queue, jobIds(3), { ...A, autopilot: true, partitions: 3 });
-        const left = `select min(due_at) > now() + interval '200 seconds' from queen.jobs_leased_v1('${batch.leaseId}')`;
         for (const [id, status] of [['j0', 'completed'], ['j1', 'failed']]) {
-            await c.instance.psql(`update queen.log_jobs set due_at = now() + interval '100 seconds' where worker_id = '${batch.leaseId}'`);
+            await setJobLeaseLeft(c.instance, batch.leaseId, 100);
             await batch.ack([[id, status]]);
-            assert.equal(await c.instance.psql(left), 't');
+            assert.ok(await jobLeaseLeft(c.instance, batch.leaseId) > 200);
         }
     });
 });
@@ -301,8 +301,7 @@ describe('open jobs', { concurrency: 4 }, () => {
         const queue = await opened();
         await c.queen.request('DELETE', `/api/v1/consumer-groups/a/queues/${queue}`);
         await c.queen.take(queue, jobIds(3), { ...A, ...wide(5) });
-        await until(async () => await c.instance.psql(
-            'select count(*) from queen.log_jobs where group_id not in (select id from queen.log_groups)') === '0', 'the rows are purged');
+        await until(async () => await countOrphanedJobRows(c.instance) === 0, 'the rows are purged');
     });
 
     it('hold back completedRetentionSeconds, but not a limit by age', async () => {
@@ -311,13 +310,12 @@ describe('open jobs', { concurrency: 4 }, () => {
         const batch = await c.queen.take(queue, ['done', 'open', 'later'], wide(3));
         await batch.ack([['done'], ['open', 'failed'], ['later']]);
         await c.queen.configure(queue, { completedRetentionSeconds: 1 });
-        const start = () => c.instance.psql(`select log_start from queen.log_partition_v1(queen.job_partition_v1('${batch.partitionId}'))`);
-        await until(async () => await start() !== '0', 'retention deletes a job');
-        await until(async () => await c.instance.psql(`select last_created_at < now() - interval '1.5 seconds'
-            from queen.log_partition_v1(queen.job_partition_v1('${batch.partitionId}'))`) === 't', 'all are old enough');
-        assert.equal(await start(), '1');
+        const start = async () => (await jobPartition(c.instance, batch)).firstOffset;
+        await until(async () => await start() !== 0, 'retention deletes a job');
+        await until(async () => (await jobPartition(c.instance, batch)).idleSeconds > 1.5, 'all are old enough');
+        assert.equal(await start(), 1);
         await c.queen.configure(queue, { maxWaitTimeSeconds: 1 });
-        await until(async () => await start() === '3', 'all are deleted');
+        await until(async () => await start() === 3, 'all are deleted');
         assert.equal(await countJobRows(c.instance, queue), 0);
     });
 

@@ -1,7 +1,8 @@
 // autopilot=true: the server chooses the knobs that a pop leaves out, never the others.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { assertError, Batch, sleep, unique, until, useQueen } from '../../lib/queen.mjs';
+import { assertError, Batch, unique, until, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 
 describe('autopilot', { concurrency: 4 }, () => {
     const c = useQueen();
@@ -39,7 +40,7 @@ describe('autopilot', { concurrency: 4 }, () => {
     it('works on a parked poll, with small choices when little is ready', async () => {
         const queue = unique();
         const poll = c.queen.pop(queue, { ...auto, wait: true, timeout: 30000 });
-        await sleep(200);
+        await quiet(c.instance);
         await c.queen.push(queue, ['a', 'b']);
         const { json } = await poll;
         assert.deepEqual([json.messages.length, json.autopilot.batch, json.autopilot.waitMs], [2, 100, 100]);

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
-import { expireLeases, partitionsOf } from '../../lib/old_queue.mjs';
+import { ageLeases } from '../../lib/internals/cursors.mjs';
+import { expireLeases } from '../../lib/old_queue.mjs';
 import { Batch, ERROR_LEASE, unique, useQueen } from '../../lib/queen.mjs';
 
 const HOUR = 3600;
@@ -20,12 +21,7 @@ describe('leases of autopilot', { concurrency: 4 }, () => {
         return queue;
     };
     /* The queue's leases become older by this part of their length. */
-    const pass = (queue, part) => {
-        const by = `interval '${part * HOUR} s'`;
-        return c.instance.psql(`update queen.log_consumers set lease_expires_at = lease_expires_at - ${by},
-            sizing.leased_at = (sizing).leased_at - ${by}, sizing.renew_at = (sizing).renew_at - ${by}
-            where partition_id in ${partitionsOf(queue)} and batch_end is not null`);
-    };
+    const pass = (queue, part) => ageLeases(c.instance, queue, `${part * HOUR} s`);
     const routes = {
         'a group': (queue) => c.queen.pop(queue, AUTO),
         'no group': (queue) => c.queen.pop(queue, { autopilot: true }),

@@ -1,7 +1,11 @@
 // Conflating pops: the newest message of each partition, stored policy, acks that stand for many.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ACK_KEYS, assertError, sleep, TIME, unique, useQueen } from '../../lib/queen.mjs';
+import { storedCursors } from '../../lib/internals/cursors.mjs';
+import { groupConflates } from '../../lib/internals/groups.mjs';
+import { ageSegments } from '../../lib/internals/segments.mjs';
+import { ACK_KEYS, assertError, TIME, unique, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 
 const TOP = ['success', 'queue', 'partition', 'partitionId', 'leaseId', 'consumerGroup', 'messages', 'partitionsClaimed', 'conflation'];
 const ids = (answer) => answer.json.messages.map((m) => m.transactionId);
@@ -18,10 +22,8 @@ describe('conflation', { concurrency: 6 }, () => {
         return result.json;
     };
     const cursor = async (queue) => {
-        const text = await c.queen.instance.psql(`select p.name || '=' || c.committed || '/' || c.total_consumed || coalesce('>' || c.batch_end, '')
-            from queen.queues q join queen.log_partitions p on p.queue_id = q.id join queen.log_consumers c on c.partition_id = p.id
-            where q.name = '${queue}' and c.consumer_group = 'g' order by p.name`);
-        return text.replaceAll('\n', ' ');
+        const cursors = (await storedCursors(c.instance, queue)).filter(({ group }) => group === 'g');
+        return cursors.map(({ partition, committed, consumed, leasedTo }) => `${partition}=${committed}/${consumed}${leasedTo === null ? '' : `>${leasedTo}`}`).join(' ');
     };
 
     it('delivers the newest message only, and one ack stands for all of them', async () => {
@@ -100,7 +102,7 @@ describe('conflation', { concurrency: 6 }, () => {
         await c.queen.push(queue, ['c', 'd']);
         assert.deepEqual(ids(await c.queen.pop(queue, conflating)), []);
         const parked = c.queen.pop(queue, { ...conflating, wait: true, timeout: 30000 });
-        await sleep(200);
+        await quiet(c.instance);
         await ack(first);
         assert.deepEqual(ids(await parked), ['d']);
     });
@@ -122,7 +124,7 @@ describe('conflation', { concurrency: 6 }, () => {
         const queue = unique();
         assert.deepEqual(keys(await c.queen.pop(queue, conflating)), [200, true, undefined]);
         await c.queen.push(queue, ['a', 'b']);
-        assert.equal(await c.queen.instance.psql(`select m.conflation from queen.consumer_groups_metadata m join queen.queues q on q.id = m.queue_id where q.name = '${queue}'`), 't');
+        assert.equal(await groupConflates(c.instance, queue), true);
         const no = await c.queen.pop(queue, { consumerGroup: 'g', conflation: false });
         assert.deepEqual([...keys(no), ids(no)], [200, true, true, ['b']]);
         await ack(no);
@@ -153,7 +155,7 @@ describe('conflation', { concurrency: 6 }, () => {
     it('a parked conflating poll gets the newest message of what is pushed', async () => {
         const queue = unique();
         const poll = c.queen.pop(queue, { ...conflating, wait: true, timeout: 30000 });
-        await sleep(200);
+        await quiet(c.instance);
         await c.queen.push(queue, ['a', 'b', 'c']);
         assert.deepEqual(ids(await poll), ['c']);
     });
@@ -168,11 +170,12 @@ describe('conflation', { concurrency: 6 }, () => {
     it('delayedProcessing: the newest that is old enough', async () => {
         const queue = unique();
         await c.queen.push(queue, ['a', 'b']);
-        await sleep(2500);
-        await c.queen.configure(queue, { delayedProcessing: 2 });
+        await ageSegments(c.instance, queue, '10 min');
+        await c.queen.configure(queue, { delayedProcessing: 300 });
         await c.queen.push(queue, ['young']);
         const answer = await c.queen.pop(queue, conflating);
         assert.deepEqual(ids(answer), ['b']);
+        await c.queen.configure(queue, { delayedProcessing: 2 });
         await ack(answer);
         assert.deepEqual(ids(await c.queen.pop(queue, { ...conflating, wait: true, timeout: 20000 })), ['young']);
     });
@@ -189,7 +192,7 @@ describe('conflation', { concurrency: 6 }, () => {
         assert.equal((await c.queen.popDiscover({ namespace, consumerGroup: 'g' })).status, 204);
         assert.deepEqual(keys(await c.queen.popDiscover({ namespace, consumerGroup: 'g', conflation: false })), [200, true, true]);
 
-        await c.queen.pop(one, { consumerGroup: 'mixed', conflation: true, batch: 1, leaseSeconds: 1 });
+        await c.queen.pop(one, { consumerGroup: 'mixed', conflation: true, batch: 1 });
         await c.queen.push(one, ['c', 'd'], 'other');
         const mixed = await c.queen.popDiscover({ namespace, consumerGroup: 'mixed', partitions: 9 });
         assert.deepEqual([mixed.json.conflation, ids(mixed).sort()], [undefined, ['a', 'b', 'd']], 'each queue by its policy');

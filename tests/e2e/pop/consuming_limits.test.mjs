@@ -3,7 +3,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
+import { hideGroupUsage } from '../../lib/internals/groups.mjs';
+import { storeOptions } from '../../lib/internals/host_knowledge.mjs';
 import { assertError, Batch, QUEUE_MODE, unique, until, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 
 const LONG = { wait: true, timeout: 50000, batch: 1, consumerGroup: 'g' };
 const NOW = { batch: 1, consumerGroup: 'g' };
@@ -13,6 +16,7 @@ const setGroup = (queen, action, queue, group = 'g') => queen.post(`/api/v1/cons
 
 /* Starts a poll, and waits until a claim has come back empty for it. */
 async function parkOn(queen, start) {
+    await quiet(queen.instance);
     const before = await queen.counters();
     const poll = start();
     await until(async () => {
@@ -150,7 +154,7 @@ describe('pauses and limits on consuming', () => {
     it('the keeper wakes a poll that nobody has told', async () => {
         const queue = await filled({ paused: true });
         const { poll } = await park(near.queen, () => near.queen.pop(queue, LONG));
-        await near.instance.psql(`update queen.queues set paused = false where name = '${queue}'`);
+        await storeOptions(near.instance, queue, { paused: false });
         assert.deepEqual(ids(await poll), ['a']);
     });
 
@@ -158,12 +162,12 @@ describe('pauses and limits on consuming', () => {
         await near.queen.take(await filled({ maxConcurrency: 1 }), ['a'], NOW);
         const queue = unique();
         const { poll } = await park(near.queen, () => near.queen.pop(queue, LONG));
-        await near.instance.psql('alter table queen.group_usage rename to unreadable');
+        const restore = await hideGroupUsage(near.instance);
         try {
             const { keeper_looks: looks } = await near.queen.counters();
             await until(async () => (await near.queen.servedCounters()).keeper_looks > looks + 2, 'the keeper has looked');
         } finally {
-            await near.instance.psql('alter table queen.unreadable rename to group_usage');
+            await restore();
             await near.queen.push(queue, ['a']);
             await poll;
         }

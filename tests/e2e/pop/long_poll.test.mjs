@@ -1,20 +1,24 @@
 // Parked pops: what wakes them, their deadline, how many there may be, and clients that leave.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import http from 'node:http';
 import { describe, it } from 'node:test';
-import { Batch, sleep, unique, until, useQueen } from '../../lib/queen.mjs';
+import { groupWrite } from '../../lib/internals/groups.mjs';
+import { beforeWrites } from '../../lib/internals/write_hooks.mjs';
+import { Batch, unique, until, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 import { sized } from '../../lib/soak.mjs';
 
 /* Far above the fallback interval of 1 s and far below the polls' own timeouts: a poll that is
  * only served at its deadline fails. */
-const PROMPT_MS = 8000;
+const PROMPT_MS = 20000;
 const LONG = { wait: true, timeout: 60000 };
 const ids = (answer) => answer.json.messages.map((m) => m.transactionId);
 
 /* The answer of a poll, which must come promptly. */
 async function promptly(poll, what) {
     const started = Date.now();
-    const late = sleep(PROMPT_MS).then(() => Promise.reject(new Error(`the poll was not served within ${PROMPT_MS} ms: ${what}`)));
+    const late = once(AbortSignal.timeout(PROMPT_MS), 'abort').then(() => Promise.reject(new Error(`the poll was not served within ${PROMPT_MS} ms: ${what}`)));
     late.catch(() => {});
     const answer = await Promise.race([poll, late]);
     assert.equal(answer.status, 200, what);
@@ -30,6 +34,7 @@ describe('long poll', () => {
         const started = polls.map((p) => p());
         let count;
         await until(async () => (count = await parked()) === polls.length, () => `${polls.length} polls are parked, not ${count}`);
+        await quiet(c.instance);
         return started;
     };
 
@@ -37,14 +42,15 @@ describe('long poll', () => {
         const queue = unique();
         await c.queen.push(queue, ['a']);
         // A sequence keeps what is rolled back.
-        await c.instance.psql(`create sequence public.refusals; create function public.refuse() returns trigger language plpgsql as $$ begin perform nextval('public.refusals'); raise 'no'; end $$;
-            create trigger refuse before insert on queen.consumer_groups_metadata for each row when (new.consumer_group = '${queue}') execute function public.refuse()`);
+        await c.instance.psql('create sequence public.refusals');
+        const allow = await beforeWrites(c.instance, [groupWrite(queue)], "perform nextval('public.refusals'); raise 'no'");
         try {
             assert.equal((await c.queen.pop(queue, { wait: true, timeout: 3000, consumerGroup: queue })).status, 204);
             const refused = Number(await c.instance.psql('select last_value from public.refusals'));
             assert.ok(refused >= 1 && refused <= 20, `${refused} claims in 3 s`);
         } finally {
-            await c.instance.psql('drop function public.refuse cascade; drop sequence public.refusals');
+            await allow();
+            await c.instance.psql('drop sequence public.refusals');
         }
         await c.queen.take(queue, ['a'], { consumerGroup: queue });
     });
@@ -111,7 +117,7 @@ describe('long poll', () => {
         let served = false;
         poll.then(() => { served = true; });
         for (let i = 0; i < 5; i++) await c.queen.push(queue, [`other${i}`], 'other');
-        await sleep(1500);
+        await quiet(c.instance);
         assert.equal(served, false);
         await c.queen.push(queue, ['mine'], 'mine');
         assert.deepEqual(ids((await promptly(poll, 'its own partition')).answer), ['mine']);

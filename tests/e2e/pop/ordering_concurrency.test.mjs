@@ -1,6 +1,7 @@
 // Many producers and consumers at once: every message exactly once, in order per partition.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { storedCursors } from '../../lib/internals/cursors.mjs';
 import { Batch, sleep, unique, useQueen } from '../../lib/queen.mjs';
 import { sized } from '../../lib/soak.mjs';
 
@@ -24,7 +25,7 @@ describe('ordering and concurrency', () => {
                     assert.ok(!held.has(p), `partition ${p} is delivered to two consumers at a time`);
                     held.add(p);
                 }
-                await sleep(2);
+                await sleep(2); // the consumer's work
                 const count = keep(batch);
                 for (const m of batch.messages.slice(0, count)) {
                     if (!seen.has(m.partition)) seen.set(m.partition, []);
@@ -55,9 +56,8 @@ describe('ordering and concurrency', () => {
         t.diagnostic(`4,000 messages in ${Date.now() - started} ms`);
         for (const [p, ids] of expected) assert.deepEqual(seen.get(p), ids, p);
         await c.queen.nothing(queue, { partitions: 100 });
-        const state = String(await c.instance.psql(`select count(*), bool_and(c.committed = p.last_offset), bool_and(c.batch_end is null), sum(c.total_consumed)
-            from queen.log_consumers c join queen.log_partitions p on p.id = c.partition_id join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`)).trim();
-        assert.equal(state, `20|t|t|${partitions * perPartition}`);
+        const cursors = await storedCursors(c.instance, queue);
+        assert.deepEqual(cursors.map(({ pending, leasedTo, consumed }) => [pending, leasedTo, consumed]), Array(20).fill([0, null, perPartition]));
     });
 
     it('two groups of consumers each get everything', { timeout: 60000 }, async () => {

@@ -2,8 +2,11 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { signal, startInstance } from '../../lib/instance.mjs';
+import { storedCursors } from '../../lib/internals/cursors.mjs';
+import { storeOptions } from '../../lib/internals/host_knowledge.mjs';
 import { startPgRelay } from '../../lib/pg_relay.mjs';
 import { Batch, Queen, unique, until, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 import { sendTogether } from '../../lib/together.mjs';
 
 const GROUP = { consumerGroup: 'g', subscriptionMode: 'all' };
@@ -29,15 +32,12 @@ describe('a pop that follows an ack', () => {
     const counter = async (name) => Number(new RegExp(`^queen_${name}(?:\\{.*\\})? (\\d+)$`, 'm').exec((await queen.get('/metrics/prometheus')).text)[1]);
     const piggybacks = () => counter('pop_piggybacks_total');
     const ackOf = ({ messages: [{ transactionId, partitionId }], leaseId }) => ({ transactionId, partitionId, leaseId, consumerGroup: 'g' });
-    const cursor = ({ partitionId }, column) => database.instance.psql(
-        `select ${column} from queen.log_consumers where partition_id = '${partitionId}' and consumer_group = 'g'`);
+    const cursor = async ({ partitionId }) => (await storedCursors(database.instance, { partitionId })).find(({ group }) => group === 'g');
 
     /* Resolves once the worker has no statement open for its polls. */
     async function parked(polls) {
-        await until(async () => {
-            const { pop_parked: waiting, database_connections: up, database_idle: idle } = await queen.counters();
-            return waiting === polls && up === idle;
-        }, `${polls} polls are parked`);
+        await until(async () => (await queen.counters()).pop_parked === polls, `${polls} polls are parked`);
+        await quiet(instance, database.instance);
     }
 
     async function subscribedQueue() {
@@ -68,7 +68,7 @@ describe('a pop that follows an ack', () => {
         const { queue, first, poll, before: count } = await leaseAndWait(parameters);
         assert.equal((await first.complete())[0].leaseReleased, true);
         const second = new Batch(queen, (await poll).json);
-        assert.equal(await cursor(first, 'round(extract(epoch from lease_expires_at - lease_acquired_at))'), '77');
+        assert.equal(Math.round((await cursor(first)).leaseSeconds), 77);
         assert.equal((await first.complete())[0].leaseReleased, true, 'a repeat of the ack');
         assert.equal((await queen.extend(second.leaseId)).status, 200);
         await second.ack([['b', 'retry']]);
@@ -136,9 +136,9 @@ describe('a pop that follows an ack', () => {
 
     it('gets nothing from a queue that another host has just paused', async () => {
         const { queue, first, poll } = await leaseAndWait();
-        await database.instance.psql(`update queen.queues set paused = true where name = '${queue}'`);
+        await storeOptions(database.instance, queue, { paused: true });
         await first.complete();
-        assert.equal(await cursor(first, 'worker_id'), '');
+        assert.equal((await cursor(first)).leaseId, null);
         await queen.configure(queue, { paused: false }, { mode: 'merge' });
         assert.equal((await poll).json.messages[0].transactionId, 'b');
     });

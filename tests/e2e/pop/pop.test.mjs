@@ -1,6 +1,8 @@
 // The three pop routes: shape, budgets, parameters, discovery, autoAck, deliveryAttempt.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { storedCursor, storedCursors } from '../../lib/internals/cursors.mjs';
+import { damageSegments, deleteSegments } from '../../lib/internals/segments.mjs';
 import { assertError, Batch, QUEUE_MODE, TIME, unique, until, useQueen, UUID, UUID_V7 } from '../../lib/queen.mjs';
 
 const TOP = ['success', 'queue', 'partition', 'partitionId', 'leaseId', 'consumerGroup', 'messages', 'partitionsClaimed'];
@@ -65,8 +67,8 @@ describe('pop', { concurrency: 4 }, () => {
     it('creates the queue it names', async () => {
         const queue = unique('ns.task.q');
         await c.queen.nothing(queue, { consumerGroup: 'g' });
-        const row = String(await c.instance.psql(`select namespace || '|' || task from queen.queues where name = '${queue}'`)).trim();
-        assert.equal(row, 'ns|task');
+        const { namespace, task } = (await c.queen.get(`/api/v1/resources/queues/${queue}`)).json;
+        assert.deepEqual([namespace, task], ['ns', 'task']);
     });
 
     it('leases: the batch goes to nobody else of the group, and to every other group', async () => {
@@ -368,8 +370,7 @@ describe('pop', { concurrency: 4 }, () => {
 
     describe('gaps that retention left', { concurrency: 4 }, () => {
         /* Deletes the stored segments that begin at one of these offsets. */
-        const drop = (queue, offsets) => c.instance.psql(`delete from queen.log_segments s using queen.log_partitions p join queen.queues q on q.id = p.queue_id
-            where s.partition_id = p.id and q.name = '${queue}' and s.base_offset in (${offsets})`);
+        const drop = (queue, offsets) => deleteSegments(c.instance, queue, offsets);
 
         it('are stepped over, at the head and in the middle', async () => {
             const queue = unique();
@@ -389,9 +390,7 @@ describe('pop', { concurrency: 4 }, () => {
             await c.queen.push(queue, ['c']);
             await drop(queue, [0, 2]);
             await c.queen.nothing(queue);
-            const cursor = () => c.instance.psql(`select c.committed = p.last_offset from queen.log_consumers c
-                join queen.log_partitions p on p.id = c.partition_id join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`);
-            assert.equal(await cursor(), 't', 'the cursor is sealed to the last offset');
+            assert.equal((await storedCursor(c.instance, queue)).pending, 0, 'the cursor is sealed to the last offset');
             await c.queen.push(queue, ['d']);
             await c.queen.take(queue, ['d']);
         });
@@ -401,8 +400,7 @@ describe('pop', { concurrency: 4 }, () => {
         for (const [batch, autoAck] of [[1, false], [3, false], [5, false], [2, true]]) {
             const queue = unique(), consumerGroup = 'g', taken = [];
             for (const name of ['a', 'b', 'c', 'd', 'e']) await c.queen.push(queue, [name]);
-            await c.instance.psql(`update queen.log_segments s set blob = '\\xdeadbeef' from queen.log_partitions p join queen.queues q on q.id = p.queue_id
-                                   where s.partition_id = p.id and q.name = '${queue}' and s.base_offset in (1, 4)`);
+            await damageSegments(c.instance, queue, [1, 4]);
             await until(async () => {
                 const answer = await c.queen.pop(queue, { batch, autoAck, consumerGroup });
                 if (answer.status === 200) {
@@ -414,8 +412,8 @@ describe('pop', { concurrency: 4 }, () => {
             assert.deepEqual(taken, ['a', 'c', 'd']);
             await until(async () => {
                 await c.queen.pop(queue, { batch, autoAck, consumerGroup });
-                return await c.instance.psql(`select c.committed, c.batch_end is null from queen.log_consumers c join queen.log_partitions p on p.id = c.partition_id
-                                              join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`) === '4|t';
+                const cursors = await storedCursors(c.instance, queue);
+                return cursors.length === 1 && cursors[0].committed === 4 && cursors[0].leasedTo === null;
             }, 'the cursor at the end');
             const letters = await until(async () => { // an autoAck pop moves the cursor before it files them
                 const { messages } = (await c.queen.get(`/api/v1/dlq?queue=${queue}`)).json;
@@ -429,12 +427,13 @@ describe('pop', { concurrency: 4 }, () => {
     it('redelivers the whole batch when its lease expires', async () => {
         const queue = unique();
         await c.queen.push(queue, ['a', 'b', 'c']);
+        const started = Date.now();
         const lost = await c.queen.take(queue, ['a', 'b'], { batch: 2, leaseSeconds: 1 });
-        await c.queen.nothing(queue);
         const again = await until(async () => {
             const answer = await c.queen.pop(queue);
             return answer.status === 200 && answer;
         }, 'the expired batch is claimable');
+        assert.ok(Date.now() - started >= 1000, 'not while it is leased');
         assert.deepEqual(ids(again), ['a', 'b', 'c']);
         assert.notEqual(again.json.leaseId, lost.leaseId);
         assert.equal(again.json.messages[0].deliveryAttempt, 2);

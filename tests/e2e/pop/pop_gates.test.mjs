@@ -1,10 +1,19 @@
 // delayedProcessing and windowBuffer: what they hold back, and that nothing is held back for ever.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { storedCursor } from '../../lib/internals/cursors.mjs';
+import { ageMessages, storedSegments } from '../../lib/internals/segments.mjs';
 import { sleep, unique, until, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 
 const age = (message) => Date.now() - Date.parse(message.createdAt);
 const ids = (answer) => answer.json.messages.map((m) => m.transactionId);
+
+/* A slow machine may serve the first pop already; the age of the message tells whether that was right. */
+async function popThenPoll(pop, queue) {
+    const first = await pop(queue, {});
+    return first.status === 204 ? pop(queue, { wait: true, timeout: 20000 }) : first;
+}
 
 describe('pop gates', { concurrency: 8 }, () => {
     const c = useQueen();
@@ -19,8 +28,7 @@ describe('pop gates', { concurrency: 8 }, () => {
             const queue = unique();
             await c.queen.configure(queue, { delayedProcessing: 3 }, { namespace: queue });
             await c.queen.push(queue, ['a', 'b']);
-            assert.equal((await pop(queue, {})).status, 204);
-            const answer = await pop(queue, { wait: true, timeout: 20000 });
+            const answer = await popThenPoll(pop, queue);
             assert.equal(answer.status, 200, 'the poll is woken by the end of the delay');
             assert.deepEqual(ids(answer), ['a', 'b']);
             assert.ok(age(answer.json.messages[0]) >= 3000, `delivered at the age of ${age(answer.json.messages[0])} ms`);
@@ -30,8 +38,7 @@ describe('pop gates', { concurrency: 8 }, () => {
             const queue = unique();
             await c.queen.configure(queue, { windowBuffer: 3 }, { namespace: queue });
             await c.queen.push(queue, ['a']);
-            assert.equal((await pop(queue, {})).status, 204);
-            const answer = await pop(queue, { wait: true, timeout: 20000 });
+            const answer = await popThenPoll(pop, queue);
             assert.equal(answer.status, 200, 'the poll is woken by the end of the window');
             assert.deepEqual(ids(answer), ['a']);
             assert.ok(age(answer.json.messages[0]) >= 3000, `delivered at the age of ${age(answer.json.messages[0])} ms`);
@@ -41,11 +48,12 @@ describe('pop gates', { concurrency: 8 }, () => {
     it('delayedProcessing looks at each segment: older ones go, younger ones stay', async () => {
         const queue = unique();
         await c.queen.push(queue, ['old1', 'old2']);
-        await c.queen.configure(queue, { delayedProcessing: 4 });
+        await c.queen.configure(queue, { delayedProcessing: 300 });
         await c.queen.nothing(queue);
-        await sleep(4500);
+        await ageMessages(c.instance, queue, '10 min');
         await c.queen.push(queue, ['young']);
         const batch = await c.queen.take(queue, ['old1', 'old2']);
+        await c.queen.configure(queue, { delayedProcessing: 4 });
         await batch.complete();
         const rest = await c.queen.take(queue, ['young'], {}, { waitMs: 20000 });
         assert.ok(age(rest.messages[0]) >= 4000);
@@ -55,7 +63,7 @@ describe('pop gates', { concurrency: 8 }, () => {
         const queue = unique();
         await c.queen.configure(queue, { delayedProcessing: 2 });
         const poll = c.queen.pop(queue, { wait: true, timeout: 25000 });
-        await sleep(500);
+        await quiet(c.instance);
         await c.queen.push(queue, ['a']);
         const answer = await poll;
         assert.equal(answer.status, 200);
@@ -86,7 +94,7 @@ describe('pop gates', { concurrency: 8 }, () => {
             while (!stop) {
                 await c.queen.push(queue, [`m${pushed}`]);
                 pushed++;
-                await sleep(400);
+                await sleep(400); // the pace of the writer
             }
         })();
         try {
@@ -115,11 +123,12 @@ describe('pop gates', { concurrency: 8 }, () => {
     it('the gates look at one partition each', async () => {
         const queue = unique();
         await c.queen.push(queue, ['a'], 'quiet');
-        await c.queen.configure(queue, { windowBuffer: 4 });
-        await sleep(4500);
+        await ageMessages(c.instance, queue, '10 min');
+        await c.queen.configure(queue, { windowBuffer: 300 });
         await c.queen.push(queue, ['b'], 'busy');
         await c.queen.take(queue, ['a'], { partitions: 10 });
         await c.queen.nothing(queue, { partitions: 10 });
+        await c.queen.configure(queue, { windowBuffer: 2 });
         await c.queen.take(queue, ['b'], { partitions: 10 }, { waitMs: 20000 });
     });
 
@@ -138,7 +147,7 @@ describe('pop gates', { concurrency: 8 }, () => {
         await c.queen.push(queue, Array.from({ length: 60 }, (_, i) => `m${i}`));
         await c.queen.nothing(queue);
         const polls = [c.queen.pop(queue, { wait: true, timeout: 60000 }), c.queen.pop(queue, { wait: true, timeout: 60000, consumerGroup: 'other' })];
-        await sleep(300);
+        await quiet(c.instance);
         await c.queen.push(queue, Array.from({ length: 39 }, (_, i) => `n${i}`));
         await c.queen.nothing(queue);
         await c.queen.push(queue, ['last']);
@@ -152,10 +161,7 @@ describe('pop gates', { concurrency: 8 }, () => {
 
     describe('minPopWaitTime', { concurrency: 8 }, () => {
         /* claimable at T, served at the earliest at T + option, by the clock of the database */
-        const waited = async (queue) => Number(await c.queen.instance.psql(
-            `select round(1000 * extract(epoch from c.lease_acquired_at - s.created_at)) from queen.queues q
-             join queen.log_partitions p on p.queue_id = q.id join queen.log_consumers c on c.partition_id = p.id
-             join queen.log_segments s on s.partition_id = p.id where q.name = '${queue}' order by s.base_offset limit 1`));
+        const waited = async (queue) => Math.round((await storedCursor(c.instance, queue)).leasedAt - (await storedSegments(c.instance, queue))[0].createdAt);
 
         it('holds an under-full claim back for that long, and delivers what has gathered', async () => {
             const queue = unique();
@@ -172,7 +178,7 @@ describe('pop gates', { concurrency: 8 }, () => {
             await c.queen.configure(queue, { minPopWaitTime: 60000 });
             const poll = c.queen.pop(queue, { wait: true, timeout: 50000, batch: 3 });
             await c.queen.push(queue, ['a']);
-            await sleep(300);
+            await quiet(c.instance);
             await c.queen.push(queue, ['b', 'c']);
             assert.deepEqual(ids(await poll), ['a', 'b', 'c']);
             assert.ok(await waited(queue) < 30000);
@@ -184,7 +190,7 @@ describe('pop gates', { concurrency: 8 }, () => {
                 await c.queen.configure(queue, { minPopWaitTime: 60000 });
                 const poll = c.queen.pop(queue, { wait: true, timeout: 50000, batch: 2 });
                 await c.queen.push(queue, ['a']);
-                await sleep(20);
+                await quiet(c.instance);
                 await c.queen.push(queue, ['b']);
                 assert.deepEqual(ids(await poll), ['a', 'b']);
             }
@@ -210,9 +216,9 @@ describe('pop gates', { concurrency: 8 }, () => {
                 await c.queen.configure(queue, { minPopWaitTime: 60000 });
                 await c.queen.push(queue, ['a']);
                 const before = c.queen.pop(queue, { wait: true, timeout: 8000, batch: 10 });
-                await sleep(200);
+                await quiet(c.instance);
                 const hurried = c.queen.pop(queue, { wait: true, timeout: 3000, batch: 10 });
-                await sleep(200);
+                await quiet(c.instance);
                 others = await Promise.all([before, c.queen.pop(queue, { wait: true, timeout: 8000, batch: 10 })]);
                 return hurried;
             });
@@ -240,7 +246,7 @@ describe('pop gates', { concurrency: 8 }, () => {
             await c.queen.configure(queue, { minPopWaitTime: 60000 });
             await c.queen.push(queue, ['a', 'b']);
             const held = c.queen.pop(queue, { wait: true, timeout: 4000, batch: 10, partitions: 5 });
-            await sleep(300);
+            await quiet(c.instance);
             await c.queen.take(queue, ['a'], { batch: 1, wait: true, timeout: 50000 });
             assert.equal((await held).status, 204, 'the rest is leased');
         });

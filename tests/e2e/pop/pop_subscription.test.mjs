@@ -1,7 +1,8 @@
 // Where a consumer group starts: subscriptionMode, subscriptionFrom, the durable record, partitions born later.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { sleep, unique, until, useQueen } from '../../lib/queen.mjs';
+import { sleep, unique, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 
 describe('pop subscription', { concurrency: 8 }, () => {
     const c = useQueen();
@@ -82,9 +83,9 @@ describe('pop subscription', { concurrency: 8 }, () => {
     it('subscriptionFrom=<time> starts at the first segment of that time or later', async () => {
         const queue = unique();
         await c.queen.push(queue, ['a']);
-        await sleep(20);
+        await sleep(20); // the segments get different times
         await c.queen.push(queue, ['b', 'c']);
-        await sleep(20);
+        await sleep(20); // the segments get different times
         await c.queen.push(queue, ['d']);
         const { json } = await c.queen.pop(queue, { consumerGroup: 'look' });
         const [, b, , d] = json.messages.map((m) => m.createdAt);
@@ -158,7 +159,7 @@ describe('pop subscription', { concurrency: 8 }, () => {
     it('a new subscription made by a long poll gets the push that wakes it', async () => {
         const queue = await old();
         const poll = c.queen.pop(queue, { consumerGroup: 'g', subscriptionMode: 'new', wait: true, timeout: 20000 });
-        await sleep(1500);
+        await quiet(c.instance);
         await c.queen.push(queue, ['x']);
         const answer = await poll;
         assert.equal(answer.status, 200);
@@ -166,15 +167,13 @@ describe('pop subscription', { concurrency: 8 }, () => {
     });
 
     describe('a poll that only wants what is new gets all of a queue that is younger than itself', () => {
-        const parked = () => until(async () => (await c.queen.counters()).pop_parked >= 1, 'the poll is parked');
         const poll = { consumerGroup: 'g', subscriptionMode: 'new', wait: true, timeout: 20000 };
         const ids = (answer) => (answer.status === 200 ? answer.json.messages.map((m) => m.transactionId) : []);
 
         it('one that was deleted and comes again', async () => {
             const queue = await old();
             const waiting = c.queen.pop(queue, poll);
-            await parked();
-            await sleep(1000);
+            await quiet(c.instance);
             await c.queen.request('DELETE', `/api/v1/resources/queues/${queue}`);
             await c.queen.push(queue, ['fresh']);
             assert.deepEqual(ids(await waiting), ['fresh']);
@@ -184,8 +183,7 @@ describe('pop subscription', { concurrency: 8 }, () => {
             const namespace = unique('n');
             await c.queen.push(`${namespace}.a`, ['old']);
             const waiting = c.queen.popDiscover({ namespace, ...poll });
-            await parked();
-            await sleep(1000);
+            await quiet(c.instance);
             await c.queen.push(`${namespace}.b`, ['fresh']);
             assert.deepEqual(ids(await waiting), ['fresh']);
         });

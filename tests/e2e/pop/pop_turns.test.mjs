@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import { CURSORS, blocked, hold } from '../../lib/hold.mjs';
+import { leaseStarts } from '../../lib/internals/cursors.mjs';
+import { STOP_SEGMENT_READS } from '../../lib/internals/log_locks.mjs';
 import { metric, refusals } from '../../lib/load_probe.mjs';
 import { Batch, query, unique, until, useQueen } from '../../lib/queen.mjs';
 import { answerFiles, slowReaders } from '../../lib/slow_readers.mjs';
@@ -41,12 +43,8 @@ async function lineUp(...steps) {
 
 /* How many of the answers were leased by a statement before the last one's, and how many by the same. */
 async function leasedBeforeLast(answers) {
-    const leases = answers.map((answer) => answer.json.leaseId);
-    const counts = await c.instance.psql(`select count(*) filter (where c.lease_acquired_at < l.lease_acquired_at),
-            count(*) filter (where c.lease_acquired_at = l.lease_acquired_at)
-        from queen.log_consumers c, queen.log_consumers l
-        where l.worker_id = '${leases.pop()}' and c.worker_id = any ('{${leases}}')`);
-    return counts.split('|').map(Number);
+    const starts = await leaseStarts(c.instance, answers.map((answer) => answer.json.leaseId)), last = starts.pop();
+    return [starts.filter((start) => start < last).length, starts.filter((start) => start === last).length];
 }
 
 describe('turns', () => {
@@ -106,9 +104,9 @@ describe('large answers', () => {
         await push(range(6).map(() => ({ queue, payload: 'x'.repeat(530000) })));
         const answers = await lineUp(() => range(12).map((i) => c.queen.pop(queue, { consumerGroup: `g${i}`, ...WAIT })));
         assert.deepEqual(answers.map((answer) => answer.json.messages.length), Array(12).fill(6));
-        const most = await c.instance.psql(`select max(n) from (select count(*) as n from queen.log_consumers
-            where worker_id = any ('{${answers.map((answer) => answer.json.leaseId)}}') group by lease_acquired_at) as s`);
-        assert.ok(Number(most) <= 5, `${most} in one statement`);
+        const starts = await leaseStarts(c.instance, answers.map((answer) => answer.json.leaseId));
+        const most = Math.max(...starts.map((start) => starts.filter((other) => other === start).length));
+        assert.ok(most >= 1 && most <= 5, `${most} in one statement`);
     });
 
     it('are shorter while a crowd waits for them', async () => {
@@ -135,7 +133,7 @@ describe('large fetches', () => {
         await push([{ queue, payload }, { queue: quiet, payload: 1 }]);
         const body = (name) => JSON.stringify(fetchOf(name, { maxWaitMs: 30000 }));
         const arrived = (count) => until(() => c.queen.counters().then((n) => n.admission_waiting + n.pop_parked === count), `${count} have arrived`);
-        const release = await hold(c.instance, 'lock table queen.log_segments');
+        const release = await hold(c.instance, STOP_SEGMENT_READS);
         const crowd = slowReaders(c.instance, Array(24).fill(['POST', '/api/v1/fetch', body(queue)]));
         let small;
         try {

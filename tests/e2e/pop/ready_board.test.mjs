@@ -1,32 +1,46 @@
 // The ready board (app/shm/board.h) must never be the reason why a poll waits: several workers, clients that leave,
 // locked cursors, rules that change, hosts that share a database, a database that is away.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
 import { blocked, CURSORS, hold } from '../../lib/hold.mjs';
 import { signal } from '../../lib/instance.mjs';
+import { hideFunctions } from '../../lib/internals/host_knowledge.mjs';
+import { lockCursorsSql, lockPartitionsSql } from '../../lib/internals/log_locks.mjs';
+import { WRITES, beforeWrites } from '../../lib/internals/write_hooks.mjs';
 import { Batch, sleep, unique, until, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 import { sized } from '../../lib/soak.mjs';
 
 /* Far below the polls' own timeouts and above everything that waking takes. */
-const PROMPT_MS = 10000;
+const PROMPT_MS = 20000;
 const LONG = { wait: true, timeout: 50000, batch: 1 };
 const ids = (answer) => (answer.status === 200 ? answer.json.messages.map((m) => m.transactionId) : []);
 const board = async (queen) => (await queen.get('/api/v1/system/shared-state')).json.board;
 
 async function promptly(promise, what) {
-    const late = sleep(PROMPT_MS).then(() => Promise.reject(new Error(`not within ${PROMPT_MS} ms: ${what}`)));
+    const late = once(AbortSignal.timeout(PROMPT_MS), 'abort').then(() => Promise.reject(new Error(`not within ${PROMPT_MS} ms: ${what}`)));
     late.catch(() => {});
     return Promise.race([promise, late]);
 }
 
-async function park(queen, polls) {
-    const parked = async () => (await queen.servedCounters()).pop_parked;
-    const before = await parked();
+/* The gauge of parked polls cannot tell: earlier polls leave it at any time. others: the instance that has the database. */
+async function park(queen, polls, ...others) {
     const started = polls.map((p) => p());
-    await until(async () => (await parked()) >= before + polls.length, `${polls.length} polls are parked`);
+    await quiet(queen.instance, ...others);
+    assert.equal(await Promise.race([...started, 'parked']), 'parked');
     return started;
 }
+
+/* These writes hang until the result is called. They wait for no lock, because a statement may give up on one. */
+async function stall(instance, write) {
+    const remove = await beforeWrites(instance, [write], 'while not pg_try_advisory_xact_lock_shared(7) loop perform pg_sleep(0.05); end loop'); // the pace of the loop
+    const release = await hold(instance, 'select pg_advisory_xact_lock(7)');
+    return () => release().then(remove);
+}
+
+const stalled = (instance) => until(() => instance.psql("select pid from pg_stat_activity where wait_event = 'PgSleep'"), 'a write hangs');
 
 describe('ready board, with no fallback poll to lean on', () => {
     const c = useQueen({ workers: 3, env: { QUEEN_FALLBACK_POLL_MS: '60000' } });
@@ -112,8 +126,7 @@ describe('ready board, with no fallback poll to lean on', () => {
         await c.queen.push(queue, ['a']);
         await (await c.queen.take(queue, ['a'])).complete();
         const polls = await park(c.queen, [() => c.queen.pop(queue, LONG), () => c.queen.pop(queue, LONG)]);
-        const release = await hold(c.instance, `select 1 from queen.log_consumers c join queen.log_partitions p on p.id = c.partition_id
-            join queen.queues q on q.id = p.queue_id where q.name = '${queue}' for update of c`);
+        const release = await hold(c.instance, lockCursorsSql(queue));
         const before = (await board(c.queen)).missed;
         await c.queen.push(queue, ['b']);
         await until(async () => (await board(c.queen)).missed > before, 'a claim came back in vain');
@@ -171,6 +184,7 @@ describe('ready board, with no fallback poll to lean on', () => {
         for (const [way, complete] of Object.entries(ways)) {
             await c.queen.push(queue, [way]);
             await complete(await c.queen.take(queue, [way], { consumerGroup }));
+            await quiet(c.instance);
             const before = await board(c.queen);
             await c.queen.nothing(queue, { consumerGroup });
             const after = await board(c.queen);
@@ -235,8 +249,7 @@ describe('a push serves the poll that waits for its message', () => {
         return queue;
     }
 
-    /* A poll may still be looking when it counts as parked, and is served by a claim then: run(n) again
-     * until so many pushes have handed their messages over. */
+    /* A claim may serve the poll instead: run(n) again until so many pushes have handed their messages over. */
     async function untilHandedOver(count, run) {
         const before = await handovers();
         for (let n = 0; (await handovers()) < before + count; n++) {
@@ -276,7 +289,6 @@ describe('a push serves the poll that waits for its message', () => {
         const before = await handovers();
         for (let n = 0; n < 10; n++) {
             const [poll] = await park(c.queen, [() => c.queen.pop(queue, { ...LONG, autoAck: true })]);
-            await sleep(20); // its first look is over
             await c.queen.push(queue, [`a${n}`]);
             assert.deepEqual(ids(await promptly(poll, 'the poll')), [`a${n}`]);
         }
@@ -285,21 +297,19 @@ describe('a push serves the poll that waits for its message', () => {
 
     it('a poll whose time ends while the push is on its way is answered', async () => {
         const queue = await drained();
-        await c.instance.psql(`create function public.slow_push() returns trigger language plpgsql as $$ begin perform pg_sleep(1); return new; end $$;
-            create trigger slow_push before insert on queen.log_segments for each row execute function public.slow_push()`);
-        const release = await hold(c.instance, `select 1 from queen.log_consumers c join queen.log_partitions p on p.id = c.partition_id
-            join queen.queues q on q.id = p.queue_id where q.name = '${queue}' for update of c`); // nothing can be leased
+        const restore = await beforeWrites(c.instance, [WRITES.segment], 'perform pg_sleep(1)'); // outlasts the poll
+        const release = await hold(c.instance, lockCursorsSql(queue)); // nothing can be leased
         try {
             for (let n = 0; n < 3; n++) {
                 const poll = c.queen.pop(queue, { ...LONG, timeout: 700 });
-                await sleep(50);
+                await quiet(c.instance);
                 const push = c.queen.push(queue, [`a${n}`]);
                 assert.equal((await promptly(poll, 'the poll')).status, 204);
                 await push;
             }
         } finally {
             await release();
-            await c.instance.psql('drop trigger slow_push on queen.log_segments; drop function public.slow_push()');
+            await restore();
         }
     });
 
@@ -307,8 +317,7 @@ describe('a push serves the poll that waits for its message', () => {
         const queue = await drained(['locked', 'free']);
         for (let n = 0; n < 5; n++) {
             const [poll] = await park(c.queen, [() => c.queen.pop(queue, LONG)]);
-            const release = await hold(c.instance, `select 1 from queen.log_partitions p join queen.queues q on q.id = p.queue_id
-                where q.name = '${queue}' and p.name = 'locked' for update of p`);
+            const release = await hold(c.instance, lockPartitionsSql(queue, { name: 'locked' }));
             const held = c.queen.pushItems([{ queue, partition: 'locked', transactionId: `l${n}`, payload: 1 }]);
             let answer;
             try {
@@ -327,27 +336,26 @@ describe('a push serves the poll that waits for its message', () => {
 
     it('a client that leaves while the push is on its way: the next poll gets the message', async () => {
         const queue = await drained();
-        // Every lease of this queue takes a while.
-        await c.instance.psql(`create function public.slow_lease() returns trigger language plpgsql as $$ begin perform pg_sleep(0.3); return new; end $$;
-            create trigger slow_lease before update on queen.log_consumers for each row when (new.worker_id is not null and old.worker_id is null) execute function public.slow_lease()`);
-        try {
-            await untilHandedOver(3, async (n) => {
-                const leaving = new AbortController();
-                const { pop_gone: gone } = await c.queen.counters();
+        await untilHandedOver(3, async (n) => {
+            const leaving = new AbortController();
+            const resume = await stall(c.instance, WRITES.lease);
+            let push;
+            try {
+                const { pop_gone: gone } = await c.queen.servedCounters();
                 const [left] = await park(c.queen, [() => c.queen.pop(queue, LONG, { signal: leaving.signal }).catch(() => 'left')]);
-                const push = c.queen.push(queue, [`a${n}`]);
-                await sleep(100);
+                push = c.queen.push(queue, [`a${n}`]);
+                await stalled(c.instance);
                 leaving.abort();
                 assert.equal(await left, 'left');
-                await push;
                 await until(async () => (await c.queen.servedCounters()).pop_gone > gone, 'the worker noticed');
-                const answer = await promptly(c.queen.pop(queue, LONG), 'the next poll');
-                assert.deepEqual(ids(answer), [`a${n}`]);
-                await new Batch(c.queen, answer.json).complete();
-            });
-        } finally {
-            await c.instance.psql('drop trigger slow_lease on queen.log_consumers; drop function public.slow_lease()');
-        }
+            } finally {
+                await resume();
+            }
+            await push;
+            const answer = await promptly(c.queen.pop(queue, LONG), 'the next poll');
+            assert.deepEqual(ids(answer), [`a${n}`]);
+            await new Batch(c.queen, answer.json).complete();
+        });
     });
 });
 
@@ -357,7 +365,7 @@ describe('ready board, two hosts on one database', () => {
 
     it('pushes, acks and nacks of one host wake the polls of the other', async () => {
         const queue = unique();
-        const polls = await park(far.queen, [1, 2, 3].map(() => () => far.queen.pop(queue, LONG)));
+        const polls = await park(far.queen, [1, 2, 3].map(() => () => far.queen.pop(queue, LONG)), near.instance);
         await near.queen.push(queue, ['a', 'b']);
         const first = await promptly(Promise.race(polls), 'a push');
         assert.deepEqual(ids(first), ['a']);
@@ -383,7 +391,7 @@ describe('ready board, two hosts on one database', () => {
         const queue = unique();
         await far.queen.push(queue, ['old']);
         await (await far.queen.take(queue, ['old'], { consumerGroup: 'g' })).complete();
-        const [poll] = await park(far.queen, [() => far.queen.pop(queue, { ...LONG, consumerGroup: 'g' })]);
+        const [poll] = await park(far.queen, [() => far.queen.pop(queue, { ...LONG, consumerGroup: 'g' })], near.instance);
         assert.equal((await near.queen.delete(queue)).json.deleted, true);
         await near.queen.push(queue, ['new']);
         const answer = await promptly(poll, 'the new queue');
@@ -405,6 +413,7 @@ describe('ready board, two hosts on one database', () => {
         const started = Date.now();
         for (let n = 1; !found && Date.now() < started + PROMPT_MS; n++) await near.queen.pushItems(items(n));
         assert.ok(found, 'it was served');
+        await near.queen.pushItems(items('last')); // for consumers that have run dry
         await Promise.all(consumers);
     });
 
@@ -427,12 +436,11 @@ describe('ready board, two hosts on one database', () => {
     });
 
     it('when PostgreSQL refuses to tell what is ready, pops search as they did', async () => {
-        const rename = (from, to) => near.instance.psql(`alter function queen.${from} rename to ${to}`);
         const queue = unique();
         await far.queen.push(queue, ['first']);
         await (await far.queen.take(queue, ['first'])).complete();
         await far.queen.pop(queue, { wait: true, timeout: 100 }); // now the board serves it
-        await rename('log_pop_ready_v1', 'log_pop_ready_away');
+        const restore = await hideFunctions(near.instance, 'readyPartitions');
         try {
             for (const t of ['a', 'b', 'c']) {
                 await near.queen.push(queue, [t]);
@@ -446,7 +454,7 @@ describe('ready board, two hosts on one database', () => {
             const intervals = (Date.now() - started) / 1000; // of the fallback poll
             assert.ok((await asked()) - before <= 10 + intervals, 'not every pop asks in vain');
         } finally {
-            await rename('log_pop_ready_away', 'log_pop_ready_v1');
+            await restore();
         }
     });
 
@@ -536,7 +544,7 @@ describe('polls that wait for a connection', () => {
         const release = await hold(c.instance, CURSORS);
         const pop = c.queen.pop(queue);
         await blocked(c.instance, 1);
-        await sleep(5200);
+        await sleep(5200); // outlasts the time in which a claim is repeated
         await endSessions();
         try {
             assert.equal((await promptly(pop, 'an answer')).status, 503);

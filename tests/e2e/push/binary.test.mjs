@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { binaryPush, binaryTransaction, bytes, COUNTS, frame, FRAMES, IDS, number, sized, ZSTD, zstd } from '../../lib/binary_body.mjs';
 import { hold } from '../../lib/hold.mjs';
+import { STOP_PARTITION_WRITES } from '../../lib/internals/log_locks.mjs';
 import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
 
 const LIMIT = 8 << 20;
@@ -139,7 +140,7 @@ describe('binary bodies', () => {
             const queue = unique().padEnd(nameLength, 'q');
             await c.queen.push(queue, ['first'], 'p');
             const body = binaryPush(flags, [queue, 'p', messages]);
-            const release = await hold(c.instance, 'lock table queen.log_partitions in exclusive mode');
+            const release = await hold(c.instance, STOP_PARTITION_WRITES);
             const answers = [];
             const sent = Array.from({ length: 9 }, async () => answers.push(await push(body)));
             await until(() => answers.length > 0, 'the refusal').finally(release);

@@ -4,8 +4,10 @@ import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { binaryPush, binaryTransaction, COUNTS, FRAMES, ZSTD } from '../../lib/binary_body.mjs';
 import { hold } from '../../lib/hold.mjs';
+import { STOP_PARTITION_WRITES } from '../../lib/internals/log_locks.mjs';
 import { refusals, times } from '../../lib/load_probe.mjs';
 import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 
 const PATIENT = '50000';
 const large = [{ payload: JSON.stringify('x'.repeat(4 << 20)) }];
@@ -24,7 +26,7 @@ describe('binary bodies that expand', () => {
     };
     const counters = () => c.queen.counters();
     const waiting = (count, what) => until(async () => (await counters()).admission_waiting === count, `${what}: ${count} wait`);
-    const stall = () => hold(c.instance, 'lock table queen.log_partitions in exclusive mode');
+    const stall = () => hold(c.instance, STOP_PARTITION_WRITES);
 
     // As with JSON bodies of 4 MiB, two start and the others wait.
     it('pushes take turns among the large bodies, and small ones pass them', async () => {

@@ -28,14 +28,12 @@ class Model {
 
 const range = (from, count) => Array.from({ length: count }, (_, i) => `t${from + i}`);
 
-/* Host a with a database of its own, host b on the same one. */
-async function withHosts(count, env, run) {
-    const hosts = [await startInstance({ workers: 2, env })];
+/* Starts hosts on the database of `near`. */
+async function withHosts(near, count, env, run) {
+    const QUEEN_DATABASE_URL = `host=${near.instance.runDir}/postgres user=queen dbname=queen`;
+    const hosts = [];
     try {
-        if (count > 1) {
-            const QUEEN_DATABASE_URL = `host=${hosts[0].runDir}/postgres user=queen dbname=queen`;
-            hosts.push(await startInstance({ workers: 2, env: { ...env, QUEEN_DATABASE_URL } }));
-        }
+        while (hosts.length < count) hosts.push(await startInstance({ workers: 2, env: { ...env, QUEEN_DATABASE_URL } }));
         const queens = hosts.map((h) => new Queen(h));
         await run(hosts, queens);
         queens.forEach((q) => q.close());
@@ -67,7 +65,7 @@ describe('dedup index', { concurrency: 1 }, () => {
         }));
 
     it('two hosts whose keepers die: every answer is as if one remembered everything', { timeout: 120000 }, () =>
-        withHosts(2, { QUEEN_DEDUP_CACHE_MB: '1' }, async (hosts, queens) => {
+        withHosts(c, 2, { QUEEN_DEDUP_CACHE_MB: '1' }, async (hosts, queens) => {
             const model = new Model(unique());
             let seed = 4711;
             const random = (n) => (seed = (seed * 48271) % 2147483647) % n;
@@ -83,7 +81,7 @@ describe('dedup index', { concurrency: 1 }, () => {
         }));
 
     it('more messages than the memory holds: the forgotten ones are searched for', { timeout: 120000 }, () =>
-        withHosts(1, { QUEEN_DEDUP_CACHE_MB: '1' }, async ([host], [queen]) => {
+        withHosts(c, 1, { QUEEN_DEDUP_CACHE_MB: '1' }, async ([host], [queen]) => {
             const model = new Model(unique());
             for (let i = 0; i < 120000; i += 5000) await model.push(queen, 'p', range(i, 5000));
             const state = (await queen.get('/api/v1/system/shared-state')).json.dedup;
@@ -94,7 +92,7 @@ describe('dedup index', { concurrency: 1 }, () => {
         }));
 
     it('without the cache every push searches, and finds', { timeout: 120000 }, () =>
-        withHosts(1, { QUEEN_DEDUP_CACHE: '0' }, async (_, [queen]) => {
+        withHosts(c, 1, { QUEEN_DEDUP_CACHE: '0' }, async (_, [queen]) => {
             const model = new Model(unique());
             await model.push(queen, 'p', range(0, 500));
             await model.push(queen, 'p', range(400, 200));

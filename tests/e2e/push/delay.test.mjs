@@ -6,6 +6,11 @@ import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
 import { blocked, hold } from '../../lib/hold.mjs';
 import { checkout, run } from '../../lib/instance.mjs';
+import { lockPartitionsSql, pinTimerSql } from '../../lib/internals/log_locks.mjs';
+import { READ_OUTBOX, outboxIsEmpty } from '../../lib/internals/outbox.mjs';
+import { ageFirstDelay, ageReceipt, purgeReceipts, receiptCount } from '../../lib/internals/receipts.mjs';
+import { fireTimers, fireTimersSql, makeTimersDue, makeTimersDueSql, storedTimers, timerCount } from '../../lib/internals/timers.mjs';
+import { ageHashes } from '../../lib/internals/txns.mjs';
 import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
 
 const WAIT = { waitMs: 20000 };
@@ -23,9 +28,9 @@ describe('delayed pushes', () => {
     const far = useFarHost(c, { workers: 1, env: { ...settings.env, QUEEN_REQUEST_TIMEOUT_MS: '4000' } });
     const sql = (text) => c.instance.psql(text);
     const timer = async (queue, key, options) => (await c.queen.get(`/api/v1/timers/${queue}/${key}`, options)).json;
-    const waiting = async (queue) => Number(await sql(`select count(*) from queen.log_timers where queue = '${queue}'`));
+    const waiting = (queue) => timerCount(c.instance, queue);
     const transact = async (items, more) => (await c.queen.post('/api/v1/transaction', { operations: [{ type: 'push', items }], ...more })).json;
-    const drained = () => until(async () => await sql('select count(*) from queen.outbox') === '0', 'the outbox is empty');
+    const drained = () => until(() => outboxIsEmpty(c.instance), 'the outbox is empty');
     async function push(...items) {
         const answer = await c.queen.pushItems(items);
         assert.equal(answer.status, 201, answer.text);
@@ -64,12 +69,11 @@ describe('delayed pushes', () => {
         for (const repeat of await Promise.all([sent, item(queue, 'a', { deliverAt: '2020-01-01' }), item(queue, 'a', {})].map((i) => push(i))))
             assert.deepEqual([repeat[0].status, repeat[0].message_id], ['duplicate', first.message_id]);
         assert.equal(await waiting(queue), 0);
-        const mine = `where message_id = '${first.message_id}'`;
-        await sql(`update queen.push_receipts set delivered_at = delivered_at - interval '61 min', kept_until = kept_until - interval '61 min' ${mine}`);
-        await sql(`update queen.log_txns set created_at = created_at - interval '61 min' where partition_id = '${m.partitionId}'`);
+        await ageReceipt(c.instance, first.message_id, '61 min');
+        await ageHashes(c.instance, m, '61 min');
         assert.deepEqual(statuses(await push(item(queue, 'a'))), ['queued']);
-        await sql('select queen.request_outcomes_purge_v1(1000, 3600)');
-        assert.equal(await sql(`select count(*) from queen.push_receipts ${mine}`), '0');
+        await purgeReceipts(c.instance);
+        assert.equal(await receiptCount(c.instance, first.message_id), 0);
     });
 
     it('is no duplicate for another tenant, or after its queue was deleted', async () => {
@@ -87,8 +91,7 @@ describe('delayed pushes', () => {
         const queue = unique();
         await push(item(queue, 'a'));
         const release = await hold(c.instance, 'select pg_advisory_xact_lock(1)');
-        const fire = sql(`update queen.log_timers set visible_at = now() where queue = '${queue}';
-            select from queen.log_timers_fire_v2(10); select pg_advisory_xact_lock(1)`);
+        const fire = sql(`${makeTimersDueSql(queue)}; ${fireTimersSql(10)}; select pg_advisory_xact_lock(1)`);
         await until(async () => await sql("select count(*) from pg_stat_activity where wait_event = 'advisory'") === '1', 'the fire waits');
         const repeat = push(item(queue, 'a'));
         await blocked(c.instance, 1);
@@ -167,8 +170,8 @@ describe('delayed pushes', () => {
             await drained();
         },
     };
-    const makeDue = (queue) => sql(`update queen.log_timers set visible_at = now() where queue = '${queue}'`);
-    const fireDue = (queue) => sql('select from queen.log_timers_fire_v2(100)').then(() => waiting(queue));
+    const makeDue = (queue) => makeTimersDue(c.instance, queue);
+    const fireDue = (queue) => fireTimers(c.instance).then(() => waiting(queue));
     async function delivered(queue) {
         await makeDue(queue);
         await until(async () => await fireDue(queue) === 0, 'the timers fire');
@@ -190,7 +193,7 @@ describe('delayed pushes', () => {
     it('a timer does not overtake one of its partition that another host is firing', async (t) => {
         const queue = unique();
         await push(item(queue, 'first'), item(queue, 'second'), item(queue, 'other', { ...HOUR, partition: 'p' }));
-        const release = await hold(c.instance, `select from queen.log_timers where queue = '${queue}' and timer_key = 'first' for key share`);
+        const release = await hold(c.instance, pinTimerSql(queue, 'first'));
         t.after(release);
         await makeDue(queue);
         await until(async () => await fireDue(queue) < 3, 'the other partition fires');
@@ -223,10 +226,9 @@ describe('delayed pushes', () => {
         await c.queen.push(queue, ['seed']);
         for (const [id, first, second] of [['a', HOUR, {}], ['b', {}, HOUR], ['c', HOUR, {}]]) {
             // The first round is the queue's first delayed push, and the others come long after it.
-            await sql(`update queen.queues set delays_since = delays_since - interval '1 hour' where name = '${queue}'`);
+            await ageFirstDelay(c.instance, queue, '1 hour');
             await far.queen.push(queue, [`${id}-teaches-the-index`]);
-            const release = await hold(c.instance, `select from queen.log_partitions p join queen.queues q on q.id = p.queue_id
-                where q.name = '${queue}' for no key update of p`);
+            const release = await hold(c.instance, lockPartitionsSql(queue, { mode: 'no key update' }));
             t.after(release);
             const answers = [c.queen.pushItems([item(queue, id, first)])];
             await blocked(c.instance, 1);
@@ -280,18 +282,18 @@ describe('delayed pushes', () => {
         const call = (id, more, partition = 'null') => `queen.push('${queue}', ${partition}, '1', '${id}', ${more})`;
         const ids = await sql(`select ${call('late', 'delay_seconds => 3600')}, ${call('soon', "deliver_at => now() + interval '0.2 s'")},
             ${call('now', '0')}, ${call('late', '1')}, ${call('late', '3600', "'p'")}, ${call('late', '3600', "'p'")}`);
-        await until(async () => await waiting(queue) === 2 && await sql('select count(*) from queen.outbox') === '0', 'the early one fires');
+        await until(async () => await waiting(queue) === 2 && await outboxIsEmpty(c.instance), 'the early one fires');
         assert.equal((await timer(queue, 'late')).messageId, ids.split('|')[0]);
         await sql(`select ${call('soon', '0.01')}`);
         await drained();
-        assert.equal(await sql(`select string_agg(partition, ' ' order by timer_key) from queen.log_timers where queue = '${queue}'`), 'Default p');
+        assert.deepEqual((await storedTimers(c.instance, queue)).map(({ partition }) => partition), ['Default', 'p']);
         assert.deepEqual((await c.queen.pop(queue, { batch: 10 })).json.messages.map((m) => m.transactionId).sort(), ['now', 'soon']);
         for (const [text, error] of [
             [call('late', '1', "'other'"), /key of a waiting timer/], [call('x', '1, now()'), /not both/],
             [call('x', "'NaN'"), /delay_seconds: the limit/], [call('x', "null, 'infinity'"), /deliver_at: the limit/],
             [call('x'.repeat(513), '1'), /transaction_id has 513 bytes/],
         ]) await assert.rejects(sql(`select ${text}`), error);
-        assert.match(await sql(`begin; select ${call('x', '5')}; select 'old keeper: ' || count(*) from queen.outbox_read_v1(); rollback`), /old keeper: 0/);
+        assert.match(await sql(`begin; select ${call('x', '5')}; select 'old keeper: ' || count(*) from (${READ_OUTBOX}) as seen; rollback`), /old keeper: 0/);
     });
 
     it('a retry after a lost answer is queued once', async () => {

@@ -4,6 +4,9 @@ import { setMaxListeners } from 'node:events';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
 import { hold } from '../../lib/hold.mjs';
+import { hideFunctions, makeRoomSlowly } from '../../lib/internals/host_knowledge.mjs';
+import { STOP_SEGMENT_WRITES, lockPartitionsSql } from '../../lib/internals/log_locks.mjs';
+import { appendedCount } from '../../lib/internals/partitions.mjs';
 import { arrive, refusals, times } from '../../lib/load_probe.mjs';
 import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
 
@@ -35,10 +38,8 @@ describe('maxSize', () => {
         await near.queen.configure(queue, { enforce: ['maxSize'], maxSize, ...options });
         return queue;
     }
-    const stored = async (queue) => Number(await near.instance.psql(
-        `select coalesce(sum(p.last_offset + 1), 0) from queen.log_partitions p join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`));
-    const holdPartitions = (...queues) => hold(near.instance,
-        `select from queen.log_partitions p where p.queue_id in (select id from queen.queues where name = any ('{${queues}}')) for update`);
+    const stored = (queue) => appendedCount(near.instance, queue);
+    const holdPartitions = (...queues) => hold(near.instance, queues.map((queue) => lockPartitionsSql(queue)).join(';'));
 
     /* Waits until the host knows the limits, which may be later than configure's answer on a slow machine.
      * Only then does it refuse a push whole that also has an item for another queue. */
@@ -46,15 +47,6 @@ describe('maxSize', () => {
         const items = [{ queue: 'probe', payload: 1 }, ...times(101, () => ({ queue, payload: 1 }))];
         return (await host.queen.pushItems(items)).status === 413;
     }, 'the host knows the limit')));
-
-    /* Takes the SQL functions with this prefix away until the end of the test. */
-    async function breakFunctions(t, prefix) {
-        const rename = (like, name) => near.instance.psql(`do $$ declare f record; begin
-            for f in select oid::regprocedure as signature, proname from pg_proc where proname like '${like}%' loop
-                execute format('alter function %s rename to %I', f.signature, ${name}); end loop; end $$`);
-        await rename(prefix, "'away_' || f.proname");
-        t.after(() => rename('away_', 'substr(f.proname, 6)'));
-    }
 
     /* Pushes and transactions at once, through both hosts. */
     const burst = (queue, count) => Promise.all(times(count, (n) =>
@@ -159,7 +151,7 @@ describe('maxSize', () => {
     it('concurrent pushes to limited queues share commits', async () => {
         const queues = await Promise.all(times(5, () => limited(100)));
         const before = (await far.queen.counters()).push_commits;
-        const release = await hold(near.instance, 'lock table queen.log_segments in exclusive mode');
+        const release = await hold(near.instance, STOP_SEGMENT_WRITES);
         const { answers } = await arrive(far, 'push_requests', 100, () => times(100, (n) => push(far.queen, queues[n % 5]))).finally(release);
         assert.deepEqual(tally(await answers), { stored: 100 });
         const commits = (await far.queen.counters()).push_commits - before;
@@ -198,14 +190,10 @@ describe('maxSize', () => {
         assert.deepEqual(answers.map((answer) => answer.status), [503, 503]);
     });
 
-    it('refuses a crowd although a consumer makes a little room all the time', async (t) => {
+    it('refuses a crowd although a consumer makes a little room all the time', async () => {
         const queue = await limited(1);
         await learnt(far, queue);
-        const stop = () => near.instance.psql(`create or replace function queen.test_consume() returns trigger language plpgsql as $$ begin return null; end $$`);
-        await near.instance.psql(`create function queen.test_consume() returns trigger language plpgsql as $$ begin
-                perform pg_sleep(0.05); update queen.queues set max_size = max_size + 1 where name = '${queue}'; return null; end $$;
-            create trigger test_consume after insert on queen.log_segments execute function queen.test_consume()`);
-        t.after(() => near.instance.psql('drop function queen.test_consume cascade'));
+        const stop = await makeRoomSlowly(near.instance, queue);
         const answers = [];
         const sent = times(120, async () => answers.push(await push(far.queen, queue)));
         await until(() => answers.length === 120 || tally(answers).queue_full > 0, 'a refusal').finally(stop);
@@ -216,7 +204,7 @@ describe('maxSize', () => {
     it('a check that fails admits nothing', async (t) => {
         const queue = await limited(1);
         await near.queen.push(queue, ['a']);
-        await breakFunctions(t, 'queue_load');
+        t.after(await hideFunctions(near.instance, 'queueLoad'));
         assert.deepEqual(tally(await burst(queue, 12)), { failed: 6, db_error: 6 });
         assert.equal(await stored(queue), 1);
     });
@@ -224,7 +212,7 @@ describe('maxSize', () => {
     it('holds on workers that have not learnt of the limit', async (t) => {
         const queue = unique();
         await far.queen.push(queue, ['a'], 'p1');
-        await breakFunctions(t, 'queues_limited');
+        t.after(await hideFunctions(near.instance, 'limitedQueues'));
         await near.queen.configure(queue, { enforce: ['maxSize'], maxSize: 10 });
         assert.deepEqual(tally(await burst(queue, 60)), { stored: 9, queue_full: 51 });
         assert.deepEqual(statuses(await far.queen.pushItems([{ queue, payload: 1 }, { queue: unique(), payload: 1 }])), ['failed', 'queued']);

@@ -1,6 +1,7 @@
 // Deduplication by transactionId: inside one request, inside the window, across partitions, off.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { deleteSegments } from '../../lib/internals/segments.mjs';
 import { unique, until, useQueen, ZERO_UUID } from '../../lib/queen.mjs';
 
 describe('push dedup', { concurrency: 4 }, () => {
@@ -115,8 +116,7 @@ describe('push dedup', { concurrency: 4 }, () => {
     it('reports the zero id when the segment of the original is gone', async () => {
         const queue = unique();
         await c.queen.push(queue, ['a']);
-        await c.instance.psql(`delete from queen.log_segments s using queen.log_partitions p join queen.queues q on q.id = p.queue_id
-            where s.partition_id = p.id and q.name = '${queue}'`);
+        await deleteSegments(c.instance, queue);
         const { json } = await c.queen.pushItems([item(queue, 'a')]);
         assert.deepEqual([json[0].status, json[0].message_id], ['duplicate', ZERO_UUID]);
     });

@@ -3,7 +3,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
-import { Batch, unique, until, useQueen } from '../../lib/queen.mjs';
+import { WRITES, beforeWrites } from '../../lib/internals/write_hooks.mjs';
+import { Batch, unique, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 
 describe('pushes over connections that break', () => {
     const near = useQueen({ workers: 1 });
@@ -30,9 +32,7 @@ describe('pushes over connections that break', () => {
         it(`a poll whose lease was committed by ${by} and its answer lost gets the message all the same`, async (t) => {
             const queue = unique();
             if (when === 'during') {
-                await near.instance.psql(`create function public.slow_push() returns trigger language plpgsql as $$ begin perform pg_sleep(0.4); return new; end $$;
-                    create trigger slow_push before insert on queen.log_segments for each row execute function public.slow_push()`);
-                t.after(() => near.instance.psql('drop trigger slow_push on queen.log_segments; drop function public.slow_push()'));
+                t.after(await beforeWrites(near.instance, [WRITES.segment], 'perform pg_sleep(0.4)')); // the push outlasts its connection
             }
             await far.queen.push(queue, ['first']);
             await (await far.queen.take(queue, ['first'])).complete();
@@ -40,7 +40,7 @@ describe('pushes over connections that break', () => {
             for (let n = 0; far.relay.hits === 0; n++) {
                 assert.ok(n < 200, `no ${statement}`);
                 const poll = far.queen.pop(queue, { wait: true, timeout: 30000 });
-                await until(async () => (await far.queen.counters()).pop_parked === 1, 'the poll is parked');
+                await quiet(far.instance, near.instance);
                 await pusher().push(queue, [`a${n}`]);
                 const answer = await poll;
                 assert.equal(answer.status, 200, 'nothing within 30 s');

@@ -8,6 +8,7 @@ import { deadLetters } from '../../lib/dead_letters.mjs';
 import { useFarHost } from '../../lib/far_host.mjs';
 import { hold } from '../../lib/hold.mjs';
 import { checkout, run, signal } from '../../lib/instance.mjs';
+import { stallSpreadPolls } from '../../lib/internals/host_knowledge.mjs';
 import { wide } from '../../lib/jobs.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 import { makeDue, put } from '../../lib/schedules.mjs';
@@ -170,10 +171,9 @@ describe('jobs by the default profile, on a host with tenants and a key', () => 
         await Promise.all([configure(0), c.queen.configure('sample', { spread: 7 })]);
         const release = await hold(c.instance, 'select pg_advisory_xact_lock(7)');
         t.after(release);
-        const original = await sql("select pg_get_functiondef('queen.queues_spread_v1'::regproc)");
-        await sql(original.replace('begin', 'begin while not pg_try_advisory_xact_lock_shared(7) loop perform pg_sleep(0.05); end loop;'));
+        const restore = await stallSpreadPolls(c.instance, 7);
         await until(async () => await sql("select count(*) from pg_stat_activity where wait_event = 'PgSleep'") === '2', 'both polls are stuck');
-        await sql(original);
+        await restore();
         await configure(1);
         for (const queue of Object.keys(changes)) {
             const transaction = { operations: [{ type: 'push', items: items(queue, ID_LIST.slice(12)) }] };

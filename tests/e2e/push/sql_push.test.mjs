@@ -5,6 +5,8 @@ import { before, describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
 import { blocked, hold } from '../../lib/hold.mjs';
 import { signal } from '../../lib/instance.mjs';
+import { lockPartitionsSql } from '../../lib/internals/log_locks.mjs';
+import { READ_OUTBOX, ageOutboxSql, outboxIsEmpty } from '../../lib/internals/outbox.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
 const WAIT = { waitMs: 20000 };
@@ -16,7 +18,7 @@ describe('push from SQL', () => {
     const c = useQueen(settings);
     const far = useFarHost(c, settings);
     const app = (sql) => c.instance.psql(`set role app; ${sql}`);
-    const drained = () => until(async () => await c.instance.psql('select count(*) from queen.outbox') === '0', 'the outbox is empty');
+    const drained = () => until(() => outboxIsEmpty(c.instance), 'the outbox is empty');
     before(() => c.instance.psql(`create role app; create role other; grant usage on schema queen to app, other;
         grant execute on function queen.push to app`));
 
@@ -25,9 +27,9 @@ describe('push from SQL', () => {
         const gauge = async (name) => Number((await c.queen.get('/metrics/prometheus')).text.match(`\nqueen_outbox_${name} (.+)`)[1]);
         const stored = async () => (await c.queen.counters()).push_messages + (await far.queen.counters()).push_messages;
         await c.queen.push(queue, ['a']);
-        const release = await hold(c.instance, 'select from queen.log_partitions for no key update');
+        const release = await hold(c.instance, lockPartitionsSql(undefined, { mode: 'no key update' }));
         try {
-            await c.instance.psql(`${push(queue, ...'abbc')}; update queen.outbox set pushed_at = now() - interval '1 hour'`);
+            await c.instance.psql(`${push(queue, ...'abbc')}; ${ageOutboxSql('1 hour')}`);
             assert.equal(await gauge('pending_messages'), 4);
             assert.ok(await gauge('oldest_age_seconds') >= 3600);
         } finally {
@@ -95,7 +97,7 @@ describe('push from SQL', () => {
         const queue = unique();
         await c.queen.configure(queue, { dedupWindowSeconds: 0 });
         await c.queen.push(queue, ['0']);
-        const release = await hold(c.instance, 'select from queen.log_partitions for no key update');
+        const release = await hold(c.instance, lockPartitionsSql(undefined, { mode: 'no key update' }));
         try {
             await app(`select count(queen.push('${queue}', null, '1', n::text)) from generate_series(1, 2499) n`);
             await blocked(c.instance, 2);
@@ -126,7 +128,7 @@ describe('push from SQL', () => {
             ["select queen.push('q', null, now())", /must be json, jsonb or text/],
             [push('secret', 'a'), /is encrypted/],
             ["select queen.push_as(gen_random_uuid(), 'q', null, '1')", /permission denied/],
-            ['select queen.outbox_read_v1()', /permission denied/],
+            [READ_OUTBOX, /permission denied/],
             [`set role other; ${push('q', 'a')}`, /permission denied/],
         ]) await assert.rejects(app(sql), error);
     });

@@ -9,6 +9,7 @@ export const storedCursors = (instance, scope) => rowsOf(instance, `
     select p.name as partition, p.id as "partitionId", c.consumer_group as group, c.committed, p.last_offset - c.committed as pending,
         c.total_consumed as consumed, c.batch_end as "leasedTo", c.worker_id as "leaseId", c.released_worker as "releasedLeaseId",
         c.batch_retry_count as retries, c.last_error as "lastError", c.xmin::text as commit,
+        extract(epoch from c.lease_expires_at - c.lease_acquired_at) as "leaseSeconds",
         1000 * extract(epoch from c.lease_acquired_at) as "leasedAt", 1000 * extract(epoch from c.released_at) as "releasedAt"
     from queen.log_consumers c join queen.log_partitions p on p.id = c.partition_id where ${chosen(scope)} order by p.name, c.consumer_group`);
 
@@ -36,3 +37,7 @@ export const endRetryPause = async (instance, scope) => Number(await instance.ps
 export const setLeaseId = (instance, scope, leaseId) => instance.psql(`update queen.log_consumers set worker_id = ${literal(leaseId)} where ${chosen(scope)}`);
 
 export const deleteCursors = (instance, scope) => instance.psql(`delete from queen.log_consumers where ${chosen(scope)}`);
+
+/* When each of these leases began, in Unix microseconds. Those of one statement begin together. */
+export const leaseStarts = async (instance, leaseIds) => (await rowsOf(instance, `select 1e6 * extract(epoch from c.lease_acquired_at) as start
+    from unnest(${literal(`{${leaseIds}}`)}::text[]) with ordinality as l (id, n) join queen.log_consumers c on c.worker_id::text = l.id order by l.n`)).map(({ start }) => start);

@@ -36,3 +36,6 @@ export function ageGroup(instance, queue, group, interval = '2 hours') {
         update queen.log_totals set ${back('active_at')}
         where queue_id = ${id} and group_id = (select id from queen.log_groups where queue_id = ${id} and ${ofGroup})`);
 }
+
+/* The registration of this group, for beforeWrites(). */
+export const groupWrite = (group) => ({ table: 'consumer_groups_metadata', condition: `new.consumer_group = ${literal(group)}`, event: 'insert' });

@@ -37,3 +37,7 @@ export const repeatSegment = (instance, scope, offset, lastOffset) => instance.p
 /* Runs one step of retention. Resolves to how many segments older than a day the scope has left. */
 export const runSegmentExpiry = async (instance, scope) => Number(await instance.psql(`do 'begin perform queen.log_retention_expired_v1(1000, 100000); end';
     select count(*) from queen.log_segments where ${chosen(scope)} and created_at < now() - interval '1 day'`));
+
+/* The offsets of the scope's messages that have become dead letters. */
+export const deadOffsets = async (instance, scope) =>
+    (await rowsOf(instance, `select "offset" from queen.log_dlq where ${chosen(scope)} order by 1`)).map(({ offset }) => offset);

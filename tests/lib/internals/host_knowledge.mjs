@@ -1,0 +1,32 @@
+// Faults in what hosts learn about queues from the database.
+import { literal } from './sql.mjs';
+import { WRITES, beforeWrites } from './write_hooks.mjs';
+
+const COLUMNS = { paused: 'paused', maxWaitTimeSeconds: 'max_wait_time_seconds' };
+const PREFIXES = { readyPartitions: 'log_pop_ready_v', queueLoad: 'queue_load', limitedQueues: 'queues_limited' };
+
+/* Changes options of COLUMNS, and tells no host. */
+export const storeOptions = (instance, queue, options) => instance.psql(
+    `update queen.queues set ${Object.entries(options).map(([name, value]) => `${COLUMNS[name]} = ${literal(value)}`)} where name = ${literal(queue)}`);
+
+/* A question of PREFIXES fails until the result is called. */
+export async function hideFunctions(instance, question) {
+    const rename = (prefix, name) => instance.psql(`do $$ declare f record; begin
+        for f in select oid::regprocedure as signature, proname from pg_proc where starts_with(proname, '${prefix}') loop
+            execute format('alter function %s rename to %I', f.signature, ${name});
+        end loop;
+        assert found; end $$`);
+    await rename(PREFIXES[question], "'away_' || f.proname");
+    return () => rename(`away_${PREFIXES[question]}`, 'substr(f.proname, 6)');
+}
+
+/* Polls for the option spread sleep while this advisory lock is held. Those that begin after a call of the result do not. */
+export async function stallSpreadPolls(instance, lock) {
+    const original = await instance.psql("select pg_get_functiondef('queen.queues_spread_v1'::regproc)");
+    await instance.psql(original.replace('begin', `begin while not pg_try_advisory_xact_lock_shared(${lock}) loop perform pg_sleep(0.05); end loop;`));
+    return () => instance.psql(original);
+}
+
+/* Until the result is called, each append takes a while and raises the queue's maxSize by one. */
+export const makeRoomSlowly = (instance, queue) =>
+    beforeWrites(instance, [WRITES.segment], `perform pg_sleep(0.05); update queen.queues set max_size = max_size + 1 where name = ${literal(queue)}`);
