@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { blocked, hold } from '../../lib/hold.mjs';
 import { lockCursorsSql } from '../../lib/internals/log_locks.mjs';
 import { damageSegments } from '../../lib/internals/segments.mjs';
-import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
+import { assertError, unique, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
 import { caller } from '../../lib/tenant_routes.mjs';
 

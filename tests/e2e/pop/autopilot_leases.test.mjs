@@ -5,6 +5,7 @@ import { useFarHost } from '../../lib/far_host.mjs';
 import { ageLeases } from '../../lib/internals/cursors.mjs';
 import { expireLeases } from '../../lib/old_queue.mjs';
 import { Batch, ERROR_LEASE, unique, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 
 const HOUR = 3600;
 const AUTO = { autopilot: true, consumerGroup: 'g' };
@@ -100,7 +101,7 @@ describe('leases of autopilot', { concurrency: 4 }, () => {
         for (let round = 0; round < 3; round++) {
             const messages = names(2, `r${round}-`);
             const poll = c.queen.take(queue, messages, { autopilot: true }, { waitMs: 30000 });
-            await c.queen.counters();
+            await quiet(c.instance);
             await c.queen.push(queue, messages, 'p');
             const batch = await poll;
             for (const id of messages) assert.ok((await pass(queue, 0.6).then(() => batch.ack([[id]])))[0].success);

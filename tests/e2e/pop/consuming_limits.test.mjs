@@ -6,7 +6,6 @@ import { useFarHost } from '../../lib/far_host.mjs';
 import { hideGroupUsage } from '../../lib/internals/groups.mjs';
 import { storeOptions } from '../../lib/internals/host_knowledge.mjs';
 import { assertError, Batch, QUEUE_MODE, unique, until, useQueen } from '../../lib/queen.mjs';
-import { quiet } from '../../lib/quiet.mjs';
 
 const LONG = { wait: true, timeout: 50000, batch: 1, consumerGroup: 'g' };
 const NOW = { batch: 1, consumerGroup: 'g' };
@@ -16,12 +15,11 @@ const setGroup = (queen, action, queue, group = 'g') => queen.post(`/api/v1/cons
 
 /* Starts a poll, and waits until a claim has come back empty for it. */
 async function parkOn(queen, start) {
-    await quiet(queen.instance);
-    const before = await queen.counters();
+    const before = await queen.servedCounters();
     const poll = start();
     await until(async () => {
-        const now = await queen.counters();
-        return now.pop_parked > before.pop_parked && now.pop_commits > before.pop_commits;
+        const now = await queen.servedCounters();
+        return now.pop_requests > before.pop_requests && now.pop_parked > 0 && now.pop_commits > before.pop_commits;
     }, 'the poll is parked');
     return { poll };
 }
@@ -164,7 +162,7 @@ describe('pauses and limits on consuming', () => {
         const { poll } = await park(near.queen, () => near.queen.pop(queue, LONG));
         const restore = await hideGroupUsage(near.instance);
         try {
-            const { keeper_looks: looks } = await near.queen.counters();
+            const { keeper_looks: looks } = await near.queen.servedCounters();
             await until(async () => (await near.queen.servedCounters()).keeper_looks > looks + 2, 'the keeper has looked');
         } finally {
             await restore();
@@ -191,8 +189,8 @@ describe('pauses and limits on consuming', () => {
         const waiting = [];
         for (const queen of hosts)
             for (const queue of queues) waiting.push(await park(queen, () => queen.pop(queue, LONG, { signal: leaving.signal }).catch(() => 'left')));
-        const claims = async () => (await near.queen.counters()).pop_claims + (await far.queen.counters()).pop_claims;
-        const [before, { keeper_looks: looks }] = [await claims(), await near.queen.counters()];
+        const claims = async () => (await near.queen.servedCounters()).pop_claims + (await far.queen.servedCounters()).pop_claims;
+        const [before, { keeper_looks: looks }] = [await claims(), await near.queen.servedCounters()];
 
         for (let round = 0; round < ROUNDS; round++) {
             await hosts[round % 2].pushItems(queues.map((queue) => ({ queue, partition: 'b', payload: round })));

@@ -27,10 +27,10 @@ async function lineUp(...steps) {
     try {
         const blocker = c.queen.pop(unique());
         await blocked(c.instance, 1);
-        const earlier = (await c.queen.counters()).pop_requests;
+        const earlier = (await c.queen.servedCounters()).pop_requests;
         for (const step of steps) {
             answers.push(...step());
-            await until(async () => (await c.queen.counters()).pop_requests === earlier + answers.length, 'the pops have arrived');
+            await until(async () => (await c.queen.servedCounters()).pop_requests === earlier + answers.length, 'the pops have arrived');
         }
         blocker.catch(() => {});
     } finally {

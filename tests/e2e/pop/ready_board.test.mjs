@@ -25,10 +25,12 @@ async function promptly(promise, what) {
     return Promise.race([promise, late]);
 }
 
-/* The gauge of parked polls cannot tell: earlier polls leave it at any time. others: the instance that has the database. */
-async function park(queen, polls, ...others) {
+/* Counts arrivals, because earlier polls leave the gauge of parked ones at any time. A first look may still be under way. */
+async function park(queen, polls) {
+    const arrived = async () => (await queen.servedCounters()).pop_requests;
+    const before = await arrived();
     const started = polls.map((p) => p());
-    await quiet(queen.instance, ...others);
+    await until(async () => await arrived() >= before + polls.length, `${polls.length} polls have arrived`);
     assert.equal(await Promise.race([...started, 'parked']), 'parked');
     return started;
 }
@@ -111,7 +113,7 @@ describe('ready board, with no fallback poll to lean on', () => {
         const gone = (await c.queen.servedCounters()).pop_gone;
         const leaving = queues.map(() => new AbortController());
         await c.queen.pushItems(queues.map((queue) => ({ queue, transactionId: 'a', payload: 1 })));
-        const left = queues.map((queue, i) => c.queen.pop(queue, LONG, { signal: leaving[i].signal }).catch(() => 'left'));
+        const left = await park(c.queen, queues.map((queue, i) => () => c.queen.pop(queue, LONG, { signal: leaving[i].signal }).catch(() => 'left')));
         await blocked(c.instance, 1);
         const polls = await park(c.queen, queues.map((queue) => () => c.queen.pop(queue, LONG)));
         for (const a of leaving) a.abort();
@@ -245,7 +247,7 @@ describe('a push serves the poll that waits for its message', () => {
         const queue = unique();
         await c.queen.pushItems(partitions.map((partition) => ({ queue, partition, transactionId: 'first', payload: 0 })));
         for (const consumerGroup of groups)
-            for (const _ of partitions) await (await c.queen.take(queue, ['first'], { consumerGroup })).complete();
+            for (let i = 0; i < partitions.length; i++) await (await c.queen.take(queue, ['first'], { consumerGroup })).complete();
         return queue;
     }
 
@@ -287,8 +289,9 @@ describe('a push serves the poll that waits for its message', () => {
     it('but not with autoAck: a message whose answer is lost would be gone', async () => {
         const queue = await drained();
         const before = await handovers();
-        for (let n = 0; n < 10; n++) {
+        for (let n = 0; n < sized(3, 10); n++) {
             const [poll] = await park(c.queen, [() => c.queen.pop(queue, { ...LONG, autoAck: true })]);
+            await quiet(c.instance);
             await c.queen.push(queue, [`a${n}`]);
             assert.deepEqual(ids(await promptly(poll, 'the poll')), [`a${n}`]);
         }
@@ -365,7 +368,7 @@ describe('ready board, two hosts on one database', () => {
 
     it('pushes, acks and nacks of one host wake the polls of the other', async () => {
         const queue = unique();
-        const polls = await park(far.queen, [1, 2, 3].map(() => () => far.queen.pop(queue, LONG)), near.instance);
+        const polls = await park(far.queen, [1, 2, 3].map(() => () => far.queen.pop(queue, LONG)));
         await near.queen.push(queue, ['a', 'b']);
         const first = await promptly(Promise.race(polls), 'a push');
         assert.deepEqual(ids(first), ['a']);
@@ -391,7 +394,7 @@ describe('ready board, two hosts on one database', () => {
         const queue = unique();
         await far.queen.push(queue, ['old']);
         await (await far.queen.take(queue, ['old'], { consumerGroup: 'g' })).complete();
-        const [poll] = await park(far.queen, [() => far.queen.pop(queue, { ...LONG, consumerGroup: 'g' })], near.instance);
+        const [poll] = await park(far.queen, [() => far.queen.pop(queue, { ...LONG, consumerGroup: 'g' })]);
         assert.equal((await near.queen.delete(queue)).json.deleted, true);
         await near.queen.push(queue, ['new']);
         const answer = await promptly(poll, 'the new queue');

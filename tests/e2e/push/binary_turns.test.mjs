@@ -7,7 +7,6 @@ import { hold } from '../../lib/hold.mjs';
 import { STOP_PARTITION_WRITES } from '../../lib/internals/log_locks.mjs';
 import { refusals, times } from '../../lib/load_probe.mjs';
 import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
-import { quiet } from '../../lib/quiet.mjs';
 
 const PATIENT = '50000';
 const large = [{ payload: JSON.stringify('x'.repeat(4 << 20)) }];

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Batch, unique, until, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 
 describe('writers of the log', () => {
     const c = useQueen({ workers: 1 });
@@ -13,6 +14,7 @@ describe('writers of the log', () => {
     async function counted(work) {
         const before = await c.queen.counters();
         await work();
+        await quiet(c.instance);
         const after = await c.queen.counters();
         return [after.dedup_lookups - before.dedup_lookups, after.dedup_suspects - before.dedup_suspects];
     }
