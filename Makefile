@@ -52,6 +52,7 @@ help:
 	@echo 'make install      install under PREFIX (/usr/local) and DESTDIR; make deb; make test-package, test-systemd'
 	@echo 'make test         the linters and all tests; make check: a quick selection'
 	@echo '  unit, unit-sanitize, test-sql, test-deploy, test-e2e, test-instances, test-dashboard, test-chaos: each alone'
+	@echo 'make test-sanitize  the tests of push, pop, ack, transactions and jobs under ASan and UBSan'
 	@echo 'make test-clients the published Python and Rust libraries, and schemathesis; needs PyPI, crates.io and cargo'
 	@echo 'make test-compat  the HTTP tests of every release, unedited, against this build'
 	@echo 'make test-debian  make run, test and deb in bare roots of Debian 12 and 13; make test-arm64: unit tests under qemu'

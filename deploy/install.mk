@@ -79,9 +79,10 @@ install-docs:
 deb:
 	@deploy/install-dependencies.sh package
 	@V=$(V) deploy/build-deb.sh $(BUILD)
+# SHORT=1 compiles without optimisation, which saves most of the time.
 test-package:
 	@deploy/install-dependencies.sh package
-	tests/package/run.sh
+	$(if $(SHORT),DEB_BUILD_OPTIONS=noopt )tests/package/run.sh
 test-systemd:
 	@deploy/install-dependencies.sh systemd
 	tests/package/boot.sh $(CASES)

@@ -1,6 +1,6 @@
-# The cluster of deploy/patroni on loopback, with two broker hosts under load. Not part of `make test`.
+# The cluster of deploy/patroni on loopback, with two broker hosts under load. SHORT=1 runs only the switchover.
 .PHONY: test-failover
 test-failover:
 	@deploy/install-dependencies.sh failover
 	@$(MAKE) --no-print-directory all
-	node --test --test-reporter=spec tests/failover/patroni.test.mjs
+	QUEEN_TEST_SHORT=$(SHORT) node --test --test-reporter=spec tests/failover/patroni.test.mjs

@@ -53,6 +53,8 @@ describe('Patroni failover', () => {
 
     it('a switchover', (t) => scenario(t, { strike: (primary, standby) => cluster.switchover(primary, standby) }));
 
+    if (process.env.QUEEN_TEST_SHORT) return;
+
     it('the primary node is killed', (t) => scenario(t, { strike: (node) => node.kill(), repair: (node) => node.start() }));
 
     it('the primary freezes, and thaws after the failover', (t) => scenario(t, { strike: (node) => node.signal('SIGSTOP'), repair: (node) => node.signal('SIGCONT') }));

@@ -18,7 +18,7 @@ export async function makeEmptyCluster() {
     const cluster = (command) => run(`${checkout}/deploy/private-postgres.sh`, [command, runDir]);
     try {
         const QUEEN_DATABASE_URL = (await cluster('start')).trim();
-        await run(`${checkout}/build/bin/queenctl`, ['migrate'], { env: { ...process.env, QUEEN_DATABASE_URL } });
+        await run(path.resolve(checkout, process.env.QUEEN_BUILD_DIR || 'build', 'bin/queenctl'), ['migrate'], { env: { ...process.env, QUEEN_DATABASE_URL } });
         // Or every copy would do this work. Queen's own tables stay without statistics, as after a first start.
         await run('psql', ['-Xq', '-d', QUEEN_DATABASE_URL, '-c', `vacuum (freeze, analyze) ${CATALOGS}`]);
     } finally {

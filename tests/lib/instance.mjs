@@ -203,7 +203,8 @@ export async function startInstance({ workers = 2, env = {}, port, shared = fals
 
 /* An instance that may have another database or other programs starts from nothing. */
 function hasUsualCluster({ env, runDir }) {
-    return env.QUEEN_RUN_DIR === runDir && !Object.keys(env).some((name) => /DATABASE_URL|^QUEEN_(CONFIG|BUILD_DIR)$/.test(name));
+    return env.QUEEN_RUN_DIR === runDir && env.QUEEN_BUILD_DIR === process.env.QUEEN_BUILD_DIR
+        && !Object.keys(env).some((name) => /DATABASE_URL|^QUEEN_CONFIG$/.test(name));
 }
 
 /* QUEEN_TEST_EMPTY_CLUSTER is set by the pool. */

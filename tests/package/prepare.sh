@@ -59,7 +59,7 @@ copy_packages() {
     local commit package=${QUEEN_TEST_DEB:-}
     if [ -z "$package" ]; then
         commit=$(git -C "$checkout" rev-parse --short HEAD)
-        package=$checkout/build/packages/$suite-$commit.deb
+        package=$checkout/build/packages/$suite-$commit${DEB_BUILD_OPTIONS:+-$DEB_BUILD_OPTIONS}.deb
         build_package "$commit" "$package"
     fi
     cp "$package" "$root/first.deb"

@@ -55,6 +55,7 @@ export const SUITES = {
     'lint': () => lintJobs(process.env.QUEEN_TEST_LINT_FILES?.match(/\S+/g) ?? undefined),
     'test-sql': (suite) => [{ name: 'tests/sql/run.sh', suite, command: ['tests/sql/run.sh'] }],
     'test-main-routes': (suite) => nodeJobs(testsIn('tests/e2e').filter((file) => MAIN_ROUTES.test(file)), suite),
+    'test-data-plane': (suite) => nodeJobs(['push', 'pop', 'ack', 'transaction', 'jobs'].flatMap((name) => testsIn(`tests/e2e/${name}`)), suite),
     'test-e2e': (suite) => nodeJobs(testsIn('tests/e2e').filter((file) => !startsInstances(file)), suite),
     'test-instances': (suite) => nodeJobs(testsIn('tests/e2e').filter(startsInstances), suite),
     'test-dashboard': (suite) => nodeJobs(testsIn('tests/dashboard'), suite),
