@@ -1,8 +1,8 @@
 # The long forms of the tests (tests/lib/soak.mjs), and then the model test at length. That starts from a new seed and prints it; QUEEN_TEST_SEED repeats a run.
-# SHORT=1 runs two of the long forms, and one walk from a fixed seed.
+# SHORT=1 runs two of the long forms, and three walks from a fixed seed.
 SOAK_TESTS := $(if $(SHORT),tests/e2e/transaction/transaction_failures.test.mjs tests/e2e/pop/long_poll.test.mjs,soak)
 .PHONY: soak
 soak: all test-tools
 	QUEEN_TEST_SOAK=1 $(POOL) $(SOAK_TESTS)
-	QUEEN_TEST_SEED=$${QUEEN_TEST_SEED:-$(if $(SHORT),100,$$(date +%s))} QUEEN_TEST_WALKS=$${QUEEN_TEST_WALKS:-$(if $(SHORT),1,120)} \
-	    QUEEN_TEST_STEPS=$${QUEEN_TEST_STEPS:-$(if $(SHORT),300,1000)} node --test --test-reporter=spec tests/e2e/system/queue_model.test.mjs
+	QUEEN_TEST_SEED=$${QUEEN_TEST_SEED:-$(if $(SHORT),100,$$(date +%s))} QUEEN_TEST_WALKS=$${QUEEN_TEST_WALKS:-$(if $(SHORT),3,120)} \
+	    QUEEN_TEST_STEPS=$${QUEEN_TEST_STEPS:-$(if $(SHORT),200,1000)} node --test --test-reporter=spec tests/e2e/system/queue_model.test.mjs

@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import http from 'node:http';
 import { after, before } from 'node:test';
 import { startInstance } from './instance.mjs';
+import { leaseIsLive } from './internals/cursors.mjs';
 import { trackRequest } from './quiet.mjs';
 import { sleep, until } from './wait.mjs';
 
@@ -184,11 +185,7 @@ export class Batch {
 
     /* Waits until the lease is over by the database's clock. */
     async expired() {
-        await until(async () => {
-            const live = await this.queen.instance.psql(
-                `select count(*) from queen.log_consumers where worker_id = '${this.leaseId}' and lease_expires_at >= clock_timestamp()`);
-            return String(live).trim() === '0';
-        }, 'the lease expires');
+        await until(async () => !await leaseIsLive(this.queen.instance, this), 'the lease expires');
     }
 
     /* Completes every message and expects it to work. */

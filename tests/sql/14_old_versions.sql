@@ -17,31 +17,7 @@ begin
     insert into costs values (p_n, p_what, pg_temp.blocks() - c_before);
 end $$;
 
--- In order; $1 has the partition, and $2 is new in each round.
-create temp table calls (place serial, what text, sql text);
-insert into calls (what, sql) values
-    ('push', $$select pg_temp.push('q', 'p', array[$2 || 'a', $2 || 'b', $2 || 'c', $2 || 'd']) like 'queued%'$$),
-    ('claim of one', $$select take = 1 from queen.log_pop_one_v1('{1}', $1, '{g}', '{1}', '{60}', '{w}', '{f}', '{q}')$$),
-    ('fused ack by hash', $$select released from queen.log_ack_completed_v1($1, '{g}', '{w}', array[pg_temp.hash($2 || 'a')], '{""}')$$),
-    ('searching pop', $$select pg_temp.pop('q', 'w', 1) like 'p:%'$$),
-    ('renewal', $$select renewed = 1 from queen.log_renew_lease_v2('w', 60, $1)$$),
-    ('ack by hash', $$select pg_temp.ack('q', 'w', $2 || 'b:completed') like 'done released%'$$),
-    ('ready board', $$select ready = $1 from queen.log_pop_ready_v1('{q}', '{g}', 100, '{-infinity}')$$),
-    ('claim', $$select take = 2 from queen.log_pop_serve_v1('{1}', $1, '{g}', '{10}', '{60}', '{w}', '{f}')$$),
-    ('transaction', $$select queen.log_transaction_acks_v1('{w}', $1, '{g}', '{w}', '{null}', '{null}',
-                          array[pg_temp.hash($2 || 'c') || pg_temp.hash($2 || 'd')], '{cc}', '{}', '{}', '{}', '{}', '{}', '{}') -> 0 -> 'released'$$),
-    ('push that leases', $$select take = 1 from queen.log_push_lease_v1($1, '{1}', array[pg_temp.hash($2)], '{x}', null, null, null, null, null,
-                                                                         '{g}', '{1}', '{60}', '{w}')$$),
-    ('second push', $$select pg_temp.push('q', 'p', array[$2 || 'e', $2 || 'f', $2 || 'g']) like 'queued%'$$),
-    ('ack that leases', $$select a.more from queen.log_partition_v1($1[1]) as p,
-        queen.log_ack_lease_v1($1, '{g}', '{w}', array[p.last_offset - 3], '{1}', '{0}', '{w}', '{q}', '{0}', 4000) as a$$),
-    ('ack by offset', $$select a.released from queen.log_partition_v1($1[1]) as p,
-        queen.log_ack_multi_v2($1, '{g}', '{w}', array[p.last_offset - 2], '{1}', '{0}') as a$$),
-    ('claim of a batch', $$select take = 2 from queen.log_pop_batch_v1('{1}', $1, '{g}', '{9}', '{60}', '{w}', '{f}', '{q}')$$),
-    ('whole batch', $$select ok from queen.log_partition_v1($1[1]) as p, queen.log_ack_multi_v1($1, '{g}', array[p.last_offset], '{w}', '{2}')$$),
-    ('empty pop', $$select pg_temp.pop('q', 'w') = 'nothing'$$),
-    ('depth', $$select pending = 0 from queen.queue_load_v1(array(select id from queen.queues))$$),
-    ('retention', $$select segments > 0 from queen.log_retention_cut_v1($1[1], null, 'infinity', 99)$$);
+\ir data_plane.psql
 
 -- Other rounds only leave old versions behind, as p_churn messages would.
 create procedure pg_temp.rounds(p_from int, p_to int, p_churn int) language plpgsql as $$

@@ -1,12 +1,15 @@
-// The current queenctl against the broker of the last release, which lacks most of what it asks for.
+// The current queenctl against released brokers, which lack some of what it asks for.
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { jobIds } from '../../lib/jobs.mjs';
 import { Queen, unique } from '../../lib/queen.mjs';
 import { buildRelease, skipWithout } from '../../lib/release.mjs';
 import { crash, finish } from './program.mjs';
+import { startHandler } from './worker.mjs';
 
 const RELEASE = 'f596b3d';
+const WITHOUT_NEXT = '3588317c';
 const G = { consumerGroup: 'g', subscriptionMode: 'all', batch: 2 };
 
 describe(`queenctl with a broker of ${RELEASE}`, { skip: skipWithout(RELEASE, 'the test of queenctl with a released broker') }, () => {
@@ -60,4 +63,17 @@ describe(`queenctl with a broker of ${RELEASE}`, { skip: skipWithout(RELEASE, 't
         assert.match(out, /g holds back[^]*too old to tell[^]*lease_expired/);
         assert.doesNotMatch(out, /queenctl/);
     });
+});
+
+it('queenctl work pops separately from a broker that ignores next', { skip: skipWithout(WITHOUT_NEXT, 'the test of queenctl work with a released broker') }, async (t) => {
+    const release = await import(`${await buildRelease(WITHOUT_NEXT)}/tests/lib/instance.mjs`);
+    const instance = await release.startInstance({ workers: 1 }), queen = new Queen(instance), ids = jobIds(40), handler = await startHandler(t);
+    t.after(() => {
+        queen.close();
+        return instance.stop();
+    });
+    await queen.configure('q', { profile: 'jobs' });
+    await queen.push('q', ids);
+    await finish({ instance }, ['work', 'q', '-g', 'g', '--concurrency', '5', '--until-empty', '--post', handler.url]);
+    assert.deepEqual(handler.calls.map(({ id }) => id).sort(), ids.sort());
 });

@@ -3,13 +3,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { freePort } from '../../lib/instance.mjs';
 import { jobIds } from '../../lib/jobs.mjs';
-import { Queen, unique, until, useQueen } from '../../lib/queen.mjs';
-import { buildRelease, skipWithout } from '../../lib/release.mjs';
+import { unique, until, useQueen } from '../../lib/queen.mjs';
 import { hangUp, routeOf, startRelay } from '../docs/relay.mjs';
 import { finish } from './program.mjs';
 import { startHandler, startWorker } from './worker.mjs';
 
-const WITHOUT_NEXT = '3588317c';
 const JOBS = { profile: 'jobs', retryDelay: 1 };
 
 describe('the loop of queenctl work', { concurrency: 7 }, () => {
@@ -163,19 +161,6 @@ describe('the loop of queenctl work', { concurrency: 7 }, () => {
             assert.deepEqual([most, worker.reports().filter((report) => report.ackError)], [1, []]);
         });
     }
-
-    it('pops separately from a broker that ignores next', { skip: skipWithout(WITHOUT_NEXT, 'the test of queenctl work with a released broker') }, async (t) => {
-        const release = await import(`${await buildRelease(WITHOUT_NEXT)}/tests/lib/instance.mjs`);
-        const instance = await release.startInstance({ workers: 1 }), queen = new Queen(instance), ids = jobIds(40), handler = await startHandler(t);
-        t.after(() => {
-            queen.close();
-            return instance.stop();
-        });
-        await queen.configure('q', JOBS);
-        await queen.push('q', ids);
-        await finish({ instance }, ['work', 'q', '-g', 'g', '--concurrency', '5', '--until-empty', '--post', handler.url]);
-        assert.deepEqual(seen(handler).sort(), ids.sort());
-    });
 
     it('keeps one poll for each queue while idle, and says which queue does not exist', async (t) => {
         const high = await filled([]), low = unique(), broker = await relay(t);

@@ -7,7 +7,7 @@ import { blocked, hold } from '../../lib/hold.mjs';
 import { signal, startInstance } from '../../lib/instance.mjs';
 import { addSchedules, changeSchedules, schedulesAreAhead, storedSchedulePayload } from '../../lib/internals/schedules.mjs';
 import { segmentBytes } from '../../lib/internals/segments.mjs';
-import { lockPartitionsSql } from '../../lib/internals/sessions.mjs';
+import { lockPartitionsSql } from '../../lib/internals/log_locks.mjs';
 import { deleteQueueRow } from '../../lib/internals/stored_queue.mjs';
 import { copyTimer, timerCount } from '../../lib/internals/timers.mjs';
 import { beforeWrites, WRITES } from '../../lib/internals/write_hooks.mjs';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { hold } from '../../lib/hold.mjs';
 import { addSchedules, changeSchedules, changeSchedulesSql } from '../../lib/internals/schedules.mjs';
-import { lockPartitionsSql } from '../../lib/internals/sessions.mjs';
+import { lockPartitionsSql } from '../../lib/internals/log_locks.mjs';
 import { assertError, TIME, unique, until, useQueen } from '../../lib/queen.mjs';
 import { act, fired, makeDue, NEVER, past, PATIENCE_MS, put, schedulePath, show, storedIds, tryPut, untilSchedule } from '../../lib/schedules.mjs';
 

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { describe, it } from 'node:test';
 import { blocked, hold } from '../../lib/hold.mjs';
 import { signal } from '../../lib/instance.mjs';
-import { lockCursorsSql, lockQueueSql } from '../../lib/internals/sessions.mjs';
+import { lockCursorsSql, lockQueueSql } from '../../lib/internals/log_locks.mjs';
 import { Batch, sleep, unique, until, useQueen } from '../../lib/queen.mjs';
 
 describe('stuck', () => {
@@ -38,7 +38,7 @@ describe('stuck', () => {
         const queue = unique();
         const locked = await lease(queue);
         const others = await Promise.all(Array.from({ length: 20 }, () => lease(unique())));
-        const release = await hold(c.instance, lockCursorsSql(locked.partitionId));
+        const release = await hold(c.instance, lockCursorsSql(locked));
         const waiting = locked.complete();
         await blocked(c.instance, 1);
         for (const batch of others) assert.ok((await batch.complete()).every((r) => r.success));
@@ -51,7 +51,7 @@ describe('stuck', () => {
         const { flusher } = c.instance.pids();
         await c.queen.push(queue, ['a', 'b', 'c']);
         const first = await c.queen.take(queue, ['a'], { batch: 1 });
-        const release = await hold(c.instance, lockCursorsSql(first.partitionId));
+        const release = await hold(c.instance, lockCursorsSql(first));
         const ack = c.queen.post('/api/v1/ack/batch', { acknowledgments: [{ ...first.messages[0], partitionId: first.partitionId, leaseId: first.leaseId, status: 'completed' }] });
         await blocked(c.instance, 1);
         signal(flusher, 'SIGSTOP'); // what PostgreSQL answers is heard by nobody

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { hold } from '../../lib/hold.mjs';
 import { signal } from '../../lib/instance.mjs';
-import { lockTimersSql } from '../../lib/internals/sessions.mjs';
+import { lockTimersSql } from '../../lib/internals/log_locks.mjs';
 import { storeSwitch } from '../../lib/internals/switches.mjs';
 import { damageTimers, fireAllTimers, fireTimers, makeTimersDue } from '../../lib/internals/timers.mjs';
 import { WRITES, beforeWrites } from '../../lib/internals/write_hooks.mjs';

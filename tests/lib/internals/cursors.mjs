@@ -20,6 +20,9 @@ export async function storedCursor(instance, scope) {
     return cursors[0];
 }
 
+export const leaseIsLive = async (instance, scope) =>
+    await instance.psql(`select count(*) from queen.log_consumers where ${chosen(scope)} and lease_expires_at >= clock_timestamp()`) !== '0';
+
 /* No poll is woken. */
 export const expireLeases = (instance, scope, secondsAgo = 1) => instance.psql(
     `update queen.log_consumers set lease_expires_at = now() - interval '${secondsAgo} s' where batch_end is not null and ${chosen(scope)}`);

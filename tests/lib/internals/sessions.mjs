@@ -1,11 +1,5 @@
 // Statements with which a session gets in the broker's way, and how the keeper recognises the broker's own sessions.
-import { partitionsOf } from './partitions.mjs';
 import { literal } from './sql.mjs';
-
-export const lockQueueSql = (queue) => `select from queen.queues where name = ${literal(queue)} for update`;
-export const lockPartitionsSql = (queue) => `select from queen.log_partitions where id in ${partitionsOf(queue)} for update`;
-export const lockCursorsSql = (partitionId) => `select from queen.log_consumers where partition_id = ${literal(partitionId)} for update`;
-export const lockTimersSql = (queue) => `select from queen.log_timers where queue = ${literal(queue)} for update`;
 
 /* Each writes a new version of the row, at another place in its table. */
 export const movePartitionSql = (partitionId) => `update queen.log_partitions set created_at = now() where id = ${literal(partitionId)}`;
