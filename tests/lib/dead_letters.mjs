@@ -1,4 +1,5 @@
 // Dead letters for tests.
+import { addNumberedLetters } from './internals/letters.mjs';
 
 /* Pushes one message per id and dead-letters each for the group "g". reason: id -> error text. */
 export async function deadLetters(queen, queue, ids, { partition, reason = () => 'boom' } = {}) {
@@ -13,11 +14,7 @@ export async function deadLetters(queen, queue, ids, { partition, reason = () =>
 export async function manyDeadLetters(queen, queue, count) {
     await queen.push(queue, ['first']);
     await (await queen.take(queue, ['first'], { consumerGroup: 'g', subscriptionMode: 'all' })).complete();
-    await queen.instance.psql(`
-        insert into queen.log_dlq (partition_id, consumer_group, "offset", payload, error, failed_at)
-        select p.id, 'g', n, n::text::bytea, 'boom', now() - n * interval '1 ms'
-        from queen.log_partitions p join queen.queues q on q.id = p.queue_id, generate_series(1, ${count}) as n
-        where q.name = '${queue}'`);
+    await addNumberedLetters(queen.instance, queue, count);
 }
 
 export const upTo = (count) => Array.from({ length: count }, (_, i) => i + 1);

@@ -18,8 +18,6 @@ export async function hold(instance, statement) {
     };
 }
 
-export const CURSORS = 'lock table queen.log_consumers in exclusive mode';
-
 /* How many statements wait for a lock in PostgreSQL. */
 export const countBlocked = async (instance) => Number(await instance.psql(
     "select count(*) from pg_stat_activity where wait_event_type = 'Lock' and application_name like 'queen-%'"));

@@ -4,7 +4,6 @@ import { runHashPurge } from './internals/txns.mjs';
 import { until } from './wait.mjs';
 
 export { expireLeases } from './internals/cursors.mjs';
-export { partitionsOf } from './internals/partitions.mjs';
 
 /* Everything stored so far becomes a week older, and the keeper's purge removes its hashes. */
 export async function makeOld(instance, queue) {

@@ -54,15 +54,6 @@ export async function populate(who, { queue = 'shop.orders', kv = true } = {}) {
     return w;
 }
 
-/* The keeper writes time series once a minute. This writes one point for every queue now. */
-export const measure = (instance) => instance.psql(`
-    delete from queen.queue_metrics_minute; delete from queen.retention_history; delete from queen.parked_minute;
-    insert into queen.queue_metrics_minute (minute, queue_id, seconds, pushed, consumed, pending, partitions)
-    select date_trunc('minute', now()) - interval '20 minutes', id, 60, 7, 7, 0, 1 from queen.queues;
-    insert into queen.parked_minute (minute, host, worker, polls)
-    select date_trunc('minute', now()) - interval '20 minutes', 'host', 1, jsonb_object_agg(id, 7) from queen.queues;
-    insert into queen.retention_history (queue_id, retention_type, segments, messages) select id, 'retention', 1, 7 from queen.queues`);
-
 /* What a populated caller sees of its data, without the figures that change by themselves. */
 export async function snapshot(w) {
     const pages = [`messages/${w.partitionId}/held`, `resources/queues/${w.queue}/depth`, `dlq?queue=${w.queue}`,

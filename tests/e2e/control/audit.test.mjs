@@ -5,6 +5,11 @@ import fs from 'node:fs';
 import { describe, it } from 'node:test';
 import { blocked, hold } from '../../lib/hold.mjs';
 import { checkout, signal } from '../../lib/instance.mjs';
+import { lockPartitionsSql, STOP_QUEUE_DELETIONS } from '../../lib/internals/log_locks.mjs';
+import { openDeletionCount, purgeDeletedPartitions } from '../../lib/internals/removals.mjs';
+import { STATEMENTS } from '../../lib/internals/sessions.mjs';
+import { storedQueueNames } from '../../lib/internals/stored_queue.mjs';
+import { beforeWrites, WRITES } from '../../lib/internals/write_hooks.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 import { ack, caller, methodOf, populate, put, timer } from '../../lib/tenant_routes.mjs';
 import { SECRET, sign } from '../../lib/tokens.mjs';
@@ -217,7 +222,7 @@ describe('the audit log', () => {
     it('adds up the steps, also for a client that has left', async () => {
         const who = await admin();
         await fill(who, QUEUE, 120);
-        const release = await hold(c.instance, "select from queen.log_partitions where name = 'p1119' for update");
+        const release = await hold(c.instance, lockPartitionsSql(undefined, { name: 'p1119' }));
         const leaving = new AbortController();
         const { id, answer } = who.call('DELETE', `${V1}/queues/${QUEUE}/clear`, undefined, { signal: leaving.signal });
         try {
@@ -235,29 +240,25 @@ describe('the audit log', () => {
     it('tells how far a failed operation came', async () => {
         const who = await admin();
         await fill(who, QUEUE, 130);
-        await c.instance.psql("alter table queen.log_partitions add constraint stuck check (name <> 'p1129' or log_start = 0) not valid");
+        const mend = await beforeWrites(c.instance, [WRITES.partitionCut('p1129')], 'raise check_violation');
         const id = await who.done('DELETE', `${V1}/queues/${QUEUE}/clear`);
-        await c.instance.psql('alter table queen.log_partitions drop constraint stuck');
+        await mend();
         assert.deepEqual(outcomes(id), ['started', 'partial 200']);
     });
 
-    /* The next delete from the table fails with the SQLSTATE that leaves its outcome open. */
-    const loseOutcome = (table) => c.instance.psql(`
-        create sequence public.${table}_tries;
-        create function public.${table}_lose() returns trigger language plpgsql as $$
-        begin
-            if nextval('public.${table}_tries') = 1 then raise statement_completion_unknown; end if;
-            return old;
-        end $$;
-        create trigger lose before delete on queen.${table} for each row execute function public.${table}_lose()`);
+    /* The next write of this kind fails with the SQLSTATE that leaves its outcome open. */
+    async function loseOutcome(kind) {
+        await c.instance.psql(`create sequence public.${kind}`);
+        await beforeWrites(c.instance, [WRITES[kind]], `if nextval('public.${kind}') = 1 then raise statement_completion_unknown; end if`);
+    }
 
     it('says unknown when the outcome is lost, and retried when a second try succeeds', async () => {
         const w = await populate(await admin());
-        await loseOutcome('log_timers');
+        await loseOutcome('timerRemoval');
         const cancel = await w.done('DELETE', `${V1}/timers/${QUEUE}/t`);
         assert.deepEqual(outcomes(cancel), ['unknown']);
         assertHas(linesOf(cancel)[0], { message: 'timer.cancel', subject: 'alice', key: 't', status: '503' });
-        await loseOutcome('log_dlq');
+        await loseOutcome('letterRemoval');
         const purge = await w.done('DELETE', `${V1}/dlq?queue=${QUEUE}`);
         assert.deepEqual(outcomes(purge), ['started', 'done 1']);
         assert.equal(linesOf(purge)[1].retried, 'true');
@@ -283,21 +284,21 @@ describe('the audit log', () => {
         await fill(who, QUEUE, 300);
         await fill(who, 'second', 101);
         assert.deepEqual(outcomes(await who.done('DELETE', `${V1}/resources/queues/second`)), ['started', 'continued']);
-        const release = await hold(c.instance, 'lock table queen.queue_deletions in share mode');
+        const release = await hold(c.instance, STOP_QUEUE_DELETIONS);
         const { id, answer } = who.call('DELETE', `${V1}/resources/queues/${QUEUE}`);
         try {
-            await until(() => c.instance.psql("select 1 from pg_stat_activity where wait_event_type = 'Lock' and query like '%queue_delete_v2%'"), 'the deletion waits');
+            await until(() => c.instance.psql(`select 1 from pg_stat_activity where wait_event_type = 'Lock' and query ~ '${STATEMENTS.deleteQueue}'`), 'the deletion waits');
             signal(c.instance.pids().worker, 'SIGKILL');
             await answer;
         } finally {
             await release();
         }
         assert.deepEqual(outcomes(id), ['started']);
-        await until(async () => !await c.instance.psql(`select 1 from queen.queues where queen.name_tenant_v1(name) = '${who.tenant}'`), 'the deletion commits');
+        await until(async () => (await storedQueueNames(c.instance, `${who.tenant}/`)).length === 0, 'the deletion commits');
         /* The keeper of any host does this, but only every ten seconds. */
-        await c.instance.psql('do $$ begin while queen.log_deleted_purge_v1(1000, 200) > 0 loop end loop; end $$');
+        await purgeDeletedPartitions(c.instance);
         const line = await until(() => linesOf(id, 'keeper')[0], "the keeper's line", 60000);
         assertHas(line, { message: 'queue.delete', outcome: 'done', count: '600', subject: 'alice', tenant: who.tenant, address: '127.0.0.1', queue: QUEUE });
-        await until(async () => await c.instance.psql('select count(*) from queen.queue_deletions') === '0', 'the counts are removed');
+        await until(async () => await openDeletionCount(c.instance) === 0, 'the counts are removed');
     });
 });

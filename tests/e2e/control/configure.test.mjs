@@ -1,6 +1,7 @@
 // POST /api/v1/configure: defaults, merge and replace, validation, and that the data plane sees a change at once.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { hasQueueRow } from '../../lib/internals/stored_queue.mjs';
 import { assertError, unique, useQueen, UUID } from '../../lib/queen.mjs';
 
 const DEFAULTS = {
@@ -132,7 +133,7 @@ describe('configure', { concurrency: 8 }, () => {
             assert.deepEqual(await stored(queue), OTHER);
             const fresh = unique();
             await c.queen.post('/api/v1/configure', body(fresh));
-            assert.equal(String(await c.instance.psql(`select count(*) from queen.queues where name = '${fresh}'`)).trim(), '0');
+            assert.equal(await hasQueueRow(c.instance, fresh), false);
             return answer;
         };
         for (const mode of ['Merge', 'REPLACE', '', 'upsert', true, 1, {}, []]) {

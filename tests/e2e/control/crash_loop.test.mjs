@@ -1,6 +1,7 @@
 // A consumer that keeps crashing or failing: what why says about it, and that the remedy works.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { storedCursors } from '../../lib/internals/cursors.mjs';
 import { expireLeases } from '../../lib/old_queue.mjs';
 import { Batch, TIME, unique, useQueen } from '../../lib/queen.mjs';
 
@@ -178,7 +179,7 @@ describe('crash loops and last errors', { concurrency: 4 }, () => {
             assert.deepEqual((await cursor(queue)).lastError, lastError);
             await second.complete();
             assert.deepEqual([(await cursor(queue)).lastError, (await detail(first, 'm2')).lastErrors], [null, undefined]);
-            assert.equal(await c.instance.psql(`select count(last_error) from queen.log_consumers where partition_id = '${first.partitionId}'`), '0');
+            assert.deepEqual((await storedCursors(c.instance, queue)).filter(({ lastError }) => lastError !== null), []);
         });
     }
 

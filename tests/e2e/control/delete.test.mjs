@@ -1,6 +1,8 @@
 // DELETE /api/v1/resources/queues/:queue.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { remainsOf } from '../../lib/internals/removals.mjs';
+import { hasQueueRow } from '../../lib/internals/stored_queue.mjs';
 import { Batch, unique, until, useQueen } from '../../lib/queen.mjs';
 
 describe('delete queue', { concurrency: 4 }, () => {
@@ -32,13 +34,11 @@ describe('delete queue', { concurrency: 4 }, () => {
         const batch = new Batch(c.queen, popped.json);
         await batch.ack([['a', 'dlq']]);
         assert.equal((await c.queen.dlq({ queue })).json.messages.length, 1);
-        const partition = batch.partitionId;
         await c.queen.delete(queue);
         assert.deepEqual((await c.queen.dlq({ queue })).json.messages, []);
-        const rows = async (table) => Number(await c.instance.psql(`select count(*) from queen.${table} where partition_id = '${partition}'`));
-        for (const table of ['log_consumers', 'log_dlq']) assert.equal(await rows(table), 0, table);
-        for (const table of ['log_segments', 'log_txns', 'log_deleted_partitions']) await until(async () => (await rows(table)) === 0, `the keeper clears ${table}`, 60000);
-        assert.equal(String(await c.instance.psql(`select count(*) from queen.queues where name = '${queue}'`)).trim(), '0');
+        assert.doesNotMatch(String(await remainsOf(c.instance, batch)), /cursors|letters/);
+        await until(async () => (await remainsOf(c.instance, batch)).length === 0, 'the keeper clears the rest', 60000);
+        assert.equal(await hasQueueRow(c.instance, queue), false);
         await c.queen.nothing(queue, { consumerGroup: 'g', partitions: 10 });
     });
 

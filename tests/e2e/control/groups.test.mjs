@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { hold } from '../../lib/hold.mjs';
-import { assertError, Batch, ERROR_LEASE, QUEUE_MODE, query, sleep, TIME, unique, until, useQueen, UUID } from '../../lib/queen.mjs';
+import { lockCursorsSql, STOP_WALK_READS } from '../../lib/internals/log_locks.mjs';
+import { ageSegments } from '../../lib/internals/segments.mjs';
+import { assertError, Batch, ERROR_LEASE, QUEUE_MODE, query, TIME, unique, until, useQueen, UUID } from '../../lib/queen.mjs';
 
 const LIST_KEYS = ['name', 'topics', 'queueName', 'members', 'partitionCursors', 'partitionsWithLag', 'totalLag', 'maxTimeLag', 'state', 'storage', 'subscriptionMode', 'subscriptionTimestamp', 'subscriptionCreatedAt', 'conflation'];
 const LAGGING_KEYS = ['consumer_group', 'queue_name', 'partition_name', 'partition_id', 'worker_id', 'offset_lag', 'time_lag_seconds', 'lag_hours', 'oldest_unconsumed_at', 'last_consumed_at'];
@@ -26,8 +28,7 @@ describe('consumer groups', { concurrency: 4 }, () => {
         return answer.json;
     };
     const consume = async (queue, ids, consumerGroup) => (await c.queen.take(queue, ids, { consumerGroup, batch: ids.length })).complete();
-    const age = (queue, interval) => c.instance.psql(`update queen.log_segments s set created_at = s.created_at - interval '${interval}'
-        from queen.log_partitions p, queen.queues q where p.id = s.partition_id and q.id = p.queue_id and q.name = '${queue}'`);
+    const age = (queue, interval) => ageSegments(c.instance, queue, interval);
 
     it('list: shape, lag, states', async () => {
         const queue = unique();
@@ -135,7 +136,7 @@ describe('consumer groups', { concurrency: 4 }, () => {
     it('seek to a time: just before the first segment at or after it', async () => {
         const queue = unique();
         await c.queen.push(queue, ['a']);
-        await sleep(20);
+        await age(queue, '1 second');
         const [b] = await c.queen.push(queue, ['b']);
         assert.equal(b.status, 'queued');
         const all = await c.queen.take(queue, ['a', 'b'], { consumerGroup: 'g', batch: 10 });
@@ -206,7 +207,7 @@ describe('consumer groups', { concurrency: 4 }, () => {
         const [queue, name] = [unique(), unique('g')];
         const post = (body) => c.queen.post(group(name, '/subscription'), body);
         await c.queen.push(queue, ['a']);
-        await sleep(20);
+        await age(queue, '1 second');
         await c.queen.push(queue, ['b']);
         const batch = await c.queen.take(queue, ['a', 'b'], { consumerGroup: name, batch: 10 });
         await batch.complete();
@@ -327,8 +328,8 @@ describe('a pop without wait', () => {
         const [queue, consumerGroup] = [unique(), unique('g')];
         await c.queen.push(queue, ['a', 'b']);
         await (await c.queen.take(queue, ['a'], { consumerGroup, batch: 1 }, { waitMs: 30000 })).complete();
-        // A claim reads log_walks only after it has passed over the cursor.
-        const release = await hold(c.instance, `select from queen.log_consumers where consumer_group = '${consumerGroup}' for update; lock table queen.log_walks`);
+        // A claim reads the walks only after it has passed over the cursor.
+        const release = await hold(c.instance, `${lockCursorsSql(queue)}; ${STOP_WALK_READS}`);
         const popped = c.queen.pop(queue, { consumerGroup });
         const waiting = () => c.instance.psql("select pid from pg_stat_activity where application_name = 'queen-pop' and wait_event = 'relation'");
         await until(waiting, 'the claim has passed over the cursor').finally(release);

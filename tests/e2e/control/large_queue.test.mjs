@@ -1,6 +1,9 @@
 // In a queue with more than 5,000 partitions, the keeper finishes a clear and the removal of a group.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { addPartitions } from '../../lib/internals/partitions.mjs';
+import { holdCleanup } from '../../lib/internals/removals.mjs';
+import { segmentCount } from '../../lib/internals/segments.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
 const PARTITIONS = 5001;
@@ -12,12 +15,10 @@ describe('a large queue', () => {
         const queue = unique();
         const shown = async () => (await c.queen.get(`/api/v1/resources/queues/${queue}?limit=1`)).json;
         const G = { consumerGroup: 'g', subscriptionMode: 'all', batch: 10 };
-        await c.instance.psql(`select queen.log_provision_v1(array_agg('${queue}'::text), array_agg('p' || n)) from generate_series(1, ${PARTITIONS}) as n`);
+        await addPartitions(c.instance, queue, PARTITIONS);
         await c.queen.push(queue, ['a', 'b'], 'p1');
         const leased = await c.queen.take(queue, ['a', 'b'], G, { waitMs: 30000 });
-        // The keeper's steps stand still until the function is back.
-        await c.instance.psql(`alter function queen.log_cleanup_step_v1 rename to held_step;
-            create function queen.log_cleanup_step_v1(uuid) returns boolean language sql as 'select false'`);
+        const resume = await holdCleanup(c.instance);
 
         const removed = await c.queen.request('DELETE', `/api/v1/consumer-groups/g/queues/${queue}`);
         assert.deepEqual([removed.json.deletedPartitions, removed.json.metadataDeleted], [PARTITIONS, true]);
@@ -32,9 +33,9 @@ describe('a large queue', () => {
         await c.queen.push(queue, ['c'], 'p1');
         await (await c.queen.take(queue, ['c'], G, { waitMs: 30000 })).complete();
 
-        await c.instance.psql('drop function queen.log_cleanup_step_v1; alter function queen.held_step rename to log_cleanup_step_v1');
+        await resume();
         await until(async () => (await shown()).cleanup === undefined, 'the cleanup ends', 60000);
-        assert.equal(await c.instance.psql('select count(*) from queen.log_segments'), '1');
+        assert.equal(await segmentCount(c.instance), 1);
         await c.queen.push(queue, ['d'], 'p2');
         await c.queen.take(queue, ['d'], G, { waitMs: 30000 });
     });

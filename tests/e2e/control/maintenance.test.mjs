@@ -5,7 +5,13 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { describe, it } from 'node:test';
 import { checkout, run, signal } from '../../lib/instance.mjs';
+import { hideFunctions } from '../../lib/internals/host_knowledge.mjs';
+import { appendedCount } from '../../lib/internals/partitions.mjs';
+import { hasQueueRow } from '../../lib/internals/stored_queue.mjs';
+import { beginMaintenance, storeSwitch } from '../../lib/internals/switches.mjs';
+import { beforeWrites, WRITES } from '../../lib/internals/write_hooks.mjs';
 import { UUID_V7, assertError, sleep, unique, until, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 
 const script = path.join(checkout, 'deploy', 'private-postgres.sh');
 const statuses = (answer) => answer.json.map((r) => r.status);
@@ -18,6 +24,8 @@ describe('maintenance', () => {
     const get = async (which = '') => (await c.queen.get(`/api/v1/system/maintenance${which}`)).json;
     const directory = () => path.join(c.instance.runDir, 'spool');
     const spool = () => fs.readdirSync(directory()).filter((n) => n.endsWith('.spool'));
+    const openFiles = () => run('ls', ['-l', ...c.instance.pids().worker.map((pid) => `/proc/${pid}/fd`)]);
+    const filesAreEnded = () => until(() => openFiles().then((files) => !files.includes('.spool'), () => false), 'the workers close their spool files');
 
     const item = (queue, partition, n) => ({ queue, partition, transactionId: `${partition}-${n}`, payload: { n, text: ' é "x" ' } });
 
@@ -94,7 +102,7 @@ describe('maintenance', () => {
         const pushed = [];
         for (const n of range(0, 40)) pushed.push(await pushOne(queue, n, 'buffered'));
         await until(async () => (await get()).bufferedMessages === 120, 'the count of buffered messages');
-        assert.equal(await c.instance.psql(`select count(*) from queen.queues where name = '${queue}'`), '0');
+        assert.equal(await hasQueueRow(c.instance, queue), false);
         await sleep(600); // several rounds of the keeper: they must not drain
         assert.equal((await get()).bufferStats.pendingCount, 120);
         assert.equal((await c.queen.pop(queue)).status, 204);
@@ -109,7 +117,7 @@ describe('maintenance', () => {
         await set(true);
         await pushOne(queue, 0, 'buffered');
         const parked = c.queen.pop(queue, { wait: true, timeout: 20000, partitions: 3 });
-        await sleep(200);
+        await quiet(c.instance);
         await set(false);
         const answer = await parked;
         assert.equal(answer.status, 200);
@@ -156,11 +164,11 @@ describe('maintenance', () => {
     it('what another host has switched arrives', async () => {
         const queue = unique('m');
         const parked = c.queen.pop(queue, { wait: true, timeout: 60000 });
-        await c.instance.psql("select from queen.maintenance_set_v1('pop_maintenance_mode', true)");
+        await beginMaintenance(c.instance, 'popMaintenance');
         assert.equal((await parked).status, 204);
-        await c.instance.psql("select from queen.maintenance_set_v1('maintenance_mode', true)");
+        await beginMaintenance(c.instance, 'pushMaintenance');
         await until(async () => statuses(await c.queen.pushItems([{ queue, payload: 1 }]))[0] === 'buffered', 'buffered');
-        await c.instance.psql("update queen.system_state set value = '{\"enabled\": false}' where key like '%maintenance_mode'");
+        for (const name of ['popMaintenance', 'pushMaintenance']) await storeSwitch(c.instance, name, false);
         await until(async () => statuses(await c.queen.pushItems([{ queue, payload: 1 }]))[0] === 'queued', 'queued');
         await until(async () => (await c.queen.pop(queue)).status === 200, 'a message');
     });
@@ -190,15 +198,11 @@ describe('maintenance', () => {
     it('a push that was sent and not settled by its deadline: 503 timeout, and its repeat is delivered once', { timeout: 60000 }, async () => {
         const queue = unique('m');
         await c.queen.push(queue, ['a-0'], 'a');
-        const held = c.instance.psql(`begin; select 1 from queen.log_partitions p join queen.queues q on q.id = p.queue_id
-            where q.name = '${queue}' for update of p; select pg_sleep(6); commit`);
-        const locked = `select count(*) from pg_stat_activity where query like '%for update of p; select pg_sleep%' and wait_event = 'PgSleep'`;
-        await until(async () => (await c.instance.psql(locked)) === '1', 'the partition is locked');
+        const release = await beforeWrites(c.instance, [WRITES.segment], 'perform pg_sleep(20)'); // until it is cancelled
         const items = [item(queue, 'a', 1), item(queue, 'a', 2)];
-        const answer = await c.queen.pushItems(items);
+        const answer = await c.queen.pushItems(items).finally(release);
         assert.equal(answer.status, 503, answer.text);
         assert.equal(answer.json.code, 'timeout');
-        await held;
         assert.equal((await c.queen.pushItems(items)).status, 201);
         assert.deepEqual((await takeAll(queue, 3)).a.map((m) => m.transactionId), ['a-0', 'a-1', 'a-2']);
     });
@@ -213,7 +217,7 @@ describe('maintenance', () => {
             assert.deepEqual(statuses(answer), ['buffered']);
         }
         await set(false);
-        const stored = async () => Number(await c.instance.psql(`select coalesce(sum(p.last_offset + 1), 0) from queen.log_partitions p join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`));
+        const stored = () => appendedCount(c.instance, queue);
         for (let kills = 0, before = 0; kills < 10; kills++) {
             await until(async () => (await stored()) > before, 'the drain goes on');
             signal(c.instance.pids().keeper, 'SIGKILL');
@@ -228,7 +232,7 @@ describe('maintenance', () => {
 
     /* Changes a byte of the first record that has this text, or of the header of its file. */
     async function damage(text, header = false) {
-        await sleep(1500); // the files are ended
+        await filesAreEnded();
         const hurt = spool().map((name) => path.join(directory(), name)).find((name) => fs.readFileSync(name).includes(text));
         const bytes = fs.readFileSync(hurt);
         bytes[header ? 8 : bytes.indexOf(text)] ^= 0x58;
@@ -246,8 +250,8 @@ describe('maintenance', () => {
 
     it('damage in the middle and what PostgreSQL refuses hold nothing up', { timeout: 60000 }, async () => {
         const queue = unique('m');
-        await c.instance.psql(`create function public.refuse() returns trigger language plpgsql as $$ begin raise exception 'no' using errcode = case new.name when 'poison' then '22023' else 'XX001' end; end $$;
-            create trigger refuse before insert on queen.log_partitions for each row when (new.name in ('poison', 'rotten')) execute function public.refuse()`);
+        const accept = [];
+        for (const [name, code] of [['poison', '22023'], ['rotten', 'XX001']]) accept.push(await beforeWrites(c.instance, [WRITES.partition(name)], `raise 'no' using errcode = '${code}'`));
         await set(true);
         const failed = (await get()).bufferStats.failedCount;
         for (const n of range(0, 5)) {
@@ -265,7 +269,7 @@ describe('maintenance', () => {
         const failedDirectory = path.join(directory(), 'failed');
         const aside = fs.readdirSync(failedDirectory).map((name) => fs.readFileSync(path.join(failedDirectory, name)));
         for (const n of range(0, 5)) for (const p of ['poison', 'rotten']) assert.ok(aside.some((file) => file.includes(`${p}-${n}`)));
-        await c.instance.psql('drop trigger refuse on queen.log_partitions; drop function public.refuse()');
+        for (const each of accept) await each();
     });
 
     it('a file is kept when its last record or its beginning is damaged', { timeout: 60000 }, async () => {
@@ -287,7 +291,7 @@ describe('maintenance', () => {
         const queue = unique('m');
         await set(true);
         assert.deepEqual(statuses(await c.queen.pushItems([item(queue, 'a', 0)])), ['buffered']);
-        await sleep(1500); // the file is ended
+        await filesAreEnded();
         const file = spool().map((name) => path.join(directory(), name)).find((name) => fs.readFileSync(name).includes(queue));
         const fifo = path.join(directory(), '0.spool');
         fs.chmodSync(file, 0);
@@ -309,14 +313,15 @@ describe('maintenance', () => {
         const failed = (await get()).bufferStats.failedCount;
         await set(true);
         for (const n of range(0, 3)) assert.deepEqual(statuses(await c.queen.pushItems([item(queue, 'a', n)])), ['buffered']);
-        await c.instance.psql('alter function queen.log_push_multi_v1 rename to log_push_multi_away');
+        const restore = await hideFunctions(c.instance, 'push');
         const told = fs.readFileSync(log, 'utf8').length;
         try {
             await set(false);
             await until(() => /cannot drain, still trying.*does not exist/.test(fs.readFileSync(log, 'utf8').slice(told)), 'it is refused');
-            await sleep(1500); // and again
+            const refusals = () => c.instance.log('postgres').split('does not exist').length, first = refusals();
+            await until(() => refusals() > first, 'it is refused again');
         } finally {
-            await c.instance.psql('alter function queen.log_push_multi_away rename to log_push_multi_v1');
+            await restore();
         }
         assert.deepEqual((await takeAll(queue, 3)).a.map((m) => m.transactionId), ['a-0', 'a-1', 'a-2']);
         assert.equal((await get()).bufferStats.failedCount, failed);
@@ -352,7 +357,7 @@ describe('maintenance', () => {
 
     it('a spool that cannot be written: failed, 500 in maintenance mode', async () => {
         const queue = unique('m');
-        await sleep(1500); // the files in use are ended
+        await filesAreEnded();
         await until(() => spool().length === 0, 'an empty spool');
         await set(true);
         fs.renameSync(directory(), `${directory()}.away`);

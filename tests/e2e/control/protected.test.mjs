@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { blocked, hold } from '../../lib/hold.mjs';
+import { lockQueueSql } from '../../lib/internals/log_locks.mjs';
+import { protectQueue } from '../../lib/internals/stored_queue.mjs';
 import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
 
@@ -115,8 +117,8 @@ describe('a protected queue', () => {
 
     it('holds against a call that was already waiting when the protection came', async () => {
         const queue = await made(RETAINED);
-        const release = await hold(c.instance, `select from queen.queues where name = '${queue}' for update`);
-        const protecting = c.instance.psql(`select queen.configure_v2('${queue}', '{"protected":true}', false)`);
+        const release = await hold(c.instance, lockQueueSql(queue));
+        const protecting = protectQueue(c.instance, queue);
         await until(async () => await c.instance.psql("select count(*) from pg_stat_activity where wait_event_type = 'Lock'") === '1', 'the protection waits');
         const creating = configure(service, queue, BARE);
         await blocked(c.instance, 1).finally(release);

@@ -1,6 +1,7 @@
 // Storing paused, maxConcurrency and rateLimit, mode "create", and the table of options that the broker serves.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { optionsOfHost } from '../../lib/internals/option_rules.mjs';
 import { assertError, unique, useQueen } from '../../lib/queen.mjs';
 
 const LIMITS = { paused: true, maxConcurrency: 2, rateLimit: { messages: 100, perSeconds: 60 } };
@@ -117,9 +118,8 @@ describe('GET /api/v1/resources/queue-options', () => {
     });
 
     it("has the host's settings as defaults", async () => {
-        const answer = await c.instance.psql(`select queen.queue_options_list_v1() from set_config('queen.enforce', 'maxSize, priority', true) a,
-            set_config('queen.retry_scope', 'message', true) b, set_config('queen.max_deliveries', '7', true) d`);
-        const defaults = Object.fromEntries(JSON.parse(answer).options.map((o) => [o.name, o.default]));
+        const listed = await optionsOfHost(c.instance, { enforce: 'maxSize, priority', retryScope: 'message', maxDeliveries: 7 });
+        const defaults = Object.fromEntries(listed.map((o) => [o.name, o.default]));
         assert.deepEqual([defaults.enforce, defaults.retryScope, defaults.maxDeliveries], [['maxSize', 'priority'], 'message', 7]);
     });
 });

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ageGroup } from '../../lib/idle_group.mjs';
-import { expireLeases, partitionsOf } from '../../lib/old_queue.mjs';
+import { deleteGroupUsage } from '../../lib/internals/groups.mjs';
+import { sweepPartitions } from '../../lib/internals/partitions.mjs';
+import { expireLeases } from '../../lib/old_queue.mjs';
 import { query, unique, until, useQueen } from '../../lib/queen.mjs';
 
 const G = { consumerGroup: 'g', subscriptionMode: 'all', batch: 1 };
@@ -35,10 +37,7 @@ describe('removing groups and moving cursors', { concurrency: 4 }, () => {
         }
     };
     /* Waits until only `active` partitions of the queue are in the work list. */
-    const rest = (queue, active) => until(async () => await c.instance.psql(`
-        update queen.log_partitions set last_write_at = now() - interval '1 minute' where id in ${partitionsOf(queue)};
-        do 'begin perform queen.log_sweep_v1(500, 1000); end';
-        select count(*) from queen.queues q, queen.log_active_v1(q.id) where q.name = '${queue}'`) === String(active), 'partitions rest', 60000);
+    const rest = (queue, active) => until(async () => await sweepPartitions(c.instance, queue) === active, 'partitions rest', 60000);
 
     it('offers removal once a ready message has been left alone for an hour', async () => {
         const queue = await filled();
@@ -82,7 +81,7 @@ describe('removing groups and moving cursors', { concurrency: 4 }, () => {
         await (await c.queen.take(queue, ['a'], G)).complete();
         await ageGroup(c.instance, queue, 'g', '90 minutes');
         assert.equal(await offersRemoval(queue), false);
-        await c.instance.psql(`delete from queen.group_usage where queue_id = (select id from queen.queues where name = '${queue}')`);
+        await deleteGroupUsage(c.instance, queue);
         assert.equal(await offersRemoval(queue), false);
         await ageGroup(c.instance, queue, 'g');
         assert.equal(await offersRemoval(queue), true);

@@ -1,13 +1,16 @@
 // Retention by the keeper: each rule end to end (contract 2, section 10).
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { storedPartitions } from '../../lib/internals/partitions.mjs';
+import { segmentCount } from '../../lib/internals/segments.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
 describe('retention', { concurrency: true }, () => {
     const c = useQueen();
-    const partition = async (queue) => (await c.instance.psql(
-        `select p.log_start, p.last_offset, p.oldest_live_at is null, (select count(*) from queen.log_segments s where s.partition_id = p.id)
-         from queen.log_partitions p join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`)).trim();
+    const partition = async (queue) => {
+        const [{ firstOffset, lastOffset, oldestAt }] = await storedPartitions(c.instance, queue);
+        return [firstOffset, lastOffset, oldestAt === null ? 't' : 'f', await segmentCount(c.instance, queue)].join('|');
+    };
     const filled = async (options) => {
         const queue = unique();
         await c.queen.configure(queue, options);

@@ -1,6 +1,7 @@
 // Finding what is stuck: the diagnosis of a queue, searchable listings, and the preview of a seek.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { ageSegments } from '../../lib/internals/segments.mjs';
 import { assertError, query, QUEUE_MODE, TIME, unique, useQueen } from '../../lib/queen.mjs';
 
 const G = { consumerGroup: 'g', subscriptionMode: 'all', batch: 1 };
@@ -76,7 +77,7 @@ describe('finding what is stuck', { concurrency: 4 }, () => {
         const stray = await c.queen.take(queue, ['a'], { batch: 1 });
         await stray.complete();
         await (await c.queen.take(queue, ['a', 'b', 'c'], { ...G, batch: 3 })).complete();
-        await c.instance.psql(`update queen.log_segments set created_at = now() - interval '1 hour' where partition_id = '${stray.partitionId}'`);
+        await ageSegments(c.instance, stray, '1 hour');
         const before = await why(queue);
         assert.deepEqual([before.pending, before.heldBackBy], [2, QUEUE_MODE]);
         assert.deepEqual(before.groups.map((g) => [g.queueMode, g.holdsBack, g.holdsRetention]), [[true, 2, true], [false, 0, false]]);

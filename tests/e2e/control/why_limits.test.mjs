@@ -1,6 +1,7 @@
 // How why explains pauses, limits on consuming, and schedules.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { changeSchedules } from '../../lib/internals/schedules.mjs';
 import { TIME, unique, useQueen } from '../../lib/queen.mjs';
 
 const G = { consumerGroup: 'g', subscriptionMode: 'all', batch: 1 };
@@ -63,7 +64,7 @@ describe('why on a paused, limited or scheduled queue', { concurrency: 4 }, () =
         const { json } = await c.queen.request('PUT', `/api/v1/schedules/${queue}/k`, { body: JSON.stringify({ everySeconds: 86400, payload: 1 }) });
         const { schedules, findings } = await why(queue);
         assert.deepEqual([schedules.count, schedules.nextAt, schedules.overdue, findings], [1, json.next[0], 0, []]);
-        await c.instance.psql(`update queen.schedules set next_at = now() - interval '1 hour', retry_at = now() + interval '1 hour' where queue = '${queue}'`);
+        await changeSchedules(c.instance, queue, { nextAt: new Date(Date.now() - 3600e3).toISOString(), retryAt: new Date(Date.now() + 3600e3).toISOString() });
         const late = await why(queue);
         assert.deepEqual([late.schedules.overdue, late.findings.map((f) => f.state)], [1, ['schedules_overdue']]);
     });

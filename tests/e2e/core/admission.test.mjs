@@ -4,6 +4,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { blocked, hold } from '../../lib/hold.mjs';
 import { signal } from '../../lib/instance.mjs';
+import { lockKeysSql, lockNamespaceSql, storedKeys } from '../../lib/internals/kv.mjs';
+import { STOP_GROUP_READS, STOP_PARTITION_READS, STOP_TIMER_READS, STOP_TRACE_LISTINGS } from '../../lib/internals/log_locks.mjs';
 import { arrive, metric, refusals, tenant, times } from '../../lib/load_probe.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
@@ -14,14 +16,14 @@ const c = useQueen({
 });
 const op = (ns, key) => ({ op: 'incr', ns, key, delta: 1, forever: true });
 const incr = (client, ns, key = 'hot') => client.post('kv', [op(ns, key)]);
-const stored = async (ns) => Number(await c.instance.psql(`select coalesce(sum(value::int), 0) from queen.kv where namespace like '%/${ns}'`));
+const stored = async (ns) => (await storedKeys(c.instance, ns)).reduce((sum, { value }) => sum + Number(value), 0);
 const statuses = (answers) => [...new Set(answers.map((answer) => answer.status))];
 const waitingForLocks = async () => Number(await c.instance.psql("select count(*) from pg_stat_activity where wait_event_type = 'Lock'"));
 
 /* Blocks the key/value lane with an update of the key "hot", until release(). */
 async function stall(ns, client) {
     await incr(client, ns);
-    const release = await hold(c.instance, `select from queen.kv where namespace like '%/${ns}' for update`);
+    const release = await hold(c.instance, lockNamespaceSql(ns));
     const first = incr(client, ns);
     await blocked(c.instance, 1);
     return () => release().then(() => first);
@@ -47,7 +49,7 @@ describe('a flood of writes', () => {
             assert.equal((await client.post(`lease/${leaseId}/extend`, {})).json.success, true);
             assert.equal((await client.post('ack', { transactionId: 'a', partitionId, leaseId })).json[0].success, true);
             assert.equal((await client.post('ephemeral/ack', { queue, acks: [{ id }] })).json.results[0].outcome, 'acked');
-            assert.equal(await c.instance.psql("select count(*) from queen.kv where key like 'rival-%'"), '0', 'acquisitions wait with the writes');
+            assert.deepEqual((await storedKeys(c.instance)).filter(({ key }) => key.startsWith('rival-')), [], 'acquisitions wait with the writes');
         } finally {
             await release();
         }
@@ -73,7 +75,7 @@ describe('a flood of writes', () => {
         await push();
         const fetches = times(300, () => client.post('fetch', { entries: [{ queue, partition: 'Default', offset: 1 }], maxWaitMs: 30000 }));
         await until(async () => await metric(c, 'parked_long_polls') === 300, 'all have begun');
-        const release = await hold(c.instance, 'lock table queen.log_partitions');
+        const release = await hold(c.instance, STOP_PARTITION_READS);
         await until(async () => (await c.queen.counters()).admission_waiting > 250, 'they wait in a line, not in the lane').finally(release);
         await push();
         assert.deepEqual((await Promise.all(fetches)).map((answer) => answer.json.entries[0].records.length), times(300, () => 1));
@@ -83,7 +85,7 @@ describe('a flood of writes', () => {
         const client = tenant(c);
         const names = times(3, () => unique());
         const locks = (await client.post('locks', names.map((name) => ({ op: 'acquire', name, ttlSeconds: 600 })))).json.results;
-        const release = await hold(c.instance, `select from queen.kv where key in (${names.map((name) => `'${name}#0'`)}) for update`);
+        const release = await hold(c.instance, lockKeysSql(...names.map((name) => `${name}#0`)));
         const renewals = await arrive(c, 'kv_operations', 3, () => locks.map(({ name, token }) => client.post('locks', [{ op: 'renew', name, token, ttlSeconds: 600 }])));
         const extension = await client.post('lease/unknown/extend', {}).finally(release);
         assert.equal(extension.status, 200);
@@ -119,7 +121,7 @@ describe('work whose client has left is not started', () => {
         for (const controller of controllers.filter((_, i) => i % 4 === 0)) controller.abort();
         await until(async () => await left() === before + 10, 'they are dropped').finally(release);
         assert.deepEqual(await answers, times(40, (i) => i % 4 === 0 ? 'left' : 200));
-        assert.equal(await c.instance.psql(`select count(*) from queen.kv where namespace = '${ns}'`), '30');
+        assert.equal((await storedKeys(c.instance, ns)).filter(({ namespace }) => namespace === ns).length, 30);
     });
 
     it('transactions', async () => {
@@ -127,7 +129,7 @@ describe('work whose client has left is not started', () => {
         const commit = (client, key) => client.post('transaction', { kv: [op(ns, key)] });
         await commit(owner, 'hot');
         const before = await left();
-        const release = await hold(c.instance, `select from queen.kv where namespace like '%/${ns}' for update`);
+        const release = await hold(c.instance, lockNamespaceSql(ns));
         const first = times(2, () => commit(owner, 'hot'));
         await blocked(c.instance, 2);
         await arrive(c, 'transactions', 200, () => times(200, (i) => commit(leaving, `k${i}`)));
@@ -160,13 +162,11 @@ describe('transactions that wait for the spool', () => {
 });
 
 describe('slow reports', () => {
-    const LISTINGS = 'lock table queen.message_trace_names';
-
     it('delay neither the data plane nor a look at one queue', async () => {
         const [client, queue] = [tenant(c), unique()];
         const push = () => client.post('push', { items: [{ queue, transactionId: 'a', payload: 1 }] });
         await push();
-        const release = await hold(c.instance, LISTINGS);
+        const release = await hold(c.instance, STOP_TRACE_LISTINGS);
         const listings = times(10, () => client.get('traces/names'));
         await blocked(c.instance, 1);
         try {
@@ -192,7 +192,7 @@ describe('slow reports', () => {
 
     it('include a count of timers, which leaves the lane of key/value calls free', async () => {
         const client = tenant(c);
-        const release = await hold(c.instance, 'lock table queen.log_timers');
+        const release = await hold(c.instance, STOP_TIMER_READS);
         const counts = times(10, () => client.get('timers/q?mode=count&prefix=a'));
         await blocked(c.instance, 1);
         const write = await incr(client, unique()).finally(release);
@@ -202,7 +202,7 @@ describe('slow reports', () => {
     it('a slow look at one queue does not hold up the health check', async () => {
         const [client, queue] = [tenant(c), unique()];
         await client.post('push', { items: [{ queue, payload: 1 }] });
-        const release = await hold(c.instance, `${LISTINGS}; lock table queen.log_groups`);
+        const release = await hold(c.instance, `${STOP_TRACE_LISTINGS}; ${STOP_GROUP_READS}`);
         const listing = client.get('traces/names');
         await until(async () => await c.instance.psql("select count(*) from pg_stat_activity where wait_event_type = 'Lock' and application_name like '%report'") === '1', 'the listing');
         const look = client.get(`resources/queues/${queue}/why`);
@@ -215,7 +215,7 @@ describe('slow reports', () => {
     it('are cancelled when their clients leave', async () => {
         const client = tenant(c);
         const [before, lost] = [await refusals(c, 'reporting', 'client_left'), await metric(c, 'database_reconnects_total')];
-        const release = await hold(c.instance, LISTINGS);
+        const release = await hold(c.instance, STOP_TRACE_LISTINGS);
         try {
             times(10, () => client.get('traces/names'));
             await blocked(c.instance, 1);

@@ -6,6 +6,10 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { checkout, run, startInstance } from '../../lib/instance.mjs';
+import { letterBytes } from '../../lib/internals/letters.mjs';
+import { segmentBytes } from '../../lib/internals/segments.mjs';
+import { makeTimersDue, storedTimers } from '../../lib/internals/timers.mjs';
+import { watchCursorMoves } from '../../lib/internals/write_hooks.mjs';
 import { Batch, Queen, unique, until } from '../../lib/queen.mjs';
 import { search, searchStep } from '../../lib/search.mjs';
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
@@ -65,7 +69,6 @@ const item = (queue, more) => ({ queue, payload: DATA, ...SENT, ...more });
 const timer = (queue, delayMs, timerKey = unique()) => ({
     op: 'schedule', queue, timerKey, txn: timerKey, delayMs, payload: Buffer.from(JSON.stringify(DATA)).toString('base64'), ...SENT,
 });
-const partitionsOf = (queue) => `(select p.id from queen.log_partitions p join queen.queues q on q.id = p.queue_id where q.name = '${queue}')`;
 
 function assertWhole(message) {
     const expected = { data: DATA, producerSub, ...SENT };
@@ -81,12 +84,8 @@ async function takeWhole(queue, host = queen) {
 
 /* The queue's decompressed segments and timers, and its dead letters. */
 async function stored(queue) {
-    const hex = await queen.instance.psql(`select
-        (select string_agg(encode(blob, 'hex'), '') from (select blob from queen.log_segments where partition_id in ${partitionsOf(queue)}
-                                                          union all select blob from queen.log_timers where queue = '${queue}') b),
-        (select string_agg(encode(payload, 'hex'), '') from queen.log_dlq where partition_id in ${partitionsOf(queue)})`);
-    const [blobs, letters] = hex.split('|').map((text) => Buffer.from(text, 'hex'));
-    return Buffer.concat([execFileSync('zstd', ['-d'], { input: blobs }), letters]);
+    const { instance } = queen, blobs = [...await segmentBytes(instance, queue), ...(await storedTimers(instance, queue)).map(({ bytes }) => bytes)];
+    return Buffer.concat([execFileSync('zstd', ['-d'], { input: Buffer.concat(blobs) }), ...await letterBytes(instance, queue)]);
 }
 
 const WAYS_IN = {
@@ -293,24 +292,22 @@ test('an autoAck pop never moves a cursor over messages that it cannot decrypt',
     await queen.post('/api/v1/timers', [timer(timed, 3600000, 'a'), timer(timed, 7200000, 'c')]);
     await queen.configure(timed, { encryptionEnabled: true });
     await queen.post('/api/v1/timers', [timer(timed, 5400000, 'b')]);
-    await queen.instance.psql(`update queen.log_timers set visible_at = now() where queue = '${timed}'`);
+    await makeTimersDue(queen.instance, timed);
     await post('/api/v1/timers', [timer(unique(), 0)]); // wakes the keeper
     await until(async () => (await queen.get(`/api/v1/messages?queue=${timed}`)).json.messages.length === 3, 'the timers fire');
-    await queen.instance.psql(`create table public.moves (committed bigint);
-        create function note_move() returns trigger language plpgsql as 'begin insert into public.moves values (new.committed); return null; end';
-        create trigger moved after update on queen.log_consumers for each row when (new.committed <> old.committed) execute function note_move()`);
+    const moves = await watchCursorMoves(queen.instance);
 
     const targets = [`/queue/${pushed}?`, `/queue/${conflating}?consumerGroup=g&`, `/queue/${timed}/partition/Default?`, `?namespace=${namespace}&`]
         .map((start) => `/api/v1/pop${start}autoAck=true&batch=10`);
     const popAll = (host) => Promise.all(targets.map((target) => host.get(target)));
     for (const answer of await popAll(second)) assert.equal(answer.json.code, 'decryption_failed');
-    assert.equal(await queen.instance.psql('select count(*) from moves'), '0');
+    assert.deepEqual(await moves(), []);
 
     for (const { json } of await popAll(queen)) {
         assert.equal(json.leaseId, '');
         json.messages.forEach(assertWhole);
     }
-    assert.equal(await queen.instance.psql('select array_agg(committed order by committed) from moves'), '{0,0,0,2}');
+    assert.deepEqual(await moves(), [0, 0, 0, 2]);
 });
 
 test('the spool of an outage holds no plain text and keeps the attributes', async () => {

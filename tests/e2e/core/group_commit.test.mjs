@@ -4,8 +4,11 @@ import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { hold } from '../../lib/hold.mjs';
 import { signal, startInstance } from '../../lib/instance.mjs';
+import { storedCursors } from '../../lib/internals/cursors.mjs';
+import { lockNamespaceSql, storedKeys } from '../../lib/internals/kv.mjs';
 import { startPgRelay } from '../../lib/pg_relay.mjs';
-import { Queen, sleep, unique, useQueen } from '../../lib/queen.mjs';
+import { Queen, unique, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 import { sendTogether } from '../../lib/together.mjs';
 
 const COUNT = 24;
@@ -27,9 +30,8 @@ describe('group commit', () => {
     await relay?.close();
   });
 
-  const number = async (sql) => Number(await database.instance.psql(sql));
-  const keys = (ns) => number(`select count(*) from queen.kv where namespace = '${ns}'`);
-  const commits = (ns) => number(`select count(distinct xmin::text) from queen.kv where namespace = '${ns}'`);
+  const keys = async (ns) => (await storedKeys(database.instance, ns)).length;
+  const commits = async (ns) => new Set((await storedKeys(database.instance, ns)).filter(({ namespace }) => namespace === ns).map(({ commit }) => commit)).size;
   const stored = async (queue) => (await queen.pop(queue, { batch: 1000 })).json.messages.map((m) => m.transactionId).sort();
 
   /** Posts the bodies while the worker is stopped, so that it finds them together. Resolves to promises of the answers. */
@@ -37,7 +39,7 @@ describe('group commit', () => {
     const workers = instance.pids().worker;
     signal(workers, 'SIGSTOP');
     const answers = bodies.map(async (body) => (await queen.post(`/api/v1/${route}`, body)).json);
-    await sleep(100);
+    await quiet(instance);
     signal(workers, 'SIGCONT');
     return answers;
   }
@@ -57,7 +59,7 @@ describe('group commit', () => {
       };
     }));
     const ids = bodies.map((body) => body.operations[0].partitionId);
-    const acked = () => number(`select count(*) from queen.log_consumers where committed = 0 and partition_id = any ('{${ids}}')`);
+    const acked = async () => (await storedCursors(database.instance)).filter(({ committed, partitionId }) => committed === 0 && ids.includes(partitionId)).length;
     return { name, bodies, acked };
   }
 
@@ -104,7 +106,7 @@ describe('group commit', () => {
   it('a transaction that waits for a lock does not hold up its neighbours', async () => {
     const { name, bodies } = await steps();
     await queen.post('/api/v1/kv', [put(name, 'k12', 0)]);
-    const release = await hold(database.instance, `select from queen.kv where namespace = '${name}' for update`);
+    const release = await hold(database.instance, lockNamespaceSql(name));
     const answers = await send('transaction', bodies);
     const neighbours = await Promise.all(answers.filter((_, i) => i !== 12)).finally(release);
     for (const answer of [...neighbours, await answers[12]]) assert.equal(answer.success, true, answer.error);
@@ -152,6 +154,6 @@ describe('group commit', () => {
     const lost = (await together('kv', range().map((i) => incr(`k${i}`)))).filter((answer) => !answer.results);
     assert.ok(lost.length > 0);
     for (const answer of lost) assert.match(JSON.stringify(answer), /unknown/);
-    assert.equal(await number(`select count(*) from queen.kv where namespace = '${ns}' and value = '1'`), COUNT);
+    assert.equal((await storedKeys(database.instance, ns)).filter(({ value }) => value === '1').length, COUNT);
   });
 });

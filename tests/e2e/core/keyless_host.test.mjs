@@ -6,6 +6,11 @@ import { after, it } from 'node:test';
 import { binaryPush, binaryTransaction } from '../../lib/binary_body.mjs';
 import { blocked, hold } from '../../lib/hold.mjs';
 import { checkout, run, signal, startInstance } from '../../lib/instance.mjs';
+import { ephemeralPayloads } from '../../lib/internals/ephemeral.mjs';
+import { storedDeadLetters } from '../../lib/internals/letters.mjs';
+import { STOP_QUEUE_READS } from '../../lib/internals/log_locks.mjs';
+import { appendedCount, storedPartitions } from '../../lib/internals/partitions.mjs';
+import { timerCount } from '../../lib/internals/timers.mjs';
 import { assertError, Queen, unique, until, useQueen } from '../../lib/queen.mjs';
 
 const KEY = { QUEEN_ENCRYPTION_KEY: 'a1'.repeat(32) };
@@ -25,8 +30,8 @@ const push = (queue, more) => c.queen.pushItems([{ queue, payload: 'text', ...mo
 const timer = (queue) => ({ op: 'schedule', queue, timerKey: unique(), txn: unique(), delayMs: 3600000, payload: Buffer.from('1').toString('base64') });
 const messages = async (queue) => (await c.queen.get(`/api/v1/messages?queue=${queue}`)).json.messages;
 const refusing = () => until(async () => (await push(SECRET)).status === 503, 'the host refuses');
-const written = () => c.instance.psql(`select (select sum(last_offset + 1) from queen.log_partitions), (select count(*) from queen.log_timers),
-    (select count(*) from queen.log_dlq), (select count(*) from queen.ephemeral_messages)`);
+const written = () => Promise.all([appendedCount, timerCount, storedDeadLetters, ephemeralPayloads].map((read) => read(c.instance)));
+const hasPartition = async (wanted) => (await storedPartitions(c.instance)).some(({ name }) => name === wanted);
 
 function assertRefused(answer, what) {
     assert.deepEqual([answer.status, answer.json.code, answer.headers['retry-after']], [503, 'encryption_key_missing', '1'], `${what}: ${answer.text}`);
@@ -76,7 +81,7 @@ it('once a host has a key, every way of storing plain text is refused whole', as
     for (const [name, way] of Object.entries(ways)) assertRefused(await way(SECRET), name);
     assertRefused(await post('ephemeral/push', { queue: SECRET, messages: [{ payload: 1 }] }), 'ephemeral');
     await assert.rejects(c.instance.psql(`select queen.push('${SECRET}', null, '1')`), /is encrypted/);
-    assert.equal(await written(), before);
+    assert.deepEqual(await written(), before);
     for (const [name, way] of Object.entries(ways)) {
         const answer = await way(PLAIN);
         assert.ok(answer.status < 300 && answer.json.success !== false, `${name}: ${answer.text}`);
@@ -101,7 +106,7 @@ it('the refusal begins and ends with the answer of configure, on either host', a
 
 it('a new worker stores nothing before it knows, although the host with the key is down', async () => {
     await stopKeyed();
-    const release = await hold(c.instance, 'lock table queen.queues');
+    const release = await hold(c.instance, STOP_QUEUE_READS);
     let scheduling;
     try {
         await restartWorker();
@@ -134,9 +139,9 @@ it('what is spooled in an outage enters an encrypted queue only encrypted, and h
     assert.equal((await push(SECRET, { partition: 'spooled', headers: { h: 'v' } })).json[0].status, 'buffered');
     assert.equal((await push(PLAIN, { partition: 'behind' })).json[0].status, 'buffered');
     await postgres('start');
-    await until(async () => await c.instance.psql("select count(*) from queen.log_catalog where name = 'behind'") === '1', 'the other queue drains');
+    await until(() => hasPartition('behind'), 'the other queue drains');
     assert.match(c.instance.log('keeper'), /put aside .*no QUEEN_ENCRYPTION_KEY/);
-    assert.equal(await c.instance.psql("select count(*) from queen.log_catalog where name = 'spooled'"), '0');
+    assert.equal(await hasPartition('spooled'), false);
 
     await c.instance.down();
     const spool = path.join(runDir, 'spool'), failed = path.join(spool, 'failed');

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
+import { storedPartitions } from '../../lib/internals/partitions.mjs';
+import { storedSegments } from '../../lib/internals/segments.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 import { sized } from '../../lib/soak.mjs';
 
@@ -12,7 +14,7 @@ describe('large requests', () => {
     // These requests take many CPU seconds, which a busy machine does not give within the default timeouts.
     const c = useQueen({ workers: 1, env: { QUEEN_REQUEST_TIMEOUT_MS: PATIENT, QUEEN_STMT_TIMEOUT_MS: PATIENT, QUEEN_ACK_VERDICT_TIMEOUT_MS: PATIENT } });
 
-    const stored = async (queue) => Number(await c.instance.psql(`select count(*) from queen.log_partitions p join queen.queues q on q.id = p.queue_id where q.name = '${queue}' and p.last_offset >= 0`));
+    const stored = async (queue) => (await storedPartitions(c.instance, queue)).filter(({ lastOffset }) => lastOffset >= 0).length;
 
     it('a push to many partitions: a small one need not wait for its end', { timeout: 300000 }, async () => {
         const queue = unique();
@@ -35,7 +37,7 @@ describe('large requests', () => {
         const queue = unique(), text = 'x'.repeat(10000);
         const items = Array.from({ length: 500 }, (_, n) => ({ queue, transactionId: `${n}`, payload: { n, text } }));
         assert.equal((await c.queen.pushItems(items)).status, 201);
-        const parts = Number(await c.instance.psql(`select count(distinct s.xmin::text) from queen.log_segments s join queen.log_partitions p on p.id = s.partition_id join queen.queues q on q.id = p.queue_id where q.name = '${queue}'`));
+        const parts = new Set((await storedSegments(c.instance, queue)).map(({ commit }) => commit)).size;
         assert.ok(parts >= 4 && parts <= 6, `${parts} parts`);
         const answer = await c.queen.pop(queue, { batch: 500 });
         assert.deepEqual(answer.json.messages.map((m) => m.data.n), items.map((_, n) => n));

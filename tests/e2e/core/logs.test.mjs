@@ -1,6 +1,8 @@
 // Request ids, and what the logs of the worker and of nginx say about failures.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { damageSegments } from '../../lib/internals/segments.mjs';
+import { STATEMENTS } from '../../lib/internals/sessions.mjs';
 import { ERROR_LEASE, unique, until, useQueen, ZERO_UUID } from '../../lib/queen.mjs';
 import { search, searchTarget } from '../../lib/search.mjs';
 
@@ -66,8 +68,7 @@ describe('logs', () => {
     it('counts and logs each damaged message once, however often its batch is delivered', async () => {
         const queue = unique();
         for (const names of [['a'], ['b', 'c'], ['d']]) await c.queen.push(queue, names);
-        await c.instance.psql(`update queen.log_segments s set blob = '\\xdeadbeef' from queen.log_partitions p join queen.queues q on q.id = p.queue_id
-                               where s.partition_id = p.id and q.name = '${queue}' and s.base_offset = 1`);
+        await damageSegments(c.instance, queue, [1]);
         const counted = async () => (await c.queen.counters()).ack_dead_letters;
         const before = await counted();
         const { partitionId, leaseId } = await c.queen.take(queue, ['a', 'd'], { consumerGroup: 'g', batch: 4 });
@@ -108,7 +109,7 @@ describe('logs', () => {
         }
         await until(async () => {
             await search(c.queen, parameters);
-            return new RegExp(`search_step_v1.*\n.*${queue}`).test(c.instance.log('postgres'));
+            return new RegExp(`${STATEMENTS.search}.*\n.*${queue}`).test(c.instance.log('postgres'));
         }, 'PostgreSQL logs the search');
         for (const log of ['worker', 'access', 'postgres'])
             for (const form of [secret, Buffer.from(secret).toString('hex')]) assert.ok(!c.instance.log(log).includes(form), log);

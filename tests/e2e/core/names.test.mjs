@@ -1,10 +1,11 @@
 // Queue, partition and group names of any text, in bodies, path segments and query parameters.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { storedQueueNames } from '../../lib/internals/stored_queue.mjs';
 import { assertError, Batch, unique, useQueen } from '../../lib/queen.mjs';
 
 const NAMES = ['a/b', '/', 'été', '100%', '%', '%2F', 'a%2Fb', '%zz', 'q"uote\'s', 'sp ace', ' lead and trail ', 'plus+plus', '🐇👩‍👩‍👧', 'semi;colon', 'a?b#c&d=e',
-    'back\\slash', '..', 'a/../b', './x', 'a//b', '{"x":1}', '$1', '`tick`', "'; drop table queen.queues; --", 'new\nline', 'tab\tbed', '你好', 'cafe\u0301', '~!@^*()_-=[]|:,.<>',
+    'back\\slash', '..', 'a/../b', './x', 'a//b', '{"x":1}', '$1', '`tick`', "'; drop schema queen cascade; --", 'new\nline', 'tab\tbed', '你好', 'cafe\u0301', '~!@^*()_-=[]|:,.<>',
     'NULL', '__QUEUE_MODE__x', 'é'.repeat(200)];
 
 describe('names', { concurrency: 4 }, () => {
@@ -89,7 +90,7 @@ describe('names', { concurrency: 4 }, () => {
         const inPath = await c.queen.get(`/api/v1/pop/queue/${queue}%00`);
         assertError(inPath, 400);
         assertError(await c.queen.get(`/api/v1/pop/queue/${queue}/partition/%00`), 400);
-        assert.equal(await rows(queue), '0');
+        assert.deepEqual(await storedQueueNames(c.instance, queue), []);
     });
 
     it('an empty group is 400', async () => {
@@ -106,6 +107,4 @@ describe('names', { concurrency: 4 }, () => {
         assertError(await c.queen.get(`/api/v1/pop/queue/${unique()}?consumerGroup=%zz`), 400);
         assertError(await c.queen.get(`/api/v1/pop/queue/${unique()}?consumerGroup=x%4`), 400);
     });
-
-    const rows = async (queue) => String(await c.instance.psql(`select count(*) from queen.queues where name like '${queue}%'`)).trim();
 });

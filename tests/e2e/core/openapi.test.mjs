@@ -8,8 +8,9 @@ import Ajv from 'ajv/dist/2020.js';
 import addFormats from 'ajv-formats';
 import YAML from 'yaml';
 import { checkout } from '../../lib/instance.mjs';
+import { addSeriesPoints } from '../../lib/internals/series.mjs';
 import { useQueen } from '../../lib/queen.mjs';
-import { ack, byQueue, byTenant, caller, item, measure, methodOf, onlyReads, populate, put } from '../../lib/tenant_routes.mjs';
+import { ack, byQueue, byTenant, caller, item, methodOf, onlyReads, populate, put } from '../../lib/tenant_routes.mjs';
 
 const read = (file) => fs.readFileSync(`${checkout}/${file}`, 'utf8');
 const document = YAML.parse(read('docs/openapi.yaml'));
@@ -73,7 +74,7 @@ describe('the OpenAPI document', () => {
 
     before(async () => {
         operator = await populate(caller(checked, {}));
-        await measure(c.instance);
+        await addSeriesPoints(c.instance);
     });
 
     it('is valid OpenAPI 3.1', async () => {

@@ -4,7 +4,9 @@ import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
 import { blocked, hold } from '../../lib/hold.mjs';
 import { signal } from '../../lib/instance.mjs';
+import { lockPartitionsSql } from '../../lib/internals/log_locks.mjs';
 import { sleep, unique, until, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 
 describe('patience', () => {
     const near = useQueen({ workers: 1 });
@@ -13,18 +15,19 @@ describe('patience', () => {
     it('a push behind a lock does not wait for those that came later', { timeout: 60000 }, async () => {
         const queue = unique();
         await far.queen.push(queue, ['a']);
-        const release = await hold(near.instance, `select 1 from queen.log_partitions p join queen.queues q on q.id = p.queue_id where q.name = '${queue}' for update of p`);
+        const release = await hold(near.instance, lockPartitionsSql(queue));
         const push = (transactionId) => far.queen.pushItems([{ queue, transactionId, payload: 1 }]);
         try {
             const first = push('b');
             await blocked(near.instance, 1);
-            await sleep(1500);
+            await sleep(1500); // sets the deadlines apart
             const second = push('c');
-            await sleep(3500);
+            await sleep(3500); // likewise
             const third = push('d');
             assert.equal(await Promise.race([second.then(() => 'second'), third.then(() => 'third')]), 'second');
-            assert.equal(await Promise.race([third.then(() => 'answered'), sleep(500).then(() => 'open')]), 'open');
-            for (const answer of await Promise.all([first, second, third])) assert.equal(answer.status, 503, answer.text);
+            assert.equal(await Promise.race([third.then(() => 'answered'), quiet(far.instance).then(() => 'open')]), 'open');
+            // A push is buffered instead if its deadline falls between two tries for the lock.
+            for (const answer of await Promise.all([first, second, third])) assert.ok(answer.status === 503 || answer.json[0].status === 'buffered', answer.text);
         } finally {
             await release();
         }
@@ -33,11 +36,11 @@ describe('patience', () => {
     it('a locked partition holds up its own pushes only', { timeout: 60000 }, async () => {
         const queues = Array.from({ length: 20 }, () => unique());
         for (const queue of queues) await far.queen.push(queue, ['a']);
-        const release = await hold(near.instance, `select 1 from queen.log_partitions p join queen.queues q on q.id = p.queue_id where q.name = '${queues[0]}' for update of p`);
+        const release = await hold(near.instance, lockPartitionsSql(queues[0]));
         try {
             const pushes = queues.map((queue) => far.queen.pushItems([{ queue, transactionId: 'b', payload: 1 }]));
             for (const push of pushes.slice(1)) assert.equal((await push).status, 201);
-            assert.equal(await Promise.race([pushes[0].then(() => 'answered'), sleep(100).then(() => 'open')]), 'open');
+            assert.equal(await Promise.race([pushes[0].then(() => 'answered'), quiet(near.instance, far.instance).then(() => 'open')]), 'open');
             await release();
             assert.equal((await pushes[0]).status, 201);
         } finally {
@@ -73,7 +76,7 @@ describe('patience', () => {
         await until(() => far.relay.hits > 0, 'it is lost');
         await far.relay.close();
         far.relay = null;
-        await sleep(2500);
+        await sleep(2500); // these acks get a later deadline than the first
         const answers = await Promise.all(batches.slice(1).map((batch) => batch.ack([['a', 'completed']])));
         await lost;
         for (const [answer] of answers) {

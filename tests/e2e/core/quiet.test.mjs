@@ -1,7 +1,8 @@
 // quiet() of tests/lib, on which other tests rely.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { countBlocked, CURSORS, hold } from '../../lib/hold.mjs';
+import { countBlocked, hold } from '../../lib/hold.mjs';
+import { STOP_CURSOR_WRITES } from '../../lib/internals/log_locks.mjs';
 import { unique, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
 
@@ -23,7 +24,7 @@ describe('once the broker is quiet', () => {
     it('a request behind a lock waits for it', async () => {
         const queue = unique();
         await c.queen.push(queue, ['a']);
-        const release = await hold(c.instance, CURSORS);
+        const release = await hold(c.instance, STOP_CURSOR_WRITES);
         const pop = c.queen.take(queue, ['a'], {}, { waitMs: 120000 });
         const waiting = await quiet(c.instance).then(() => countBlocked(c.instance)).finally(release);
         await pop;

@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { hold } from '../../lib/hold.mjs';
 import { signal } from '../../lib/instance.mjs';
+import { STOP_KEY_WRITES, STOP_QUEUE_READS, STOP_SEGMENT_WRITES, STOP_WORK_LIST_READS } from '../../lib/internals/log_locks.mjs';
 import { metric, refusals, tenant, times } from '../../lib/load_probe.mjs';
-import { unique, until, useQueen } from '../../lib/queen.mjs';
+import { sleep, unique, until, useQueen } from '../../lib/queen.mjs';
 
 function assertRefused(answer, code) {
     assert.deepEqual([answer.status, answer.json.code], [429, code]);
@@ -15,17 +16,17 @@ describe('a wait that would be too long', () => {
     const c = useQueen({ workers: 1, env: { QUEEN_TENANCY_HEADER: 'true', QUEEN_ADMIT_WAIT_MS: '100', QUEEN_ADMIT_HOLD_MS: '50000', QUEEN_REQUEST_TIMEOUT_MS: '120000' } });
     const large = 'x'.repeat(300_000);
     const loads = {
-        'writes to one key': { count: 400, table: 'kv', send: (client, name) => client.post('kv', [{ op: 'incr', ns: name, key: 'k', delta: 1, forever: true }]),
+        'writes to one key': { count: 400, lock: STOP_KEY_WRITES, send: (client, name) => client.post('kv', [{ op: 'incr', ns: name, key: 'k', delta: 1, forever: true }]),
             stored: async (client, name) => (await client.get(`kv/${name}/k`)).json.value },
-        'large pushes': { count: 230, table: 'log_segments', send: (client, queue) => client.post('push', { items: [{ queue, payload: large }] }),
+        'large pushes': { count: 230, lock: STOP_SEGMENT_WRITES, send: (client, queue) => client.post('push', { items: [{ queue, payload: large }] }),
             stored: async (client, queue) => (await client.get(`resources/queues/${queue}/depth`)).json.pending },
     };
 
-    for (const [what, { count, table, send, stored }] of Object.entries(loads)) {
+    for (const [what, { count, lock, send, stored }] of Object.entries(loads)) {
         it(`${what} are refused while nothing moves, and the rest are served`, async () => {
             const [noisy, quiet, name] = [tenant(c), tenant(c), unique()];
             const before = await refusals(c, 'producing', 'backlog');
-            const release = await hold(c.instance, `lock table queen.${table} in exclusive mode`);
+            const release = await hold(c.instance, lock);
             const early = [];
             const flood = times(count, () => send(noisy, name).then((answer) => early.push(answer)));
             let other;
@@ -48,9 +49,9 @@ describe('a wait that would be too long', () => {
 
     it('renewals and administration wait instead', async () => {
         const client = tenant(c);
-        const release = await hold(c.instance, 'lock table queen.log_work, queen.queues');
+        const release = await hold(c.instance, `${STOP_WORK_LIST_READS}; ${STOP_QUEUE_READS}`);
         const sent = [...times(200, () => client.post('lease/unknown/extend', {})), ...times(200, () => client.post('configure', { queue: 'q' }))];
-        await until(async () => (await c.queen.counters()).admission_waiting > 100, 'they wait').then(() => c.instance.psql('select pg_sleep(0.3)')).finally(release);
+        await until(async () => (await c.queen.counters()).admission_waiting > 100, 'they wait').then(() => sleep(300)).finally(release); // outlasts QUEEN_ADMIT_WAIT_MS
         assert.deepEqual([...new Set((await Promise.all(sent)).map((answer) => answer.status))], [200]);
     });
 
@@ -68,7 +69,7 @@ describe('a line of large bodies', () => {
 
     it('refuses at once what exceeds a quarter of the memory', async () => {
         const items = [{ queue: unique(), payload: 'x'.repeat(200_000) }];
-        const release = await hold(c.instance, 'lock table queen.log_segments in exclusive mode');
+        const release = await hold(c.instance, STOP_SEGMENT_WRITES);
         const answers = [];
         const flood = times(150, () => c.queen.pushItems(items).then((answer) => answers.push(answer)));
         try {

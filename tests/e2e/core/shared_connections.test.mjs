@@ -4,6 +4,9 @@ import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
 import { blocked, countBlocked, hold } from '../../lib/hold.mjs';
+import { lockKeysSql } from '../../lib/internals/kv.mjs';
+import { lockCursorsSql } from '../../lib/internals/log_locks.mjs';
+import { beforeWrites, WRITES } from '../../lib/internals/write_hooks.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
 describe('calls that share a connection', () => {
@@ -14,14 +17,13 @@ describe('calls that share a connection', () => {
     const send = (method, target, body, headers) => c.queen.request(method, target, { body: JSON.stringify(body), headers });
     const put = (key, headers) => send('PUT', `/api/v1/kv/space/${key}`, { value: 1, forever: true }, headers);
     const endLease = (queue) => `/api/v1/consumer-groups/g/queues/${queue}/partitions/Default/end-lease`;
-    const lockKey = (key) => `select from queen.kv where key = '${key}' for update`;
 
     /* A queue whose one message the group g has leased, and the statement that locks its cursor. */
     async function leased() {
         const queue = unique();
         await c.queen.push(queue, ['a']);
         const batch = await c.queen.take(queue, ['a'], { consumerGroup: 'g', subscriptionMode: 'all' });
-        return { queue, batch, lock: `select from queen.log_consumers where partition_id = '${batch.partitionId}' for update` };
+        return { queue, batch, lock: lockCursorsSql(batch) };
     }
 
     /* One call for each single connection, as the default tenant and as another. */
@@ -71,7 +73,7 @@ describe('calls that share a connection', () => {
         const pops = await Promise.all(partitions.map((name) => send('GET', `/api/v1/pop/queue/${queue}/partition/${name}?consumerGroup=g&subscriptionMode=all&autoAck=true`)));
         await c.instance.psql('create table public.enough ()');
         const holders = pops.map(({ json }, i) => c.instance.psql(`do $$ begin while not exists (select from public.enough) loop
-            perform from queen.log_consumers where partition_id = '${json.partitionId}' for update;
+            execute $lock$${lockCursorsSql(json)}$lock$;
             perform pg_sleep(${0.3 + (i * 7 % 16) / 40}); commit; perform pg_sleep(0.02); end loop; end $$`));
         t.after(() => Promise.all([c.instance.psql('insert into public.enough default values'), ...holders]));
         await until(async () => Number(await c.instance.psql("select count(*) from pg_stat_activity where wait_event = 'PgSleep'")) === partitions.length, 'all hold');
@@ -90,7 +92,7 @@ describe('calls that share a connection', () => {
     it('an increment behind a locked key counts once', { timeout: 30000 }, async (t) => {
         const key = unique();
         await put(key);
-        await whileLocked(t, lockKey(key), () => [send('POST', '/api/v1/kv', { operations: [{ op: 'incr', ns: 'space', key, delta: 1, forever: true }] })]);
+        await whileLocked(t, lockKeysSql(key), () => [send('POST', '/api/v1/kv', { operations: [{ op: 'incr', ns: 'space', key, delta: 1, forever: true }] })]);
         assert.equal((await send('GET', `/api/v1/kv/space/${key}`)).json.value, 2);
     });
 
@@ -124,7 +126,7 @@ describe('calls that share a connection', () => {
     it('a row that stays locked gives 503', { timeout: 30000 }, async (t) => {
         const [{ queue, lock }, key] = [await leased(), unique()];
         await put(key);
-        t.after(await hold(c.instance, `${lock}; ${lockKey(key)}`));
+        t.after(await hold(c.instance, `${lock}; ${lockKeysSql(key)}`));
         const answers = await Promise.all([
             hasty.queen.post(endLease(queue), {}),
             hasty.queen.post(`/api/v1/consumer-groups/g/queues/${queue}/seek`, { toEnd: true }),
@@ -135,9 +137,8 @@ describe('calls that share a connection', () => {
 
     /* Makes the insertion of this queue busy, without a lock, until the returned function has run. */
     async function slowQueue(t, name) {
-        await c.instance.psql(`create table public.${name} (); create function ${name}() returns trigger language plpgsql as $$ begin
-            while not exists (select from public.${name}) loop perform pg_sleep(0.02); end loop; return new; end $$;
-            create trigger ${name} before insert on queen.queues for each row when (new.name = '${name}') execute function ${name}()`);
+        await c.instance.psql(`create table public.${name} ()`);
+        await beforeWrites(c.instance, [WRITES.queue(name)], `while not exists (select from public.${name}) loop perform pg_sleep(0.02); end loop`);
         const finish = () => c.instance.psql(`insert into public.${name} default values`);
         t.after(finish);
         return finish;

@@ -5,6 +5,7 @@ import fs from 'node:fs';
 import { describe, it } from 'node:test';
 import { hold } from '../../lib/hold.mjs';
 import { signal } from '../../lib/instance.mjs';
+import { STOP_KEY_WRITES } from '../../lib/internals/log_locks.mjs';
 import { refusals, times } from '../../lib/load_probe.mjs';
 import { sleep, until, useQueen } from '../../lib/queen.mjs';
 import { rawConnect } from '../../lib/raw_socket.mjs';
@@ -28,14 +29,14 @@ async function knock(...request) {
 
 /* Keeps the line of key/value calls full while work() runs. Resolves to the number of refused calls. */
 async function flooding(c, work, padding = '') {
-    const release = await hold(c.instance, 'lock table queen.kv in exclusive mode');
+    const release = await hold(c.instance, STOP_KEY_WRITES);
     const sent = [];
     let refused = 0, running = true;
     const send = () => sent.push(c.queen.post('/api/v1/kv', `[{"op":"incr","ns":"n","key":"k","delta":1,"forever":true}${padding}]`, { headers })
         .then((answer) => { refused += answer.status === 429; }));
     times(150, send);
     const stream = (async () => {
-        for (; running; await sleep(5)) send();
+        for (; running; await sleep(5)) send(); // the pace of the flood
     })();
     try {
         await until(() => refused > 0, 'the line is full');

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { hold } from '../../lib/hold.mjs';
+import { STOP_KEY_WRITES, STOP_SEGMENT_WRITES } from '../../lib/internals/log_locks.mjs';
 import { times } from '../../lib/load_probe.mjs';
 import { sleep, until, useQueen } from '../../lib/queen.mjs';
 
@@ -18,7 +19,7 @@ async function arrived() {
 /* send() returns the promises of answers, by name. A failure shows how often each got which refusal. */
 async function assertServedAfterStall(send) {
     const before = await arrived();
-    const release = await hold(c.instance, 'lock table queen.log_segments, queen.kv in exclusive mode');
+    const release = await hold(c.instance, `${STOP_SEGMENT_WRITES}; ${STOP_KEY_WRITES}`);
     const loads = send(), wanted = Object.values(loads).flat().length, refused = {};
     let count;
     try {

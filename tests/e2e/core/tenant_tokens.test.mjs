@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { before, describe, it } from 'node:test';
 import { startInstance } from '../../lib/instance.mjs';
+import { addSeriesPoints } from '../../lib/internals/series.mjs';
 import { assertError, unique, useQueen } from '../../lib/queen.mjs';
 import { search, searchStep, searchTarget } from '../../lib/search.mjs';
 import {
-    ack, assertApart, byQueue, byTenant, caller, item, measure, methodOf, onlyReads, populate, put, sendChanged, sendTo, snapshot, spanning,
+    ack, assertApart, byQueue, byTenant, caller, item, methodOf, onlyReads, populate, put, sendChanged, sendTo, snapshot, spanning,
 } from '../../lib/tenant_routes.mjs';
 import { SECRET, sign } from '../../lib/tokens.mjs';
 
@@ -26,7 +27,7 @@ describe('the queues claim', () => {
         other = await populate(await holder(c, {}));
         other.before = await snapshot(other);
         reader = await confined();
-        await measure(c.instance);
+        await addSeriesPoints(c.instance);
     });
 
     for (const route of Object.keys(byQueue)) {

@@ -4,9 +4,14 @@ import { randomUUID } from 'node:crypto';
 import fs from 'node:fs';
 import { before, describe, it } from 'node:test';
 import { checkout } from '../../lib/instance.mjs';
+import { STOP_TRACE_READS } from '../../lib/internals/log_locks.mjs';
+import { addSeriesPoints } from '../../lib/internals/series.mjs';
+import { STATEMENTS } from '../../lib/internals/sessions.mjs';
+import { storedQueueNames } from '../../lib/internals/stored_queue.mjs';
+import { streamStateValues } from '../../lib/internals/streams.mjs';
 import { assertError, until, useQueen } from '../../lib/queen.mjs';
 import {
-    ack, assertApart, byQueue, byTenant, caller, measure, noData, onlyReads, populate, put, sendChanged, sendTo, snapshot, spanning, timer,
+    ack, assertApart, byQueue, byTenant, caller, noData, onlyReads, populate, put, sendChanged, sendTo, snapshot, spanning, timer,
 } from '../../lib/tenant_routes.mjs';
 
 const DEFAULT = '00000000-0000-0000-0000-000000000001';
@@ -24,7 +29,7 @@ describe('tenants', () => {
         unnamed = await populate(caller(c.queen, {}));
         named = await populate(tenant());
         for (const w of [unnamed, named]) w.before = await snapshot(w);
-        await measure(c.instance);
+        await addSeriesPoints(c.instance);
     });
 
     it('has a case for every route', () => {
@@ -74,7 +79,7 @@ describe('tenants', () => {
         const names = ['', 'x', 'x ', 'é'.repeat(256)];
         for (const queue of names) assert.equal((await a.ok('POST', '/api/v1/configure', { queue })).queue, queue);
         assert.deepEqual((await a.ok('GET', '/api/v1/resources/queues')).queues.map((q) => q.name).sort(), names);
-        const stored = await c.instance.psql(`select name from queen.queues where name like '${a.id}/%' order by length(name) limit 1`);
+        const [stored] = await storedQueueNames(c.instance, `${a.id}/`);
         assert.equal((await unnamed.send('POST', '/api/v1/configure', { queue: stored })).status, 413);
         assert.equal((await unnamed.send('GET', `/api/v1/kv/${named.id}%2Fns/k`)).status, 400);
     });
@@ -141,11 +146,11 @@ describe('tenants', () => {
     it('keeps the scope when a statement fails or loses its connection', async () => {
         const w = await populate(tenant());
         assertError(await w.send('POST', '/api/v1/configure', { queue: 'q', mode: 'bad' }), 400, /mode/);
-        const holder = c.instance.psql('lock queen.message_traces; select pg_sleep(60)').catch(() => {});
+        const holder = c.instance.psql(`${STOP_TRACE_READS}; select pg_sleep(60)`).catch(() => {});
         const sessions = (select, where) => until(() => c.instance.psql(`select ${select} from pg_stat_activity where ${where}`), where);
         await sessions('pid', "wait_event = 'PgSleep'");
         const read = w.ok('GET', '/api/v1/traces/by-name/flow');
-        await sessions('pg_terminate_backend(pid)', "wait_event = 'relation' and query like '%traces_by_name%'");
+        await sessions('pg_terminate_backend(pid)', `wait_event = 'relation' and query ~ '${STATEMENTS.tracesByName}'`);
         await sessions('pg_terminate_backend(pid)', "wait_event = 'PgSleep'");
         await holder;
         assert.deepEqual((await read).traces.map((t) => t.data), [w.mark]);
@@ -158,7 +163,7 @@ describe('tenants', () => {
         assert.match(await c.instance.queenctl('tenant', 'list'), new RegExp(`^${w.id} +2 +3 +3 +2 +1 +1$`, 'm'));
         assert.match(await c.instance.queenctl('tenant', 'delete', w.id), /deleted/);
         assert.deepEqual(await list(), all.filter((row) => row.tenant !== w.id));
-        assert.equal(await c.instance.psql(`select count(*) from queen.stream_state where query_id = '${w.queryId}'`), '0');
+        assert.deepEqual(await streamStateValues(c.instance, w.queryId), []);
         assert.match(await c.instance.queenctl('tenant', 'delete', w.id), /has no data/);
         await assert.rejects(c.instance.queenctl('tenant', 'delete', DEFAULT), /default tenant cannot be deleted/);
         await assert.rejects(c.instance.queenctl('tenant', 'delete', 'acme'), /must be a UUID/);

@@ -1,6 +1,7 @@
 // GET /api/v1/dlq: shape, filters, paging, order.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { deleteSegments } from '../../lib/internals/segments.mjs';
 import { assertError, Batch, unique, useQueen, UUID } from '../../lib/queen.mjs';
 
 const KEYS = ['id', 'transactionId', 'partitionId', 'queue', 'partition', 'consumerGroup', 'errorMessage', 'retryCount', 'data', 'producerSub', 'createdAt', 'failedAt'];
@@ -91,8 +92,7 @@ describe('dlq listing', { concurrency: 4 }, () => {
 
     it('keeps letters after their message is gone from the log', async () => {
         const queue = await letters([['a', 'p']]);
-        await c.instance.psql(`delete from queen.log_segments s using queen.log_partitions p join queen.queues q on q.id = p.queue_id
-            where s.partition_id = p.id and q.name = '${queue}'`);
+        await deleteSegments(c.instance, queue);
         assert.deepEqual(await ids({ queue }), ['a']);
     });
 });

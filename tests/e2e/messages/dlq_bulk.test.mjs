@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deadLetters, manyDeadLetters, upTo } from '../../lib/dead_letters.mjs';
+import { replaceLetterPayloads } from '../../lib/internals/letters.mjs';
 import { assertError, Batch, unique, useQueen } from '../../lib/queen.mjs';
 
 describe('dead letters in bulk', { concurrency: 4 }, () => {
@@ -15,9 +16,6 @@ describe('dead letters in bulk', { concurrency: 4 }, () => {
     const count = async (filters) => (await c.queen.dlq({ ...filters, limit: 1, count: true })).json.total;
     const pop = async (queue, partition = 'Default') =>
         new Batch(c.queen, (await c.queen.popPartition(queue, partition, { consumerGroup: 'g', batch: 1000 })).json);
-    const change = (queue, assignment) => c.instance.psql(`
-        update queen.log_dlq d set ${assignment} from queen.log_partitions p, queen.queues q
-        where p.id = d.partition_id and q.id = p.queue_id and q.name = '${queue}'`);
 
     it('counts all matches only with count=true', async () => {
         const queue = unique();
@@ -95,7 +93,7 @@ describe('dead letters in bulk', { concurrency: 4 }, () => {
     it('bounds a step by size, and keeps dead letters that have no payload', async () => {
         const queue = unique();
         await manyDeadLetters(c.queen, queue, 4);
-        await change(queue, `payload = case when d."offset" > 1 then repeat('1', 3 << 20)::bytea end`);
+        await replaceLetterPayloads(c.instance, queue, { from: 2, digits: 3 << 20 });
         const step = await replay({ queue });
         assert.deepEqual([step.replayed, step.remaining, step.unreadable], [2, 1, 1]);
     });

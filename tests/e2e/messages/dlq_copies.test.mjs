@@ -5,6 +5,8 @@ import { after, before, describe, it } from 'node:test';
 import { upTo } from '../../lib/dead_letters.mjs';
 import { blocked, hold } from '../../lib/hold.mjs';
 import { startInstance } from '../../lib/instance.mjs';
+import { replayRecordCount } from '../../lib/internals/letters.mjs';
+import { lockPartitionsSql } from '../../lib/internals/log_locks.mjs';
 import { Batch, Queen, unique } from '../../lib/queen.mjs';
 import { caller } from '../../lib/tenant_routes.mjs';
 
@@ -80,7 +82,7 @@ describe('a replay', () => {
 
         it(`${route} on two hosts at once pushes one copy`, async () => {
             const queue = await failed(), [one, other] = await letters(queue);
-            const release = await hold(queen.instance, `select from queen.log_partitions where id = '${one.partitionId}' for no key update`);
+            const release = await hold(queen.instance, lockPartitionsSql(one, { mode: 'no key update' }));
             const replays = Promise.all([replay(one), (route === 'by address' ? ROUTES['by id'] : replay)(other, second)]);
             await blocked(queen.instance, 2).finally(release);
             await replays;
@@ -112,7 +114,7 @@ describe('a replay', () => {
             const listed = await letters(queue);
             for (const letter of listed) await replay(letter);
             assert.deepEqual([await letters(queue), await counts(queue)], [[], [1, 1]]);
-            assert.equal(await queen.instance.psql(`select count(*) from queen.dlq_copies where partition_id = '${listed[0].partitionId}'`), '1');
+            assert.equal(await replayRecordCount(queen.instance, listed[0]), 1);
         });
     }
 

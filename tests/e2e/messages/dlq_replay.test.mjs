@@ -1,8 +1,12 @@
 // Replay of dead letters by id and by address; purge.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { describe, it } from 'node:test';
+import { hold } from '../../lib/hold.mjs';
 import { startInstance } from '../../lib/instance.mjs';
+import { addLetters, lockLetterSql, replaceLetterPayloads } from '../../lib/internals/letters.mjs';
+import { appendedCount } from '../../lib/internals/partitions.mjs';
+import { segmentCount } from '../../lib/internals/segments.mjs';
+import { STATEMENTS } from '../../lib/internals/sessions.mjs';
 import { assertError, Batch, Queen, query, unique, until, useQueen, UUID_V7, ZERO_UUID } from '../../lib/queen.mjs';
 import { sized } from '../../lib/soak.mjs';
 
@@ -57,8 +61,7 @@ describe('dlq replay', { concurrency: 4 }, () => {
 
     it('by address, the newest one; the body does not matter', async () => {
         const m = await letter();
-        await c.instance.psql(`insert into queen.log_dlq (partition_id, consumer_group, "offset", transaction_id, payload, error, failed_at)
-            values ('${m.partitionId}', 'newer', 0, 'a', '{"newer":true}', 'x', now() + interval '1 second')`);
+        await addLetters(c.instance, m, 'newer', { payload: '{"newer":true}', inSeconds: 1 });
         const first = await retry(m, { queue: 'ignored' });
         assert.deepEqual([first.status, first.json.result, first.json.consumerGroup, first.json.queue], [200, 'moved', 'newer', m.queue]);
         const second = await retry(m, 'not json');
@@ -93,7 +96,7 @@ describe('dlq replay', { concurrency: 4 }, () => {
 
     it('a letter without payload is refused and kept', async () => {
         const m = await letter();
-        await c.instance.psql(`update queen.log_dlq set payload = null where id = '${m.id}'`);
+        await replaceLetterPayloads(c.instance, m);
         const answer = await replay(m.id);
         assertError(answer, 409, /no payload/);
         assert.equal(answer.json.dlqRowRemoved, false);
@@ -124,23 +127,20 @@ describe('dlq replay', { concurrency: 4 }, () => {
     it('replays of one row that all have pushed already: one stays, the others are undone', async () => {
         const m = await letter(), queues = [unique(), unique(), unique()];
         // Somebody holds the row until all of them wait for it, with their message pushed.
-        const holder = spawn('psql', ['-X', '-q', '-d', `host='${c.instance.runDir}/postgres' user=queen dbname=queen`], { stdio: ['pipe', 'ignore', 'inherit'] });
-        holder.stdin.write(`begin; select 1 from queen.log_dlq where id = '${m.id}' for update;\n`);
-        await until(async () => (await c.instance.psql(`select count(*) from pg_stat_activity where state = 'idle in transaction' and query like '%${m.id}%'`)) === '1', 'the row is held');
+        const release = await hold(c.instance, lockLetterSql(m.id));
         const replays = queues.map((queue) => replay(m.id, { queue }));
-        await until(async () => (await c.instance.psql(`select count(*) from pg_stat_activity where wait_event_type = 'Lock' and query like '%dlq_move%'`)) >= 2, 'replays wait');
-        holder.stdin.end('commit;\n');
+        const waiting = () => c.instance.psql(`select count(*) from pg_stat_activity where wait_event_type = 'Lock' and query ~ '${STATEMENTS.replay}'`);
+        await until(async () => await waiting() >= 2, 'replays wait').finally(release);
         const results = (await Promise.all(replays)).map((a) => a.json.result).sort();
         assert.deepEqual(results, ['gone', 'gone', 'moved']);
-        assert.equal(await c.instance.psql(`select count(*) from queen.log_segments s join queen.log_partitions p on p.id = s.partition_id
-            join queen.queues q on q.id = p.queue_id where q.name = any ('{${queues}}')`), '1');
+        assert.deepEqual((await Promise.all(queues.map((queue) => segmentCount(c.instance, queue)))).sort(), [0, 0, 1]);
     });
 
     it('many replays of one row to one place store one message', async () => {
         const m = await letter();
         const results = (await Promise.all(Array.from({ length: 12 }, () => replay(m.id)))).map((a) => a.json.result).sort();
         assert.deepEqual(results, [...Array(11).fill('gone'), 'moved']);
-        assert.equal(await c.instance.psql(`select last_offset from queen.log_partitions where id = '${m.partitionId}'`), '1', 'the original and its replay');
+        assert.equal(await appendedCount(c.instance, m), 2, 'the original and its replay');
     });
 
     it('replays and the deletion of their queue do not deadlock', async () => {
@@ -184,7 +184,7 @@ describe('dlq replay', { concurrency: 4 }, () => {
     it('purges a queue, or one group of it', async () => {
         const m = await letter();
         await letter(m.queue, { t: 'b' });
-        await c.instance.psql(`insert into queen.log_dlq (partition_id, consumer_group, "offset", transaction_id, error) values ('${m.partitionId}', 'g', 0, 'a', 'x')`);
+        await addLetters(c.instance, m, 'g');
         const other = await letter();
         assert.deepEqual((await purge({ queue: m.queue, consumerGroup: 'g' })).json, { success: true, deleted: 1, queue: m.queue, consumerGroup: 'g' });
         assert.equal((await rows(m.queue)).length, 2);
@@ -196,8 +196,7 @@ describe('dlq replay', { concurrency: 4 }, () => {
 
     it('purges more than one transaction deletes', async () => {
         const m = await letter(), more = sized(11000, 25000);
-        await c.instance.psql(`insert into queen.log_dlq (partition_id, consumer_group, "offset", transaction_id, error)
-            select '${m.partitionId}', 'g', 0, 'a', 'x' from generate_series(1, ${more})`);
+        await addLetters(c.instance, m, 'g', { count: more });
         assert.equal((await purge({ queue: m.queue })).json.deleted, more + 1);
     });
 

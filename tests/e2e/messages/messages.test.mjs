@@ -1,6 +1,9 @@
 // /api/v1/messages: listing, filters, status, paging; detail; deletion of dead letters; dead-lettering.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { addLetters } from '../../lib/internals/letters.mjs';
+import { ageSegments, deleteSegments } from '../../lib/internals/segments.mjs';
+import { purgeHashes } from '../../lib/internals/txns.mjs';
 import { assertError, Batch, query, TIME, unique, useQueen, UUID } from '../../lib/queen.mjs';
 
 const KEYS = ['id', 'transactionId', 'txnHash', 'partitionId', 'queuePath', 'queue', 'partition', 'namespace', 'task', 'status', 'queueStatus',
@@ -110,7 +113,7 @@ describe('messages', { concurrency: 4 }, () => {
         assert.deepEqual(await ids({ queue, from: b.createdAt }), ['b']);
         assert.deepEqual(await ids({ queue, to: a.createdAt }), ['a']);
         assert.deepEqual(await ids({ queue, from: a.createdAt, to: b.createdAt }), ['b', 'a']);
-        await c.instance.psql(`update queen.log_segments set created_at = created_at - interval '2 hours' where partition_id = '${a.partitionId}' and base_offset = 0`);
+        await ageSegments(c.instance, a, '2 hours', [0]);
         assert.deepEqual(await ids({ queue }), ['b']);
         assert.deepEqual(await ids({ queue, from: new Date(Date.now() - 3 * 3600e3).toISOString() }), ['b', 'a']);
     });
@@ -158,15 +161,14 @@ describe('messages', { concurrency: 4 }, () => {
         const queue = unique();
         for (let i = 0; i < 80; i++) await c.queen.push(queue, [`m${i}`, `n${i}`]);
         const pid = await place(queue);
-        await c.instance.psql(`delete from queen.log_txns where partition_id = '${pid}' and base_offset < 150;
-            update queen.log_partitions set txns_start = 150 where id = '${pid}'`);
+        await purgeHashes(c.instance, queue, 150);
         for (const t of ['m79', 'n74', 'n30', 'm0']) {
             const answer = await c.queen.get(path(pid, t));
             assert.equal(answer.status, 200, answer.text);
             assert.deepEqual(answer.json.data, { t });
         }
         assertError(await c.queen.get(path(pid, 'none')), 404);
-        await c.instance.psql(`delete from queen.log_segments where partition_id = '${pid}' and base_offset = 158`);
+        await deleteSegments(c.instance, queue, [158]);
         assertError(await c.queen.get(path(pid, 'm79')), 404);
     });
 
@@ -176,7 +178,7 @@ describe('messages', { concurrency: 4 }, () => {
         await c.queen.push(queue, ['other'], 'p');
         const found = await c.queen.get(path(pid, 'a'));
         assert.deepEqual([found.json.status, found.json.errorMessage, found.json.retryCount], ['dead_letter', 'why a', 0]);
-        await c.instance.psql(`insert into queen.log_dlq (partition_id, consumer_group, "offset", transaction_id, error) values ('${pid}', 'g2', 0, 'a', 'x')`);
+        await addLetters(c.instance, { partitionId: pid }, 'g2');
         const answer = await c.queen.request('DELETE', path(pid, 'a'));
         assert.equal(answer.status, 200);
         assert.deepEqual(answer.json, { success: true, partitionId: pid, transactionId: 'a', message: 'Message deleted successfully' });

@@ -2,7 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deadLetters, upTo } from '../../lib/dead_letters.mjs';
-import { deleteOld, expireLeases, makeOld, partitionsOf } from '../../lib/old_queue.mjs';
+import { ageLetters } from '../../lib/internals/letters.mjs';
+import { addPartitions } from '../../lib/internals/partitions.mjs';
+import { damageSegments } from '../../lib/internals/segments.mjs';
+import { deleteOld, expireLeases, makeOld } from '../../lib/old_queue.mjs';
 import { assertError, TIME, unique, useQueen } from '../../lib/queen.mjs';
 import { search, searchStep, searchTarget } from '../../lib/search.mjs';
 
@@ -243,7 +246,7 @@ describe('steps', () => {
         await deadLetters(c.queen, queue, ['dead1', 'dead2']);
         await c.queen.push(queue, ['gone', 'seen']);
         await makeOld(c.instance, queue);
-        await c.instance.psql(`update queen.log_dlq set created_at = created_at - interval '7 days' where partition_id in ${partitionsOf(queue)}`);
+        await ageLetters(c.instance, queue, '7 days');
         const parameters = { queue, text: 't', limit: 1 };
         assert.deepEqual((await search(c.queen, parameters, { between: () => deleteOld(c, queue) })).ids, ['seen', 'dead2', 'dead1']);
         assert.deepEqual((await search(c.queen, parameters, { between: () => c.queen.delete(queue) })).ids, ['dead2']);
@@ -264,8 +267,7 @@ describe('steps', () => {
         const queue = unique();
         await c.queen.push(queue, ['first'], 'a');
         await c.queen.push(queue, ['last'], 'z');
-        await c.instance.psql(`select count(queen.log_provision_v1(q, p)) from (select array_agg('${queue}'::text) as q, array_agg('p' || n) as p
-            from generate_series(1, 10100) as n) as t`);
+        await addPartitions(c.instance, queue, 10100);
         const { ids, steps } = await search(c.queen, { queue, text: 'last' });
         await c.queen.delete(queue);
         assert.deepEqual(ids, ['last']);
@@ -276,7 +278,7 @@ describe('steps', () => {
         const queue = unique();
         await c.queen.push(queue, ['a', 'b']);
         await c.queen.push(queue, ['c']);
-        await c.instance.psql(`update queen.log_segments set blob = 'damaged' where base_offset = 0 and partition_id in ${partitionsOf(queue)}`);
+        await damageSegments(c.instance, queue, [0]);
         const { ids, unreadable } = await search(c.queen, { queue, text: 't' });
         await c.queen.delete(queue);
         assert.deepEqual([ids, unreadable], [['c'], { encrypted: 0, damaged: 2 }]);

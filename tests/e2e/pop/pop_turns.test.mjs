@@ -1,9 +1,9 @@
 // Crowds of pops and large answers of pops and fetches delay only their own kind. The times of the leases tell the order of service.
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
-import { CURSORS, blocked, hold } from '../../lib/hold.mjs';
+import { blocked, hold } from '../../lib/hold.mjs';
 import { leaseStarts } from '../../lib/internals/cursors.mjs';
-import { STOP_SEGMENT_READS } from '../../lib/internals/log_locks.mjs';
+import { STOP_CURSOR_WRITES, STOP_SEGMENT_READS } from '../../lib/internals/log_locks.mjs';
 import { metric, refusals } from '../../lib/load_probe.mjs';
 import { Batch, query, unique, until, useQueen } from '../../lib/queen.mjs';
 import { answerFiles, slowReaders } from '../../lib/slow_readers.mjs';
@@ -22,7 +22,7 @@ async function push(items, options) {
 
 /* Starts the pops of each step while claims are blocked, once those of the step before have arrived. Resolves to all answers. */
 async function lineUp(...steps) {
-    const release = await hold(c.instance, CURSORS);
+    const release = await hold(c.instance, STOP_CURSOR_WRITES);
     const answers = [];
     try {
         const blocker = c.queen.pop(unique());

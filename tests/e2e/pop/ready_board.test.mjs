@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
-import { blocked, CURSORS, hold } from '../../lib/hold.mjs';
+import { blocked, hold } from '../../lib/hold.mjs';
 import { signal } from '../../lib/instance.mjs';
 import { hideFunctions } from '../../lib/internals/host_knowledge.mjs';
-import { lockCursorsSql, lockPartitionsSql } from '../../lib/internals/log_locks.mjs';
+import { lockCursorsSql, lockPartitionsSql, STOP_CURSOR_WRITES } from '../../lib/internals/log_locks.mjs';
 import { WRITES, beforeWrites } from '../../lib/internals/write_hooks.mjs';
 import { Batch, sleep, unique, until, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
@@ -109,7 +109,7 @@ describe('ready board, with no fallback poll to lean on', () => {
             await c.queen.push(queue, ['first']);
             await (await c.queen.take(queue, ['first'])).complete();
         }
-        const release = await hold(c.instance, CURSORS);
+        const release = await hold(c.instance, STOP_CURSOR_WRITES);
         const gone = (await c.queen.servedCounters()).pop_gone;
         const leaving = queues.map(() => new AbortController());
         await c.queen.pushItems(queues.map((queue) => ({ queue, transactionId: 'a', payload: 1 })));
@@ -223,7 +223,7 @@ describe('ready board, with no fallback poll to lean on', () => {
         const queue = unique();
         await c.queen.push(queue, ['a']);
         await (await c.queen.take(queue, ['a'])).complete();
-        const release = await hold(c.instance, CURSORS);
+        const release = await hold(c.instance, STOP_CURSOR_WRITES);
         await c.queen.push(queue, ['b']);
         const lost = c.queen.pop(queue, { ...LONG, leaseSeconds: 1 }).catch(() => 'lost');
         await blocked(c.instance, 1);
@@ -480,7 +480,7 @@ describe('polls that wait for a connection', () => {
         const queue = unique();
         await c.queen.push(queue, ['a']);
         await (await c.queen.take(queue, ['a'])).complete();
-        const release = await hold(c.instance, CURSORS);
+        const release = await hold(c.instance, STOP_CURSOR_WRITES);
         const stuck = c.queen.popPartition(unique(), 'p', { wait: true, timeout: 50000 });
         await blocked(c.instance, 1);
         const polls = await park(c.queen, [() => c.queen.popPartition(queue, 'p', LONG), () => c.queen.popDiscover({ ...LONG, namespace: queue }), () => c.queen.pop(queue, LONG)]);
@@ -500,10 +500,10 @@ describe('polls that wait for a connection', () => {
     const endSessions = () => c.instance.psql("select count(pg_terminate_backend(pid)) from pg_stat_activity where application_name = 'queen-pop'");
 
     it('are answered at their deadline when the server ends the session of their common claim', async () => {
-        const release = await hold(c.instance, CURSORS);
+        const release = await hold(c.instance, STOP_CURSOR_WRITES);
         const stuck = c.queen.popPartition(unique(), 'p', { wait: true, timeout: 4000 });
         await blocked(c.instance, 1);
-        const second = hold(c.instance, CURSORS); // after the claim that is stuck, before the next
+        const second = hold(c.instance, STOP_CURSOR_WRITES); // after the claim that is stuck, before the next
         await until(async () => Number(await c.instance.psql("select count(*) from pg_locks where not granted")) >= 2, 'the second lock waits');
         const polls = await park(c.queen, [1, 2, 3].map(() => () => c.queen.popPartition(unique(), 'p', { wait: true, timeout: 4000 })));
         await release();
@@ -525,7 +525,7 @@ describe('polls that wait for a connection', () => {
             await (await c.queen.take(queue, ['a'])).complete();
             assert.equal((await c.queen.pop(queue, { wait: true, timeout: 500 })).status, 204); // now the board serves it
             await c.queen.push(queue, ['b']);
-            const release = await hold(c.instance, CURSORS);
+            const release = await hold(c.instance, STOP_CURSOR_WRITES);
             try {
                 assert.equal((await promptly(pop(queue, { wait: true, timeout: 1000 }), 'the deadline')).status, 204);
                 await blocked(c.instance, 1);
@@ -544,7 +544,7 @@ describe('polls that wait for a connection', () => {
         await (await c.queen.take(queue, ['a'])).complete();
         assert.equal((await c.queen.pop(queue, { wait: true, timeout: 500 })).status, 204); // now the board serves it
         await c.queen.push(queue, ['b']);
-        const release = await hold(c.instance, CURSORS);
+        const release = await hold(c.instance, STOP_CURSOR_WRITES);
         const pop = c.queen.pop(queue);
         await blocked(c.instance, 1);
         await sleep(5200); // outlasts the time in which a claim is repeated

@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { hostname } from 'node:os';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
+import { ageParked, purgeSeries, reportParked } from '../../lib/internals/series.mjs';
+import { storedQueueNames } from '../../lib/internals/stored_queue.mjs';
 import { query, TIME, unique, until, useQueen } from '../../lib/queen.mjs';
 
 describe('parked polls by replica', () => {
@@ -27,8 +29,7 @@ describe('parked polls by replica', () => {
         assert.equal(await waiting(), 4);
         for (const name of [queue, other]) await c.queen.push(name, ['m']);
         await Promise.all(polls);
-        await until(async () => await c.instance.psql(`select count(distinct worker) from queen.parked_minute where latest = '{}'`) === '2', 'the workers report the end');
-        assert.equal(await waiting(), 0);
+        await until(async () => await waiting() === 0, 'the workers report the end');
         assert.equal(await peaks(queue), '1,3');
 
         const { series: [point], bucketMinutes } = await report({ queue });
@@ -42,7 +43,8 @@ describe('parked polls by replica', () => {
     it('shows a tenant one sum, without host names or process ids', async () => {
         const queue = unique(), tenant = { headers: { 'X-Queen-Tenant': 'aaaaaaaa-0000-0000-0000-000000000000' } };
         assert.equal((await c.queen.post('/api/v1/configure', { queue }, tenant)).status, 200);
-        await c.instance.psql(`select queen.parked_add_v1('secret', w, array[name], array[w]) from queen.queues, generate_series(2, 3) as w where name like '%${queue}%'`);
+        const stored = (await storedQueueNames(c.instance, '')).filter((name) => name.includes(queue));
+        for (const worker of [2, 3]) await reportParked(c.instance, 'secret', worker, stored, [worker]);
         const { series, replicas } = (await c.queen.get('/api/v1/analytics/queue-parked-replicas', tenant)).json;
         assert.deepEqual(replicas, [{ hostname: '', workerId: 0 }]);
         assert.deepEqual(series, [{ bucket: series[0].bucket, queueName: queue, hostname: '', workerId: 0, parkedCount: 5 }]);
@@ -51,13 +53,13 @@ describe('parked polls by replica', () => {
     it('keeps the peak of a minute, and purges old minutes', async () => {
         const queue = unique();
         await c.queen.configure(queue, {});
-        await c.instance.psql(`select queen.parked_add_v1('h', 1, '{${queue},${queue},absent}', '{2,3,9}');
-            select queen.parked_add_v1('h', 1, '{${queue}}', '{4}');
-            update queen.parked_minute set minute = minute - interval '3 days' where host = 'h'`);
+        await reportParked(c.instance, 'h', 1, [queue, queue, 'absent'], [2, 3, 9]);
+        await reportParked(c.instance, 'h', 1, [queue], [4]);
+        await ageParked(c.instance, 'h', '3 days');
         const counts = async () => (await report({ queue, from: new Date(Date.now() - 4 * 86400000).toISOString() })).series.map((p) => p.parkedCount);
         assert.equal(Math.max(...await counts()), 5);
         assert.deepEqual((await report({ queue })).series, []);
-        await c.instance.psql('select queen.metrics_purge_v1(2, 100)');
+        await purgeSeries(c.instance, 2);
         assert.deepEqual(await counts(), []);
     });
 });

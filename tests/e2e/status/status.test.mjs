@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isAmount } from '../../lib/amount.mjs';
 import { signal } from '../../lib/instance.mjs';
+import { ageSegments } from '../../lib/internals/segments.mjs';
+import { hasRolledUp } from '../../lib/internals/series.mjs';
 import { assertError, query, TIME, unique, until, useQueen } from '../../lib/queen.mjs';
 
 describe('status', { concurrency: 4 }, () => {
@@ -146,7 +148,7 @@ describe('status', { concurrency: 4 }, () => {
         await worked();
         /* The keeper rolls up once a minute, and when it starts: so it is started anew. */
         await until(async () => (await get('/metrics')).database.poolSize > 0, 'heartbeats of workers that are connected');
-        await until(async () => (await c.instance.psql('select count(*) from queen.metrics_last')) === '1', 'the mark');
+        await until(() => hasRolledUp(c.instance), 'the mark');
         signal(c.instance.pids().keeper, 'SIGKILL');
         const system = await until(async () => {
             const json = await get('/api/v1/analytics/system-metrics');
@@ -264,7 +266,7 @@ describe('status', { concurrency: 4 }, () => {
         const before = await c.queen.counters();
         const queue = unique();
         await c.queen.push(queue, ['a']);
-        await c.instance.psql(`update queen.log_segments s set created_at = s.created_at - interval '5 seconds' from queen.log_partitions p join queen.queues q on q.id = p.queue_id where q.name = '${queue}' and s.partition_id = p.id`);
+        await ageSegments(c.instance, queue, '5 seconds');
         const batch = await c.queen.take(queue, ['a'], { consumerGroup: 'g' });
         await c.queen.ackBatch([{ transactionId: 'nobody', partitionId: batch.partitionId, leaseId: batch.leaseId, status: 'completed' }], 'g');
         const after = await c.queen.counters();

@@ -3,8 +3,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { storedCursors } from '../../lib/internals/cursors.mjs';
+import { storedDeadLetters } from '../../lib/internals/letters.mjs';
 import { deleteSegments } from '../../lib/internals/segments.mjs';
-import { hasQueueRow, storedDeadLetters } from '../../lib/internals/stored_queue.mjs';
+import { hasQueueRow } from '../../lib/internals/stored_queue.mjs';
 import { forgetSwitch, storeSwitch } from '../../lib/internals/switches.mjs';
 import { beforeWrites, WRITES } from '../../lib/internals/write_hooks.mjs';
 import { ERROR_LEASE, ERROR_UNRESOLVABLE, TIME, UUID_V7, unique, useQueen } from '../../lib/queen.mjs';

@@ -1,11 +1,12 @@
 // The stored rows of the key-value store, which also holds the locks.
 import { literal } from './sql.mjs';
 
-/* Every row, expired or not, as {key, value, commit}. The value is JSON text. Without a namespace, those of all; a tenant's prefix is ignored. */
+const inNamespace = (namespace) => (namespace === undefined ? 'true' : `namespace = ${literal(namespace)} or namespace like ${literal(`%/${namespace}`)}`);
+
+/* Every row, expired or not, as {namespace, key, value, commit}. The value is JSON text. Without a namespace, those of all; a tenant's prefix is ignored. */
 export async function storedKeys(instance, namespace) {
-    const chosen = namespace === undefined ? 'true' : `namespace = ${literal(namespace)} or namespace like ${literal(`%/${namespace}`)}`;
-    return JSON.parse(await instance.psql(`select coalesce(json_agg(json_build_object('key', key, 'value', value::text, 'commit', xmin::text)), '[]')
-        from queen.kv where ${chosen}`));
+    return JSON.parse(await instance.psql(`select coalesce(json_agg(json_build_object('namespace', namespace, 'key', key, 'value', value::text, 'commit', xmin::text)), '[]')
+        from queen.kv where ${inNamespace(namespace)}`));
 }
 
 /* The JSON text of a key's value, or undefined. */
@@ -28,3 +29,6 @@ export function applyKvSql(ops, now) {
     const values = ops.map((op) => literal(JSON.stringify(op.value) ?? null));
     return `select unnest(queen.kv_apply_v1(${literal(JSON.stringify(ops))}, array[${values}]::text[], to_timestamp(${now}), false))`;
 }
+
+export const lockNamespaceSql = (namespace) => `select from queen.kv where ${inNamespace(namespace)} for update`;
+export const lockKeysSql = (...keys) => `select from queen.kv where key in (${keys.map(literal)}) for update`;

@@ -1,9 +1,20 @@
-// Statements for hold() that stop pushes, pops and fetches. A scope is that of partitions.mjs; mode is a row lock of PostgreSQL.
+// Statements for hold() that stop the broker's calls. A scope is that of partitions.mjs; mode is a row lock of PostgreSQL.
 import { partitionsOf } from './partitions.mjs';
 import { literal } from './sql.mjs';
 
 export const STOP_PARTITION_WRITES = 'lock table queen.log_partitions in exclusive mode';
 export const STOP_SEGMENT_WRITES = 'lock table queen.log_segments in exclusive mode';
+export const STOP_CURSOR_WRITES = 'lock table queen.log_consumers in exclusive mode';
+export const STOP_KEY_WRITES = 'lock table queen.kv in exclusive mode';
+export const STOP_QUEUE_DELETIONS = 'lock table queen.queue_deletions in share mode';
+export const STOP_PARTITION_READS = 'lock table queen.log_partitions';
+export const STOP_QUEUE_READS = 'lock table queen.queues';
+export const STOP_GROUP_READS = 'lock table queen.log_groups';
+export const STOP_TIMER_READS = 'lock table queen.log_timers';
+export const STOP_TRACE_READS = 'lock table queen.message_traces';
+export const STOP_TRACE_LISTINGS = 'lock table queen.message_trace_names';
+export const STOP_WORK_LIST_READS = 'lock table queen.log_work';
+export const STOP_WALK_READS = 'lock table queen.log_walks';
 export const STOP_SEGMENT_READS = 'lock table queen.log_segments';
 
 export const lockPartitionsSql = (scope, { name, mode = 'update' } = {}) =>

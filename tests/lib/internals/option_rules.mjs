@@ -11,3 +11,7 @@ export async function retryPauseMs(instance, { retryDelay, retryBackoff }, retry
     const row = JSON.stringify({ enforce: ['retryDelay'], retry_delay: retryDelay, retry_backoff: retryBackoff });
     return Number(await instance.psql(`select 1000 * extract(epoch from queen.retry_pause_v1(jsonb_populate_record(null::queen.queues, ${literal(row)}), ${retry}))`));
 }
+
+/* The list of options that a host with these settings gets. */
+export const optionsOfHost = async (instance, { enforce, retryScope, maxDeliveries }) => JSON.parse(await instance.psql(`select queen.queue_options_list_v1()
+    from set_config('queen.enforce', '${enforce}', true) a, set_config('queen.retry_scope', '${retryScope}', true) b, set_config('queen.max_deliveries', '${maxDeliveries}', true) d`)).options;

@@ -34,3 +34,13 @@ export const STOP_SWEEP = "select pg_advisory_xact_lock(hashtextextended('queen.
 /* Whether a partition of this name is on the work list. */
 export const isOnWorkList = async (instance, name) => await instance.psql(
     `select count(*) from queen.log_work w join queen.log_catalog k on k.id = w.partition_id where k.name = ${literal(name)}`) !== '0';
+
+/* Empty partitions p1 to p<count>. */
+export const addPartitions = (instance, queue, count) =>
+    instance.psql(`select queen.log_provision_v1(array_agg(${literal(queue)}::text), array_agg('p' || n)) from generate_series(1, ${count}) as n`);
+
+/* Lets finished partitions come to rest. Resolves to how many are still active. */
+export const sweepPartitions = async (instance, queue) => Number(await instance.psql(`
+    update queen.log_partitions set last_write_at = now() - interval '1 minute' where id in ${partitionsOf(queue)};
+    do 'begin perform queen.log_sweep_v1(500, 1000); end';
+    select count(*) from queen.queues q, queen.log_active_v1(q.id) where q.name = ${literal(queue)}`));

@@ -1,5 +1,4 @@
-// What is stored of one queue: its row and its dead letters.
-import { partitionsOf } from './partitions.mjs';
+// The stored rows of queues.
 import { literal } from './sql.mjs';
 
 /* These take and give stored names, which begin with the tenant's prefix. */
@@ -8,6 +7,9 @@ export const deleteQueueRow = (instance, queue) => instance.psql(`delete from qu
 export const hasQueueRow = async (instance, queue) => await instance.psql(`select count(*) from queen.queues where name = ${literal(queue)}`) !== '0';
 export const encryptedQueues = async (instance) => JSON.parse(await instance.psql("select coalesce(json_agg(name), '[]') from queen.queues where encryption_enabled"));
 
-/* {offset, hasPayload} of each dead letter. */
-export const storedDeadLetters = async (instance, queue) => JSON.parse(await instance.psql(`select coalesce(json_agg(d), '[]')
-    from (select "offset", payload is not null as "hasPayload" from queen.log_dlq where partition_id in ${partitionsOf(queue)}) d`));
+/* Shortest first. */
+export const storedQueueNames = async (instance, prefix) => JSON.parse(await instance.psql(
+    `select coalesce(json_agg(name order by length(name)), '[]') from queen.queues where starts_with(name, ${literal(prefix)})`));
+
+/* As another host would. */
+export const protectQueue = (instance, queue) => instance.psql(`select queen.configure_v2(${literal(queue)}, '{"protected":true}', false)`);

@@ -12,6 +12,10 @@ export const WRITES = {
     lease: write('log_consumers', 'new.worker_id is not null', 'update'),
     queue: (name) => write('queues', `new.name = ${literal(name)}`),
     key: (namespace) => write('kv', `new.namespace = ${literal(namespace)}`),
+    partition: (name) => write('log_partitions', `new.name = ${literal(name)}`),
+    partitionCut: (name) => write('log_partitions', `new.name = ${literal(name)} and new.log_start > 0`, 'update'),
+    timerRemoval: write('log_timers', 'true', 'delete'),
+    letterRemoval: write('log_dlq', 'true', 'delete'),
     timer: write('log_timers'),
     schedule: write('schedules'),
     ephemeralMessage: write('ephemeral_messages'),
@@ -25,7 +29,7 @@ export async function beforeWrites(instance, writes, statement) {
     const names = [];
     for (const { table, condition, event } of writes) {
         const name = `test_hook_${process.pid}_${hooks++}`;
-        await instance.psql(`create function queen.${name}() returns trigger language plpgsql as $$ begin if ${condition} then ${statement}; end if; return new; end $$;
+        await instance.psql(`create function queen.${name}() returns trigger language plpgsql as $$ begin if ${condition} then ${statement}; end if; return coalesce(new, old); end $$;
             create trigger ${name} before ${event} on queen.${table} for each row execute function queen.${name}()`);
         names.push(name);
     }
@@ -40,4 +44,11 @@ export async function watchLinkReads(instance) {
         create function queen.log_segment_size_v1(b bytea) returns bigint language sql as
         $$ select queen.real_size(b) + case when current_query() like '%link_sources%' then 0 * nextval('public.segments_read') else 0 end $$`);
     return async () => Number(await instance.psql('select last_value * is_called::int from public.segments_read'));
+}
+
+/* Resolves to a function that gives the offsets to which cursors have moved since, in ascending order. */
+export async function watchCursorMoves(instance) {
+    await instance.psql('create table public.moves (committed bigint)');
+    await beforeWrites(instance, [write('log_consumers', 'new.committed <> old.committed', 'update')], 'insert into public.moves values (new.committed)');
+    return async () => JSON.parse(await instance.psql("select coalesce(json_agg(committed order by committed), '[]') from public.moves"));
 }
