@@ -13,4 +13,20 @@ export const RACES = [
         error: 'did not happen within 30000 ms: […] wait for the standby, beside: […]',
         race: "If the keeper's sweep comes first, it waits for the stopped standby with locks that the test's calls need.",
     },
+    {
+        releases: ['3588317c'], file: 'status/parked_replicas', test: 'counts the polls of each queue on each host, and keeps the figures after they end',
+        error: '… !== 0', race: "It can take a worker's empty report from the minute before for the end of the polls.",
+    },
+    ...[
+        ['core/patience', 'a push behind a lock does not wait for those that came later'],
+        ['control/maintenance', 'a push that was sent and not settled by its deadline: 503 timeout, and its repeat is delivered once'],
+    ].map(([file, test]) => ({
+        releases: ['3588317c'], file, test, error: '[…]"status":"buffered"}] 201 !== 503',
+        race: 'If the deadline falls between two tries for the lock, nothing can have been stored, and the push is buffered.',
+    })),
+    ...[
+        ['a client that leaves while its claim is on its way: others get the batch', 'It may abort polls before they have arrived.'],
+        ['a client that leaves while the push is on its way: the next poll gets the message', 'A sleep of 100 ms must end before a trigger of 300 ms.'],
+        ['after a batch that was completed in whatever way, nothing is claimed in vain', 'It reads counters while the last request still has statements under way.'],
+    ].map(([test, race]) => ({ releases: ['3588317c'], file: 'pop/ready_board', test, error: '[…]', race })),
 ];
