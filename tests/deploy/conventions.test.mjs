@@ -1,0 +1,37 @@
+// Rules that reading the source can check.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import path from 'node:path';
+import { it } from 'node:test';
+import { checkout } from '../lib/instance.mjs';
+import { USES_HISTORY } from '../lib/release.mjs';
+
+const PUBLIC = ['push', 'push_as', 'outbox'];
+
+const read = (file) => fs.readFileSync(path.join(checkout, file), 'utf8');
+const filesIn = (folder, ending) => fs.readdirSync(path.join(checkout, folder), { recursive: true }).filter((name) => name.endsWith(ending)).map((name) => `${folder}/${name}`);
+const linesWith = (pattern, files) => files.flatMap((file) => read(file).split('\n').flatMap((line, i) => (pattern.test(line) ? `${file}:${i + 1}: ${line.trim()}` : [])));
+
+it('end-to-end tests leave the names of tables and functions to tests/lib/internals', () => {
+    const names = [
+        ...read('sql/schema.sql').match(/(?<=^create (?:unlogged )?(?:table|sequence|view) queen\.)\w+/gm),
+        ...filesIn('sql/functions', '.sql').map((file) => path.basename(file, '.sql')),
+    ].filter((name) => !PUBLIC.includes(name));
+    const unmistakable = names.filter((name) => /^log_|_v\d+$/.test(name));
+    const named = new RegExp(`^(?!\\s*(//|/?\\*)).*((?<![.\\w])queen\\.(${names.join('|')})\\b(?![.(])|\\b(${unmistakable.join('|')})\\b)`);
+    const files = ['tests/e2e', 'tests/lib'].flatMap((folder) => filesIn(folder, '.mjs'));
+    assert.deepEqual(linesWith(named, files.filter((file) => !USES_HISTORY.test(file) && !file.includes('/internals/'))), []);
+});
+
+it('tests/lib/internals needs no other helper, because it also runs beside those of a release', () => {
+    assert.deepEqual(linesWith(/from '\.\.\//, filesIn('tests/lib/internals', '.mjs')), []);
+});
+
+it('a sleep gives its reason', () => {
+    const files = ['e2e', 'chaos', 'dashboard', 'deploy'].flatMap((folder) => filesIn(`tests/${folder}`, '.test.mjs'));
+    assert.deepEqual(linesWith(/(?<![\w.])(sleep|setTimeout)\((?!.* \/\/ \S)|\.waitForTimeout\(/, files), []);
+});
+
+it('no program cuts a JSON value as it would a log line', () => {
+    assert.deepEqual(filesIn('app', '.c').filter((file) => /\\":%\.\*s[^;]*SLICE_ARGS/.test(read(file))), []);
+});
