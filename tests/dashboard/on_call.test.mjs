@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, afterEach, before, describe, it } from 'node:test';
-import { ageGroup } from '../lib/idle_group.mjs';
+import { ageGroup } from '../lib/internals/groups.mjs';
 import { startInstance } from '../lib/instance.mjs';
 import { Queen, until } from '../lib/queen.mjs';
 import { makeDue, NEVER, put } from '../lib/schedules.mjs';

@@ -1,7 +1,7 @@
 // Every page and action of the dashboard, without authentication. The tests share one instance and one tab.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
-import { ageGroup } from '../lib/idle_group.mjs';
+import { ageGroup } from '../lib/internals/groups.mjs';
 import { startInstance } from '../lib/instance.mjs';
 import { Queen } from '../lib/queen.mjs';
 import { Dashboard, launch } from './lib/browser.mjs';

@@ -1,8 +1,7 @@
 // When why offers to remove a group, and whether every move of a cursor predicts and reports its true effect.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ageGroup } from '../../lib/idle_group.mjs';
-import { deleteGroupUsage } from '../../lib/internals/groups.mjs';
+import { ageGroup, deleteGroupUsage } from '../../lib/internals/groups.mjs';
 import { sweepPartitions } from '../../lib/internals/partitions.mjs';
 import { expireLeases } from '../../lib/old_queue.mjs';
 import { query, unique, until, useQueen } from '../../lib/queen.mjs';

@@ -1,7 +1,7 @@
 // queenctl why and the commands that it offers. Each command that why prints is run in a shell.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ageGroup } from '../../lib/idle_group.mjs';
+import { ageGroup } from '../../lib/internals/groups.mjs';
 import { unique, useQueen } from '../../lib/queen.mjs';
 import { crash, finish } from './program.mjs';
 

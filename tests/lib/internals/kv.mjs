@@ -12,10 +12,6 @@ export async function storedKeys(instance, namespace) {
 /* The JSON text of a key's value, or undefined. */
 export const storedValue = async (instance, namespace, key) => (await storedKeys(instance, namespace)).find((row) => row.key === key)?.value;
 
-/* Brings the expiry of the namespace's keys nearer. */
-export const ageKeys = (instance, namespace, seconds) =>
-    instance.psql(`update queen.kv set expires_at = expires_at - interval '${seconds} s' where namespace = ${literal(namespace)}`);
-
 export const expireKey = (instance, namespace, key) =>
     instance.psql(`update queen.kv set expires_at = now() - interval '1 s' where namespace = ${literal(namespace)} and key = ${literal(key)}`);
 
