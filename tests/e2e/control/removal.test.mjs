@@ -45,6 +45,10 @@ describe('removing groups and moving cursors', { concurrency: 4 }, () => {
         assert.equal(await offersRemoval(queue), false);
         await ageGroup(c.instance, queue, 'g', '20 minutes');
         assert.equal(await offersRemoval(queue), true);
+        for (const time of ['first', 'second']) {
+            assert.equal((await c.queen.post('/api/v1/system/maintenance/pop', { enabled: false })).status, 200);
+            assert.equal(await offersRemoval(queue), true, `after maintenance that was never on is ended a ${time} time`);
+        }
     });
 
     it('does not offer it during a long lease, or between the leases of a crash loop', async () => {
