@@ -9,8 +9,9 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import YAML from 'yaml';
 import { checkout, run } from '../lib/instance.mjs';
+import { addSeriesPoints } from '../lib/internals/series.mjs';
 import { useQueen } from '../lib/queen.mjs';
-import { ack, caller, measure, populate } from '../lib/tenant_routes.mjs';
+import { ack, caller, populate } from '../lib/tenant_routes.mjs';
 import { pythonWith } from './venv.mjs';
 
 const SEED = Number(process.env.QUEEN_OPENAPI_SEED ?? 1);
@@ -107,7 +108,7 @@ describe('Schemathesis', () => {
         directory = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-openapi-'));
         fs.writeFileSync(path.join(directory, 'plan.json'), JSON.stringify({ url: c.instance.url, seed: SEED, worlds: await worlds(c.queen),
             switches: SWITCHES, beyondSchema: BEYOND_SCHEMA, longArrays: EXAMPLES > USUAL_EXAMPLES }));
-        await measure(c.instance);
+        await addSeriesPoints(c.instance);
     });
     after(() => directory && fs.rmSync(directory, { recursive: true }));
 
