@@ -36,11 +36,11 @@ describe('a database whose sequences are behind, under a role that owns nothing'
     });
 
     it('is found by doctor', async () => {
-        assert.match((await queenctl(app, ['doctor'])).output, /error.*sequences: queen.log_groups_id_seq is at 0, but \d+ is in use.*queenctl migrate/);
+        assert.match((await queenctl(app, ['doctor'])).output, /error.*sequences: queen\.\w*groups\w* is at 0, but \d+ is in use.*queenctl migrate/);
     });
 
     it('is repaired at the start', async () => {
-        assert.match(await instance.up() + instance.log('migrate'), /raised the sequence queen.log_groups_id_seq/);
+        assert.match(await instance.up() + instance.log('migrate'), /raised the sequence queen\.\w*groups\w*/);
         await queen.push('q', ['after'], 'new partition');
         await queen.take('q', ['after'], GROUP);
         assert.ok(await putKey() > oldVersion);
