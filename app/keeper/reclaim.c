@@ -27,6 +27,7 @@ struct reclaim {
     struct pg_step vacuum;
     bool unfinished; /* the last round vacuumed, and more may have been deleted meanwhile */
     uint64_t rest_until_ms, rewrite_from_ms;
+    int64_t database_size; /* in the last round; INT64_MAX if it may have shrunk unseen */
 };
 
 /* VACUUM takes no parameter and cannot run in a function. A role that does not own the table gets a
@@ -46,6 +47,7 @@ static const struct pg_statement vacuums[] = {
 PG_STATEMENT(due_statement, "reclaim_due", "select queen.storage_vacuum_due_v1($1)", PG_TEXT_ARRAY);
 PG_STATEMENT(rewrite_statement, "reclaim_rewrite",
              "select name, freed from queen.storage_rewrite_v1($1)", PG_INT8);
+PG_STATEMENT(settle_statement, "reclaim_settle", "select queen.storage_settle_v1($1)", PG_INT8);
 PG_STATEMENT(measure_statement, "reclaim_measure", "select queen.storage_reusable_v1()");
 
 /* The work begins a little before the first refusal, which it may prevent. */
@@ -126,6 +128,32 @@ static uint64_t due_done(struct pg_job *job, const struct pg_outcome *outcome)
 static const struct pg_step due_step = {&due_statement, due_build, due_done,
                                         "cannot choose a table to vacuum"};
 
+static uint64_t vacuum_begin(struct reclaim *r)
+{
+    struct keeper *k = r->keeper;
+    struct space space = space_read(k->shm, &k->settings);
+    bool needed = space.database_full ||
+                  (space.disk.measured && space_is_short(&space, 2 * space.disk.relief));
+    if ((needed || r->unfinished) && loop_now_ms(k->loop) >= r->rest_until_ms)
+        return pg_periodic_continue(&r->round, &due_step);
+    return ROUND_MS;
+}
+
+static void settle_build(struct pg_job *job, struct pg_params *params)
+{
+    pg_param_int8(params, TABLE_OWNER(job, struct reclaim, round.job)->database_size);
+}
+
+static uint64_t settle_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct reclaim *r = TABLE_OWNER(job, struct reclaim, round.job);
+    r->database_size = outcome->status == PG_DONE ? pg_get_int8(outcome->result, 0, 0) : INT64_MAX;
+    return vacuum_begin(r);
+}
+
+static const struct pg_step settle_step = {&settle_statement, settle_build, settle_done,
+                                           "cannot run a checkpoint"};
+
 static uint64_t measure_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct reclaim *r = TABLE_OWNER(job, struct reclaim, round.job);
@@ -133,14 +161,12 @@ static uint64_t measure_done(struct pg_job *job, const struct pg_outcome *outcom
     uint64_t bytes = outcome->status == PG_DONE ? (uint64_t)pg_get_int8(outcome->result, 0, 0) : 0;
     uint64_t pending = slot_storage_pending(k->shm);
     space_set_reusable(k->shm, bytes > pending ? bytes - pending : 0);
-    struct space space = space_read(k->shm, &k->settings);
-    bool needed = space.database_full ||
-                  (space.disk.measured && space_is_short(&space, 2 * space.disk.relief));
     if (outcome->status != PG_DONE && !pg_outcome_is_disk_full(outcome))
         return ROUND_MS;
-    if ((needed || r->unfinished) && loop_now_ms(k->loop) >= r->rest_until_ms)
-        return pg_periodic_continue(&r->round, &due_step);
-    return ROUND_MS;
+    /* PostgreSQL crashes if a checkpoint cannot write its small files. */
+    if (disk_measure(&k->settings).free < DISK_MIB)
+        return vacuum_begin(r);
+    return pg_periodic_continue(&r->round, &settle_step);
 }
 
 static const struct pg_step measure_step = {&measure_statement, NULL, measure_done,
@@ -148,10 +174,11 @@ static const struct pg_step measure_step = {&measure_statement, NULL, measure_do
 
 static uint64_t round_skip(struct pg_job *job)
 {
-    const struct keeper *k = TABLE_OWNER(job, struct reclaim, round.job)->keeper;
-    if (space_is_near(&k->space))
+    struct reclaim *r = TABLE_OWNER(job, struct reclaim, round.job);
+    if (space_is_near(&r->keeper->space))
         return 0;
-    space_set_reusable(k->shm, 0);
+    space_set_reusable(r->keeper->shm, 0);
+    r->database_size = INT64_MAX;
     return ROUND_MS;
 }
 
@@ -178,6 +205,7 @@ struct reclaim *reclaim_new(struct keeper *keeper)
     struct reclaim *r = mem_alloc(sizeof *r);
     *r = (struct reclaim){
         .keeper = keeper,
+        .database_size = INT64_MAX,
         .wait.fire = reclaim_wait,
         .round = {.first = &measure_step, .component = "storage", .skip = round_skip},
     };

@@ -94,6 +94,13 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
         assertNoFailure();
     }
 
+    async function replaceKeeper() {
+        const starts = () => instance.log('keeper').split('keeper: ready').length;
+        const earlier = starts();
+        await instance.killAll('keeper');
+        await until(() => starts() > earlier, 'a new keeper');
+    }
+
     let stored;
     it('refuses a push that would not fit, and takes a small one', async () => {
         disk.leave(RESERVE + 20 * MIB);
@@ -188,11 +195,7 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
             assert.equal((await queen.post('/api/v1/timers', { operations: [timer] })).status, 200);
             await instance.psql('checkpoint');
             disk.leave(10 * MIB);
-            // A new keeper measures the disk before it fires anything.
-            const starts = () => instance.log('keeper').split('keeper: ready').length;
-            const earlier = starts();
-            await instance.killAll('keeper');
-            await until(() => starts() > earlier, 'a new keeper');
+            await replaceKeeper(); // which measures the disk before it fires anything
             await instance.psql('update queen.log_timers set deliver_at = now(), visible_at = now()');
             const { status } = await queen.pop('later', { wait: true, timeout: 1500, autoAck: true });
             assert.ok(status === 204 || disk.free() >= RESERVE / 4, `the timer fired with ${disk.free()} bytes free`);
@@ -202,17 +205,38 @@ describe('a disk that fills, with default settings', { skip: skipWithoutMount('t
         await queen.take('later', ['t'], {}, { waitMs: 25000 });
     });
 
-    it('survives another program that takes every byte', async () => {
-        await ballast(DISK_MIB / 16);
+    /* Makes a table of 24 MiB, more than the ballast. The result shrinks it with too little WAL to cause a checkpoint,
+     * and gives the condition that a recovery would no longer make it grow again. */
+    async function shrinkable(table) {
+        await instance.psql(`create table ${table} with (fillfactor = 10) as select repeat('x', 500) from generate_series(1, 3072)`);
+        return async () => {
+            await instance.psql(`delete from ${table}`);
+            const position = await instance.psql('select pg_current_wal_lsn()');
+            await instance.psql(`truncate ${table}`);
+            return async () => await instance.psql(`select redo_lsn > '${position}' from pg_control_checkpoint()`) === 't';
+        };
+    }
+
+    it('survives another program that takes every byte, even what tables have just given back', async (t) => {
+        t.after(() => disk.release());
+        disk.resize(352); // room for the two tables
+        await ballast(352 / 16);
         await queen.push('waiting', ['a', 'b']);
+        await instance.psql('vacuum'); // so that no other table shrinks just before the crash
+        const [shrinkEarly, shrinkLate] = [await shrinkable('early'), await shrinkable('late')];
+        await instance.psql('checkpoint');
+        await replaceKeeper(); // the old one may remember the size without the tables
+        const earlyIsSafe = await shrinkEarly();
         disk.leave(0);
         await until(() => disk.free() > MIB, 'the keeper makes room');
         assertFull(await push('small'));
         await (await queen.take('waiting', ['a'], { batch: 1 })).complete();
+        await until(earlyIsSafe, 'a checkpoint after the disk has filled');
+        await until(await shrinkLate(), 'a checkpoint after a table has shrunk on the full disk');
 
         disk.leave(0);
         await signalPostgres(`${instance.runDir}/postgres/data`, 'SIGKILL');
-        await until(() => instance.psql('select 1').catch(() => false), 'PostgreSQL is back');
+        await until(() => instance.psql('select 1').catch(() => false), () => `PostgreSQL is back\n${instance.log('postgres').slice(-1000)}`);
         await (await queen.take('waiting', ['b'], {}, { waitMs: 25000 })).complete();
         disk.release();
         await becomes('ok');
