@@ -56,7 +56,6 @@ set jit = off
 as $$
 #variable_conflict use_column
 declare
-    c_waiting constant bigint := 1::bigint << 62; -- not negative, which workers of 0.4.0 would not survive
     v_count constant int := coalesce(cardinality(p_queues), 0);
     v_ids uuid[];           -- by ordinal; NULL once the segment is decided
     v_all uuid[];           -- by ordinal, as are:
@@ -142,24 +141,16 @@ begin
 
     -- The queues are read again, because a first delayed push may have committed while this call waited for its locks.
     if exists (select from queen.queues q where q.name = any (p_queues) and q.delays_since is not null) then
-        select v_segments || array_agg(u.ord::int), v_items || array_agg(w.item), v_offsets || array_agg(c_waiting)
-        into v_segments, v_items, v_offsets
-        from unnest(v_ids, p_queues, p_partitions, p_counts, p_hashes, v_windows)
-             with ordinality as u (id, queue, partition, count, hashes, secs, ord)
-        cross join lateral queen.log_timers_waiting_v1(u.queue, u.partition, u.hashes) as w
-        where u.id is not null and u.count > 0 and u.secs > 0;
+        select v_segments || w.segments, v_items || w.items, v_offsets || w.offsets into v_segments, v_items, v_offsets
+        from queen.push_waiting_v1(v_ids, v_windows, p_queues, p_partitions, p_counts, p_hashes) as w;
     end if;
 
     if v_segments is not null then
         return query
-        select d.segment, 2, p.id, p.last_offset + 1, nullif(p.last_created_at, '-infinity'), array_agg(d.item order by d.item),
-               array_agg(d.off order by d.item), case when p.last_offset >= 0 then v_accepted[d.segment] end,
-               v_told[d.segment], v_unknown[d.segment], v_behind[d.segment]
-        from (select u.segment, u.item, min(u.off) as off
-              from unnest(v_segments, v_items, v_offsets) as u (segment, item, off)
-              group by u.segment, u.item) as d
-        cross join lateral queen.log_partition_v1(v_all[d.segment]) as p
-        group by d.segment, p.id, p.last_offset, p.last_created_at;
+        select d.segment, 2, p.id, p.last_offset + 1, nullif(p.last_created_at, '-infinity'), d.items, d.offsets,
+               case when p.last_offset >= 0 then v_accepted[d.segment] end, v_told[d.segment], v_unknown[d.segment], v_behind[d.segment]
+        from queen.push_duplicates_v1(v_segments, v_items, v_offsets) as d
+        cross join lateral queen.log_partition_v1(v_all[d.segment]) as p;
         v_ids := array(select case when u.ord not in (select s from unnest(v_segments) as s) then u.id end
                        from unnest(v_ids) with ordinality as u (id, ord) order by u.ord);
     end if;

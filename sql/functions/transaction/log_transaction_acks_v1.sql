@@ -16,9 +16,8 @@
 -- Raises:     QT002 "<text>" with {"ack":place from 0[,"hash":hex]} as DETAIL: an ack that the contract
 --             refuses; QT003 with [{"ack","off","hash"}] as DETAIL: dead letters whose snapshot was not given;
 --             QT006 with the gaps of log_ack_by_hash_v1 as DETAIL
--- Algorithm:  tries log_transaction_batches_v1. Otherwise it locks all cursors; then resolves the lease of each: its own; else, when the request names
---             leases, the row's live holder if it is among them; else none. Under a lease, every message must
---             still be open or in log_passed, so that a step commits once.
+-- Algorithm:  tries log_transaction_batches_v1. Otherwise it locks all cursors; then resolves the lease of each.
+--             Under a lease, every message must still be open or in log_passed, so that a step commits once.
 --             A request that names leases may ack a cursor that none
 --             of them holds only for settled messages (of an autoAck pop), and only if it has lost no lease.
 --             Recognised batches go through log_ack_multi_v1 at once, the rest
@@ -51,12 +50,11 @@ declare
     v_cursors queen.log_consumers[]; -- this and the next two: see transaction_cursors_v1
     v_named boolean[];
     v_repeats boolean[];
-    v_cursor queen.log_consumers;
-    v_whole int[] := '{}';  -- places of recognised batches
-    v_workers text[] := '{}';
+    v_workers text[];       -- this and the next: see transaction_leases_v1
+    v_whole int[];
     v_passes boolean;       -- an ack may have passed messages that it does not name
     v_answer jsonb;
-    v_released boolean[];
+    v_released boolean[];   -- by place, as is the next
     v_dead jsonb[];
     v_missing jsonb := '[]';
     v_gaps jsonb[];
@@ -89,6 +87,8 @@ begin
 
     select * into v_cursors, v_named, v_repeats from queen.transaction_cursors_v1(p_leases, p_pids, p_groups, p_statuses, v_jobs, p_only_acks);
     v_now := clock_timestamp();
+    v_released := array_fill(false, array[v_count]);
+    v_dead := array_fill('[]'::jsonb, array[v_count]);
 
     for v_job in
         select * from queen.job_transaction_acks_v1(p_leases, p_pids, p_groups, p_workers, p_hashes, p_statuses, p_errors, p_only_acks, p_dead_acks,
@@ -107,33 +107,13 @@ begin
         from queen.transaction_passed_v1(p_leases, p_pids, p_groups, p_workers, p_restores, p_hashes, p_statuses, p_ends);
     end if;
 
-    for i in 1 .. v_count loop
-        continue when v_jobs[i];
-        v_cursor := v_cursors[i];
-        v_workers[i] := case
-            when p_statuses[i] = '' then null -- all of its acks were in log_passed
-            when p_workers[i] <> '' then p_workers[i]
-            when v_named[i] and queen.lease_is_live_v1(v_cursor, v_now) then v_cursor.worker_id
-            else '' end;
-        v_released[i] := false;
-        v_dead[i] := '[]';
-        if v_workers[i] <> '' and not queen.lease_is_held_v1(v_cursor, v_workers[i], v_now) then
-            perform queen.transaction_ack_refuse_v1(i, 'invalid');
-        end if;
-        if v_workers[i] <> '' and p_ends[i] = v_cursor.batch_end and v_cursor.committed < v_cursor.attempt_offset then
-            v_whole := v_whole || i;
-            v_released[i] := true;
-        end if;
-        if v_workers[i] = '' and v_repeats[i] then
-            v_workers[i] := v_cursor.released_worker;
-        end if;
-    end loop;
-    if cardinality(p_leases) > 0 and '' = any (v_workers) and queen.transaction_lease_lost_v1(p_leases, p_pids, p_groups, 0) then
-        perform queen.transaction_ack_refuse_v1(array_position(v_workers, ''), 'invalid');
-    end if;
-
+    select * into v_workers, v_whole
+    from queen.transaction_leases_v1(p_leases, p_pids, p_groups, p_workers, p_ends, p_statuses, v_jobs, v_cursors, v_named, v_repeats, v_now);
     if v_whole <> '{}' then
         perform queen.transaction_whole_v1(v_whole, p_pids, p_groups, v_workers, p_ends, p_counts);
+        for i in 1 .. cardinality(v_whole) loop
+            v_released[v_whole[i]] := true;
+        end loop;
     end if;
 
     for i in 1 .. v_count loop
