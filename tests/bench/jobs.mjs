@@ -3,7 +3,7 @@ import { sleep } from '../lib/wait.mjs';
 import { GRAPHILE_VERSION, graphileJobs, installGraphile, queenJobs } from './job_systems.mjs';
 import { onPlainInstance } from './measure.mjs';
 import { RUNS } from './patterns.mjs';
-import { compared, line, round } from './report.mjs';
+import { compared, line, median, round } from './report.mjs';
 
 export const JOB_LOAD = { jobs: 10000, emptyJobs: 50000, consumers: 50, quickMs: 10, slowMs: 2000, steadyJobs: 4000, steadyPerSecond: 500 };
 
@@ -81,10 +81,18 @@ export async function jobs() {
     }
     /** @type {[string, () => Promise<JobSystem>][]} */
     const systems = [['Queen', () => queen({})], ['graphile-worker', () => peer(500)]];
-    for (const [name, make] of systems) {
-      const waits = await steady(await make()), at = (/** @type {number} */ share) => round(waits[Math.floor(share * waits.length)], 2);
+    /** @type {{name: string, figures: number[]}[]} */
+    const runs = [];
+    for (let i = 0; i < RUNS; i++) {
+      for (const [name, make] of systems) {
+        const waits = await steady(await make()), at = (/** @type {number} */ share) => waits[Math.floor(share * waits.length)];
+        runs.push({ name, figures: [at(0.5), at(0.99), 100 * waits.filter((ms) => ms > 100).length / waits.length] });
+      }
+    }
+    for (const [name] of systems) {
+      const own = runs.filter((run) => run.name === name).map(({ figures }) => figures);
       line('Waits of jobs', ['system', 'median, ms', '99th percentile, ms', 'over 100 ms, %'],
-        [name, at(0.5), at(0.99), round(100 * waits.filter((ms) => ms > 100).length / waits.length, 2)]);
+        [name, ...own[0].map((_, column) => round(median(own.map((figures) => figures[column])), 2))]);
     }
   });
 }

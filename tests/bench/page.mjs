@@ -96,7 +96,7 @@ A rate counts the time until the last job is done. The ratio is Queen's rate div
 
 ${results.table('Jobs', 4)}
 
-This is how long the quick jobs waited in one run, with mixed jobs arriving at ${steadyPerSecond} a second. Queen's consumers pop one at a time, and graphile-worker has its local queue.
+This is how long the quick jobs waited, with mixed jobs arriving at ${steadyPerSecond} a second. Queen's consumers pop one at a time, and graphile-worker has its local queue.
 
 ${results.table('Waits of jobs', 4)}`;
 }
