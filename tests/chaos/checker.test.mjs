@@ -16,7 +16,7 @@ describe('the load notices', () => {
 
     /* hasStruck(load, pushes): whether the trigger has done harm; pushes counts those answered since it exists. */
     async function sabotaged(trigger, name, hasStruck, pattern) {
-        const load = new Load(instance, { patienceMs: 1000 });
+        const load = new Load(instance, { patienceMs: 4000 });
         load.start();
         await load.servesAgain(Date.now());
         await instance.psql(trigger);

@@ -9,7 +9,7 @@ import { sized } from '../lib/soak.mjs';
 import { Load } from './lib/load.mjs';
 import { sleep, until } from '../lib/wait.mjs';
 
-const SERVES_AGAIN_MS = sized(120000, 10000);
+const SERVES_AGAIN_MS = sized(30000, 10000);
 
 describe('kill under load', () => {
     let instance;

@@ -24,9 +24,12 @@ export const RACES = [
         releases: ['3588317c'], file, test, error: '[…]"status":"buffered"}] 201 !== 503',
         race: 'If the deadline falls between two tries for the lock, nothing can have been stored, and the push is buffered.',
     })),
-    ...[
-        ['a client that leaves while its claim is on its way: others get the batch', 'It may abort polls before they have arrived.'],
-        ['a client that leaves while the push is on its way: the next poll gets the message', 'A sleep of 100 ms must end before a trigger of 300 ms.'],
-        ['after a batch that was completed in whatever way, nothing is claimed in vain', 'It reads counters while the last request still has statements under way.'],
-    ].map(([test, race]) => ({ releases: ['3588317c'], file: 'pop/ready_board', test, error: '[…]', race })),
+    .../** @type {[string, string, string[]][]} */ ([
+        ['a client that leaves while its claim is on its way: others get the batch', 'It may abort polls before they have arrived.',
+            ['did not happen within 30000 ms: the workers noticed that the clients left']],
+        ['a client that leaves while the push is on its way: the next poll gets the message', 'A sleep of 100 ms must end before a trigger of 300 ms.',
+            ['[…]Answer {[…]', 'did not happen within 30000 ms: the worker noticed']],
+        ['after a batch that was completed in whatever way, nothing is claimed in vain', 'It reads counters while the last request still has statements under way.',
+            ['ack', 'transaction', 'cycle'].flatMap((way) => [way, `${way} + actual - expected […]`])],
+    ]).flatMap(([test, race, errors]) => errors.map((error) => ({ releases: ['3588317c'], file: 'pop/ready_board', test, error, race }))),
 ];

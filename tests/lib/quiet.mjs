@@ -42,6 +42,7 @@ async function asleep(states, runs, deadline) {
         if (Date.now() > deadline) throw new Error(`the broker was not quiet within ${PATIENCE_MS} ms; ${unsent.size} requests are not sent`);
         if (unsent.size > 0 || (busy && canRun(busy))) continue;
         const before = runs.map(read).join();
+        await nextTurn(); // in which a relay of this process passes on what it has received
         busy = states.find(canRun);
         if (!busy && before === runs.map(read).join()) return;
     }

@@ -25,7 +25,7 @@ describe('patience', () => {
             await sleep(3500); // likewise
             const third = push('d');
             assert.equal(await Promise.race([second.then(() => 'second'), third.then(() => 'third')]), 'second');
-            assert.equal(await Promise.race([third.then(() => 'answered'), quiet(far.instance).then(() => 'open')]), 'open');
+            assert.equal(await Promise.race([third.then(() => 'answered'), sleep(500, 'open')]), 'open'); // spans the worker's next look at deadlines
             // A push is buffered instead if its deadline falls between two tries for the lock.
             for (const answer of await Promise.all([first, second, third])) assert.ok(answer.status === 503 || answer.json[0].status === 'buffered', answer.text);
         } finally {

@@ -5,7 +5,7 @@ import http from 'node:http';
 import { describe, it } from 'node:test';
 import { groupWrite } from '../../lib/internals/groups.mjs';
 import { beforeWrites } from '../../lib/internals/write_hooks.mjs';
-import { Batch, unique, until, useQueen } from '../../lib/queen.mjs';
+import { Batch, sleep, unique, until, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
 import { sized } from '../../lib/soak.mjs';
 
@@ -117,6 +117,7 @@ describe('long poll', () => {
         let served = false;
         poll.then(() => { served = true; });
         for (let i = 0; i < 5; i++) await c.queen.push(queue, [`other${i}`], 'other');
+        await sleep(1500); // spans a fallback poll
         await quiet(c.instance);
         assert.equal(served, false);
         await c.queen.push(queue, ['mine'], 'mine');

@@ -36,7 +36,10 @@ describe('a pop that follows an ack', () => {
 
     /* Resolves once the worker has no statement open for its polls. */
     async function parked(polls) {
-        await until(async () => (await queen.counters()).pop_parked === polls, `${polls} polls are parked`);
+        await until(async () => {
+            const { pop_parked: waiting, database_connections: up, database_idle: idle } = await queen.counters();
+            return waiting === polls && up === idle;
+        }, `${polls} polls are parked`);
         await quiet(instance, database.instance);
     }
 

@@ -246,10 +246,11 @@ describe('pop gates', { concurrency: 8 }, () => {
             const queue = unique();
             await c.queen.configure(queue, { minPopWaitTime: 60000 });
             await c.queen.push(queue, ['a', 'b']);
-            const held = c.queen.pop(queue, { wait: true, timeout: 4000, batch: 10, partitions: 5 });
+            const held = c.queen.pop(queue, { wait: true, timeout: 50000, batch: 3, partitions: 5 });
             await quiet(c.instance);
-            await c.queen.take(queue, ['a'], { batch: 1, wait: true, timeout: 50000 });
-            assert.equal((await held).status, 204, 'the rest is leased');
+            await (await c.queen.take(queue, ['a'], { batch: 1, wait: true, timeout: 50000 })).complete();
+            await c.queen.push(queue, ['c', 'd']);
+            assert.deepEqual(ids(await held), ['b', 'c', 'd']);
         });
     });
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { hostname } from 'node:os';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
-import { ageParked, purgeSeries, reportParked } from '../../lib/internals/series.mjs';
+import { ageParked, purgeSeries, reportParked, workersWithParked } from '../../lib/internals/series.mjs';
 import { storedQueueNames } from '../../lib/internals/stored_queue.mjs';
 import { query, TIME, unique, until, useQueen } from '../../lib/queen.mjs';
 
@@ -29,7 +29,8 @@ describe('parked polls by replica', () => {
         assert.equal(await waiting(), 4);
         for (const name of [queue, other]) await c.queen.push(name, ['m']);
         await Promise.all(polls);
-        await until(async () => await waiting() === 0, 'the workers report the end');
+        await until(async () => await workersWithParked(c.instance) === 0, 'the workers report the end');
+        assert.equal(await waiting(), 0);
         assert.equal(await peaks(queue), '1,3');
 
         const { series: [point], bucketMinutes } = await report({ queue });
