@@ -7,7 +7,7 @@
 --             segments of the partition `id` below the offset `number`, whose hashes are purged.
 -- Algorithm:  a waiting timer comes first, then an open row, then the newest message. The search goes back in rounds of
 --             growing age, so that a recent job in one partition does not cost the history of another.
--- Tables:     log_timers, cancelled_timers, log_jobs, log_partitions, log_catalog, log_dlq, those of job_search_v1 (read)
+-- Tables:     log_timers, cancelled_timers, log_jobs, log_partitions, log_catalog, log_dlq, those of job_search_v1 and job_status_v1 (read)
 -- Locks:      none
 create or replace function queen.job_find_v1(p_group queen.log_groups, p_txn bytea, p_key text, p_hash bytea, p_partition text,
                                              p_offset bigint, out source text, out id uuid, out number bigint)
@@ -30,6 +30,7 @@ declare
     c_rounds constant timestamptz[] := case when p_offset is null
                                             then array[c_now - interval '1 minute', c_now - interval '1 hour', c_now - interval '1 day'] end;
     v_cancelled record;
+    v_letter record;
     v_since timestamptz;
     v_until timestamptz := 'infinity';
 begin
@@ -82,7 +83,7 @@ begin
         v_until := v_since;
     end loop;
 
-    select 'letter', d.id, queen.job_number_v1(d.failed_at) into source, id, number
+    select d.id, d.failed_at, d.partition_id, d."offset" into v_letter
     from unnest(coalesce(c_only, array(select k.id from queen.log_catalog k where k.queue_id = p_group.queue_id and k.dead > 0
                                        union
                                        select w.partition_id from queen.log_listed_v1(p_group.queue_id, 0) as w where w.dead <> 0))) as u (id)
@@ -91,6 +92,12 @@ begin
     where d.consumer_group = p_group.consumer_group and (d."offset" = p_offset) is not false
     order by d.failed_at desc limit 1;
     if found then
+        -- The letter tells the offset of a message whose hash is purged. The group may have come to that message again.
+        select 'log', p.id, v_letter."offset" into source, id, number from queen.log_partition_v1(v_letter.partition_id) as p
+        where v_letter."offset" < p.txns_start and (queen.job_status_v1(p_group, 'log', p.id, v_letter."offset", c_now)).state <> 'dead';
+        if not found then
+            select 'letter', v_letter.id, queen.job_number_v1(v_letter.failed_at) into source, id, number;
+        end if;
         return;
     end if;
 

@@ -189,6 +189,22 @@ describe('looking at jobs', { concurrency: 4 }, () => {
         await c.queen.take(queue, ['dead'], A);
     });
 
+    it('prefers a job that is open again to its old dead letter, also after its hash is purged', async () => {
+        const [queue, jobs] = await make(['again']);
+        await settle(queue, ['again'], 'dlq');
+        await purgeHashes(c.instance, queue);
+        assert.equal(ok(await jobs.get('again')).state, 'dead');
+        ok(await c.queen.post(`/api/v1/consumer-groups/a/queues/${queue}/seek`, { timestamp: '2000-01-01T00:00:00Z' }));
+        assert.equal(ok(await jobs.get('again')).state, 'ready');
+        const postpone = async () => (await c.queen.take(queue, ['again'], A)).ack([['again', 'retry']], { delaySeconds: HOUR });
+        await postpone();
+        assert.equal(ok(await jobs.get('again', { offset: 0 })).state, 'retrying');
+        assert.deepEqual(outcome(await jobs.run('again')), [200, 'ready', true]);
+        await postpone();
+        assert.deepEqual(outcome(await jobs.cancel('again')), [200, 'cancelled', true]);
+        assert.equal(ok(await jobs.get('again')).state, 'cancelled');
+    });
+
     it('counts the deliveries of a job that crashed its consumers, or was set aside before its turn', async () => {
         const [queue, jobs] = await make(['crash', 'aside']);
         const { partitionId } = ok(await jobs.get('aside'));
