@@ -178,6 +178,12 @@ select pg_temp.costs('small', 250) as small, pg_temp.costs('large', 800) as larg
 select cmp_ok(u.large, '<=', u.small + 20, 'a ' || u.claim || ' claim reads no more of a larger backlog')
 from unnest(:'small'::bigint[], :'large'::bigint[], '{served,blocked,paused}'::text[]) as u (small, large, claim);
 
+select pg_temp.fill('recapped', 3, '{"maxConcurrency": 2}'), pg_temp.pop('recapped', 'w1', 1) \g /dev/null
+update queen.group_usage set counted_at = counted_at + interval '1 hour' where queue_id = (select id from queen.queues where name = 'recapped');
+select pg_temp.configure('recapped', '{"maxConcurrency": 0}'), pg_temp.pop('recapped', 'w2', 1),
+       pg_temp.configure('recapped', '{"maxConcurrency": 2}') \g /dev/null
+select is(pg_temp.room('recapped'), 'max_concurrency places 0', 'a cap that returns after the clock was set back counts the leases in between');
+
 -- The first partitions of this long list always have more.
 select pg_temp.fill('turns', 210, '{"maxConcurrency": 1}') \g /dev/null
 select is((select count(distinct split_part(pg_temp.pop('turns', 'w' || i, 1, p_auto => true), ':', 1)) from generate_series(1, 260) as i),

@@ -1,6 +1,6 @@
 -- queue_limits_changed_v1: the trigger that keeps capped_at and reopened_at of a queue.
 --
--- Tables:     none
+-- Tables:     group_usage (read)
 -- Locks:      none
 create or replace function queen.queue_limits_changed_v1()
 returns trigger
@@ -8,7 +8,8 @@ language plpgsql
 as $$
 begin
     if new.max_concurrency > 0 and coalesce(old.max_concurrency, 0) = 0 then
-        new.capped_at := clock_timestamp();
+        -- Every count under an earlier cap is outdated, even if the clock was set back since.
+        new.capped_at := greatest(clock_timestamp(), (select max(u.counted_at) from queen.group_usage u where u.queue_id = new.id));
     end if;
     if (old.paused and new.paused is not true)
        or not old.paused_groups <@ coalesce(new.paused_groups, '{}')
