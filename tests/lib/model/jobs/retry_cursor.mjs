@@ -23,7 +23,9 @@ export class RetryCursor extends Cursor {
     /* As of JobCursor. The other model knows the sizes of batches. */
     deliver(lease, offset, count) {
         const { rows, queue } = this;
-        const due = this.liveLease || this.isUnderWay || this.state === 'retry_pause' ? [] : rows.inState('ready');
+        // The server may have moved the cursor past a delivery whose messages are all deleted.
+        const isForgotten = this.lastBatch?.end <= this.log.start && offset < this.head;
+        const due = this.liveLease || (this.isUnderWay && !isForgotten) || this.state === 'retry_pause' ? [] : rows.inState('ready');
         if (due.length > 0) {
             const row = rows.due(offset, due) ?? due[0];
             queue.saw(`retry delivered: ${row.copiedAt === null ? 'again' : 'as a replay'}`);
