@@ -304,6 +304,16 @@ describe('open jobs', { concurrency: 4 }, () => {
         await until(async () => await countOrphanedJobRows(c.instance) === 0, 'the rows are purged');
     });
 
+    for (const [what, path] of [['group', 'consumer-groups/a/queues'], ['queue', 'resources/queues']]) {
+        it(`satisfy no requiredLeases once their ${what} is removed`, async () => {
+            const queue = await make(['job']), { leaseId } = await c.queen.take(queue, ['job'], A);
+            const step = () => transact([{ type: 'push', items: [{ queue: `${queue}-out`, payload: 1 }] }], { requiredLeases: [leaseId] });
+            assert.equal((await step()).success, true);
+            assert.equal((await c.queen.request('DELETE', `/api/v1/${path}/${queue}`)).status, 200);
+            assert.equal((await step()).reason, 'ack_rejected');
+        });
+    }
+
     it('hold back completedRetentionSeconds, but not a limit by age', async () => {
         const queue = await make(['done'], { retryDelay: 1000 * HOUR });
         for (const id of ['open', 'later']) await c.queen.push(queue, [id]);
