@@ -139,11 +139,11 @@ describe('spread', { concurrency: true }, () => {
 });
 
 describe('jobs by the default profile, on a host with tenants and a key', () => {
-    const c = useQueen({ workers: 1, env: {
-        QUEEN_DEFAULT_PROFILE: 'jobs', QUEEN_PUSH_SPOOL_AFTER_MS: '0', QUEEN_TENANCY_HEADER: 'true', QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32),
-    } });
+    // Both hosts need the profile: either keeper may create the queue of a timer or of queen.push.
+    const env = { QUEEN_DEFAULT_PROFILE: 'jobs', QUEEN_TENANCY_HEADER: 'true', QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32) };
+    const c = useQueen({ workers: 1, env: { ...env, QUEEN_PUSH_SPOOL_AFTER_MS: '0' } });
     const postgres = (command) => run(path.join(checkout, 'deploy/private-postgres.sh'), [command, c.instance.runDir], { env: c.instance.env });
-    const far = useFarHost(c, { workers: 1, env: { QUEEN_TENANCY_HEADER: 'true', QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32) } });
+    const far = useFarHost(c, { workers: 1, env });
 
     it('holds from the first message of a new queue, whoever creates it', async () => {
         await c.queen.pushItems(items('pushed'));
