@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { hold } from '../../lib/hold.mjs';
 import { countOrphanedJobRows, jobLeaseLeft, jobPartition, lockJobCursorsSql, setJobLeaseLeft } from '../../lib/internals/job_rows.mjs';
 import { deleteHashes } from '../../lib/internals/txns.mjs';
-import { ackOf, countJobRows, hastenJobs, HOUR, jobIds, jobQueue, retryPauses, transactBehindCursor, wide, workOff } from '../../lib/jobs.mjs';
+import { ackOf, countJobRows, hastenJobs, HOUR, jobIds, jobQueue, purgeHashes, retryPauses, transactBehindCursor, wide, workOff } from '../../lib/jobs.mjs';
 import { Batch, ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE, unique, until, useQueen } from '../../lib/queen.mjs';
 
 const A = { consumerGroup: 'a', subscriptionMode: 'all' };
@@ -343,6 +343,21 @@ describe('open jobs', { concurrency: 4 }, () => {
         await c.queen.post('/api/v1/dlq/replay', { queue, onlyFailedGroup: true });
         assert.ok((await transact([], { positions: [{ queue, partition: 'Default', consumerGroup: 'a', offset: 0 }] })).success);
         assert.equal((await c.queen.pop(queue, A)).json?.messages[0].replayOf.transactionId, 'x');
+    });
+
+    it('refuse the late ack of a replay once a seek has brought back its original, also without its hash', async () => {
+        for (const [purged, error] of [[false, ERROR_UNRESOLVABLE], [true, ERROR_LEASE]]) {
+            const queue = await make(['x']);
+            await (await c.queen.take(queue, ['x'], A)).ack([['x', 'dlq']]);
+            await c.queen.post('/api/v1/dlq/replay', { queue, onlyFailedGroup: true });
+            const [copy] = (await c.queen.pop(queue, A)).json.messages;
+            await ack(copy, 'completed');
+            if (purged) await purgeHashes(c.instance, queue);
+            await seek(queue, { timestamp: '2000-01-01T00:00:00Z' });
+            const original = await c.queen.take(queue, ['x'], A);
+            assert.equal((await ack(copy, 'completed')).error, error);
+            assert.equal((await original.complete())[0].noop, false);
+        }
     });
 
     it('include a replay to the group that failed, which outlasts its original', async () => {

@@ -100,6 +100,12 @@ export class Rows {
         return retryMode === 'later' || enforce.includes('retryDelay') ? Math.min(retryDelay * retryBackoff ** retriesUsed, retryDelayMax) / 1000 : 0;
     }
 
+    /* A job that was claimed after its hash was purged is known by its offset alone. */
+    mayOverlookId({ offset, id }) {
+        const row = this.all.get(offset);
+        return row?.copiedAt === null && row.id !== id && this.cursor.log.isOld(offset);
+    }
+
     /* lease: the one that the ack names, or null. Returns the ack's result. */
     ack(lease, mark) {
         const row = this.all.get(mark.offset);

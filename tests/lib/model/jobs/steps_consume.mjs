@@ -1,5 +1,6 @@
 // The steps of producers and consumers. Each takes a Tenant, and returns false if it had nothing to do.
 import { until } from '../../wait.mjs';
+import { Unspecified } from '../ack.mjs';
 import { HOUR } from '../options.mjs';
 import { popTarget, pushItem, queuePath, receive } from '../steps_deliver.mjs';
 import { GROUPS } from '../tenant.mjs';
@@ -143,7 +144,10 @@ export async function lateAck(t) {
     const stored = delivery?.messages.filter(({ offset }) => offset >= delivery.cursor.log.start) ?? [];
     if (stored.length === 0 || delivery.cursor.liveLease === delivery.lease) return false;
     const marks = someMarks(t, delivery, stored);
-    if (delivery.cursor instanceof JobCursor) return expectAcks(t, { ...delivery, lease: t.random.chance(0.8) ? delivery.lease : null }, marks);
+    if (delivery.cursor instanceof JobCursor) {
+        if (marks.some((mark) => delivery.cursor.rows.mayOverlookId(mark))) throw new Unspecified('the id of a replay for an old original');
+        return expectAcks(t, { ...delivery, lease: t.random.chance(0.8) ? delivery.lease : null }, marks);
+    }
     t.expect(`late ack ${ackText(delivery, marks)}`, (await sendAcks(t, delivery, marks)).status, 200);
 }
 
