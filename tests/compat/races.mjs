@@ -24,6 +24,14 @@ export const RACES = [
         releases: ['3588317c'], file, test, error: '[…]"status":"buffered"}] 201 !== 503',
         race: 'If the deadline falls between two tries for the lock, nothing can have been stored, and the push is buffered.',
     })),
+    ...[
+        ['push/sql_push', 'push_as reaches only the tenant that it names', 'answer 204 is not JSON (Unexpected end of JSON input):'],
+        ['push/sql_push', 'delivers what commits, as text, json or jsonb', 'pop of … gave 204 , expected a,b,c 204 !== 200'],
+        ['push/delay', 'waits as a timer that a repeat does not move, until it is cancelled', 'pop of … gave 204 , expected a 204 !== 200'],
+    ].map(([file, test, error]) => ({
+        releases: ['3588317c'], file, test, error,
+        race: "The fallback poll is off, and the other host's keeper may store the message before it knows that polls wait.",
+    })),
     .../** @type {[string, string, string[]][]} */ ([
         ['a client that leaves while its claim is on its way: others get the batch', 'It may abort polls before they have arrived.',
             ['did not happen within 30000 ms: the workers noticed that the clients left']],

@@ -2,7 +2,7 @@ import path from 'node:path';
 import { after, before } from 'node:test';
 import { startInstance } from './instance.mjs';
 import { startPgRelay } from './pg_relay.mjs';
-import { Queen } from './queen.mjs';
+import { Queen, until } from './queen.mjs';
 
 /* Another host on the database of `near` (of useQueen()), with settings of its own: its instance, a
  * client of it, and the relay through which it reaches PostgreSQL. */
@@ -21,3 +21,6 @@ export function useFarHost(near, settings = {}) {
     }, { timeout: 60000 });
     return far;
 }
+
+/* Until the host of this client knows that polls wait on another. Before that, only the fallback poll tells them of its writes. */
+export const knowsOfPolls = (queen) => until(async () => (await queen.servedCounters()).hosts_waiting === 1, 'the other host has said that polls wait');

@@ -1,7 +1,7 @@
 // An admin ends a lease. The far host checks tokens, and its polls have no fallback within a test's time.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { useFarHost } from '../../lib/far_host.mjs';
+import { knowsOfPolls, useFarHost } from '../../lib/far_host.mjs';
 import { assertError, ERROR_LEASE, unique, until, useQueen } from '../../lib/queen.mjs';
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
 import { finish } from '../ctl/program.mjs';
@@ -90,7 +90,7 @@ describe('ending a lease', () => {
             const { pop_parked: before } = await far.queen.counters();
             const poll = far.queen.pop(batch.json.queue, { ...G, wait: true, timeout: 50000 }, await as('admin'));
             await until(async () => (await far.queen.counters()).pop_parked > before, 'the poll is parked');
-            await until(async () => (await c.queen.counters()).hosts_waiting === 1, 'this host knows of it');
+            await knowsOfPolls(c.queen);
             await (name === 'endLease' ? file(batch, 'a', { endLease: true }) : c.queen.post(path(batch), {}));
             const answer = await poll;
             assert.equal(answer.status, 200);

@@ -2,7 +2,7 @@
 // The far host would look once a minute, so a poll that is served there before its timeout was woken.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { useFarHost } from '../../lib/far_host.mjs';
+import { knowsOfPolls, useFarHost } from '../../lib/far_host.mjs';
 import { hideGroupUsage } from '../../lib/internals/groups.mjs';
 import { storeOptions } from '../../lib/internals/host_knowledge.mjs';
 import { assertError, Batch, QUEUE_MODE, unique, until, useQueen } from '../../lib/queen.mjs';
@@ -39,7 +39,7 @@ describe('pauses and limits on consuming', () => {
     /* parkOn(), and waits until the near host knows of a poll on the far one. */
     async function park(queen, start) {
         const parked = await parkOn(queen, start);
-        if (queen === far.queen) await until(async () => (await near.queen.servedCounters()).hosts_waiting === 1, 'the near host knows of it');
+        if (queen === far.queen) await knowsOfPolls(near.queen);
         return parked;
     }
 

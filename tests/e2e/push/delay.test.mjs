@@ -13,7 +13,6 @@ import { fireTimers, fireTimersSql, makeTimersDue, makeTimersDueSql, storedTimer
 import { ageHashes } from '../../lib/internals/txns.mjs';
 import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
 
-const WAIT = { waitMs: 20000 };
 const HOUR = { delaySeconds: 3600 };
 const SOON = { delaySeconds: 0.05 };
 const item = (queue, transactionId, more = HOUR) => ({ queue, transactionId, payload: { t: transactionId }, ...more });
@@ -31,6 +30,11 @@ describe('delayed pushes', () => {
     const waiting = (queue) => timerCount(c.instance, queue);
     const transact = async (items, more) => (await c.queen.post('/api/v1/transaction', { operations: [{ type: 'push', items }], ...more })).json;
     const drained = () => until(() => outboxIsEmpty(c.instance), 'the outbox is empty');
+    // No long poll: either keeper may fire the timer, and the far one need not know of the poll yet.
+    async function takeFired(queue, id) {
+        await until(async () => !(await timer(queue, id)).found, 'the timer fires');
+        return c.queen.take(queue, [id], { batch: 10 });
+    }
     async function push(...items) {
         const answer = await c.queen.pushItems(items);
         assert.equal(answer.status, 201, answer.text);
@@ -52,7 +56,7 @@ describe('delayed pushes', () => {
         assert.deepEqual(await timer(queue, 'a'), before);
         assert.equal((await c.queen.request('DELETE', `/api/v1/timers/${queue}/a`)).json.status, 'cancelled');
         assert.deepEqual(statuses(await push(item(queue, 'a', SOON))), ['queued']);
-        await c.queen.take(queue, ['a'], { batch: 10 }, WAIT);
+        await takeFired(queue, 'a');
     });
 
     it('arrives whole, and is a duplicate for the dedup window from then on', async () => {
@@ -60,7 +64,7 @@ describe('delayed pushes', () => {
         await c.queen.configure(queue, { encryptionEnabled: true, spread: 4 });
         const sent = item(queue, 'a', { ...SOON, traceId: randomUUID(), headers: { kind: 'mail' } });
         const [first] = await push(sent);
-        const batch = await c.queen.take(queue, ['a'], {}, WAIT);
+        const batch = await takeFired(queue, 'a');
         const [m] = batch.messages;
         assert.deepEqual([m.id, m.data, m.traceId, m.headers], [first.message_id, sent.payload, sent.traceId, sent.headers]);
         assert.match(m.partition, /^Default-[0-3]$/);
@@ -79,7 +83,7 @@ describe('delayed pushes', () => {
     it('is no duplicate for another tenant, or after its queue was deleted', async () => {
         const queue = unique();
         await push(item(queue, 'a', SOON));
-        await c.queen.take(queue, ['a'], {}, WAIT);
+        await takeFired(queue, 'a');
         const tenant = { headers: { 'X-Queen-Tenant': randomUUID() } };
         assert.deepEqual(statuses((await c.queen.post('/api/v1/push', { items: [item(queue, 'a')] }, tenant)).json), ['queued']);
         assert.deepEqual([(await timer(queue, 'a', tenant)).found, (await timer(queue, 'a')).found], [true, false]);
@@ -114,7 +118,7 @@ describe('delayed pushes', () => {
         const queue = unique(), first = item(queue, 'a', { ...HOUR, partition: 'p' });
         await push(first);
         await c.queen.post('/api/v1/timers', [{ op: 'schedule', queue, timerKey: 'a', txn: 'a', delayMs: 0, data: 1 }]);
-        await c.queen.take(queue, ['a'], {}, WAIT);
+        await takeFired(queue, 'a');
         assert.deepEqual(statuses(await push(first)), ['duplicate']);
     });
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { before, describe, it } from 'node:test';
-import { useFarHost } from '../../lib/far_host.mjs';
+import { knowsOfPolls, useFarHost } from '../../lib/far_host.mjs';
 import { blocked, hold } from '../../lib/hold.mjs';
 import { signal } from '../../lib/instance.mjs';
 import { lockPartitionsSql } from '../../lib/internals/log_locks.mjs';
@@ -43,6 +43,7 @@ describe('push from SQL', () => {
     it('delivers what commits, as text, json or jsonb', async () => {
         const queue = unique();
         const parked = c.queen.take(queue, ['a', 'b', 'c'], {}, WAIT);
+        await knowsOfPolls(far.queen); // whose keeper may be the one that drains
         await app(`begin; ${push(queue, 'rolled back')}; rollback`);
         const ids = await app(`begin; savepoint s; ${push(queue, 'undone')}; rollback to s;
             select queen.push('${queue}', 'p', ' {"é":1}', 'a'), queen.push('${queue}', 'p', json_build_array(2), 'b'),
@@ -112,7 +113,8 @@ describe('push from SQL', () => {
     it('push_as reaches only the tenant that it names', async () => {
         const [queue, tenant] = [unique(), randomUUID()];
         await c.instance.psql(`select queen.push_as('${tenant}', '${queue}', null, '7')`);
-        const answer = await c.queen.pop(queue, { wait: true }, { headers: { 'x-queen-tenant': tenant } });
+        await drained();
+        const answer = await c.queen.pop(queue, {}, { headers: { 'x-queen-tenant': tenant } });
         assert.equal(answer.json.messages[0].data, 7);
         await c.queen.nothing(queue);
     });

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { describe, it } from 'node:test';
-import { useFarHost } from '../../lib/far_host.mjs';
+import { knowsOfPolls, useFarHost } from '../../lib/far_host.mjs';
 import { lastLookForHosts } from '../../lib/internals/sessions.mjs';
 import { Batch, unique, until, useQueen } from '../../lib/queen.mjs';
 
@@ -17,8 +17,6 @@ const promptly = (promise, what) =>
     Promise.race([promise, once(AbortSignal.timeout(PROMPT_MS), 'abort').then(() => assert.fail(`not within ${PROMPT_MS} ms: ${what}`))]);
 
 const parked = (queen, count) => until(async () => (await queen.servedCounters()).pop_parked >= count, `${count} polls are parked`);
-/* Until the keeper of this host knows that polls wait on another. */
-const told = (queen) => until(async () => (await queen.servedCounters()).hosts_waiting === 1, 'the other host has said that polls wait');
 
 describe('hosts on one database', () => {
     const near = useQueen({ workers: 2, env });
@@ -29,7 +27,7 @@ describe('hosts on one database', () => {
         const queue = unique();
         const poll = far.queen.pop(queue, LONG);
         await parked(far.queen, 1);
-        await told(near.queen);
+        await knowsOfPolls(near.queen);
         await near.queen.push(queue, ['a']);
         const answer = await promptly(poll, what);
         assert.deepEqual(ids(answer), ['a']);
@@ -41,7 +39,7 @@ describe('hosts on one database', () => {
         const served = [];
         const polls = [1, 2, 3].map(() => far.queen.pop(queue, LONG).then((answer) => served.push(answer)));
         await parked(far.queen, 3);
-        await told(near.queen);
+        await knowsOfPolls(near.queen);
         await near.queen.push(queue, ['a', 'b']);
         await until(() => served.length === 1, 'a push', PROMPT_MS);
         await new Batch(near.queen, served[0].json).ack([['a', 'retry']]);
@@ -57,7 +55,7 @@ describe('hosts on one database', () => {
         for (const t of ['a', 'b', 'c', 'd']) {
             const poll = far.queen.pop(queue, LONG);
             await parked(far.queen, 1);
-            await told(near.queen);
+            await knowsOfPolls(near.queen);
             await far.queen.push(queue, [t]);
             const answer = await promptly(poll, t);
             assert.deepEqual(ids(answer), [t]);
@@ -69,7 +67,7 @@ describe('hosts on one database', () => {
         const queues = Array.from({ length: 300 }, () => unique());
         const polls = queues.map((queue) => far.queen.pop(queue, LONG));
         await parked(far.queen, queues.length);
-        await told(near.queen);
+        await knowsOfPolls(near.queen);
         await near.queen.pushItems(queues.map((queue) => ({ queue, transactionId: queue, payload: 1 })));
         assert.deepEqual((await promptly(Promise.all(polls), 'all queues')).map(ids), queues.map((queue) => [queue]));
     });
@@ -78,7 +76,7 @@ describe('hosts on one database', () => {
         const queue = unique();
         const poll = far.queen.pop(queue, LONG);
         await parked(far.queen, 1);
-        await told(near.queen);
+        await knowsOfPolls(near.queen);
         const operation = { op: 'schedule', queue, timerKey: 'k', delayMs: 1, txn: 't', payload: Buffer.from('1').toString('base64') };
         assert.equal((await near.queen.post('/api/v1/timers', { operations: [operation] })).json.results[0].status, 'scheduled');
         assert.deepEqual(ids(await promptly(poll, 'a timer')), ['t']);
