@@ -45,20 +45,22 @@ export function perMessage(step, m) {
   return { rate: m.load[step].msgs_per_s, microseconds: (1e6 * total(m.cpu) * m.seconds) / messages, walBytes: m.walBytes / messages };
 }
 
-/** `instance` has the database; the load goes to `second` if there is one.
- * @returns {Promise<Record<string, {rate: number, microseconds: number, walBytes: number}>>} by load; CPU time and WAL are per message */
-export async function runLoads(broker, seconds, instance, { second, loads = LOADS } = {}) {
-  const pushed = {}, results = {};
+/** Yields the name, the step whose messages count, and the measurement of each load.
+ * `instance` has the database; the load goes to `second` if there is one. */
+export async function* standardLoads(instance, seconds, { second, loads = LOADS } = {}) {
+  const pushed = {};
   for (const { name, options } of loads) {
     const backlog = options.batch ? { expect: pushed[options.prefix], warmup: 0 } : {};
     const m = await measure(instance, { port: (second ?? instance).port, partitions: 100, seconds, ...options, ...backlog }, second);
     pushed[options.prefix] = m.load.loadgen.pushed;
-    if (!name) continue;
-    const step = { push: 'push', cycle: 'delivery' }[options.scenario] ?? 'ack';
-    results[name] = perMessage(step, m);
-    reportLoad(broker, name, { ...results[name], cores: total(m.cpu), mib: total(m.memory) });
+    if (name) yield [name, { push: 'push', cycle: 'delivery' }[options.scenario] ?? 'ack', m];
   }
-  return results;
+}
+
+async function runLoads(broker, seconds, instance, options) {
+  for await (const [name, step, m] of standardLoads(instance, seconds, options)) {
+    reportLoad(broker, name, { ...perMessage(step, m), cores: total(m.cpu), mib: total(m.memory) });
+  }
 }
 
 export const queenLoads = ({ seconds }) => onInstance({}, (instance) => runLoads(QUEEN, seconds, instance));

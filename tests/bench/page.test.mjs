@@ -39,6 +39,11 @@ describe('the performance page', () => {
         assert.doesNotMatch(page, /goal|>=/);
     });
 
+    it('takes the median of an even number of runs between the middle ones', (t) => {
+        const lines = [9, 0.2, 0.1, 0].map((ms) => ({ heading: 'Latency', cells: [QUEEN, 200, ms, 40, 0.5] }));
+        assert.ok(pageOf(t, lines).includes('| 200 | 0.15 | 40 | 0.5 |'));
+    });
+
     it('tells close rates apart', (t) => {
         const lines = [[QUEEN, 2110], ['Redis streams', 1940]].map(([broker, rate]) => ({ heading: 'Loads', cells: [broker, 'ack with next 1', rate] }));
         assert.ok(pageOf(t, lines).includes('| 1,940 (1.09×) |'));

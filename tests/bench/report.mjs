@@ -19,7 +19,11 @@ export function line(heading, header, cells) {
 
 export const round = (n, digits = 3) => Number(Number(n).toPrecision(digits));
 
-export const median = (values) => [...values].sort((a, b) => a - b)[values.length >> 1];
+export function median(values) {
+    const sorted = [...values].sort((a, b) => a - b);
+    const [low, high] = [sorted[(values.length - 1) >> 1], sorted[values.length >> 1]];
+    return typeof high === 'number' ? round((low + high) / 2, 12) : high;
+}
 
 /** Two decimals, also if they are zeros; one from 10 on. @param {number} ratio */
 export const showRatio = (ratio) => ratio.toFixed(ratio < 10 ? 2 : 1);
