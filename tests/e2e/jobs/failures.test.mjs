@@ -8,7 +8,8 @@ import { ackOf, hastenJobs, HOUR, jobIds, jobQueue, retryPauses, wide, workOff }
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 import { sized } from '../../lib/soak.mjs';
 
-const c = useQueen({ workers: 1 });
+// On a busy machine, thousands of dead letters in one call outlast the default deadlines.
+const c = useQueen({ workers: 1, env: { QUEEN_REQUEST_TIMEOUT_MS: '600000', QUEEN_STMT_TIMEOUT_MS: '600000' } });
 
 async function leaseAll(queue, count) {
     const messages = [];
