@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
+import { hold } from '../lib/hold.mjs';
 import { Client } from '../lib/http.mjs';
 import { signal, startInstance } from '../lib/instance.mjs';
 import { Queen, ZERO_UUID as UUID } from '../lib/queen.mjs';
@@ -12,7 +13,7 @@ describe('the front end without workers', () => {
     let instance;
     let client;
     before(async () => {
-        instance = await startInstance({ workers: 2 });
+        instance = await startInstance({ workers: 2, env: { QUEEN_PUSH_SPOOL_AFTER_MS: '60000', QUEEN_REQUEST_TIMEOUT_MS: '60000' } });
         client = new Client(instance.url);
     });
     after(async () => {
@@ -26,27 +27,17 @@ describe('the front end without workers', () => {
     it('a worker dies in mid-request: a POST is told that the outcome is unknown, a pop a timeout', async (t) => {
         const queen = new Queen(instance);
         t.after(() => queen.close());
-        // A request that nginx could not write into a kept connection waits for the next worker and is
-        // served by it: the rounds go on until each kind was caught in the middle.
-        const caught = new Set();
-        for (let round = 0; round < 10 && caught.size < 3; round++) {
-            await Promise.all(Array.from({ length: 64 }, () => client.request('GET', '/health'))); // kept connections
-            const { worker } = instance.pids();
-            signal(worker, 'SIGSTOP');
-            const answers = Promise.all([queen.pushItems([{ queue: 'front-end', payload: 1 }]), queen.delete('front-end'), queen.pop('front-end')]);
-            await quiet(instance);
-            signal(worker, 'SIGKILL');
-            for (const [i, answer] of (await answers).entries()) {
-                if (answer.status < 300) continue;
-                assert.equal(answer.status, 503, answer.text);
-                assert.match(answer.headers['content-type'], /^application\/json/);
-                if (i === 2) assert.match(answer.json.error, /timeout/);
-                else assert.equal(answer.text, '{"error":"outcome_unknown","code":"outcome_unknown"}');
-                caught.add(i);
-            }
-            await healthy();
+        // The lock keeps the requests in the workers. One that no worker has accepted would be served by the next.
+        const release = await hold(instance, 'lock table queen.queues');
+        const answers = Promise.all([queen.pushItems([{ queue: 'front-end', payload: 1 }]), queen.delete('front-end'), queen.pop('front-end')]);
+        await quiet(instance).then(() => signal(instance.pids().worker, 'SIGKILL')).finally(release);
+        for (const [i, answer] of (await answers).entries()) {
+            assert.equal(answer.status, 503, answer.text);
+            assert.match(answer.headers['content-type'], /^application\/json/);
+            if (i === 2) assert.match(answer.json.error, /timeout/);
+            else assert.equal(answer.text, '{"error":"outcome_unknown","code":"outcome_unknown"}');
         }
-        assert.equal(caught.size, 3);
+        await healthy();
     });
 
     it('no worker listens: 503 unavailable with Retry-After, with "timeout" in the text of a pop', async () => {
