@@ -1,22 +1,23 @@
 // The job systems of the benchmark behind one interface, each with Node consumers in this process.
 import { EventEmitter, once } from 'node:events';
-import http from 'node:http';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { checkout, run } from '../lib/instance.mjs';
+import { apiClient } from './api_client.mjs';
 
 /** The newest version that runs on Debian's Node. */
 export const GRAPHILE_VERSION = '0.17.3';
+export const BULLMQ_VERSION = '6.9.0';
 const FETCHERS = 10; // pops in flight for a local queue
 const DIRECTORY = path.join(process.env.QUEEN_BUILD_DIR || path.join(checkout, 'build'), 'bench-jobs');
 
-/** @typedef {{n: number}} Job
+/** @typedef {{n: number, sentMs?: number, text?: string}} Job
+ * @typedef {(job: Job, handledMs?: number) => Promise<void>} Handler handledMs: when a handler in another process got the job
  * @typedef {object} JobSystem
  * @property {(jobs: Job[]) => Promise<unknown>} add
- * @property {(consumers: number, handle: (job: Job) => Promise<void>) => Promise<() => Promise<unknown>>} consume resolves to what stops it */
+ * @property {(consumers: number, handle: Handler) => Promise<() => Promise<unknown>>} consume resolves to what stops it */
 
-/** @typedef {(target: string, body?: object) => Promise<any>} Call
- * @typedef {object} Consumer
+/** @typedef {object} Consumer
  * @property {(query: string) => Promise<any[]>} pop
  * @property {(message: any) => Promise<object>} run resolves to the message's ack
  * @property {(acks: object[]) => void} ack like the peer, it does not wait for the answer
@@ -65,15 +66,7 @@ function withLocalQueue({ pop, run, ack }, consumers, size) {
 /** @param {{url: string}} instance @param {string} queue @param {{pop?: string, localQueue?: number, next?: boolean}} settings
  * @returns {Promise<JobSystem>} */
 export async function queenJobs({ url }, queue, { pop = 'batch=1', localQueue = -1, next = false }) {
-  const agent = new http.Agent({ keepAlive: true });
-  /** @type {Call} */
-  const call = (target, body) => new Promise((resolve, reject) => {
-    http.request(`${url}/api/v1/${target}`, { method: body ? 'POST' : 'GET', agent }, (response) => {
-      let text = '';
-      response.setEncoding('utf8').on('data', (part) => (text += part)).on('error', reject)
-        .on('end', () => (Number(response.statusCode) < 300 ? resolve(text && JSON.parse(text)) : reject(new Error(`${target}: ${text}`))));
-    }).on('error', reject).end(JSON.stringify(body));
-  });
+  const { call, close } = apiClient(url);
   await call('configure', { queue, options: { profile: 'jobs' } });
   return {
     add: (jobs) => call('push', { items: jobs.map((payload) => ({ queue, payload })) }),
@@ -105,27 +98,47 @@ export async function queenJobs({ url }, queue, { pop = 'batch=1', localQueue = 
         await Promise.all(acking);
         if (acking.size > 0) throw new Error('an ack was refused');
         stopped = true;
-        agent.destroy();
+        close();
       };
     },
   };
 }
 
-export const installGraphile = () => run('npm', ['install', '--prefix', DIRECTORY, '--ignore-scripts', '--prefer-offline', '--no-audit', `graphile-worker@${GRAPHILE_VERSION}`]);
+export const installJobPeers = () => run('npm', ['install', '--prefix', DIRECTORY, '--ignore-scripts', '--prefer-offline', '--no-audit',
+  `graphile-worker@${GRAPHILE_VERSION}`, `bullmq@${BULLMQ_VERSION}`]);
 
-/** With the batching that its manual gives for the highest throughput.
- * @param {{runDir: string}} instance @param {string} schema @param {{localQueue: number}} settings @returns {Promise<JobSystem>} */
-export async function graphileJobs({ runDir }, schema, { localQueue }) {
-  const graphile = createRequire(`${DIRECTORY}/`)('graphile-worker');
-  const shared = { connectionString: `postgres://queen@/queen?host=${runDir}/postgres`, schema, logger: new graphile.Logger(() => () => {}) };
+const requirePeer = createRequire(`${DIRECTORY}/`);
+const databaseOf = (/** @type {string} */ runDir) => `postgres://queen@/queen?host=${runDir}/postgres`;
+
+/** With its defaults. With `tuning`, it has the batching that its manual gives for the highest throughput.
+ * @param {{runDir: string}} instance @param {string} schema @param {{localQueue: number}} [tuning] @returns {Promise<JobSystem>} */
+export async function graphileJobs({ runDir }, schema, tuning) {
+  const graphile = requirePeer('graphile-worker');
+  const shared = { connectionString: databaseOf(runDir), schema, logger: new graphile.Logger(() => () => {}) };
   const utils = await graphile.makeWorkerUtils(shared);
   await utils.migrate();
   return {
-    add: (jobs) => utils.addJobs(jobs.map((payload) => ({ identifier: 'job', payload }))),
+    add: (jobs) => (jobs.length === 1 ? utils.addJob('job', jobs[0]) : utils.addJobs(jobs.map((payload) => ({ identifier: 'job', payload })))),
     async consume(concurrency, handle) {
-      const worker = { localQueue: { size: localQueue }, completeJobBatchDelay: 0, failJobBatchDelay: 0, pollInterval: 500 };
-      const runner = await graphile.run({ ...shared, concurrency, noHandleSignals: true, taskList: { job: handle }, crontab: '', preset: { worker } });
+      const worker = tuning ? { localQueue: { size: tuning.localQueue }, completeJobBatchDelay: 0, failJobBatchDelay: 0, pollInterval: 500 } : {};
+      const runner = await graphile.run({ ...shared, concurrency, noHandleSignals: true, taskList: { job: (job) => handle(job) }, crontab: '', preset: { worker } });
       return () => runner.stop().then(() => utils.release());
+    },
+  };
+}
+
+/** With its defaults. @param {{runDir: string}} instance @param {string} schema @returns {Promise<JobSystem>} */
+export async function bullmqJobs({ runDir }, schema) {
+  const { createPostgresBackend, Queue, Worker } = requirePeer('bullmq');
+  const connection = { connectionString: databaseOf(runDir), schema };
+  const queue = new Queue('jobs', { connection: { ...connection, migrate: true } }, createPostgresBackend);
+  await queue.waitUntilReady();
+  return {
+    add: (jobs) => Promise.all(jobs.map((job) => queue.add('job', job))),
+    async consume(concurrency, handle) {
+      const worker = new Worker('jobs', ({ data }) => handle(data), { connection, concurrency }, createPostgresBackend);
+      await worker.waitUntilReady();
+      return () => worker.close().then(() => queue.close());
     },
   };
 }

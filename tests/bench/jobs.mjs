@@ -1,6 +1,6 @@
 // Background jobs with the profile "jobs", beside graphile-worker on the same PostgreSQL.
 import { sleep } from '../lib/wait.mjs';
-import { GRAPHILE_VERSION, graphileJobs, installGraphile, queenJobs } from './job_systems.mjs';
+import { GRAPHILE_VERSION, graphileJobs, installJobPeers, queenJobs } from './job_systems.mjs';
 import { onPlainInstance } from './measure.mjs';
 import { RUNS } from './patterns.mjs';
 import { compared, line, median, round } from './report.mjs';
@@ -62,7 +62,7 @@ async function steady(system) {
 }
 
 export async function jobs() {
-  await installGraphile();
+  await installJobPeers();
   await onPlainInstance({ workers: '' }, async (instance) => {
     let made = 0;
     const queen = (/** @type {object} */ settings) => queenJobs(instance, `jobs${made++}`, settings);

@@ -37,7 +37,7 @@ export function reportLatency(broker, rate, delivery, cores) {
   line('Latency', ['broker', 'msg/s', 'p50 ms', 'p99 ms', 'cores'], [broker, rate, delivery.p50_ms, delivery.p99_ms, round(cores, 2)]);
 }
 
-const total = (parts) => Object.values(parts).reduce((a, b) => a + b);
+export const total = (parts) => Object.values(parts).reduce((a, b) => a + b);
 
 /** The rate of a measurement's step, and its CPU time and WAL per message. */
 export function perMessage(step, m) {

@@ -78,6 +78,13 @@ export function provision(instance, { prefix, queues = 1, partitions }) {
         from generate_series(0, ${queues - 1}) q, generate_series(0, ${partitions - 1}) p`);
 }
 
+/** Changes settings of the running PostgreSQL.
+ * @param {import('../lib/instance.mjs').Instance} instance @param {Record<string, string>} settings */
+export async function alterSystem(instance, settings) {
+    for (const [name, value] of Object.entries(settings)) await instance.psql(`alter system set ${name} = '${value}'`);
+    await instance.psql('select pg_reload_conf()');
+}
+
 export async function configure(instance, queue, options) {
     const response = await fetch(`${instance.url}/api/v1/configure`, { method: 'POST', body: JSON.stringify({ queue, options }) });
     if (!response.ok) throw new Error(`configure ${queue}: ${response.status} ${await response.text()}`);

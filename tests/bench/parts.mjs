@@ -1,6 +1,7 @@
 // The parts of the benchmark, by the names that QUEEN_BENCH_ONLY takes.
 import { baselines } from './baselines.mjs';
 import { ceiling } from './ceiling.mjs';
+import { everyday } from './everyday.mjs';
 import { jobRows } from './job_rows.mjs';
 import { jobs } from './jobs.mjs';
 import { delayedLoads, latency, queenLoads } from './loads.mjs';
@@ -19,7 +20,7 @@ import { statements } from './statements.mjs';
 import { work } from './work.mjs';
 
 const ALTERNATING = { queen: queenLoads, ...peers, delay: delayedLoads, latency };
-const PAIRED = { jobs, work, ...nextParts, standby, ceiling, security, million, overload, ...patterns }; // each alternates with its own reference
+const PAIRED = { everyday, jobs, work, ...nextParts, standby, ceiling, security, million, overload, ...patterns }; // each alternates with its own reference
 
 /** The runs behind the published pages, in order. `queen:2` is the second run of the part `queen`. */
 export const PUBLISHED = [
@@ -28,7 +29,7 @@ export const PUBLISHED = [
 ];
 
 /** The seconds that a published part gets beyond the usual limit. */
-export const EXTRA_SECONDS = { snapshot: SNAPSHOT_SECONDS.at(-1), million: 900, overload: 600, jobs: 600, work: 300 };
+export const EXTRA_SECONDS = { snapshot: SNAPSHOT_SECONDS.at(-1), million: 900, overload: 600, jobs: 600, work: 300, everyday: 300 };
 
 export const PARTS = {
   ...ALTERNATING,

@@ -74,7 +74,7 @@ async function compare(load, reference, speed = ({ rate }) => rate) {
   return pairs.sort((a, b) => a.ratio - b.ratio)[Math.floor(RUNS / 2)];
 }
 
-const withSecondHost = (instance, body) => onPlainInstance({ workers: 1, env: { QUEEN_DATABASE_URL: database(instance) } }, body);
+export const withSecondHost = (instance, body) => onPlainInstance({ workers: 1, env: { QUEEN_DATABASE_URL: database(instance) } }, body);
 
 async function renewAmongMany(few, many) {
   await fetch(`${many.url}/api/v1/pop/queue/idle-0?consumerGroup=bench`);

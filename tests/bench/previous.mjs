@@ -1,16 +1,25 @@
-// The standard loads, and those of autopilot and the batcher, on the current build against another one: QUEEN_BENCH_PREVIOUS (a build directory), or the last release.
+// The current build against another one, under the standard and everyday loads and those of autopilot and the batcher.
+//
+//   QUEEN_BENCH_PREVIOUS   the other build's directory; by default the last release is built
+//   QUEEN_BENCH_LOADS      only the loads whose names match this regular expression; it can select any everyday load with one worker
+//   QUEEN_BENCH_RUNS (3)   pairs of runs of an everyday load; the other loads get twice as many
 import path from 'node:path';
 import { buildRelease, RELEASES, skipWithout } from '../lib/release.mjs';
-import { autopilotLoads } from './autopilot.mjs';
-import { batchedLoads } from './batched.mjs';
-import { LOADS, perMessage, standardLoads } from './loads.mjs';
-import { onInstance } from './measure.mjs';
+import { AUTOPILOT_NAMES, autopilotLoads } from './autopilot.mjs';
+import { BATCHED_NAMES, batchedLoads } from './batched.mjs';
+import { EVERYDAY_FIGURES, EVERYDAY_LOADS, runEveryday } from './everyday.mjs';
+import { LOADS, perMessage, standardLoads, total } from './loads.mjs';
+import { onInstance, onPlainInstance } from './measure.mjs';
 import { RUNS } from './patterns.mjs';
 import { line, median, round, showRatio } from './report.mjs';
+import { isSelected, LOAD_PATTERN } from './selection.mjs';
 
-const RELEASED_LOADS = LOADS.filter(({ options }) => options.prefix !== 'next');
-const FIGURES = { rate: 'msg/s', microseconds: 'CPU µs/msg', walBytes: 'WAL B/msg' };
-const HEADER = ['load', ...Object.values(FIGURES).flatMap((unit) => [`ratio of ${unit}`, 'current (previous)']), 'all ratios of msg/s'];
+/** @typedef {Record<string, {now: Record<string, number>, before: Record<string, number>}[]>} Pairs of runs, by load */
+
+/** A selected load needs the earlier ones with its prefix, which fill its queue. */
+const RELEASED_LOADS = LOADS.filter(({ options: { prefix } }, i) => prefix !== 'next'
+  && LOADS.slice(i).some(({ name, options }) => name && isSelected(name) && options.prefix === prefix));
+const FIGURES = { rate: 'msg/s', microseconds: 'CPU µs/msg', walBytes: 'WAL B/msg', brokerMib: "broker's MiB", mib: 'MiB with PostgreSQL' };
 
 /** The options of its instances. A release also brings its scripts and its nginx configuration. */
 export async function previousBuild() {
@@ -35,31 +44,66 @@ async function* byTurns(loads, instances, seconds) {
       const { done, value } = await run.next();
       if (done) return;
       const [load, step, measured] = value;
-      Object.assign(figures, { load, [build]: perMessage(step, measured) });
+      const mib = total(measured.memory);
+      Object.assign(figures, { load, [build]: { ...perMessage(step, measured), mib, brokerMib: mib - measured.memory.postgres } });
     }
     yield figures;
   }
 }
 
-/** @param {{seconds: number}} context */
-export async function previous({ seconds }) {
-  const options = await previousBuild();
+/** @param {object} options of the previous build @param {number} seconds @returns {Promise<Pairs>} */
+async function saturatedPairs(options, seconds) {
+  const selected = [RELEASED_LOADS.length > 0 && releasedLoads, AUTOPILOT_NAMES.some(isSelected) && autopilotLoads, BATCHED_NAMES.some(isSelected) && batchedLoads];
   const byLoad = {};
   for (let i = 0; i < 2 * RUNS; i++) { // each build goes first equally often
-    for (const loads of [releasedLoads, autopilotLoads, batchedLoads]) {
+    for (const loads of selected.filter(Boolean)) {
       await onInstance(options, (before) => onInstance({}, async (now) => {
         const instances = Object.entries(i % 2 === 0 ? { before, now } : { now, before });
         for await (const pair of byTurns(loads, instances, seconds)) (byLoad[pair.load] ??= []).push(pair);
       }));
     }
   }
+  return byLoad;
+}
+
+/** @param {object} options of the previous build @param {number} seconds @returns {Promise<Pairs>} */
+async function everydayPairs(options, seconds) {
+  const loads = EVERYDAY_LOADS.filter(({ name, server, main }) => (LOAD_PATTERN ? server === 'one worker' && isSelected(name) : main));
+  const byLoad = {};
+  if (loads.length === 0) return byLoad;
+  await onPlainInstance({ ...options, workers: 1 }, (before) => onPlainInstance({ workers: 1 }, async (now) => {
+    for (let i = 0; i < RUNS; i++) {
+      for (const load of loads) {
+        const pair = {};
+        for (const [build, host] of Object.entries(i % 2 === 0 ? { before, now } : { now, before })) pair[build] = await runEveryday(load, [host], seconds);
+        (byLoad[load.name] ??= []).push(pair);
+      }
+    }
+  }));
+  return byLoad;
+}
+
+/** @param {string} heading @param {Record<string, string>} figures their titles; the first also gets its range @param {Pairs} byLoad */
+function report(heading, figures, byLoad) {
+  const [first] = Object.keys(figures);
+  const header = ['load', ...Object.values(figures).flatMap((unit) => [`ratio of ${unit}`, 'current (previous)']), `all ratios of ${figures[first]}`];
   for (const [load, pairs] of Object.entries(byLoad)) {
     const ratios = (figure) => pairs.map(({ now, before }) => now[figure] / before[figure]);
-    const cells = Object.keys(FIGURES).flatMap((figure) => {
+    const cells = Object.keys(figures).flatMap((figure) => {
       const typical = (build) => round(median(pairs.map((pair) => pair[build][figure])));
       return [showRatio(median(ratios(figure))), `${typical('now')} (${typical('before')})`];
     });
-    const range = [Math.min, Math.max].map((end) => showRatio(end(...ratios('rate')))).join(' to ');
-    line('The current build relative to the previous one', HEADER, [load, ...cells, range]);
+    const range = [Math.min, Math.max].map((end) => showRatio(end(...ratios(first)))).join(' to ');
+    line(heading, header, [load, ...cells, range]);
   }
+}
+
+/** @param {{seconds: number}} context */
+export async function previous({ seconds }) {
+  const options = await previousBuild();
+  const saturated = await saturatedPairs(options, seconds);
+  report('The current build relative to the previous one', FIGURES, saturated);
+  const everyday = await everydayPairs(options, seconds);
+  report('The everyday load relative to the previous build', { ...EVERYDAY_FIGURES, mib: FIGURES.mib }, everyday);
+  if (Object.keys({ ...saturated, ...everyday }).length === 0) throw new Error(`no load matches ${LOAD_PATTERN}`);
 }

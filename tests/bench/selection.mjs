@@ -1,0 +1,5 @@
+// QUEEN_BENCH_LOADS: a regular expression that selects loads by name, in the parts everyday and previous.
+export const LOAD_PATTERN = process.env.QUEEN_BENCH_LOADS ?? '';
+
+/** @param {string} name */
+export const isSelected = (name) => new RegExp(LOAD_PATTERN).test(name);
