@@ -43,11 +43,12 @@ begin
             with listed as materialized (
                 select x.partition_id, x.sure, case when x.claimable_at < v_now then x.claimable_at end as ready_at, x.missing,
                        x.finished, x.holder, x.sizing, x.ended_at, x.released
-                from queen.log_pop_pending_v2(array[t.queue_id], t.partition, t.consumer_group, v_now, p_want => c_widest) as x
+                from queen.log_pop_pending_v2(array[t.queue_id], t.partition, t.consumer_group, v_now, p_want => c_widest,
+                                              p_estimate => true) as x
             ), leases as materialized (
                 select (l.sizing).leased_at, max(l.ended_at) as ended_at, count(*) filter (where l.released) as finished,
                        queen.batch_seconds_v1((l.sizing).seconds) as quick,
-                       bool_or(coalesce((l.sizing).alone_upto, (l.sizing).batch_limit) is not null) as alone
+                       bool_or(queen.lease_sizing_isolates_v1(l.sizing)) as alone
                 from listed l
                 where (l.sizing).leased_at is not null
                 group by (l.sizing).leased_at, (l.sizing).claim, (l.sizing).seconds

@@ -5,6 +5,7 @@
 --             p_after, p_upto  a range of positions in the list
 --             p_want  for a paused or limited group, log_pop_offer_v1 chooses the partitions, and this is its parameter
 --             p_only  partitions that stand in for the list; NULL = it is read
+--             p_estimate  as of log_pop_state_v1
 -- Returns:    per partition:
 --             claimable_at  since when it is claimable, or when it will be (claim_hold_v1); NULL when nothing
 --                           stored is behind the cursor, or when missing
@@ -19,7 +20,8 @@
 -- Locks:      none
 create or replace function queen.log_pop_pending_v2(p_queue_ids uuid[], p_partition text, p_group text, p_now timestamptz,
                                                     p_after bigint default 0, p_upto bigint default 9223372036854775807,
-                                                    p_want int default null, p_only uuid[] default null)
+                                                    p_want int default null, p_only uuid[] default null,
+                                                    p_estimate boolean default false)
 returns table (partition_id uuid, queue_id uuid, claimable_at timestamptz, sure bigint, missing boolean, behind boolean,
                finished boolean, holder text, sizing queen.lease_sizing, ended_at timestamptz, released boolean)
 language sql stable
@@ -40,5 +42,5 @@ as $$
         union all
         select distinct o.partition_id, o.most from queen.log_pop_offer_v1(q.id, p_partition, p_group, p_now, p_want) as o
         where r.restricted) as listed
-    cross join lateral queen.log_pop_state_v1(row(q.*), listed.id, p_group, p_now) as s;
+    cross join lateral queen.log_pop_state_v1(row(q.*), listed.id, p_group, p_now, p_estimate) as s;
 $$;

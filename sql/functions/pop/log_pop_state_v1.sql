@@ -1,10 +1,12 @@
 -- log_pop_state_v1: the row of log_pop_pending_v2 for one partition.
 --
+-- Parameters: p_estimate  a single pending message is taken to be stored, which saves reading its segment
 -- Returns:    no row if all its messages are cleared
 -- Algorithm:  a cursor that the cleanup has yet to delete or move counts as missing, so log_pop_wait_v1 mends it first.
 -- Tables:     log_partitions, log_consumers, log_segments, those of job_claimable_at_v1 (read)
 -- Locks:      none
-create or replace function queen.log_pop_state_v1(p_queue queen.queues, p_partition_id uuid, p_group text, p_now timestamptz)
+create or replace function queen.log_pop_state_v1(p_queue queen.queues, p_partition_id uuid, p_group text, p_now timestamptz,
+                                                  p_estimate boolean default false)
 returns table (partition_id uuid, queue_id uuid, claimable_at timestamptz, sure bigint, missing boolean, behind boolean,
                finished boolean, holder text, sizing queen.lease_sizing, ended_at timestamptz, released boolean)
 language sql stable
@@ -33,8 +35,10 @@ as $$
                                p.name = queen.job_partition_name_v1() and queen.job_cursor_is_v1(c.partition_id, p_group) as jobs) as w
     left join lateral (
         select x.created_at, x.end_offset from queen.log_head_v1(p.id, w.wanted) as x
-        where w.behind and not w.leased
-        offset 0) as h on true
+        where w.behind and not w.leased and not (p_estimate and w.wanted = p.last_offset)
+        offset 0) as head on true
+    cross join lateral (select case when p_estimate and w.behind and w.wanted = p.last_offset then p.last_created_at else head.created_at end as created_at,
+                               case when p_estimate and w.wanted = p.last_offset then p.last_offset else head.end_offset end as end_offset) as h
     cross join lateral queen.claim_hold_v1(row(c.*), p_now, p_queue, p.last_offset - w.wanted + 1, h.created_at) as hold
     where (p.epoch < p_queue.cleared_before) is not true;
 $$;
