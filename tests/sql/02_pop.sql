@@ -21,7 +21,7 @@ select is(pg_temp.pop('q', 'w4', 1), 'p:c', 'from the middle of a segment');
 select is(pg_temp.cursor('q'), 'committed 1 leased to 2 by w4 attempts 1', 'another start: first attempt');
 select is(pg_temp.rows($$select lease_seconds, attempt, batch_end, base_offset, start_idx, take, retry_after_ms
     from queen.log_pop_multi_v1('{q}', '{null}', '{fresh}', '{4}', '{1}', '{7}', '{x}', '{f}', '{all}', '{""}')$$),
-    '(7,1,3,0,0,3,) (7,1,3,3,0,1,)', 'a row per segment, the batch end of the partition on each');
+    '(7,1,3,0,0,3,0) (7,1,3,3,0,1,0)', 'a row per segment, the batch end of the partition on each, and that more follows');
 select is((select round(extract(epoch from lease_expires_at - lease_acquired_at)) from queen.log_consumers where consumer_group = 'fresh' and partition_id = pg_temp.pid('q')), 7::numeric, 'the lease asked for');
 select is(pg_temp.rows($$select lease_seconds from queen.log_pop_multi_v1('{q}', '{null}', '{fresh2}', '{1}', '{1}', '{0}', '{x}', '{f}', '{all}', '{""}')$$), '(60)', 'else the queue''s');
 

@@ -6,7 +6,7 @@ select no_plan();
 -- Acks of one cursor, such as '{a b,c}', in one statement.
 create function pg_temp.fuse(p_queue text, p_acks text[], p_worker text default 'w', p_scope text default '')
 returns table (ordinal int, released boolean, queue text) language sql as $$
-    select f.*
+    select f.ordinal, f.released, f.queue
     from (select array_agg(pg_temp.pid(p_queue)) as pids, array_agg('g'::text) as groups, array_agg(p_worker) as workers,
                  array_agg((select string_agg(pg_temp.hash(i), '') from string_to_table(a, ' ') as i)) as hashes,
                  array_agg(p_scope) as scopes

@@ -7,6 +7,7 @@
 --             p_scopes          the caller's scope (scope_v1); '' = none
 -- Returns:    a row for each ack that advanced its cursor, with the effect that log_ack_by_hash_v1 would have
 --             had. Any other ack has changed nothing, and the caller passes it to that function.
+--             drained_at: the end of a released batch, if neither a message nor a retry follows it
 -- Algorithm:  an ack advances when its lease is live and not conflated, and all its hashes lie in the open part
 --             of the batch. A single hash is searched row by row, so an ack in turn reads one row. Several are
 --             searched among the next c_reach messages. A further ack of the same cursor advances only if it
@@ -18,7 +19,7 @@
 --             instead of waiting long, as log_ack_multi_v1 does. Then those of log_renew_acked_v1.
 create or replace function queen.log_ack_completed_v1(p_pids uuid[], p_groups text[], p_workers text[],
                                                       p_hashes bytea[], p_scopes text[])
-returns table (ordinal int, released boolean, queue text)
+returns table (ordinal int, released boolean, queue text, drained_at bigint)
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -37,7 +38,7 @@ begin
     return query
     with leased as (
         select u.*, c.place as row_place, c.committed, c.batch_end, c.attempt_offset, c.lease_expires_at,
-               p.queue_id, p.txns_start, p.low,
+               p.queue_id, p.txns_start, p.last_offset, p.low,
                coalesce((select t.base_offset from queen.log_hashes_v1() t
                          where t.partition_id = u.pid and t.base_offset <= p.low
                          order by t.base_offset desc limit 1), p.low) as head
@@ -50,7 +51,7 @@ begin
             order by x.generation desc
             limit 1) as c
         cross join lateral (
-            select x.queue_id, x.txns_start, greatest(c.committed + 1, c.attempt_offset) as low
+            select x.queue_id, x.txns_start, x.last_offset, greatest(c.committed + 1, c.attempt_offset) as low
             from queen.log_partition_v1(u.pid) as x
             limit 1) as p
         where case when c.worker_id is distinct from u.worker then false
@@ -115,7 +116,7 @@ begin
                      max(r.highest) as upto, max(r.highest) < r.batch_end as open,
                      coalesce((array_agg(r.highest order by r.ord desc))[2], min(r.low) - 1) as before,
                      min(r.low) as low, string_agg(r.hashes, '') as named, min(r.lease_expires_at) as expires_at,
-                     array_agg(r.ord) as ords, max(r.ord) as last
+                     array_agg(r.ord) as ords, max(r.ord) as last, max(r.last_offset) as last_offset
               from resolved r
               where r.lowest > r.before
               group by r.pid, r.consumer_group, r.worker, r.row_place, r.committed, r.batch_end, r.queue_id
@@ -124,11 +125,12 @@ begin
           and c.committed = a.committed and c.batch_end = a.batch_end
           and queen.lease_is_held_v1(c, a.worker, clock_timestamp()) and not c.lease_conflated
         returning a.ords, a.last, a.open, a.queue_id, a.pid, a.consumer_group, a.worker, (c.sizing).renew_at,
+                  case when a.upto = a.last_offset and c.jobs_floor is null then a.upto end as drained_at,
                   case when a.upto - a.low + 1 > length(a.named) / 16
                        then queen.log_passed_range_add_v1(a.pid, a.consumer_group, a.worker, a.expires_at, a.low, a.upto, a.named) end
     )
     select o.ord::int, not a.open and o.ord = a.last,
-           case when not a.open then (select q.name from queen.queues q where q.id = a.queue_id) end
+           case when not a.open then (select q.name from queen.queues q where q.id = a.queue_id) end, a.drained_at
     from advanced a cross join unnest(a.ords) as o (ord)
     where (select queen.log_renew_acked_v1(array_agg(d.pid), array_agg(d.consumer_group), array_agg(d.worker))
            from advanced d where d.renew_at < v_now) is not false;

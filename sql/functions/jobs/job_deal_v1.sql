@@ -23,7 +23,6 @@ as $$
 declare
     c_id constant uuid := p_cursor.partition_id;
     c_bytes constant bigint := least(p_most_bytes, p_cut_bytes, (256 << 20) / greatest(cardinality(p_widths), 4));
-    c_remembered constant int := 64; -- leases, for job_width_v1
     c_change constant bigint := nextval('queen.log_cursor_changes');
     v_next bigint := p_from;
     v_want int := 0;            -- jobs that the claims still take
@@ -114,8 +113,7 @@ begin
         select p_group_id, c_id, r.first + n, l.due_at, p_now, 1, l.renews, v_dealt[r.claim] = 1, l.worker, substr(l.hashes, 16 * n + 1, 16)
         from unnest(v_run_claims, v_run_bases, v_run_offsets, v_run_takes) as r (claim, base, first, take)
         cross join lateral (
-            select case when p_sized[r.claim] then queen.lease_renew_at_v1(p_now, s.seconds) else p_now end
-                       + make_interval(secs => s.seconds) as due_at,
+            select queen.job_lease_end_at_v1(p_now, s.seconds, p_sized[r.claim]) as due_at,
                    case when p_sized[r.claim] and v_dealt[r.claim] > 1 then s.seconds end as renews, p_workers[r.claim] as worker,
                    (select substr(t.hashes, 16 * (r.first - r.base)::int + 1, 16 * r.take) from queen.log_txns t
                     where t.partition_id = c_id and t.base_offset = r.base) as hashes
@@ -126,7 +124,7 @@ begin
     update queen.log_consumers c
     set committed = v_next - 1, total_consumed = c.total_consumed + v_total,
         released_at = case when v_total > 0 then p_now else c.released_at end,
-        job_leases = p_cursor.job_leases[cardinality(p_cursor.job_leases) - c_remembered + 1 :],
+        job_leases = queen.job_leases_kept_v1(p_cursor.job_leases),
         jobs_floor = coalesce((select j.due_at from queen.jobs_open_v1(p_group_id, c_id, p_cursor.jobs_floor, p_now) as j limit 1), p_now),
         last_change = c_change, generation = queen.cursor_generation_v1(row(c.*), c_change)
     where c.partition_id = c_id and c.consumer_group = p_cursor.consumer_group and c.generation = p_cursor.generation;

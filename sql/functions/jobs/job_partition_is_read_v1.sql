@@ -1,4 +1,4 @@
--- job_partition_is_read_v1: whether a group's pops must look at the queue's job partition, which the ready board cannot serve.
+-- job_partition_is_read_v1: whether a group's pops must look at the queue's job partition.
 --
 -- Tables:     log_catalog, log_work (read)
 -- Locks:      none

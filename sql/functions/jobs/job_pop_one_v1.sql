@@ -1,14 +1,18 @@
 -- job_pop_one_v1: job_pop_v1 for claims of one queue and group that each lease one job.
 --
 -- Parameters: p_lease_seconds, p_workers  one element per claim; p_most_bytes  as of log_pop_serve_v1
--- Returns:    as log_pop_multi_v1, one row for each of the first claims. The caller serves the others.
+--             p_budgets, p_max_partitions, p_chosen  as of log_pop_multi_v1. Only a call's single claim may take more than one job,
+--                        or leave its size to autopilot. It is served if at most one job is new, so that nothing is to be chosen.
+-- Returns:    as log_pop_multi_v1, one row for each of the first claims. The caller serves the others. It reports no sizes.
 --             Neighbours mostly share a segment, so blob is NULL if it is that of the row before.
 -- Algorithm:  a plain group (claim_is_plain_v1) that reads no other partition needs no turns, limits or widths, so two short
 --             statements serve it. New jobs are dealt only if each is stored, small enough and without a row.
 -- Tables:     queues, consumer_groups_metadata, log_groups, log_catalog, log_work, log_partitions, log_segments, log_txns (read),
 --             log_consumers (update), log_jobs (insert), those of job_redeliver_v1
 -- Locks, in order: the cursor FOR UPDATE, waiting at most 0.2 s; those of job_redeliver_v1
-create or replace function queen.job_pop_one_v1(p_queue text, p_group text, p_lease_seconds int[], p_workers text[], p_most_bytes int)
+create or replace function queen.job_pop_one_v1(p_queue text, p_group text, p_lease_seconds int[], p_workers text[], p_most_bytes int,
+                                                p_budgets int[] default null, p_max_partitions int[] default null,
+                                                p_chosen text[] default null)
 returns table (claim int, queue text, partition_id uuid, partition text, batch_end bigint, lease_seconds int, attempt int,
                base_offset bigint, start_idx int, take int, created_at timestamptz, blob bytea, retry_after_ms int,
                conflation boolean, conflated int, held boolean, auto_partitions int, auto_batch int, blocked boolean, last_error text)
@@ -18,6 +22,7 @@ set enable_sort = off
 as $$
 #variable_conflict use_column
 declare
+    c_sized constant boolean := (p_budgets[1] = 0 or p_max_partitions[1] = 0 or p_chosen[1] is not null) is true;
     v_now timestamptz := clock_timestamp();
     v_queue queen.queues;
     v_cursor queen.log_consumers;
@@ -39,6 +44,7 @@ begin
         where x.partition_id = n.id and x.consumer_group = p_group
           and (c.committed < p.last_offset or d.due) and c.epoch >= g.id and queen.job_partition_is_v1(n.id)
           and queen.claim_is_plain_v1(row(q.*), row(m.*)) and not g.seeding and not queen.job_group_is_ordered_v1(p_group, false)
+          and (p.last_offset <= c.committed + 1 or not c_sized and (least(p_budgets[1], p_max_partitions[1]) > 1) is not true)
           and not exists (select from queen.log_listed_v1(q.id, g.id) as l where l.partition_id <> n.id)
         order by x.generation desc limit 1 for update) as k
     where q.name = p_queue and k.epoch = c.epoch and k.committed + 1 >= p.log_start;
@@ -52,8 +58,10 @@ begin
     if v_seen.due then
         return query
         select r.claim, p_queue, queen.job_id_v1(v_cursor.partition_id, r."offset"), 'Default', r."offset", r.lease_seconds, r.attempt,
-               r.base_offset, (r."offset" - r.base_offset)::int, r.take, r.created_at, r.blob, null::int, false, null::int, false,
-               null::int, null::int, false, r.last_error
+               r.base_offset, (r."offset" - r.base_offset)::int, r.take, r.created_at, r.blob,
+               (select case when v_cursor.committed < v_seen.last_offset then 0 else w.ms end
+                from queen.job_wait_ms_v1(v_seen.group_id, v_cursor.partition_id, v_cursor.jobs_floor, v_now, 1) as w),
+               false, null::int, false, null::int, null::int, false, r.last_error
         from queen.job_redeliver_v1(v_queue, v_cursor, v_seen.group_id, v_now,
                                     case when v_cursor.committed < v_seen.last_offset then coalesce(v_cursor.released_at, '-infinity') end,
                                     array(select generate_subscripts(p_workers, 1)), p_lease_seconds, p_workers,
@@ -80,6 +88,7 @@ begin
             released_at = case when w.jobs > 0 then v_now else c.released_at end,
             jobs_floor = coalesce((select j.due_at from queen.jobs_open_v1(v_seen.group_id, v_cursor.partition_id, v_cursor.jobs_floor, v_now) as j
                                    limit 1), v_now),
+            job_leases = case when c_sized and w.jobs > 0 then queen.job_leases_add_v1(v_cursor, v_seen.group_id, v_now) else c.job_leases end,
             last_change = w.change, generation = queen.cursor_generation_v1(row(c.*), w.change)
         from (select case when sum((s.last - s.first + 1)::int) = v_last - v_first + 1
                            and not exists (select from queen.log_jobs j
@@ -97,11 +106,15 @@ begin
         where (select m.jobs > 0 from moved m)
     ), leased as (
         insert into queen.log_jobs (group_id, partition_id, "offset", due_at, leased_at, attempts, worker_id, hash)
-        select v_seen.group_id, v_cursor.partition_id, d.o, v_now + make_interval(secs => d.seconds), v_now, 1, p_workers[d.claim], d.hash
+        select v_seen.group_id, v_cursor.partition_id, d.o, queen.job_lease_end_at_v1(v_now, d.seconds, c_sized),
+               v_now, 1, p_workers[d.claim], d.hash
         from dealt d
     )
     select d.claim, p_queue, queen.job_id_v1(v_cursor.partition_id, d.o), 'Default', d.o, d.seconds, 1, d.base_offset,
-           (d.o - d.base_offset)::int, 1, d.created_at, d.blob, null::int, false, null::int, false, null::int, null::int, false, null::text
+           (d.o - d.base_offset)::int, 1, d.created_at, d.blob,
+           (select case when v_last < v_seen.last_offset then 0 else w.ms end
+            from queen.job_wait_ms_v1(v_seen.group_id, v_cursor.partition_id, v_cursor.jobs_floor, v_now, 0) as w),
+           false, null::int, false, null::int, null::int, false, null::text
     from dealt d;
 exception when lock_not_available then
     if v_served > 0 then -- their rows are returned already

@@ -32,7 +32,8 @@ begin
     select q, g.id as group_id, p.last_offset, row(c.*)::queen.log_consumers as cursor, w.start,
            case when hold.delayed_until is null then h.created_at end as oldest, hold.due_upto,
            queen.jobs_are_due_v1(g.id, p.id, c.jobs_floor, v_now) is true as due,
-           p_has_turn or g.seeding or queen.claim_is_restricted_v1(row(q.*), p_group)
+           queen.claim_is_restricted_v1(row(q.*), p_group) as restricted,
+           p_has_turn or g.seeding
                or (select true from queen.log_listed_v1(q.id, g.id) as l where l.partition_id <> p.id limit 1) is true as contested
     into v_seen
     from queen.log_partition_v1(p_partition_id) as p
@@ -48,7 +49,7 @@ begin
     cross join lateral queen.claim_hold_v1(row(c.*), v_now, row(q.*), p.last_offset - c.committed, h.created_at) as hold;
     if not found then
         return;
-    elsif v_seen.contested and not p_has_turn then
+    elsif (v_seen.contested or v_seen.restricted) and not p_has_turn then
         if queen.job_turn_v1(array[(v_seen.q).id], p_partition, p_group) is null then
             return;
         end if;
@@ -68,10 +69,15 @@ begin
             loop
                 claim := v_run.claim;
                 held := v_run.hold_ms is not null;
-                retry_after_ms := v_run.hold_ms;
                 partition_id := case when not held then queen.job_id_v1(p_partition_id, v_run."offset") end;
                 take := case when not held then v_run.take end;
                 batch_end := v_run."offset" + greatest(take, 1) - 1;
+                retry_after_ms := coalesce(v_run.hold_ms, 0);
+                if take > 0 and not v_seen.contested and (batch_end >= v_seen.last_offset or v_seen.oldest is null) then
+                    v_now := clock_timestamp();
+                    v_at := coalesce(v_at, queen.job_claimable_at_v1(p_partition_id, p_group, v_now));
+                    retry_after_ms := greatest(ceil(1000 * extract(epoch from v_at - v_now)), 0);
+                end if;
                 lease_seconds := v_run.lease_seconds;
                 attempt := v_run.attempt;
                 base_offset := v_run.base_offset;
@@ -88,7 +94,7 @@ begin
             v_again_ms := 0;
         end;
     end if;
-    if v_open = '{}' or (v_seen.contested and v_again_ms is null) then
+    if v_open = '{}' or ((v_seen.contested or v_seen.restricted) and v_again_ms is null) then
         return;
     end if;
 

@@ -2,12 +2,13 @@
 --
 -- Parameters and result: as log_pop_serve_v1, with one row a claim and no autoAck
 -- Algorithm:  the first attempt of a plain claim (claim_is_plain_v1) needs no shared budget and no hold, so one short
---             statement serves it. Every other claim is passed to log_pop_serve_v1.
+--             statement serves it, unless autopilot limits its batch. Every other claim is passed to log_pop_serve_v1.
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments (read), log_consumers (update)
 -- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED: never waits.
 create or replace function queen.log_pop_batch_v1(p_claims int[], p_partition_ids uuid[], p_groups text[],
                                                 p_budgets int[], p_lease_seconds int[], p_workers text[],
-                                                p_auto_ack boolean[], p_queues text[], p_most_bytes int default null)
+                                                p_auto_ack boolean[], p_queues text[], p_most_bytes int default null,
+                                                p_chosen text[] default null)
 returns table (claim int, rank bigint, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
                created_at timestamptz, blob bytea, more boolean, last_error text)
@@ -30,14 +31,16 @@ begin
         update queen.log_consumers c
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
              batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated, sizing, expiries_since_late_ack)
-            = (select * from queen.cursor_leased_v1(row(c.*), v_now, p_workers[t.rank], t.lease_seconds, t.wanted, t.upto)),
+            = (select * from queen.cursor_leased_v1(row(c.*), v_now, p_workers[t.rank], t.lease_seconds, t.wanted, t.upto,
+                                                    false, null, t.sizing)),
             last_change = nextval('queen.log_cursor_changes'),
             generation = greatest(c.generation, c.total_consumed / 32)
         from (
-            select u.rank::int, k.place, k.wanted, p.upto, p.name, p.more, q.lease_seconds, s.places
+            select u.rank::int, k.place, k.wanted, p.upto, p.name, p.more, q.lease_seconds, s.places, z.sizing
             from unnest(p_partition_ids) with ordinality as u (id, rank)
             cross join lateral (
-                select x.ctid as place, x.committed + 1 as wanted, x.jobs_floor < 'infinity' as retries
+                select x.ctid as place, x.committed + 1 as wanted, x.jobs_floor < 'infinity' as retries,
+                       case when p_chosen[u.rank] is not null then x end as sized
                 from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
                 where x.ctid = (select r.place from queen.log_cursor_row_v1(u.id, p_groups[u.rank]) as r)
                   and hold.reason is null and x.attempt_offset is null and x.expiries is null and (x.jobs_floor < v_now) is not true
@@ -59,6 +62,11 @@ begin
                                         order by h.base_offset desc limit 1)
                 having min(x.base_offset) <= k.wanted
                    and sum(queen.log_segment_size_v1(x.blob)::int) + queen.log_answer_size_v1(0, p.upto - k.wanted + 1) <= c_most) as s
+            cross join lateral (
+                select case when p_chosen[u.rank] is not null
+                            then queen.lease_sizing_v1(k.sized, v_now, u.rank::int, k.wanted, q.lease_seconds) end as sizing
+                offset 0) as z
+            where not queen.lease_sizing_isolates_v1(z.sizing)
             offset 0) as t
         where c.ctid = t.place
         returning t.*
@@ -74,6 +82,6 @@ begin
     from (select array_agg(l.rank) as ranks from leased l having count(*) < cardinality(p_claims)) as served
     cross join lateral queen.log_pop_serve_v1(
         p_claims, array(select case when n <> all (served.ranks) is not false then p_partition_ids[n] end from unnest(p_claims) as n),
-        p_groups, p_budgets, p_lease_seconds, p_workers, p_auto_ack, p_queues, p_most_bytes) as r;
+        p_groups, p_budgets, p_lease_seconds, p_workers, p_auto_ack, p_queues, p_most_bytes, p_chosen => p_chosen) as r;
 end
 $$;

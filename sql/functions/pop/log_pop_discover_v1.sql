@@ -115,7 +115,7 @@ begin
                                                    p_most_bytes, p_cut_bytes, case when p_chosen is not null then array[p_chosen] end)
         )
         select 1, s.queue, s.partition_id, s.partition, s.batch_end, s.lease_seconds, s.attempt,
-               s.base_offset, s.start_idx, s.take, s.created_at, s.blob, null::int, v_conflation, s.conflated,
+               s.base_offset, s.start_idx, s.take, s.created_at, s.blob, case when s.more then 0 end, v_conflation, s.conflated,
                false, null::int, null::int, false, s.last_error
         from served s
         where not v_restricted

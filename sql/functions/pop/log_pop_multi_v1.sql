@@ -20,6 +20,8 @@
 --             applies; held: something is claimable, but the caller waits for more; auto_partitions and
 --             auto_batch: what was chosen. conflated: see log_pop_serve_newest_v1; NULL = not conflating.
 --             blocked: see log_pop_retry_v1. last_error: of a message that comes from its row in log_jobs, '' if none; otherwise NULL.
+--             In the rows of a batch, retry_after_ms is 0 if more may follow it in its partition. In those of jobs, it is what
+--             the next claim would be told, or 0 if that might get something.
 -- Algorithm:  unknown queues are created and groups registered, both at first contact only and for all
 --             claims before any cursor is locked. Claims that want the same (queue, partition, group),
 --             a target, share one look for candidates. A handful of statements does it for all targets.
@@ -77,7 +79,8 @@ declare
     v_newest_partitions uuid[];
 begin
     if p_one_job then
-        return query select * from queen.job_pop_one_v1(p_queues[1], p_groups[1], p_lease_seconds, p_workers, p_most_bytes);
+        return query select * from queen.job_pop_one_v1(p_queues[1], p_groups[1], p_lease_seconds, p_workers, p_most_bytes,
+                                                        p_budgets, p_max_partitions, p_chosen);
         get diagnostics v_served = row_count;
         if v_served = cardinality(p_queues) then
             return;
@@ -167,7 +170,7 @@ begin
            case when p_max_partitions[t.claim] = 0 then v_max_partitions[t.claim] end,
            case when p_budgets[t.claim] = 0 then v_budgets[t.claim] end, t.blocked, t.last_error
     from (select s.claim, s.queue, s.partition_id, s.partition, s.batch_end, s.lease_seconds, s.attempt,
-                 s.base_offset, s.start_idx, s.take, s.created_at, s.blob, null::int as ms, s.conflated, s.rank,
+                 s.base_offset, s.start_idx, s.take, s.created_at, s.blob, case when s.more then 0 end as ms, s.conflated, s.rank,
                  false as blocked, s.last_error
           from served s
           union all

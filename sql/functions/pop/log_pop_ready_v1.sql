@@ -4,8 +4,9 @@
 --             p_limit             partitions at most, each
 --             p_after             aligned: look only at the next p_limit rows of the work list, from here on
 --                                 ('-infinity' = the first); NULL = at all
+--             p_jobs              the board can list a job cursor
 -- Returns:    per pair, by its ordinal: ready: the partitions, oldest claimable first. NULL unless the
---             claims are plain (claim_is_plain_v1), and need no job partition.
+--             claims are plain (claim_is_plain_v1), and need no job partition that the board cannot list.
 --             next_ms: in how many milliseconds there may be others; 0 = there are now, or the group is
 --             not registered yet; NULL = nothing else is pending, or ready is NULL for good.
 --             reached: the p_after that goes on; NULL = nothing is left to look at
@@ -15,7 +16,7 @@
 -- Tables:     those of log_pop_wait_v1
 -- Locks:      those of log_pop_wait_v1
 create or replace function queen.log_pop_ready_v1(p_queues text[], p_groups text[], p_limit int,
-                                                  p_after timestamptz[] default null)
+                                                  p_after timestamptz[] default null, p_jobs boolean default false)
 returns table (ordinal int, ready uuid[], next_ms int, reached timestamptz)
 language plpgsql
 set enable_seqscan = off
@@ -58,7 +59,8 @@ begin
                    queen.log_pop_is_untidy_v1(count(*) filter (where k.missing), count(*) filter (where k.finished)) as untidy
             from queen.log_pop_pending_v2(array[q.id], null, u.consumer_group, v_now, a.after,
                                           coalesce(w.upto, 9223372036854775807)) as k) as k
-        where queen.claim_is_plain_v1(q, m) and g.cursors_from is not null and not queen.job_partition_is_read_v1(q, g.id)
+        where queen.claim_is_plain_v1(q, m) and g.cursors_from is not null
+          and (p_jobs and not queen.job_group_is_ordered_v1(u.consumer_group, false) or not queen.job_partition_is_read_v1(q, g.id))
         offset 0
     ) as r on true;
 end

@@ -6,6 +6,8 @@
 --             p_known_from, p_known_upto, p_known_at, p_unknown_at  aligned: what the caller vouches for, as
 --                              p_verified_from, p_verified, p_verified_at, p_unverified_at of
 --                              log_push_multi_v1, without suspects. NULL = it has looked for duplicates itself.
+--             p_tell           others write to these partitions too: so many hashes behind a vouch are checked here
+--                              (push_gaps_v1), and returned as `told`
 -- Returns:    per stored element its ordinal (1-based), base offset and created_at. With p_known_*, an
 --             element whose partition or queue is gone, or where something inside the dedup window is not
 --             vouched for, is not stored. Nor is one whose queue has maxSize in effect, or one that repeats a waiting
@@ -24,8 +26,8 @@ create or replace function queen.log_allocate_v1(p_partition_ids uuid[], p_count
                                                  p_known_from bigint[] default null,
                                                  p_known_upto bigint[] default null,
                                                  p_known_at timestamptz[] default null,
-                                                 p_unknown_at timestamptz[] default null)
-returns table (ordinal int, base_offset bigint, created_at timestamptz)
+                                                 p_unknown_at timestamptz[] default null, p_tell int default 0)
+returns table (ordinal int, base_offset bigint, created_at timestamptz, told bytea)
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -40,7 +42,21 @@ declare
     v_reached timestamptz := greatest(queen.safe_time_mark_v1(), now()); -- read before the clock, so only a step puts it later
     v_now timestamptz := clock_timestamp();
     v_epoch bigint := queen.log_epoch_v1();
+    v_gap record;
+    v_told bytea[];
 begin
+    if p_tell > 0 then
+        perform from unnest(p_partition_ids) as u (id),
+            lateral (select from queen.log_partitions x where x.id = u.id order by x.generation desc limit 1 for no key update) as p;
+        for v_gap in -- the window is left to the statement below
+            select * from queen.push_gaps_v1(p_partition_ids, null, null, p_hashes, p_tell, p_known_upto, p_known_from, p_partition_ids,
+                                             p_known_at, p_unknown_at)
+        loop
+            v_told[v_gap.ord] := v_gap.told;
+            p_known_upto[v_gap.ord] := v_gap.last_offset;
+            p_known_at[v_gap.ord] := v_gap.last_created_at;
+        end loop;
+    end if;
     if v_now < v_reached then
         perform queen.clock_step_record_v1(v_reached, v_now);
     end if;
@@ -77,7 +93,7 @@ begin
         from allocated a
         where not a.split
     )
-    select a.ord::int, a.base, a.created
+    select a.ord::int, a.base, a.created, v_told[a.ord]
     from allocated a
     where case when a.split
                then queen.log_store_pieces_v1(a.id, a.base, a.created, p_request_id, p_hashes[a.ord], p_blobs[a.ord], a.epoch)

@@ -1,26 +1,31 @@
 -- log_push_lease_v1: stores segments like log_allocate_v1, and leases them to consumers that wait for just that.
 --
--- Parameters: p_partition_ids .. p_unknown_at  as of log_allocate_v1
+-- Parameters: p_partition_ids .. p_unknown_at, p_tell  as of log_allocate_v1
 --             p_groups, p_budgets, p_lease_seconds (<= 0 = the queue's), p_workers  aligned: the call that is to
 --                              get the segment; a NULL group = none
+--             p_chosen, p_jobs  aligned: as of log_pop_serve_v1, and how many jobs the call takes; NULL = none
 -- Returns:    per stored element what log_allocate_v1 returns. When it was leased as well, also the batch as
---             log_pop_serve_v1 gives it; else batch_end and all behind it are NULL.
+--             log_pop_serve_v1 gives it, or a job as log_pop_multi_v1 does; else batch_end and all behind it are NULL.
 -- Algorithm:  leased is what a claim right after the commit would lease: the group has consumed everything before
---             the segment, the cursor is free, and the claim is plain. Anything else is left to the next claim.
--- Tables:     as log_allocate_v1; log_consumers (update), log_partitions, queues, consumer_groups_metadata (read)
+--             the segment, the cursor is free, and the claim is plain. Anything else is left to the next claim,
+--             and so are several jobs for one call, a due row and a batch that autopilot may have to shorten.
+--             Rows are read in a later statement than the one that locks the cursor, or the floor could pass a nacked job.
+-- Tables:     as log_allocate_v1; log_consumers (update), log_jobs (insert), log_groups, log_partitions, those of log_plain_claim_v1 (read)
 -- Locks, in order: as log_allocate_v1, then log_consumers FOR UPDATE SKIP LOCKED: never waits.
 --             Fails with 55P03 where the former would wait for long: the consumers may have other things to get.
 create or replace function queen.log_push_lease_v1(p_partition_ids uuid[], p_counts int[], p_hashes bytea[],
                                                    p_blobs bytea[], p_request_id uuid, p_known_from bigint[],
                                                    p_known_upto bigint[], p_known_at timestamptz[],
                                                    p_unknown_at timestamptz[], p_groups text[], p_budgets int[],
-                                                   p_lease_seconds int[], p_workers text[])
+                                                   p_lease_seconds int[], p_workers text[], p_chosen text[] default null,
+                                                   p_jobs int[] default null, p_tell int default 0)
 returns table (ordinal int, base_offset bigint, created_at timestamptz, queue text, partition_id uuid,
                partition text, batch_end bigint, lease_seconds int, attempt int, start_idx int, take int,
-               blob bytea, more boolean)
+               blob bytea, more boolean, retry_after_ms int, told bytea)
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off
+set enable_sort = off
 set enable_hashjoin = off
 set enable_mergejoin = off
 set enable_memoize = off
@@ -30,44 +35,70 @@ set lock_timeout = '100ms'
 as $$
 #variable_conflict use_column
 declare
-    v_now constant timestamptz := clock_timestamp();
+    v_now timestamptz;
+    s record;   -- a stored segment
+    k record;   -- its cursor
+    v_sizing queen.lease_sizing;
 begin
-    return query
-    with stored as materialized (
-        select a.ordinal, a.base_offset, a.created_at
+    for s in
+        select a.ordinal as i, a.base_offset, a.created_at, p_partition_ids[a.ordinal] as id, p_counts[a.ordinal] as count,
+               least(p_counts[a.ordinal], p_budgets[a.ordinal]) as take, a.told
         from queen.log_allocate_v1(p_partition_ids, p_counts, p_hashes, p_blobs, p_request_id, p_known_from,
-                                   p_known_upto, p_known_at, p_unknown_at) as a
-    ), free as materialized (
-        select s.ordinal, s.base_offset, c.place, c.partition_id, q.name as queue, p.name as partition,
-               least(p_counts[s.ordinal], p_budgets[s.ordinal]) as take, plain.lease_seconds, c.attempt
-        from stored s
-        cross join lateral queen.log_cursor_row_v1(p_partition_ids[s.ordinal], p_groups[s.ordinal]) as seen
-        cross join lateral (
-            select x.ctid as place, x.partition_id, x.consumer_group, queen.cursor_attempt_v1(x, s.base_offset) as attempt
-            from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
-            where x.ctid = seen.place and x.committed = s.base_offset - 1 and x.batch_end is null and hold.reason is null
-              and x.jobs_floor is null and not queen.job_partition_is_v1(x.partition_id)
-            limit 1
-            for update of x skip locked) as c
-        cross join lateral queen.log_partition_v1(c.partition_id) as p
-        cross join lateral (select x.name from queen.queues x where x.id = p.queue_id limit 1) as q
-        cross join lateral queen.log_plain_claim_v1(p.queue_id, q.name, c.consumer_group, p_lease_seconds[s.ordinal]) as plain
-        where c.place = seen.place
-    ), leased as (
-        update queen.log_consumers c
-        set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
-             batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated, sizing, expiries_since_late_ack)
-            = (select * from queen.cursor_leased_v1(row(c.*), v_now, p_workers[f.ordinal], f.lease_seconds, f.base_offset,
-                                                    f.base_offset + f.take - 1)),
-            last_change = nextval('queen.log_cursor_changes'),
-            generation = greatest(c.generation, c.total_consumed / 32)
-        from free f
-        where c.ctid = f.place
-    )
-    select s.ordinal, s.base_offset, s.created_at, f.queue, f.partition_id, f.partition,
-           f.base_offset + f.take - 1, f.lease_seconds, f.attempt, 0, f.take,
-           case when f.take > 0 then p_blobs[s.ordinal] end, f.take < p_counts[s.ordinal]
-    from stored s
-    left join free f on f.ordinal = s.ordinal;
+                                   p_known_upto, p_known_at, p_unknown_at, p_tell) as a
+    loop
+        v_now := clock_timestamp();
+        select c.place, c.cursor, p.queue_id, q.name as queue, p.name as partition, q.lease_seconds into k
+        from (select x.ctid as place, x as cursor
+              from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
+              where x.ctid = (select r.place from queen.log_cursor_row_v1(s.id, p_groups[s.i]) as r)
+                and x.committed = s.base_offset - 1 and x.batch_end is null and hold.reason is null
+              for update of x skip locked) as c
+        cross join queen.log_partition_v1(s.id) as p
+        cross join lateral queen.log_plain_claim_v1(p.queue_id, null, p_groups[s.i], p_lease_seconds[s.i]) as q;
+        if found and queen.job_partition_is_v1(s.id) then
+            return query
+            with moved as (
+                update queen.log_consumers c
+                set committed = s.base_offset, total_consumed = c.total_consumed + 1, released_at = v_now, jobs_floor = v_now,
+                    job_leases = case when p_chosen[s.i] is null then c.job_leases else queen.job_leases_add_v1(k.cursor, f.group_id, v_now) end,
+                    last_change = f.change, generation = queen.cursor_generation_v1(row(c.*), f.change)
+                from (select g.id as group_id, w.ms, nextval('queen.log_cursor_changes') as change
+                      from queen.log_group_v1(k.queue_id, p_groups[s.i]) as g
+                      cross join lateral queen.job_wait_ms_v1(g.id, s.id, (k.cursor).jobs_floor, v_now, 0) as w
+                      where (p_jobs[s.i] = 1 or p_jobs[s.i] > 1 and s.count = 1) and not queen.job_group_is_ordered_v1(p_groups[s.i], false)
+                      offset 0) as f
+                where c.ctid = k.place and f.ms > 0
+                returning f.*
+            ), leased as (
+                insert into queen.log_jobs (group_id, partition_id, "offset", due_at, leased_at, attempts, worker_id, hash)
+                select m.group_id, s.id, s.base_offset, queen.job_lease_end_at_v1(v_now, k.lease_seconds, p_chosen[s.i] is not null),
+                       v_now, 1, p_workers[s.i], substr(p_hashes[s.i], 1, 16)
+                from moved m
+            )
+            select s.i, s.base_offset, s.created_at, k.queue, queen.job_id_v1(s.id, s.base_offset), 'Default', s.base_offset,
+                   k.lease_seconds, 1, 0, 1, p_blobs[s.i], s.count > 1, case when s.count > 1 then 0 else m.ms end, s.told
+            from moved m;
+        elsif found then
+            v_sizing := case when p_chosen[s.i] is not null then queen.lease_sizing_v1(k.cursor, v_now, s.i, s.base_offset, k.lease_seconds) end;
+            return query
+            update queen.log_consumers c
+            set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
+                 batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated, sizing, expiries_since_late_ack)
+                = (select * from queen.cursor_leased_v1(row(c.*), v_now, p_workers[s.i], k.lease_seconds, s.base_offset,
+                                                        s.base_offset + s.take - 1, false, null, v_sizing)),
+                last_change = nextval('queen.log_cursor_changes'),
+                generation = greatest(c.generation, c.total_consumed / 32)
+            where c.ctid = k.place and c.jobs_floor is null and (s.take = 1 or not queen.lease_sizing_isolates_v1(v_sizing))
+            returning s.i, s.base_offset, s.created_at, k.queue, s.id, k.partition, c.batch_end, k.lease_seconds, c.attempt_count, 0,
+                      s.take, p_blobs[s.i], s.take < s.count, null::int, s.told;
+        end if;
+        if not found then
+            ordinal := s.i;
+            base_offset := s.base_offset;
+            created_at := s.created_at;
+            told := s.told;
+            return next;
+        end if;
+    end loop;
 end
 $$;

@@ -3,18 +3,19 @@
 -- Parameters: as of log_push_multi_v1
 --             p_ids, p_windows  the partition of each segment, and its dedup window in seconds
 --             A segment whose id is NULL is decided already. p_complete is that of push_lock_v1.
--- Returns:    the segment, and those hashes
+--             With p_windows and p_complete NULL, the caller judges what lies below each vouch.
+-- Returns:    the segment, those hashes, and the end of the log that they reach
 -- Algorithm:  hosts that share a partition miss a few of each other's rows at every push. This clears all such segments in one
 --             statement. Above 4,096 pairs of a pushed and an unseen hash, log_push_search_v1 is faster.
 -- Tables:     log_partitions, log_txns (read)
 create or replace function queen.push_gaps_v1(p_ids uuid[], p_windows int[], p_complete boolean[], p_hashes bytea[], p_tell int,
                                               p_verified bigint[], p_verified_from bigint[], p_verified_ids uuid[],
                                               p_verified_at timestamptz[], p_unverified_at timestamptz[])
-returns table (ord bigint, told bytea)
+returns table (ord bigint, told bytea, last_offset bigint, last_created_at timestamptz)
 language sql
 stable
 as $$
-    select u.ord, g.told
+    select u.ord, g.told, p.last_offset, p.last_created_at
     from unnest(p_ids, p_complete, p_windows, p_hashes, p_verified, p_verified_from, p_verified_ids,
                 p_verified_at, p_unverified_at)
          with ordinality as u (id, complete, secs, hashes, upto, start, vouched_id, upto_at, unverified_at, ord)
@@ -28,8 +29,8 @@ as $$
           and t.base_offset >= (select x.base_offset from queen.log_txns x
                                 where x.partition_id = u.id and x.base_offset <= u.upto
                                 order by x.base_offset desc limit 1)) as g
-    where not u.complete and u.vouched_id = u.id and g.same_log
-      and (u.start <= p.txns_start or u.unverified_at < clock_timestamp() - make_interval(secs => u.secs))
+    where (p_complete is null or not u.complete) and u.vouched_id = u.id and g.same_log
+      and (p_windows is null or u.start <= p.txns_start or u.unverified_at < clock_timestamp() - make_interval(secs => u.secs))
       and (select every(position(substring(u.hashes from k.i for 16) in g.told) = 0)
            from generate_series(1, length(u.hashes), 16) as k (i))
 $$;
