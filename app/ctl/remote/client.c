@@ -297,6 +297,12 @@ bool client_call(struct client *client, const char *method, struct json_object *
     return done || terminal_error("%s", client->error.text);
 }
 
+bool client_has_header(const struct client *client, const char *name)
+{
+    struct curl_header *header;
+    return curl_easy_header(client->curl, name, 0, CURLH_HEADER, -1, &header) == CURLHE_OK;
+}
+
 int64_t client_retry_after_s(const struct client *client)
 {
     curl_off_t seconds = 0;

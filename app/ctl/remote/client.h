@@ -62,6 +62,9 @@ MUST_CHECK bool client_conclude(struct client *client, CURLcode result);
 /* The pause that the last answer asked for; 1 if it named none. */
 int64_t client_retry_after_s(const struct client *client);
 
+/* Whether the last answer had this header. */
+bool client_has_header(const struct client *client, const char *name);
+
 /* Prints a warning or note on stderr, unless the same text was printed before. */
 void client_say_once(struct client *client, const char *format, ...) PRINTF_LIKE(2, 3);
 

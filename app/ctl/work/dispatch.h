@@ -21,6 +21,7 @@ struct dispatch {
     /* Of fetch.c. */
     bool searching;         /* a separate search is under way */
     bool dry;               /* the last search found nothing in any queue */
+    bool caught_up;         /* the last job came from a poll, and was the only one ready */
     uint64_t search_due_ms; /* of the next one, where no poll can wait */
     uint64_t fetch_due_ms;  /* the end of the pause after a failed pop */
     int64_t fetch_pause_ms;

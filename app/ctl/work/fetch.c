@@ -91,6 +91,10 @@ struct search fetch_with_ack(struct dispatch *dispatch, size_t most)
     struct search search = {.source = dispatch->sources, .slots = fetch_room(dispatch, most)};
     if (search.slots == 0)
         dispatch->dry = false; /* the freed slots begin with a search, which keeps the priorities */
+    if (dispatch->dry && dispatch->caught_up &&
+        (dispatch->source_count == 1 ||
+         dispatch->consumer.busy[CALL_POLL] == dispatch->source_count))
+        search.slots = 0; /* a poll gets the next job, and waiting costs the database nothing */
     return search;
 }
 
@@ -137,7 +141,9 @@ static void fetch_read_pop(struct dispatch *dispatch, const struct call *call,
     dispatch->fetch_pause_ms = 0;
     task_read_pop(found, search.source, answer, call->lease_s);
     if (!TAILQ_EMPTY(found)) {
-        dispatch->dry = false; /* also after a short answer, because a retry comes alone */
+        /* A short answer proves nothing, because a retry comes alone. */
+        dispatch->caught_up = client_has_header(&call->client, "Queen-Drained");
+        dispatch->dry = dispatch->caught_up && (dispatch->dry || dispatch->source_count == 1);
     } else if (call->kind == CALL_POLL) {
         search.source->poll_due_ms = call->start_ms + SHORT_POLL_MS;
     } else if (search.final && search.source->rate_limited) {
