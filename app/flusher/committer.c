@@ -6,6 +6,7 @@
 #include "log/job_id.h"
 #include "pg/result.h"
 #include "pg/retry.h"
+#include "shm/board_hosts.h"
 
 #include <string.h>
 
@@ -23,7 +24,8 @@ PG_STATEMENT(ack_lease, "ack_lease",
              PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4);
 
 PG_STATEMENT(ack_completed, "ack_completed",
-             "select ordinal, released, queue from queen.log_ack_completed_v1($1, $2, $3, $4, $5)",
+             "select ordinal, released, queue, drained_at"
+             " from queen.log_ack_completed_v1($1, $2, $3, $4, $5)",
              PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_TEXT_ARRAY);
 
 static struct fold_batch *committer_first(struct committer *c)
@@ -171,12 +173,17 @@ static enum ack_verdict positional_verdict(const PGresult *r, int i, struct fold
     return ACK_COMMITTED;
 }
 
-static enum ack_verdict hash_verdict(const PGresult *r, int i, struct fold_row *row)
+static enum ack_verdict hash_verdict(struct shm *shm, const PGresult *r, int i,
+                                     struct fold_row *row)
 {
     if (!pg_get_bool(r, i, 1))
         return ACK_ADVANCED;
     if (!pg_is_null(r, i, 2))
         row->queue = table_hash(pg_get_bytes(r, i, 2), (struct slice){0});
+    if (PQnfields(r) > 3 && !pg_is_null(r, i, 3)) {
+        struct board_key key = {row->queue, table_hash(row->group, (struct slice){0})};
+        board_lease_was_last(shm, key, &row->partition_id, pg_get_int8(r, i, 3));
+    }
     return ACK_COMMITTED;
 }
 
@@ -193,7 +200,7 @@ static void committer_committed(struct committer *c, const PGresult *r)
         size_t index = from + (size_t)ordinal - 1;
         enum ack_verdict verdict = b->kind == FOLD_BY_OFFSET
                                        ? positional_verdict(r, i, b->rows[index], &grant)
-                                       : hash_verdict(r, i, b->rows[index]);
+                                       : hash_verdict(c->shm, r, i, b->rows[index]);
         (void)fold_answer_row(b, index, verdict, committer_answer, c);
     }
     buf_free(&grant);

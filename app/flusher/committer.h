@@ -11,6 +11,7 @@ struct committer {
     struct loop *loop;
     struct pg_lane *lane;
     struct verdict_box *verdicts;
+    struct shm *shm;
     struct slot_counters *counters;
     uint64_t patience_ms; /* from a batch's first ack on: then it is answered, tried or not */
     /* Called when a batch is answered: there may be a next one, and room for more records. Not

@@ -185,6 +185,7 @@ static bool flusher_start(struct flusher *f, struct err *err)
         .loop = f->loop,
         .verdicts = verdict_box_new(f->loop, f->shm, s->run_dir, worker_slots,
                                     flusher_stop_when_drained, f),
+        .shm = f->shm,
         .counters = f->slot.counters,
         .patience_ms = flusher_patience_ms(s),
         .idle = flusher_idle,

@@ -81,10 +81,7 @@ static void hints_pass(struct hints *h, const struct wake_record *records, size_
 /* Of another host: pushes, or leases that have ended. */
 static void hints_heard(void *owner, const struct wake_record *records, size_t count)
 {
-    struct hints *h = owner;
-    for (size_t i = 0; i < count; i++)
-        board_doubt(h->keeper->shm, (struct board_key){records[i].queue, records[i].group});
-    hints_pass(h, records, count);
+    hints_pass(owner, records, count);
 }
 
 static void hints_written(struct hints *h, const struct wake_record *records, size_t count)

@@ -3,6 +3,7 @@
 #include "keeper/hosts.h"
 
 #include "base/table.h"
+#include "keeper/hint_list.h"
 #include "pg/result.h"
 #include "shm/board.h"
 #include "wire/hex.h"
@@ -19,15 +20,6 @@ enum {
     STATEMENT_MS = 5000,
     PAUSE_MS = 10,             /* between hints */
     EVERYTHING_PAUSE_MS = 100, /* after one that makes every parked pop look */
-    QUEUES_MAX = PIPE_BUF / sizeof(struct wake_record), /* more: "every queue" */
-};
-
-#define HINT_GROUP_FOLLOWS UINT64_MAX
-#define HINT_ANY_GROUP     UINT64_MAX
-
-struct hint {
-    uint64_t queue;
-    uint64_t group; /* whom more than new messages concerns; 0 = nobody */
 };
 
 struct hosts {
@@ -40,9 +32,11 @@ struct hosts {
     struct pg_job announce, send;
     uint64_t waiting_until_ms;           /* polls wait on other hosts */
     uint64_t announce_at_ms, send_at_ms; /* not before */
-    struct hint queues[QUEUES_MAX];      /* to be told */
-    uint64_t sent[QUEUES_MAX];           /* the words of the statement in flight */
-    size_t queue_count, sent_count;
+    uint64_t hears_until_ms;             /* they know that polls wait here */
+    struct wake_record detailed;         /* its detail is the next in the FIFO */
+    struct hint_list hints;              /* to be told */
+    uint64_t sent[HINT_WORDS_MAX];       /* the words of the statement in flight */
+    size_t sent_count;
     bool has_others; /* other hosts were running at the last announcement */
 };
 
@@ -52,60 +46,9 @@ PG_STATEMENT(send_statement, "host_hint", "select pg_notify('queen_hints', encod
 
 static void hosts_arm(struct hosts *h)
 {
-    if (h->queue_count > 0 && h->send.state == PG_JOB_IDLE && !loop_timer_armed(&h->send_timer))
+    if (h->hints.queue_count + h->hints.event_count > 0 && h->send.state == PG_JOB_IDLE &&
+        !loop_timer_armed(&h->send_timer))
         loop_timer_set(h->keeper->loop, &h->send_timer, h->send_at_ms);
-}
-
-static void hosts_add(struct hosts *h, const struct wake_record *record)
-{
-    struct hint hint = {record->queue, record->group};
-    if (record->group == 0 && !wake_is_push(record->partition, record->group))
-        hint.group = HINT_ANY_GROUP;
-    for (size_t i = 0; i < h->queue_count; i++) {
-        struct hint *known = &h->queues[i];
-        if (known->queue != hint.queue && known->queue != 0)
-            continue;
-        if (hint.group != 0 && hint.group != known->group)
-            known->group = known->group == 0 ? hint.group : HINT_ANY_GROUP;
-        return;
-    }
-    if (hint.queue == 0 || h->queue_count == QUEUES_MAX) {
-        h->queue_count = 0;
-        hint = (struct hint){0, HINT_ANY_GROUP};
-    }
-    h->queues[h->queue_count++] = hint;
-}
-
-/* Every queue is sent, and its group while there is room. */
-static void hosts_encode(struct hosts *h)
-{
-    size_t spare = QUEUES_MAX - h->queue_count;
-    h->sent_count = 0;
-    for (size_t i = 0; i < h->queue_count; i++) {
-        h->sent[h->sent_count++] = h->queues[i].queue;
-        if (h->queues[i].group == HINT_ANY_GROUP || spare < 2)
-            continue;
-        h->sent[h->sent_count++] = HINT_GROUP_FOLLOWS;
-        h->sent[h->sent_count++] = h->queues[i].group;
-        spare -= 2;
-    }
-}
-
-/* Returns the number of records, which is at most that of the words. */
-static size_t hosts_decode(const uint64_t *words, size_t count, struct wake_record *records)
-{
-    size_t n = 0;
-    for (size_t i = 0; i < count; i++) {
-        uint64_t queue = words[i];
-        bool narrow = i + 2 < count && words[i + 1] == HINT_GROUP_FOLLOWS;
-        records[n++] = (struct wake_record){queue, narrow ? WAKE_SOME_PARTITION : 0, 0};
-        if (!narrow)
-            continue;
-        i += 2;
-        if (words[i] != 0 && words[i] != WAKE_TURN)
-            records[n++] = (struct wake_record){queue, 0, words[i]};
-    }
-    return n;
 }
 
 void hosts_tell(struct hosts *h, const struct wake_record *records, size_t count)
@@ -113,17 +56,40 @@ void hosts_tell(struct hosts *h, const struct wake_record *records, size_t count
     if (!slot_hosts_wait(h->keeper->shm))
         return;
     for (size_t i = 0; i < count; i++)
-        hosts_add(h, &records[i]);
+        hint_list_add(&h->hints, &records[i]);
     hosts_arm(h);
+}
+
+static void hosts_add_detail(struct hosts *h, const struct wake_record *record)
+{
+    struct wake_detail detail;
+    memcpy(&detail, record, sizeof detail);
+    struct board_event event = {.key = {h->detailed.queue, h->detailed.group},
+                                .partition = detail.partition,
+                                .last = detail.last};
+    /* Only a host that hears of the others' pushes knows that a lease has left nothing behind. */
+    if (event.key.group == 0 || loop_now_ms(h->keeper->loop) < h->hears_until_ms)
+        hint_list_add_event(&h->hints, &event);
+    else
+        hint_list_add(&h->hints, &h->detailed);
+    h->detailed = (struct wake_record){0};
 }
 
 static void hosts_read(struct loop_io *io, uint32_t events)
 {
     (void)events;
-    struct wake_record records[QUEUES_MAX];
+    struct hosts *h = TABLE_OWNER(io, struct hosts, in);
+    struct wake_record records[HINT_WORDS_MAX];
     ssize_t n = read(io->fd, records, sizeof records);
-    if (n > 0)
-        hosts_tell(TABLE_OWNER(io, struct hosts, in), records, (size_t)n / sizeof *records);
+    for (ssize_t i = 0; i < n / (ssize_t)sizeof *records; i++) {
+        if (h->detailed.partition == WAKE_DETAIL_FOLLOWS)
+            hosts_add_detail(h, &records[i]);
+        else if (records[i].partition == WAKE_DETAIL_FOLLOWS)
+            h->detailed = records[i];
+        else
+            hint_list_add(&h->hints, &records[i]);
+    }
+    hosts_arm(h);
 }
 
 static void send_build(struct pg_job *job, struct pg_params *params)
@@ -143,8 +109,7 @@ static void send_tick(struct loop_timer *timer)
 {
     struct hosts *h = TABLE_OWNER(timer, struct hosts, send_timer);
     uint64_t now = loop_now_ms(h->keeper->loop);
-    hosts_encode(h);
-    h->queue_count = 0;
+    h->sent_count = hint_list_take(&h->hints, h->keeper->shm, h->sent);
     h->send_at_ms = now + (h->sent[0] == 0 ? EVERYTHING_PAUSE_MS : PAUSE_MS);
     h->send.deadline_ms = now + STATEMENT_MS;
     pg_lane_submit(h->lane, &h->send);
@@ -154,18 +119,18 @@ static void hosts_notified(void *owner, const char *payload)
 {
     struct hosts *h = owner;
     struct slice text = slice_of(payload);
-    uint64_t queues[QUEUES_MAX];
-    struct wake_record records[QUEUES_MAX] = {{0}};
+    uint64_t queues[HINT_WORDS_MAX];
+    struct wake_record records[HINT_WORDS_MAX] = {{0}};
     size_t count = text.n / (2 * sizeof *queues);
     if (strcmp(payload, "waiting") == 0) {
         h->waiting_until_ms = loop_now_ms(h->keeper->loop) + WAITING_MS;
         atomic_store(&h->keeper->slot.counters->hosts_waiting, 1);
         return;
     }
-    if (count == 0 || count > QUEUES_MAX || text.n % (2 * sizeof *queues) != 0 ||
+    if (count == 0 || count > HINT_WORDS_MAX || text.n % (2 * sizeof *queues) != 0 ||
         !hex_decode(text, (uint8_t *)queues))
         return; /* not from a keeper */
-    h->heard(h->owner, records, hosts_decode(queues, count, records));
+    h->heard(h->owner, records, hint_words_enter(h->keeper->shm, queues, count, records));
 }
 
 static void announce_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -174,6 +139,7 @@ static void announce_done(struct pg_job *job, const struct pg_outcome *outcome)
     if (outcome->status != PG_DONE)
         return;
     h->announce_at_ms = loop_now_ms(h->keeper->loop) + ANNOUNCE_MS;
+    h->hears_until_ms = loop_now_ms(h->keeper->loop) + WAITING_MS;
     h->has_others = pg_get_bool(outcome->result, 0, 0);
 }
 

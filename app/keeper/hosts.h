@@ -1,10 +1,7 @@
 /* Hosts: wake-ups for parked pops travel between the keepers of one database, by NOTIFY on the
  * channel queen_hints. Payloads:
  *   "waiting"       polls wait on the sender's host: tell it of work for the next half minute
- *   hex digits      there may be work in these queues, 16 digits each (struct wake_record.queue)
- * A queue may be followed by 16 times "f" and a group: beside new messages, only that group has got
- * anything, or with 0 none. Polls of other groups that a pause or limit blocks then stay parked.
- * Older hosts take both words for queues that they do not have.
+ *   hex digits      the words of hint_list.h, 16 digits each
  * One that is lost costs a fallback poll. Behind a pooler that does not keep a session per client
  * nothing is heard, and so nothing but "waiting" is sent. */
 #ifndef KEEPER_HOSTS_H
@@ -15,7 +12,8 @@
 
 struct hosts;
 
-/* What another host tells: at most PIPE_BUF bytes of records, valid during the call. */
+/* What another host tells: at most PIPE_BUF bytes of records, valid during the call. The ready
+ * board knows of them already. */
 typedef void hosts_heard(void *owner, const struct wake_record *records, size_t count);
 
 /* Listens, and passes on what the workers of this host tell each other. NULL with err. */

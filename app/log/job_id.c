@@ -12,16 +12,20 @@ struct uuid job_id_make(const struct uuid *partition, int64_t offset)
     return id;
 }
 
+bool job_id_is(const struct uuid *id)
+{
+    return id->bytes[VERSION_BYTE] >> 4 == JOB_VERSION;
+}
+
 struct uuid job_id_of_message(const struct uuid *partition, int64_t offset)
 {
-    return partition->bytes[VERSION_BYTE] >> 4 == JOB_VERSION ? job_id_make(partition, offset)
-                                                              : *partition;
+    return job_id_is(partition) ? job_id_make(partition, offset) : *partition;
 }
 
 int64_t job_id_offset(const struct uuid *id)
 {
     int64_t number = 0;
-    if (id->bytes[VERSION_BYTE] >> 4 != JOB_VERSION)
+    if (!job_id_is(id))
         return -1;
     for (size_t at = OFFSET_BYTE; at < sizeof id->bytes; at++)
         number = number << 8 | id->bytes[at];

@@ -12,6 +12,9 @@ struct uuid job_id_make(const struct uuid *partition, int64_t offset);
 /* The partitionId that clients know the message at an offset of any partition by. */
 struct uuid job_id_of_message(const struct uuid *partition, int64_t offset);
 
+/* Whether it is the id of a job partition, or of a job in one. */
+bool job_id_is(const struct uuid *id);
+
 /* The offset in the id of a job; -1 for the id of any partition. */
 int64_t job_id_offset(const struct uuid *id);
 

@@ -5,6 +5,7 @@
 #include "shm/board_tables.h"
 
 #include "base/clock.h"
+#include "log/job_id.h"
 
 enum {
     BOARD_LIST_MOST = 4, /* pushes fill at most one part in four of a shard with one list */
@@ -54,7 +55,7 @@ static bool list_sure(const struct board_list *list, uint64_t doubted, uint64_t 
 
 /* doubted: of every list. */
 static void list_take(const struct board_visit *v, struct board_list *list, uint64_t doubted,
-                      uint64_t trust, uint32_t least, struct board_turn *turn)
+                      uint64_t trust, struct board_terms terms, struct board_turn *turn)
 {
     uint64_t now = clock_mono_us();
     struct board_entry *e;
@@ -68,20 +69,23 @@ static void list_take(const struct board_visit *v, struct board_list *list, uint
            now - e->since >= trust)
         board_entry_move(v, e, ENTRY_READY, true);
     bool sure = list_sure(list, doubted, trust, now);
-    bool serves = list->looked != 0 && !list->closed;
+    bool serves = board_list_serves(list);
     const struct board_queue *ready = &list->queues[ENTRY_READY];
     e = serves ? board_entry_at(v, ready->first) : NULL;
     turn->ask = !sure && list_is_stale(list, trust, now);
     if (turn->ask) /* the others go on with what is there */
         list->asked = now;
     turn->from = list->reached != BOARD_END ? list->reached : BOARD_START;
-    if (least > 1 && ready->length < least)
+    bool jobs = e != NULL && job_id_is(&e->partition);
+    bool keeps_up = terms.few > 0 && ready->length <= (sure || !terms.all ? terms.few : 0);
+    if (terms.least > 1 && ready->length < terms.least && !keeps_up && !jobs)
         return;
     if (e != NULL) {
-        board_entry_move(v, e, ENTRY_CLAIMED, false);
-        e->more = false;
+        turn->backlog = e->more = jobs && e->more;
+        if (!turn->backlog)
+            board_entry_move(v, e, ENTRY_CLAIMED, false);
         turn->partition = e->partition;
-        turn->answer = BOARD_TAKEN;
+        turn->answer = jobs ? BOARD_JOBS : BOARD_TAKEN;
     } else if (serves) {
         turn->answer = BOARD_EMPTY;
         turn->again_ms = turn->ask ? (int64_t)(trust / MS) : list_pause_ms(list, sure, now);
@@ -89,7 +93,7 @@ static void list_take(const struct board_visit *v, struct board_list *list, uint
 }
 
 struct board_turn board_take(struct shm *shm, struct board_key key, uint32_t trust_ms,
-                             uint32_t least)
+                             struct board_terms terms)
 {
     struct board_turn turn = {.answer = BOARD_CLOSED, .again_ms = -1};
     struct board_visit v = board_enter(shm, key.queue);
@@ -97,28 +101,39 @@ struct board_turn board_take(struct shm *shm, struct board_key key, uint32_t tru
     if (list == NULL)
         list = board_list_new(&v, key);
     if (list != NULL)
-        list_take(&v, list, atomic_load(&board_head(shm)->doubted), trust_ms * MS, least, &turn);
+        list_take(&v, list, atomic_load(&board_head(shm)->doubted), trust_ms * MS, terms, &turn);
     v.shard->taken += turn.answer == BOARD_TAKEN;
     v.shard->asked += turn.ask;
     board_leave(&v);
     return turn;
 }
 
-bool board_has_ready(struct shm *shm, struct board_key key)
+/* -1: the board does not serve the key. */
+static int64_t board_count_ready(struct shm *shm, struct board_key key)
 {
     struct board_visit v = board_enter(shm, key.queue);
     const struct board_list *list = board_list_find(&v, key);
-    bool has =
-        list != NULL && list->looked != 0 && !list->closed && list->queues[ENTRY_READY].length > 0;
+    bool serves = board_list_serves(list);
+    int64_t count = serves ? (int64_t)list->queues[ENTRY_READY].length : -1;
     board_leave(&v);
-    return has;
+    return count;
+}
+
+bool board_is_idle(struct shm *shm, struct board_key key)
+{
+    return board_count_ready(shm, key) == 0;
+}
+
+bool board_has_ready(struct shm *shm, struct board_key key)
+{
+    return board_count_ready(shm, key) > 0;
 }
 
 bool board_is_drained(struct shm *shm, struct board_key key, const struct uuid *partition)
 {
     struct board_visit v = board_enter(shm, key.queue);
     const struct board_list *list = board_list_find(&v, key);
-    bool serves = list != NULL && list->looked != 0 && !list->closed;
+    bool serves = board_list_serves(list);
     const struct board_entry *e = serves ? board_entry_find(&v, list, partition) : NULL;
     bool drained = serves && (e == NULL || e->state == ENTRY_GONE);
     board_leave(&v);
@@ -131,7 +146,7 @@ static bool list_may_continue(const struct board_visit *v, const struct board_li
 {
     uint64_t now = clock_mono_us();
     const struct board_entry *oldest = board_entry_at(v, list->queues[ENTRY_READY].first);
-    return list->looked != 0 && !list->closed && now < list->due &&
+    return board_list_serves(list) && now < list->due &&
            (oldest == NULL ? !others_wait : now - oldest->since < PATIENCE) &&
            (list_sure(list, doubted, trust, now) || !list_is_stale(list, trust, now));
 }
@@ -219,7 +234,7 @@ void board_missed(struct shm *shm, struct board_key key, const struct uuid *part
         if (e->more)
             board_entry_move(&v, e, ENTRY_READY, false);
         else
-            board_entry_done(&v, e);
+            board_entry_missed(&v, e);
     }
     /* It may be empty, or locked by another call, or not be the group's: PostgreSQL knows. */
     if (list != NULL)
@@ -228,14 +243,43 @@ void board_missed(struct shm *shm, struct board_key key, const struct uuid *part
     board_leave(&v);
 }
 
-static bool list_released(const struct board_visit *v, struct board_list *list,
-                          const struct uuid *partition, bool again)
+/* Returns whether there were any. */
+static bool list_miss_ready(const struct board_visit *v, const struct board_list *list,
+                            uint64_t asked_us)
 {
+    const struct board_queue *ready = &list->queues[ENTRY_READY];
+    uint32_t before = ready->length;
+    for (struct board_entry *e = board_entry_at(v, ready->first), *next; e != NULL; e = next) {
+        next = board_entry_at(v, e->after);
+        if (e->since < asked_us && !board_entry_heard_since(e, asked_us))
+            board_entry_missed(v, e);
+    }
+    return ready->length < before;
+}
+
+void board_missed_all(struct shm *shm, struct board_key key, uint64_t asked_us)
+{
+    struct board_visit v = board_enter(shm, key.queue);
+    struct board_list *list = board_list_find(&v, key);
+    if (list != NULL && list_miss_ready(&v, list, asked_us))
+        list->doubted = clock_mono_us();
+    board_leave(&v);
+}
+
+bool board_list_released(const struct board_visit *v, struct board_list *list,
+                         const struct uuid *partition, bool again)
+{
+    if (job_id_is(partition)) {
+        if (again)
+            (void)board_jobs_ready(v, list, partition, BOARD_END);
+        return again;
+    }
     struct board_entry *e = board_entry_find(v, list, partition);
     if (e == NULL) { /* leased by who did not tell: what is left there is not known */
         (void)board_entry_new(v, list, partition, ENTRY_READY);
         return true;
     }
+    board_entry_hear(e);
     if (e->state == ENTRY_GONE)
         board_entry_move(v, e, ENTRY_READY, false);
     if (e->state != ENTRY_LEASED)
@@ -252,22 +296,25 @@ bool board_released(struct shm *shm, struct board_key key, const struct uuid *pa
 {
     struct board_visit v = board_enter(shm, key.queue);
     struct board_list *list = board_list_find(&v, key);
-    bool ready = list == NULL || list->closed || list_released(&v, list, partition, again);
+    bool ready = list == NULL || list->closed || board_list_released(&v, list, partition, again);
     board_leave(&v);
     return ready;
 }
 
-/* doubted: of every list. */
-static void list_pushed(const struct board_visit *v, struct board_list *list, uint64_t doubted,
-                        const struct uuid *partition, int64_t last)
+void board_list_pushed(const struct shm *shm, const struct board_visit *v, struct board_list *list,
+                       const struct uuid *partition, int64_t last)
 {
-    uint64_t now = clock_mono_us();
+    uint64_t now = clock_mono_us(), doubted = atomic_load(&board_head(shm)->doubted);
     if (now - list->used > BOARD_UNUSED) {
         board_list_free(v, list);
         return;
     }
     if (list->closed) {
         list->doubted = now; /* an answer from before must not open it as if it knew all */
+        return;
+    }
+    if (job_id_is(partition)) {
+        (void)board_jobs_ready(v, list, partition, last);
         return;
     }
     struct board_entry *e = board_entry_find(v, list, partition);
@@ -285,6 +332,8 @@ static void list_pushed(const struct board_visit *v, struct board_list *list, ui
         list->doubted = now;
         board_entry_move(v, e, ENTRY_LEASED, false);
     }
+    if (e != NULL)
+        board_entry_hear(e);
     if (e != NULL && e->last < last) {
         e->last = last;
         e->more = true;
@@ -299,9 +348,25 @@ void board_pushed(struct shm *shm, uint64_t queue, const struct uuid *partition,
          l = next) {
         next = board_list_at(&v, l->next);
         if (l->key.queue == queue)
-            list_pushed(&v, l, atomic_load(&board_head(shm)->doubted), partition, last);
+            board_list_pushed(shm, &v, l, partition, last);
     }
     board_leave(&v);
+}
+
+/* Drops what a complete answer has left out, and what was only kept for an answer on its way. */
+static void list_prune(const struct board_visit *v, const struct board_list *list,
+                       const struct board_look *look)
+{
+    struct board_entry *e, *next;
+    bool complete = look->from == BOARD_START && look->reached == BOARD_END;
+    if (complete)
+        (void)list_miss_ready(v, list, look->asked_us);
+    for (e = board_entry_at(v, list->queues[ENTRY_GONE].first); e != NULL; e = next) {
+        next = board_entry_at(v, e->after);
+        bool held = e->more && (look->next_ms >= 0 || !complete);
+        if (!held || e->since + BOARD_UNUSED < look->asked_us)
+            board_entry_free(v, e);
+    }
 }
 
 /* Puts what PostgreSQL named in front, the oldest first; or behind what earlier parts of the answer
@@ -318,17 +383,19 @@ static bool list_enter(const struct board_visit *v, struct board_list *list,
             e = board_entry_new(v, list, partition, ENTRY_READY);
         if (e == NULL)
             return false;
+        if (job_id_is(partition) && (e->state == ENTRY_READY || e->since < look->asked_us))
+            (void)board_jobs_ready(v, list, partition, BOARD_END);
         freed += e->state == ENTRY_LEASED && e->since < look->asked_us;
         if ((e->state == ENTRY_READY && front) ||
             (e->state >= ENTRY_LEASED && e->since < look->asked_us))
             board_entry_move(v, e, ENTRY_READY, front);
+        if (e->state == ENTRY_READY)
+            board_entry_hear(e);
     }
     /* Asking again and again pays only while an answer frees a good part of the leases. */
     list->acked_elsewhere = front && look->reached == BOARD_END && freed > 1 &&
                             freed * BOARD_FREED_SHARE >= list->queues[ENTRY_LEASED].length;
-    struct board_entry *gone;
-    while ((gone = board_entry_at(v, list->queues[ENTRY_GONE].first)) != NULL)
-        board_entry_free(v, gone);
+    list_prune(v, list, look);
     return true;
 }
 
@@ -351,6 +418,8 @@ static void list_looked(const struct board_visit *v, struct board_list *list,
         return;
     const struct board_entry *leased = board_entry_at(v, list->queues[ENTRY_LEASED].last);
     bool later = leased != NULL && leased->since >= list->began; /* it may end sooner */
+    const struct board_entry *gone = board_entry_at(v, list->queues[ENTRY_GONE].last);
+    later |= gone != NULL && gone->since >= list->began; /* a job may be due sooner */
     list->due = later && list->due < list->soonest ? list->due : list->soonest;
 }
 

@@ -20,6 +20,7 @@ struct board_key {
 
 enum board_answer {
     BOARD_TAKEN,  /* it is the caller's to claim; board_served() or board_missed() follows */
+    BOARD_JOBS,   /* the same of a job partition; board_jobs_claimed() follows */
     BOARD_EMPTY,  /* nothing is claimable, as far as is known here */
     BOARD_CLOSED, /* the key is not served from the board: SQL searches */
 };
@@ -30,19 +31,30 @@ struct board_turn {
      * Whoever was told BOARD_EMPTY looks here again then. */
     bool ask;
     int64_t from;
-    struct uuid partition; /* BOARD_TAKEN */
+    struct uuid partition; /* BOARD_TAKEN, BOARD_JOBS */
+    bool backlog;          /* BOARD_JOBS: several are ready */
     int64_t again_ms;      /* BOARD_EMPTY: look here again after so long; -1 = when woken */
 };
 
+/* When a pop lets the board name its partitions. Otherwise it gets BOARD_CLOSED. */
+struct board_terms {
+    uint32_t least; /* if so many are ready; 1 = always */
+    uint32_t few;   /* or if at most so many are; 0 = no such exception */
+    bool all;       /* it takes several, so the board must be sure that it knows of those few */
+};
+
 /* Takes the partition that has been claimable for longest. trust_ms: how old the last answer of
- * PostgreSQL may be. least: BOARD_CLOSED unless so many are ready; 1 for who wants one. */
+ * PostgreSQL may be. */
 MUST_CHECK struct board_turn board_take(struct shm *shm, struct board_key key, uint32_t trust_ms,
-                                        uint32_t least);
+                                        struct board_terms terms);
 
 /* Nothing is left for the key in the partition and nobody has it, as far as is known here: the next
  * message that is pushed there can be had at once. */
 MUST_CHECK bool board_is_drained(struct shm *shm, struct board_key key,
                                  const struct uuid *partition);
+
+/* Whether the board serves the key, and would name no partition now. */
+MUST_CHECK bool board_is_idle(struct shm *shm, struct board_key key);
 
 /* Whether board_take() would name a partition now. */
 MUST_CHECK bool board_has_ready(struct shm *shm, struct board_key key);
@@ -62,10 +74,23 @@ void board_want(struct shm *shm, struct board_key key);
  * delivery. more: something is left behind it. */
 void board_served(struct shm *shm, struct board_key key, const struct uuid *partition,
                   uint64_t lease_ms, int64_t batch_end, bool more);
+/* What a claim has found in a job partition. */
+struct board_jobs_claim {
+    struct uuid partition;
+    uint64_t asked_us; /* clock_mono_us() before the statement was sent */
+    int64_t upto;      /* the last new job that it got; -1 = none */
+    int64_t next_ms;   /* until another job may be ready; 0 = now, -1 = never */
+};
+/* Returns whether it shows a backlog that other polls have not been woken for. */
+MUST_CHECK bool board_jobs_claimed(struct shm *shm, struct board_key key,
+                                   const struct board_jobs_claim *claim);
 /* A taken partition was not needed: it is the next again. */
 void board_returned(struct shm *shm, struct board_key key, const struct uuid *partition);
 /* The claim of a taken partition brought nothing. */
 void board_missed(struct shm *shm, struct board_key key, const struct uuid *partition);
+/* The same of every partition that was ready at asked_us, when a search began that found nothing.
+ */
+void board_missed_all(struct shm *shm, struct board_key key, uint64_t asked_us);
 /* Its lease has ended. again: with something left to deliver for certain; otherwise only what
  * board_served() said or what was pushed since makes it claimable. Returns whether it may be. */
 bool board_released(struct shm *shm, struct board_key key, const struct uuid *partition,

@@ -137,10 +137,27 @@ void board_entry_free(const struct board_visit *v, struct board_entry *e)
 void board_entry_done(const struct board_visit *v, struct board_entry *e)
 {
     const struct board_list *list = &v->lists[e->list];
+    e->more = false;
     if (list->asked > list->looked)
         board_entry_move(v, e, ENTRY_GONE, false);
     else
         board_entry_free(v, e);
+}
+
+void board_entry_missed(const struct board_visit *v, struct board_entry *e)
+{
+    board_entry_move(v, e, ENTRY_GONE, false);
+    e->more = true;
+}
+
+void board_entry_hear(struct board_entry *e)
+{
+    e->heard = (uint32_t)clock_mono_us();
+}
+
+bool board_entry_heard_since(const struct board_entry *e, uint64_t asked_us)
+{
+    return (uint32_t)(e->heard - asked_us) <= clock_mono_us() - asked_us;
 }
 
 struct board_entry *board_entry_new(const struct board_visit *v, struct board_list *list,

@@ -14,7 +14,8 @@
 #define BOARD_UNUSED UINT64_C(60000000)
 #define BOARD_NEVER  UINT64_MAX
 
-/* ENTRY_GONE: nothing is left there, which an answer that is on its way may not know yet. */
+/* ENTRY_GONE: nothing is left there, which an answer that is on its way may not know yet. With
+ * `more`, it had work but could not be claimed, so another host may hold it. */
 enum board_state { ENTRY_READY, ENTRY_CLAIMED, ENTRY_LEASED, ENTRY_GONE, ENTRY_STATES };
 
 /* A place in an array of the shard: 1 + index, 0 = none. */
@@ -29,6 +30,7 @@ struct board_entry {
     board_ref before, after; /* in the queue of its state */
     uint8_t state;           /* enum board_state */
     bool more; /* leased: with something behind the batch; claimed: if in vain, then once more */
+    uint32_t heard; /* the low bits of the time when it was last said to have work */
 };
 
 struct board_queue {
@@ -99,12 +101,23 @@ void board_entry_move(const struct board_visit *v, struct board_entry *e, enum b
                       bool first);
 /* Nothing is left in the partition. */
 void board_entry_done(const struct board_visit *v, struct board_entry *e);
+/* It could not be claimed. */
+void board_entry_missed(const struct board_visit *v, struct board_entry *e);
+/* It has got work just now; and whether it has since a statement was sent. */
+void board_entry_hear(struct board_entry *e);
+bool board_entry_heard_since(const struct board_entry *e, uint64_t asked_us);
 void board_entry_free(const struct board_visit *v, struct board_entry *e);
 
 /* NULL for 0. */
 static inline struct board_list *board_list_at(const struct board_visit *v, board_ref ref)
 {
     return ref == 0 ? NULL : &v->lists[ref - 1];
+}
+
+/* Whether pops are served from it. It may be NULL. */
+static inline bool board_list_serves(const struct board_list *list)
+{
+    return list != NULL && list->looked != 0 && !list->closed;
 }
 
 /* All lists of one queue are in the same bucket. */
@@ -117,5 +130,16 @@ struct board_list *board_list_new(const struct board_visit *v, struct board_key 
 /* Frees its partitions; board_list_free() itself as well. */
 void board_list_clear(const struct board_visit *v, const struct board_list *list);
 void board_list_free(const struct board_visit *v, struct board_list *list);
+
+/* board_pushed() and board_released() for one list. The first may free it. */
+void board_list_pushed(const struct shm *shm, const struct board_visit *v, struct board_list *list,
+                       const struct uuid *partition, int64_t last);
+bool board_list_released(const struct board_visit *v, struct board_list *list,
+                         const struct uuid *partition, bool again);
+
+/* The list's job partition has work up to the offset `last`, or with BOARD_END anywhere. id: its
+ * own, or that of a job. NULL: there is no room. */
+struct board_entry *board_jobs_ready(const struct board_visit *v, struct board_list *list,
+                                     const struct uuid *id, int64_t last);
 
 #endif

@@ -73,6 +73,15 @@ struct wake_record {
 /* In place of the partition that messages were stored in, if that is not known. */
 #define WAKE_SOME_PARTITION UINT64_MAX
 
+/* To the keeper, in place of the partition: the next record of the same write is a wake_detail.
+ * Together they are a struct board_event. */
+#define WAKE_DETAIL_FOLLOWS (UINT64_MAX - 1)
+struct wake_detail {
+    struct uuid partition;
+    int64_t last;
+};
+_Static_assert(sizeof(struct wake_detail) == sizeof(struct wake_record), "it takes one's place");
+
 /* A record with a partition and no group tells only of new messages. */
 static inline bool wake_is_push(uint64_t partition, uint64_t group)
 {

@@ -5,7 +5,6 @@
 #include "store/dedup_params.h"
 
 enum {
-    TELL_MAX = 4096, /* hashes that a result may report of one partition; 64 kB */
     STATUS_DUPLICATE = 2,
     STATUS_LIMITED = 3,
 };
@@ -91,7 +90,7 @@ void store_bind(struct store store, struct store_segment *segments, size_t count
     dedup_put_suspects(store.suspects, params);
     PG_ARRAY(params, PG_TEXT, count, segments[i].queue);
     PG_ARRAY(params, PG_TEXT, count, segments[i].partition);
-    pg_param_int4(params, store.index != NULL ? TELL_MAX : 0);
+    pg_param_int4(params, store.index != NULL ? STORE_TELL_MAX : 0);
 }
 
 size_t store_row_segment(const PGresult *r, int row, size_t count)

@@ -11,6 +11,8 @@
 
 #include <libpq-fe.h>
 
+enum { STORE_TELL_MAX = 4096 }; /* hashes that a result may report of one partition; 64 kB */
+
 /* The parts of a process that a write uses, all borrowed. The scratch parts hold nothing between
  * two calls, so one thread's statements can share them. */
 struct store {

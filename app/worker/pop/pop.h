@@ -39,6 +39,7 @@ struct pop_set {
     bool limited;                 /* the last empty claim lacked room: counted in pop_limited */
     bool blocked;                 /* the last claim lacked room, so pushes do not wake it */
     bool known_empty;             /* the last claim came back empty, no wake-up since */
+    bool flowing;                 /* the last claim got messages */
     struct loop_timer look_timer; /* SQL said when something may become claimable */
     uint64_t refused_until_ms;    /* no wake-up brings a claim before */
     enum pop_policy policy;       /* what the last claim was told */
@@ -69,6 +70,10 @@ struct pop_call {
     uint64_t missed_ms;      /* its first claim came back empty; 0 = not yet */
     bool looked;             /* its first claim was sent */
     uint64_t claim_until_ms; /* no claim starts later: the caller may be gone before its answer */
+    bool has_jobs_turn;      /* the ready board has named job_partition, and awaits the result */
+    bool jobs_backlog;       /* with that turn: as in struct board_turn */
+    bool leaves_more;        /* messages may follow those that it has claimed */
+    struct uuid job_partition;
     struct pop_receipt *receipt; /* may be NULL */
     /* The request, copied: the call may outlive it. Slices point into text. */
     bool wait, auto_ack, discovery, pinned;
@@ -103,6 +108,27 @@ struct pop_engine {
     uint64_t keeper_looks, keeper_looked_ms; /* slot_keeper_looks(), and when it last moved */
     bool met_encrypted[1024];                /* by queue hash: pop_encrypted.h */
 };
+
+/* The bounds of a batch that autopilot chooses, as in log_pop_autopilot_v1. */
+enum { POP_AUTO_BATCH_MIN = 100, POP_AUTO_BATCH_MAX = 1000 };
+
+/* The most messages and partitions of a claim without a search. Autopilot gets one partition. */
+static inline int32_t pop_call_budget(const struct pop_call *call)
+{
+    return call->batch > 0 ? call->batch : POP_AUTO_BATCH_MAX;
+}
+
+static inline int32_t pop_call_width(const struct pop_call *call)
+{
+    int32_t budget = pop_call_budget(call);
+    return call->partitions == 0 ? 1 : call->partitions < budget ? call->partitions : budget;
+}
+
+/* Whether the rules of autopilot apply to its lease. */
+static inline bool pop_call_is_sized(const struct pop_call *call)
+{
+    return call->default_batch || call->partitions == 0;
+}
 
 static inline struct slice pop_call_lease(const struct pop_call *call)
 {

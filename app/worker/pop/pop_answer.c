@@ -39,6 +39,7 @@ void pop_call_free(struct pop_call *call)
 {
     struct worker *w = call->w;
     loop_timer_cancel(w->loop, &call->deadline_timer);
+    pop_call_return_turn(call);
     bool was_queued = call->state == POP_QUEUED;
     pop_call_move(call, POP_IDLE, NULL, false);
     if (was_queued && call->set != NULL)
@@ -204,6 +205,14 @@ static struct pop_return *pop_call_leases(const struct pop_call *call, const PGr
     return back;
 }
 
+/* A consumer that knows that it has caught up goes back to a long poll, which costs no claim. */
+static struct slice pop_call_headers(const struct pop_call *call)
+{
+    bool drained = call->wait && !call->leaves_more && pop_ready_serves(call) &&
+                   board_is_idle(call->w->shm, pop_call_key(call));
+    return drained ? SLICE_LITERAL("Queen-Drained: true\r\n") : (struct slice){0};
+}
+
 void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int last)
 {
     if (pg_get_int4(r, first, POP_TAKE) == 0) {
@@ -213,7 +222,7 @@ void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int l
     }
     pop_call_move(call, POP_IDLE, NULL, false);
     if (call->set != NULL)
-        pop_park_served(call->set);
+        pop_park_served(call->set, pop_row_is_job(r, first) ? pop_row_retry_ms(r, last - 1) : 0);
     if (call->r == NULL) {
         pop_return_send(pop_call_leases(call, r, first, last));
         pop_call_free(call);
@@ -243,6 +252,6 @@ void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int l
     if (call->commits_late)
         pop_encrypted_commit(call, r, first, last, &body);
     else
-        request_answer(call->r, 200, NULL, (struct slice){0}, &body);
+        request_answer(call->r, 200, NULL, pop_call_headers(call), &body);
     pop_call_free(call);
 }

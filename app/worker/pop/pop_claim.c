@@ -78,6 +78,8 @@ static bool pop_claim_is_one_job(const struct pop_claim *claim)
     if (claim->line != &claim->w->pop->searched ||
         queue_list_spread(claim->w->spread_queues, first->queue) != SPREAD_JOBS)
         return false;
+    if (claim->count == 1 && first->has_jobs_turn && !first->jobs_backlog)
+        return !first->auto_ack;
     for (size_t i = 0; i < claim->count; i++) {
         const struct pop_call *call = claim->calls[i];
         if ((call->batch < call->partitions ? call->batch : call->partitions) != 1 ||
@@ -156,8 +158,11 @@ static void pop_claim_empty(const struct pop_claim *claim, struct pop_call *call
                                                             : POP_LACKS_WORK;
     if (lack == POP_LACKS_ROOM)
         pop_refresh_close(call, claim->asked_us);
-    pop_call_empty(call, pg_is_null(r, row, POP_RETRY_MS) ? -1 : pg_get_int4(r, row, POP_RETRY_MS),
-                   lack);
+    if (call->has_jobs_turn)
+        pop_ready_jobs(call, r, row, claim->asked_us);
+    else if (pop_ready_serves(call)) /* stale partitions must not pass for a backlog */
+        board_missed_all(call->w->shm, pop_call_key(call), claim->asked_us);
+    pop_call_empty(call, pop_row_retry_ms(r, row), lack);
 }
 
 static void pop_claim_settle(const struct pop_claim *claim, struct pop_call *call,
@@ -169,7 +174,9 @@ static void pop_claim_settle(const struct pop_claim *claim, struct pop_call *cal
     } else if (pg_is_null(r, first, POP_PARTITION_ID)) {
         pop_claim_empty(claim, call, r, first);
     } else {
-        if (!pop_row_is_job(r, first))
+        if (pop_row_is_job(r, first))
+            pop_ready_jobs(call, r, last - 1, claim->asked_us);
+        else
             pop_ready_note(call, r, first, last);
         pop_call_deliver(call, r, first, last);
     }

@@ -5,7 +5,8 @@
 
 bool pop_ready_serves(const struct pop_call *call)
 {
-    return !call->pinned && !call->discovery && call->partitions > 0 && call->batch > 0 &&
+    return !call->pinned && !call->discovery &&
+           (call->wait || (call->partitions > 0 && call->batch > 0)) &&
            call->conflation != POP_YES && call->w->settings.ready_board;
 }
 
@@ -15,6 +16,13 @@ bool pop_ack_serves(const struct pop_call *call)
            !pop_call_is_relaxed(call);
 }
 
+void pop_call_return_turn(struct pop_call *call)
+{
+    if (call->has_jobs_turn && !call->jobs_backlog)
+        board_returned(call->w->shm, pop_call_key(call), &call->job_partition);
+    call->has_jobs_turn = false;
+}
+
 void pop_call_move(struct pop_call *call, enum pop_state state, struct fair_list *list, bool first)
 {
     if (call->state == POP_QUEUED)
@@ -22,6 +30,8 @@ void pop_call_move(struct pop_call *call, enum pop_state state, struct fair_list
     else if (call->state == POP_PARKED || call->state == POP_AWAITING)
         fair_remove(&call->entry);
     call->state = state;
+    if (state == POP_PARKED)
+        pop_call_return_turn(call);
     if (list != NULL && first)
         fair_prepend(list, &call->entry);
     else if (list != NULL)

@@ -12,6 +12,9 @@ bool pop_ready_serves(const struct pop_call *call);
 /* Whether the call is of the kind that can ride on an ack (pop_piggyback.h). */
 bool pop_ack_serves(const struct pop_call *call);
 
+/* Gives the ready board its job partition back, if the call has it and has not claimed there. */
+void pop_call_return_turn(struct pop_call *call);
+
 /* Changes the call's state. It leaves the list that holds it, and enters `list` unless that is
  * NULL. */
 void pop_call_move(struct pop_call *call, enum pop_state state, struct fair_list *list, bool first);

@@ -2,6 +2,7 @@
  * this had not been. */
 #include "worker/pop/pop_handover.h"
 
+#include "base/clock.h"
 #include "worker/pop/pop_answer.h"
 #include "worker/pop/pop_park.h"
 #include "worker/pop/pop_ready.h"
@@ -19,6 +20,7 @@ void pop_handover_offer(struct pop_handover **handover, struct worker *w, size_t
         *handover = mem_zalloc(sizeof **handover + count * sizeof(*handover)->segments[0]);
         (*handover)->w = w;
         (*handover)->count = count;
+        (*handover)->asked_us = clock_mono_us();
     }
     (*handover)->segments[i].call = call;
     (*handover)->segments[i].partition = *partition;
@@ -26,14 +28,16 @@ void pop_handover_offer(struct pop_handover **handover, struct worker *w, size_t
 
 void pop_handover_bind(const struct pop_handover *handover, struct pg_params *params)
 {
-    PG_ARRAY_IF(params, PG_TEXT, handover->count, handover->segments[i].call,
-                handover->segments[i].call->group);
-    PG_ARRAY_IF(params, PG_INT4, handover->count, handover->segments[i].call,
-                handover->segments[i].call->batch);
-    PG_ARRAY_IF(params, PG_INT4, handover->count, handover->segments[i].call,
-                handover->segments[i].call->lease_seconds);
-    PG_ARRAY_IF(params, PG_TEXT, handover->count, handover->segments[i].call,
-                pop_call_lease(handover->segments[i].call));
+    struct pop_call *calls[POP_HANDOVER_MAX];
+    size_t count = handover->count;
+    for (size_t i = 0; i < count; i++)
+        calls[i] = handover->segments[i].call;
+    PG_ARRAY_IF(params, PG_TEXT, count, calls[i], calls[i]->group);
+    PG_ARRAY_IF(params, PG_INT4, count, calls[i], pop_call_budget(calls[i]));
+    PG_ARRAY_IF(params, PG_INT4, count, calls[i], calls[i]->lease_seconds);
+    PG_ARRAY_IF(params, PG_TEXT, count, calls[i], pop_call_lease(calls[i]));
+    pop_bind_chosen(params, calls, count);
+    PG_ARRAY_IF(params, PG_INT4, count, calls[i], pop_call_width(calls[i]));
 }
 
 void pop_handover_end(struct pop_handover *handover, const PGresult *r)
@@ -43,7 +47,10 @@ void pop_handover_end(struct pop_handover *handover, const PGresult *r)
         if (pg_is_null(r, row, POP_BATCH_END))
             continue;
         WORKER_COUNT(handover->w, pop_handovers, 1);
-        pop_ready_leased(*call, r, row, pg_get_bool(r, row, POP_MORE));
+        if (pop_row_is_job(r, row))
+            pop_ready_jobs(*call, r, row, handover->asked_us);
+        else
+            pop_ready_leased(*call, r, row, pg_get_bool(r, row, POP_MORE));
         pop_ready_deliver(*call, r, row, row + 1);
         *call = NULL;
     }

@@ -7,12 +7,16 @@
 #include "worker/pop/pop_sql.h"
 
 /* Columns of log_push_lease_v1 as a claim's: see POP_COLUMNS. */
-#define POP_HANDOVER_COLUMNS "ordinal, " POP_SERVED_COLUMNS_WITH("null::text")
+#define POP_HANDOVER_COLUMNS "ordinal, " POP_SERVED_COLUMNS_WITH("retry_after_ms", "null::text")
+
+/* Segments in a statement. With more to do, claims that travel together cost less. */
+enum { POP_HANDOVER_MAX = 4 };
 
 /* What a statement may serve: for each segment the parked call that is to get it, or NULL. */
 struct pop_handover {
     struct worker *w;
     size_t count;
+    uint64_t asked_us;
     struct {
         struct pop_call *call;
         struct uuid partition;
@@ -25,7 +29,7 @@ struct pop_handover {
 void pop_handover_offer(struct pop_handover **handover, struct worker *w, size_t i, size_t count,
                         struct slice queue, const struct uuid *partition);
 
-/* Appends p_groups .. p_workers. */
+/* Appends p_groups .. p_jobs. */
 void pop_handover_bind(const struct pop_handover *handover, struct pg_params *params);
 
 /* Ends it: delivers the rows that were leased, the other calls look again. r: NULL = nothing was.

@@ -1,8 +1,8 @@
 /* Parked pops. A set holds the calls that wait for the same thing. Its rule: a set is always left
  * by a claim that came back empty and was started after the last wake-up, and that claim says when
- * to look again. So one parked call is woken per wake-up; a success wakes two more, an empty claim
- * ends the chain, and idle sets cost nothing. A set that a pause or a limit blocks does not hear of
- * pushes. */
+ * to look again. So one parked call is woken per wake-up; a success wakes one more and any further
+ * one two, an empty claim ends the chain, and idle sets cost nothing. A claim that takes the last
+ * job ends it too. A set that a pause or a limit blocks does not hear of pushes. */
 #include "worker/pop/pop_park.h"
 
 #include "base/buf.h"
@@ -176,10 +176,9 @@ struct pop_call *pop_park_offer(struct pop_engine *engine, struct slice queue,
     for (; set != NULL; set = pop_set_from(waiter_next(&set->waiter))) {
         struct pop_call *call = FAIR_FIRST(&set->parked, struct pop_call);
         struct board_key key = {set->queue_hash, set->group_hash};
-        /* With autoAck the message would be lost with the connection. Only a claim applies the
-         * rules of autopilot. */
+        /* With autoAck the message would be lost with the connection. */
         if (call == NULL || set->probing > 0 || now >= call->claim_until_ms || call->auto_ack ||
-            call->default_batch || !slice_equal(call->queue, queue) || !pop_ready_serves(call) ||
+            !slice_equal(call->queue, queue) || !pop_ready_serves(call) ||
             !board_is_drained(w->shm, key, partition))
             continue;
         pop_call_move(call, POP_CLAIMING, NULL, false);
@@ -220,14 +219,19 @@ void pop_park_refused(struct pop_set *set)
     set->refused_until_ms = loop_now_ms(set->engine->w->loop) + POP_REFUSED_MS;
 }
 
-void pop_park_served(struct pop_set *set)
+void pop_park_served(struct pop_set *set, int64_t retry_after_ms)
 {
+    if (retry_after_ms != 0 && !set->pinned) {
+        pop_park_probed(set, retry_after_ms, POP_LACKS_WORK);
+        return;
+    }
     set->probing--;
     set->known_empty = false;
     if (set->pinned) /* under a limit, the other partitions get the next place first */
         waiter_yield(&set->waiter);
-    if (pop_set_probe(set))
+    if (pop_set_probe(set) && set->flowing)
         (void)pop_set_probe(set);
+    set->flowing = true;
 }
 
 static uint64_t pop_hold_until(const struct pop_call *call)
@@ -269,6 +273,7 @@ void pop_park_probed(struct pop_set *set, int64_t retry_after_ms, enum pop_lack 
     /* A push may bring a discovery pop another queue. */
     bool blocked = lack == POP_LACKS_ROOM && !set->discovery;
     set->probing--;
+    set->flowing = false;
     pop_set_limit(set, lack == POP_LACKS_ROOM);
     if (loop_now_ms(w->loop) < set->refused_until_ms) {
         set->again = true;

@@ -40,8 +40,8 @@ void pop_park_refused(struct pop_set *set);
 
 /* The ways in which a member's attempt ends: */
 
-/* It got messages. */
-void pop_park_served(struct pop_set *set);
+/* It got messages. retry_after_ms: 0, unless it knows what the next claim would be told. */
+void pop_park_served(struct pop_set *set, int64_t retry_after_ms);
 
 /* It got nothing. The set tries again in retry_after_ms, or with -1 when it is woken. */
 void pop_park_probed(struct pop_set *set, int64_t retry_after_ms, enum pop_lack lack);

@@ -115,6 +115,7 @@ static void piggyback_deliver(const struct piggyback *p, struct slice grant)
     board_served(call->w->shm, pop_call_key(call), &p->partition,
                  (uint64_t)pg_get_int4(r, 0, POP_LEASE_SECONDS) * 1000, p->offset,
                  pg_get_bool(r, 0, POP_MORE));
+    call->leaves_more = pg_get_bool(r, 0, POP_MORE);
     pop_call_set_policy(call, POP_PLAIN);
     pop_call_deliver(call, r, 0, 1);
     PQclear(r);

@@ -1,9 +1,11 @@
 /* Pops served from the ready board: claims of the partitions that it names.
  * Which calls qualify: no rule that only SQL knows, and one
- * partition or a board with plenty of them (the others go to log_pop_multi_v1, pop_claim.c). */
+ * partition or a board with plenty of them, or with no more than there are waiting polls. The
+ * others go to log_pop_multi_v1 (pop_claim.c), and so do claims of jobs. */
 #include "worker/pop/pop_ready.h"
 
 #include "base/logger.h"
+#include "log/job_id.h"
 #include "shm/board.h"
 #include "worker/pop/pop_answer.h"
 #include "worker/pop/pop_encrypted.h"
@@ -12,6 +14,7 @@
 #include "worker/pop/pop_refresh.h"
 #include "worker/pop/pop_return.h"
 #include "worker/pop/pop_size.h"
+#include "worker/wait/wake.h"
 
 #include <stdlib.h>
 
@@ -23,21 +26,17 @@ enum {
     READY_MISSES_MAX = 3,   /* named partitions that had nothing; then SQL searches */
 };
 
-PG_STATEMENT(ready_statement, "ready_serve",
-             "select claim, " POP_SERVED_COLUMNS ", rank"
-             " from queen.log_pop_serve_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, p_chosen => $10)"
-             " order by claim, rank, base_offset",
-             PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
-             PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_INT4, PG_TEXT_ARRAY);
-#define SIMPLE_STATEMENT(variable, name, function)                                                 \
-    PG_STATEMENT(variable, name,                                                                   \
-                 "select claim, " POP_SERVED_COLUMNS ", rank"                                      \
-                 " from queen." function "($1, $2, $3, $4, $5, $6, $7, $8, $9)"                    \
-                 " order by claim, rank, base_offset",                                             \
-                 PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,        \
-                 PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_INT4)
-SIMPLE_STATEMENT(one_statement, "ready_one", "log_pop_one_v1");
-SIMPLE_STATEMENT(batch_statement, "ready", "log_pop_batch_v1");
+#define SERVE_SQL(function, more_arguments)                                                        \
+    "select claim, " POP_SERVED_COLUMNS ", rank from queen." function                              \
+    "($1, $2, $3, $4, $5, $6, $7, $8, $9" more_arguments ") order by claim, rank, base_offset"
+#define SERVE_TYPES                                                                                \
+    PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_TEXT_ARRAY,      \
+        PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_INT4
+PG_STATEMENT(ready_statement, "ready_serve", SERVE_SQL("log_pop_serve_v1", ", p_chosen => $10"),
+             SERVE_TYPES, PG_TEXT_ARRAY);
+PG_STATEMENT(batch_statement, "ready", SERVE_SQL("log_pop_batch_v1", ", p_chosen => $10"),
+             SERVE_TYPES, PG_TEXT_ARRAY);
+PG_STATEMENT(one_statement, "ready_one", SERVE_SQL("log_pop_one_v1", ""), SERVE_TYPES);
 enum { READY_RANK = POP_MORE + 1 };
 
 struct ready_claim {
@@ -55,7 +54,7 @@ static const struct pg_statement *claim_statement(const struct ready_claim *clai
 {
     bool simple = claim->names == claim->count, singles = true;
     for (size_t i = 0; i < claim->count; i++) {
-        simple &= !claim->calls[i]->default_batch && !claim->calls[i]->auto_ack;
+        simple &= !claim->calls[i]->auto_ack;
         singles &= claim->calls[i]->batch == 1;
     }
     return !simple ? &ready_statement : singles ? &one_statement : &batch_statement;
@@ -77,35 +76,56 @@ static void claim_build(struct pg_job *job, struct pg_params *params)
         pg_array_bytes(params, claim->calls[i]->group);
     }
     pg_array_end(params);
-    PG_ARRAY(params, PG_INT4, claim->count, claim->calls[i]->batch);
+    PG_ARRAY(params, PG_INT4, claim->count, pop_call_budget(claim->calls[i]));
     PG_ARRAY(params, PG_INT4, claim->count, claim->calls[i]->lease_seconds);
     PG_ARRAY(params, PG_TEXT, claim->count, pop_call_lease(claim->calls[i]));
     PG_ARRAY(params, PG_BOOL, claim->count, claim->calls[i]->auto_ack);
     PG_ARRAY(params, PG_TEXT, claim->count, claim->calls[i]->queue);
     pg_param_int4(params, pop_size_most(claim->engine->w, claim->count));
-    if (job->statement == &ready_statement)
+    if (job->statement != &one_statement)
         pop_bind_chosen(params, claim->calls, claim->count);
 }
 
-void pop_ready_leased(const struct pop_call *call, const PGresult *r, int row, bool more)
+static struct board_key row_key(const struct pop_call *call, const PGresult *r, int row)
 {
-    struct board_key key = {
-        pop_row_queue(r, row),
-        table_hash(call->group, (struct slice){0}),
-    };
+    return (struct board_key){pop_row_queue(r, row), table_hash(call->group, (struct slice){0})};
+}
+
+void pop_ready_leased(struct pop_call *call, const PGresult *r, int row, bool more)
+{
+    struct board_key key = row_key(call, r, row);
     struct uuid partition = pg_get_uuid(r, row, POP_PARTITION_ID);
     uint64_t lease_ms =
         call->auto_ack ? 0 : (uint64_t)pg_get_int4(r, row, POP_LEASE_SECONDS) * 1000;
     board_served(call->w->shm, key, &partition, lease_ms, pg_get_int8(r, row, POP_BATCH_END), more);
+    call->leaves_more |= more;
+    if (more && call->auto_ack)
+        wake_ready(call->w, key);
+}
+
+void pop_ready_jobs(struct pop_call *call, const PGresult *r, int row, uint64_t asked_us)
+{
+    struct board_key key = row_key(call, r, row);
+    struct board_jobs_claim claim = {call->job_partition, asked_us, -1, pop_row_retry_ms(r, row)};
+    if (!pg_is_null(r, row, POP_PARTITION_ID)) {
+        struct uuid id = pg_get_uuid(r, row, POP_PARTITION_ID);
+        claim.partition = job_id_partition(&id);
+        if (pg_is_null(r, row, POP_LAST_ERROR))
+            claim.upto = pg_get_int8(r, row, POP_BATCH_END);
+        call->leaves_more |= claim.next_ms == 0;
+    }
+    call->has_jobs_turn &= !uuid_equal(&claim.partition, &call->job_partition);
+    if (board_jobs_claimed(call->w->shm, key, &claim))
+        wake_ready(call->w, key);
 }
 
 /* Tells the board what became of the partitions that were taken for the call. */
 static void claim_note(const struct ready_claim *claim, size_t i, const PGresult *r, int first,
                        int last)
 {
-    const struct pop_call *call = claim->calls[i];
+    struct pop_call *call = claim->calls[i];
     struct board_key key = pop_call_key(call);
-    int64_t left = call->batch;
+    int64_t left = pop_call_budget(call);
     for (int row = first; row < last; row++)
         left -= pg_is_null(r, row, POP_LAST_ERROR) ? pg_get_int4(r, row, POP_TAKE) : left;
     for (size_t name = i == 0 ? 0 : claim->ends[i - 1]; name < claim->ends[i]; name++) {
@@ -207,11 +227,26 @@ static void ready_more(struct ready_claim *claim, const struct pop_call *call, i
     const struct worker *w = call->w;
     while (--want > 0 && claim->names < READY_NAMES_MAX) {
         struct board_turn turn =
-            board_take(w->shm, pop_call_key(call), (uint32_t)w->settings.fallback_poll_ms, 1);
+            board_take(w->shm, pop_call_key(call), (uint32_t)w->settings.fallback_poll_ms,
+                       (struct board_terms){.least = 1});
+        if (turn.ask)
+            pop_refresh_ask(call, pop_call_key(call), turn.from);
+        if (turn.answer == BOARD_JOBS && !turn.backlog)
+            board_returned(w->shm, pop_call_key(call), &turn.partition);
         if (turn.answer != BOARD_TAKEN)
             return;
         claim->partitions[claim->names++] = turn.partition;
     }
+}
+
+static struct board_terms ready_terms(const struct pop_call *call, int32_t want)
+{
+    struct board_terms terms = {.least = want == 1 ? 1 : READY_PLENTY * (uint32_t)want,
+                                .few = call->set != NULL ? (uint32_t)call->set->members : 0,
+                                .all = want > 1};
+    if (call->partitions == 0 || (call->batch == 0 && want > 1))
+        terms.least = UINT32_MAX; /* under a backlog, autopilot has something to choose */
+    return terms;
 }
 
 /* Asks the board for a call, and moves it out of its line. */
@@ -219,16 +254,19 @@ static void ready_turn(struct ready_claim *claim, struct pop_call *call)
 {
     struct worker *w = call->w;
     struct board_key key = pop_call_key(call);
-    int32_t want = call->partitions < call->batch ? call->partitions : call->batch;
+    int32_t want = pop_call_width(call);
     want = want < READY_TAKE_MAX ? want : READY_TAKE_MAX;
-    struct board_turn turn = board_take(w->shm, key, (uint32_t)w->settings.fallback_poll_ms,
-                                        want == 1 ? 1 : READY_PLENTY * (uint32_t)want);
+    struct board_turn turn =
+        board_take(w->shm, key, (uint32_t)w->settings.fallback_poll_ms, ready_terms(call, want));
     if (turn.ask)
         pop_refresh_ask(call, key, turn.from);
     if (turn.answer == BOARD_EMPTY && !call->wait && turn.from != BOARD_START &&
         pop_refresh_await(call))
         return;
-    if (turn.answer == BOARD_CLOSED ||
+    call->has_jobs_turn = turn.answer == BOARD_JOBS;
+    call->jobs_backlog = turn.backlog;
+    call->job_partition = turn.partition;
+    if (turn.answer == BOARD_CLOSED || turn.answer == BOARD_JOBS ||
         (turn.answer == BOARD_EMPTY &&
          (!call->wait || loop_now_ms(w->loop) >= call->claim_until_ms))) {
         /* Who does not wait is told "nothing" by PostgreSQL only. */
@@ -281,7 +319,7 @@ static void ready_fire(struct loop_task *task)
     pop_refresh_send(w->pop);
 }
 
-void pop_ready_note(const struct pop_call *call, const PGresult *r, int first, int last)
+void pop_ready_note(struct pop_call *call, const PGresult *r, int first, int last)
 {
     struct uuid before = {{0}};
     for (int row = first; row < last; row++) {
@@ -289,7 +327,7 @@ void pop_ready_note(const struct pop_call *call, const PGresult *r, int first, i
         if (uuid_equal(&id, &before))
             continue;
         before = id;
-        pop_ready_leased(call, r, row, true); /* what is left behind is not told */
+        pop_ready_leased(call, r, row, pop_row_retry_ms(r, row) == 0);
     }
 }
 

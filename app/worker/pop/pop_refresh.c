@@ -15,7 +15,7 @@ enum {
 };
 
 PG_STATEMENT(look_statement, "ready_look",
-             "select ready, next_ms, reached from queen.log_pop_ready_v1($1, $2, $3, $4)"
+             "select ready, next_ms, reached from queen.log_pop_ready_v1($1, $2, $3, $4, true)"
              " order by ordinal",
              PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4, PG_TIMESTAMPTZ_ARRAY);
 

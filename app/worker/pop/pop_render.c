@@ -190,19 +190,33 @@ static void pop_render_echo(const struct pop_echo *echo, struct buf *out)
         BUF_PUT_LITERAL(out, ",\"conflationConflict\":true");
 }
 
+/* Without a search, the choice follows from what was there. */
+static int32_t pop_chosen_batch(const struct pop_rendering *p, int row)
+{
+    if (!pg_is_null(p->r, row, POP_AUTO_BATCH))
+        return pg_get_int4(p->r, row, POP_AUTO_BATCH);
+    if (pop_row_is_job(p->r, row))
+        return pg_is_null(p->r, row, POP_LAST_ERROR) ? pop_call_width(p->call) : 1;
+    return p->messages > POP_AUTO_BATCH_MIN ? (int32_t)p->messages : POP_AUTO_BATCH_MIN;
+}
+
 /* Told when something was chosen: what the client sent is part of the answer then. */
 static void pop_render_autopilot(const struct pop_rendering *p, int row)
 {
     const struct pop_call *call = p->call;
-    bool chose_partitions = !pg_is_null(p->r, row, POP_AUTO_PARTITIONS);
-    bool chose_batch = !pg_is_null(p->r, row, POP_AUTO_BATCH);
-    if (!chose_partitions && !chose_batch && !call->chose_partitions)
+    int32_t partitions = call->partitions, batch = call->batch;
+    if (partitions > 0 && batch > 0 && !call->chose_partitions)
         return;
+    if (partitions == 0)
+        partitions = pg_is_null(p->r, row, POP_AUTO_PARTITIONS)
+                         ? pop_call_width(call)
+                         : pg_get_int4(p->r, row, POP_AUTO_PARTITIONS);
+    if (batch == 0)
+        batch = pop_chosen_batch(p, row);
     BUF_PUT_LITERAL(p->body, ",\"autopilot\":{\"partitions\":");
-    buf_put_int(p->body,
-                chose_partitions ? pg_get_int4(p->r, row, POP_AUTO_PARTITIONS) : call->partitions);
+    buf_put_int(p->body, partitions);
     BUF_PUT_LITERAL(p->body, ",\"batch\":");
-    buf_put_int(p->body, chose_batch ? pg_get_int4(p->r, row, POP_AUTO_BATCH) : call->batch);
+    buf_put_int(p->body, batch);
     BUF_PUT_LITERAL(p->body, ",\"waitMs\":");
     buf_put_int(p->body, POP_AUTOPILOT_WAIT_MS);
     buf_putc(p->body, '}');

@@ -10,9 +10,10 @@ void pop_bind_chosen(struct pg_params *params, struct pop_call *const *calls, si
 {
     bool any = false;
     for (size_t i = 0; i < count; i++)
-        any |= calls[i]->default_batch;
+        any |= calls[i] != NULL && pop_call_is_sized(calls[i]);
     if (any)
-        PG_ARRAY_IF(params, PG_TEXT, count, calls[i]->default_batch, SLICE_LITERAL("batch"));
+        PG_ARRAY_IF(params, PG_TEXT, count, calls[i] != NULL && pop_call_is_sized(calls[i]),
+                    slice_of(calls[i]->default_batch ? "batch" : "partitions"));
     else
         pg_param_null(params);
 }
@@ -64,6 +65,11 @@ bool pop_row_is_job(const PGresult *r, int row)
 {
     struct uuid id = pg_get_uuid(r, row, POP_PARTITION_ID);
     return job_id_offset(&id) >= 0;
+}
+
+int64_t pop_row_retry_ms(const PGresult *r, int row)
+{
+    return pg_is_null(r, row, POP_RETRY_MS) ? -1 : pg_get_int4(r, row, POP_RETRY_MS);
 }
 
 struct slice pop_row_blob(const PGresult *r, int row)

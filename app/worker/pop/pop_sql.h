@@ -34,14 +34,14 @@ enum {
     " auto_partitions, auto_batch, blocked, last_error"
 
 /* The same of log_pop_serve_v1 behind POP_CLAIM, and whether something is left behind the batch. */
-#define POP_SERVED_COLUMNS_WITH(last_error)                                                        \
+#define POP_SERVED_COLUMNS_WITH(retry_ms, last_error)                                              \
     "queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset, start_idx,"   \
-    " take, created_at, blob, null::int, false, null::int, false, null::int, null::int,"           \
+    " take, created_at, blob, " retry_ms ", false, null::int, false, null::int, null::int,"        \
     " false, " last_error ", more"
-#define POP_SERVED_COLUMNS POP_SERVED_COLUMNS_WITH("last_error")
+#define POP_SERVED_COLUMNS POP_SERVED_COLUMNS_WITH("null::int", "last_error")
 enum { POP_MORE = POP_LAST_ERROR + 1 };
 
-/* Binds p_chosen of log_pop_serve_v1. */
+/* Binds p_chosen of log_pop_serve_v1. A call may be NULL. */
 void pop_bind_chosen(struct pg_params *params, struct pop_call *const *calls, size_t count);
 
 /* The rows of a call follow each other. Those of call i begin at `first` and end before the
@@ -55,6 +55,9 @@ PGresult *pop_row_of_grant(const struct pop_call *call, const struct uuid *parti
 
 /* Whether the row is a run of jobs. Its POP_PARTITION_ID is then the id of the first. */
 bool pop_row_is_job(const PGresult *r, int row);
+
+/* POP_RETRY_MS, or -1 for NULL. */
+int64_t pop_row_retry_ms(const PGresult *r, int row);
 
 /* The row's segment, which job_pop_one_v1 sends only with the first of its jobs. */
 struct slice pop_row_blob(const PGresult *r, int row);

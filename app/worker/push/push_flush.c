@@ -22,16 +22,19 @@ PG_STATEMENT(push_statement, "push",
 
 /* For segments that need no search. */
 PG_STATEMENT(known_statement, "push_known",
-             "select ordinal, base_offset, created_at"
-             " from queen.log_allocate_v1(" STORE_KNOWN_ARGS ")",
-             STORE_KNOWN_TYPES);
+             "select ordinal, base_offset, created_at, told"
+             " from queen.log_allocate_v1(" STORE_KNOWN_ARGS ", p_tell => $10)",
+             STORE_KNOWN_TYPES, PG_INT4);
 enum { KNOWN_BASE = STORE_ORDINAL + 1, KNOWN_CREATED };
 
 /* For segments that need no search, while calls wait for some of them. */
 PG_STATEMENT(lease_statement, "push_lease",
-             "select " POP_HANDOVER_COLUMNS " from queen.log_push_lease_v1(" STORE_KNOWN_ARGS ","
-             " p_groups => $10, p_budgets => $11, p_lease_seconds => $12, p_workers => $13)",
-             STORE_KNOWN_TYPES, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_TEXT_ARRAY);
+             "select " POP_HANDOVER_COLUMNS ", told"
+             " from queen.log_push_lease_v1(" STORE_KNOWN_ARGS ","
+             " p_tell => $10, p_groups => $11, p_budgets => $12, p_lease_seconds => $13,"
+             " p_workers => $14, p_chosen => $15, p_jobs => $16)",
+             STORE_KNOWN_TYPES, PG_INT4, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_TEXT_ARRAY,
+             PG_TEXT_ARRAY, PG_INT4_ARRAY);
 
 static void push_flush_build(struct pg_job *job, struct pg_params *params);
 static void push_flush_done(struct pg_job *job, const struct pg_outcome *outcome);
@@ -105,12 +108,10 @@ static int push_segment_compare(const void *a, const void *b)
                   sizeof(struct uuid));
 }
 
-enum { FLUSH_OFFER_MAX = 4 }; /* segments; with more to do, claims that travel together cost less */
-
 /* Its statement leases the segments to the calls that wait for them. */
 static void push_flush_offer(struct push_flush *flush)
 {
-    if (flush->count > FLUSH_OFFER_MAX || !pg_lane_has_idle(flush->w->push_lane))
+    if (flush->count > POP_HANDOVER_MAX || !pg_lane_has_idle(flush->w->push_lane))
         return; /* a call must not wait for whatever holds the connections */
     for (size_t i = 0; i < flush->count; i++)
         pop_handover_offer(&flush->handover, flush->w, i, flush->count,
@@ -143,6 +144,7 @@ static void push_flush_build(struct pg_job *job, struct pg_params *params)
         views[i] = push_segment_view(flush->segments[i]);
     if (flush->known) {
         store_bind_known(store, views, flush->count, &flush->request_id, params);
+        pg_param_int4(params, push_fusion_expects_gaps(flush->w) ? STORE_TELL_MAX : 0);
         if (flush->handover != NULL)
             pop_handover_bind(flush->handover, params);
         return;
@@ -208,6 +210,7 @@ static size_t push_known_verdicts(struct push_flush *flush, const PGresult *r,
     size_t count = 0;
     bool leases = flush->handover != NULL;
     int base = leases ? POP_BASE : KNOWN_BASE, created = leases ? POP_CREATED : KNOWN_CREATED;
+    int told = PQnfields(r) - 1;
     for (int row = 0; row < PQntuples(r); row++) {
         struct push_segment *s = push_flush_take(flush, r, row);
         struct store_segment view = push_segment_view(s);
@@ -215,6 +218,10 @@ static size_t push_known_verdicts(struct push_flush *flush, const PGresult *r,
                                   .base = pg_get_int8(r, row, base),
                                   .created_us = pg_get_time_us(r, row, created),
                                   .accepted = true};
+        if (!pg_is_null(r, row, told)) {
+            news.told = pg_get_bytes(r, row, told);
+            push_fusion_contested(flush->w);
+        }
         store_note(push_store(flush->w), &view, news);
         push_segment_stored(flush->w, s, &news.partition_id, news.base);
         stored[count++] = s;

@@ -12,6 +12,7 @@
 enum {
     SEGMENT_FUSE_BYTES = 1024 * 1024, /* a segment this big takes no further request's items */
     CONTESTED_MS = 100,               /* see push_fusion_contested() */
+    GAPS_MS = 1000,                   /* see push_fusion_expects_gaps() */
     EXPIRY_CHECK_MS = 250,
     TURN_YIELD_MS = 1, /* for the next worker to take its turn */
 };
@@ -232,6 +233,11 @@ void push_fusion_contested(struct worker *w)
 {
     w->push->contested_until_ms = loop_now_ms(w->loop) + CONTESTED_MS;
     pacer_shared(&w->push->pacer);
+}
+
+bool push_fusion_expects_gaps(const struct worker *w)
+{
+    return loop_now_ms(w->loop) < w->push->contested_until_ms + GAPS_MS;
 }
 
 struct store_segment push_segment_view(const struct push_segment *s)

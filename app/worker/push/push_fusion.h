@@ -65,9 +65,12 @@ struct push_segment *push_partition_take(struct push_fusion *fusion, struct push
 void push_turn_end(struct worker *w, struct push_partition *p);
 /* The segment's transaction has been decided: lets the partition's next segment go. */
 void push_segment_landed(struct worker *w, struct push_segment *s);
-/* Others are writing to the same partitions. For a moment, flushes skip the attempt without a
- * search, which would be turned down. */
+/* Others are writing to the same partitions. For a moment, large segments skip the attempt
+ * without a search, which would be turned down. */
 void push_fusion_contested(struct worker *w);
+
+/* Whether that was so lately. A known flush then has SQL check what others have appended. */
+bool push_fusion_expects_gaps(const struct worker *w);
 /* Puts it back at the head of its partition: some items are left to be stored. */
 void push_segment_again(struct worker *w, struct push_segment *s);
 /* Settles all its items. */

@@ -3,7 +3,7 @@
 #include "worker/wait/wake.h"
 
 #include "base/clock.h"
-#include "shm/board.h"
+#include "shm/board_hosts.h"
 #include "shm/fifo.h"
 #include "shm/maintenance.h"
 #include "worker/wait/waiters.h"
@@ -17,6 +17,12 @@ enum {
     WAKE_COALESCE_MS = 5,
     WAKE_PENDING_MAX = 256, /* more distinct records than this in 5 ms become one "every queue" */
     WAKE_WRITE_MAX = PIPE_BUF / sizeof(struct wake_record),
+    WAKE_DETAILED_MAX = 32, /* records; under more load, other hosts ask PostgreSQL instead */
+};
+
+struct wake_list {
+    struct wake_record records[WAKE_PENDING_MAX];
+    size_t count;
 };
 
 struct wake_out {
@@ -26,8 +32,7 @@ struct wake_out {
     struct loop_task flush_task;
     struct loop_timer flush_timer;
     uint64_t flushed_at_ms;
-    struct wake_record pending[WAKE_PENDING_MAX];
-    size_t pending_count;
+    struct wake_list for_workers, for_hosts;
     int *writers; /* by slot; -1 = not open */
     bool *lost;   /* by slot: its FIFO was full, so it is told to look at everything */
 };
@@ -74,20 +79,20 @@ static bool wake_open(struct wake_out *wake, uint32_t slot)
     return wake->writers[slot] >= 0;
 }
 
-static void wake_write(struct wake_out *wake, uint32_t slot)
+static void wake_write(struct wake_out *wake, uint32_t slot, const struct wake_list *list)
 {
     int *fd = &wake->writers[slot];
     if (*fd >= 0 && wake->lost[slot]) {
         wake_write_lost(wake, slot);
         return;
     }
-    for (size_t at = 0; at < wake->pending_count;) {
-        size_t count = wake->pending_count - at;
+    for (size_t at = 0; at < list->count;) {
+        size_t count = list->count - at;
         if (count > WAKE_WRITE_MAX)
             count = WAKE_WRITE_MAX;
         if (!wake_open(wake, slot))
             return;
-        switch (fifo_write(*fd, wake->pending + at, count * sizeof *wake->pending)) {
+        switch (fifo_write(*fd, list->records + at, count * sizeof *list->records)) {
         case FIFO_DONE:
             WORKER_COUNT(wake->w, wakes_sent, count);
             at += count;
@@ -127,10 +132,10 @@ static void wake_flush(struct wake_out *wake)
     size_t count = slot_workers(wake->w->shm, &wake->w->slot, others, SLOT_MOST_WORKERS);
     for (size_t i = 0; i < count; i++)
         if (slot_parked(wake->w->shm, others[i]) > 0)
-            wake_write(wake, others[i]);
+            wake_write(wake, others[i], &wake->for_workers);
     if (slot_hosts_wait(wake->w->shm))
-        wake_write(wake, slot_keeper(wake->w->shm));
-    wake->pending_count = 0;
+        wake_write(wake, slot_keeper(wake->w->shm), &wake->for_hosts);
+    wake->for_workers.count = wake->for_hosts.count = 0;
     wake->flushed_at_ms = loop_now_ms(wake->w->loop);
 }
 
@@ -149,26 +154,40 @@ static void wake_flush_timer(struct loop_timer *timer)
     wake_flush(TABLE_OWNER(timer, struct wake_out, flush_timer));
 }
 
-static void wake_tell(struct worker *w, uint64_t queue, uint64_t partition, uint64_t group)
+static void wake_add(struct wake_list *list, struct wake_record record)
 {
-    struct wake_out *wake = w->wake;
-    waiters_wake(w, queue, partition, group);
-    struct wake_record record = {queue, partition, group};
-    for (size_t i = 0; i < wake->pending_count; i++)
-        if (memcmp(&wake->pending[i], &record, sizeof record) == 0)
+    for (size_t i = 0; i < list->count; i++)
+        if (memcmp(&list->records[i], &record, sizeof record) == 0)
             return;
-    if (wake->pending_count == WAKE_PENDING_MAX) {
-        wake->pending_count = 0;
+    if (list->count == WAKE_PENDING_MAX) {
+        list->count = 0;
         record = (struct wake_record){0};
     }
-    wake->pending[wake->pending_count++] = record;
-    loop_task_queue(w->loop, &wake->flush_task);
+    list->records[list->count++] = record;
+}
+
+/* detail: for the ready boards of other hosts, or NULL. */
+static void wake_tell(struct worker *w, struct wake_record record, const struct wake_detail *detail)
+{
+    struct wake_list *hosts = &w->wake->for_hosts;
+    waiters_wake(w, record.queue, record.partition, record.group);
+    wake_add(&w->wake->for_workers, record);
+    loop_task_queue(w->loop, &w->wake->flush_task);
+    if (!slot_hosts_wait(w->shm))
+        return;
+    if (detail == NULL || hosts->count >= WAKE_DETAILED_MAX) {
+        wake_add(hosts, record);
+        return;
+    }
+    record.partition = WAKE_DETAIL_FOLLOWS;
+    hosts->records[hosts->count++] = record;
+    memcpy(&hosts->records[hosts->count++], detail, sizeof *detail);
 }
 
 void wake_send(struct worker *w, uint64_t queue, uint64_t partition, uint64_t group)
 {
     board_doubt(w->shm, (struct board_key){queue, group});
-    wake_tell(w, queue, partition, group);
+    wake_tell(w, (struct wake_record){queue, partition, group}, NULL);
 }
 
 void wake_pushed(struct worker *w, struct slice queue, struct slice partition,
@@ -176,17 +195,30 @@ void wake_pushed(struct worker *w, struct slice queue, struct slice partition,
 {
     uint64_t hash = table_hash(queue, (struct slice){0});
     board_pushed(w->shm, hash, partition_id, last);
-    wake_tell(w, hash, table_hash(partition, (struct slice){0}), 0);
+    wake_tell(w, (struct wake_record){hash, table_hash(partition, (struct slice){0}), 0},
+              &(struct wake_detail){*partition_id, last});
+}
+
+void wake_ready(struct worker *w, struct board_key key)
+{
+    wake_tell(w, (struct wake_record){key.queue, 0, key.group}, NULL);
 }
 
 void wake_released(struct worker *w, uint64_t queue, struct slice group,
                    const struct uuid *partition_id, bool again)
 {
     struct board_key key = {queue, table_hash(group, (struct slice){0})};
-    if (queue == 0)
+    if (queue == 0) {
         wake_send(w, 0, 0, key.group);
-    else if (board_released(w->shm, key, partition_id, again) || slot_hosts_wait(w->shm))
-        wake_tell(w, queue, 0, key.group);
+        return;
+    }
+    bool hosts = slot_hosts_wait(w->shm);
+    struct wake_detail end = {*partition_id,
+                              hosts ? board_lease_end(w->shm, key, partition_id) : -1};
+    if (board_released(w->shm, key, partition_id, again))
+        wake_ready(w, key);
+    else if (hosts)
+        wake_tell(w, (struct wake_record){queue, 0, key.group}, &end);
 }
 
 bool wake_start(struct worker *w, struct wake_callbacks on, struct err *err)

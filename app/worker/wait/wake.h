@@ -3,6 +3,7 @@
 #ifndef WORKER_WAKE_H
 #define WORKER_WAKE_H
 
+#include "shm/board.h"
 #include "worker/core/worker.h"
 
 /* What the wake FIFO tells besides work, which goes to waiters.h. */
@@ -27,6 +28,8 @@ void wake_pushed(struct worker *w, struct slice queue, struct slice partition,
  * left for certain. Nobody is woken for a partition that has none. */
 void wake_released(struct worker *w, uint64_t queue, struct slice group,
                    const struct uuid *partition_id, bool again);
+/* A claim has left work behind that others can take at once, and the ready board knows of it. */
+void wake_ready(struct worker *w, struct board_key key);
 
 /* Tells workers that it may be their turn to push; slots as turn_end() returns them. At once. */
 void wake_turn(struct worker *w, uint64_t slots);

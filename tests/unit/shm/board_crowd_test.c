@@ -34,7 +34,7 @@ static void answer(struct board_key key, uint64_t first, size_t count)
 
 static enum board_answer take(struct board_key key)
 {
-    return board_take(shm, key, TRUST_MS, 1).answer;
+    return board_take(shm, key, TRUST_MS, (struct board_terms){.least = 1}).answer;
 }
 
 /* A process is killed while it holds a shard's lock: that shard is emptied, the others go on. */
@@ -114,7 +114,7 @@ static void crowd(uint64_t seed)
                 board_forget(shm, key, clock_mono_us());
             break;
         default:
-            turn = board_take(shm, key, TRUST_MS, 1);
+            turn = board_take(shm, key, TRUST_MS, (struct board_terms){.least = 1});
             if (turn.answer != BOARD_TAKEN)
                 break;
             if (random_next(&x) % 4 == 0)

@@ -86,7 +86,7 @@ static void push(size_t p)
 /* A pop; returns what the board said. */
 static struct board_turn pop(size_t g)
 {
-    struct board_turn turn = board_take(shm, key_of(g), TRUST_MS, 1);
+    struct board_turn turn = board_take(shm, key_of(g), TRUST_MS, (struct board_terms){.least = 1});
     if (turn.ask)
         job_add((struct job){.kind = LOOK, .g = g, .asked_us = clock_mono_us()});
     if (turn.answer == BOARD_CLOSED)

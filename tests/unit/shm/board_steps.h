@@ -12,7 +12,7 @@ static struct board_turn last;                                           /* what
 /* The partition that the board names, or NOTHING, or CLOSED. */
 static inline int take(struct board_key key)
 {
-    last = board_take(shm, key, TRUST_MS, 1);
+    last = board_take(shm, key, TRUST_MS, (struct board_terms){.least = 1});
     return last.answer == BOARD_TAKEN ? (int)number_of(&last.partition)
                                       : (last.answer == BOARD_EMPTY ? NOTHING : CLOSED);
 }

@@ -416,8 +416,10 @@ static void test_several_for_one_call(void **state)
     open_list(A);
     for (uint64_t i = 0; i < 3; i++)
         push(i, 0);
-    assert_int_equal(board_take(shm, A, TRUST_MS, 4).answer, BOARD_CLOSED);
-    assert_int_equal(board_take(shm, A, TRUST_MS, 3).answer, BOARD_TAKEN);
+    assert_int_equal(board_take(shm, A, TRUST_MS, (struct board_terms){.least = 4}).answer,
+                     BOARD_CLOSED);
+    assert_int_equal(board_take(shm, A, TRUST_MS, (struct board_terms){.least = 3}).answer,
+                     BOARD_TAKEN);
     assert_int_equal(take(A), 1);
     struct uuid id = uuid_number(1);
     board_returned(shm, A, &id);

@@ -1,0 +1,59 @@
+/* A job partition on the ready board. Its jobs do not wait for each other, so it is never leased:
+ * every claim says whether it is still ready. With `more`, it has several jobs, and stays ready for
+ * all who take it. Otherwise one pop claims it, and the others wait for the result. */
+#include "shm/board_tables.h"
+
+#include "base/clock.h"
+#include "log/job_id.h"
+
+struct board_entry *board_jobs_ready(const struct board_visit *v, struct board_list *list,
+                                     const struct uuid *id, int64_t last)
+{
+    struct uuid partition = job_id_partition(id);
+    struct board_entry *e = board_entry_find(v, list, &partition);
+    if (e == NULL) {
+        e = board_entry_new(v, list, &partition, ENTRY_READY);
+    } else if (e->state != ENTRY_READY) {
+        e->last = e->state == ENTRY_GONE ? -1 : e->last;
+        e->more = false;
+        board_entry_move(v, e, ENTRY_READY, false);
+    }
+    if (e == NULL)
+        return NULL;
+    e->last = e->last > last ? e->last : last;
+    board_entry_hear(e);
+    return e;
+}
+
+static bool list_jobs_claimed(const struct board_visit *v, struct board_list *list,
+                              const struct board_jobs_claim *claim)
+{
+    struct board_entry *e = board_entry_find(v, list, &claim->partition);
+    if (claim->next_ms == 0) {
+        bool known = e != NULL && e->state == ENTRY_READY && e->more;
+        e = board_jobs_ready(v, list, &claim->partition, claim->upto + 1);
+        if (e != NULL)
+            e->more = true;
+        return !known;
+    }
+    uint64_t due = clock_mono_us() + (uint64_t)claim->next_ms * 1000;
+    if (claim->next_ms > 0 && due < list->due)
+        list->due = due;
+    if (e == NULL)
+        e = board_entry_new(v, list, &claim->partition, ENTRY_GONE);
+    if (e == NULL)
+        return false;
+    e->more = false;
+    if (e->last <= claim->upto || !board_entry_heard_since(e, claim->asked_us))
+        board_entry_done(v, e);
+    return false;
+}
+
+bool board_jobs_claimed(struct shm *shm, struct board_key key, const struct board_jobs_claim *claim)
+{
+    struct board_visit v = board_enter(shm, key.queue);
+    struct board_list *list = board_list_find(&v, key);
+    bool news = list != NULL && !list->closed && list_jobs_claimed(&v, list, claim);
+    board_leave(&v);
+    return news;
+}
