@@ -1,0 +1,118 @@
+// A consumer that keeps up causes no search and no empty claim.
+import assert from 'node:assert/strict';
+import http from 'node:http';
+import { describe, it } from 'node:test';
+import { consume, messageCost, useCountedHosts } from '../../lib/everyday.mjs';
+import { knowsOfPolls } from '../../lib/far_host.mjs';
+import { jobIds, jobQueue } from '../../lib/jobs.mjs';
+import { unique } from '../../lib/queen.mjs';
+import { startQueenctl } from '../../lib/queenctl.mjs';
+
+const AUTO = { autopilot: true };
+const HANDED_OVER = { pushes: 1, acks: 1 };
+const times = (count, consumer) => Array(count).fill(consumer);
+const named = (count) => ({ partitions: jobIds(count, 'p') });
+const KINDS = {
+    'an ordered queue': { make: async () => unique(), pushes: named(3), claim: 'claims' },
+    'a job queue': { make: (queen) => jobQueue(queen, []), pushes: {}, claim: 'searches' },
+};
+
+describe('the cost of a message, with one worker', () => {
+    const c = useCountedHosts(1);
+    const cost = (t, queue, parameters, pushes, consumers = 3) =>
+        messageCost(c, queue, consume(t, queue, times(consumers, { queen: c.queen, parameters })), pushes);
+
+    for (const [kind, { make, pushes, claim }] of Object.entries(KINDS)) {
+        for (const parameters of [AUTO, { ...AUTO, batch: 10 }, { ...AUTO, consumerGroup: undefined }, { batch: 1 }, { batch: 10, partitions: 10 }]) {
+            it(`is a push and an ack in ${kind}: ${Object.keys(parameters)}`, async (t) => {
+                assert.deepEqual((await cost(t, await make(c.queen), parameters, pushes)).statements, HANDED_OVER);
+            });
+        }
+
+        it(`does not grow with the waiting consumers of ${kind}`, async (t) => {
+            let first;
+            for (const consumers of [1, 10, 200]) {
+                const { statements, buffers } = await cost(t, await make(c.queen), AUTO, pushes, consumers);
+                assert.deepEqual(statements, HANDED_OVER);
+                assert.ok(buffers <= 1.5 * (first ??= buffers), `${buffers} buffers with ${consumers}, ${first} with one`);
+            }
+        });
+
+        it(`is a claim and an ack for each further group of ${kind}`, async (t) => {
+            const queue = await make(c.queen);
+            const done = consume(t, queue, ['a', 'b', 'c'].flatMap((consumerGroup) => times(3, { queen: c.queen, parameters: { ...AUTO, consumerGroup } })));
+            const { acks, [claim]: claims, ...others } = (await messageCost(c, queue, done, { ...pushes, groups: 3 })).statements;
+            assert.deepEqual(others, { pushes: 1 });
+            assert.ok(claims <= 2 && acks <= 3, `${claims} claims and ${acks} acks`);
+        });
+
+        for (const concurrency of ['1', '10']) {
+            it(`is a push and an ack for queenctl work --concurrency ${concurrency} on ${kind}`, async (t) => {
+                const queue = await make(c.queen);
+                await c.queen.configure(queue);
+                let handled = 0;
+                const handler = http.createServer((request, response) => request.resume().on('end', () => response.end(() => handled++)));
+                await new Promise((resolve) => handler.listen(0, '127.0.0.1', resolve));
+                const { child, ended } = startQueenctl('', ['work', queue, '--group', 'g', '--concurrency', concurrency,
+                    '--post', `http://127.0.0.1:${handler.address().port}/`], { QUEENCTL_URL: c.queen.instance.url });
+                t.after(() => {
+                    child.kill('SIGKILL');
+                    return ended.then(() => handler.close());
+                });
+                assert.deepEqual((await messageCost(c, queue, () => handled, { ...pushes, others: [child.pid] })).statements, HANDED_OVER);
+            });
+        }
+    }
+
+    it('is a push and an ack in named partitions of a job queue', async (t) => {
+        const queue = await jobQueue(c.queen, ['first']);
+        await (await c.queen.take(queue, ['first'], { consumerGroup: 'g' })).complete();
+        const { statements } = await cost(t, queue, AUTO, named(3));
+        assert.deepEqual({ ...statements, looks: 0 }, { ...HANDED_OVER, looks: 0 });
+    });
+
+    it('does not grow with the recently written partitions', async (t) => {
+        let last;
+        for (const partitions of [1000, 100, 10]) { // so that all have indexes of the same depth
+            const { statements, buffers } = await cost(t, unique(), AUTO, named(partitions));
+            assert.deepEqual(statements, HANDED_OVER);
+            assert.ok((last ??= buffers) <= 1.25 * buffers, `${buffers} buffers with ${partitions}, ${last} with 1,000`);
+        }
+    });
+
+    it('has no empty claim in a job queue with rateLimit', async (t) => {
+        const queue = await jobQueue(c.queen, [], { rateLimit: { messages: 1000, perSeconds: 1 } });
+        assert.deepEqual((await cost(t, queue, AUTO)).statements, { ...HANDED_OVER, searches: 1 });
+    });
+
+    it('has at most one empty claim after the delivery and one after the ack in a pop by namespace', async (t) => {
+        const queue = unique();
+        await c.queen.configure(queue, {}, { namespace: queue });
+        const { statements } = await cost(t, queue, { ...AUTO, namespace: queue }, named(3));
+        assert.ok(statements.searches <= 4, `${statements.searches} searches`);
+    });
+});
+
+describe('the cost of a message, with four workers and a second host', () => {
+    const c = useCountedHosts(4, 1);
+    const LAYOUTS = {
+        'on the host with four workers': ([a]) => ({ producers: [a], consumers: times(12, { queen: a }) }),
+        'if only the other host consumes': ([a, b]) => ({ producers: [b], consumers: times(12, { queen: a }) }),
+        'if both hosts consume': ([a, b]) => ({ producers: [b], consumers: [a, b].flatMap((queen) => times(3, { queen })) }),
+        'if the other host gets the ack': ([a, b]) => ({ producers: [b], consumers: [{ queen: a, acker: b }, { queen: b, acker: a }] }),
+        'if both hosts push': ([a, b]) => ({ producers: [a, b], consumers: times(3, { queen: b }) }),
+    };
+
+    for (const [kind, { make, pushes, claim }] of Object.entries(KINDS)) {
+        for (const [layout, arrange] of Object.entries(LAYOUTS)) {
+            it(`is at most one claim more in ${kind}, ${layout}`, async (t) => {
+                const queue = await make(c.queen), { producers, consumers } = arrange(c.hosts);
+                consume(t, unique(), c.hosts.map((queen) => ({ queen })));
+                for (const host of c.hosts) await knowsOfPolls(host);
+                const done = consume(t, queue, consumers.map((consumer) => ({ ...consumer, parameters: AUTO })));
+                const { statements } = await messageCost(c, queue, done, { ...pushes, producers });
+                assert.deepEqual({ [claim]: 1, ...statements }, { ...HANDED_OVER, [claim]: 1 });
+            });
+        }
+    }
+});
