@@ -1,6 +1,7 @@
 -- fetch_bounds_v1: the offsets that a partition holds: from log_start up to, but not including, high.
 --
 -- Returns:    one row. An unknown partition of an existing queue is an empty log; an unknown queue is an error.
+-- Algorithm:  offset 0 makes the queue's id a column. As a subquery, it would run at each use and prevent inlining.
 -- Tables:     queues, log_partitions (read)
 -- Locks:      none
 create or replace function queen.fetch_bounds_v1(p_queue text, p_partition text)
@@ -9,7 +10,7 @@ language sql stable
 as $$
     select p.id, coalesce(k.upto + 1, p.log_start, 0), coalesce(p.last_offset + 1, 0),
            case when q.id is null then 'UNKNOWN_TOPIC_OR_PARTITION' end
-    from (select (select x.id from queen.queues x where x.name = p_queue)) as q (id)
+    from (select (select x.id from queen.queues x where x.name = p_queue) offset 0) as q (id)
     left join lateral queen.log_partition_named_v1(q.id, queen.partition_meant_v1(q.id, p_partition)) as p on true
     cross join queen.log_cleared_v1(q.id, p.id) as k;
 $$;

@@ -17,12 +17,16 @@ set plan_cache_mode = force_generic_plan
 set jit = off
 as $$
 declare
+    i int;
     v_id uuid;
     v_first bigint;
     v_bytes bigint;
 begin
-    for i in 1 .. cardinality(p_queues) loop
-        select * into v_id, log_start, high, error from queen.fetch_bounds_v1(p_queues[i], p_partitions[i]);
+    for i, v_id, log_start, high, error in
+        select e.ord, b.* from unnest(p_queues, p_partitions) with ordinality as e (queue, partition, ord)
+        cross join lateral queen.fetch_bounds_v1(e.queue, e.partition) as b
+        order by e.ord
+    loop
         if error is null and p_offsets[i] not between log_start and high then
             error := 'OFFSET_OUT_OF_RANGE';
         end if;
