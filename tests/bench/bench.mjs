@@ -1,14 +1,15 @@
-// make bench: measures the published parts and writes docs/performance.md and tests/bench/README.md.
+// make bench: measures the published parts and writes docs/performance.md, tests/bench/README.md and the README's "Speed".
 //
+//   QUEEN_BENCH_SECTIONS=everyday     measures and rewrites only these sections (parts.mjs)
 //   QUEEN_BENCH_ONLY=queen,kv         runs these parts (parts.mjs) and only prints
 //   QUEEN_BENCH_RESUME=1              keeps the parts that the last run finished
-//   QUEEN_BENCH_LIMIT_SECONDS (5400)  of the whole run; the page names what did not fit
+//   QUEEN_BENCH_LIMIT_SECONDS (6600)  of the whole run; an unfinished section keeps its figures and their date
 //   QUEEN_BENCH_SECONDS (3)           of a load
 //   QUEEN_BENCH_RUNS (3)              alternating runs behind each figure
-//   QUEEN_BENCH_MINUTES (10)          of the mixed run
+//   QUEEN_BENCH_MINUTES (10)          of the part sustained
 //   QUEEN_BENCH_PARTITIONS (1000000)  idle ones, in the part million
 //   QUEEN_BENCH_PREVIOUS              the build directory that the part previous compares with; by default the last release
-//   QUEEN_BENCH_OUTPUT                another directory for both pages
+//   QUEEN_BENCH_OUTPUT                another directory for both pages; the README then stays
 //
 // Exit code 1 when a part failed. A missed goal is not a failure.
 import { fork } from 'node:child_process';
@@ -17,12 +18,14 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { checkout } from '../lib/instance.mjs';
 import { writePages } from './page.mjs';
-import { EXTRA_SECONDS, GROUPS, PARTS, PUBLISHED } from './parts.mjs';
+import { EXTRA_SECONDS, GROUPS, PARTS, PUBLISHED, SECTIONS } from './parts.mjs';
+import { LOAD_PATTERN } from './selection.mjs';
 
 const { env } = process;
-const context = { seconds: Number(env.QUEEN_BENCH_SECONDS || 3), minutes: Number(env.QUEEN_BENCH_MINUTES || 10), base: null };
+const context = { seconds: Number(env.QUEEN_BENCH_SECONDS || 3), base: null };
 const RESULTS = path.join(env.QUEEN_BUILD_DIR || path.join(checkout, 'build'), 'bench-results.json');
-const FOLDERS = { manual: env.QUEEN_BENCH_OUTPUT || path.join(checkout, 'docs'), details: env.QUEEN_BENCH_OUTPUT || path.join(checkout, 'tests/bench') };
+const FOLDERS = env.QUEEN_BENCH_OUTPUT ? { manual: env.QUEEN_BENCH_OUTPUT, details: env.QUEEN_BENCH_OUTPUT }
+    : { manual: path.join(checkout, 'docs'), details: path.join(checkout, 'tests/bench'), readme: checkout };
 const PART_LIMIT_MS = 100_000 * Math.max(context.seconds, 3);
 
 async function print(names) {
@@ -49,14 +52,18 @@ async function runPart(name, limitMs) {
     return { lines, finished: code === 0 };
 }
 
-async function publish() {
-    const deadline = Date.now() + 1000 * Number(env.QUEEN_BENCH_LIMIT_SECONDS || 5400);
+async function publish(sections) {
+    const unknown = sections.filter((name) => !(name in SECTIONS));
+    if (unknown.length > 0) throw new Error(`there is no section ${unknown}; the sections are ${Object.keys(SECTIONS)}`);
+    if (LOAD_PATTERN || env.QUEEN_BENCH_PROFILE) throw new Error('QUEEN_BENCH_LOADS and QUEEN_BENCH_PROFILE need QUEEN_BENCH_ONLY');
+    const deadline = Date.now() + 1000 * Number(env.QUEEN_BENCH_LIMIT_SECONDS || 6600);
     const results = env.QUEEN_BENCH_RESUME === '1' ? JSON.parse(fs.readFileSync(RESULTS, 'utf8')) : {};
-    const missing = () => PUBLISHED.filter((name) => !results[name]?.finished);
+    const missing = () => PUBLISHED.filter((name) => !results[name]?.finished && sections.some((section) => SECTIONS[section].includes(name)));
     const save = () => {
         fs.writeFileSync(RESULTS, JSON.stringify(results));
         const lines = PUBLISHED.flatMap((name) => results[name]?.lines ?? []);
-        writePages(FOLDERS, { lines, missing: missing(), seconds: context.seconds });
+        const finished = sections.filter((section) => SECTIONS[section].every((name) => results[name]?.finished));
+        writePages(FOLDERS, { lines, sections: finished, seconds: context.seconds });
     };
     save();
     for (const name of missing()) {
@@ -66,9 +73,9 @@ async function publish() {
         save();
     }
     if (missing().length === 0) return;
-    console.error(`Not finished: ${missing().join(', ')}. QUEEN_BENCH_RESUME=1 make bench repeats only these.`);
+    console.error(`Not finished: ${missing().join(', ')}. With QUEEN_BENCH_RESUME=1, the same command repeats only these.`);
     process.exitCode = 1;
 }
 
 if (env.QUEEN_BENCH_ONLY) await print(env.QUEEN_BENCH_ONLY.split(',').flatMap((name) => GROUPS[name] ?? name));
-else await publish();
+else await publish(env.QUEEN_BENCH_SECTIONS?.split(',') ?? Object.keys(SECTIONS));

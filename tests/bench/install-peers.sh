@@ -1,25 +1,28 @@
 #!/bin/bash
-# install-peers.sh: the brokers that tests/bench/peers.mjs compares with, from Debian's packages,
-# without starting their services. For measuring only: nothing of the product needs them.
+# install-peers.sh: the brokers that tests/bench/peers.mjs compares with, without starting their
+# services. For measuring only: nothing of the product needs them.
 #
-# Nothing missing: says nothing, changes nothing. Else it needs root.
+# RabbitMQ and Valkey come from conda-forge into the build directory, which needs micromamba.
+# NATS is Debian's package, which needs root. Nothing missing: says nothing, changes nothing.
 set -euo pipefail
 
-missing=()
-for package in redis-server nats-server rabbitmq-server; do
-    dpkg-query -W -f '${db:Status-Status}\n' "$package" 2>/dev/null | grep -qx installed || missing+=("$package")
-done
-[ ${#missing[@]} -gt 0 ] || exit 0
+checkout=$(cd "$(dirname "$0")/../.." && pwd)
+prefix=$(realpath -m "${QUEEN_BUILD_DIR:-$checkout/build}/bench-peers")
 
+if [ ! -x "$prefix/bin/rabbitmq-server" ] || [ ! -x "$prefix/bin/valkey-server" ]; then
+    command -v micromamba >/dev/null || {
+        echo "install-peers.sh: install micromamba, which fetches RabbitMQ and Valkey" >&2
+        exit 1
+    }
+    micromamba create -q -y -p "$prefix" --override-channels -c conda-forge rabbitmq-server=4.2 valkey-server=9
+    find "$prefix" -type f -name '*.d' -delete # Erlang's DTrace examples, which make would read as dependency files
+fi
+
+[ ! -x /usr/sbin/nats-server ] || exit 0
 [ "$(id -u)" -eq 0 ] || {
-    echo "install-peers.sh: run it as root to install ${missing[*]}" >&2
+    echo "install-peers.sh: run it as root to install nats-server" >&2
     exit 1
 }
-# Erlang brings a service of its own, which RabbitMQ starts when it needs it.
-erlang=$(command -v epmd || true)
 # shellcheck source=deploy/apt-install.sh
-. "$(dirname "$0")/../../deploy/apt-install.sh"
-apt_install_stopped "${missing[@]}"
-if [ -z "$erlang" ] && command -v systemctl >/dev/null; then
-    systemctl -q disable epmd.service epmd.socket || true
-fi
+. "$checkout/deploy/apt-install.sh"
+apt_install_stopped nats-server

@@ -1,44 +1,81 @@
-// Writes performance.md, its chart and the page of details. Every figure comes from the lines of one benchmark run.
+// Rewrites the measured sections of performance.md, and its chart, the page of details and the README's headline.
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
+import { checkout } from '../lib/instance.mjs';
 import { postgresBin } from '../lib/postgres.mjs';
 import { chart } from './chart.mjs';
 import { detailsPage } from './details_page.mjs';
+import { EVERYDAY } from './everyday.mjs';
+import { headline } from './headline.mjs';
 import { JOB_LOAD } from './jobs.mjs';
 import { LATENCY_LOADS, LOAD_NAMES, QUEEN } from './loads.mjs';
 import { RUNS } from './patterns.mjs';
 import { brokers as peers } from './peers/brokers.mjs';
+import { PARTITIONS } from './queen_clients.mjs';
 import { markdown, ratio, Results, show, whenAndWhere } from './results.mjs';
+import { withSection } from './sections.mjs';
+import { SUSTAINED } from './soak.mjs';
 import { WORK_SLOTS } from './work.mjs';
 
 const BROKERS = [QUEEN, ...peers.map((peer) => peer.name).reverse()];
 
-function comparison(rates, missing) {
-  const rows = rates.map(([load, ours, ...theirs]) =>
+const everyday = (/** @type {Results} */ results) => `## Everyday load
+
+What one message costs when single messages arrive at ${EVERYDAY.rate} a second and ${EVERYDAY.consumers} consumers wait for them. The wait lasts from the push to the handler.
+Queen MQ's client libraries use [autopilot](concepts.md#batch-sizes) by default.
+
+${results.table('Everyday', Infinity)}
+
+- CPU time is per delivery, and includes the push, the ack and background work. The broker's includes nginx. The clients' is not counted.
+- Queen has one worker on each host unless stated. Ordered messages go round ${PARTITIONS} partitions. The Python consumers get ${EVERYDAY.pythonRate} messages a second.
+- graphile-worker and BullMQ run with their defaults and a concurrency of ${EVERYDAY.consumers}, on a PostgreSQL with the same settings.
+
+Each figure is the median of ${RUNS} alternating runs of ${EVERYDAY.seconds} s. ${whenAndWhere()}`;
+
+const sustained = (/** @type {Results} */ results) => `## Sustained load
+
+A job queue and an ordered queue each get ${show(SUSTAINED.rate)} single messages a second for ${SUSTAINED.minutes} minutes, and each has ${SUSTAINED.consumers} consumers with autopilot.
+The waits are the medians over those minutes. Payloads are about 100 bytes, and no message is deleted in this time. Sizes include indexes, but not the WAL.
+
+${results.table('Sustained', Infinity)}
+
+This was each queue's worst minute, by the 99th percentile of its waits:
+
+${results.table('Worst minute', 8)}
+
+Both queues run at the same time and on the same cores, each with its own broker and PostgreSQL. Autovacuum is on, and a checkpoint starts every five minutes, which is PostgreSQL's default.
+${whenAndWhere()}`;
+
+const rates = (/** @type {Results} */ results) => LOAD_NAMES.map((name) => [name, ...BROKERS.map((broker) => results.load(broker, name).rate)]);
+
+/** @param {Results} results @param {number} seconds */
+function throughput(results, seconds) {
+  const rows = rates(results).map(([load, ours, ...theirs]) =>
     [load, ours, ...theirs.map((rate) => (rate && ours ? `${show(rate)} (${ratio(ours, rate)}×)` : rate))]);
-  return `# Performance
+  return `## Throughput
 
 Messages per second on one machine, with durable writes. Queen's rate relative to each broker is in parentheses: below 1×, Queen is slower.
 
 ${markdown(['load', ...BROKERS], rows)}
 
 ![The table above as a bar chart](performance.svg)
-${missing.length > 0 ? `\nThese parts of the run did not finish: ${missing.join(', ')}.\n` : ''}`;
+
+${method(results, seconds)}`;
 }
 
 function method(results, seconds) {
   const [postgres] = /\d+\.\d+/.exec(execFileSync(path.join(postgresBin, 'postgres'), ['--version'], { encoding: 'utf8' }));
   const durability = [[QUEEN, `PostgreSQL ${postgres}`, 'Messages, leases and acks are on disk before they are answered.'], ...results.distinct('Durability')];
-  return `## Method
+  return `### Method
 
 ${whenAndWhere()}
 Each broker runs alone and shares these cores with the load generator. Queen runs with its default settings, including nginx and PostgreSQL.
 
 - 64 clients each send their next request when the last one is answered. Payloads are 100 bytes and compress to half.
 - Queen has 100 partitions and is reached over HTTP. The other brokers have 100 queues or streams and use their own protocols.
-- With **pop 1 + ack**, a consumer of Queen, NATS or Redis makes two round trips for each message.
-- With **ack with next 1**, it makes one: Queen's ack fetches a message with \`next\`, and NATS and Redis get the ack and the next fetch in one write.
+- With **pop 1 + ack**, a consumer of Queen, NATS or Valkey makes two round trips for each message.
+- With **ack with next 1**, it makes one: Queen's ack fetches a message with \`next\`, and NATS and Valkey get the ack and the next fetch in one write.
   RabbitMQ does the same work in both rows: with a prefetch of 1 for each queue, it sends a message when the last one is acked.
 - In the **thin cycle**, single messages pass through 100 queues, each with one consumer that waits, receives and acks.
 - With **ack each**, a consumer waits for the answer to one ack before it sends the next. RabbitMQ does not answer acks, so its consumers never wait.
@@ -56,7 +93,7 @@ function latency(results) {
   }));
   return `## Latency
 
-The time from when a push was due until a waiting consumer has the message. Single messages arrive at a fixed rate in ${LATENCY_LOADS[0].queues} queues, each with one consumer.
+The time from when a push was due until a waiting consumer has the message. Single messages arrive at a fixed rate in ${LATENCY_LOADS[0].queues} queues, each with one consumer. These figures and those under Sizing come from the throughput runs.
 
 ${markdown(['broker', 'msg/s', 'median, ms', '99th percentile, ms', 'cores'], rows)}
 `;
@@ -74,7 +111,7 @@ What nginx, the broker and PostgreSQL use together at the rates above, and what 
 ${markdown(['load', 'cores', 'memory, MiB', 'WAL bytes per message'], rows)}
 
 - **Batch first.** Most of the cost is per request, not per message.
-- **Use at least as many partitions as consumers in a group.** A partition has one lease per group at a time.
+- **Give an ordered queue at least as many partitions as a group has consumers.** A partition has one lease per group at a time. A job queue leases each job by itself, and needs no partitions.
 - **Send requests concurrently.** Concurrent requests share commits; a single client waits for one commit per request. Writes to the same key do not share a commit.
 - **Keep the default of one worker per two cores** until a worker fills a core. Each worker opens its own database connections; see [Scaling](scaling.md).
 - **Avoid long transactions on the primary.** An open snapshot, such as that of \`pg_dump\`, keeps old row versions until it ends. The database grows meanwhile, and ephemeral queues slow down.
@@ -98,29 +135,31 @@ ${results.table('Jobs', 4)}
 
 This is how long the quick jobs waited, with mixed jobs arriving at ${steadyPerSecond} a second. Queen's consumers pop one at a time, and graphile-worker has its local queue.
 
-${results.table('Waits of jobs', 4)}`;
+${results.table('Waits of jobs', 4)}
+
+${whenAndWhere()}`;
 }
 
-const worker = (results) => `
-## queenctl work
+const worker = (results) => `## queenctl work
 
 One \`queenctl work --concurrency ${WORK_SLOTS}\` posts a backlog of jobs to a handler that does nothing: an nginx on the same cores that answers 200. Each figure is the median of ${RUNS} runs.
 Cores and memory are those of the worker alone. RSS counts shared libraries in full; PSS divides them among the processes that use them.
 
-${results.table('Worker', Infinity)}`;
+${results.table('Worker', Infinity)}
 
-const MORE = `
-## More figures
+${whenAndWhere()}`;
 
-[The benchmark's README](../tests/bench/README.md) has usage patterns, overload, a million partitions, a remote database, a standby and the limit of nginx. It also says how to run the benchmark.
-`;
+/** By the names of SECTIONS in parts.mjs. */
+const WRITERS = { everyday: [everyday], sustained: [sustained], brokers: [throughput, latency, sizing], jobs: [backgroundJobs], work: [worker], details: [] };
 
-/** lines: {heading, header, cells} as report.mjs records them. missing: names of the parts that did not finish. */
-export function writePages({ manual, details }, { lines, missing, seconds }) {
-  const results = new Results(lines);
-  const rates = LOAD_NAMES.map((name) => [name, ...BROKERS.map((broker) => results.load(broker, name).rate)]);
-  fs.writeFileSync(path.join(manual, 'performance.svg'), chart(BROKERS, rates));
-  const sections = [comparison(rates, missing), method(results, seconds), latency(results), sizing(results), backgroundJobs(results), worker(results), MORE];
-  fs.writeFileSync(path.join(manual, 'performance.md'), sections.join('\n'));
-  fs.writeFileSync(path.join(details, 'README.md'), detailsPage(results, seconds));
+/** Everything but `sections` stays as it is in the checkout.
+ * @param {{manual: string, details: string, readme?: string}} folders
+ * @param {{lines: object[], sections: string[], seconds: number}} run lines: {heading, header, cells} as report.mjs records them */
+export function writePages({ manual, details, readme }, { lines, sections, seconds }) {
+  const results = new Results(lines), read = (/** @type {string} */ file) => fs.readFileSync(path.join(checkout, file), 'utf8');
+  const page = sections.flatMap((name) => WRITERS[name]).map((write) => write(results, seconds)).reduce(withSection, read('docs/performance.md'));
+  fs.writeFileSync(path.join(manual, 'performance.md'), page);
+  if (sections.includes('brokers')) fs.writeFileSync(path.join(manual, 'performance.svg'), chart(BROKERS, rates(results)));
+  if (sections.includes('details')) fs.writeFileSync(path.join(details, 'README.md'), detailsPage(results, seconds));
+  if (readme) fs.writeFileSync(path.join(readme, 'README.md'), withSection(read('README.md'), headline(page)));
 }

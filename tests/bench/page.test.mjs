@@ -5,15 +5,19 @@ import os from 'node:os';
 import path from 'node:path';
 import { describe, it } from 'node:test';
 import { checkout } from '../lib/instance.mjs';
+import { EVERYDAY_LOADS } from './everyday.mjs';
+import { headline as headlineOf } from './headline.mjs';
 import { DELAYED, QUEEN } from './loads.mjs';
 import { writePages } from './page.mjs';
-import { PUBLISHED } from './parts.mjs';
+import { PUBLISHED, SECTIONS } from './parts.mjs';
 
-function pageOf(t, lines) {
+const read = (/** @type {string} */ file) => fs.readFileSync(path.join(checkout, file), 'utf8');
+
+function pageOf(t, lines, sections = Object.keys(SECTIONS)) {
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-page-'));
     t.after(() => fs.rmSync(directory, { recursive: true }));
-    writePages({ manual: directory, details: directory }, { lines, missing: [], seconds: 3 });
-    return ['performance.md', 'README.md'].map((name) => fs.readFileSync(path.join(directory, name), 'utf8')).join('');
+    writePages({ manual: directory, details: directory }, { lines, sections, seconds: 3 });
+    return fs.readdirSync(directory).filter((name) => name.endsWith('.md')).map((name) => fs.readFileSync(path.join(directory, name), 'utf8')).join('');
 }
 
 describe('the performance page', () => {
@@ -27,7 +31,7 @@ describe('the performance page', () => {
         const runs = (broker, rates) => rates.map((rate) => ({ heading: 'Loads', cells: [broker, 'push 1', rate, 1, 100] }));
         const lines = [
             ...runs(QUEEN, [9000, 20000, 12000]),
-            ...runs('Redis streams', [24000, 50000, 1000]),
+            ...runs('Valkey streams', [24000, 50000, 1000]),
             ...runs(DELAYED, [1100, 3000, 7000]),
             ...[9, 4, 2].map((ms) => ({ heading: 'Latency', cells: [QUEEN, 200, ms, 10 * ms, 0.5] })),
             { heading: 'Patterns', header: ['load', 'reference', 'ratio', 'goal', 'msg/s'], cells: ['KV put', 'single push', 0.7, '>= 0.5', '14,000'] },
@@ -44,8 +48,24 @@ describe('the performance page', () => {
         assert.ok(pageOf(t, lines).includes('| 200 | 0.15 | 40 | 0.5 |'));
     });
 
+    it('keeps the figures and dates of the sections that were not measured', (t) => {
+        const page = pageOf(t, [{ heading: 'Sustained', header: [...'ab'], cells: ['jobs', 1234] }], ['sustained']);
+        const others = (/** @type {string} */ text) => text.replace(/## Sustained load[^#]+/, '');
+        assert.ok(page.includes('| jobs | 1,234 |'));
+        assert.equal(others(page), others(read('docs/performance.md')));
+    });
+
+    it('gives the README the everyday costs, and the load with the worst ratio', (t) => {
+        const speed = headlineOf(pageOf(t, [
+            ...EVERYDAY_LOADS.map(({ name }) => ({ heading: 'Everyday', header: [...'ab'], cells: [name, name === 'ordered, autopilot' ? 1.5 : 9] })),
+            ...[[QUEEN, 100], ['Valkey streams', 400]].map(([broker, rate]) => ({ heading: 'Loads', cells: [broker, 'thin cycle', rate] })),
+        ], ['everyday', 'brokers']));
+        assert.match(speed, /an ordered message 1\.5 ms/);
+        assert.match(speed, /thin cycle .* \*\*400 \(0\.25×\)\*\*/);
+    });
+
     it('tells close rates apart', (t) => {
-        const lines = [[QUEEN, 2110], ['Redis streams', 1940]].map(([broker, rate]) => ({ heading: 'Loads', cells: [broker, 'ack with next 1', rate] }));
+        const lines = [[QUEEN, 2110], ['Valkey streams', 1940]].map(([broker, rate]) => ({ heading: 'Loads', cells: [broker, 'ack with next 1', rate] }));
         assert.ok(pageOf(t, lines).includes('| 1,940 (1.09×) |'));
     });
 
@@ -90,7 +110,6 @@ describe('the performance page', () => {
     });
 
     it("has every figure of the README's headline, which includes the worst ratio", () => {
-        const read = (file) => fs.readFileSync(path.join(checkout, file), 'utf8');
         const numbers = (text) => text.match(/\d+([.,]\d+)*/g);
         const page = read('docs/performance.md') + read('tests/bench/README.md');
         const headline = numbers(/^## Speed\n([^#]+)/m.exec(read('README.md'))[1]);

@@ -14,26 +14,38 @@ import { plans } from './plans.mjs';
 import { previous } from './previous.mjs';
 import * as scenarios from './scenarios.mjs';
 import { security } from './security.mjs';
-import { mixed } from './soak.mjs';
+import { SUSTAINED, sustained } from './soak.mjs';
 import { standby } from './standby.mjs';
 import { statements } from './statements.mjs';
 import { work } from './work.mjs';
 
-const ALTERNATING = { queen: queenLoads, ...peers, delay: delayedLoads, latency };
-const PAIRED = { everyday, jobs, work, ...nextParts, standby, ceiling, security, million, overload, ...patterns }; // each alternates with its own reference
+const BROKERS = { queen: queenLoads, ...peers, latency };
+const DETAILS = { ...nextParts, standby, ceiling, security, million, overload, ...patterns };
+const ALTERNATING = { ...BROKERS, delay: delayedLoads };
+const ONCE = { everyday, sustained, jobs, work, ...DETAILS }; // each makes all the runs that it needs
 
-/** The runs behind the published pages, in order. `queen:2` is the second run of the part `queen`. */
-export const PUBLISHED = [
-  ...Array.from({ length: RUNS }, (_, i) => Object.keys(ALTERNATING).map((part) => `${part}:${i + 1}`)).flat(),
-  ...Object.keys(PAIRED),
-];
+/** `queen:2` is the second run of the part `queen`. @param {string[]} names */
+const inTurns = (names) => Array.from({ length: RUNS }, (_, i) => names.map((part) => `${part}:${i + 1}`)).flat();
+
+/** The runs behind the published pages, in order. */
+export const PUBLISHED = [...inTurns(Object.keys(ALTERNATING)), ...Object.keys(ONCE)];
+
+/** The runs behind each section of those pages, by the names that QUEEN_BENCH_SECTIONS takes. */
+export const SECTIONS = {
+  everyday: ['everyday'],
+  sustained: ['sustained'],
+  brokers: inTurns(Object.keys(BROKERS)),
+  jobs: ['jobs'],
+  work: ['work'],
+  details: [...inTurns(['queen', 'delay']), ...Object.keys(DETAILS)],
+};
 
 /** The seconds that a published part gets beyond the usual limit. */
-export const EXTRA_SECONDS = { snapshot: SNAPSHOT_SECONDS.at(-1), million: 900, overload: 600, jobs: 600, work: 300, everyday: 300 };
+export const EXTRA_SECONDS = { snapshot: SNAPSHOT_SECONDS.at(-1), million: 900, overload: 600, jobs: 600, work: 300, everyday: 600, sustained: 60 * SUSTAINED.minutes };
 
 export const PARTS = {
   ...ALTERNATING,
-  ...PAIRED,
+  ...ONCE,
   baselines: async (context) => Object.assign(context, { base: await baselines(context.seconds) }),
   a: scenarios.push1,
   b: scenarios.push100,
@@ -46,7 +58,6 @@ export const PARTS = {
   i: scenarios.dedup,
   j: scenarios.payloads,
   k: scenarios.workers,
-  l: mixed,
   plans,
   previous,
   statements,

@@ -41,5 +41,5 @@ export class Results {
 /** @returns {string} */
 export function whenAndWhere() {
   const cpus = os.cpus(), memory = Math.round(os.totalmem() / 2 ** 30);
-  return `\`make bench\` wrote this page on ${new Date().toISOString().slice(0, 10)}, on ${cpus.length} cores (${cpus[0].model.trim()}) with ${memory} GiB of memory.`;
+  return `Measured on ${new Date().toISOString().slice(0, 10)}, on ${cpus.length} cores (${cpus[0].model.trim()}) with ${memory} GiB of memory.`;
 }

@@ -1,65 +1,81 @@
-// A mixed load over minutes, with retention: what grows although the load stays the same?
-import { asArguments, configure, generate, onInstance, parts } from './measure.mjs';
-import { line, median, note, round } from './report.mjs';
+// A job queue and an ordered queue at a fixed rate over minutes, with checkpoints and autovacuum.
+// They run at the same time. Each has its own instance, so that sizes and vacuums belong to one queue.
+//
+//   QUEEN_BENCH_MINUTES (10)
+//   QUEEN_BENCH_RATE (300)     messages a second to each queue
+import { sleep } from '../lib/wait.mjs';
+import { alterSystem, onPlainInstance, parts } from './measure.mjs';
+import { longPolls, queenQueue } from './queen_clients.mjs';
+import { line, median, round } from './report.mjs';
+import { Traffic } from './traffic.mjs';
 
-/* Short, so that the log has its full size after the first minute. */
-const retention = { retentionEnabled: true, retentionSeconds: 30, completedRetentionSeconds: 10, dedupWindowSeconds: 60 };
-const loads = {
-    thin: { queues: 100, connections: 50, rate: 500 },
-    batch: { queues: 10, partitions: 10, connections: 10, messages: 100, payload: 1000, rate: 5000 },
+export const SUSTAINED = { minutes: Number(process.env.QUEEN_BENCH_MINUTES || 10), rate: Number(process.env.QUEEN_BENCH_RATE || 300), consumers: 10 };
+
+/* PostgreSQL's defaults. With those of the private cluster, the run would end before the first checkpoint. */
+const CHECKPOINTS = { checkpoint_timeout: '5min', max_wal_size: '1GB' };
+const FIGURES = {
+    minute: 'minute', rate: 'delivered/s', backlog: 'peak backlog', p50: 'median wait, ms', p99: '99th percentile, ms', checkpoint: 'checkpoint', vacuums: 'vacuums',
+    diskMib: 'on disk, MiB', cores: 'cores', mib: 'memory, MiB', vacuumed: 'vacuumed tables',
 };
-const tables = ['log_segments', 'log_txns', 'log_partitions', 'log_consumers'];
 
-note('Mixed run', `thin: ${loads.thin.rate} single messages a second through ${loads.thin.queues} queues; batch: ${loads.batch.rate} messages of ${loads.batch.payload} B a second, ${loads.batch.messages} a push, through
-${loads.batch.queues} queues. Retention deletes what was consumed ${retention.completedRetentionSeconds} s ago. Sizes are with indexes and TOAST. log_txns grows for the first 15 minutes: the hashes of
-transaction ids are kept that long at least. PostgreSQL's first checkpoint begins in the fifth minute, after 1 GB of WAL.`);
+/** @typedef {import('../lib/instance.mjs').Instance} Instance
+ * @typedef {Record<keyof FIGURES, any>} Minute */
 
-/* Everything but latency, as it is now; cpu: processor seconds so far. */
+/** Totals so far. @param {Instance} instance */
 async function state(instance) {
-    const now = parts(instance);
-    const figures = { cpu: Object.values(now).reduce((n, part) => n + part.cpu, 0) };
-    for (const [name, { mib }] of Object.entries(now)) figures[`${name}, MiB`] = round(mib);
-    const stored = JSON.parse(await instance.psql(`select json_object_agg(relname, json_build_object('size', pg_total_relation_size(relid) / 1048576.0, 'dead', n_dead_tup))
-        from pg_stat_user_tables where schemaname = 'queen'`));
-    for (const name of tables) figures[`${name}, MiB`] = round(stored[name].size);
-    for (const name of tables) figures[`${name}, dead rows`] = stored[name].dead;
-    return figures;
+    const ms = performance.now(), all = Object.values(parts(instance)), log = instance.log('postgres');
+    return {
+        ms,
+        cpu: all.reduce((n, part) => n + part.cpu, 0),
+        mib: all.reduce((n, part) => n + part.mib, 0),
+        checkpointsBegun: log.split('checkpoint starting').length - 1,
+        checkpointsEnded: log.split('checkpoint complete').length - 1,
+        vacuumed: [...log.matchAll(/vacuum of table "\w+\.queen\.(\w+)"/g)].map((match) => match[1]),
+        bytes: Number(await instance.psql("select sum(pg_total_relation_size(relid)) from pg_stat_user_tables where schemaname = 'queen'")),
+    };
 }
 
-/* The median of the last third of the minutes / that of the first; nothing where that was 0. */
-function drift(values) {
-    const third = Math.ceil(values.length / 3);
-    const first = median(values.slice(0, third));
-    return first > 0 ? round(median(values.slice(-third)) / first) : '';
-}
-
-function report(reports, states) {
-    const header = ['what, minute by minute', ...reports.thin.map((_, i) => i + 1), 'last third / first'];
-    const row = (name, values) => line('Mixed run', header, [name, ...values, drift(values)]);
-    for (const [name, minutes] of Object.entries(reports)) {
-        row(`${name}, msg/s`, minutes.map((m) => m.delivery.msgs_per_s));
-        for (const quantile of ['p50', 'p99', 'p999']) row(`${name}, ${quantile} from push to delivery, ms`, minutes.map((m) => m.delivery[`${quantile}_ms`]));
-    }
-    row('all parts, cores', states.slice(1).map((s, i) => round((s.cpu - states[i].cpu) / 60)));
-    for (const name of Object.keys(states[0]).slice(1)) row(name, states.slice(1).map((s) => s[name]));
-}
-
-export async function mixed({ minutes }) {
-    const reports = { thin: [], batch: [] };
-    await onInstance({}, async (instance) => {
-        for (const [prefix, { queues }] of Object.entries(loads)) {
-            for (let q = 0; q < queues; q++) await configure(instance, `${prefix}-${q}`, retention);
+/** Prints each minute when it ends. @param {string} queue @param {Instance} instance @param {Traffic} traffic @param {AbortSignal} signal
+ * @returns {Promise<Minute[]>} */
+async function watch(queue, instance, traffic, signal) {
+    const began = performance.now(), minutes = [];
+    let before = await state(instance);
+    for (let minute = 1; minute <= SUSTAINED.minutes; minute++) {
+        let backlog = 0;
+        while (performance.now() < began + 60_000 * minute) {
+            await sleep(50, undefined, { signal });
+            backlog = Math.max(backlog, traffic.backlog);
         }
-        const states = [state(instance)];
-        await Promise.all(Object.entries(loads).map(([prefix, options]) =>
-            generate(asArguments({ port: instance.port, scenario: 'cycle', prefix, ...options, seconds: 60, windows: minutes }), (minute) => {
-                reports[prefix].push(minute);
-                if (prefix === 'thin') states.push(state(instance));
-            })));
-        report(reports, await Promise.all(states));
-    });
-    for (const [name, list] of Object.entries(reports)) {
-        const { errors } = list.at(-1).loadgen;
-        if (errors > 0) throw new Error(`mixed run, ${name}: ${errors} errors`);
+        const { count, p50, p99 } = traffic.takeWaits(), now = await state(instance);
+        if (count === 0) throw new Error(`${queue}: nothing was delivered in minute ${minute}`);
+        const seconds = (now.ms - before.ms) / 1000, vacuumed = now.vacuumed.slice(before.vacuumed.length);
+        const figures = {
+            minute, rate: round(count / seconds), backlog, p50: round(p50), p99: round(p99),
+            checkpoint: now.checkpointsBegun > before.checkpointsEnded ? 'running' : 'none', vacuums: vacuumed.length, vacuumed: vacuumed.join(' '),
+            diskMib: round(now.bytes / 2 ** 20), cores: round((now.cpu - before.cpu) / seconds, 2), mib: round(now.mib),
+        };
+        line('Minutes', ['queue', ...Object.values(FIGURES)], [queue, ...Object.keys(FIGURES).map((figure) => figures[figure])]);
+        minutes.push(figures);
+        before = now;
     }
+    return minutes;
 }
+
+/** @param {string} queue @param {Instance} instance @param {Record<string, unknown>} options @param {AbortSignal} signal */
+async function runQueue(queue, instance, options, signal) {
+    await alterSystem(instance, { ...CHECKPOINTS, log_checkpoints: 'on', log_autovacuum_min_duration: '0' });
+    const traffic = new Traffic(await queenQueue([instance], queue, { client: longPolls('autopilot=true'), options }), SUSTAINED.rate);
+    const empty = await state(instance);
+    const [minutes] = await traffic.withConsumers(SUSTAINED.consumers,
+        () => Promise.all([watch(queue, instance, traffic, signal), traffic.send(60 * SUSTAINED.minutes * SUSTAINED.rate)]));
+    const { bytes } = await state(instance), of = (/** @type {keyof FIGURES} */ figure) => minutes.map((minute) => minute[figure]);
+    line('Sustained', ['queue', 'messages', 'delivered/s, slowest minute', FIGURES.p50, FIGURES.p99, FIGURES.diskMib, 'bytes per message'],
+        [queue, traffic.sent, Math.min(...of('rate')), round(median(of('p50'))), round(median(of('p99'))), round(bytes / 2 ** 20), round((bytes - empty.bytes) / traffic.sent)]);
+    const worst = minutes.reduce((a, b) => (b.p99 > a.p99 ? b : a));
+    line('Worst minute', ['queue', ...Object.values(FIGURES)], [queue, ...Object.keys(FIGURES).map((figure) => worst[figure])]);
+}
+
+export const sustained = () => onPlainInstance({ workers: '' }, (first) => onPlainInstance({ workers: '' }, (second) => {
+    const end = new AbortController();
+    return Promise.all([runQueue('jobs', first, { profile: 'jobs' }, end.signal), runQueue('ordered', second, {}, end.signal)]).finally(() => end.abort());
+}));

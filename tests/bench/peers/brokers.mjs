@@ -2,9 +2,11 @@
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
-import { run } from '../../lib/instance.mjs';
+import { checkout, run } from '../../lib/instance.mjs';
 
-const RABBITMQ = '/usr/lib/rabbitmq/bin';
+const INSTALLED = path.resolve(checkout, process.env.QUEEN_BUILD_DIR || 'build', 'bench-peers');
+const RABBITMQ = `${INSTALLED}/lib/rabbitmq/sbin`;
+const VALKEY = `${INSTALLED}/bin/valkey-server`;
 
 /* Marks a directory: what is written to files made in it is on disk when the write returns. */
 function writesAreSynchronous(dir) {
@@ -21,12 +23,12 @@ function writesAreSynchronous(dir) {
  * unacked(ports, env): how many messages the broker holds that the consumer group has not acked. */
 export const brokers = [
     {
-        name: 'Redis streams',
+        name: 'Valkey streams',
         peer: 'redis',
-        program: '/usr/bin/redis-server',
-        version: () => /v=([\d.]+)/.exec(execFileSync('redis-server', ['--version'], { encoding: 'utf8' }))[1],
+        program: VALKEY,
+        version: () => /v=([\d.]+)/.exec(execFileSync(VALKEY, ['--version'], { encoding: 'utf8' }))[1],
         prepare: (dir, [port]) => ({
-            command: ['redis-server', '--port', port, '--bind', '127.0.0.1', '--dir', dir, '--save', '', '--appendonly', 'yes', '--appendfsync', 'always'],
+            command: [VALKEY, '--port', port, '--bind', '127.0.0.1', '--dir', dir, '--save', '', '--appendonly', 'yes', '--appendfsync', 'always'],
             durability: '`appendfsync always`: messages and acks are on disk before they are answered.',
         }),
         unacked: async ([port]) => {
@@ -36,7 +38,7 @@ export const brokers = [
                     for i = 1, #group, 2 do if group[i] == 'pending' or group[i] == 'lag' then n = n + group[i + 1] end end
                 end
                 return n`;
-            return Number(await run('redis-cli', ['-p', port, 'eval', sum, '0']));
+            return Number(await run(`${INSTALLED}/bin/valkey-cli`, ['-p', port, 'eval', sum, '0']));
         },
     },
     {
@@ -61,12 +63,13 @@ export const brokers = [
         name: 'RabbitMQ quorum queues',
         peer: 'amqp',
         program: `${RABBITMQ}/rabbitmq-server`,
-        version: () => /rabbitmq_server-([\d.]+)/.exec(fs.realpathSync(`${RABBITMQ}/rabbitmq-server`))[1],
+        version: () => /^rabbit-([\d.]+)/m.exec(fs.readdirSync(`${RABBITMQ}/../plugins`).join('\n'))[1],
         prepare: (dir, [port, distribution, epmd]) => ({
             // A port mapper of its own, which ends with it; else Erlang leaves one running.
-            command: ['/bin/sh', '-c', `epmd & exec ${RABBITMQ}/rabbitmq-server`],
+            command: ['/bin/sh', '-c', 'epmd & exec "$0"', `${RABBITMQ}/rabbitmq-server`],
             env: {
                 HOME: dir,
+                PATH: `${INSTALLED}/bin:${process.env.PATH}`,
                 ERL_EPMD_PORT: epmd,
                 ERL_EPMD_ADDRESS: '127.0.0.1',
                 RABBITMQ_NODENAME: 'bench@localhost',
