@@ -353,14 +353,12 @@ void board_pushed(struct shm *shm, uint64_t queue, const struct uuid *partition,
     board_leave(&v);
 }
 
-/* Drops what a complete answer has left out, and what was only kept for an answer on its way. */
+/* Drops the partitions that are gone, unless another host may still hold them. */
 static void list_prune(const struct board_visit *v, const struct board_list *list,
                        const struct board_look *look)
 {
     struct board_entry *e, *next;
     bool complete = look->from == BOARD_START && look->reached == BOARD_END;
-    if (complete)
-        (void)list_miss_ready(v, list, look->asked_us);
     for (e = board_entry_at(v, list->queues[ENTRY_GONE].first); e != NULL; e = next) {
         next = board_entry_at(v, e->after);
         bool held = e->more && (look->next_ms >= 0 || !complete);
