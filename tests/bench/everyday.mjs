@@ -26,7 +26,7 @@ import { Traffic } from './traffic.mjs';
 
 export const EVERYDAY = { rate: 100, pythonRate: 50, consumers: 10, seconds: Number(process.env.QUEEN_BENCH_SECONDS || 4) };
 export const EVERYDAY_FIGURES = { database: "PostgreSQL's CPU, ms", broker: "broker's CPU, ms", p50: 'median wait, ms', p99: '99th percentile, ms' };
-const WARMUP_MESSAGES = 1.5 * PARTITIONS;
+const WARMUP_MESSAGES = 2 * PARTITIONS; // so that each of two hosts has written to every partition
 const PROFILE = process.env.QUEEN_BENCH_PROFILE === '1';
 
 /** The first host has the database. @satisfies {Record<string, (body: (...hosts: Instance[]) => Promise<void>) => Promise<void>>} */

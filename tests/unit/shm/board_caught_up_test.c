@@ -1,0 +1,175 @@
+/* objects: keeper/hint_list */
+/* The ready board for consumers that keep up: autopilot, jobs, and what other hosts tell. */
+#include "board_steps.h"
+
+#include "keeper/hint_list.h"
+
+static const struct uuid JOBS = {{[6] = 0x80, [8] = 0x80}};
+
+static enum board_answer take_few(uint32_t polls, bool all)
+{
+    last = board_take(shm, A, TRUST_MS, (struct board_terms){UINT32_MAX, polls, all});
+    return last.answer;
+}
+
+static bool jobs_claimed(uint64_t asked_us, int64_t upto, int64_t next_ms)
+{
+    return board_jobs_claimed(shm, A, &(struct board_jobs_claim){JOBS, asked_us, upto, next_ms});
+}
+
+/* Returns when the claim of the job began. */
+static uint64_t push_and_take_job(int64_t offset)
+{
+    board_pushed(shm, A.queue, &JOBS, offset);
+    assert_int_equal(take_few(1, false), BOARD_JOBS);
+    return clock_mono_us();
+}
+
+static void hear_release(uint64_t partition, int64_t offset)
+{
+    board_heard(
+        shm, &(struct board_event){.key = A, .partition = uuid_number(partition), .last = offset});
+}
+
+static void test_a_backlog_is_left_to_autopilot(void **state)
+{
+    (void)state;
+    open_list(A);
+    assert_int_equal(take_few(1, false), BOARD_EMPTY);
+    push(1, 0);
+    push(2, 0);
+    assert_int_equal(take_few(1, false), BOARD_CLOSED);
+    assert_int_equal(take_few(2, true), BOARD_TAKEN);
+    board_written(shm, A.queue);
+    assert_int_equal(take_few(2, true), BOARD_CLOSED);
+    assert_int_equal(take_few(2, false), BOARD_TAKEN);
+}
+
+static void test_stale_partitions_go_unless_they_were_pushed_to_since(void **state)
+{
+    (void)state;
+    open_list(A);
+    for (uint64_t partition = 1; partition <= 4; partition++)
+        push(partition, 0);
+    uint64_t asked = clock_mono_us();
+    push(3, 2);
+    board_missed_all(shm, A, asked);
+    assert_int_equal(take(A), 3);
+    assert_int_equal(take(A), NOTHING);
+}
+
+static void test_one_pop_claims_a_job_and_all_claim_a_backlog(void **state)
+{
+    (void)state;
+    open_list(A);
+    uint64_t asked = push_and_take_job(2);
+    assert_int_equal(take(A), NOTHING);
+    assert_true(jobs_claimed(asked, 0, 0));
+    assert_int_equal(take_few(1, false), BOARD_JOBS);
+    assert_int_equal(take_few(1, false), BOARD_JOBS);
+    asked = clock_mono_us();
+    assert_false(jobs_claimed(asked, 1, 0));
+    assert_false(jobs_claimed(asked, 2, -1));
+    assert_quiet(A);
+}
+
+static void test_a_claim_hides_no_later_push_or_nack(void **state)
+{
+    (void)state;
+    open_list(A);
+    uint64_t asked = push_and_take_job(0);
+    board_pushed(shm, A.queue, &JOBS, 1);
+    assert_false(jobs_claimed(asked, 0, -1));
+    assert_int_equal(take_few(1, false), BOARD_JOBS);
+    asked = clock_mono_us();
+    assert_true(board_released(shm, A, &JOBS, true));
+    assert_false(jobs_claimed(asked, 1, -1));
+    assert_int_equal(take_few(1, false), BOARD_JOBS);
+}
+
+static void test_an_older_answer_keeps_the_due_time_of_a_job(void **state)
+{
+    (void)state;
+    open_list(A);
+    pass_ms(TRUST_MS);
+    uint64_t asked = push_and_take_job(0);
+    assert_true(last.ask);
+    assert_false(jobs_claimed(asked, 0, 300));
+    answer(A, asked, 0, 0, -1);
+    assert_int_equal(take(A), NOTHING);
+    assert_in_range(last.again_ms, 299, 301);
+    pass_ms(301);
+    assert_int_equal(take(A), NOTHING);
+    assert_true(last.ask);
+}
+
+static void test_a_release_elsewhere_frees_what_was_held(void **state)
+{
+    (void)state;
+    open_list(A);
+    push(1, 5);
+    assert_int_equal(take(A), 1);
+    missed(A, 1);
+    answer(A, clock_mono_us(), 0, 0, LEASE_MS);
+    hear_release(1, 4);
+    assert_int_equal(take(A), 1);
+    served(A, 1, 5, false);
+    hear_release(1, 4); /* late, and of the lease before */
+    assert_int_equal(stats().entries, 1);
+    hear_release(1, 5);
+    assert_int_equal(stats().entries, 0);
+}
+
+static void test_a_push_elsewhere_is_ready_for_the_groups_that_did_not_take_it(void **state)
+{
+    (void)state;
+    static struct hint_list hints;
+    uint64_t words[HINT_WORDS_MAX];
+    struct wake_record records[HINT_WORDS_MAX];
+    open_list(A);
+    hint_list_add_event(&hints,
+                        &(struct board_event){.key = {A.queue, 0}, .partition = uuid_number(7)});
+    size_t count = hint_list_take(&hints, shm, words);
+    open_list(B);
+    assert_int_equal(hint_words_enter(shm, words, count, records), 1);
+    assert_quiet(A);
+    assert_int_equal(take(B), 7);
+}
+
+static void test_hints_that_do_not_fit_still_name_their_queues(void **state)
+{
+    (void)state;
+    enum { QUEUES = 150 };
+    static struct hint_list hints;
+    uint64_t words[HINT_WORDS_MAX];
+    struct wake_record records[HINT_WORDS_MAX];
+    bool woken[QUEUES + 1] = {false};
+    for (uint64_t queue = 1; queue <= QUEUES; queue++)
+        hint_list_add_event(
+            &hints, &(struct board_event){.key = {queue, 0}, .partition = JOBS, .last = -1});
+    size_t count = hint_list_take(&hints, shm, words);
+    for (size_t i = 0; i < count; i++) /* an older host would wake every queue */
+        assert_true(words[i] != 0 || (i > 0 && words[i - 1] == UINT64_MAX));
+    assert_int_equal(hint_words_enter(shm, words, count, records), QUEUES);
+    for (size_t i = 0; i < QUEUES; i++) {
+        assert_in_range(records[i].queue, 1, QUEUES);
+        assert_false(woken[records[i].queue]);
+        woken[records[i].queue] = true;
+    }
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(test_##name, set_up, tear_down)
+    const struct CMUnitTest tests[] = {
+        TEST(a_backlog_is_left_to_autopilot),
+        TEST(stale_partitions_go_unless_they_were_pushed_to_since),
+        TEST(one_pop_claims_a_job_and_all_claim_a_backlog),
+        TEST(a_claim_hides_no_later_push_or_nack),
+        TEST(an_older_answer_keeps_the_due_time_of_a_job),
+        TEST(a_release_elsewhere_frees_what_was_held),
+        TEST(a_push_elsewhere_is_ready_for_the_groups_that_did_not_take_it),
+        TEST(hints_that_do_not_fit_still_name_their_queues),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
