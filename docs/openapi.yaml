@@ -11,6 +11,7 @@ info:
     In a request, null counts as absent, except in payloads, values, expect and where stated. Answers may gain fields.
     In a request, maxLength counts bytes of UTF-8.
     Every answer has an X-Request-Id header and Cache-Control no-store. Queen-Warning reports input that was ignored or adjusted.
+    Queen-Drained on the answer to a long poll hints that nothing else is ready.
 
     ## Limits
 
