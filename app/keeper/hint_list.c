@@ -115,15 +115,16 @@ size_t hint_list_take(struct hint_list *list, struct shm *shm, uint64_t words[HI
     return n;
 }
 
-size_t hint_words_enter(struct shm *shm, const uint64_t *words, size_t count,
-                        struct wake_record *records)
+size_t hint_words_enter(struct hint_list *replies, struct shm *shm, const uint64_t *words,
+                        size_t count, struct wake_record *records)
 {
     size_t n = 0;
     for (size_t length; count > 0; words += length, count -= length) {
         struct board_event event;
         length = event_read(words, count, &event);
         if (length > 0) {
-            board_heard(shm, &event);
+            if (board_heard(shm, &event))
+                hint_list_add_queue_of(replies, &event);
             records[n++] = event_record(&event);
             continue;
         }

@@ -35,8 +35,8 @@ void hint_list_add_event(struct hint_list *list, const struct board_event *event
 size_t hint_list_take(struct hint_list *list, struct shm *shm, uint64_t words[HINT_WORDS_MAX]);
 
 /* Tells the ready board what another host's words say. Returns the number of wake-ups that follow,
- * which is at most that of the words. */
-size_t hint_words_enter(struct shm *shm, const uint64_t *words, size_t count,
-                        struct wake_record *records);
+ * which is at most that of the words. What this host knows better goes into `replies`. */
+size_t hint_words_enter(struct hint_list *replies, struct shm *shm, const uint64_t *words,
+                        size_t count, struct wake_record *records);
 
 #endif

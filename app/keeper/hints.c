@@ -100,20 +100,29 @@ void hints_wake(struct hints *h, const struct wake_record *records, size_t count
     hosts_tell(h->hosts, records, count);
 }
 
-void hints_wake_batch(struct hints *h, const struct spool_batch *batch)
+void hints_wake_stored(struct hints *h, const struct store_segment *segments, size_t count,
+                       const PGresult *r)
 {
     struct wake_record records[WAKES_MAX];
-    size_t count = 0;
-    for (size_t i = 0; i < batch->count; i++) {
-        const struct batch_segment *s = batch->segments[i];
-        records[count++] =
-            (struct wake_record){.queue = table_hash(s->queue, (struct slice){0}),
-                                 .partition = table_hash(s->partition, (struct slice){0})};
-        if (count == WAKES_MAX || i + 1 == batch->count) {
-            hints_wake(h, records, count);
-            count = 0;
+    size_t n = 0;
+    for (int row = 0; row < PQntuples(r); row++) {
+        if (store_row_duplicates(r, row) > 0)
+            continue;
+        const struct store_segment *s = &segments[store_row_segment(r, row, count)];
+        struct board_event push = {.key.queue = table_hash(s->queue, (struct slice){0}),
+                                   .partition = pg_get_uuid(r, row, STORE_PARTITION_ID),
+                                   .last = pg_get_int8(r, row, STORE_BASE) + (int64_t)s->count - 1};
+        board_pushed(h->keeper->shm, push.key.queue, &push.partition, push.last);
+        hosts_tell_push(h->hosts, &push);
+        records[n++] =
+            (struct wake_record){push.key.queue, table_hash(s->partition, (struct slice){0}), 0};
+        if (n == WAKES_MAX) {
+            hints_pass(h, records, n);
+            n = 0;
         }
     }
+    if (n > 0)
+        hints_pass(h, records, n);
 }
 
 static struct wake_record look_record(const PGresult *r, int row)

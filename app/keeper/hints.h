@@ -4,8 +4,8 @@
 #define KEEPER_HINTS_H
 
 #include "keeper/keeper.h"
-#include "keeper/spool_batch.h"
 #include "shm/fifo.h"
+#include "store/store.h"
 
 struct hints;
 
@@ -14,8 +14,9 @@ struct hints *hints_new(struct keeper *keeper, struct err *err);
 /* Tells every worker of this host that has somebody waiting, and the other hosts; at most PIPE_BUF
  * bytes of records. */
 void hints_wake(struct hints *hints, const struct wake_record *records, size_t count);
-/* The same for the partitions of a batch that was stored. */
-void hints_wake_batch(struct hints *hints, const struct spool_batch *batch);
+/* The same for the segments that a result with STORE_COLUMNS shows as stored. */
+void hints_wake_stored(struct hints *hints, const struct store_segment *segments, size_t count,
+                       const PGresult *r);
 /* See hosts_lane(). */
 struct pg_lane *hints_hosts_lane(const struct hints *hints);
 /* After the lane is gone. */

@@ -60,6 +60,14 @@ void hosts_tell(struct hosts *h, const struct wake_record *records, size_t count
     hosts_arm(h);
 }
 
+void hosts_tell_push(struct hosts *h, const struct board_event *push)
+{
+    if (!slot_hosts_wait(h->keeper->shm))
+        return;
+    hint_list_add_event(&h->hints, push);
+    hosts_arm(h);
+}
+
 static void hosts_add_detail(struct hosts *h, const struct wake_record *record)
 {
     struct wake_detail detail;
@@ -130,7 +138,9 @@ static void hosts_notified(void *owner, const char *payload)
     if (count == 0 || count > HINT_WORDS_MAX || text.n % (2 * sizeof *queues) != 0 ||
         !hex_decode(text, (uint8_t *)queues))
         return; /* not from a keeper */
-    h->heard(h->owner, records, hint_words_enter(h->keeper->shm, queues, count, records));
+    h->heard(h->owner, records,
+             hint_words_enter(&h->hints, h->keeper->shm, queues, count, records));
+    hosts_arm(h);
 }
 
 static void announce_done(struct pg_job *job, const struct pg_outcome *outcome)

@@ -8,6 +8,7 @@
 #define KEEPER_HOSTS_H
 
 #include "keeper/keeper.h"
+#include "shm/board_hosts.h"
 #include "shm/fifo.h"
 
 struct hosts;
@@ -21,6 +22,7 @@ struct hosts *hosts_new(struct keeper *keeper, hosts_heard *heard, void *owner, 
 /* Tells the other hosts soon, in one statement with what else there is; nothing when no polls wait
  * there. */
 void hosts_tell(struct hosts *hosts, const struct wake_record *records, size_t count);
+void hosts_tell_push(struct hosts *hosts, const struct board_event *push);
 /* Its statements wait for no row. hosts_free() frees it. */
 struct pg_lane *hosts_lane(const struct hosts *hosts);
 void hosts_free(struct hosts *hosts);

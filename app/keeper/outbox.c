@@ -4,6 +4,7 @@
 #include "keeper/outbox.h"
 
 #include "base/clock.h"
+#include "keeper/spool_batch.h"
 #include "log/spread.h"
 #include "pg/periodic.h"
 #include "pg/result.h"
@@ -133,7 +134,7 @@ static void outbox_committed(const struct outbox *o, const PGresult *r)
         if (store_row_duplicates(r, row) == 0)
             slot_count(&o->keeper->slot.counters->push_messages, s->count);
     }
-    hints_wake_batch(o->hints, &o->batch);
+    hints_wake_stored(o->hints, o->batch.views, o->batch.count, r);
 }
 
 static uint64_t move_done(struct pg_job *job, const struct pg_outcome *outcome)

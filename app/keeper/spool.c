@@ -8,6 +8,7 @@
 #include "keeper/spool.h"
 
 #include "base/logger.h"
+#include "keeper/spool_batch.h"
 #include "keeper/spool_files.h"
 #include "pg/result.h"
 #include "pg/retry.h"
@@ -155,7 +156,6 @@ static void batch_send(struct spool *spool)
     }
     spool->refused_ms = 0;
     spool->others = spool->sure = false;
-    hints_wake_batch(spool->hints, b);
     slot_count(&spool->keeper->slot.counters->spool_drained, b->records);
     spool_files_commit(&spool->files);
     spool_batch_clear(b);
@@ -204,6 +204,7 @@ static void segment_strip(struct batch_segment *s, const PGresult *r, int row)
 static void store_committed(struct spool *spool, const PGresult *r)
 {
     spool->others = spool->refused_ms != 0;
+    hints_wake_stored(spool->hints, spool->batch.views, spool->sent_count, r);
     for (int row = 0; row < PQntuples(r); row++) {
         size_t i = store_row_segment(r, row, spool->sent_count);
         (void)store_note_row(spool->keeper->store, &spool->batch.views[i], r, row);

@@ -361,7 +361,7 @@ static void list_prune(const struct board_visit *v, const struct board_list *lis
     bool complete = look->from == BOARD_START && look->reached == BOARD_END;
     for (e = board_entry_at(v, list->queues[ENTRY_GONE].first); e != NULL; e = next) {
         next = board_entry_at(v, e->after);
-        bool held = e->more && (look->next_ms >= 0 || !complete);
+        bool held = e->more && (look->next_ms >= 0 || !complete || e->since > look->asked_us);
         if (!held || e->since + BOARD_UNUSED < look->asked_us)
             board_entry_free(v, e);
     }

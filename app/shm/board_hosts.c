@@ -35,23 +35,25 @@ static void list_heard_push(struct shm *shm, const struct board_visit *v, struct
         board_list_pushed(shm, v, list, &push->partition, push->last);
 }
 
-static void list_heard_release(const struct board_visit *v, struct board_list *list,
+static bool list_heard_release(const struct board_visit *v, struct board_list *list,
                                const struct board_event *release)
 {
     struct board_entry *e = board_entry_find(v, list, &release->partition);
     if (e == NULL || e->state == ENTRY_READY)
-        return;
+        return false;
     bool consumed = e->last >= 0 && e->last <= release->last;
     if (e->state == ENTRY_CLAIMED)
         e->more |= !consumed;
     else if (consumed)
         board_entry_done(v, e);
     else if (e->more)
-        (void)board_list_released(v, list, &release->partition, false);
+        return board_list_released(v, list, &release->partition, false);
+    return false;
 }
 
-void board_heard(struct shm *shm, const struct board_event *event)
+bool board_heard(struct shm *shm, const struct board_event *event)
 {
+    bool left = false;
     struct board_visit v = board_enter(shm, event->key.queue);
     struct board_list *l = board_list_at(&v, *board_list_bucket(&v, event->key.queue)), *next;
     for (; l != NULL; l = next) {
@@ -61,9 +63,10 @@ void board_heard(struct shm *shm, const struct board_event *event)
         if (event->key.group == 0)
             list_heard_push(shm, &v, l, event);
         else if (event->key.group == l->key.group)
-            list_heard_release(&v, l, event);
+            left = list_heard_release(&v, l, event);
     }
     board_leave(&v);
+    return left;
 }
 
 int64_t board_lease_end(struct shm *shm, struct board_key key, const struct uuid *partition)

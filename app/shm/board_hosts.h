@@ -19,8 +19,8 @@ struct board_event {
 /* Sets the takers of a push that this board has been told of. */
 void board_find_takers(struct shm *shm, struct board_event *push);
 
-/* Enters an event of another host. */
-void board_heard(struct shm *shm, const struct board_event *event);
+/* Enters an event of another host. True: its lease has left messages behind after all. */
+bool board_heard(struct shm *shm, const struct board_event *event);
 
 /* The last offset known in a leased partition, or -1. */
 int64_t board_lease_end(struct shm *shm, struct board_key key, const struct uuid *partition);

@@ -2,6 +2,7 @@
 #include "worker/pop/pop_gather.h"
 
 #include "worker/pop/pop_encrypted.h"
+#include "worker/wait/wake.h"
 
 bool pop_ready_serves(const struct pop_call *call)
 {
@@ -18,8 +19,10 @@ bool pop_ack_serves(const struct pop_call *call)
 
 void pop_call_return_turn(struct pop_call *call)
 {
-    if (call->has_jobs_turn && !call->jobs_backlog)
+    if (call->has_jobs_turn && !call->jobs_backlog) {
         board_returned(call->w->shm, pop_call_key(call), &call->job_partition);
+        wake_untaken(call->w, pop_call_key(call));
+    }
     call->has_jobs_turn = false;
 }
 

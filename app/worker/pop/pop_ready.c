@@ -134,11 +134,10 @@ static void claim_note(const struct ready_claim *claim, size_t i, const PGresult
             pop_ready_leased(call, r, first, pg_get_bool(r, first, POP_MORE));
             while (first < last && pg_get_int8(r, first, READY_RANK) == (int64_t)name + 1)
                 first++;
-        } else if (left > 0) {
-            board_missed(call->w->shm, key, partition);
-        } else {
-            board_returned(call->w->shm, key, partition);
+            continue;
         }
+        (left > 0 ? board_missed : board_returned)(call->w->shm, key, partition);
+        wake_untaken(call->w, key);
     }
 }
 
@@ -185,6 +184,7 @@ static void claim_failed(struct ready_claim *claim, size_t i, enum pg_status sta
     size_t first = i == 0 ? 0 : claim->ends[i - 1];
     for (size_t name = first; name < claim->ends[i]; name++)
         board_missed(call->w->shm, pop_call_key(call), &claim->partitions[name]);
+    wake_untaken(call->w, pop_call_key(call));
     if (status == PG_UNKNOWN)
         claim_return(claim, i, first);
     if (status == PG_REFUSED)

@@ -204,6 +204,14 @@ void wake_ready(struct worker *w, struct board_key key)
     wake_tell(w, (struct wake_record){key.queue, 0, key.group}, NULL);
 }
 
+void wake_untaken(struct worker *w, struct board_key key)
+{
+    if (!slot_hosts_wait(w->shm))
+        return;
+    wake_add(&w->wake->for_hosts, (struct wake_record){key.queue, 0, key.group});
+    loop_task_queue(w->loop, &w->wake->flush_task);
+}
+
 void wake_released(struct worker *w, uint64_t queue, struct slice group,
                    const struct uuid *partition_id, bool again)
 {

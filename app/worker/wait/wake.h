@@ -30,6 +30,8 @@ void wake_released(struct worker *w, uint64_t queue, struct slice group,
                    const struct uuid *partition_id, bool again);
 /* A claim has left work behind that others can take at once, and the ready board knows of it. */
 void wake_ready(struct worker *w, struct board_key key);
+/* A pop has not leased a partition that it took. Other hosts may have been told that it would. */
+void wake_untaken(struct worker *w, struct board_key key);
 
 /* Tells workers that it may be their turn to push; slots as turn_end() returns them. At once. */
 void wake_turn(struct worker *w, uint64_t slots);

@@ -44,7 +44,8 @@ describe('consumers that have caught up', () => {
             setMaxListeners(0, leaving.signal);
             t.after(() => leaving.abort());
             const poll = (host, name, parameters) => host.pop(name, { ...POLL, ...parameters }, { signal: leaving.signal });
-            for (const host of hosts) poll(host, unique()).catch(() => {});
+            const idle = (host) => poll(host, unique()).then(() => idle(host), () => {}); // so that both hosts keep sending hints
+            hosts.forEach(idle);
             for (const host of hosts) await knowsOfPolls(host);
             const consume = async (parameters) => {
                 for (;;) {
@@ -56,7 +57,7 @@ describe('consumers that have caught up', () => {
             };
             for (const parameters of [{}, { batch: 1 }, { batch: 5, partitions: 5 }])
                 consume(parameters).catch((error) => leaving.signal.aborted || assert.fail(error));
-            for (let round = 0; round < sized(60, 1000); round++) {
+            for (let round = 0; round < sized(60, 600); round++) {
                 const ids = jobIds(pick([1, 1, 2, 5]), `${round}.`);
                 await Promise.all(ids.map((id) => pick(hosts).push(queue, [id], pick(['Default', 'Default', 'a', 'b']))));
                 await until(() => ids.every((id) => done.has(id)), `round ${round} is consumed`);

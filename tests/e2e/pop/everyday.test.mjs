@@ -1,5 +1,6 @@
 // A consumer that keeps up causes no search and no empty claim.
 import assert from 'node:assert/strict';
+import { setMaxListeners } from 'node:events';
 import http from 'node:http';
 import { describe, it } from 'node:test';
 import { consume, messageCost, useCountedHosts } from '../../lib/everyday.mjs';
@@ -85,11 +86,21 @@ describe('the cost of a message, with one worker', () => {
         assert.deepEqual((await cost(t, queue, AUTO)).statements, { ...HANDED_OVER, searches: 1 });
     });
 
-    it('has at most one empty claim after the delivery and one after the ack in a pop by namespace', async (t) => {
-        const queue = unique();
+    it('has one empty claim after the delivery in a pop by namespace', async (t) => {
+        const queue = unique(), leaving = new AbortController();
         await c.queen.configure(queue, {}, { namespace: queue });
-        const { statements } = await cost(t, queue, { ...AUTO, namespace: queue }, named(3));
-        assert.ok(statements.searches <= 4, `${statements.searches} searches`);
+        t.after(() => leaving.abort());
+        setMaxListeners(0, leaving.signal);
+        let served = 0;
+        for (let i = 0; i < 20; i++)
+            c.queen.popDiscover({ namespace: queue, autoAck: true, wait: true, timeout: 50000 }, { signal: leaving.signal }).then(() => served++, () => {});
+        assert.deepEqual((await messageCost(c, queue, () => served)).statements, { pushes: 1, searches: 2 });
+    });
+
+    it('is a claim and an ack after queen.push', async (t) => {
+        const queue = unique();
+        const sql = { pushItems: ([{ partition }]) => c.server.psql(`select queen.push('${queue}', '${partition}', '1')`) };
+        assert.deepEqual((await cost(t, queue, AUTO, { ...named(1), producers: [sql] })).statements, { claims: 1, acks: 1 });
     });
 });
 

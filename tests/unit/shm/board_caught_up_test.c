@@ -25,9 +25,9 @@ static uint64_t push_and_take_job(int64_t offset)
     return clock_mono_us();
 }
 
-static void hear_release(uint64_t partition, int64_t offset)
+static bool hear_release(uint64_t partition, int64_t offset)
 {
-    board_heard(
+    return board_heard(
         shm, &(struct board_event){.key = A, .partition = uuid_number(partition), .last = offset});
 }
 
@@ -109,9 +109,11 @@ static void test_a_release_elsewhere_frees_what_was_held(void **state)
     open_list(A);
     push(1, 5);
     assert_int_equal(take(A), 1);
+    uint64_t asked = clock_mono_us();
     missed(A, 1);
+    answer(A, asked, 0, 0, -1);
     answer(A, clock_mono_us(), 0, 0, LEASE_MS);
-    hear_release(1, 4);
+    assert_true(hear_release(1, 4));
     assert_int_equal(take(A), 1);
     served(A, 1, 5, false);
     hear_release(1, 4); /* late, and of the lease before */
@@ -131,7 +133,7 @@ static void test_a_push_elsewhere_is_ready_for_the_groups_that_did_not_take_it(v
                         &(struct board_event){.key = {A.queue, 0}, .partition = uuid_number(7)});
     size_t count = hint_list_take(&hints, shm, words);
     open_list(B);
-    assert_int_equal(hint_words_enter(shm, words, count, records), 1);
+    assert_int_equal(hint_words_enter(&hints, shm, words, count, records), 1);
     assert_quiet(A);
     assert_int_equal(take(B), 7);
 }
@@ -150,7 +152,7 @@ static void test_hints_that_do_not_fit_still_name_their_queues(void **state)
     size_t count = hint_list_take(&hints, shm, words);
     for (size_t i = 0; i < count; i++) /* an older host would wake every queue */
         assert_true(words[i] != 0 || (i > 0 && words[i - 1] == UINT64_MAX));
-    assert_int_equal(hint_words_enter(shm, words, count, records), QUEUES);
+    assert_int_equal(hint_words_enter(&hints, shm, words, count, records), QUEUES);
     for (size_t i = 0; i < QUEUES; i++) {
         assert_in_range(records[i].queue, 1, QUEUES);
         assert_false(woken[records[i].queue]);
