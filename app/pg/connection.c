@@ -331,7 +331,7 @@ void connection_run(struct connection *c, struct pg_job *job)
 
 /* Also where nobody listens: behind a pooler, the server's session may be one that somebody else
  * made listen, and libpq keeps what is not taken. */
-static void connection_hear(struct connection *c)
+void connection_hear(struct connection *c)
 {
     PGnotify *heard;
     while ((heard = PQnotifies(c->pg)) != NULL) {

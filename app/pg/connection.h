@@ -94,6 +94,8 @@ void connection_close(struct connection *c);
 /* For statement.c. */
 /* A message was given to libpq. */
 void connection_sent(struct connection *c, int accepted);
+/* Passes the notifications that have arrived to the lane. */
+void connection_hear(struct connection *c);
 /* The connection is of no use any more: its job gets an outcome or goes back to the queue. */
 void connection_lost(struct connection *c, const char *why);
 /* A large message makes a renewal due, once the connection has been idle for a while. */

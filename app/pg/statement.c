@@ -174,6 +174,7 @@ static void statement_note(struct connection *c, PGresult *r)
 static void statement_over(struct connection *c)
 {
     struct pg_job *job = c->job;
+    connection_hear(c); /* libpq shows what came behind a result only after that is taken */
     if (c->replan && !job->replanned) {
         job->replanned = true;
         connection_lost(c, "a statement has to be prepared anew");

@@ -254,6 +254,15 @@ static void notifications(void **state)
         assert_int_equal(p.status, PG_DONE);
         postgres_ask(&pg, "notify spoken, 'theirs'");
         run_until(heard_once);
+        /* One read brings a result and a notification behind it. The pauses only arrange that. */
+        p = probe_of(&own);
+        heard_count = 0;
+        submit(&p);
+        pg_lane_dispatch(lane);
+        postgres_ask(&pg, "select pg_sleep(0.1); notify spoken, 'theirs'");
+        postgres_ask(&pg, "select pg_sleep(0.1)");
+        run_jobs(1);
+        run_until(heard_once);
         postgres_ask(&pg, "select pg_terminate_backend(pid, 10000) from pg_stat_activity"
                           " where application_name = 'queen-test'");
         run_until(lane_lost_one);
