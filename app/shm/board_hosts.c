@@ -1,7 +1,8 @@
-/* Events between hosts. They come late, or not at all, so none of them drops a ready partition or
- * makes one leased. */
+/* Events between hosts. They come late, or not at all, so none of them makes a partition leased,
+ * and offsets decide whether one is still news. */
 #include "shm/board_hosts.h"
 
+#include "base/clock.h"
 #include "log/job_id.h"
 #include "shm/board_tables.h"
 
@@ -9,8 +10,10 @@ static bool list_has_taken(const struct board_visit *v, const struct board_list 
                            const struct uuid *partition)
 {
     const struct board_entry *e = board_entry_find(v, list, partition);
-    return board_list_serves(list) && list->queues[ENTRY_READY].length == 0 &&
-           (e == NULL || !e->more);
+    if (e != NULL)
+        return e->state != ENTRY_READY && !e->more;
+    /* A list with a backlog may have had no room for it. */
+    return board_list_serves(list) && list->queues[ENTRY_READY].length == 0;
 }
 
 void board_find_takers(struct shm *shm, struct board_event *push)
@@ -30,6 +33,11 @@ static void list_heard_push(struct shm *shm, const struct board_visit *v, struct
     bool taken = false;
     for (size_t i = 0; i < push->taker_count; i++)
         taken |= push->takers[i] == list->key.group;
+    if (e != NULL && e->state == ENTRY_LEASED) {
+        if (push->last <= e->last)
+            return;
+        list->ended = clock_mono_us(); /* its ack may have gone to that host */
+    }
     /* If the partition is held here, the other host's claim gets nothing. */
     if (!taken || (e != NULL && e->state != ENTRY_GONE && !job_id_is(&push->partition)))
         board_list_pushed(shm, v, list, &push->partition, push->last);
@@ -39,15 +47,17 @@ static bool list_heard_release(const struct board_visit *v, struct board_list *l
                                const struct board_event *release)
 {
     struct board_entry *e = board_entry_find(v, list, &release->partition);
-    if (e == NULL || e->state == ENTRY_READY)
+    if (e == NULL)
         return false;
     bool consumed = e->last >= 0 && e->last <= release->last;
     if (e->state == ENTRY_CLAIMED)
         e->more |= !consumed;
     else if (consumed)
         board_entry_done(v, e);
-    else if (e->more)
+    else if (e->more && e->state != ENTRY_READY)
         return board_list_released(v, list, &release->partition, false);
+    else if (e->state == ENTRY_LEASED) /* probably a later lease; a push there makes sure */
+        list->ended = clock_mono_us();
     return false;
 }
 
@@ -85,7 +95,7 @@ static void list_lease_was_last(const struct board_visit *v, struct board_list *
     struct board_entry *e = board_entry_find(v, list, partition);
     if (e == NULL)
         e = board_entry_new(v, list, partition, ENTRY_GONE);
-    if (e == NULL || e->state != ENTRY_GONE || e->last > batch_end)
+    if (e == NULL || e->state == ENTRY_CLAIMED || e->last > batch_end)
         return;
     board_entry_move(v, e, ENTRY_LEASED, false);
     e->last = batch_end;

@@ -122,6 +122,22 @@ static void test_a_release_elsewhere_frees_what_was_held(void **state)
     assert_int_equal(stats().entries, 0);
 }
 
+static void test_a_lease_that_was_acked_elsewhere_hides_no_push(void **state)
+{
+    (void)state;
+    struct uuid id = uuid_number(1);
+    open_list(A);
+    push(1, 5);
+    served(A, 1, 5, false);
+    board_lease_was_last(shm, A, &id, 6);
+    assert_int_equal(board_lease_end(shm, A, &id), 6);
+    hear_release(1, 5);
+    push(1, 7);
+    pass_ms(100);
+    assert_int_equal(take(A), NOTHING);
+    assert_true(last.ask);
+}
+
 static void test_a_push_elsewhere_is_ready_for_the_groups_that_did_not_take_it(void **state)
 {
     (void)state;
@@ -170,6 +186,7 @@ int main(void)
         TEST(a_claim_hides_no_later_push_or_nack),
         TEST(an_older_answer_keeps_the_due_time_of_a_job),
         TEST(a_release_elsewhere_frees_what_was_held),
+        TEST(a_lease_that_was_acked_elsewhere_hides_no_push),
         TEST(a_push_elsewhere_is_ready_for_the_groups_that_did_not_take_it),
         TEST(hints_that_do_not_fit_still_name_their_queues),
     };
