@@ -141,8 +141,10 @@ down:
 status:
 	@deploy/queen.sh status
 
+# Before a command that starts servers: they end with it. make passes SIGTERM only to its own child, hence the exec.
+CONTAINED := exec tests/pool/contained.sh
 # The suites are listed in tests/pool/suites.mjs. The pool builds the unit tests and the old releases itself.
-POOL = QUEEN_TEST_BUILD='$(BUILD)' node tests/pool/run.mjs
+POOL = $(CONTAINED) QUEEN_TEST_BUILD='$(BUILD)' node tests/pool/run.mjs
 SUITES_OF_TEST := unit unit-sanitize lint test-sql test-e2e test-instances test-dashboard test-deploy test-chaos bench-smoke
 .PHONY: test check test-main-routes $(SUITES_OF_TEST)
 # A sub-make: what it needs may just have been installed.
@@ -176,7 +178,7 @@ $(BUILD)/bin/null-worker: $(BUILD)/tests/bench/null_worker.o $(BUILD)/libqueen.a
 .PHONY: bench
 bench-smoke: all $(BUILD)/bin/loadgen
 bench: all $(BUILD)/bin/loadgen $(BUILD)/bin/peer-loadgen $(BUILD)/bin/null-worker
-	node tests/bench/bench.mjs
+	$(CONTAINED) node tests/bench/bench.mjs
 
 .PHONY: docs
 docs: all

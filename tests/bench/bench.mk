@@ -1,7 +1,7 @@
 # The table of usage patterns alone; tests/bench/patterns.mjs lists its settings.
 .PHONY: bench-patterns
 bench-patterns: all $(BUILD)/bin/loadgen
-	QUEEN_BENCH_ONLY=patterns node tests/bench/bench.mjs
+	$(CONTAINED) QUEEN_BENCH_ONLY=patterns node tests/bench/bench.mjs
 
 bench bench-patterns: test-tools
 

@@ -1,4 +1,4 @@
 # What tokens, tenancy and encryption cost, as ratios in one run.
 .PHONY: bench-security
 bench-security: all $(BUILD)/bin/loadgen test-tools
-	node tests/bench/security.mjs
+	$(CONTAINED) node tests/bench/security.mjs

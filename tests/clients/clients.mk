@@ -4,4 +4,4 @@
 test-clients:
 	@deploy/install-dependencies.sh clients
 	@$(MAKE) --no-print-directory $(JOBS) all test-tools
-	PATH="$$PATH:$$HOME/.cargo/bin" node --test --test-concurrency=2 --test-reporter=spec $(or $(FILES),$(sort $(wildcard tests/clients/*.test.mjs)))
+	$(CONTAINED) PATH="$$PATH:$$HOME/.cargo/bin" node --test --test-concurrency=2 --test-reporter=spec $(or $(FILES),$(sort $(wildcard tests/clients/*.test.mjs)))

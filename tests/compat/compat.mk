@@ -2,4 +2,4 @@
 .PHONY: test-compat
 test-compat: deps
 	@$(MAKE) --no-print-directory $(JOBS) all test-tools
-	QUEEN_TEST_RELEASES='$(RELEASES)' node tests/compat/run.mjs $(FILES)
+	$(CONTAINED) QUEEN_TEST_RELEASES='$(RELEASES)' node tests/compat/run.mjs $(FILES)

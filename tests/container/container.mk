@@ -8,5 +8,5 @@ test-container:
 	@[ "$$(id -u)" -eq 0 ] || { echo 'make test-container needs root, for mounts and namespaces' >&2; exit 1; }
 	@deploy/install-dependencies.sh container
 	@$(MAKE) --no-print-directory test-tools
-	tests/container/build.sh $(CONTAINER_SUITE) '$(CONTAINER_CFLAGS)'
-	node --test --test-reporter=spec $(sort $(wildcard tests/container/*.test.mjs))
+	$(CONTAINED) tests/container/build.sh $(CONTAINER_SUITE) '$(CONTAINER_CFLAGS)'
+	$(CONTAINED) node --test --test-reporter=spec $(sort $(wildcard tests/container/*.test.mjs))

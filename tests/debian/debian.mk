@@ -2,6 +2,6 @@
 .PHONY: test-debian test-arm64
 test-debian:
 	@deploy/install-dependencies.sh roots
-	@SUITES='$(SUITES)' STEPS='$(STEPS)' KEEP='$(KEEP)' tests/debian/run.sh
+	@$(CONTAINED) SUITES='$(SUITES)' STEPS='$(STEPS)' KEEP='$(KEEP)' tests/debian/run.sh
 test-arm64:
-	@$(MAKE) --no-print-directory test-debian SUITES='$(or $(SUITES),trixie)' STEPS=arm64
+	@exec $(MAKE) --no-print-directory test-debian SUITES='$(or $(SUITES),trixie)' STEPS=arm64

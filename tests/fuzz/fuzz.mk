@@ -13,5 +13,5 @@ $(BUILD)/fuzz/%: $(BUILD)/tests/fuzz/%.o $(BUILD)/libqueen.a
 	$(call show,linking)$(CC) $(ALL_CFLAGS) -fsanitize=fuzzer -o $@ $^ $(LDLIBS)
 
 fuzz-%: $(BUILD)/fuzz/%
-	@$< -max_total_time=$(FUZZ_SECONDS) -timeout=20 -dict=tests/fuzz/tokens.dict -artifact_prefix=$<. $<.corpus 2>$<.log || { tail -n 60 $<.log; exit 1; }
+	@$(CONTAINED) sh -c '$< -max_total_time=$(FUZZ_SECONDS) -timeout=20 -dict=tests/fuzz/tokens.dict -artifact_prefix=$<. $<.corpus 2>$<.log || { tail -n 60 $<.log; exit 1; }'
 	@echo "$*: $$(tail -n 1 $<.log)"

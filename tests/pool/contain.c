@@ -1,8 +1,8 @@
 /* contain PROGRAM [ARGUMENT...]: runs a program, and ends everything that it started when it exits
- * or when this process gets SIGTERM or loses its parent. Daemons leave their process group and
- * session, so they are found as this process's descendants: it adopts every orphan. The exit status
- * is the program's. The CPU seconds of all descendants are written to descriptor 3, if that is
- * open. */
+ * or when this process gets SIGTERM or SIGINT or loses its parent. Daemons leave their process
+ * group and session, so they are found as this process's descendants: it adopts every orphan. The
+ * exit status is the program's. The CPU seconds of all descendants are written to descriptor 3, if
+ * that is open. */
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
@@ -105,6 +105,7 @@ int main(int argc, char **argv)
     sigemptyset(&signals);
     sigaddset(&signals, SIGCHLD);
     sigaddset(&signals, SIGTERM);
+    sigaddset(&signals, SIGINT);
     sigprocmask(SIG_BLOCK, &signals, &original);
     bool reports_usage = fcntl(USAGE_FD, F_SETFD, FD_CLOEXEC) == 0;
     prctl(PR_SET_CHILD_SUBREAPER, 1);

@@ -3,4 +3,4 @@
 test-sanitize: deps
 	@$(MAKE) -s $(JOBS) all test-tools
 	@$(MAKE) -s $(JOBS) SANITIZE=address,undefined all
-	@tests/sanitize/run.sh $(or $(FILES),test-data-plane)
+	@$(CONTAINED) tests/sanitize/run.sh $(or $(FILES),test-data-plane)
