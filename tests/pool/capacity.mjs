@@ -13,6 +13,7 @@ const MOST_FOR_MEMORY = 16;
 const HAS_PART = CORES < os.cpus().length;
 const MOST = Math.min((HAS_PART ? 2 : 3) * CORES, MOST_FOR_MEMORY);
 export const LEAST = Math.min(CORES + (HAS_PART ? 1 : 2), MOST);
+const TESTS_PER_CORE = 2;
 const SPARE_CORES = 0.25;
 /** Long enough for a test to show what its start costs. */
 export const SAMPLE_MS = 700;
@@ -32,6 +33,18 @@ export class Capacity {
     #fixed = Number(process.env.QUEEN_TEST_JOBS ?? process.env.QUEEN_TEST_LANES);
     #ticks = readTicks();
     #since = performance.now();
+
+    /**
+     * A test that needs a core gets one, and the other tests share the rest.
+     * @param {{needsCore?: boolean}} job
+     * @param {{needsCore?: boolean}[]} running the tests
+     * @returns {boolean}
+     */
+    admitsJob(job, running) {
+        const all = [job, ...running], reserved = all.filter(({ needsCore }) => needsCore).length;
+        const fits = this.#fixed > 0 || reserved === 0 || reserved + (all.length - reserved) / TESTS_PER_CORE <= CORES;
+        return fits && this.admits(running.length);
+    }
 
     /**
      * A sample of the CPU admits one test at most.

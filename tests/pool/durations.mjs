@@ -12,14 +12,15 @@ const known = new Map(fs.readFileSync(new URL('durations.txt', import.meta.url),
 /** @type {(job: Job) => number} */
 const expectedSeconds = (job) => known.get(job.name) ?? SHORT_SECONDS;
 /** @type {(job: Job) => number} */
-const shares = (job) => Number(job.instance === 'shared');
+const stage = (job) => (job.needsCore ? 0 : job.instance === 'shared' ? 2 : 1);
 
 /**
- * Longest first, but those that share instances come last: a keeper works on the queues that tests left for as long as its instance runs.
+ * Longest first, with two exceptions. Those that need a core come first, so that none waits for other tests to end.
+ * Those that share instances come last: a keeper works on the queues that tests left for as long as its instance runs.
  * @param {Job[]} tests
  * @returns {Job[]}
  */
-export const inStartOrder = (tests) => [...tests].sort((a, b) => shares(a) - shares(b) || expectedSeconds(b) - expectedSeconds(a));
+export const inStartOrder = (tests) => [...tests].sort((a, b) => stage(a) - stage(b) || expectedSeconds(b) - expectedSeconds(a));
 
 /**
  * @param {import('./pool.mjs').Result[]} results

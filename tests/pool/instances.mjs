@@ -1,13 +1,15 @@
-// What the pool provides to test files: a bare and a migrated cluster to copy, and running instances with default settings.
+// What the pool provides to test files: clusters to copy, and running instances with default settings.
 import fs from 'node:fs';
 import { makeEmptyCluster } from '../lib/empty_cluster.mjs';
-import { startInstance } from '../lib/instance.mjs';
+import { checkout, run, startInstance } from '../lib/instance.mjs';
 
 export class Instances {
     /** @type {Promise<string> | undefined} */
     #emptyCluster;
     /** @type {Promise<string> | undefined} */
     #bareCluster;
+    /** @type {Promise<string> | undefined} */
+    #sqlCluster;
     /** @type {import('../lib/instance.mjs').Instance[]} */
     #idle = [];
 
@@ -43,9 +45,17 @@ export class Instances {
         return { QUEEN_TEST_BARE_CLUSTER: await (this.#bareCluster ??= postgres.makeBareCluster()), PG_BINDIR: postgres.postgresBin };
     }
 
+    /**
+     * SQL tests do not share a server: the open transactions of one would change the buffers that another counts.
+     * @returns {Promise<NodeJS.ProcessEnv>} for tests/sql/run.sh
+     */
+    async lendSqlCluster() {
+        return { QUEEN_TEST_SQL_CLUSTER: await (this.#sqlCluster ??= run(`${checkout}/tests/sql/run.sh`, ['--prepare']).then((line) => line.trim())) };
+    }
+
     async close() {
         await Promise.all(this.#idle.map((instance) => instance.stop()));
-        for (const cluster of [this.#emptyCluster, this.#bareCluster]) {
+        for (const cluster of [this.#emptyCluster, this.#bareCluster, this.#sqlCluster]) {
             await cluster?.then((directory) => fs.rmSync(directory, { recursive: true }), () => {});
         }
     }

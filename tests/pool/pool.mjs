@@ -18,6 +18,8 @@ import { useScratch } from './scratch.mjs';
  * @property {Job} [needs] a job that must have passed; the pool adds it
  * @property {'shared' | 'own'} [instance] which kind of instance it uses
  * @property {boolean} [startsPostgres] whether it may start servers without an instance
+ * @property {boolean} [isSql] whether it starts from the cluster of the SQL tests
+ * @property {boolean} [needsCore] it kills, freezes or waits for a deadline, so a busy core could fail it
  * @property {boolean} [showsOutput] also when it passes
  * @property {() => void} [passed]
  *
@@ -79,8 +81,9 @@ class Pool {
     async #execute(job) {
         if (job.needs && !this.#passed.get(job.needs)) return notRun(`${job.needs.name} failed`);
         const bare = job.startsPostgres ? await this.#instances.lendBareCluster() : {};
+        const sql = job.isSql ? await this.#instances.lendSqlCluster() : {};
         const run = (env = {}) => runCommand(job.command, {
-            env: { ...process.env, ...job.env, ...bare, ...env },
+            env: { ...process.env, ...job.env, ...bare, ...sql, ...env },
             lowPriority: Boolean(job.background) && [...this.#running.keys(), ...this.#waiting].some((other) => !other.background && this.#isReady(other)),
             limitSeconds: job.background ? BACKGROUND_LIMIT_SECONDS : LIMIT_SECONDS,
             signal: this.#interruption.signal,
@@ -102,8 +105,8 @@ class Pool {
     #startWhatFits() {
         for (const job of this.#waiting) {
             if (!this.#isReady(job)) continue;
-            const running = [...this.#running.keys()].filter((other) => !other.background === !job.background).length;
-            if (job.background ? running < CORES : this.#capacity.admits(running)) this.#start(job);
+            const running = [...this.#running.keys()].filter((other) => !other.background === !job.background);
+            if (job.background ? running.length < CORES : this.#capacity.admitsJob(job, running)) this.#start(job);
             else if (!job.background) return;
         }
     }

@@ -48,12 +48,23 @@ function unitJobs(suite, directory, ...variables) {
         .map((program) => ({ name: program, suite, needs, command: [program], startsPostgres: true }));
 }
 
+/**
+ * A database that the caller names can be filled only once, so there the files are one job.
+ * @param {string} suite
+ * @returns {Job[]}
+ */
+function sqlJobs(suite) {
+    const script = 'tests/sql/run.sh';
+    if (process.env.QUEEN_TEST_DATABASE_URL) return [{ name: script, suite, command: [script] }];
+    return filesIn('tests/sql', '.sql').map((name) => ({ name, suite, command: [script, path.basename(name)], isSql: true }));
+}
+
 /** @type {Record<string, (suite: string) => Job[]>} */
 export const SUITES = {
     'unit': (suite) => unitJobs(suite, process.env.QUEEN_TEST_BUILD ?? 'build'),
     'unit-sanitize': (suite) => unitJobs(suite, 'build-address-undefined', 'SANITIZE=address,undefined'),
     'lint': () => lintJobs(process.env.QUEEN_TEST_LINT_FILES?.match(/\S+/g) ?? undefined),
-    'test-sql': (suite) => [{ name: 'tests/sql/run.sh', suite, command: ['tests/sql/run.sh'] }],
+    'test-sql': sqlJobs,
     'test-main-routes': (suite) => nodeJobs(testsIn('tests/e2e').filter((file) => MAIN_ROUTES.test(file)), suite),
     'test-data-plane': (suite) => nodeJobs(['push', 'pop', 'ack', 'transaction', 'jobs'].flatMap((name) => testsIn(`tests/e2e/${name}`)), suite),
     'test-e2e': (suite) => nodeJobs(testsIn('tests/e2e').filter((file) => !startsInstances(file)), suite),

@@ -2,6 +2,8 @@
 import fs from 'node:fs';
 import { runJobs } from './pool.mjs';
 
+const KILLS_OR_WAITS = /SIGKILL|SIGSTOP|killAll\(|\.(crash|freeze)\(|QUEEN_\w*(TIMEOUT|DEADLINE)|lib\/model\/walk/;
+
 /**
  * A file that is not seen to ask for the shared instance starts one of its own.
  * @param {string} file
@@ -16,6 +18,7 @@ export function testFileJob(file, options, suite) {
         suite,
         command: [process.execPath, ...options, file],
         instance: /useQueen\(\)|shared: true/.test(source) ? 'shared' : /useQueen|startInstance/.test(source) ? 'own' : undefined,
+        needsCore: KILLS_OR_WAITS.test(source),
         startsPostgres: source.includes('startPostgres('),
     };
 }

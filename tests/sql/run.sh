@@ -2,6 +2,7 @@
 # Runs the SQL tests: pgTAP files against real PostgreSQL.
 #
 #   tests/sql/run.sh [file ...]        all *.sql here, or the named ones
+#   tests/sql/run.sh --prepare         makes a cluster and prints its folder; a run with that as QUEEN_TEST_SQL_CLUSTER starts from a copy
 #
 # QUEEN_TEST_DATABASE_URL: libpq conninfo (key=value words) of an EMPTY scratch database, as a superuser.
 # It is left filled; each file runs in a copy of it. Without it, a private PostgreSQL is started and removed.
@@ -31,14 +32,7 @@ stop_private() {
 trap stop_private EXIT
 trap 'exit 1' INT TERM HUP
 
-if [ -z "${QUEEN_TEST_DATABASE_URL:-}" ]; then
-    bin=${QUEEN_POSTGRES_BIN:-$(pg_config --bindir)}
-    as_postgres=
-    private=$(mktemp -d --tmpdir queen-sql-XXXXXX)
-    if [ "$(id -u)" = 0 ]; then # PostgreSQL refuses root
-        as_postgres='setpriv --reuid=postgres --regid=postgres --clear-groups'
-        chown postgres "$private"
-    fi
+make_cluster() {
     $as_postgres "$bin/initdb" -D "$private/data" --no-sync --auth=trust -U queen -E UTF8 --locale=C.UTF-8 >"$private/initdb.log" 2>&1 ||
         { cat "$private/initdb.log" >&2; exit 1; }
     # The broker turns jit off in its sessions too. The other settings only save time.
@@ -49,37 +43,67 @@ full_page_writes = off
 wal_init_zero = off
 autovacuum = off
 END
+}
+
+start_private() {
     $as_postgres "$bin/pg_ctl" -D "$private/data" -w -l "$private/postgres.log" start \
         -o "-c listen_addresses='' -c unix_socket_directories='$private'" >/dev/null ||
         { cat "$private/postgres.log" >&2; exit 1; }
-    $as_postgres "$bin/createdb" -h "$private" -U queen scratch
-    QUEEN_TEST_DATABASE_URL="host=$private user=queen dbname=scratch"
-fi
-export QUEEN_TEST_DATABASE_URL
-export PGTZ=UTC PGOPTIONS="-c client_min_messages=warning -c queen.jobs=on -c queen_test.soak=${QUEEN_TEST_SOAK:-}"
+}
 
 run_sql() { psql -qX -v ON_ERROR_STOP=1 -d "$QUEEN_TEST_DATABASE_URL" "$@"; }
 
-if [ -n "$(run_sql -At -c "select 1 from pg_namespace where nspname = 'queen'")" ]; then
-    echo "run.sh: the database has a schema queen already: give me an empty one" >&2
-    exit 1
-fi
-# As queenctl migrate does it: each migration in a transaction, then all functions in one.
-for file in "$sql"/migrations/*.sql; do
-    printf '%s\n' 'begin;' "\\i '$file'" 'commit;'
-done | run_sql -f -
-{
-    echo 'set local check_function_bodies = off;'
-    cat "$sql"/functions/*/*.sql
-} | run_sql -1 -f -
-run_sql -c 'create extension if not exists pgtap'
-# A test decides when its tables are vacuumed and analyzed: both change plans, and the buffers that it counts.
-run_sql -f - <<'END'
+load_schema() {
+    if [ -n "$(run_sql -At -c "select 1 from pg_namespace where nspname = 'queen'")" ]; then
+        echo "run.sh: the database has a schema queen already: give me an empty one" >&2
+        exit 1
+    fi
+    # As queenctl migrate does it: each migration in a transaction, then all functions in one.
+    for file in "$sql"/migrations/*.sql; do
+        printf '%s\n' 'begin;' "\\i '$file'" 'commit;'
+    done | run_sql -f -
+    {
+        echo 'set local check_function_bodies = off;'
+        cat "$sql"/functions/*/*.sql
+    } | run_sql -1 -f -
+    run_sql -c 'create extension if not exists pgtap'
+    # A test decides when its tables are vacuumed and analyzed: both change plans, and the buffers that it counts.
+    run_sql -f - <<'END'
 select format('alter table %s set (autovacuum_enabled = off)', oid::regclass)
 from pg_class where relnamespace = 'queen'::regnamespace and relkind = 'r' \gexec
 END
-# Or every copy would plan its catalog queries without statistics.
-run_sql -c 'vacuum (freeze, analyze) pg_attribute, pg_class, pg_depend, pg_index, pg_proc, pg_type'
+    # Or every copy would plan its catalog queries without statistics.
+    run_sql -c 'vacuum (freeze, analyze) pg_attribute, pg_class, pg_depend, pg_index, pg_proc, pg_type'
+}
+
+export PGTZ=UTC PGOPTIONS="-c client_min_messages=warning -c queen.jobs=on -c queen_test.soak=${QUEEN_TEST_SOAK:-}"
+if [ -n "${QUEEN_TEST_DATABASE_URL:-}" ]; then
+    load_schema
+else
+    bin=${QUEEN_POSTGRES_BIN:-$(pg_config --bindir)}
+    as_postgres=
+    private=$(mktemp -d --tmpdir queen-sql-XXXXXX)
+    if [ "$(id -u)" = 0 ]; then # PostgreSQL refuses root
+        as_postgres='setpriv --reuid=postgres --regid=postgres --clear-groups'
+        chown postgres "$private"
+    fi
+    export QUEEN_TEST_DATABASE_URL="host=$private user=queen dbname=scratch"
+    if [ -n "${QUEEN_TEST_SQL_CLUSTER:-}" ]; then
+        cp -a "$QUEEN_TEST_SQL_CLUSTER/data" "$private"
+        start_private
+    else
+        make_cluster
+        start_private
+        $as_postgres "$bin/createdb" -h "$private" -U queen scratch
+        load_schema
+    fi
+    if [ "${1:-}" = --prepare ]; then
+        $as_postgres "$bin/pg_ctl" -D "$private/data" -w stop >/dev/null
+        echo "$private"
+        private=
+        exit
+    fi
+fi
 QUEEN_TEST_TEMPLATE=$(run_sql -At -c 'select quote_ident(current_database())')
 # From version 15 on, the default is to write every page to the WAL.
 QUEEN_TEST_COPYING=$(run_sql -At -c "select 'strategy file_copy' where current_setting('server_version_num')::int >= 150000")
