@@ -3,7 +3,7 @@ CC      ?= cc
 BUILD   ?= build
 CFLAGS  ?= -O2 -g
 # Warnings stop only a developer's checks: a newer compiler must not keep a user from building.
-ifneq ($(filter test check lint unit unit-sanitize,$(MAKECMDGOALS)),)
+ifneq ($(filter test test-slow test-all check lint unit unit-sanitize,$(MAKECMDGOALS)),)
 export WERROR ?= -Werror
 endif
 WARN    := -Wall -Wextra -Wshadow -Wconversion $(WERROR)
@@ -50,13 +50,14 @@ help:
 	@echo 'make up / down    the same in the background / stop it; make status'
 	@echo 'make reload       give the running instance the new build and settings file, without an outage'
 	@echo 'make install      install under PREFIX (/usr/local) and DESTDIR; make deb; make test-package, test-systemd'
-	@echo 'make test         the linters and all tests; make check: a quick selection'
+	@echo 'make test         the main tests, within five minutes; make check: fewer still'
+	@echo 'make test-all     the linters and all tests; make test-slow: only those that make test leaves out'
 	@echo '  unit, unit-sanitize, test-sql, test-deploy, test-e2e, test-instances, test-dashboard, test-chaos: each alone'
 	@echo 'make test-sanitize  the tests of push, pop, ack, transactions and jobs under ASan and UBSan'
 	@echo 'make test-clients the published Python and Rust libraries, and schemathesis; needs PyPI, crates.io and cargo'
 	@echo 'make test-compat  the HTTP tests of every release, unedited, against this build'
-	@echo 'make test-debian  make run, test and deb in bare roots of Debian 12 and 13; make test-arm64: unit tests under qemu'
-	@echo 'make soak         the random walks and loads of make test at full length, and the model test from a new seed'
+	@echo 'make test-debian  make run, test-all and deb in bare roots of Debian 12 and 13; make test-arm64: unit tests under qemu'
+	@echo 'make soak         the random walks and loads of the tests at full length, and the model test from a new seed'
 	@echo 'make fuzz         libFuzzer on the input readers, two minutes each'
 	@echo 'make test-failover  a Patroni cluster whose primary is switched over, killed and frozen under load'
 	@echo 'make test-container  build the container image and run it; needs root, but no engine or registry'
@@ -145,12 +146,15 @@ status:
 CONTAINED := exec tests/pool/contained.sh
 # The suites are listed in tests/pool/suites.mjs. The pool builds the unit tests and the old releases itself.
 POOL = $(CONTAINED) QUEEN_TEST_BUILD='$(BUILD)' node tests/pool/run.mjs
-SUITES_OF_TEST := unit unit-sanitize lint test-sql test-e2e test-instances test-dashboard test-deploy test-chaos bench-smoke
-.PHONY: test check test-main-routes $(SUITES_OF_TEST)
+POOL_SUITES := unit unit-sanitize test-sql test-main-routes test-e2e test-instances test-dashboard test-deploy test-chaos bench-smoke
+.PHONY: test test-slow test-all check $(POOL_SUITES)
 # A sub-make: what it needs may just have been installed.
 test: deps
+	@$(MAKE) -s $(JOBS) all test-tools $(BUILD)/bin/loadgen
+	@$(POOL) $@
+test-slow test-all: deps
 	@$(MAKE) -s $(JOBS) all test-tools $(BUILD)/bin/loadgen $(BUILD)/bin/null-worker
-	@QUEEN_TEST_SMOKE_SECONDS=2 $(POOL) $(SUITES_OF_TEST)
+	@QUEEN_TEST_SMOKE_SECONDS=2 $(POOL) $@
 
 # For everyday use: the unit and SQL tests, and the main routes.
 check: deps
@@ -158,7 +162,7 @@ check: deps
 	@$(POOL) unit test-sql test-main-routes
 
 test-main-routes test-e2e test-instances test-deploy test-chaos: all
-unit unit-sanitize test-sql test-main-routes test-e2e test-instances test-dashboard test-deploy test-chaos bench-smoke:
+$(POOL_SUITES):
 	@$(POOL) $@
 
 # The load generator and what it measures; docs/performance.md.

@@ -7,6 +7,7 @@ import path from 'node:path';
 import { checkout, run } from '../lib/instance.mjs';
 import { extractRelease, RELEASES, skipWithout, USES_HISTORY } from '../lib/release.mjs';
 import { runFiles } from '../pool/test_files.mjs';
+import { isCrashTest } from './crash_tests.mjs';
 import { EXCEPTIONS } from './exceptions.mjs';
 import { RACES } from './races.mjs';
 import { judge, shortName } from './verdict.mjs';
@@ -103,7 +104,8 @@ const unknown = [
 ];
 if (unknown.length > 0) throw new Error(`no such release or released test file: ${unknown.join(', ')}`);
 
-for (const release of releases) await runRelease(release, filesOf[release].filter((name) => wanted.length === 0 || wanted.includes(name)));
+const isWanted = (name) => (wanted.length > 0 ? wanted.includes(name) : !(process.env.QUEEN_TEST_SHORT && isCrashTest(name)));
+for (const release of releases) await runRelease(release, filesOf[release].filter(isWanted));
 for (const problem of transient) summarise('passed only in a second run', problem);
 for (const problem of problems) summarise('FAILED', problem);
 console.log(`released tests: ${totals.passed} passed, ${totals.excepted} failed as listed, ${problems.length} problems`);

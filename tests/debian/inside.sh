@@ -37,6 +37,7 @@ try_deb() {
 
 case $1 in
 run) try_run ;;
+test) make test-all ;;
 deb) try_deb ;;
 arm64) tests/debian/arm64.sh ;;
 *) make "$1" ;;

@@ -43,7 +43,7 @@ describe('the pool of jobs', () => {
     }
     const FOREVER = 'setInterval(() => {}, 1000);';
 
-    it('ends its output with the name, location and message of each failure, and prints nothing of what passes', async () => {
+    it('ends its output with the name, location and message of each failure, and prints only the progress of what passes', async () => {
         const { code, output } = await startPool([
             testFile('wrong', "it('adds up', () => assert.equal(1 + 1, 3)); it('is long', () => assert.fail('line\\n'.repeat(500)));"),
             testFile('hook', "describe('set up', () => { before(() => { throw new Error('no server'); }); it('never runs', () => {}); });"),
@@ -54,6 +54,7 @@ describe('the pool of jobs', () => {
         const end = output.slice(output.lastIndexOf('=====\n'));
         assert.ok(end.split('\n').length < 40, end);
         for (const expected of [/adds up \(.*wrong\.test\.mjs:2\)\n.*\n +2 !== 3/, /no server/, /cannot load/, /^jobs: 1 passed, 3 failed.*\n$/m]) assert.match(end, expected);
+        assert.match(output, /^\[[1-4]\/4\] passed: .*right\.test\.mjs/m);
         assert.doesNotMatch(output, /noise|is quiet/);
     });
 

@@ -18,7 +18,7 @@ const git = (...args) => spawnSync('git', ['-C', checkout, ...args], { encoding:
 export const hasCommit = (commit) => git('cat-file', '-e', `${commit}^{commit}`).status === 0;
 
 /* For a test's `skip`: why the release is not available, or false. With QUEEN_TEST_RELEASES_REQUIRED=1 it throws instead.
- * The reason is also appended to the file QUEEN_TEST_SKIPPED, which ends the output of make test. */
+ * The reason is also appended to the file QUEEN_TEST_SKIPPED, which ends the output of make test-all. */
 export function skipWithout(commit, what) {
     const found = git('cat-file', '-e', `${commit}^{commit}`);
     if (found.status === 0) return false;

@@ -56,7 +56,7 @@ class Pool {
 
     /**
      * @param {Job[]} jobs
-     * @param {(result: Result) => void} finished
+     * @param {(result: Result, left: number) => void} finished
      */
     constructor(jobs, finished) {
         const all = [...new Set([...jobs.flatMap((job) => job.needs ?? []), ...jobs])];
@@ -98,7 +98,7 @@ class Pool {
             this.#running.delete(job);
             this.#passed.set(job, outcome.code === 0);
             if (outcome.code === 0) job.passed?.();
-            if (!this.#interruption.signal.aborted) this.#finished({ ...outcome, job });
+            if (!this.#interruption.signal.aborted) this.#finished({ ...outcome, job }, this.#waiting.size + this.#running.size);
         }));
     }
 
@@ -134,7 +134,7 @@ class Pool {
 /**
  * Runs every job, whatever fails.
  * @param {Job[]} jobs
- * @param {(result: Result) => void} finished called after each job
+ * @param {(result: Result, left: number) => void} finished called after each job, with the number of those that have not ended
  * @returns {Promise<boolean>} false if a signal ended the run early
  */
 export function runJobs(jobs, finished) {

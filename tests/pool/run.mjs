@@ -6,23 +6,31 @@ import path from 'node:path';
 import { checkout } from '../lib/instance.mjs';
 import { formatDurations } from './durations.mjs';
 import { runJobs } from './pool.mjs';
+import { LEFT_OUT } from './quick.mjs';
 import { nodeJobs, SUITES } from './suites.mjs';
 import { describeFailure, summarize } from './summary.mjs';
 
 const LOGS = process.env.QUEEN_TEST_LOGS ?? 'build/test-logs';
-const NOTABLE_SECONDS = 20;
+const PROGRESS_SECONDS = 5;
 /** @type {import('./pool.mjs').Result[]} */
 const results = [];
+let progressAt = -Infinity;
 
-/** @param {import('./pool.mjs').Result} result */
-function record(result) {
+/**
+ * @param {import('./pool.mjs').Result} result
+ * @param {number} left
+ */
+function record(result, left) {
     const { job, code, output, seconds, cpuSeconds } = result;
     results.push(result);
     const line = `${job.name}, after ${seconds.toFixed()} s (${cpuSeconds} CPU seconds)`;
     fs.writeFileSync(path.join(LOGS, `${job.name.replace(/[^\w.-]+/g, '-').slice(-200)}.log`), `${output}\nexit status ${code}: ${line}\n`);
     if (job.showsOutput || process.env.V === '1') process.stdout.write(output);
     if (code !== 0) console.log(describeFailure(result).join('\n'));
-    else if (seconds >= NOTABLE_SECONDS) console.log(`passed: ${line}`);
+    else if (process.uptime() - progressAt >= PROGRESS_SECONDS) {
+        progressAt = process.uptime();
+        console.log(`[${results.length}/${results.length + left}] passed: ${line}`);
+    }
 }
 
 const wanted = process.argv.slice(2).map((name) => (name in SUITES ? name : path.resolve(name)));
@@ -36,9 +44,10 @@ try {
     fs.writeFileSync(skipped, '');
     process.env.QUEEN_TEST_SKIPPED = skipped;
     const complete = await runJobs(wanted.flatMap((name) => SUITES[name]?.(name) ?? nodeJobs([name], 'files')), record);
-    if (wanted.length > 1) fs.writeFileSync(path.join(LOGS, 'durations.txt'), formatDurations(results));
+    if (wanted.includes('test-all')) fs.writeFileSync(path.join(LOGS, 'durations.txt'), formatDurations(results));
     console.log(['=====', ...summarize(results, process.uptime(), LOGS), ...(complete ? [] : ['interrupted'])].join('\n'));
     process.stdout.write(fs.readFileSync(skipped));
+    if (wanted.join() === 'test') console.log(LEFT_OUT);
     process.exitCode = complete && results.every(({ code }) => code === 0) ? 0 : 1;
 } finally {
     fs.rmSync(notes, { recursive: true });

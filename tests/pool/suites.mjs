@@ -4,6 +4,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { lintJobs } from '../lint/jobs.mjs';
 import { CORES } from './capacity.mjs';
+import { isQuick } from './quick.mjs';
 import { testFileJob } from './test_files.mjs';
 
 /** @typedef {import('./pool.mjs').Job} Job */
@@ -59,8 +60,15 @@ function sqlJobs(suite) {
     return filesIn('tests/sql', '.sql').map((name) => ({ name, suite, command: [script, path.basename(name)], isSql: true }));
 }
 
+/** @type {() => Job[]} */
+const allTests = () => ['unit', 'unit-sanitize', 'test-sql', 'test-e2e', 'test-instances', 'test-dashboard', 'test-deploy', 'test-chaos', 'bench-smoke']
+    .flatMap((suite) => SUITES[suite](suite));
+
 /** @type {Record<string, (suite: string) => Job[]>} */
 export const SUITES = {
+    'test': () => allTests().filter(isQuick),
+    'test-slow': () => SUITES['test-all']('').filter((job) => !isQuick(job)),
+    'test-all': () => [...SUITES.lint('lint'), ...allTests()],
     'unit': (suite) => unitJobs(suite, process.env.QUEEN_TEST_BUILD ?? 'build'),
     'unit-sanitize': (suite) => unitJobs(suite, 'build-address-undefined', 'SANITIZE=address,undefined'),
     'lint': () => lintJobs(process.env.QUEEN_TEST_LINT_FILES?.match(/\S+/g) ?? undefined),

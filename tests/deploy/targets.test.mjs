@@ -1,0 +1,98 @@
+// What the test targets and .ci/run select, report and leave behind.
+import assert from 'node:assert/strict';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { after, describe, it } from 'node:test';
+import { isCrashTest } from '../compat/crash_tests.mjs';
+import { checkout, signal } from '../lib/instance.mjs';
+import { until } from '../lib/wait.mjs';
+import { SUITES } from '../pool/suites.mjs';
+
+const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-targets-'));
+after(() => fs.rmSync(directory, { recursive: true }));
+
+/* A checkout with copies of some files, and with scripts of the test's own. */
+function makeTree(copies, scripts) {
+    const tree = fs.mkdtempSync(path.join(directory, 'tree-'));
+    for (const name of copies) fs.cpSync(path.join(checkout, name), path.join(tree, name), { recursive: true });
+    for (const [name, text] of Object.entries(scripts)) {
+        fs.mkdirSync(path.dirname(path.join(tree, name)), { recursive: true });
+        fs.writeFileSync(path.join(tree, name), text, { mode: 0o755 });
+    }
+    return { cwd: tree, env: { PATH: `${tree}/bin:${process.env.PATH}` }, encoding: 'utf8' };
+}
+
+process.chdir(checkout);
+const filesIn = (folder, ending) => fs.readdirSync(folder, { recursive: true }).filter((name) => name.endsWith(ending)).map((name) => `${folder}/${name}`);
+
+describe('the selection of tests', () => {
+    delete process.env.QUEEN_TEST_DATABASE_URL;
+    Object.assign(process.env, { QUEEN_TEST_LINT_STAMPS: directory, QUEEN_TEST_LINT_FILES: '.ci/run' });
+    const [quick, slow, all, unit, lint] = ['test', 'test-slow', 'test-all', 'unit', 'lint'].map((suite) => SUITES[suite](suite).map(({ name }) => name));
+    const missing = (names, from) => names.filter((name) => !from.includes(name));
+
+    it('puts every file and the linters into test-all, and each of these into either test or test-slow', () => {
+        const files = ['e2e', 'deploy', 'chaos', 'dashboard', 'bench'].flatMap((folder) => filesIn(`tests/${folder}`, '.test.mjs'));
+        assert.deepEqual(missing([...files, lint[0], 'build-address-undefined/unit/shm_test'], all), []);
+        assert.deepEqual([...quick, ...slow].sort(), [...new Set(all)].sort());
+    });
+
+    it('keeps in test the unit, SQL and HTTP tests, the model, one crash test and one browser test', () => {
+        const routes = SUITES['test-main-routes']('').map(({ name }) => name);
+        assert.deepEqual(missing([...unit, ...filesIn('tests/sql', '.sql'), ...routes, 'tests/e2e/system/queue_model.test.mjs'], quick), []);
+        assert.deepEqual(['chaos', 'dashboard', 'deploy'].map((folder) => quick.filter((name) => name.startsWith(`tests/${folder}/`)).length), [1, 1, 0]);
+    });
+
+    it('names in the last line of test what it left out', () => {
+        const tree = makeTree(['tests/pool', 'tests/lib'], { 'tests/pool/suites.mjs': 'export const SUITES = { test: () => [] }, nodeJobs = null;' });
+        assert.match(spawnSync('node', ['tests/pool/run.mjs', 'test'], tree).stdout, /\nleft out: the linters, .*make test-all.*\n$/);
+    });
+
+    it('keeps the released tests of the API, the settings and queenctl in the short test-compat', () => {
+        assert.deepEqual(['push/push', 'system/options', 'ctl/work', 'system/frozen_host', 'standby'].filter(isCrashTest), ['system/frozen_host', 'standby']);
+    });
+});
+
+describe('.ci/run', () => {
+    const runFailing = (pattern) => spawnSync('.ci/run', makeTree(['.ci'], { 'bin/make': `#!/bin/sh\ncase $1 in ${pattern}) echo "why $1"; exit 2 ;; esac\n` }));
+    const steps = ({ stdout }) => stdout.match(/(?<=^-- make )[\w-]+/gm);
+
+    it('runs all its steps even if some fail, and ends with the failures', () => {
+        const [passing, failing] = ['none', 'test|soak'].map(runFailing);
+        assert.deepEqual([passing.status, failing.status], [0, 1]);
+        assert.deepEqual(steps(passing).slice(0, 2), ['test', 'test-slow']);
+        assert.deepEqual(steps(failing), steps(passing));
+        assert.match(failing.stdout, /why test\n.*\nwhy soak\nFAILED: make test\nFAILED: make soak SHORT=1\n$/);
+    });
+});
+
+describe('a test target leaves no server running', () => {
+    // In place of each runner: it starts a daemon, and does not clean up.
+    const runner = '#!/bin/sh\n(setsid sh -c \'echo $$ >pid.new; mv pid.new pid; exec sleep 600\' &)\nsleep 600\n';
+    const runners = ['bin/node', ...['sanitize/run', 'package/run', 'package/boot', 'debian/run'].map((name) => `tests/${name}.sh`)];
+    const rules = fs.readdirSync('tests').filter((name) => !/\.|node_modules/.test(name)).flatMap((name) => filesIn(`tests/${name}`, '.mk'));
+    const tree = makeTree(['Makefile', 'deploy/install.mk', 'tests/pool', ...rules],
+        { ...Object.fromEntries(runners.map((name) => [name, runner])), 'deploy/install-dependencies.sh': '#!/bin/sh\n' });
+    const pidFile = path.join(tree.cwd, 'pid');
+    const STOPS = { 'SIGTERM': (make) => make.kill('SIGTERM'), 'Ctrl-C': (make) => process.kill(-make.pid, 'SIGINT') };
+
+    for (const target of ['test', 'check', 'soak', ...['all', 'e2e', 'clients', 'compat', 'failover', 'sanitize', 'package', 'systemd', 'debian'].map((name) => `test-${name}`)]) {
+        for (const [how, stop] of Object.entries(STOPS)) {
+            it(`make ${target}, after ${how}`, async () => {
+                fs.rmSync(pidFile, { force: true });
+                const make = spawn('make', ['-o', 'all', '-o', 'test-tools', 'MAKE=true', target], { ...tree, detached: true, stdio: 'ignore' });
+                const ended = once(make, 'exit');
+                await until(() => fs.existsSync(pidFile), 'the daemon starts');
+                const daemon = Number(fs.readFileSync(pidFile, 'utf8'));
+                stop(make);
+                await ended;
+                const survives = fs.existsSync(`/proc/${daemon}`);
+                if (survives) signal([daemon, -make.pid], 'SIGTERM');
+                assert.equal(survives, false);
+            });
+        }
+    }
+});
