@@ -12,6 +12,7 @@ const FIRST = ['14fe627'];
 const SECOND = ['f596b3d'];
 const THIRD = ['6ce9280'];
 const FOURTH = ['3588317c'];
+const FIFTH = ['535af11d'];
 const BOTH = [...FIRST, ...SECOND];
 
 /* The same exception for the first three releases. The third moved the files into folders. */
@@ -88,7 +89,7 @@ const WRONG_RESULTS = [
             ['rolls back when the source is gone, foreign or another message', "[ 200, false, 'source_gone', + 'QTXN transac' - 'operation 1:' ]"],
         ].map(([test, error]) => ({ releases: THIRD, file: 'transaction/link', test, error })),
     ].map((exception) => ({ ...exception, corrects: 'The error of a rollback did not start with QTXN or QDUP, by which clients recognise it.' })),
-    ...[[THIRD, '0.3.0'], [FOURTH, '0.4.0']].map(([releases, version]) => ({
+    ...[[THIRD, '0.3.0'], [FOURTH, '0.4.0'], [FIFTH, '0.5.0']].map(([releases, version]) => ({
         releases, file: 'status/version', test: 'is reported by /health and by each program', error: `+ '…' - '${version}' ^`,
         corrects: 'The test expects the version of its own release.',
     })),

@@ -141,7 +141,7 @@ describe('refusals by nginx', () => {
 
 describe("an operator's nginx with a path prefix", () => {
     const current = (name) => fs.readFileSync(`${checkout}/nginx/${name}`, 'utf8');
-    const released = (name) => run('git', ['-C', checkout, 'show', `${RELEASES.at(-1)}:nginx/${name}`]);
+    const filesOf = (release) => (name) => run('git', ['-C', checkout, 'show', `${release}:nginx/${name}`]);
 
     /* Resolves to the URL of the prefix. */
     async function startOwn(t, httpText, serverText, directives = '') {
@@ -171,8 +171,9 @@ describe("an operator's nginx with a path prefix", () => {
         assert.equal(await classOf('/api/v1/push'), '', 'outside the prefix');
     });
 
-    it('works with copies of the released files, alone or beside a current one', { skip: skipWithout(RELEASES.at(-1), 'the test of the released nginx files') }, async (t) => {
-        for (const [httpFile, serverFile] of [[released, released], [released, current], [current, released]]) {
+    it('works with copies of the released files, alone or beside a current one', { skip: skipWithout(RELEASES.at(-2), 'the test of the released nginx files') }, async (t) => {
+        const mixes = RELEASES.slice(-2).map(filesOf).flatMap((released) => [[released, released], [released, current], [current, released]]);
+        for (const [httpFile, serverFile] of mixes) {
             await assertRoundTrip(await startOwn(t, await httpFile('queen-http.conf'), await serverFile('queen-server.conf')), unique());
         }
     });

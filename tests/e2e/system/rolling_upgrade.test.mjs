@@ -1,9 +1,10 @@
-// A host of the last release keeps running while the current build migrates its database, and then serves the new schema.
+// A host of either of the last two releases keeps running while the current build migrates its database, and then serves the new schema.
 // It obeys the pauses and limits that a current host sets. upgrade.test.mjs covers the stored data, and work that passes between both versions.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { deadLetters } from '../../lib/dead_letters.mjs';
+import { consume } from '../../lib/everyday.mjs';
 import { hold } from '../../lib/hold.mjs';
 import { signal, startInstance } from '../../lib/instance.mjs';
 import { Batch, Queen, sleep, until } from '../../lib/queen.mjs';
@@ -11,7 +12,6 @@ import { startQueenctl } from '../../lib/queenctl.mjs';
 import { importRelease, RELEASES, skipWithout } from '../../lib/release.mjs';
 import * as schedules from '../../lib/schedules.mjs';
 
-const RELEASE = RELEASES.at(-1);
 const LEASE_SECONDS = 3; // a pop that is answered 503 may have left a lease
 
 let old;
@@ -181,9 +181,9 @@ async function writeAfter(queue) {
     return queue;
 }
 
-describe(`a host of ${RELEASE} in a rolling upgrade`, { skip: skipWithout(RELEASE, 'the rolling upgrade test') }, () => {
+for (const commit of RELEASES.slice(-2)) describe(`a host of ${commit} in a rolling upgrade`, { skip: skipWithout(commit, 'the rolling upgrade test') }, () => {
     before(async () => {
-        const release = await importRelease(RELEASE);
+        const release = await importRelease(commit);
         old = new Queen(await release.startInstance({ env: { QUEEN_BUILD_DIR: '' } }));
         await Promise.all([...WALKS.map(writeBefore), old.configure('limited', { enforce: ['maxSize'], maxSize: 3 })]);
         await old.push('limited', ['a']);
@@ -381,6 +381,19 @@ describe(`a host of ${RELEASE} in a rolling upgrade`, { skip: skipWithout(RELEAS
                 assert.equal((await get(`resources/queues/${queue}/depth?group=g`)).processing, 0);
                 await setPaused(queue, false);
                 assert.equal((await poll).status, 200);
+            });
+        }
+
+        for (const profile of commit === RELEASES.at(-1) ? [undefined, 'jobs'] : [undefined]) {
+            it(`shares waiting consumers with it in ${profile ? 'a job' : 'an ordered'} queue, whichever host pushes or acks`, async (t) => {
+                const queue = `shared-${profile}`;
+                await current.configure(queue, { profile });
+                const done = consume(t, queue, [[old, current], [current, old], [current, current]].map(([queen, acker]) => ({ queen, acker, parameters: { autopilot: true } })));
+                for (let n = 0; n < 30; n++) {
+                    await [old, current][n % 2].push(queue, [`m${n}`]);
+                    if (n % 3 === 2) await until(() => done() === n + 1, `${n + 1} acks`);
+                }
+                assert.equal(await pending(queue, 'g'), 0);
             });
         }
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { ephemeral } from '../../lib/ephemeral.mjs';
 import { Instance, run } from '../../lib/instance.mjs';
-import { workOff } from '../../lib/jobs.mjs';
+import { ackOf, HOUR, jobRoutes, workOff } from '../../lib/jobs.mjs';
 import { makeOld } from '../../lib/old_queue.mjs';
 import { Batch, Queen, query, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
@@ -419,6 +419,25 @@ const FOURTH_RELEASE_DATA = {
     },
 };
 
+const FIFTH_RELEASE_DATA = {
+    async 'jobs in every state'() {
+        const states = ['completed', 'retrying', 'dead', 'running', 'cancelled', 'waiting', 'scheduled'];
+        const next = async (id) => (await take('rows', [id])).messages[0];
+        await queen.configure('rows', { profile: 'jobs', leaseTime: HOUR, retryDelay: HOUR, retryDelayMax: HOUR });
+        await post('/api/v1/push', { items: states.map((id) => ({ queue: 'rows', transactionId: id, payload: id, ...id === 'scheduled' && { delaySeconds: HOUR } })) });
+        for (const [id, status] of [['completed', 'completed'], ['retrying', 'failed'], ['dead', 'dlq']]) await queen.ack(ackOf(await next(id), status));
+        const running = await next('running'), jobs = jobRoutes(queen, 'rows');
+        succeeded(await jobs.cancel('cancelled'));
+        return async () => {
+            for (const id of states) assert.equal(succeeded(await jobs.get(id)).state, id);
+            assertKept((await queen.ack(ackOf(running, 'completed'))).json, [{ success: true }]);
+            succeeded(await jobs.run('retrying'));
+            assert.deepEqual((await workOff(queen, 'rows', 2)).flat().sort(), ['retrying', 'waiting']);
+            await queen.nothing('rows');
+        };
+    },
+};
+
 // Written during push maintenance, which keeps it out of the log.
 const UNDRAINED = {
     async 'an undrained spool'() {
@@ -501,10 +520,10 @@ for (const commit of RELEASES) {
     describe(`an upgrade from ${commit} keeps`, { skip: skipWithout(commit, 'the upgrade test') }, () => {
         const isFirst = commit === RELEASES[0];
         const settings = isFirst ? SETTINGS : SECOND_RELEASE_SETTINGS;
-        const stored = Object.assign({}, ...[DATA, SECOND_RELEASE_DATA, THIRD_RELEASE_DATA, FOURTH_RELEASE_DATA].slice(0, RELEASES.indexOf(commit) + 1));
+        const stored = Object.assign({}, ...[DATA, SECOND_RELEASE_DATA, THIRD_RELEASE_DATA, FOURTH_RELEASE_DATA, FIFTH_RELEASE_DATA].slice(0, RELEASES.indexOf(commit) + 1));
         const undrained = isFirst ? UNDRAINED : { ...UNDRAINED, ...SECOND_RELEASE_UNDRAINED };
         const checks = {};
-        const isPrevious = commit === RELEASES.at(-1);
+        const isPrevious = RELEASES.slice(-2).includes(commit);
         const mustStop = !RUNNING_RELEASES.includes(commit);
         let release, refusals;
 
