@@ -8,6 +8,7 @@ import { Batch, Queen, unique, until } from './queen.mjs';
 import { quiet } from './quiet.mjs';
 
 const SAMPLES = 9;
+const SAMPLED_PARTITIONS = 3;
 
 /* Hosts with so many workers each, on a server that counts statements. No fallback poll hides a lost wake-up. */
 export function useCountedHosts(...workers) {
@@ -50,6 +51,7 @@ export function consume(t, queue, consumers) {
 }
 
 /* The median counts of countStatements() for one message, without the zeros. Medians leave out first plans and periodic looks.
+ * The buffers are the fewest: a row's first update on a full page or in a new epoch also writes its indexes.
  * All partitions are written just before. done() counts the deliveries that were acked. others: the process ids of clients. */
 export async function messageCost(c, queue, done, { partitions = ['Default'], groups = 1, producers = [c.queen], payload = 1, others } = {}) {
     const deliver = async (producer, names) => {
@@ -61,9 +63,10 @@ export async function messageCost(c, queue, done, { partitions = ['Default'], gr
     for (const producer of producers) await deliver(producer, partitions);
     const samples = [];
     for (let i = 0; i < SAMPLES; i++)
-        samples.push(await countStatements(c.server, () => deliver(producers[i % producers.length], [partitions[i % partitions.length]])));
+        samples.push(await countStatements(c.server, () => deliver(producers[i % producers.length], [partitions[i % SAMPLED_PARTITIONS % partitions.length]])));
     const median = (kind) => samples.map((counts) => counts[kind]).sort((a, b) => a - b)[SAMPLES >> 1];
-    const { buffers, ...statements } = Object.fromEntries(Object.keys(samples[0]).map((kind) => [kind, median(kind)]).filter(([, count]) => count > 0));
+    const kinds = Object.keys(samples[0]).filter((kind) => kind !== 'buffers');
+    const statements = Object.fromEntries(kinds.map((kind) => [kind, median(kind)]).filter(([, count]) => count > 0));
     if (partitions[0] === 'Default') delete statements.looks; // a job queue has one each second, however slow the test is
-    return { buffers, statements };
+    return { buffers: Math.min(...samples.map(({ buffers }) => buffers)), statements };
 }
