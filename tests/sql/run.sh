@@ -95,7 +95,7 @@ else
         make_cluster
         start_private
         $as_postgres "$bin/createdb" -h "$private" -U queen scratch
-        load_schema
+        load_schema >/dev/null
     fi
     if [ "${1:-}" = --prepare ]; then
         $as_postgres "$bin/pg_ctl" -D "$private/data" -w stop >/dev/null
