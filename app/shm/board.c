@@ -72,11 +72,13 @@ static void list_take(const struct board_visit *v, struct board_list *list, uint
     bool serves = board_list_serves(list);
     const struct board_queue *ready = &list->queues[ENTRY_READY];
     e = serves ? board_entry_at(v, ready->first) : NULL;
+    bool jobs = e != NULL && job_id_is(&e->partition);
+    if (e != NULL && !jobs && terms.least == UINT32_MAX && ready->length > terms.few)
+        return; /* PostgreSQL could only add to a backlog, which this pop searches anyway */
     turn->ask = !sure && list_is_stale(list, trust, now);
     if (turn->ask) /* the others go on with what is there */
         list->asked = now;
     turn->from = list->reached != BOARD_END ? list->reached : BOARD_START;
-    bool jobs = e != NULL && job_id_is(&e->partition);
     bool keeps_up = terms.few > 0 && ready->length <= (sure || !terms.all ? terms.few : 0);
     if (terms.least > 1 && ready->length < terms.least && !keeps_up && !jobs)
         return;

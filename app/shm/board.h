@@ -38,7 +38,7 @@ struct board_turn {
 
 /* When a pop lets the board name its partitions. Otherwise it gets BOARD_CLOSED. */
 struct board_terms {
-    uint32_t least; /* if so many are ready; 1 = always */
+    uint32_t least; /* if so many are ready; 1 = always, UINT32_MAX = never */
     uint32_t few;   /* or if at most so many are; 0 = no such exception */
     bool all;       /* it takes several, so the board must be sure that it knows of those few */
 };

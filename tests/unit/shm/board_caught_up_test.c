@@ -45,6 +45,16 @@ static void test_a_backlog_is_left_to_autopilot(void **state)
     assert_int_equal(take_few(2, false), BOARD_TAKEN);
 }
 
+static void test_autopilot_does_not_have_a_backlog_listed(void **state)
+{
+    (void)state;
+    open_list(A);
+    push(1, 0);
+    push(2, 0);
+    assert_false(board_take(shm, A, 0, (struct board_terms){UINT32_MAX, 1, false}).ask);
+    assert_true(board_take(shm, A, 0, (struct board_terms){UINT32_MAX, 2, false}).ask);
+}
+
 static void test_stale_partitions_go_unless_they_were_pushed_to_since(void **state)
 {
     (void)state;
@@ -181,6 +191,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(test_##name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(a_backlog_is_left_to_autopilot),
+        TEST(autopilot_does_not_have_a_backlog_listed),
         TEST(stale_partitions_go_unless_they_were_pushed_to_since),
         TEST(one_pop_claims_a_job_and_all_claim_a_backlog),
         TEST(a_claim_hides_no_later_push_or_nack),
