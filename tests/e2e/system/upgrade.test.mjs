@@ -421,9 +421,9 @@ const FOURTH_RELEASE_DATA = {
 
 const FIFTH_RELEASE_DATA = {
     async 'jobs in every state'() {
-        const states = ['completed', 'retrying', 'dead', 'running', 'cancelled', 'waiting', 'scheduled'];
+        const states = ['completed', 'retrying', 'dead', 'running', 'cancelled', 'ready', 'scheduled'];
         const next = async (id) => (await take('rows', [id])).messages[0];
-        await queen.configure('rows', { profile: 'jobs', leaseTime: HOUR, retryDelay: HOUR, retryDelayMax: HOUR });
+        await queen.configure('rows', { profile: 'jobs', leaseTime: HOUR, retryDelay: 1000 * HOUR, retryDelayMax: 1000 * HOUR });
         await post('/api/v1/push', { items: states.map((id) => ({ queue: 'rows', transactionId: id, payload: id, ...id === 'scheduled' && { delaySeconds: HOUR } })) });
         for (const [id, status] of [['completed', 'completed'], ['retrying', 'failed'], ['dead', 'dlq']]) await queen.ack(ackOf(await next(id), status));
         const running = await next('running'), jobs = jobRoutes(queen, 'rows');
@@ -432,7 +432,7 @@ const FIFTH_RELEASE_DATA = {
             for (const id of states) assert.equal(succeeded(await jobs.get(id)).state, id);
             assertKept((await queen.ack(ackOf(running, 'completed'))).json, [{ success: true }]);
             succeeded(await jobs.run('retrying'));
-            assert.deepEqual((await workOff(queen, 'rows', 2)).flat().sort(), ['retrying', 'waiting']);
+            assert.deepEqual((await workOff(queen, 'rows', 2)).flat().sort(), ['ready', 'retrying']);
             await queen.nothing('rows');
         };
     },
