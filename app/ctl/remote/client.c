@@ -48,9 +48,11 @@ void client_say_once(struct client *client, const char *format, ...)
 static size_t client_receive_header(const char *line, size_t size, size_t count, void *context)
 {
     const struct slice name = SLICE_LITERAL("Queen-Warning:");
+    const struct slice drained = SLICE_LITERAL("Queen-Drained:");
     const struct slice protection = SLICE_LITERAL("is protected and was not changed");
     struct client *client = context;
     size_t length = size * count;
+    client->drained |= length > drained.n && strncasecmp(line, drained.p, drained.n) == 0;
     if (length > name.n && strncasecmp(line, name.p, name.n) == 0) {
         struct slice text = slice_trim((struct slice){line + name.n, length - name.n});
         const char *expected = client->expected_warning;
@@ -260,7 +262,7 @@ CURL *client_prepare(struct client *client, const char *method, struct slice bod
     buf_clear(&client->received);
     client->answer = (struct json_value){0};
     client->status = 0;
-    client->warned_protected = false;
+    client->warned_protected = client->drained = false;
     return curl;
 }
 
@@ -295,12 +297,6 @@ bool client_call(struct client *client, const char *method, struct json_object *
     bool done = client_send(client, method, buf_slice(&text));
     buf_free(&text);
     return done || terminal_error("%s", client->error.text);
-}
-
-bool client_has_header(const struct client *client, const char *name)
-{
-    struct curl_header *header;
-    return curl_easy_header(client->curl, name, 0, CURLH_HEADER, -1, &header) == CURLHE_OK;
 }
 
 int64_t client_retry_after_s(const struct client *client)

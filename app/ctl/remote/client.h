@@ -14,6 +14,7 @@ struct client {
     long status;              /* its HTTP status; 0 if no answer came */
     bool sent;                /* it may have reached the broker */
     bool warned_protected;    /* it warned that a protected queue was not changed */
+    bool drained;             /* it had the header Queen-Drained */
     struct err error;         /* why it failed */
     int exit_code;            /* to use if the command fails now */
     const char *expected_warning; /* a warning that contains this is not shown */
@@ -61,9 +62,6 @@ MUST_CHECK bool client_conclude(struct client *client, CURLcode result);
 
 /* The pause that the last answer asked for; 1 if it named none. */
 int64_t client_retry_after_s(const struct client *client);
-
-/* Whether the last answer had this header. */
-bool client_has_header(const struct client *client, const char *name);
 
 /* Prints a warning or note on stderr, unless the same text was printed before. */
 void client_say_once(struct client *client, const char *format, ...) PRINTF_LIKE(2, 3);

@@ -142,7 +142,7 @@ static void fetch_read_pop(struct dispatch *dispatch, const struct call *call,
     task_read_pop(found, search.source, answer, call->lease_s);
     if (!TAILQ_EMPTY(found)) {
         /* A short answer proves nothing, because a retry comes alone. */
-        dispatch->caught_up = client_has_header(&call->client, "Queen-Drained");
+        dispatch->caught_up = call->client.drained;
         dispatch->dry = dispatch->caught_up && (dispatch->dry || dispatch->source_count == 1);
     } else if (call->kind == CALL_POLL) {
         search.source->poll_due_ms = call->start_ms + SHORT_POLL_MS;
