@@ -48,6 +48,8 @@ begin
     if p_tell > 0 then
         perform from unnest(p_partition_ids) as u (id),
             lateral (select from queen.log_partitions x where x.id = u.id order by x.generation desc limit 1 for no key update) as p;
+        v_now := clock_timestamp();
+        v_epoch := queen.log_epoch_v1();
         for v_gap in -- the window is left to the statement below
             select * from queen.push_gaps_v1(p_partition_ids, null, null, p_hashes, p_tell, p_known_upto, p_known_from, p_partition_ids,
                                              p_known_at, p_unknown_at)
