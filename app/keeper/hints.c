@@ -96,7 +96,9 @@ static void hints_written(struct hints *h, const struct wake_record *records, si
 
 void hints_wake(struct hints *h, const struct wake_record *records, size_t count)
 {
-    hints_written(h, records, count);
+    for (size_t i = 0; i < count; i++)
+        board_doubt(h->keeper->shm, (struct board_key){records[i].queue, 0});
+    hints_pass(h, records, count);
     hosts_tell(h->hosts, records, count);
 }
 

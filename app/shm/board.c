@@ -287,11 +287,15 @@ bool board_list_released(const struct board_visit *v, struct board_list *list,
     if (e->state != ENTRY_LEASED)
         return true;
     again |= e->more;
+    /* An answer leaves out what is leased, so it cannot have shown a write during the lease. */
+    bool unsure = !again && e->since <= list->ended;
     if (again)
         board_entry_move(v, e, ENTRY_READY, false);
     else
         board_entry_done(v, e);
-    return again;
+    if (unsure)
+        list->doubted = clock_mono_us();
+    return again || unsure;
 }
 
 bool board_released(struct shm *shm, struct board_key key, const struct uuid *partition, bool again)
@@ -321,8 +325,12 @@ void board_list_pushed(const struct shm *shm, const struct board_visit *v, struc
     }
     struct board_entry *e = board_entry_find(v, list, partition);
     if (e == NULL && list->entries >= v->entry_cap / BOARD_LIST_MOST) {
-        list->due = now; /* PostgreSQL names it when its turn comes */
-        return;
+        struct board_entry *gone = board_entry_at(v, list->queues[ENTRY_GONE].first);
+        if (gone == NULL) {
+            list->due = now; /* PostgreSQL names it when its turn comes */
+            return;
+        }
+        board_entry_free(v, gone);
     }
     if (e == NULL)
         e = board_entry_new(v, list, partition, ENTRY_READY);
@@ -383,7 +391,7 @@ static bool list_enter(const struct board_visit *v, struct board_list *list,
             e = board_entry_new(v, list, partition, ENTRY_READY);
         if (e == NULL)
             return false;
-        if (job_id_is(partition) && (e->state == ENTRY_READY || e->since < look->asked_us))
+        if (job_id_is(partition))
             (void)board_jobs_ready(v, list, partition, BOARD_END);
         freed += e->state == ENTRY_LEASED && e->since < look->asked_us;
         if ((e->state == ENTRY_READY && front) ||

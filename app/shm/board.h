@@ -116,7 +116,7 @@ void board_forget(struct shm *shm, struct board_key key, uint64_t asked_us);
 /* Something may have changed that the board was not told of, leases may have ended for instance:
  * PostgreSQL is asked next. 0 = every queue, every group. */
 void board_doubt(struct shm *shm, struct board_key key);
-/* The same when it can only be messages that came. */
+/* The same when it can only be messages that came, and the board has probably been told of them. */
 void board_written(struct shm *shm, uint64_t queue);
 
 struct board_stats {

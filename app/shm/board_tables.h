@@ -47,7 +47,7 @@ struct board_list {
     uint64_t soonest; /* `due`, as its parts say */
     int64_t reached;  /* where its next part begins */
     uint64_t doubted; /* answers that began earlier do not count */
-    uint64_t ended;   /* leases may have ended then without an entry here */
+    uint64_t ended;   /* leases may have ended then, or got messages behind them, untold */
     uint64_t due;     /* something that is not ready may have become claimable by itself */
     uint64_t used;    /* board_take(); 0 = free */
     struct board_queue queues[ENTRY_STATES];

@@ -99,8 +99,6 @@ void pop_ready_leased(struct pop_call *call, const PGresult *r, int row, bool mo
         call->auto_ack ? 0 : (uint64_t)pg_get_int4(r, row, POP_LEASE_SECONDS) * 1000;
     board_served(call->w->shm, key, &partition, lease_ms, pg_get_int8(r, row, POP_BATCH_END), more);
     call->leaves_more |= more;
-    if (more && call->auto_ack)
-        wake_ready(call->w, key);
 }
 
 void pop_ready_jobs(struct pop_call *call, const PGresult *r, int row, uint64_t asked_us)
@@ -132,6 +130,8 @@ static void claim_note(const struct ready_claim *claim, size_t i, const PGresult
         const struct uuid *partition = &claim->partitions[name];
         if (first < last && pg_get_int8(r, first, READY_RANK) == (int64_t)name + 1) {
             pop_ready_leased(call, r, first, pg_get_bool(r, first, POP_MORE));
+            if (call->auto_ack && call->leaves_more) /* no ack will tell other hosts */
+                wake_untaken(call->w, key);
             while (first < last && pg_get_int8(r, first, READY_RANK) == (int64_t)name + 1)
                 first++;
             continue;

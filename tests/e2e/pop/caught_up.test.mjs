@@ -16,6 +16,25 @@ describe('consumers that have caught up', () => {
     const near = useQueen({ workers: 3, env });
     const far = useFarHost(near, { workers: 1, env });
 
+    it('get what a timer stores behind a lease, when that ends', async () => {
+        const queue = unique(), { queen, instance } = near;
+        const lease = async (id) => {
+            const poll = queen.pop(queue, POLL);
+            await quiet(instance);
+            await queen.push(queue, [id]);
+            return new Batch(queen, (await poll).json);
+        };
+        for (const id of jobIds(3)) await (await lease(id)).complete();
+        const held = await lease('held');
+        await queen.pushItems([{ queue, payload: 1, delaySeconds: 1 }]);
+        await until(async () => (await queen.get(`/api/v1/messages?queue=${queue}`)).json.messages.length === 5, 'the timer fires');
+        await queen.nothing(queue, { ...POLL, timeout: 300 });
+        await held.complete();
+        let answer;
+        queen.pop(queue, POLL).then((served) => { answer = served; }, () => {});
+        assert.equal((await until(() => answer, 'its message is delivered')).status, 200);
+    });
+
     for (const [kind, batch] of [['ordered', 100], ['jobs', 1]]) {
         const make = async () => (kind === 'jobs' ? jobQueue(near.queen, [], { retryLimit: 100 }) : unique());
 

@@ -5,6 +5,7 @@ import http from 'node:http';
 import { describe, it } from 'node:test';
 import { consume, messageCost, useCountedHosts } from '../../lib/everyday.mjs';
 import { knowsOfPolls } from '../../lib/far_host.mjs';
+import { countStatements } from '../../lib/internals/statement_counts.mjs';
 import { jobIds, jobQueue } from '../../lib/jobs.mjs';
 import { unique } from '../../lib/queen.mjs';
 import { startQueenctl } from '../../lib/queenctl.mjs';
@@ -95,6 +96,20 @@ describe('the cost of a message, with one worker', () => {
         for (let i = 0; i < 20; i++)
             c.queen.popDiscover({ namespace: queue, autoAck: true, wait: true, timeout: 50000 }, { signal: leaving.signal }).then(() => served++, () => {});
         assert.deepEqual((await messageCost(c, queue, () => served)).statements, { pushes: 1, searches: 2 });
+    });
+
+    it('has no claim for the idle polls of other partitions under autoAck', async (t) => {
+        const queue = unique(), ids = jobIds(20), leaving = new AbortController();
+        t.after(() => leaving.abort());
+        await c.queen.push(queue, ids, 'busy');
+        c.queen.popPartition(queue, 'idle', { wait: true, timeout: 50000 }, { signal: leaving.signal }).catch(() => {});
+        const { claims, searches } = await countStatements(c.server, async () => {
+            for (const id of ids) {
+                await c.quiet();
+                await c.queen.take(queue, [id], { autoAck: true, batch: 1 });
+            }
+        });
+        assert.ok(claims + searches < 1.5 * ids.length, `${claims} claims and ${searches} searches`);
     });
 
     it('is a claim and an ack after queen.push', async (t) => {

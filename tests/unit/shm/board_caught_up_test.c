@@ -113,6 +113,37 @@ static void test_an_older_answer_keeps_the_due_time_of_a_job(void **state)
     assert_true(last.ask);
 }
 
+static void test_an_older_claim_hides_no_job_that_an_answer_names(void **state)
+{
+    (void)state;
+    open_list(A);
+    uint64_t claimed = push_and_take_job(0);
+    struct board_look look = {.from = BOARD_START,
+                              .reached = BOARD_END,
+                              .asked_us = clock_mono_us(),
+                              .partitions = &JOBS,
+                              .count = 1,
+                              .next_ms = -1};
+    pass_ms(100);
+    board_written(shm, A.queue);
+    assert_int_equal(take(A), NOTHING);
+    assert_false(jobs_claimed(claimed, 0, -1));
+    board_looked(shm, A, &look);
+    assert_int_equal(take_few(1, false), BOARD_JOBS);
+}
+
+static void test_missed_partitions_make_room_for_a_push(void **state)
+{
+    (void)state;
+    open_list(A);
+    uint64_t count = 0;
+    while (stats().entries == count)
+        push(++count, 0);
+    board_missed_all(shm, A, clock_mono_us());
+    push(count, 1);
+    assert_int_equal(take(A), count);
+}
+
 static void test_a_release_elsewhere_frees_what_was_held(void **state)
 {
     (void)state;
@@ -196,6 +227,8 @@ int main(void)
         TEST(one_pop_claims_a_job_and_all_claim_a_backlog),
         TEST(a_claim_hides_no_later_push_or_nack),
         TEST(an_older_answer_keeps_the_due_time_of_a_job),
+        TEST(an_older_claim_hides_no_job_that_an_answer_names),
+        TEST(missed_partitions_make_room_for_a_push),
         TEST(a_release_elsewhere_frees_what_was_held),
         TEST(a_lease_that_was_acked_elsewhere_hides_no_push),
         TEST(a_push_elsewhere_is_ready_for_the_groups_that_did_not_take_it),
