@@ -31,5 +31,5 @@ ${everyday(page)}Messages a second with durable writes, on ${cores} shared with 
 
 ${markdown(['Load', ...brokers], shown.map((row) => row.map((cell) => (ratioIn(cell) < 1 ? `**${cell}**` : cell))))}
 
-A load's number is its messages per request. With \`next\`, an ack also fetches a message. [Performance](docs/performance.md) has the method, more loads, latency (where Queen is slowest), and a sustained run.`;
+A load's number is its messages per request. With \`next\`, an ack also fetches a message. [Performance](docs/performance.md) has the method, more loads, latency and a sustained run.`;
 }

@@ -44,7 +44,8 @@ This was each queue's worst minute, by the 99th percentile of its waits:
 
 ${results.table('Worst minute', 8)}
 
-Both queues run at the same time and on the same cores, each with its own broker and PostgreSQL. Autovacuum is on, and a checkpoint starts every five minutes, which is PostgreSQL's default.
+Both queues run at the same time and on the same cores, each with its own broker and PostgreSQL, so the waits include waiting for a core.
+Autovacuum is on, and a checkpoint starts every five minutes, which is PostgreSQL's default.
 ${whenAndWhere()}`;
 
 const rates = (/** @type {Results} */ results) => LOAD_NAMES.map((name) => [name, ...BROKERS.map((broker) => results.load(broker, name).rate)]);
@@ -80,6 +81,7 @@ Each broker runs alone and shares these cores with the load generator. Queen run
 - In the **thin cycle**, single messages pass through 100 queues, each with one consumer that waits, receives and acks.
 - With **ack each**, a consumer waits for the answer to one ack before it sends the next. RabbitMQ does not answer acks, so its consumers never wait.
 - The brokers take turns, and each figure is the median of ${RUNS} runs. A run starts with empty storage and lasts up to ${seconds} s, so checkpoints and vacuum are not included.
+- Compare the ratios, not the rates: on a shared virtual machine, the rates can halve from one hour to the next.
 - A run counts only if no request failed and the broker holds the number of messages that the generator counted.
 
 ${markdown(['broker', 'version', 'durability'], durability)}
