@@ -79,11 +79,11 @@ failover) packages=("${build_packages[@]}" "${run_packages[@]}" "${failover_pack
 clients) packages=("${build_packages[@]}" "${run_packages[@]}" nodejs npm python3-venv) ;;
 package) packages=("${build_packages[@]}" "${packaging_packages[@]}") ;;
 systemd) packages=("${build_packages[@]}" "${packaging_packages[@]}" systemd-container) ;;
-container) packages=(buildah curl mmdebstrap nodejs npm openssl postgresql procps python3-venv) ;;
+container) packages=(buildah curl gcc libc6-dev mmdebstrap nodejs npm openssl postgresql procps python3-venv) ;;
 image-build) packages=("${build_packages[@]}") ;; # the two stages of deploy/container/Containerfile
 image-run) mapfile -t packages < <(printf '%s\n' "${run_packages[@]}" | grep -v ^postgresql) ;;
 fuzz) packages=("${build_packages[@]}" clang libclang-rt-dev) ;;
-roots) packages=(debootstrap git) ;;
+roots) packages=(debootstrap gcc git libc6-dev) ;;
 *)
     echo "usage: $0 [run|test|clients|failover|package|systemd|fuzz|roots|container|image-build|image-run]" >&2
     exit 2

@@ -20,6 +20,7 @@ const SUMMARY_WIDTH = 400;
 const wanted = process.argv.slice(2).map(shortName);
 const problems = [], transient = []; // the latter did not recur in a second run
 const totals = { passed: 0, excepted: 0 };
+let interrupted = false;
 
 async function listFiles(release) {
     const names = await run('git', ['-C', checkout, 'ls-tree', '-r', '--name-only', release, 'tests/e2e']);
@@ -36,17 +37,18 @@ async function judgeFiles(release, files) {
     };
     const notRun = await runFiles(files, REPORTER, finished);
     problems.push(...notRun.map((what) => `${release} did not run ${shortName(what)}`));
-    return { verdicts, complete: notRun.length === 0 };
+    interrupted = notRun.length > 0;
+    return verdicts;
 }
 
 async function runAndRepeat(release, files) {
     const named = (file) => (problem) => `${release} ${shortName(file)}: ${problem}`;
-    const { verdicts, complete } = await judgeFiles(release, files);
-    for (const [file, first] of [...verdicts].filter(([, verdict]) => complete && verdict.raced)) {
+    const verdicts = await judgeFiles(release, files);
+    for (const [file, first] of [...verdicts].filter(([, verdict]) => !interrupted && verdict.raced)) {
         console.log(`== ${release} ${shortName(file)}: runs once more, alone`);
         const again = await judgeFiles(release, [file]);
-        if (!again.complete) break;
-        verdicts.set(file, again.verdicts.get(file));
+        if (interrupted) break;
+        verdicts.set(file, again.get(file));
         if (verdicts.get(file).problems.length === 0) transient.push(...first.problems.map(named(file)));
     }
     for (const [file, verdict] of verdicts) {
@@ -105,7 +107,7 @@ const unknown = [
 if (unknown.length > 0) throw new Error(`no such release or released test file: ${unknown.join(', ')}`);
 
 const isWanted = (name) => (wanted.length > 0 ? wanted.includes(name) : !(process.env.QUEEN_TEST_SHORT && isCrashTest(name)));
-for (const release of releases) await runRelease(release, filesOf[release].filter(isWanted));
+for (const release of releases) if (!interrupted) await runRelease(release, filesOf[release].filter(isWanted));
 for (const problem of transient) summarise('passed only in a second run', problem);
 for (const problem of problems) summarise('FAILED', problem);
 console.log(`released tests: ${totals.passed} passed, ${totals.excepted} failed as listed, ${problems.length} problems`);

@@ -7,7 +7,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { after, describe, it } from 'node:test';
 import { isCrashTest } from '../compat/crash_tests.mjs';
-import { checkout, signal } from '../lib/instance.mjs';
+import { checkout, signal, startInstance } from '../lib/instance.mjs';
 import { until } from '../lib/wait.mjs';
 import { SUITES } from '../pool/suites.mjs';
 
@@ -67,6 +67,14 @@ describe('.ci/run', () => {
         assert.deepEqual(steps(failing), steps(passing));
         assert.match(failing.stdout, /why test\n.*\nwhy soak\nFAILED: make test\nFAILED: make soak SHORT=1\n$/);
     });
+
+    it('passes SIGTERM on to the running step', async () => {
+        const tree = makeTree(['.ci'], { 'bin/make': '#!/bin/sh\ntrap \'touch ended; kill $!\' TERM\nsleep 60 &\ntouch began\nwait\n' });
+        const script = spawn('.ci/run', { ...tree, stdio: 'ignore' });
+        await until(() => fs.existsSync(`${tree.cwd}/began`), 'the step begins');
+        script.kill('SIGTERM');
+        await until(() => fs.existsSync(`${tree.cwd}/ended`), 'the step ends');
+    });
 });
 
 describe('a test target leaves no server running', () => {
@@ -78,6 +86,18 @@ describe('a test target leaves no server running', () => {
         { ...Object.fromEntries(runners.map((name) => [name, runner])), 'deploy/install-dependencies.sh': '#!/bin/sh\n' });
     const pidFile = path.join(tree.cwd, 'pid');
     const STOPS = { 'SIGTERM': (make) => make.kill('SIGTERM'), 'Ctrl-C': (make) => process.kill(-make.pid, 'SIGINT') };
+
+    it('nor the shared memory of an instance', async (t) => {
+        const instance = await startInstance({ workers: 1, up: false });
+        t.after(() => instance.stop());
+        const target = spawn('tests/pool/contained.sh', ['sh', '-c', 'deploy/queen.sh up >&2; echo up; sleep 600'], { env: instance.env });
+        await once(target.stdout, 'data');
+        const mapped = () => instance.pids().keeper.flatMap((pid) => fs.readFileSync(`/proc/${pid}/maps`, 'utf8').match(/\/dev\/shm\/queen\.\S+/) ?? []);
+        const segment = await until(() => mapped()[0], 'the keeper has started');
+        target.kill('SIGTERM');
+        await once(target, 'exit');
+        assert.deepEqual([instance.processes(), fs.existsSync(segment)], [[], false]);
+    });
 
     for (const target of ['test', 'check', 'soak', ...['all', 'e2e', 'clients', 'compat', 'failover', 'sanitize', 'package', 'systemd', 'debian'].map((name) => `test-${name}`)]) {
         for (const [how, stop] of Object.entries(STOPS)) {

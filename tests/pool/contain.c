@@ -1,8 +1,8 @@
 /* contain PROGRAM [ARGUMENT...]: runs a program, and ends everything that it started when it exits
- * or when this process gets SIGTERM or SIGINT or loses its parent. Daemons leave their process
- * group and session, so they are found as this process's descendants: it adopts every orphan. The
- * exit status is the program's. The CPU seconds of all descendants are written to descriptor 3, if
- * that is open. */
+ * or when this process gets SIGTERM, SIGINT or SIGHUP or loses its parent. Daemons leave their
+ * process group and session, so they are found as this process's descendants: it adopts every
+ * orphan. The exit status is the program's. The CPU seconds of all descendants are written to
+ * descriptor 3, if that is open. */
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
@@ -41,6 +41,25 @@ static bool is_descendant(pid_t pid)
     return pid > 0;
 }
 
+/* Queen's shared memory is meant to outlive its processes. It goes with the keeper, because other
+ * programs may use that of an instance which stays. */
+static void remove_keepers_memory(pid_t pid)
+{
+    char line[1024];
+    snprintf(line, sizeof line, "/proc/%d/maps", pid);
+    FILE *maps = fopen(line, "r");
+    if (!maps)
+        return;
+    for (bool is_keeper = false; fgets(line, sizeof line, maps);) {
+        line[strcspn(line, "\n")] = '\0';
+        is_keeper |= strstr(line, "/queen-keeper") != NULL;
+        const char *segment = strstr(line, "/dev/shm/queen.");
+        if (is_keeper && segment)
+            unlink(segment);
+    }
+    fclose(maps);
+}
+
 static void signal_descendants(int signal)
 {
     glob_t processes;
@@ -48,8 +67,10 @@ static void signal_descendants(int signal)
         return;
     for (size_t i = 0; i < processes.gl_pathc; i++) {
         pid_t pid = (pid_t)strtol(processes.gl_pathv[i] + strlen("/proc/"), NULL, 10);
-        if (is_descendant(pid))
-            kill(pid, signal);
+        if (!is_descendant(pid))
+            continue;
+        remove_keepers_memory(pid);
+        kill(pid, signal);
     }
     globfree(&processes);
 }
@@ -106,6 +127,9 @@ int main(int argc, char **argv)
     sigaddset(&signals, SIGCHLD);
     sigaddset(&signals, SIGTERM);
     sigaddset(&signals, SIGINT);
+    struct sigaction hangup;
+    if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN) /* as under nohup */
+        sigaddset(&signals, SIGHUP);
     sigprocmask(SIG_BLOCK, &signals, &original);
     bool reports_usage = fcntl(USAGE_FD, F_SETFD, FD_CLOEXEC) == 0;
     prctl(PR_SET_CHILD_SUBREAPER, 1);

@@ -45,8 +45,10 @@ export function nodeJobs(files, suite) {
 function unitJobs(suite, directory, ...variables) {
     const command = ['make', '-s', `--jobs=${CORES}`, `BUILD=${directory}`, ...variables, 'unit-programs'];
     const needs = { name: `build ${directory}/unit`, suite: 'build', background: true, command };
-    return filesIn('tests/unit', '_test.c').map((file) => `${directory}/unit/${path.basename(file, '.c')}`)
-        .map((program) => ({ name: program, suite, needs, command: [program], startsPostgres: true }));
+    return filesIn('tests/unit', '_test.c').map((file) => {
+        const name = `${directory}/unit/${path.basename(file, '.c')}`;
+        return { name, suite, needs, command: [name], startsPostgres: true, needsCore: mentions(file, /SIGKILL|SIGSTOP/) };
+    });
 }
 
 /**

@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import { runJobs } from './pool.mjs';
 
-const KILLS_OR_WAITS = /SIGKILL|SIGSTOP|killAll\(|\.(crash|freeze)\(|QUEEN_\w*(TIMEOUT|DEADLINE)|lib\/model\/walk/;
+const KILLS_OR_WAITS = /SIGKILL|SIGSTOP|process\.kill\(|killAll\(|\.(crash|freeze)\(|QUEEN_\w*(TIMEOUT|DEADLINE)|lib\/model\/walk/;
 
 /**
  * A file that is not seen to ask for the shared instance starts one of its own.

@@ -4,6 +4,7 @@ set -eu
 cd "$(dirname "$0")/../.."
 reports=$(mktemp -d)
 trap 'rm -rf "$reports"' EXIT
+trap 'exit 1' INT TERM HUP
 chmod 1777 "$reports" # the programs may run as another user
 
 # GCC's UBSan writes only to stderr, so it aborts, and ASan reports that. The programs do not free their memory at exit.
