@@ -60,17 +60,27 @@ static void remove_keepers_memory(pid_t pid)
     fclose(maps);
 }
 
-static void signal_descendants(int signal)
+/* A test may have frozen it. */
+static void ask_to_end(pid_t pid)
+{
+    kill(pid, SIGTERM);
+    kill(pid, SIGCONT);
+}
+
+static void force_to_end(pid_t pid)
+{
+    kill(pid, SIGKILL);
+}
+
+static void for_descendants(void (*action)(pid_t))
 {
     glob_t processes;
     if (glob("/proc/[0-9]*", GLOB_NOSORT, NULL, &processes) != 0)
         return;
     for (size_t i = 0; i < processes.gl_pathc; i++) {
         pid_t pid = (pid_t)strtol(processes.gl_pathv[i] + strlen("/proc/"), NULL, 10);
-        if (!is_descendant(pid))
-            continue;
-        remove_keepers_memory(pid);
-        kill(pid, signal);
+        if (is_descendant(pid))
+            action(pid);
     }
     globfree(&processes);
 }
@@ -84,16 +94,16 @@ static bool has_children(void)
     return ended == 0;
 }
 
-/* SIGTERM comes first, so that servers remove their shared memory. A test may have frozen them. */
+/* SIGTERM comes first, so that servers remove their shared memory. */
 static void end_descendants(void)
 {
     if (!has_children())
         return;
-    signal_descendants(SIGTERM);
-    signal_descendants(SIGCONT);
+    for_descendants(remove_keepers_memory);
+    for_descendants(ask_to_end);
     for (int tenths = 0; has_children(); tenths++) {
         if (tenths >= 10 * GRACE_SECONDS)
-            signal_descendants(SIGKILL);
+            for_descendants(force_to_end);
         nanosleep(&(struct timespec){.tv_nsec = 100000000}, NULL);
     }
 }
