@@ -8,6 +8,7 @@ import path from 'node:path';
 import { after, describe, it } from 'node:test';
 import { isCrashTest } from '../compat/crash_tests.mjs';
 import { checkout, signal, startInstance } from '../lib/instance.mjs';
+import { quiet } from '../lib/quiet.mjs';
 import { until } from '../lib/wait.mjs';
 import { SUITES } from '../pool/suites.mjs';
 
@@ -94,6 +95,7 @@ describe('a test target leaves no server running', () => {
         await once(target.stdout, 'data');
         const mapped = () => instance.pids().keeper.flatMap((pid) => fs.readFileSync(`/proc/${pid}/maps`, 'utf8').match(/\/dev\/shm\/queen\.\S+/) ?? []);
         const segment = await until(() => mapped()[0], 'the keeper has started');
+        await quiet(instance); // a program that is still starting would make the segment again
         target.kill('SIGTERM');
         await once(target, 'exit');
         assert.deepEqual([instance.processes(), fs.existsSync(segment)], [[], false]);

@@ -60,27 +60,17 @@ static void remove_keepers_memory(pid_t pid)
     fclose(maps);
 }
 
-/* A test may have frozen it. */
-static void ask_to_end(pid_t pid)
-{
-    kill(pid, SIGTERM);
-    kill(pid, SIGCONT);
-}
-
-static void force_to_end(pid_t pid)
-{
-    kill(pid, SIGKILL);
-}
-
-static void for_descendants(void (*action)(pid_t))
+static void signal_descendants(int signal)
 {
     glob_t processes;
     if (glob("/proc/[0-9]*", GLOB_NOSORT, NULL, &processes) != 0)
         return;
     for (size_t i = 0; i < processes.gl_pathc; i++) {
         pid_t pid = (pid_t)strtol(processes.gl_pathv[i] + strlen("/proc/"), NULL, 10);
-        if (is_descendant(pid))
-            action(pid);
+        if (!is_descendant(pid))
+            continue;
+        kill(pid, signal);
+        remove_keepers_memory(pid);
     }
     globfree(&processes);
 }
@@ -94,16 +84,18 @@ static bool has_children(void)
     return ended == 0;
 }
 
-/* SIGTERM comes first, so that servers remove their shared memory. */
+/* SIGTERM comes first, so that servers remove their shared memory. All are frozen meanwhile, or a
+ * supervisor would replace what has ended. */
 static void end_descendants(void)
 {
     if (!has_children())
         return;
-    for_descendants(remove_keepers_memory);
-    for_descendants(ask_to_end);
+    signal_descendants(SIGSTOP);
+    signal_descendants(SIGTERM);
+    signal_descendants(SIGCONT);
     for (int tenths = 0; has_children(); tenths++) {
         if (tenths >= 10 * GRACE_SECONDS)
-            for_descendants(force_to_end);
+            signal_descendants(SIGKILL);
         nanosleep(&(struct timespec){.tv_nsec = 100000000}, NULL);
     }
 }
