@@ -119,7 +119,8 @@ $(BUILD)/unit/%: $(BUILD)/$$(basename $$(call unit_source,$$*)).o $$(call unit_o
 	$(call show,linking)$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $^ -lcmocka $(LDLIBS)
 
 .PHONY: unit-programs
-unit-programs: $(UNIT_BIN)
+# Unless the objects are named, make deletes them, and compiles them again in the next run.
+unit-programs: $(UNIT_SRC:%.c=$(BUILD)/%.o) $(UNIT_BIN)
 
 .PHONY: deps run-deps
 run-deps:
