@@ -658,6 +658,7 @@ paths:
         - $ref: '#/components/parameters/subscriptionFrom'
         - $ref: '#/components/parameters/conflation'
         - $ref: '#/components/parameters/autopilot'
+        - $ref: '#/components/parameters/batchRetries'
       responses:
         '200':
           description: OK
@@ -686,6 +687,7 @@ paths:
         - $ref: '#/components/parameters/subscriptionFrom'
         - $ref: '#/components/parameters/conflation'
         - $ref: '#/components/parameters/autopilot'
+        - $ref: '#/components/parameters/batchRetries'
       responses:
         '200':
           description: OK
@@ -715,6 +717,7 @@ paths:
         - $ref: '#/components/parameters/subscriptionFrom'
         - $ref: '#/components/parameters/conflation'
         - $ref: '#/components/parameters/autopilot'
+        - $ref: '#/components/parameters/batchRetries'
       responses:
         '200':
           description: OK
@@ -5272,6 +5275,11 @@ components:
       in: query
       description: Let the broker choose batch and partitions if they are left out. Acks then renew the lease, and batches shrink after a failure or an expiry.
       schema: {type: boolean, default: false}
+    batchRetries:
+      name: batchRetries
+      in: query
+      description: Deliver jobs that come back many to a pop, like new ones. Send it only if each job is acked by its own outcome. It needs batch and partitions.
+      schema: {type: boolean, default: false}
     partitionInPath: {name: partition, in: path, required: true, schema: {$ref: '#/components/schemas/Name'}}
     namespace: {name: namespace, in: query, description: Only queues of this namespace., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
     task: {name: task, in: query, description: Only queues of this task., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
@@ -5518,6 +5526,7 @@ components:
         leaseId: {type: string}
         consumerGroup: {type: string}
         deliveryAttempt: {type: integer}
+        leaseExpiries: {type: integer, description: 'Expired leases, if any: of a job or retry, those that held nothing else; of an ordered batch, those of its first message, which alone has the field.'}
         lastError: {type: string, description: 'The error of the last nack, for a job or a retry that comes back.'}
         queue: {type: string}
     Batch:
@@ -5571,6 +5580,7 @@ components:
         subscriptionFrom: {$ref: '#/components/schemas/Text'}
         conflation: {type: boolean}
         autopilot: {type: boolean}
+        batchRetries: {type: boolean}
     AckAnswerWithNext:
       type: object
       required: [results, next]

@@ -229,6 +229,7 @@ create table queen.log_consumers (
     handoff_from bigint,                             -- the first offset of an ack whose dead letter is not filed yet
     jobs_floor timestamptz,                          -- none of its rows in log_jobs is due earlier; NULL = it has none
     job_leases job_lease[],                          -- of a job cursor, for job_width_v1
+    passed_over bigint,
     primary key (partition_id, consumer_group, generation)
 );
 
@@ -241,7 +242,8 @@ create type queen.lease_expiries as (
     total int,           -- expired leases that held it
     alone int,           -- those that held nothing else
     single_upto bigint,  -- messages up to this offset are delivered singly; NULL = none
-    exhausted boolean    -- the head is to become a dead letter
+    exhausted boolean,   -- the head is to become a dead letter
+    spans int8range[]
 );
 
 -- The error text of a nack.

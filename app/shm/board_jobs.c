@@ -32,8 +32,10 @@ static bool list_jobs_claimed(const struct board_visit *v, struct board_list *li
     if (claim->next_ms == 0) {
         bool known = e != NULL && e->state == ENTRY_READY && e->more;
         e = board_jobs_ready(v, list, &claim->partition, claim->upto + 1);
-        if (e != NULL)
+        if (e != NULL) {
             e->more = true;
+            board_entry_move(v, e, ENTRY_READY, false); /* it has had its turn */
+        }
         return !known;
     }
     uint64_t due = clock_mono_us() + (uint64_t)claim->next_ms * 1000;

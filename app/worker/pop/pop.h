@@ -83,6 +83,7 @@ struct pop_call {
     bool default_batch;        /* autopilot, but batch is the default: SQL may deliver less */
     bool chose_partitions;     /* autopilot, but a batch of one leaves SQL nothing to choose */
     bool lacks_partitions;     /* it asks for a batch, but of the default of one partition */
+    int32_t retry_width;       /* jobs that come back, at most */
     int32_t lease_seconds;
     int32_t width; /* partitions, when the group conflates */
     enum pop_wish conflation;

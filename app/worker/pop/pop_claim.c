@@ -20,20 +20,24 @@
 
 enum { CLAIM_MAX = 64 }; /* calls in one statement */
 
+#define CLAIM_COLUMNS    POP_COLUMNS("$3[claim]")
+#define DISCOVER_COLUMNS POP_COLUMNS("$3")
+
 PG_STATEMENT(claim_statement, "claim",
-             "select " POP_COLUMNS
+             "select " CLAIM_COLUMNS
              " from queen.log_pop_multi_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13,"
-             " $14, $15, $16, $17)",
+             " $14, $15, $16, $17, $18)",
              PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY,
              PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
-             PG_BOOL_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_INT4, PG_INT4, PG_TEXT_ARRAY, PG_BOOL);
+             PG_BOOL_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_INT4, PG_INT4, PG_TEXT_ARRAY, PG_BOOL,
+             PG_INT4_ARRAY);
 
 PG_STATEMENT(discover_statement, "discover",
-             "select " POP_COLUMNS
+             "select " DISCOVER_COLUMNS
              " from queen.log_pop_discover_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12,"
-             " $13, $14, $15[1])",
+             " $13, $14, $15[1], $16)",
              PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_TEXT, PG_BOOL, PG_TEXT,
-             PG_TEXT, PG_BOOL, PG_INT4, PG_INT4, PG_INT4, PG_TEXT_ARRAY);
+             PG_TEXT, PG_BOOL, PG_INT4, PG_INT4, PG_INT4, PG_TEXT_ARRAY, PG_INT4);
 
 struct pop_claim {
     struct pg_job job;
@@ -110,6 +114,7 @@ static void pop_claim_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_INT4, claim->count, claim->calls[i]->width);
     pop_claim_bind_sizes(claim, params);
     pg_param_bool(params, pop_claim_is_one_job(claim));
+    PG_ARRAY(params, PG_INT4, claim->count, claim->calls[i]->retry_width);
 }
 
 static void pop_discover_build(struct pg_job *job, struct pg_params *params)
@@ -133,6 +138,7 @@ static void pop_discover_build(struct pg_job *job, struct pg_params *params)
         pg_param_bool(params, call->conflation == POP_YES);
     pg_param_int4(params, call->width);
     pop_claim_bind_sizes(claim, params);
+    pg_param_int4(params, call->retry_width);
 }
 
 static void pop_claim_free(struct pop_claim *claim)

@@ -7,7 +7,8 @@
 #include "worker/pop/pop_sql.h"
 
 /* Columns of log_push_lease_v1 as a claim's: see POP_COLUMNS. */
-#define POP_HANDOVER_COLUMNS "ordinal, " POP_SERVED_COLUMNS_WITH("retry_after_ms", "null::text")
+#define POP_HANDOVER_COLUMNS                                                                       \
+    "ordinal, " POP_SERVED_COLUMNS_WITH("retry_after_ms", "null::text, null::int8[]")
 
 /* Segments in a statement. With more to do, claims that travel together cost less. */
 enum { POP_HANDOVER_MAX = 4 };

@@ -34,6 +34,7 @@ static const struct param {
     {"autoAck", PARAM_BOOL, offsetof(struct pop_params, auto_ack)},
     {"where", PARAM_TEXT, offsetof(struct pop_params, where)},
     {"autopilot", PARAM_BOOL, offsetof(struct pop_params, autopilot)},
+    {"batchRetries", PARAM_LENIENT_BOOL, offsetof(struct pop_params, batch_retries)},
     {"conflation", PARAM_WISH, offsetof(struct pop_params, conflation)},
     {"consumerGroup", PARAM_TEXT, offsetof(struct pop_params, group)},
     {"subscriptionMode", PARAM_TEXT, offsetof(struct pop_params, mode)},
@@ -163,6 +164,10 @@ static void pop_apply_limits(const struct worker *w, struct pop_params *p)
         !(slice_is(p->partition, DEFAULT_PARTITION) &&
           queue_list_spread(w->spread_queues, p->queue) == SPREAD_JOBS))
         input_warn("partitions has no effect on a pop of one partition");
+    if (p->batch_retries && (p->batch == POP_LEFT_OUT || p->partitions == POP_LEFT_OUT)) {
+        input_warn("batchRetries has no effect without both batch and partitions");
+        p->batch_retries = false;
+    }
     if (p->batch != POP_LEFT_OUT)
         p->batch = input_clamp("batch", p->batch, 1, POP_MAX_BATCH);
     if (p->partitions != POP_LEFT_OUT)

@@ -13,7 +13,7 @@ struct pop_params {
     struct slice queue, partition;
     int64_t batch, partitions; /* or POP_LEFT_OUT */
     int64_t lease_seconds, timeout;
-    bool of_ack, wait, auto_ack, commit_on_delivery, autopilot;
+    bool of_ack, wait, auto_ack, commit_on_delivery, autopilot, batch_retries;
     enum pop_wish conflation;
     struct slice group, mode, from, namespace, task, where;
     const char *from_error; /* why subscriptionFrom cannot register a group, or NULL */

@@ -31,13 +31,29 @@ struct pop_rendering {
     struct err *err;
     size_t messages;   /* written so far */
     struct uuid id;    /* of the partition, or of the first job of a run */
-    struct buf tail;   /* the part of every message that is the same in its partition or run */
+    struct buf tail;   /* the end of a message, which a first delivery shares with its run */
     struct buf hashes; /* struct txn_hash of the partition's delivered messages */
     struct buf sorted; /* the same, for their fingerprint */
     struct buf lost;   /* struct pop_run of the partition's messages that cannot be read */
 };
 
-static void pop_render_tail(struct pop_rendering *p, int row)
+/* See pop_expiries_v1. */
+static void pop_render_attempt(struct pop_rendering *p, int row, int64_t offset)
+{
+    size_t known =
+        pg_is_null(p->r, row, POP_EXPIRIES) ? 0 : pg_array_length(p->r, row, POP_EXPIRIES);
+    int32_t attempt = pg_get_int4(p->r, row, POP_ATTEMPT);
+    for (size_t i = 1; i < known; i++)
+        attempt -= pg_array_int(p->r, row, POP_EXPIRIES, i) < offset;
+    BUF_PUT_LITERAL(&p->tail, ",\"deliveryAttempt\":");
+    buf_put_int(&p->tail, attempt);
+    if (known > 0 && p->hashes.n == 0 && pg_array_int(p->r, row, POP_EXPIRIES, 0) > 0) {
+        BUF_PUT_LITERAL(&p->tail, ",\"leaseExpiries\":");
+        buf_put_int(&p->tail, pg_array_int(p->r, row, POP_EXPIRIES, 0));
+    }
+}
+
+static void pop_render_tail(struct pop_rendering *p, int row, int64_t offset)
 {
     const struct pop_call *call = p->call;
     struct buf *tail = &p->tail;
@@ -49,8 +65,7 @@ static void pop_render_tail(struct pop_rendering *p, int row)
         buf_put(tail, call->lease_text, UUID_TEXT_SIZE);
     BUF_PUT_LITERAL(tail, "\",\"consumerGroup\":");
     json_write_string(tail, call->group);
-    BUF_PUT_LITERAL(tail, ",\"deliveryAttempt\":");
-    buf_put_int(tail, pg_get_int4(p->r, row, POP_ATTEMPT));
+    pop_render_attempt(p, row, offset);
     if (!pg_is_null(p->r, row, POP_LAST_ERROR) && pg_get_bytes(p->r, row, POP_LAST_ERROR).n > 0) {
         BUF_PUT_LITERAL(tail, ",\"lastError\":");
         json_write_string(tail, pg_get_bytes(p->r, row, POP_LAST_ERROR));
@@ -117,6 +132,8 @@ static void pop_render_segment(struct pop_rendering *p, int row)
         }
         if (i < start)
             continue;
+        if (p->hashes.n == 0 || !pg_is_null(p->r, row, POP_EXPIRIES))
+            pop_render_tail(p, row, base + i);
         pop_render_message(p, &frame, base + i, created);
         struct txn_hash hash = txn_hash_of(frame.transaction_id);
         buf_put(&p->hashes, &hash, sizeof hash);
@@ -274,7 +291,6 @@ ssize_t pop_render(struct pop_call *call, const PGresult *r, int first, int last
             buf_put(&leased, &partition, sizeof partition);
         buf_clear(&p.lost);
         buf_clear(&p.hashes);
-        pop_render_tail(&p, row);
         for (; row < last; row++) {
             struct uuid next = pg_get_uuid(r, row, POP_PARTITION_ID);
             if (!uuid_equal(&id, &next))

@@ -27,19 +27,23 @@ enum {
     POP_AUTO_BATCH,
     POP_BLOCKED,
     POP_LAST_ERROR, /* NULL unless the message comes back from its row of log_jobs */
+    POP_EXPIRIES,   /* of pop_expiries_v1; NULL for a first delivery */
 };
-#define POP_COLUMNS                                                                                \
+#define POP_RETURN_COLUMNS(group)                                                                  \
+    "last_error, case when attempt > 1 then queen.pop_expiries_v1(partition_id, " group            \
+    ", case when last_error is not null then batch_end end) end"
+#define POP_COLUMNS(group)                                                                         \
     "claim, queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset,"       \
     " start_idx, take, created_at, blob, retry_after_ms, conflation, conflated, held,"             \
-    " auto_partitions, auto_batch, blocked, last_error"
+    " auto_partitions, auto_batch, blocked, " POP_RETURN_COLUMNS(group)
 
 /* The same of log_pop_serve_v1 behind POP_CLAIM, and whether something is left behind the batch. */
-#define POP_SERVED_COLUMNS_WITH(retry_ms, last_error)                                              \
+#define POP_SERVED_COLUMNS_WITH(retry_ms, return_columns)                                          \
     "queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset, start_idx,"   \
     " take, created_at, blob, " retry_ms ", false, null::int, false, null::int, null::int,"        \
-    " false, " last_error ", more"
-#define POP_SERVED_COLUMNS POP_SERVED_COLUMNS_WITH("null::int", "last_error")
-enum { POP_MORE = POP_LAST_ERROR + 1 };
+    " false, " return_columns ", more"
+#define POP_SERVED_COLUMNS POP_SERVED_COLUMNS_WITH("null::int", POP_RETURN_COLUMNS("$3[rank]"))
+enum { POP_MORE = POP_EXPIRIES + 1 };
 
 /* Binds p_chosen of log_pop_serve_v1. A call may be NULL. */
 void pop_bind_chosen(struct pg_params *params, struct pop_call *const *calls, size_t count);

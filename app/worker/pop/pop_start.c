@@ -29,6 +29,7 @@ static void pop_set_size(struct pop_call *call, const struct pop_params *p)
     bool no_batch = p->batch == POP_LEFT_OUT, no_partitions = p->partitions == POP_LEFT_OUT;
     call->batch = no_batch ? POP_DEFAULT_BATCH : (int32_t)p->batch;
     call->partitions = no_partitions ? POP_DEFAULT_PARTITIONS : (int32_t)p->partitions;
+    call->retry_width = p->batch_retries ? pop_call_width(call) : 1;
     call->default_batch = p->autopilot && no_batch;
     call->lacks_partitions = p->batch > 1 && no_partitions;
     int32_t width = no_partitions ? call->batch : call->partitions;

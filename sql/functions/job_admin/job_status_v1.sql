@@ -63,7 +63,8 @@ begin
         end if;
     elsif p_number > v_at.committed then
         state := case when p_number <= v_at.leased then 'running' when p_number <= v_at.last then 'ready' end;
-        attempts := case when p_number <= v_cursor.batch_end or p_number = v_cursor.attempt_offset then v_cursor.attempt_count else 0 end;
+        attempts := case when p_number <= v_cursor.batch_end or p_number = v_cursor.attempt_offset then v_cursor.attempt_count else 0 end
+                    + coalesce(cardinality(queen.lease_spans_v1(v_cursor.expiries, p_number)), 0);
         if state = 'running' then
             select v_cursor.lease_acquired_at, v_cursor.lease_expires_at into started_at, lease_expires_at;
         end if;

@@ -1,4 +1,4 @@
--- job_claim_v1: locks a job cursor and serves its claims. Each gets either one job that comes back, or new ones.
+-- job_claim_v1: locks a job cursor and serves its claims. Each gets either jobs that come back, or new ones.
 --
 -- Parameters: p_seen     the cursor as the caller has read it
 --             p_start, p_last  the first and last stored offset
@@ -6,13 +6,14 @@
 --             p_due_upto as of claim_hold_v1; p_due  some row is due
 --             p_claims   their numbers; the arrays after it are by claim number, as of log_pop_multi_v1
 -- Returns:    as job_redeliver_v1 and job_deal_v1, with the claim's width. A claim that minPopWaitTime holds has only hold_ms.
+-- Algorithm:  when it is the new jobs' turn, they get as many claims as they can use.
 -- Tables:     those of the functions called
 -- Locks, in order: the cursor FOR UPDATE, those of group_usage_take_v1 and job_redeliver_v1
 create or replace function queen.job_claim_v1(p_queue queen.queues, p_seen queen.log_consumers, p_group_id bigint, p_start bigint,
                                               p_last bigint, p_oldest timestamptz, p_due_upto timestamptz, p_due boolean,
                                               p_claims int[], p_budgets int[], p_max_partitions int[], p_lease_seconds int[],
                                               p_workers text[], p_auto_ack boolean[], p_hold_ms int[], p_most_bytes int,
-                                              p_cut_bytes int, p_chosen text[])
+                                              p_cut_bytes int, p_chosen text[], p_retry_widths int[])
 returns table (claim int, "offset" bigint, lease_seconds int, attempt int, base_offset bigint, take int, created_at timestamptz,
                blob bytea, last_error text, width int, hold_ms int)
 language plpgsql
@@ -30,6 +31,7 @@ declare
     v_sized boolean[] := p_auto_ack;
     v_open int[] := p_claims;               -- those that have nothing yet
     v_ids uuid[] := '{}';                   -- of the jobs that count for a limit
+    v_owed int := 0;                        -- claims that are kept for new jobs
     v_full_ms int;                          -- until minPopWaitTime ends
 begin
     select * into v_cursor from queen.log_consumers c
@@ -49,13 +51,22 @@ begin
     v_now := clock_timestamp();
     p_start := greatest(p_start, v_cursor.committed + 1);
 
-    if p_due then
+    if p_queue.min_pop_wait_time > 0 and p_oldest > v_now - interval '1 hour' then
+        v_full_ms := p_queue.min_pop_wait_time - 1000 * extract(epoch from v_now - p_oldest);
+    end if;
+    if p_oldest is not null and queen.cursor_owes_turn_v1(v_cursor) and (v_full_ms > 0) is not true then
+        v_owed := least(greatest(p_last - p_start + 1, 0), cardinality(p_claims), v_room);
+    end if;
+    if p_due and v_owed < cardinality(p_claims) then
         width := 1;
         for claim, "offset", lease_seconds, attempt, base_offset, take, created_at, blob, last_error in
-            select * from queen.job_redeliver_v1(p_queue, v_cursor, p_group_id, v_now,
-                                                 case when p_oldest is not null then coalesce(v_cursor.released_at, '-infinity') end,
-                                                 p_claims[1 : coalesce(v_room, c_widest)], p_lease_seconds, p_workers, p_auto_ack, p_most_bytes)
+            select * from queen.job_redeliver_v1(p_queue, v_cursor, p_group_id, v_now, p_claims[v_owed + 1 :], p_lease_seconds,
+                                                 p_workers, p_auto_ack, p_most_bytes, p_retry_widths, v_room - v_owed)
         loop
+            if take >= 0 then
+                v_cursor.released_at := v_now;
+                v_cursor.passed_over := case when p_oldest is not null then p_start - 1 end;
+            end if;
             return next;
             v_open := array_remove(v_open, claim);
             if c_limited and take > 0 then
@@ -67,14 +78,13 @@ begin
     width := null;
     if p_oldest is null then
         v_open := '{}';
+    elsif p_queue.retry_limit = 0 then
+        width := 1; -- a batch handler fails all its jobs at once, and none would get a try of its own
     elsif 0 = any (p_max_partitions) and v_open <> '{}' then
         v_pace := queen.job_width_v1(v_cursor, p_group_id, v_now, p_last - p_start + 1, p_oldest, cardinality(v_open),
                                      queen.lease_seconds_v1(p_queue, p_lease_seconds[v_open[1]]));
         width := v_pace.width;
         v_cursor.job_leases := v_pace.leases;
-    end if;
-    if p_queue.min_pop_wait_time > 0 and p_oldest > v_now - interval '1 hour' then
-        v_full_ms := p_queue.min_pop_wait_time - 1000 * extract(epoch from v_now - p_oldest);
     end if;
     foreach claim in array v_open loop
         v_sized[claim] := p_max_partitions[claim] = 0 or p_budgets[claim] = 0 or p_chosen[claim] is not null;

@@ -1,6 +1,7 @@
 -- job_deal_v1: hands out the next jobs of a job cursor in push order, and writes the cursor.
 --
--- Parameters: p_from     the first offset that is neither handed out nor gone; p_due_upto  as of claim_hold_v1
+-- Parameters: p_cursor   with the released_at, passed_over and job_leases that are to be stored
+--             p_from     the first offset that is neither handed out nor gone; p_due_upto  as of claim_hold_v1
 --             p_claims   in the order of service; the arrays after it are by claim number
 --             p_widths   jobs at most; p_sized  the broker has chosen that, so acks renew the lease
 --             p_room     jobs at most for all claims; NULL = any number
@@ -123,7 +124,7 @@ begin
     )
     update queen.log_consumers c
     set committed = v_next - 1, total_consumed = c.total_consumed + v_total,
-        released_at = case when v_total > 0 then p_now else c.released_at end,
+        released_at = case when v_total > 0 then p_now else p_cursor.released_at end, passed_over = p_cursor.passed_over,
         job_leases = queen.job_leases_kept_v1(p_cursor.job_leases),
         jobs_floor = coalesce((select j.due_at from queen.jobs_open_v1(p_group_id, c_id, p_cursor.jobs_floor, p_now) as j limit 1), p_now),
         last_change = c_change, generation = queen.cursor_generation_v1(row(c.*), c_change)

@@ -3,6 +3,7 @@
 -- Parameters: p_lease_seconds, p_workers  one element per claim; p_most_bytes  as of log_pop_serve_v1
 --             p_budgets, p_max_partitions, p_chosen  as of log_pop_multi_v1. Only a call's single claim may take more than one job,
 --                        or leave its size to autopilot. It is served if at most one job is new, so that nothing is to be chosen.
+--             p_retry_width  of that claim. If it takes several due rows, it is served only if there is none.
 -- Returns:    as log_pop_multi_v1, one row for each of the first claims. The caller serves the others. It reports no sizes.
 --             Neighbours mostly share a segment, so blob is NULL if it is that of the row before.
 -- Algorithm:  a plain group (claim_is_plain_v1) that reads no other partition needs no turns, limits or widths, so two short
@@ -12,7 +13,7 @@
 -- Locks, in order: the cursor FOR UPDATE, waiting at most 0.2 s; those of job_redeliver_v1
 create or replace function queen.job_pop_one_v1(p_queue text, p_group text, p_lease_seconds int[], p_workers text[], p_most_bytes int,
                                                 p_budgets int[] default null, p_max_partitions int[] default null,
-                                                p_chosen text[] default null)
+                                                p_chosen text[] default null, p_retry_width int default 1)
 returns table (claim int, queue text, partition_id uuid, partition text, batch_end bigint, lease_seconds int, attempt int,
                base_offset bigint, start_idx int, take int, created_at timestamptz, blob bytea, retry_after_ms int,
                conflation boolean, conflated int, held boolean, auto_partitions int, auto_batch int, blocked boolean, last_error text)
@@ -45,6 +46,7 @@ begin
           and (c.committed < p.last_offset or d.due) and c.epoch >= g.id and queen.job_partition_is_v1(n.id)
           and queen.claim_is_plain_v1(row(q.*), row(m.*)) and not g.seeding and not queen.job_group_is_ordered_v1(p_group, false)
           and (p.last_offset <= c.committed + 1 or not c_sized and (least(p_budgets[1], p_max_partitions[1]) > 1) is not true)
+          and (d.due and p_retry_width > 1) is not true
           and not exists (select from queen.log_listed_v1(q.id, g.id) as l where l.partition_id <> n.id)
         order by x.generation desc limit 1 for update) as k
     where q.name = p_queue and k.epoch = c.epoch and k.committed + 1 >= p.log_start;
@@ -55,7 +57,7 @@ begin
     v_cursor := v_seen.cursor;
     v_now := clock_timestamp();
 
-    if v_seen.due then
+    if v_seen.due and not (v_cursor.committed < v_seen.last_offset and queen.cursor_owes_turn_v1(v_cursor)) then
         return query
         select r.claim, p_queue, queen.job_id_v1(v_cursor.partition_id, r."offset"), 'Default', r."offset", r.lease_seconds, r.attempt,
                r.base_offset, (r."offset" - r.base_offset)::int, r.take, r.created_at, r.blob,
@@ -63,7 +65,6 @@ begin
                 from queen.job_wait_ms_v1(v_seen.group_id, v_cursor.partition_id, v_cursor.jobs_floor, v_now, 1) as w),
                false, null::int, false, null::int, null::int, false, r.last_error
         from queen.job_redeliver_v1(v_queue, v_cursor, v_seen.group_id, v_now,
-                                    case when v_cursor.committed < v_seen.last_offset then coalesce(v_cursor.released_at, '-infinity') end,
                                     array(select generate_subscripts(p_workers, 1)), p_lease_seconds, p_workers,
                                     array_fill(false, array[cardinality(p_workers)]), p_most_bytes) as r;
         get diagnostics v_served = row_count;
@@ -85,7 +86,8 @@ begin
     ), moved as (
         update queen.log_consumers c
         set committed = c.committed + w.jobs, total_consumed = c.total_consumed + w.jobs,
-            released_at = case when w.jobs > 0 then v_now else c.released_at end,
+            released_at = case when w.jobs + v_served > 0 then v_now else c.released_at end,
+            passed_over = case when v_served > 0 and v_first <= v_seen.last_offset then c.committed else c.passed_over end,
             jobs_floor = coalesce((select j.due_at from queen.jobs_open_v1(v_seen.group_id, v_cursor.partition_id, v_cursor.jobs_floor, v_now) as j
                                    limit 1), v_now),
             job_leases = case when c_sized and w.jobs > 0 then queen.job_leases_add_v1(v_cursor, v_seen.group_id, v_now) else c.job_leases end,

@@ -12,7 +12,7 @@
 create or replace function queen.job_pop_v1(p_partition_id uuid, p_partition text, p_group text, p_has_turn boolean,
                                             p_claims int[], p_budgets int[], p_max_partitions int[], p_lease_seconds int[],
                                             p_workers text[], p_auto_ack boolean[], p_hold_ms int[], p_most_bytes int,
-                                            p_cut_bytes int, p_chosen text[])
+                                            p_cut_bytes int, p_chosen text[], p_retry_widths int[] default null)
 returns table (claim int, queue text, partition_id uuid, partition text, batch_end bigint, lease_seconds int, attempt int,
                base_offset bigint, start_idx int, take int, created_at timestamptz, blob bytea, retry_after_ms int,
                conflation boolean, conflated int, held boolean, auto_partitions int, auto_batch int, blocked boolean, last_error text)
@@ -65,7 +65,8 @@ begin
             for v_run in
                 select * from queen.job_claim_v1(v_seen.q, v_seen.cursor, v_seen.group_id, v_seen.start, v_seen.last_offset,
                                                  v_seen.oldest, v_seen.due_upto, v_seen.due, p_claims, p_budgets, p_max_partitions,
-                                                 p_lease_seconds, p_workers, p_auto_ack, p_hold_ms, p_most_bytes, p_cut_bytes, p_chosen)
+                                                 p_lease_seconds, p_workers, p_auto_ack, p_hold_ms, p_most_bytes, p_cut_bytes, p_chosen,
+                                                 p_retry_widths)
             loop
                 claim := v_run.claim;
                 held := v_run.hold_ms is not null;

@@ -2,7 +2,7 @@
 --
 -- Parameters and result: as log_pop_serve_v1
 -- Algorithm:  the retry is leased together with its cursor. It waits while an earlier delivery of the partition is unfinished,
---             because the cursor keeps the counts of that.
+--             because the cursor keeps the counts of that, and when it is the turn of a new message.
 -- Tables:     queues, consumer_groups_metadata, log_groups, log_partitions (read), log_consumers (update), those of job_redeliver_v1
 -- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED, those of job_redeliver_v1: never waits.
 create or replace function queen.job_retries_serve_v1(p_claims int[], p_partition_ids uuid[], p_groups text[], p_lease_seconds int[],
@@ -33,7 +33,7 @@ begin
         order by u.rank
     loop
         continue when claim = any (v_served);
-        select q, g.id as group_id, p.name, locked.cursor into v_seen
+        select q, g.id as group_id, p.name, locked.cursor, n.waits into v_seen
         from (select partition_id as id, claim as number) as u
         cross join lateral (
             select x as cursor from queen.log_consumers x, queen.claim_hold_v1(x, c_now) as hold
@@ -42,7 +42,13 @@ begin
         cross join lateral queen.log_partition_v1(u.id) as p
         join queen.queues q on q.id = p.queue_id and q.name = coalesce(p_queues[u.number], q.name)
         join lateral queen.log_group_v1(q.id, v_group) as g on g.id <= (locked.cursor).epoch
-        where (greatest((locked.cursor).attempt_offset, (locked.cursor).batch_end) > (locked.cursor).committed
+        left join lateral (
+            select true as waits
+            from (select greatest((locked.cursor).committed + 1, p.log_start) as head) as w, queen.log_head_v1(p.id, w.head) as h,
+                 queen.claim_hold_v1(locked.cursor, c_now, q, p.last_offset - w.head + 1, h.created_at) as hold
+            where w.head <= p.last_offset and hold.reason is null) as n on true
+        where (n.waits and queen.cursor_owes_turn_v1(locked.cursor)) is not true
+          and (greatest((locked.cursor).attempt_offset, (locked.cursor).batch_end) > (locked.cursor).committed
                and p.last_offset >= greatest((locked.cursor).committed + 1, p.log_start)) is not true
           and (p_queues is null or exists (select from queen.log_plain_claim_v1(q.id, q.name, v_group, 0)));
         continue when not found;
@@ -50,7 +56,7 @@ begin
 
         select r."offset", r.lease_seconds, r.attempt, r.base_offset, r."offset" - r.base_offset, r.take, r.created_at, r.blob, r.last_error
         into batch_end, lease_seconds, attempt, base_offset, start_idx, take, created_at, blob, last_error
-        from queen.job_redeliver_v1(v_seen.q, v_cursor, v_seen.group_id, c_now, null, array[claim], p_lease_seconds, p_workers,
+        from queen.job_redeliver_v1(v_seen.q, v_cursor, v_seen.group_id, c_now, array[claim], p_lease_seconds, p_workers,
                                     p_auto_ack, p_most_bytes) as r;
         if take >= 0 and not p_auto_ack[claim] then
             v_change := nextval('queen.log_cursor_changes');
@@ -66,6 +72,10 @@ begin
             perform queen.job_cursor_settle_v1(v_cursor.partition_id, v_group, v_seen.group_id, c_now);
         end if;
         continue when take is null;
+        if v_seen.waits and take >= 0 then
+            update queen.log_consumers c set passed_over = c.committed
+            where c.ctid = (select r.place from queen.log_cursor_row_v1(v_cursor.partition_id, v_group) as r);
+        end if;
         queue := (v_seen.q).name;
         partition := v_seen.name;
         return next;

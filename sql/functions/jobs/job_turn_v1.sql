@@ -1,9 +1,10 @@
 -- job_turn_v1: the job partition that a group's next claim should serve; NULL = none is ready, or an ordered partition goes first.
 --
 -- Parameters: as of log_pop_pending_v2
--- Algorithm:  the highest priority wins, and then what has been claimable for longest.
+-- Algorithm:  the highest priority wins, and then what has waited longest for its turn. An ordered partition
+--             that another call holds does not count, because that call may be frozen.
 -- Tables:     queues, log_catalog, those of log_pop_pending_v2 and group_room_v1 (read)
--- Locks:      none
+-- Locks:      the cursor of one ordered partition that goes first, FOR UPDATE SKIP LOCKED
 create or replace function queen.job_turn_v1(p_queue_ids uuid[], p_partition text, p_group text)
 returns uuid
 language plpgsql
@@ -24,8 +25,12 @@ begin
         select from queen.queues q
         cross join lateral (select queen.queue_rank_v1(row(q.*)) as rank) as r
         cross join lateral queen.log_pop_pending_v2(array[q.id], p_partition, p_group, c_now, p_want => 1) as k
-        where q.id = any (p_queue_ids) and r.rank >= v_best.rank and k.sure > 0
-          and k.claimable_at < case when r.rank > v_best.rank then c_now else v_best.claimable_at end)
+        cross join lateral (
+            select from queen.log_consumers x
+            where k.sure > 0 and k.claimable_at < case when r.rank > v_best.rank then c_now else v_best.claimable_at end
+              and x.ctid = (select c.place from queen.log_cursor_row_v1(k.partition_id, p_group) as c)
+            for update skip locked) as locked
+        where q.id = any (p_queue_ids) and r.rank >= v_best.rank)
     then
         return null;
     end if;

@@ -63,7 +63,8 @@ begin
                                               (select string_agg(h, '') from unnest(p_hashes) as h));
     end if;
     insert into queen.log_jobs (group_id, partition_id, "offset", due_at, leased_at, attempts, failures, alone, worker_id, hash, last_error)
-    select c_group_id, c_id, u.off, p_cursor.lease_expires_at, p_now, p_cursor.attempt_count,
+    select c_group_id, c_id, u.off, p_cursor.lease_expires_at, p_now,
+           p_cursor.attempt_count + coalesce(cardinality(queen.lease_spans_v1(p_cursor.expiries, u.off)), 0),
            case when u.off = p_cursor.failed_offset then p_cursor.batch_retry_count else 0 end, false, p_cursor.worker_id,
            coalesce(u.hash, (select substr(t.hashes, 16 * (u.off - t.base_offset)::int + 1, 16)
                              from (select * from queen.log_hashes_v1() x where x.partition_id = c_id and x.base_offset <= u.off

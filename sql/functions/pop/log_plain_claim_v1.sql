@@ -5,10 +5,10 @@
 -- Tables:     queues, consumer_groups_metadata (read)
 -- Locks:      none
 create or replace function queen.log_plain_claim_v1(p_queue_id uuid, p_queue text, p_group text, p_seconds int)
-returns table (lease_seconds int, name text)
+returns table (lease_seconds int, name text, dies_whole boolean)
 language sql stable
 as $$
-    select queen.lease_seconds_v1(q, p_seconds), q.name
+    select queen.lease_seconds_v1(q, p_seconds), q.name, queen.batch_dies_whole_v1(row(q.*))
     from queen.queues q
     join queen.consumer_groups_metadata m on m.queue_id = q.id and m.consumer_group = p_group
     where q.id = p_queue_id and (q.name = p_queue or p_queue is null) and queen.claim_is_plain_v1(q, m)

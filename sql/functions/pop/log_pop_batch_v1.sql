@@ -64,7 +64,7 @@ begin
                    and sum(queen.log_segment_size_v1(x.blob)::int) + queen.log_answer_size_v1(0, p.upto - k.wanted + 1) <= c_most) as s
             cross join lateral (
                 select case when p_chosen[u.rank] is not null
-                            then queen.lease_sizing_v1(k.sized, v_now, u.rank::int, k.wanted, q.lease_seconds) end as sizing
+                            then queen.lease_sizing_v1(k.sized, v_now, u.rank::int, k.wanted, q.lease_seconds, q.dies_whole) end as sizing
                 offset 0) as z
             where not queen.lease_sizing_isolates_v1(z.sizing)
             offset 0) as t

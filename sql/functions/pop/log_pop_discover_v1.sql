@@ -14,7 +14,8 @@ create or replace function queen.log_pop_discover_v1(p_namespace text, p_task te
                                                      p_auto_ack boolean, p_sub_mode text, p_sub_from text,
                                                      p_conflate boolean default null,
                                                      p_width int default null, p_most_bytes int default null,
-                                                     p_cut_bytes int default null, p_chosen text default null)
+                                                     p_cut_bytes int default null, p_chosen text default null,
+                                                     p_retry_width int default 1)
 returns table (claim int, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
                created_at timestamptz, blob bytea, retry_after_ms int, conflation boolean, conflated int,
@@ -70,7 +71,8 @@ begin
                    j.take, j.created_at, j.blob, j.retry_after_ms, v_conflation, j.conflated, j.held, j.auto_partitions, j.auto_batch,
                    j.blocked, j.last_error
             from queen.job_pop_v1(v_job_id, null, p_group, true, '{1}', array[p_budget], array[p_max_partitions], array[p_lease_seconds],
-                                  array[p_worker], array[p_auto_ack], null, p_most_bytes, p_cut_bytes, array[p_chosen]) as j;
+                                  array[p_worker], array[p_auto_ack], null, p_most_bytes, p_cut_bytes, array[p_chosen],
+                                  array[p_retry_width]) as j;
             if found then
                 return;
             end if;

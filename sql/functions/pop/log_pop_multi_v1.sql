@@ -14,6 +14,7 @@
 --             p_most_bytes, p_cut_bytes  for all claims: see log_pop_serve_v1
 --             p_chosen    as of log_pop_serve_v1, for a claim whose budget is a default instead of 0
 --             p_one_job   the caller expects that job_pop_one_v1 can serve the claims
+--             p_retry_widths  jobs at most, if they come back (batchRetries); NULL = one
 -- Returns:    per served segment one row. A claim's rows follow each other, by partition in claim order and base_offset; a claim
 --             that got nothing one row with partition_id NULL and retry_after_ms: how long until something
 --             may become claimable, 0 = now: the group or its cursor rows are being made, NULL = nothing pending. On every row: conflation: the policy that
@@ -38,7 +39,7 @@ create or replace function queen.log_pop_multi_v1(p_queues text[], p_partitions 
                                                   p_hold_ms int[] default null,
                                                   p_widths int[] default null, p_most_bytes int default null,
                                                   p_cut_bytes int default null, p_chosen text[] default null,
-                                                  p_one_job boolean default false)
+                                                  p_one_job boolean default false, p_retry_widths int[] default null)
 returns table (claim int, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
                created_at timestamptz, blob bytea, retry_after_ms int, conflation boolean, conflated int,
@@ -80,7 +81,7 @@ declare
 begin
     if p_one_job then
         return query select * from queen.job_pop_one_v1(p_queues[1], p_groups[1], p_lease_seconds, p_workers, p_most_bytes,
-                                                        p_budgets, p_max_partitions, p_chosen);
+                                                        p_budgets, p_max_partitions, p_chosen, p_retry_widths[1]);
         get diagnostics v_served = row_count;
         if v_served = cardinality(p_queues) then
             return;
@@ -102,7 +103,8 @@ begin
             for claim, queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset, start_idx, take, created_at,
                 blob, retry_after_ms, conflation, conflated, held, auto_partitions, auto_batch, blocked, last_error in
                 select * from queen.job_pop_v1(v_jobs.id, v_jobs.partition, v_jobs.name, false, v_jobs.claims, p_budgets, p_max_partitions,
-                                               p_lease_seconds, p_workers, p_auto_ack, p_hold_ms, p_most_bytes, p_cut_bytes, p_chosen)
+                                               p_lease_seconds, p_workers, p_auto_ack, p_hold_ms, p_most_bytes, p_cut_bytes, p_chosen,
+                                               p_retry_widths)
             loop
                 return next;
                 v_registered[claim] := null;

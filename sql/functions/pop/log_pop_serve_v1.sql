@@ -84,7 +84,7 @@ begin
                                                  case when (c.sizing).alone_upto is null then p_budgets[u.claim] else 1 end) end as expiries,
                case when p_chosen[u.claim] is not null
                     then queen.lease_sizing_v1(locked.cursor, v_now, u.claim, greatest(c.committed + 1, h.base_offset),
-                                               queen.lease_seconds_v1(q, p_lease_seconds[u.claim])) end as sizing
+                                               queen.lease_seconds_v1(q, p_lease_seconds[u.claim]), queen.batch_dies_whole_v1(row(q.*))) end as sizing
         from (
             select t.*, row_number() over (partition by t.partition_id, t.consumer_group order by t.rank) as nth
             from unnest(p_claims, p_partition_ids, p_groups) with ordinality
@@ -154,7 +154,7 @@ begin
         where c.ctid = b.place
     )
     select s.claim, s.rank, s.queue, s.id, s.name, s.batch_end, s.lease_seconds,
-           case when s.auto_ack then 1 else s.attempt end,
+           case when s.auto_ack then 1 else s.attempt + coalesce(cardinality(queen.lease_spans_v1(s.expiries, s.wanted)), 0) end,
            s.base_offset, (s.low - s.base_offset)::int,
            case when s.answer > c_most then -s.answer when (s.expiries).exhausted then 0 else s.take end::int,
            s.created_at, case when s.answer <= c_most then s.blob end, (s.last_offset > s.batch_end or s.retries) is true, null::text

@@ -47,7 +47,7 @@ begin
                                    p_known_upto, p_known_at, p_unknown_at, p_tell) as a
     loop
         v_now := clock_timestamp();
-        select c.place, c.cursor, p.queue_id, q.name as queue, p.name as partition, q.lease_seconds into k
+        select c.place, c.cursor, p.queue_id, q.name as queue, p.name as partition, q.lease_seconds, q.dies_whole into k
         from (select x.ctid as place, x as cursor
               from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
               where x.ctid = (select r.place from queen.log_cursor_row_v1(s.id, p_groups[s.i]) as r)
@@ -79,7 +79,8 @@ begin
                    k.lease_seconds, 1, 0, 1, p_blobs[s.i], s.count > 1, case when s.count > 1 then 0 else m.ms end, s.told
             from moved m;
         elsif found then
-            v_sizing := case when p_chosen[s.i] is not null then queen.lease_sizing_v1(k.cursor, v_now, s.i, s.base_offset, k.lease_seconds) end;
+            v_sizing := case when p_chosen[s.i] is not null
+                             then queen.lease_sizing_v1(k.cursor, v_now, s.i, s.base_offset, k.lease_seconds, k.dies_whole) end;
             return query
             update queen.log_consumers c
             set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,

@@ -18,6 +18,7 @@ language plpgsql stable
 as $$
 declare
     c_max constant int := coalesce(p_max, queen.host_default_v1('max_deliveries')::int, 0);
+    c_spans constant int := 32;
     v_after queen.lease_expiries := p_before;
 begin
     if c_max = 0 then
@@ -26,10 +27,12 @@ begin
     end if;
     if p_before.head is distinct from p_head then
         v_after := row(p_head, 0, 0, case when p_head between p_before.head and v_after.single_upto
-                                          then v_after.single_upto end, false);
+                                          then v_after.single_upto end, false,
+                       nullif(array(select s from unnest(p_before.spans) as s where s @> p_head), '{}'));
     end if;
     if p_expired_end >= p_head then
         v_after.total := v_after.total + 1;
+        v_after.spans := v_after.spans[cardinality(v_after.spans) - c_spans + 2 :] || int8range(p_expired_from, p_expired_end, '[]');
     end if;
     if p_expired_end >= p_head and c_max > 0 then
         if p_expired_from = p_expired_end and (v_after.single_upto is not null or p_budget = 1) then
@@ -40,6 +43,6 @@ begin
         end if;
     end if;
     v_after.exhausted := v_after.alone >= c_max and v_after.single_upto is not null;
-    return case when v_after.total > 0 or v_after.single_upto is not null then v_after end;
+    return case when v_after.total > 0 or v_after.single_upto is not null or v_after.spans is not null then v_after end;
 end
 $$;

@@ -1,0 +1,9 @@
+-- cursor_owes_turn_v1: whether a cursor's next new message goes before its due rows. Never NULL.
+--
+-- Algorithm:  a due row goes first, but passes the same new message only once. So the two kinds alternate while both wait.
+create or replace function queen.cursor_owes_turn_v1(p_cursor queen.log_consumers)
+returns boolean
+language sql immutable
+as $$
+    select (p_cursor.passed_over = p_cursor.committed) is true;
+$$;
