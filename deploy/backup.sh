@@ -69,10 +69,6 @@ stop_cluster() {
     cluster=''
 }
 
-cluster_is_needed() {
-    private_cluster_wanted && ! "$here/private-postgres.sh" status "$place" >/dev/null
-}
-
 # find_tools [VERSION]: sets tools to the directory of PostgreSQL's clients of that major version, or else of the newest.
 find_tools() {
     local found

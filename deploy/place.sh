@@ -77,6 +77,9 @@ within() {
 
 # A marker tells a run directory from a directory that somebody named by mistake.
 PLACE_MARKER=queen-instance
+# queen upgrade makes this file before it stops the instance. A start or queen down removes it.
+# shellcheck disable=SC2034
+RESTART_MARKER=pid/restarting
 
 # Sets RUN_UID, and OWNER: the user of the instance in RUN. A volume may belong to somebody else, so the marker's owner counts.
 place_owner() {

@@ -46,7 +46,11 @@ usage() {
 find_programs
 serving=
 case ${1:-} in
-up | run | reload | upgrade | down | status | alive | purge) ;;
+up | run | reload | down | status | alive | purge) ;;
+upgrade)
+    # shellcheck source=deploy/upgrade.sh
+    . "$here/upgrade.sh"
+    ;;
 backup | restore)
     [[ $# -eq 2 && $2 == [!-]* ]] || { usage >&2 && exit 2; }
     archive=$(realpath -m -- "$2")
@@ -222,6 +226,10 @@ check_database() {
     last=$(as_user bash -c '. "$0" && echo "$QUEEN_DATABASE_URL$withheld_QUEEN_DATABASE_URL$QUEEN_DATABASE_URL_FILE$withheld_QUEEN_DATABASE_URL_FILE"' "$RUN/environment")
     [[ -z $last || $last == host=/*/postgres\ user=queen\ dbname=queen ]] ||
         die "this instance used another PostgreSQL last time: set QUEEN_DATABASE_URL again, or remove $RUN/environment for a private one"
+}
+
+cluster_is_needed() {
+    private_cluster_wanted && ! "$here/private-postgres.sh" status "$place" >/dev/null
 }
 
 # Exit code 3 means that the database cannot be reached. Each new reason is shown once.
@@ -415,6 +423,7 @@ start() {
     fi
     trap 'stopping=yes' INT TERM HUP
     trap - EXIT
+    remove "$RUN/$RESTART_MARKER"
     explain_token_keys
     echo "Queen is up: $(url)"
     echo "$database${private:+ ($private)}"
@@ -470,33 +479,13 @@ reload() {
     instance_queenctl reload
 }
 
-upgrade() {
-    installed || die "upgrade is for an installed Queen: run make reload, or make down and make up"
-    place_find "$place" || return 0
-    lock
-    find_starter
-    [ "$starter" != nobody ] || return 0
-    ! "$here/queenctl" reload || return 0
-    echo "Queen needs a restart to finish the upgrade." >&2
-    settings_refuse_wrong "$programs/queenctl" "$place"
-    refuse_restart
-    if [ "$starter" = systemd ]; then
-        exec 9>&- # the units wait for the lock
-        # A package obeys the administrator's policy-rc.d.
-        exec "$([ -n "${DPKG_MAINTSCRIPT_PACKAGE:-}" ] && echo deb-systemd-invoke || echo systemctl)" try-restart queen.target
-    fi
-    # A start fails without the database, and would leave nothing running.
-    private_cluster_wanted || "$here/queenctl" migrate --allow-newer || die "not restarted: correct that, and run queen upgrade"
-    (adopt_address && stop)
-    start
-}
-
 down() {
     if ! place_find "$place"; then
         echo "nothing to stop: no instance in $place"
         return 0
     fi
     lock
+    remove "$RUN/$RESTART_MARKER"
     local was
     if has_pid_files; then
         was=yes

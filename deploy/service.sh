@@ -41,6 +41,7 @@ migrate() {
     await_scripts
     place_make "$(realpath -m -- "$RUN")"
     check_values
+    remove "$RUN/$RESTART_MARKER"
     # What an earlier start left can go, unless this is a later attempt and the workers are running.
     if flock -n "$RUN/pool.lock" true; then
         "$here/queenctl" shm-remove --force

@@ -113,14 +113,15 @@ environment_differences() {
     done
 }
 
-# After find_starter: dies, saying what to run, unless this script can start the instance as it was.
-refuse_restart() {
+refuse_other_environment() {
     local names
+    names=$(environment_differences)
+    [ -z "$names" ] || die "Queen was started with other values of$names in its environment: set them, and run queen upgrade"
+}
+
+# After find_starter: dies, saying what to run, unless this script or systemd has started the instance.
+refuse_restart() {
     case $starter in
-    script)
-        names=$(environment_differences)
-        [ -z "$names" ] || die "Queen was started with other values of$names in its environment: set them, and run: queen down && queen up"
-        ;;
     foreground) die "Queen runs in the foreground, as process $foreground: stop that process, and start it again afterwards" ;;
     pid-files) die "Queen was started by hand. Run: queen down && queen up" ;;
     other) die "Queen was started by hand or by another supervisor: stop all its programs, and start them again afterwards" ;;

@@ -6,7 +6,7 @@ set -uo pipefail
 # shellcheck source=tests/package/api.sh
 . /tests/api.sh
 export DEBIAN_FRONTEND=noninteractive SYSTEMD_PAGER=cat HOME=/root
-CASES=(settings restart frozen_nginx work own_nginx backup move upgrade spawn_fcgi own_supervisor from_release from_release_by_hand)
+CASES=(settings restart frozen_nginx work own_nginx backup move upgrade spawn_fcgi own_supervisor from_release from_release_restricted from_release_spawn_fcgi)
 SETTINGS=/etc/queen/queen.env
 SITE=/etc/nginx/sites-available/default
 
@@ -52,6 +52,10 @@ says() {
 
 healthy() {
     curl -fsS -m 2 -o /dev/null "${api%/api/v1}/health"
+}
+
+serves_version_of() {
+    says "\"version\":\"$(dpkg-deb -f "$1" Version)\"" curl -fsS "${api%/api/v1}/health"
 }
 
 round_trip() {
@@ -343,35 +347,45 @@ case_from_release() {
     push old
     rm -rf /var/backups/queen*
     manual /release/docs/operations.md 'Backup and restore' 1
-    bash -exc "$(block /release/docs/operations.md 'Backup and restore' 3 | grep pg_dump)"
     dpkg -i /first.deb
-    await says "\"version\":\"$(dpkg-deb -f /first.deb Version)\"" curl -fsS http://127.0.0.1:6632/health
+    await serves_version_of /first.deb
     consume old
-    local backup
-    for backup in queen queen.dump; do
-        systemctl stop queen.target
-        queen restore /var/backups/$backup
-        systemctl start queen.target
-        await healthy
-        consume old
+    manual operations.md 'Backup and restore' 2
+    await healthy
+    consume old
+}
+
+# The hosts' role cannot migrate, and the package is installed before the owner has done it.
+case_from_release_restricted() {
+    local pool section='A database role with least privilege'
+    install_release
+    runuser -u postgres -- psql -qc 'drop database if exists queen'
+    block security.md "$section" 1 | runuser -u postgres -- psql -q
+    bash -exc "$(block security.md "$section" 2 | sed s/HOST/127.0.0.1/)"
+    echo QUEEN_DATABASE_URL=postgresql://queen_app:APP_PASSWORD@127.0.0.1/queen >>$SETTINGS
+    systemctl restart queen.target
+    round_trip restricted
+    pool=$(main_pid queen-workers)
+    dpkg -i /first.deb
+    round_trip not-migrated
+    fails 'queenctl migrate as its owner.*was not restarted.*run queen upgrade' queen upgrade
+    [ "$(main_pid queen-workers)" = "$pool" ]
+    serves_version_of /release.deb
+    for _ in 1 2; do
+        bash -exc "$(block security.md "$section" 3 | sed s/HOST/127.0.0.1/)"
+        await serves_version_of /first.deb
+        round_trip migrated
     done
 }
 
-case_from_release_by_hand() {
+case_from_release_spawn_fcgi() {
     install_release
     use_own_nginx
-    systemctl disable --now queen.target
-    systemctl stop 'queen*'
-    create_own_database
-    echo QUEEN_DATABASE_URL=postgresql:///queen >>$SETTINGS
     manual /release/docs/scaling.md 'With spawn-fcgi' 1
     await healthy
     push old
-    says 'reloaded|queen down && queen up' dpkg -i /first.deb
-    echo QUEEN_SOCKET_GROUP=www-data >>$SETTINGS
-    queen down
-    queen up
-    runs_installed_programs
+    says 'reloaded|Queen is up' dpkg -i /first.deb
+    await serves_version_of /first.deb
     consume old
 }
 

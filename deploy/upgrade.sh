@@ -1,0 +1,58 @@
+# shellcheck shell=bash
+# queen upgrade. Sourced by queen.sh, whose functions it uses.
+#
+# Nothing is stopped until the settings are checked and the database is migrated, because a start needs both.
+# shellcheck disable=SC2154 # here, place, programs and starter
+
+keep_running() {
+    die "Queen was not restarted, and its old programs keep running. Correct the error above, and then run queen upgrade"
+}
+
+# False if a restart is needed. The pool runs the steps of a start with the instance's own environment, which this
+# command may lack. A step that failed there would fail after a restart too.
+reload_programs() {
+    local said
+    if said=$("$here/queenctl" reload 2>&1); then
+        echo "$said"
+        return 0
+    fi
+    echo "$said" >&2
+    [[ ! $said =~ 'not reloaded: '('queenctl migrate'|'front-end.sh check')' failed' ]] || keep_running
+    return 1
+}
+
+# Whether an upgrade has begun to stop the instance, and nobody has started or stopped it since.
+restart_is_unfinished() {
+    [ -e "$RUN/$RESTART_MARKER" ] && { [ "$starter" = nobody ] || processes_of "$RUN/log/" >/dev/null; }
+}
+
+restart_by_script() {
+    as_user touch "$RUN/$RESTART_MARKER"
+    echo "restarting; if this fails or is interrupted, run queen upgrade again"
+    (adopt_address && stop)
+    start
+}
+
+upgrade() {
+    installed || die "upgrade is for an installed Queen: run make reload, or make down and make up"
+    place_find "$place" || return 0
+    lock
+    find_starter
+    if restart_is_unfinished; then
+        refuse_other_environment
+        restart_by_script
+        return
+    fi
+    if [ "$starter" = nobody ] || reload_programs; then return 0; fi
+    echo "Queen needs a restart to finish the upgrade." >&2
+    settings_refuse_wrong "$programs/queenctl" "$place"
+    [ "$starter" != script ] || refuse_other_environment
+    cluster_is_needed || "$here/queenctl" migrate --allow-newer || keep_running
+    refuse_restart
+    if [ "$starter" = systemd ]; then
+        exec 9>&- # the units wait for the lock
+        # A package obeys the administrator's policy-rc.d.
+        exec "$([ -n "${DPKG_MAINTSCRIPT_PACKAGE:-}" ] && echo deb-systemd-invoke || echo systemctl)" try-restart queen.target
+    fi
+    restart_by_script
+}
