@@ -1733,10 +1733,11 @@ paths:
                       properties:
                         state:
                           type: string
-                          enum: [pop_maintenance, push_maintenance, crash_loop, jobs_failing, full, timers_overdue, schedules_overdue, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting]
+                          enum: [pop_maintenance, push_maintenance, crash_loop, jobs_failing, full, timers_overdue, schedules_overdue, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting]
                           description: >-
                             A group has at most one finding in a queue, besides retries_waiting and jobs_failing, which counts the failures among its latest jobs. It is lagging five minutes after the queue's own delay or a retry's pause has passed.
                             A pause is listed while messages are pending, and dead letters while the newest is under an hour old.
+                            defaults_differ counts the `QUEEN_DEFAULT_*` settings in which the running hosts differ.
                         queue: {type: [string, 'null']}
                         consumerGroup: {type: [string, 'null']}
                         count: {type: [integer, 'null'], description: 'The messages, timers, schedules or dead letters concerned. Only the 10,000 timers and schedules of all tenants that are due first are counted.'}

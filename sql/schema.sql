@@ -781,6 +781,7 @@ create table queen.metrics_last (
     instance text not null,
     counters jsonb not null,
     taken_at timestamptz not null,
+    queue_defaults jsonb,  -- its QUEEN_DEFAULT_* settings; NULL = it has stopped, or is older than 0.6.0
     primary key (host, instance)
 );
 

@@ -91,6 +91,29 @@ bool settings_list_next(const char **list, struct slice *entry)
     return entry->n > 0;
 }
 
+static bool settings_list_has(const char *list, const char *wanted)
+{
+    for (struct slice word; settings_list_next(&list, &word);)
+        if (slice_is(word, wanted))
+            return true;
+    return false;
+}
+
+/* settings_check_queue_defaults() admits only fixed words, so the texts need no escapes. */
+void settings_queue_defaults(const struct settings *s, struct buf *out)
+{
+    static const char *const enforceable[] = {"retryDelay", "maxSize", "priority"};
+    buf_printf(out,
+               "{\"QUEEN_DEFAULT_PROFILE\":\"%s\",\"QUEEN_DEFAULT_RETRY_SCOPE\":\"%s\","
+               "\"QUEEN_DEFAULT_MAX_DELIVERIES\":%d,\"QUEEN_DEFAULT_ENFORCE\":\"",
+               s->default_profile, s->default_retry_scope, (int)s->default_max_deliveries);
+    size_t start = out->n;
+    for (size_t i = 0; i < sizeof enforceable / sizeof *enforceable; i++)
+        if (settings_list_has(s->default_enforce, enforceable[i]))
+            buf_printf(out, "%s%s", out->n > start ? "," : "", enforceable[i]);
+    BUF_PUT_LITERAL(out, "\"}");
+}
+
 static bool settings_check_queue_defaults(const struct settings *s, struct err *err)
 {
     struct slice word;

@@ -39,6 +39,9 @@ int64_t settings_worker_connections(const struct settings *s);
  * False at its end. */
 bool settings_list_next(const char **list, struct slice *entry);
 
+/* Appends the QUEEN_DEFAULT_* settings as a JSON object. Equal meanings give equal text. */
+void settings_queue_defaults(const struct settings *s, struct buf *out);
+
 /* Appends every setting with its effective value, as `queenctl config` shows it; with markdown
  * true, the reference table of docs/configuration.md (defaults only). */
 void settings_describe(const struct settings *s, bool markdown, struct buf *out);

@@ -32,11 +32,12 @@ struct metrics {
     bool finishing;      /* metrics_finish() waits for the last counters */
     bool counters_final; /* those on their way were read since it began */
     char host[HOST_NAME_MAX + 1], instance[PATH_MAX];
+    struct buf queue_defaults;
 };
 
 PG_STATEMENT(counters_statement, "metrics_rollup",
-             "select queen.metrics_rollup_v1($1, $2, $3, $4, $5, $6)", PG_TEXT, PG_TEXT,
-             PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY);
+             "select queen.metrics_rollup_v1($1, $2, $3, $4, $5, $6, $7::jsonb)", PG_TEXT, PG_TEXT,
+             PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_TEXT);
 
 PG_STATEMENT(queues_statement, "queue_metrics_rollup",
              "select queues from queen.queue_metrics_rollup_v1($1)", PG_INT4);
@@ -76,6 +77,10 @@ static void counters_build(struct pg_job *job, struct pg_params *params)
     pg_array_end(params);
 #undef COUNTER
 #undef GAUGE
+    if (m->finishing)
+        pg_param_null(params);
+    else
+        pg_param_text(params, buf_slice(&m->queue_defaults));
 }
 
 static uint64_t counters_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -153,6 +158,7 @@ struct metrics *metrics_new(struct keeper *keeper)
     /* As the shared memory's name: the same directory under another name is the same instance. */
     if (realpath(keeper->settings.run_dir, m->instance) == NULL)
         (void)snprintf(m->instance, sizeof m->instance, "%s", keeper->settings.run_dir);
+    settings_queue_defaults(&keeper->settings, &m->queue_defaults);
     m->counters = (struct pg_periodic){.first = &counters_step, .component = "metrics"};
     m->queues = (struct pg_periodic){.first = &queues_step, .component = "metrics"};
     pg_periodic_start(&m->counters, keeper->loop, keeper->lane);
@@ -188,5 +194,6 @@ void metrics_free(struct metrics *metrics)
     pg_periodic_stop(&metrics->queues);
     loop_timer_cancel(loop, &metrics->finish_timer);
     loop_timer_cancel(loop, &metrics->rates_timer);
+    buf_free(&metrics->queue_defaults);
     free(metrics);
 }

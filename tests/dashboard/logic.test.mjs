@@ -17,7 +17,8 @@ describe('advice', () => {
     });
 
     it('leads to the page with the remedy, also from a state that it does not know', () => {
-        const pages = { crash_loop: 'queue', timers_overdue: 'timers', schedules_overdue: 'schedules', dead_letters: 'dead-letters', pop_maintenance: 'system', new: 'queue' };
+        const pages = { crash_loop: 'queue', timers_overdue: 'timers', schedules_overdue: 'schedules', dead_letters: 'dead-letters', pop_maintenance: 'system',
+            defaults_differ: 'system', new: 'queue' };
         for (const [state, expected] of Object.entries(pages)) {
             const { page, query, subject } = queueAdvice({ state, queue: 'q', consumerGroup: '__QUEUE_MODE__', count: 1, oldestSeconds: 9 });
             assert.deepEqual([page, query, subject], [expected, { queue: 'q', consumerGroup: '__QUEUE_MODE__' }, 'q']);

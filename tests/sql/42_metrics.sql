@@ -23,6 +23,11 @@ insert into queen.metrics_last (host, instance, counters, taken_at) values ('h2'
 select is(queen.host_waits_v1(), false, 'one that has not reported lately is gone');
 update queen.metrics_last set taken_at = clock_timestamp();
 select is(queen.host_waits_v1(), true, 'two');
+update queen.metrics_last set queue_defaults = '{"A": 1}' where host = 'h2';
+select is((select count(*)::int from queen.host_defaults_differing_v1(null)), 0, 'a host that reports no defaults differs from none');
+select is((select setting from queen.host_defaults_differing_v1('{"A": 2}')), 'A', 'the caller differs');
+update queen.metrics_last set taken_at = taken_at - interval '1 hour' where host = 'h2';
+select is((select count(*)::int from queen.host_defaults_differing_v1('{"A": 2}')), 0, 'but not from a host that was killed');
 delete from queen.metrics_last where host = 'h2';
 delete from queen.metrics_minute;
 select is(pg_temp.roll(3, 2), true, 'lower totals');

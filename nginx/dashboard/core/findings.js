@@ -37,6 +37,7 @@ export function queueAdvice({ state, queue, consumerGroup, count: amount, oldest
         full: ['bad', `Pushes are refused, with ${messages} pending.`, 'Make room'],
         timers_overdue: ['bad', overdue('timer'), 'Show the timers', 'timers'],
         schedules_overdue: ['bad', overdue('schedule'), 'Show the schedules', 'schedules'],
+        defaults_differ: ['warn', `The hosts differ in ${count(amount ?? 0, 'QUEEN_DEFAULT_* setting')}, so they treat queues differently. queenctl doctor names them.`, 'Show this host', 'system'],
         slow_consumer: ['warn', 'Acks arrive after the lease has ended, so work is done twice.', 'See the remedy'],
         lagging: ['warn', `Up to ${age} behind, with ${messages} in late partitions.`, 'See why'],
         paused: ['warn', `Nothing is delivered, with ${messages} pending.`, 'Resume the queue'],

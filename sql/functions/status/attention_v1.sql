@@ -6,7 +6,8 @@
 --             five minutes after the queue's own delays have passed. Of timers and schedules, only the caller's that are due
 --             first count; one that failed is due again within a minute. Failing jobs are a finding of their own,
 --             because a group whose jobs are all dead has nothing pending.
--- Tables:     queues, log_dlq, log_timers, schedules, those of why_cursors_v2, job_outcomes_v1, queue_load_v1 and maintenance_get_v1 (read)
+-- Tables:     queues, log_dlq, log_timers, schedules, those of why_cursors_v2, job_outcomes_v1, queue_load_v1, maintenance_get_v1
+--             and host_defaults_differing_v1 (read)
 -- Locks:      none
 create or replace function queen.attention_v1(p_limit int, p_offset int)
 returns text
@@ -21,7 +22,7 @@ declare
     c_due constant int := 10000;
     c_least_failed constant int := 5; -- as in the alert QueenJobsFailing
     c_urgency constant text[] := '{pop_maintenance, push_maintenance, crash_loop, jobs_failing, full, timers_overdue, schedules_overdue,
-                                   slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting}';
+                                   defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting}';
 begin
     return (
         with mine as materialized (
@@ -46,6 +47,8 @@ begin
             select v.state, null, null, null::numeric, null::timestamptz
             from queen.maintenance_get_v1() as m, lateral (values ('pop_maintenance', m.pop), ('push_maintenance', m.push)) as v (state, is_on)
             where v.is_on
+            union all
+            select 'defaults_differ', null, null, count(*), null from queen.host_defaults_differing_v1(null) having count(*) > 0
             union all
             (select distinct on (c.name, c.consumer_group) c.state, c.name, c.consumer_group, sum(c.pending), min(c.oldest)
              from cursors c

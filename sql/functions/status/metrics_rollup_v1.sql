@@ -4,13 +4,15 @@
 -- Parameters: p_host, p_instance
 --             p_counter_names, p_counters  running totals, aligned
 --             p_gauge_names, p_gauges      as they stand, aligned
+--             p_queue_defaults             its QUEEN_DEFAULT_* settings; NULL when it stops
 -- Returns:    whether a row was written: not at an instance's first call, which only sets the mark
 -- Algorithm:  a total that is lower than last time says that the instance began anew: then all of it is new.
 --             The row belongs to the minute in the middle of the time it covers; two in one minute add up.
 -- Tables:     metrics_last, metrics_minute, stats (insert, update)
 -- Locks, in order: the metrics_last row, the metrics_minute row, the row of stats
 create or replace function queen.metrics_rollup_v1(p_host text, p_instance text, p_counter_names text[],
-                                                   p_counters bigint[], p_gauge_names text[], p_gauges bigint[])
+                                                   p_counters bigint[], p_gauge_names text[], p_gauges bigint[],
+                                                   p_queue_defaults jsonb default null)
 returns boolean
 language plpgsql
 as $$
@@ -23,9 +25,10 @@ declare
     v_difference jsonb;
 begin
     select * into v_last from queen.metrics_last l where l.host = p_host and l.instance = p_instance for update;
-    insert into queen.metrics_last as l (host, instance, counters, taken_at)
-    values (p_host, p_instance, v_counters, v_now)
-    on conflict (host, instance) do update set counters = excluded.counters, taken_at = excluded.taken_at;
+    insert into queen.metrics_last as l (host, instance, counters, taken_at, queue_defaults)
+    values (p_host, p_instance, v_counters, v_now, p_queue_defaults)
+    on conflict (host, instance) do update
+    set counters = excluded.counters, taken_at = excluded.taken_at, queue_defaults = excluded.queue_defaults;
     if v_last.host is null then
         return false;
     end if;
