@@ -3,6 +3,8 @@
 
 #include "base/sizing.h"
 #include "ctl/ctl.h"
+#include "ctl/pg_tools.h"
+#include "ctl/stored_keys.h"
 #include "pg/capacity.h"
 #include "pg/limit.h"
 #include "pg/session.h"
@@ -10,6 +12,7 @@
 #include "schema_version.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 /* A check that is one query. Each row is the text of a problem. */
@@ -70,7 +73,7 @@ static const struct query_check encryption = {
            " messages for encrypted queues and for all ephemeral queues. Set QUEEN_ENCRYPTION_KEY,"
            " or run queenctl forget-key if no host has it any more.'"
            " where not $1 and queen.encryption_key_seen_v1()",
-    .fine = "this host lacks no key",
+    .fine = "this host has a key, or no host has had one",
 };
 
 /* sync_state is NULL for a role without pg_read_all_stats. */
@@ -116,6 +119,30 @@ static const struct query_check job_queues = {
            " where profile = 'jobs' and spread = 1024 and lease_scope is null having count(*) > 0",
     .fine = "none has the spread of 0.4.0",
 };
+
+/* $1: this host's settings. */
+static const struct query_check queue_defaults = {
+    .name = "queue defaults",
+    .severity = SEVERITY_WARNING,
+    .sql = "select format('%s is %s. Give all hosts the same value, and reload them.', setting,"
+           " hosts) from queen.host_defaults_differing_v1($1) order by setting",
+    .fine = "no host reports other QUEEN_DEFAULT_* settings",
+};
+
+static const struct query_check replaced_schemas = {
+    .name = "restore",
+    .severity = SEVERITY_WARNING,
+    .sql = "select format('the schema %I holds the data from before a restore that has not"
+           " finished. Run queen restore again, or keep the current data: drop schema %1$I"
+           " cascade', nspname) from pg_namespace where nspname ~ '^queen_replaced_[0-9]+$'",
+    .fine = "none has left a schema behind",
+};
+
+static const char unreadable_sql[] =
+    "select format('role %I cannot read queen.%I, so queen backup fails. Run queenctl grant %1$s as"
+    " the owner.', current_user, relname) from pg_class where relkind in ('r', 'S')"
+    " and relnamespace = to_regnamespace('queen') and not has_table_privilege(oid, 'select')"
+    " limit 1";
 
 static void check_failed(struct findings *f, const struct err *err)
 {
@@ -232,6 +259,35 @@ static void encryption_check(struct findings *f, PGconn *pg, const struct settin
     query_check(f, pg, &encryption, *s->encryption_key != '\0' ? "true" : "false");
 }
 
+static void queue_defaults_check(struct findings *f, PGconn *pg, const struct settings *s)
+{
+    struct buf own = {0};
+    settings_queue_defaults(s, &own);
+    buf_putc(&own, '\0');
+    query_check(f, pg, &queue_defaults, own.p);
+    buf_free(&own);
+}
+
+static void backup_check(struct findings *f, PGconn *pg)
+{
+    char fine[2 * PATH_MAX];
+    const struct query_check readable = {"backup", SEVERITY_WARNING, unreadable_sql, fine};
+    struct pg_tools tools;
+    struct err err;
+    f->check = readable.name;
+    if (!pg_tools_find(pg, true, &tools, &err)) {
+        finding(f, SEVERITY_WARNING, "%s", err.text);
+    } else if (is_pooled(pg)) {
+        finding(f, SEVERITY_WARNING,
+                "queen backup refuses a pooler. Run it with the address of the server itself in "
+                "QUEEN_DATABASE_URL.");
+    } else {
+        (void)snprintf(fine, sizeof fine, "queen backup can use pg_dump %d in %s",
+                       tools.found[0].version, tools.found[0].directory);
+        query_check(f, pg, &readable, NULL);
+    }
+}
+
 void doctor_warn_at_start(PGconn *pg, const struct settings *s)
 {
     struct findings f = {.quiet = true};
@@ -267,7 +323,11 @@ void doctor_database(struct findings *f, const struct settings *s, int workers,
     query_check(f, pg, &privileges, NULL);
     query_check(f, pg, &sequences, NULL);
     encryption_check(f, pg, s);
+    stored_keys_check(f, pg, s);
     query_check(f, pg, &job_queues, NULL);
+    queue_defaults_check(f, pg, s);
+    backup_check(f, pg);
+    query_check(f, pg, &replaced_schemas, NULL);
     durability_check(f, pg);
     connections_check(f, pg, s, workers);
     pooler_check(f, pg, s);

@@ -9,6 +9,7 @@
 #include "ctl/remote/remote.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/remote/usage.h"
+#include "ctl/stored_keys.h"
 #include "ctl/tenant.h"
 #include "ctl/work/work.h"
 
@@ -214,6 +215,10 @@ static const struct command commands[] = {
      "--values-only leaves out the certificate, the directories and the address.\n"
      "With --new-cluster, DATABASE_URL or a misspelled QUEEN_DATABASE_URL is an error.",
      check_command},
+    {TASK_CHECK, "check-keys", "",
+     "Check that this host has the encryption keys of a backup.\n"
+     "It reads the output of pg_restore --file=- BACKUP from stdin.",
+     check_keys_command},
     {TASK_CHECK, "config", "[--markdown]", "Show the effective settings, or their reference table.",
      config_command},
     {TASK_CHECK, "resources", "", "Show the cores and the memory that decide the default sizes.",
@@ -230,8 +235,10 @@ static const struct command commands[] = {
      migrate_command},
     {TASK_OPERATE, "exec", "COMMAND [ARGUMENT...]",
      "Run a command with the settings file in its environment.", exec_command},
-    {TASK_OPERATE, "pg", "COMMAND [ARGUMENT...]",
-     "Run a PostgreSQL client, such as psql, on Queen's database.", pg_client_command},
+    {TASK_OPERATE, "pg", "COMMAND [ARGUMENT...] | --tools-for backup|restore",
+     "Run a PostgreSQL client, such as psql, on Queen's database.\n"
+     "--tools-for lists the directories whose clients suit the server, the best first.",
+     pg_client_command},
     {TASK_OPERATE, "shm-remove", "[--force]",
      "Remove the shared memory segment, unless a process uses it.", shm_remove_command},
     {TASK_ACCESS, "token",

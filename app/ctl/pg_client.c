@@ -1,8 +1,10 @@
 /* queenctl pg: runs one of PostgreSQL's clients on Queen's database. */
 #include "base/logger.h"
 #include "ctl/ctl.h"
+#include "ctl/pg_tools.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -38,15 +40,31 @@ static bool connection_is_direct(PGconn *pg, struct err *err)
                          "QUEEN_DATABASE_URL to the server itself"));
 }
 
+static bool tools_print(const PGconn *pg, bool for_backup, struct err *err)
+{
+    struct pg_tools tools;
+    if (!pg_tools_find(pg, for_backup, &tools, err))
+        return false;
+    for (size_t i = 0; i < tools.count; i++)
+        (void)puts(tools.found[i].directory);
+    return true;
+}
+
 int pg_client_command(const struct settings *settings, int argc, char **argv)
 {
     struct err err;
-    if (argc < 2 || *argv[1] == '-')
+    const char *purpose = argc == 3 && strcmp(argv[1], "--tools-for") == 0 ? argv[2] : "";
+    bool for_backup = strcmp(purpose, "backup") == 0;
+    bool lists = for_backup || strcmp(purpose, "restore") == 0;
+    if (argc < 2 || (*argv[1] == '-' && !lists))
         return CTL_USAGE;
     /* Of several servers, this finds the one that takes writes. */
     PGconn *pg = ctl_connect(settings, &err);
-    bool found = pg != NULL && connection_is_direct(pg, &err) && connection_export(pg, &err);
+    bool found = pg != NULL && connection_is_direct(pg, &err) &&
+                 (lists ? tools_print(pg, for_backup, &err) : connection_export(pg, &err));
     PQfinish(pg);
+    if (found && lists)
+        return CTL_OK;
     if (found) {
         (void)execvp(argv[1], argv + 1);
         (void)err_set(&err, "cannot run %s: %s", argv[1], strerror(errno));

@@ -149,18 +149,36 @@ static bool cipher_decrypt(EVP_CIPHER_CTX *context, struct slice envelope, struc
     return true;
 }
 
+/* NULL if the envelope's key is not loaded. Sets *id in any case. */
+static const struct cipher_key *cipher_key_of(const struct cipher *cipher, struct slice envelope,
+                                              uint64_t *id)
+{
+    uint64_t stored;
+    memcpy(&stored, envelope.p + 1, KEY_ID_BYTES);
+    *id = be64toh(stored);
+    for (size_t i = 0; i < cipher->key_count; i++)
+        if (cipher->keys[i].id == stored)
+            return &cipher->keys[i];
+    return NULL;
+}
+
+bool cipher_lacks_key(const struct cipher *cipher, struct slice payload, uint64_t *id)
+{
+    return cipher_is_envelope(payload) && payload.n >= NONCE_AT &&
+           cipher_key_of(cipher, payload, id) == NULL;
+}
+
 bool cipher_open(struct cipher *cipher, struct slice envelope, struct buf *out, struct err *err)
 {
     if (envelope.n < TEXT_AT + TAG_BYTES || envelope.n > INT_MAX)
         return err_set(err, "the encrypted payload is damaged");
     uint64_t id;
-    memcpy(&id, envelope.p + 1, KEY_ID_BYTES);
-    for (size_t i = 0; i < cipher->key_count; i++)
-        if (cipher->keys[i].id == id)
-            return cipher_decrypt(cipher->keys[i].context, envelope, out) ||
-                   err_set(err, "the encrypted payload is damaged");
+    const struct cipher_key *key = cipher_key_of(cipher, envelope, &id);
+    if (key != NULL)
+        return cipher_decrypt(key->context, envelope, out) ||
+               err_set(err, "the encrypted payload is damaged");
     return err_set(err,
                    "the payload is encrypted with key %016" PRIx64
                    ", which is in neither QUEEN_ENCRYPTION_KEY nor QUEEN_ENCRYPTION_OLD_KEYS",
-                   be64toh(id));
+                   id);
 }

@@ -30,6 +30,9 @@ struct slice cipher_key_id(const struct cipher *cipher, size_t index);
 /* Whether the payload is an envelope of QUEEN_ENCRYPTION_KEY, which must be set. */
 bool cipher_is_current(const struct cipher *cipher, struct slice payload);
 
+/* Whether the payload is an envelope of a key that is not loaded. *id is then that key's id. */
+bool cipher_lacks_key(const struct cipher *cipher, struct slice payload, uint64_t *id);
+
 /* Appends the envelope. QUEEN_ENCRYPTION_KEY must be set. */
 void cipher_seal(struct cipher *cipher, struct slice plain, struct buf *out);
 
