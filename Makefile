@@ -60,6 +60,7 @@ help:
 	@echo 'make soak         the random walks and loads of the tests at full length, and the model test from a new seed'
 	@echo 'make fuzz         libFuzzer on the input readers, two minutes each'
 	@echo 'make test-failover  a Patroni cluster whose primary is switched over, killed and frozen under load'
+	@echo 'make test-postgres-versions  backups and restores between this PostgreSQL and 18; needs micromamba'
 	@echo 'make test-container  build the container image and run it; needs root, but no engine or registry'
 	@echo 'make bench-smoke  a ten-second run, one line of figures; make bench: all scenarios, to docs/performance.md'
 	@echo 'make all          build only; V=1 shows every command'

@@ -1,18 +1,28 @@
 # shellcheck shell=bash
 # queen backup, and the means that it shares with restore.sh. Sourced by queen.sh, whose functions it uses.
-# shellcheck disable=SC2154 # here, place and archive
+# shellcheck disable=SC2154 # here, place, programs and archive
 
 PROGRESS_SECONDS=5
 children=() # the tools and the progress report that are running
 cluster=''  # the process of a PostgreSQL that this command has started
 partial=''  # the backup that is being written
 
+# A checkout's instance may run programs that are older than this script, and those must stay as they are.
+use_built_queenctl() {
+    local name=queenctl.program
+    if [ -x "$programs/queenctl" ] && ! cmp -s "$programs/queenctl" "$RUN/bin/$name"; then
+        name=queenctl.built
+        put_program $name <"$programs/queenctl"
+    fi
+    QUEENCTL=("${AS_USER[@]}" "$RUN/bin/$name")
+}
+
 # prepare_tools FUNCTION: sets QUEENCTL, ON_DATABASE and work, a directory for this command alone. The function runs at every exit.
 prepare_tools() {
     conclude=$1
     export QUEEN_RUN_DIR=$RUN
     QUEENCTL=("$here/queenctl")
-    installed || QUEENCTL=("${AS_USER[@]}" "$RUN/bin/queenctl.program")
+    installed || use_built_queenctl
     # A client that outlived this script would keep its locks.
     ON_DATABASE=("${QUEENCTL[@]}" pg setpriv --pdeathsig KILL)
     work=$(mktemp -d)
@@ -69,24 +79,14 @@ stop_cluster() {
     cluster=''
 }
 
-# find_tools [VERSION]: sets tools to the directory of PostgreSQL's clients of that major version, or else of the newest.
+# find_tools backup|restore: sets installations to the directories of PostgreSQL's clients that suit the server, and tools to the best.
 find_tools() {
-    local found
-    for found in "/usr/lib/postgresql/${1:-}/bin/pg_dump" $(printf '%s\n' /usr/lib/postgresql/*/bin/pg_dump | sort -rV) "$(command -v pg_dump)"; do
-        tools=${found%/*}
-        [ ! -x "$found" ] || return 0
-    done
-    die "pg_dump is missing: install postgresql-client, at least in the version of the server"
-}
-
-# Sets PSQL and tools. The output of a newer pg_restore may not suit the server.
-connect() {
-    local version options=(--no-psqlrc --no-password --quiet --no-align --tuples-only -v ON_ERROR_STOP=1 -v VERBOSITY=terse)
-    find_tools
-    version=$("${ON_DATABASE[@]}" "$tools/psql" "${options[@]}" -c 'show server_version_num') || die "cannot connect to the database"
-    find_tools $((version / 10000))
-    # shellcheck disable=SC2034 # for restore.sh
-    PSQL=("${ON_DATABASE[@]}" "$tools/psql" "${options[@]}")
+    "${QUEENCTL[@]}" pg --tools-for "$1" >"$work/tools" || {
+        [ $? -ne 2 ] || die "queenctl is older than this script: run make"
+        die "the $1 cannot begin"
+    }
+    mapfile -t installations <"$work/tools"
+    tools=${installations[0]}
 }
 
 # check_archive FILE: writes its table of contents to $work/contents.
@@ -126,9 +126,7 @@ backup() {
         lock
         ! cluster_is_needed || start_cluster "$place" || die "the private PostgreSQL does not start"
     fi
-    # Those of a checkout that has stopped may be older than this script.
-    installed || processes_of "$RUN/log/worker.log" >/dev/null || copy_programs
-    connect
+    find_tools backup
     open_partial
     echo "writing the backup"
     report_progress 'MB written'

@@ -12,7 +12,9 @@
 #   purge   removes the run directory of a stopped one, with its data
 #
 #   backup FILE    writes its data to that file, while it runs or not
-#   restore FILE   replaces its data by a backup, once it is stopped on every host
+#   restore FILE [--no-key-check]
+#                  replaces its data by a backup, once it is stopped on every host;
+#                  with the option, also if this host lacks an encryption key of the backup
 #
 # Settings come from the environment and the file that QUEEN_CONFIG names (docs/configuration.md).
 set -euo pipefail
@@ -52,6 +54,11 @@ upgrade)
     . "$here/upgrade.sh"
     ;;
 backup | restore)
+    checks_keys=yes
+    if [[ $# -eq 3 && $1 == restore && $3 == --no-key-check ]]; then
+        checks_keys=''
+        set -- "$1" "$2"
+    fi
     [[ $# -eq 2 && $2 == [!-]* ]] || { usage >&2 && exit 2; }
     archive=$(realpath -m -- "$2")
     # shellcheck source=deploy/backup.sh

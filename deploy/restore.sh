@@ -12,24 +12,77 @@ BASE_COPY=.tmp # in the run directory: hidden, because every restore deletes it,
 
 # The lock is that of queenctl migrate. A statement must not go on after its client has been killed.
 BEGIN_SQL="set client_min_messages = warning; set statement_timeout = 0; set client_connection_check_interval = 1000;
+select set_config(name, '0', false) from pg_settings where name = 'transaction_timeout';
 begin isolation level read committed; select pg_advisory_xact_lock(x'717565656e63746c'::bigint);"
 
-# The sessions of a host that has just stopped get two seconds to end.
+# The major version of the pg_dump that wrote the archive. Since PostgreSQL 16, it is in the third string from byte 47.
+# Each string follows five bytes, of which the second is its length.
+archive_version() {
+    local at=47
+    for _ in 1 2; do at=$((at + 5 + $(od -An -tu1 -j $((at + 1)) -N 1 "$archive"))); done
+    od -An -c -j $((at + 5)) -N 2 "$archive" | tr -cd 0-9
+}
+
+# choose_tools NAME: sets tools and PSQL. A pg_restore may be unable to read the archive of a newer pg_dump.
+choose_tools() {
+    find_tools restore
+    for tools in "${installations[@]}"; do
+        PSQL=("${ON_DATABASE[@]}" "$tools/psql" --no-psqlrc --no-password --quiet --no-align --tuples-only -v ON_ERROR_STOP=1 -v VERBOSITY=terse)
+        ! LC_ALL=C check_archive "$archive" 2>"$work/error" || return 0
+        grep -q 'unsupported version' "$work/error" || { cat "$work/error" >&2 && die "$1 is not a backup of Queen"; }
+    done
+    die "$1 needs a newer pg_restore: install postgresql-client-$(archive_version), or put its programs on PATH"
+}
+
+# Reads the archive from descriptor 6, and reports how far it is until end_children.
+open_archive() {
+    exec 6<"$archive"
+    report_progress "of $(($(stat -c %s "$archive") / 1000000)) MB read"
+}
+
+# archive_sql OPTION...: prints the schema queen of the archive on stdin. The script of pg_restore 17 or later begins with
+# a setting that older servers refuse. A row of data may have the same text, so only the beginning is filtered.
+archive_sql() {
+    as_user "$tools/pg_restore" --file=- --schema=queen "$@" | {
+        sed -u '/^SET transaction_timeout = /d; /^SET client_encoding = /q' && cat
+    }
+}
+
+refuse_missing_keys() {
+    local checker
+    open_archive
+    exec 7> >(exec "${QUEENCTL[@]}" check-keys 6<&- 9>&-)
+    checker=$!
+    children+=("$checker")
+    run_tool archive_sql --data-only <&6 >&7 || die "the backup cannot be read"
+    exec 7>&-
+    wait "$checker" || die "the check of the encryption keys failed. To restore all the same, add --no-key-check after the file's name"
+    end_children
+}
+
+# The sessions of a host that has just stopped get two seconds to end. A running host sends statements in that time.
+# A pooler keeps its sessions open, under the names of their last clients. The activity of another role may be hidden.
 refuse_hosts_sql() {
     cat <<'END'
 do $$
 declare
     v_hosts text;
+    v_pids text;
+    v_active boolean;
 begin
     for attempt in 1 .. 20 loop
         perform pg_stat_clear_snapshot();
-        select string_agg(distinct format('%s from %s', application_name, coalesce(host(client_addr), 'a socket or a hidden address')), ', ')
-        into v_hosts from pg_stat_activity where datname = current_database() and application_name like 'queen-%';
+        select string_agg(distinct format('%s from %s', application_name, coalesce(host(client_addr), 'a socket or a hidden address')), ', '),
+               string_agg(pid::text, ', ' order by pid), bool_or(state <> 'idle' or state_change > statement_timestamp())
+        into v_hosts, v_pids, v_active from pg_stat_activity where datname = current_database() and application_name like 'queen-%';
         exit when v_hosts is null;
         perform pg_sleep(0.1);
     end loop;
-    if v_hosts is not null then
+    if v_active then
         raise 'Queen is still connected to this database: stop it on every host. Its sessions are %', v_hosts;
+    elsif v_hosts is not null then
+        raise 'sessions are still open under Queen''s name. If Queen is running, stop it on every host. Otherwise a pooler keeps them: '
+            'run "RECONNECT" in PgBouncer''s admin console, or restart the pooler. They are %, with the pids %', v_hosts, v_pids;
     end if;
 end $$;
 END
@@ -83,11 +136,10 @@ END
 
 # The backup's grants, for the roles that this server has. They are made by the owner, whoever made them at first.
 grants_sql() {
-    local list
-    list=$(grep -E '^[0-9]+; [0-9]+ [0-9]+ ((DEFAULT )?ACL queen|ACL - SCHEMA queen) ' "$work/contents") || true
+    grep -E '^[0-9]+; [0-9]+ [0-9]+ ((DEFAULT )?ACL queen|ACL - SCHEMA queen) ' "$work/contents" >"$work/grants.list" || true
     echo "select set_config('queen.grants', \$queen_grants\$"
     # shellcheck disable=SC2016
-    as_user bash -c '"$0" --file=- --use-list=<(echo "$1")' "$tools/pg_restore" "$list" <"$archive" |
+    as_user bash -c '"$0" --file=- --use-list=<(cat <&3)' "$tools/pg_restore" <"$archive" 3<"$work/grants.list" |
         sed -En 's/^(ALTER DEFAULT PRIVILEGES) FOR ROLE ("([^"]|"")*"|\S+)/\1/p; /^(GRANT|REVOKE) /p' || return
     cat <<'END'
 $queen_grants$, true);
@@ -119,14 +171,13 @@ END
 load_archive() {
     local session
     grants_sql >"$work/grants.sql" || die "$archive cannot be read"
-    exec 6<"$archive"
-    report_progress "of $(($(stat -c %s "$archive") / 1000000)) MB read"
+    open_archive
     exec 7> >(exec "${PSQL[@]}" >/dev/null 6<&- 9>&-)
     session=$!
     children+=("$session")
     # In subshells, because the pipe breaks when psql stops at an error.
     (echo "$BEGIN_SQL" && refuse_hosts_sql && set_aside_sql) >&7 &&
-        run_tool "${AS_USER[@]}" "$tools/pg_restore" --file=- --schema=queen --no-owner --no-acl --no-tablespaces --no-publications <&6 >&7 &&
+        run_tool archive_sql --no-owner --no-acl --no-tablespaces --no-publications <&6 >&7 &&
         (cat "$work/grants.sql" && refuse_hosts_sql) >&7 || return 1
     stage=committing
     (echo 'commit;') >&7 || return 1
@@ -172,6 +223,25 @@ commit;
 END
 }
 
+# A dump has no statistics. An empty table stays without them, or its plans would assume that it stays empty.
+analyze_tables() {
+    run_tool "${PSQL[@]}" >/dev/null <<END
+$BEGIN_SQL
+select format('analyze %s', oid::regclass) from pg_class
+where relnamespace = 'queen'::regnamespace and relkind = 'r' and pg_relation_size(oid) > 0 \gexec
+commit;
+END
+}
+
+warn_of_maintenance() {
+    "${PSQL[@]}" >&2 <<'END'
+select format('warning: the backup has maintenance mode on, so %s. To end it, post {"enabled":false} to /api/v1/system/%s', effect, route)
+from queen.maintenance_get_v1(),
+     lateral (values (push, 'pushes wait in the spool', 'maintenance'), (pop, 'pops find nothing', 'maintenance/pop')) as mode (is_on, effect, route)
+where is_on;
+END
+}
+
 # Sets archive to a dump of the pg_basebackup directory that it names. The server runs on a copy.
 dump_base_backup() {
     local copy=$RUN/$BASE_COPY
@@ -184,7 +254,7 @@ dump_base_backup() {
     # The copy must not follow a primary, or write to the original's WAL archive.
     tar -c -C "$archive" --exclude postgresql.auto.conf --exclude standby.signal . | as_user tar -x --no-overwrite-dir -C "$copy/postgres/data"
     start_cluster "$copy" || die "PostgreSQL does not start on the base backup"
-    find_tools "$(<"$archive/PG_VERSION")"
+    tools=/usr/lib/postgresql/$(<"$archive/PG_VERSION")/bin # beside the server that has started
     archive=$copy/dump
     run_tool "${AS_USER[@]}" env -i "$tools/pg_dump" -h "$copy/postgres" -U queen --format=custom --schema=queen --file="$archive" queen ||
         die "pg_dump failed"
@@ -229,13 +299,19 @@ restore() {
     [ ! -d "$archive" ] || dump_base_backup
     ! cluster_is_needed || start_cluster "$place" ||
         die "the private PostgreSQL does not start. To restore into a new cluster, move $RUN/postgres/data away"
-    connect
-    check_archive "$archive" || die "$source is not a backup of Queen"
+    choose_tools "$source"
+    if [ -n "$checks_keys" ]; then
+        echo "checking the encryption keys"
+        refuse_missing_keys
+    fi
     echo "loading $source, made on $(sed -n 's/^; Archive created at //p' "$work/contents")"
     load_archive || die "the backup was not loaded"
     echo "verifying it"
     run_tool "${QUEENCTL[@]}" migrate || die "this release cannot use the backup"
     stage=restored
+    warn_of_maintenance || true
     drop_replaced || echo "warning: the earlier data is left in the schema $replaced: drop it" >&2
+    echo "analyzing the tables"
+    analyze_tables || echo "warning: queries may be slow until you run ANALYZE" >&2
     ! spool_has_pushes || echo "This host's spool has pushes. The next start adds them to the restored data."
 }

@@ -193,3 +193,11 @@ describe('an old backup', () => {
         assert.deepEqual([await state(), await sql(migrations), await sql('table public.orders')], ['queen|old', current, '7']);
     });
 });
+
+describe('a checkout that still runs an earlier release', () => {
+    it('is backed up before its upgrade', { skip: skipWithout(RELEASES.at(-1), 'the backup of an earlier release') }, async (t) => {
+        const old = await startInstance({ workers: 1, env: { QUEEN_BUILD_DIR: `${await buildRelease(RELEASES.at(-1))}/build` } });
+        t.after(() => old.stop());
+        await expect(0, /backed up/, ['backup', 'running.dump'], { QUEEN_RUN_DIR: old.runDir });
+    });
+});

@@ -58,10 +58,11 @@ export async function signalPostgres(dataDir, name) {
     signal([...children.split('\n').filter(Boolean).map(Number), postmaster], name);
 }
 
-const tool = (name, ...args) => run(path.join(postgresBin, name), args, unprivileged);
+const tool = (bin, name, ...args) => run(path.join(bin, name), args, unprivileged);
 
 class Postgres {
-    constructor(port) {
+    constructor(port, bin) {
+        this.bin = bin;
         this.port = port;
         this.dir = serverDirectory();
         this.data = path.join(this.dir, 'data');
@@ -69,7 +70,7 @@ class Postgres {
 
     /* pg_ctl: start, stop, restart, promote, reload. */
     ctl(...args) {
-        return tool('pg_ctl', '-D', this.data, '-l', path.join(this.dir, 'log'), '-o', `-p ${this.port}`, '-w', ...args);
+        return tool(this.bin, 'pg_ctl', '-D', this.data, '-l', path.join(this.dir, 'log'), '-o', `-p ${this.port}`, '-w', ...args);
     }
 
     async psql(sql, login) {
@@ -90,8 +91,8 @@ class Postgres {
 
     /* Resolves to a standby that the commits of this server wait for. via: a relay through which it reaches this server. */
     async addStandby(via = this) {
-        const standby = new Postgres(await freePort());
-        await tool('pg_basebackup', '-d', databaseUrl([via]), '-D', standby.data, '-R', '--no-sync', '--checkpoint=fast');
+        const standby = new Postgres(await freePort(), this.bin);
+        await tool(this.bin, 'pg_basebackup', '-d', databaseUrl([via]), '-D', standby.data, '-R', '--no-sync', '--checkpoint=fast');
         await standby.ctl('start');
         await this.psql("alter system set synchronous_standby_names = '*'");
         await this.ctl('reload');
@@ -106,7 +107,7 @@ class Postgres {
     }
 }
 
-const initdb = (data) => tool('initdb', '-D', data, '-U', 'queen', '-A', 'trust', '-E', 'UTF8', '--no-locale', '--no-sync');
+const initdb = (data, bin = postgresBin) => tool(bin, 'initdb', '-D', data, '-U', 'queen', '-A', 'trust', '-E', 'UTF8', '--no-locale', '--no-sync');
 
 /* Resolves to a directory with the result of initdb in data/, which any user can copy in a tenth of the time. The caller removes it. */
 export async function makeBareCluster() {
@@ -116,11 +117,11 @@ export async function makeBareCluster() {
     return dir;
 }
 
-/* settings: additions to postgresql.conf. The superuser is queen. */
-export async function startPostgres(settings = {}) {
-    const server = new Postgres(await freePort());
-    const bare = process.env.QUEEN_TEST_BARE_CLUSTER; // set by the pool
-    await (bare ? run('cp', ['-r', path.join(bare, 'data'), server.data], unprivileged) : initdb(server.data));
+/* settings: additions to postgresql.conf. bin: the directory of its programs. The superuser is queen. */
+export async function startPostgres(settings = {}, bin = postgresBin) {
+    const server = new Postgres(await freePort(), bin);
+    const bare = bin === postgresBin && process.env.QUEEN_TEST_BARE_CLUSTER; // set by the pool
+    await (bare ? run('cp', ['-r', path.join(bare, 'data'), server.data], unprivileged) : initdb(server.data, bin));
     fs.chmodSync(server.data, 0o700);
     const all = { listen_addresses: '127.0.0.1', unix_socket_directories: '', fsync: 'off', ...settings };
     fs.appendFileSync(path.join(server.data, 'postgresql.conf'), Object.entries(all).map(([name, value]) => `${name} = '${value}'\n`).join(''));

@@ -1,0 +1,5 @@
+# Backups and restores between two major versions of PostgreSQL.
+.PHONY: test-postgres-versions
+test-postgres-versions: deps
+	@$(MAKE) -s $(JOBS) all test-tools
+	$(CONTAINED) tests/versions/run.sh
