@@ -840,6 +840,7 @@ paths:
                   newExpiresAt: {type: [string, 'null'], format: date-time}
                   expiresAt: {type: [string, 'null'], format: date-time}
                   lease_expires_at: {type: [string, 'null'], format: date-time}
+                  jobs: {type: array, items: {type: string}, description: 'The partitionId of each job that the lease still holds. Absent if it holds none, as with ordered messages.'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/transaction:
     post:

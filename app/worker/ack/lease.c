@@ -12,7 +12,7 @@
 enum { EXTEND_DEFAULT_S = 60, EXTEND_MAX_S = 30 * 86400 };
 
 PG_STATEMENT(renew_statement, "renew",
-             "select renewed, expires_at, consumer_group, partition_ids"
+             "select renewed, expires_at, consumer_group, partition_ids, job_ids"
              " from queen.log_renew_lease_v2($1, $2, $3)",
              PG_TEXT, PG_INT4, PG_UUID_ARRAY);
 
@@ -40,8 +40,20 @@ static void lease_build(struct pg_job *job, struct pg_params *params)
     pg_array_end(params);
 }
 
+static void lease_write_jobs(struct buf *body, struct slice ids)
+{
+    BUF_PUT_LITERAL(body, ",\"jobs\":");
+    for (size_t at = 0; at < ids.n; at += sizeof(struct uuid)) {
+        struct uuid id;
+        memcpy(&id, ids.p + at, sizeof id);
+        buf_putc(body, at == 0 ? '[' : ',');
+        json_write_uuid(body, &id);
+    }
+    buf_putc(body, ']');
+}
+
 static void lease_write(struct buf *body, struct slice lease_id, int32_t renewed,
-                        const char *expires /* NULL = none */)
+                        const char *expires /* NULL = none */, struct slice job_ids)
 {
     static const char *const keys[] = {"newExpiresAt", "expiresAt", "lease_expires_at"};
     BUF_PUT_LITERAL(body, "{\"leaseId\":");
@@ -56,6 +68,8 @@ static void lease_write(struct buf *body, struct slice lease_id, int32_t renewed
         else
             buf_printf(body, ",\"%s\":\"%s\"", keys[i], expires);
     }
+    if (job_ids.n > 0)
+        lease_write_jobs(body, job_ids);
     buf_putc(body, '}');
 }
 
@@ -68,7 +82,8 @@ static int lease_render(struct admin_call *call, const PGresult *r, struct buf *
     if (renewed > 0 && call->text[TEXT_PARTITIONS].n == 0)
         lease_index_put(call->w->shm, lease_key(call), pg_get_bytes(r, 0, 2),
                         pg_get_bytes(r, 0, 3));
-    lease_write(body, call->text[TEXT_LEASE], renewed, renewed > 0 ? expires : NULL);
+    lease_write(body, call->text[TEXT_LEASE], renewed, renewed > 0 ? expires : NULL,
+                renewed > 0 ? pg_get_bytes_or_empty(r, 0, 4) : (struct slice){0});
     return 200;
 }
 
@@ -110,7 +125,7 @@ void lease_handle_extend(const struct route_call *c)
     if (!uuid_read(lease_id, &id)) {
         /* Not one of ours, so unknown; the answer is the same as for an expired one. */
         struct buf body = {0};
-        lease_write(&body, lease_id, 0, NULL);
+        lease_write(&body, lease_id, 0, NULL, (struct slice){0});
         request_answer(c->r, 200, NULL, (struct slice){0}, &body);
         return;
     }

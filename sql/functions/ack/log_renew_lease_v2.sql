@@ -2,13 +2,14 @@
 --
 -- Parameters: p_worker lease id; p_seconds from now, at least 1
 --             p_partition_ids  all partitions that the lease may hold; NULL = unknown
--- Returns:    how many cursors or jobs; their earliest expiry, group and partition ids (16 bytes each), NULL when none
+-- Returns:    how many cursors or jobs; their earliest expiry, group and partition ids (16 bytes each), NULL when none.
+--             job_ids: the partitionId of each renewed job, in the same form; NULL for a lease of cursors
 -- Algorithm:  GREATEST, so that renewing never shortens. One statement finds and locks the cursors, because calls
 --             of log_leased_v1 and log_cursors_lock_v1 would double the cost.
 -- Tables:     log_consumers (update), queues (read), those of log_leased_v1 and job_renew_v1
 -- Locks, in order: the rows FOR UPDATE ascending by (partition_id, consumer_group), those of job_renew_v1.
 create or replace function queen.log_renew_lease_v2(p_worker text, p_seconds int, p_partition_ids uuid[] default null)
-returns table (renewed int, expires_at timestamptz, consumer_group text, partition_ids bytea)
+returns table (renewed int, expires_at timestamptz, consumer_group text, partition_ids bytea, job_ids bytea)
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -57,7 +58,7 @@ begin
         where c.ctid = r.place
         returning c.partition_id, c.consumer_group, c.lease_expires_at
     )
-    select count(*)::int, min(m.lease_expires_at), min(m.consumer_group), string_agg(uuid_send(m.partition_id), '')
+    select count(*)::int, min(m.lease_expires_at), min(m.consumer_group), string_agg(uuid_send(m.partition_id), ''), null::bytea
     from moved m;
 end
 $$;

@@ -4,7 +4,7 @@
 -- Tables:     log_jobs (update), log_groups, queues (read)
 -- Locks:      those of jobs_lease_lock_v1
 create or replace function queen.job_renew_v1(p_worker text, p_seconds int, out renewed int, out expires_at timestamptz,
-                                              out consumer_group text, out partition_ids bytea)
+                                              out consumer_group text, out partition_ids bytea, out job_ids bytea)
 language plpgsql
 as $$
 declare
@@ -21,10 +21,12 @@ begin
         update queen.log_jobs j
         set due_at = greatest(j.due_at, clock_timestamp() + make_interval(secs => p_seconds))
         where j.worker_id = p_worker and j.leased_at is not null and (j.due_at >= clock_timestamp()) is true
-        returning j.due_at
+        returning j.due_at, j.partition_id, j."offset"
     )
-    select count(*), min(m.due_at), v_cursor.consumer_group, uuid_send(v_cursor.partition_id)
-    into renewed, expires_at, consumer_group, partition_ids
+    select count(*), min(m.due_at), v_cursor.consumer_group, uuid_send(v_cursor.partition_id),
+           string_agg(uuid_send(queen.job_id_v1(m.partition_id, m."offset")), '' order by m."offset")
+               filter (where queen.job_partition_is_v1(m.partition_id))
+    into renewed, expires_at, consumer_group, partition_ids, job_ids
     from moved m;
 end
 $$;

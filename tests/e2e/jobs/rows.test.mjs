@@ -222,6 +222,7 @@ describe('an ack of a job', { concurrency: 4 }, () => {
         await batch.ack([['j0'], ['j1', 'failed']]);
         const { json } = await c.queen.extend(batch.leaseId, { seconds: HOUR });
         assert.ok(json.renewed === 1 && Date.parse(json.expiresAt) > Date.now() + 1000 * HOUR / 2, JSON.stringify(json));
+        assert.deepEqual(json.jobs, [batch.messages[2].partitionId]);
         await hastenJobs(c.queen, queue, 'running');
         assert.equal((await c.queen.extend(batch.leaseId)).json.success, false);
     });
