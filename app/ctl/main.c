@@ -128,9 +128,11 @@ static const struct command commands[] = {
      "--new-ids ignores the ids in the input. It waits 30 s for a full queue, or --max-wait "
      "SECONDS.",
      remote_command},
-    {TASK_MESSAGES, "work", "QUEUE... --group GROUP [--concurrency N] (--post URL | -- COMMAND...)",
+    {TASK_MESSAGES, "work",
+     "QUEUE... [--group GROUP] [--concurrency N] (--post URL | -- COMMAND...)",
      "Run a queue's jobs, by calling a URL or a command.\n"
      "Of several queues, earlier ones go first. --until-empty exits when nothing is left to run.\n"
+     "--group is optional while a queue has at most one. --yes adds another without a question.\n"
      "The payload is the request body or standard input. Ids, attempt and headers arrive as\n"
      "Queen-Job-* headers or QUEEN_JOB_* variables. A 2xx or exit code 0 completes the job.\n"
      "429 or 503 with Retry-After postpones it. Anything else fails it, and so does\n"

@@ -15,16 +15,12 @@ static bool consumer_add_call(struct consumer *consumer)
     TAILQ_INIT(&call->acked);
     call->older = consumer->calls;
     consumer->calls = call;
-    if (!client_open(&call->client, &consumer->options))
-        return false;
-    call->client.expected_warning = "\"next\""; /* a broker of 0.4.0 ignores that field */
-    return true;
+    return client_open(&call->client, &consumer->options);
 }
 
 bool consumer_open(struct consumer *consumer, const struct options *options)
 {
     *consumer = (struct consumer){
-        .group = options->value[OPT_GROUP],
         .outage = {.consequence = "waiting for the broker",
                    .recovery = "the broker is available again"},
         .options = *options,
@@ -80,6 +76,11 @@ static struct call *consumer_begin(struct consumer *consumer, enum call_kind kin
     buf_clear(&call->body);
     consumer->busy[kind]++;
     consumer->reserved += search.slots;
+    if (search.slots > 0)
+        search.source->reserved += search.slots;
+    /* A broker of 0.5.0 ignores the first. One of 0.4.0 ignores the second, and gets no batches. */
+    call->client.expected_warning =
+        search.slots > 0 && source_allows_batches(search.source) ? "batchRetries" : "\"next\"";
     return call;
 }
 
@@ -97,7 +98,16 @@ static void consumer_send(struct consumer *consumer, struct call *call, int64_t 
 void consumer_read_options(struct consumer *consumer, struct source *source)
 {
     struct call *call = consumer_begin(consumer, CALL_OPTIONS, (struct search){.source = source});
-    client_path(&call->client, "resources/queues/:?limit=1", source->name);
+    client_path(&call->client, "resources/queues/:?limit=2", source->name);
+    consumer_send(consumer, call, REQUEST_TIMEOUT_MS);
+}
+
+void consumer_read_groups(struct consumer *consumer, struct search search)
+{
+    struct call *call = consumer_begin(consumer, CALL_GROUPS, search);
+    client_path(&call->client, "consumer-groups?queue=:", search.source->name);
+    if (search.slots > 0)
+        client_parameter(&call->client, "consumerGroup", search.source->group);
     consumer_send(consumer, call, REQUEST_TIMEOUT_MS);
 }
 
@@ -105,7 +115,7 @@ void consumer_read_depth(struct consumer *consumer, struct search search)
 {
     struct call *call = consumer_begin(consumer, CALL_DEPTH, search);
     client_path(&call->client, "resources/queues/:/depth?limit=1&group=:", search.source->name,
-                consumer->group);
+                search.source->group);
     consumer_send(consumer, call, REQUEST_TIMEOUT_MS);
 }
 
@@ -123,8 +133,10 @@ void consumer_pop(struct consumer *consumer, struct search search, int wait_ms)
     client_path(
         client,
         "pop/queue/:?subscriptionMode=all&consumerGroup=:&batch=:&partitions=:&leaseSeconds=:",
-        search.source->name, consumer->group, batch, batch,
+        search.source->name, search.source->group, batch, batch,
         answer_format(&client->arena, "%lld", (long long)call->lease_s));
+    if (search_batch(search) > 1)
+        client_parameter(client, "batchRetries", "true");
     if (wait_ms > 0) {
         client_parameter(client, "wait", "true");
         client_parameter(client, "timeout", answer_format(&client->arena, "%d", wait_ms));
@@ -149,7 +161,7 @@ void consumer_ack(struct consumer *consumer, struct tasks *tasks, struct search 
     struct call *call = consumer_begin(consumer, CALL_ACK, search);
     struct buf *body = &call->body;
     BUF_PUT_LITERAL(body, "{\"consumerGroup\":");
-    json_write_string(body, slice_of(consumer->group));
+    json_write_string(body, slice_of(TAILQ_FIRST(tasks)->source->group));
     BUF_PUT_LITERAL(body, ",\"acknowledgments\":[");
     for (struct task *task; (task = task_take(tasks)) != NULL;) {
         task_write_ack(body, task);
@@ -161,6 +173,8 @@ void consumer_ack(struct consumer *consumer, struct tasks *tasks, struct search 
         call->lease_s = search.source->lease_s;
         BUF_PUT_LITERAL(body, ",\"next\":{\"subscriptionMode\":\"all\",\"queue\":");
         json_write_string(body, slice_of(search.source->name));
+        if (batch > 1)
+            BUF_PUT_LITERAL(body, ",\"batchRetries\":true");
         buf_printf(body, ",\"batch\":%zu,\"partitions\":%zu,\"leaseSeconds\":%lld}", batch, batch,
                    (long long)call->lease_s);
     }
@@ -187,9 +201,11 @@ static void consumer_end(struct consumer *consumer, struct call *call, CURLcode 
 {
     consumer->busy[call->kind]--;
     consumer->reserved -= call->search.slots;
+    if (call->search.slots > 0)
+        call->search.source->reserved -= call->search.slots;
     call->result = call_judge(call, code);
-    if (call->kind == CALL_OPTIONS)
-        return;
+    if (call->kind == CALL_OPTIONS && call->search.source->group != NULL)
+        return; /* the worker can do without them */
     if (call->result == CONSUMER_UNAVAILABLE ||
         (call->result == CONSUMER_REFUSED && call->kind == CALL_RENEWAL))
         outage_report(&consumer->outage, call->client.error.text);

@@ -13,6 +13,7 @@ enum {
 
 enum call_kind {
     CALL_OPTIONS,
+    CALL_GROUPS,
     CALL_DEPTH,
     CALL_POP,
     CALL_POLL,
@@ -50,7 +51,6 @@ struct call {
 };
 
 struct consumer {
-    const char *group;
     struct outage outage;
     size_t busy[CALL_KINDS]; /* calls that are under way */
     size_t reserved;         /* the slots of their searches */
@@ -69,8 +69,9 @@ void consumer_close(struct consumer *consumer);
 
 bool consumer_has_room(const struct consumer *consumer, enum call_kind kind);
 
-/* Each starts a call. */
+/* Each starts a call. The jobs and the search of an ack must have one group. */
 void consumer_read_options(struct consumer *consumer, struct source *source);
+void consumer_read_groups(struct consumer *consumer, struct search search);
 void consumer_read_depth(struct consumer *consumer, struct search search);
 void consumer_pop(struct consumer *consumer, struct search search, int wait_ms);
 void consumer_renew(struct consumer *consumer, const struct task *task);

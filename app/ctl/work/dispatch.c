@@ -3,8 +3,10 @@
 
 #include "ctl/work/deadline.h"
 #include "ctl/work/fetch.h"
+#include "ctl/work/isolation.h"
 #include "ctl/work/lease.h"
 #include "ctl/work/report.h"
+#include "ctl/work/setup.h"
 #include "ctl/work/stop.h"
 
 #include <stdlib.h>
@@ -12,10 +14,11 @@
 enum {
     BATCH_CALLS_MAX = 2, /* jobs that finish during these acks share the next one */
     BATCH_ITEMS_MAX = 250,
+    YIELD_MAX_MS = 60000,
+    ISOLATION_DELAY_MAX_S = 60,
 };
 
-bool dispatch_open(struct dispatch *dispatch, const struct options *options,
-                   const struct handler *handler)
+bool dispatch_open(struct dispatch *dispatch, const struct options *options)
 {
     size_t count = (size_t)options->argument_count + 1;
     *dispatch = (struct dispatch){
@@ -24,19 +27,23 @@ bool dispatch_open(struct dispatch *dispatch, const struct options *options,
         .slot_count = (size_t)options_number(options, OPT_CONCURRENCY, 1),
         .json = options->value[OPT_JSON] != NULL,
         .until_empty = options->value[OPT_UNTIL_EMPTY] != NULL,
+        .yes = options->value[OPT_YES] != NULL,
     };
     TAILQ_INIT(&dispatch->held);
     TAILQ_INIT(&dispatch->unacked);
     for (size_t i = 0; i < count; i++)
-        source_open(&dispatch->sources[i], options_operand(options, (int)i));
+        source_open(&dispatch->sources[i], options_operand(options, (int)i),
+                    options->value[OPT_GROUP], count > 1);
     /* A URL is not probed yet, because its server would log a connection without a request. */
-    pace_open(&dispatch->pace, handler->timeout_s, options->value[OPT_POST] == NULL);
+    reach_open(&dispatch->reach, options->value[OPT_POST] == NULL);
     return consumer_open(&dispatch->consumer, options);
 }
 
 void dispatch_close(struct dispatch *dispatch)
 {
     consumer_close(&dispatch->consumer);
+    for (size_t i = 0; i < dispatch->source_count; i++)
+        source_close(&dispatch->sources[i]);
     free(dispatch->sources);
 }
 
@@ -47,18 +54,47 @@ static void dispatch_await_ack(struct dispatch *dispatch, struct task *task)
 }
 
 /* Starts the job, or gives it back. */
-static void dispatch_hold(struct dispatch *dispatch, struct task *task, bool may_start)
+static void dispatch_start(struct dispatch *dispatch, struct task *task, bool may_start)
 {
-    TAILQ_INSERT_TAIL(&dispatch->held, task, held);
-    dispatch->occupied++;
+    task->waiting = false;
     task->running = may_start && !stop_reached(STOP_DRAIN);
     if (task->running) {
-        pace_start(&dispatch->pace, task);
+        pace_start(&task->source->pace, task, clock_mono_ms());
         slots_start(&dispatch->slots, task);
     } else {
         job_end(&task->job, may_start ? JOB_STOPPED : JOB_UNSTARTED, "the worker is stopping");
         dispatch_await_ack(dispatch, task);
     }
+}
+
+static void dispatch_hold(struct dispatch *dispatch, struct task *task, bool may_start)
+{
+    lease_note_delivery(task, &dispatch->held);
+    if (may_start && !isolation_admit(dispatch, task)) {
+        int64_t attempt = answer_int(task->job.message, "deliveryAttempt");
+        task->job.delay_s = attempt < ISOLATION_DELAY_MAX_S ? attempt : ISOLATION_DELAY_MAX_S;
+        may_start = false;
+    }
+    TAILQ_INSERT_TAIL(&dispatch->held, task, held);
+    dispatch->occupied++;
+    if (task->isolation == ISOLATION_NONE) {
+        dispatch_start(dispatch, task, may_start);
+        return;
+    }
+    task->waiting = true;
+    dispatch->isolated++;
+    report_note("the job %s of the queue %s will run alone, because it may have caused a crash",
+                answer_text(&task->job.arena, task->job.message, "transactionId"),
+                task->source->name);
+}
+
+static void dispatch_start_isolated(struct dispatch *dispatch)
+{
+    for (struct task *task = TAILQ_FIRST(&dispatch->held); task != NULL && dispatch->isolated > 0;
+         task = TAILQ_NEXT(task, held))
+        if (task->waiting && (stop_reached(STOP_DRAIN) || job_is_cancelled(&task->job) ||
+                              isolation_may_start(dispatch, task)))
+            dispatch_start(dispatch, task, !task->job.lease_lost);
 }
 
 static void dispatch_release(struct dispatch *dispatch, struct task *task, struct report report)
@@ -69,22 +105,36 @@ static void dispatch_release(struct dispatch *dispatch, struct task *task, struc
         report_job(&task->job, &report, dispatch->json);
     TAILQ_REMOVE(&dispatch->held, task, held);
     dispatch->occupied--;
+    dispatch->isolated -= task->isolation != ISOLATION_NONE;
     task_free(task);
+}
+
+/* With fewer slots than queues, a slowed queue leaves its slot for as long as it has used it. */
+static void dispatch_pace(const struct dispatch *dispatch, struct task *task)
+{
+    struct pace *pace = &task->source->pace;
+    uint64_t now_ms = clock_mono_ms();
+    pace_finish(pace, task, now_ms);
+    source_report_pace(task->source, task->job.throttle_s > 0);
+    if (pace->slowed && dispatch->slot_count < dispatch->source_count)
+        pace_pause(pace,
+                   now_ms + (task->duration_ms < YIELD_MAX_MS ? task->duration_ms : YIELD_MAX_MS));
 }
 
 static void dispatch_collect(struct dispatch *dispatch)
 {
     for (struct task *task; (task = slots_take_finished(&dispatch->slots)) != NULL;) {
         task->running = false;
-        pace_finish(&dispatch->pace, task);
+        reach_finish(&dispatch->reach, task);
         if (task->source == NULL) {
-            dispatch->probing = false;
             task_free(task);
-        } else if (task->job.lease_lost) {
-            dispatch_release(dispatch, task, (struct report){.ack_error = "its lease has ended"});
-        } else {
-            dispatch_await_ack(dispatch, task);
+            continue;
         }
+        dispatch_pace(dispatch, task);
+        if (task->job.lease_lost)
+            dispatch_release(dispatch, task, (struct report){.ack_error = "its lease has ended"});
+        else
+            dispatch_await_ack(dispatch, task);
     }
 }
 
@@ -95,13 +145,16 @@ static bool dispatch_send_ack(struct dispatch *dispatch)
     struct consumer *consumer = &dispatch->consumer;
     struct tasks batch = TAILQ_HEAD_INITIALIZER(batch);
     size_t count = 0;
+    const char *group = NULL;
     bool repeats = false, alone = false;
     for (struct task *next, *task = TAILQ_FIRST(&dispatch->unacked);
          task != NULL && !alone && count < BATCH_ITEMS_MAX; task = next) {
         next = TAILQ_NEXT(task, step);
         bool shares = task->repeated || source_allows_batches(task->source);
-        if (!consumer_is_due(consumer, task->ack_due_ms))
+        if (!consumer_is_due(consumer, task->ack_due_ms) ||
+            (group != NULL && strcmp(group, task->source->group) != 0))
             continue;
+        group = task->source->group;
         if (count == 0 && shares && consumer->busy[CALL_ACK] >= BATCH_CALLS_MAX)
             return false;
         TAILQ_REMOVE(&dispatch->unacked, task, step);
@@ -112,9 +165,10 @@ static bool dispatch_send_ack(struct dispatch *dispatch)
     }
     if (count > 0)
         consumer_ack(consumer, &batch,
-                     fetch_with_ack(dispatch, repeats ? 0
-                                              : alone ? 1
-                                                      : SIZE_MAX));
+                     fetch_with_ack(dispatch, group,
+                                    repeats ? 0
+                                    : alone ? 1
+                                            : SIZE_MAX));
     return count > 0;
 }
 
@@ -128,7 +182,24 @@ static void dispatch_pass_slot(struct dispatch *dispatch, struct task *task, str
     follower->job.lease_end_ms = task->job.lease_end_ms;
     follower->renew_due_ms = task->renew_due_ms;
     /* The answer to a repeat does not tell whether the first ack released the lease. */
-    dispatch_hold(dispatch, follower, !task->repeated && !dispatch->pace.slowed);
+    dispatch_hold(dispatch, follower, !task->repeated && !task->source->pace.slowed);
+}
+
+static void dispatch_confirm(struct dispatch *dispatch, struct task *task, struct json_value item)
+{
+    struct job *job = &task->job;
+    struct source *source = task->source;
+    bool dead = answer_is_true(item, "dlq");
+    uint64_t ready_ms = clock_mono_ms() + (uint64_t)(job->delay_s + 1) * SECOND_MS;
+    if (job->outcome == JOB_UNSTARTED && task->number > 0) /* only now does the job wait */
+        reach_report(&dispatch->reach, job);
+    if ((job->outcome == JOB_UNAVAILABLE || job->outcome == JOB_UNSTARTED) &&
+        source->returned_ms < ready_ms)
+        source->returned_ms = ready_ms;
+    if (dead)
+        pace_note_death(&source->pace, task);
+    dispatch_pass_slot(dispatch, task, item);
+    dispatch_release(dispatch, task, (struct report){.dead = dead});
 }
 
 /* An ack is repeated for as long as the lease can last. */
@@ -143,9 +214,7 @@ static void dispatch_end_ack(struct dispatch *dispatch, struct call *call)
         dispatch->occupied += task->follower == NULL;
         enum consumer_result result = consumer_judge_ack(&dispatch->consumer, call, item);
         if (result == CONSUMER_DONE) {
-            pace_acked(&dispatch->pace, task);
-            dispatch_pass_slot(dispatch, task, item);
-            dispatch_release(dispatch, task, (struct report){.dead = answer_is_true(item, "dlq")});
+            dispatch_confirm(dispatch, task, item);
         } else if (result == CONSUMER_REFUSED || clock_mono_ms() >= task->ack_end_ms ||
                    stop_reached(STOP_ABORT)) {
             dispatch_release(dispatch, task, (struct report){.ack_error = call->client.error.text});
@@ -162,7 +231,9 @@ static void dispatch_receive(void *context, struct call *call)
     struct dispatch *dispatch = context;
     struct tasks found = TAILQ_HEAD_INITIALIZER(found);
     if (call->kind == CALL_OPTIONS)
-        source_learn(call->search.source, &call->client, call->start_ms);
+        setup_receive_options(dispatch, call);
+    else if (call->kind == CALL_GROUPS && call->search.slots == 0)
+        setup_receive_groups(dispatch, call);
     else if (call->kind == CALL_RENEWAL)
         lease_end_renewal(call, &dispatch->held);
     else if (call->kind == CALL_ACK)
@@ -173,15 +244,6 @@ static void dispatch_receive(void *context, struct call *call)
         dispatch_hold(dispatch, task, true);
 }
 
-static void dispatch_probe(struct dispatch *dispatch)
-{
-    if (!dispatch->pace.unreachable || dispatch->probing ||
-        !consumer_is_due(&dispatch->consumer, dispatch->pace.due_ms))
-        return;
-    dispatch->probing = true;
-    slots_start(&dispatch->slots, mem_zalloc(sizeof(struct task)));
-}
-
 void *dispatch_run(void *argument)
 {
     struct dispatch *dispatch = argument;
@@ -189,14 +251,16 @@ void *dispatch_run(void *argument)
     do {
         consumer_wait(consumer, dispatch_receive, dispatch);
         dispatch_collect(dispatch);
+        dispatch_start_isolated(dispatch);
         lease_renew_due(consumer, &dispatch->held);
         while (consumer_has_room(consumer, CALL_ACK) && dispatch_send_ack(dispatch))
             continue;
         if (!stop_reached(STOP_DRAIN)) {
-            dispatch_probe(dispatch);
-            fetch_start(dispatch);
+            reach_probe(&dispatch->reach, &dispatch->slots);
+            if (setup_read(dispatch))
+                fetch_start(dispatch);
         }
     } while (!stop_reached(STOP_DRAIN) || !TAILQ_EMPTY(&dispatch->held) || consumer->reserved > 0 ||
-             dispatch->probing);
+             dispatch->reach.probing);
     return NULL;
 }

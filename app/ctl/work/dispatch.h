@@ -3,19 +3,19 @@
 #ifndef CTL_WORK_DISPATCH_H
 #define CTL_WORK_DISPATCH_H
 
-#include "ctl/work/pace.h"
+#include "ctl/work/reach.h"
 #include "ctl/work/slot.h"
 
 struct dispatch {
     struct source *sources; /* earlier ones first */
     size_t source_count, slot_count;
-    bool json, until_empty;
+    bool json, until_empty, yes;
     struct consumer consumer;
     struct slots slots;
-    struct pace pace;
-    bool probing;
+    struct reach reach;
     struct tasks held;    /* from their pop to the answer to their ack */
     struct tasks unacked; /* those of them that wait for a request */
+    size_t isolated;      /* those of them that run alone, or wait to */
     size_t occupied;      /* slots; a job frees its own while its ack is under way */
 
     /* Of fetch.c. */
@@ -29,8 +29,7 @@ struct dispatch {
 };
 
 /* Does not open the slots. Prints the reason on failure. Call dispatch_close() either way. */
-MUST_CHECK bool dispatch_open(struct dispatch *dispatch, const struct options *options,
-                              const struct handler *handler);
+MUST_CHECK bool dispatch_open(struct dispatch *dispatch, const struct options *options);
 void dispatch_close(struct dispatch *dispatch);
 
 /* A thread's function. It returns when the worker stops and holds no job. */

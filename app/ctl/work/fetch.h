@@ -2,17 +2,17 @@
  * it may get, so no job waits in the worker for one.
  *
  * A search asks the queues in their order, without waiting, until one has jobs. When a search has
- * found nothing, each queue gets one long poll. */
+ * found nothing, each queue gets one long poll. Both pass over a queue that must pause. */
 #ifndef CTL_WORK_FETCH_H
 #define CTL_WORK_FETCH_H
 
 #include "ctl/work/dispatch.h"
 
-/* Starts the search or the polls that free slots call for, and reads the queues' options. */
+/* Starts the search or the polls that free slots call for. */
 void fetch_start(struct dispatch *dispatch);
 
-/* The search that an ack is to begin, for at most this many jobs. */
-struct search fetch_with_ack(struct dispatch *dispatch, size_t most);
+/* The search that an ack of this group is to begin, for at most this many jobs. */
+struct search fetch_with_ack(struct dispatch *dispatch, const char *group, size_t most);
 
 /* Appends the jobs that the call has brought, or continues its search. */
 void fetch_receive(struct dispatch *dispatch, const struct call *call, struct tasks *found);

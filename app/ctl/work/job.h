@@ -20,6 +20,13 @@ enum job_outcome {
     JOB_STOPPED,     /* the worker is stopping, or has lost the lease */
 };
 
+/* The kinds of JOB_UNAVAILABLE. */
+enum job_fault {
+    FAULT_CRASH,   /* 502 or a broken connection */
+    FAULT_REFUSAL, /* 503 */
+    FAULT_TIMEOUT, /* 504: the job may have run to its end */
+};
+
 struct job {
     struct arena arena;
     struct json_value message; /* as the pop gave it, in the arena */
@@ -31,9 +38,10 @@ struct job {
 
     /* The handler's result. */
     enum job_outcome outcome;
+    enum job_fault fault;
     struct buf error; /* any bytes; empty for a completed job */
     int64_t delay_s;
-    int64_t throttle_s; /* postponed, and the whole worker is asked to pause this long */
+    int64_t throttle_s; /* postponed, and its whole queue is asked to pause this long */
 };
 
 void job_free(struct job *job);

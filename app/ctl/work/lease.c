@@ -1,5 +1,4 @@
-/* When a lease is renewed, and when it is lost. If a seek ends only some jobs of a lease, the
- * renewal does not say which. Those run on, and their acks tell. */
+/* When a lease is renewed, and when a job has lost it. */
 #include "ctl/work/lease.h"
 
 #include "ctl/work/deadline.h"
@@ -30,8 +29,28 @@ void lease_renew_due(struct consumer *consumer, const struct tasks *held)
     }
 }
 
+/* A lease of ordered messages has no list, and neither has any lease of a broker of 0.5.0. */
+static bool renewal_lists(struct slice jobs, const struct task *task)
+{
+    struct slice own = answer_get(task->job.message, "partitionId").raw;
+    return jobs.n == 0 || memmem(jobs.p, jobs.n, own.p, own.n) != NULL;
+}
+
+void lease_note_delivery(const struct task *delivered, const struct tasks *held)
+{
+    if (answer_int(delivered->job.message, "deliveryAttempt") <= 1)
+        return;
+    struct slice partition = answer_get(delivered->job.message, "partitionId").raw;
+    for (struct task *task = TAILQ_FIRST(held); task != NULL; task = TAILQ_NEXT(task, held))
+        if (task->id == delivered->id && (task->running || task->waiting) &&
+            slice_equal(partition, answer_get(task->job.message, "partitionId").raw))
+            task->job.lease_lost = true;
+}
+
 void lease_end_renewal(const struct call *call, const struct tasks *held)
 {
+    bool renewed = answer_is_true(call->client.answer, "success");
+    struct slice jobs = answer_get(call->client.answer, "jobs").raw;
     for (struct task *task = TAILQ_FIRST(held); task != NULL; task = TAILQ_NEXT(task, held)) {
         if (strcmp(task->lease_id, call->lease_id) != 0)
             continue;
@@ -39,9 +58,10 @@ void lease_end_renewal(const struct call *call, const struct tasks *held)
         if (call->result != CONSUMER_DONE)
             task->renew_due_ms =
                 clock_mono_ms() + (pause_ms < CONSUMER_REPEAT_MS ? pause_ms : CONSUMER_REPEAT_MS);
-        else if (answer_is_true(call->client.answer, "success"))
+        else if (renewed && renewal_lists(jobs, task))
             lease_confirm(task, call->start_ms);
-        else if (task->running) /* otherwise its own ack may have ended the lease */
+        else if (task->running ||
+                 task->waiting) /* otherwise its own ack may have ended the lease */
             task->job.lease_lost = true;
     }
 }

@@ -12,12 +12,17 @@ void outage_report(struct outage *outage, const char *reason)
     if (outage->reported_ms != 0 && now_ms - outage->reported_ms < REPEAT_MS)
         return;
     outage->reported_ms = now_ms;
-    report_note("%s; %s", reason, outage->consequence);
+    if (outage->queue != NULL)
+        report_note("%s; %s (queue %s)", reason, outage->consequence, outage->queue);
+    else
+        report_note("%s; %s", reason, outage->consequence);
 }
 
 void outage_end(struct outage *outage)
 {
-    if (outage->reported_ms != 0)
+    if (outage->reported_ms != 0 && outage->queue != NULL)
+        report_note("%s (queue %s)", outage->recovery, outage->queue);
+    else if (outage->reported_ms != 0)
         report_note("%s", outage->recovery);
     outage->reported_ms = 0;
 }

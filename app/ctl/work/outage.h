@@ -7,8 +7,13 @@
 
 struct outage {
     const char *consequence, *recovery; /* the texts after a reason, and at the end */
+    const char *queue;                  /* to be named in each line, or NULL */
     uint64_t reported_ms;               /* 0 = there is no outage */
 };
+
+#define OUTAGE_OF_HANDLER                                                                          \
+    ((struct outage){.consequence = "jobs wait, and use no retries",                               \
+                     .recovery = "the handler is available again"})
 
 /* Prints the reason when the outage begins, and then once a minute. */
 void outage_report(struct outage *outage, const char *reason);

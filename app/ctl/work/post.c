@@ -155,6 +155,7 @@ static void exchange_judge_answer(const struct exchange *exchange, const struct 
         return;
     }
     job_end(job, status >= 502 && status <= 504 ? JOB_UNAVAILABLE : JOB_FAILED, "HTTP %ld", status);
+    job->fault = status == 504 ? FAULT_TIMEOUT : status == 503 ? FAULT_REFUSAL : FAULT_CRASH;
     exchange_quote_redirect(exchange, post);
     job->delay_s = exchange_delay_s(exchange);
     if (job->delay_s > 0 && (status == 429 || status == 503))

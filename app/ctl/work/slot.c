@@ -1,17 +1,43 @@
 /* Hands tasks to the slots' threads, and back. */
 #include "ctl/work/slot.h"
 
+#include "ctl/work/deadline.h"
+#include "ctl/work/stop.h"
+
 #include <stdlib.h>
 
-static void slot_handle(const struct handler *handler, struct task *task)
+/* The connections of a handler that dies all break within this time. */
+enum { CRASH_SPREAD_MS = 250 };
+
+static void slot_handle_job(struct slots *slots, struct task *task)
+{
+    const struct handler *handler = slots->handler;
+    struct job *job = &task->job;
+    uint64_t start_ms = clock_mono_ms();
+    unsigned crashes = slots->crashes, shared_crashes = slots->shared_crashes;
+    slots->running++;
+    handler->run(handler, job);
+    task->duration_ms = clock_mono_ms() - start_ms;
+    task->answered =
+        job->outcome != JOB_UNAVAILABLE && job->outcome != JOB_UNSTARTED &&
+        job->outcome != JOB_STOPPED &&
+        (handler->timeout_s == 0 || task->duration_ms < (uint64_t)handler->timeout_s * SECOND_MS);
+    bool crashed = job->outcome == JOB_UNAVAILABLE && job->fault == FAULT_CRASH;
+    bool first = crashed && slots->crashes++ == crashes;
+    if (crashed && !first)
+        slots->shared_crashes++;
+    if (--slots->running > 0 && first)
+        stop_sleep(STOP_ABORT, CRASH_SPREAD_MS);
+    task->shared_crash = crashed && slots->shared_crashes != shared_crashes;
+}
+
+static void slot_handle(struct slots *slots, struct task *task)
 {
     struct err err;
-    uint64_t start_ms = clock_mono_ms();
     if (task->source != NULL)
-        handler->run(handler, &task->job);
-    else if (!handler->probe(handler, &err))
+        slot_handle_job(slots, task);
+    else if (!slots->handler->probe(slots->handler, &err))
         job_end(&task->job, JOB_UNSTARTED, "%s", err.text);
-    task->duration_ms = clock_mono_ms() - start_ms;
 }
 
 /* NULL when the slots close. */
@@ -29,7 +55,7 @@ static void *slot_run(void *argument)
 {
     struct slots *slots = argument;
     for (struct task *task; (task = slot_await_task(slots)) != NULL;) {
-        slot_handle(slots->handler, task);
+        slot_handle(slots, task);
         pthread_mutex_lock(&slots->lock);
         bool first = TAILQ_EMPTY(&slots->finished);
         TAILQ_INSERT_TAIL(&slots->finished, task, step);

@@ -12,7 +12,8 @@ struct slots {
     struct consumer *consumer; /* is woken when a task has finished */
     pthread_t *threads;
     size_t count;
-    pthread_mutex_t lock; /* guards the members below */
+    atomic_uint running, crashes, shared_crashes; /* jobs; the last two only rise */
+    pthread_mutex_t lock;                         /* guards the members below */
     pthread_cond_t changed;
     struct tasks given, finished;
     bool closing;

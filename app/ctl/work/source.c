@@ -9,17 +9,40 @@ enum {
     LEASE_DEFAULT_S = 60,     /* that of a queue which a pop creates */
     LEASE_MAX_S = 30 * 86400, /* the longest renewal */
     DELAY_MAX_DEFAULT_S = 300,
-    READ_MIN_MS = 10000,
     READ_PAUSE_FACTOR = 100, /* the read is slow on a queue with very many partitions */
     ORDERED_MS = 60000,
 };
 
-void source_open(struct source *source, const char *name)
+void source_open(struct source *source, const char *name, const char *group, bool several)
 {
-    *source = (struct source){.name = name,
-                              .lease_s = LEASE_DEFAULT_S,
-                              .delay_max_s = DELAY_MAX_DEFAULT_S,
-                              .ordered_ms = NEVER};
+    *source = (struct source){
+        .name = name,
+        .group = group,
+        .outage = OUTAGE_OF_HANDLER,
+        .throttle = {.consequence = "slowing down", .recovery = "back at full speed"},
+        .lease_s = LEASE_DEFAULT_S,
+        .delay_max_s = DELAY_MAX_DEFAULT_S,
+        .ordered_ms = NEVER,
+    };
+    source->outage.queue = source->throttle.queue = several ? name : NULL;
+}
+
+void source_close(struct source *source)
+{
+    suspects_free(&source->pace.suspects);
+    arena_free(&source->arena);
+}
+
+void source_report_pace(struct source *source, bool throttled)
+{
+    if (!source->pace.slowed) {
+        outage_end(&source->outage);
+        outage_end(&source->throttle);
+    } else if (throttled) {
+        outage_report(&source->throttle, "the handler asks for a pause");
+    } else if (source->pace.rounds > 1) {
+        outage_report(&source->outage, "the handler is unavailable");
+    }
 }
 
 void source_learn(struct source *source, const struct client *client, uint64_t start_ms)
@@ -30,7 +53,7 @@ void source_learn(struct source *source, const struct client *client, uint64_t s
                     source->name);
     source->missing = client->exit_code == CTL_NOT_FOUND;
     source->asked = true;
-    source->read_due_ms = clock_mono_ms() + READ_MIN_MS;
+    source->read_due_ms = clock_mono_ms() + SOURCE_READ_MS;
     struct json_value options = answer_get(client->answer, "options");
     int64_t lease_s = answer_int(options, "leaseTime");
     int64_t delay_ms = answer_int(options, "retryDelayMax");
@@ -42,7 +65,10 @@ void source_learn(struct source *source, const struct client *client, uint64_t s
     source->delay_max_s = delay_ms > 0 ? (delay_ms - 1) / SECOND_MS + 1 : DELAY_MAX_DEFAULT_S;
     source->leases_jobs = slice_is(answer_get(options, "leaseScope").raw, "\"message\"") &&
                           answer_int(options, "spread") == 0;
-    source->rate_limited = answer_has(options, "rateLimit") && !answer_is_true(options, "paused");
+    source->rate_limited = answer_has(options, "rateLimit");
+    source->paused = answer_is_true(options, "paused");
+    source->priority = answer_int(options, "priority");
+    source->max_deliveries = answer_int(options, "maxDeliveries");
 }
 
 void source_ask_again(struct source *source, uint64_t at_ms)

@@ -3,21 +3,38 @@
 #define CTL_WORK_SOURCE_H
 
 #include "ctl/remote/client.h"
+#include "ctl/work/outage.h"
+#include "ctl/work/pace.h"
+
+enum { SOURCE_READ_MS = 10000 }; /* the least time between reads of the options */
 
 struct source {
     const char *name;
-    int64_t lease_s;      /* a pop does not tell its lease's length, so the worker names it */
-    int64_t delay_max_s;  /* retryDelayMax */
-    bool leases_jobs;     /* each message for Default has a lease of its own */
-    bool rate_limited;    /* a pop may be empty although jobs are ready */
-    bool asked;           /* a request for the options has ended, with any result */
+    const char *group; /* NULL until it is chosen */
+    struct arena arena;
+    struct pace pace;
+    struct outage outage, throttle;
+    size_t reserved;      /* slots, by its requests that are under way */
+    uint64_t returned_ms; /* when all jobs that were given back are ready again */
+    int64_t priority, max_deliveries;
+    int64_t lease_s;     /* a pop does not tell its lease's length, so the worker names it */
+    int64_t delay_max_s; /* retryDelayMax */
+    bool leases_jobs;    /* each message for Default has a lease of its own */
+    bool rate_limited;   /* a pop may be empty although jobs are ready */
+    bool paused;
+    bool asked;           /* it has a group, and a read of its options has ended in any way */
     bool missing, known;  /* by the last answer, and by any */
     uint64_t read_due_ms; /* when to read the options again; NEVER during the request */
     uint64_t poll_due_ms; /* the earliest start of a long poll; NEVER during one */
     uint64_t ordered_ms;  /* until when ordered messages are expected; NEVER before any message */
 };
 
-void source_open(struct source *source, const char *name);
+/* `group` may be NULL. `several`: the worker has other queues too. */
+void source_open(struct source *source, const char *name, const char *group, bool several);
+void source_close(struct source *source);
+
+/* Says so if the queue has been slowed, or is no longer. */
+void source_report_pace(struct source *source, bool throttled);
 
 /* Takes the options from the client's last answer, which may be a failure. */
 void source_learn(struct source *source, const struct client *client, uint64_t start_ms);

@@ -7,6 +7,9 @@
 
 #include <stdlib.h>
 
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 void task_read_pop(struct tasks *tasks, struct source *source, struct json_value answer,
                    int64_t lease_s)
 {
@@ -21,6 +24,9 @@ void task_read_pop(struct tasks *tasks, struct source *source, struct json_value
         task->job.message.raw = arena_copy(&task->job.arena, message.raw);
         task->job.lease_s = lease_s;
         task->source = source;
+        struct slice id = answer_get(message, "id").raw;
+        task->id = XXH3_64bits(id.p, id.n);
+        task->expiries = answer_int(message, "leaseExpiries");
         task->lease_id = answer_text(&task->job.arena, message, "leaseId");
         task->ordered = source_note_message(source, message, follows);
         lease_confirm(task, clock_mono_ms());
@@ -55,11 +61,11 @@ void task_write_ack(struct buf *body, const struct task *task)
         buf_printf(body, ",\"%s\":", ids[i]);
         buf_put_slice(body, answer_get(job->message, ids[i]).raw);
     }
-    if (job->outcome == JOB_FAILED || job->outcome == JOB_DEAD) {
+    if (job->outcome == JOB_FAILED || job->outcome == JOB_DEAD || job->outcome == JOB_UNAVAILABLE) {
         BUF_PUT_LITERAL(body, ",\"error\":");
         json_write_string(body, buf_slice(&job->error));
     }
-    if (job->outcome == JOB_POSTPONED || job->outcome == JOB_UNAVAILABLE)
+    if (job->delay_s > 0 && strcmp(statuses[job->outcome], "retry") == 0)
         buf_printf(body, ",\"delaySeconds\":%lld", (long long)job->delay_s);
     buf_putc(body, '}');
 }

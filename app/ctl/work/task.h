@@ -7,14 +7,27 @@
 
 #include <sys/queue.h>
 
+/* Where no other job may run beside it. */
+enum isolation {
+    ISOLATION_NONE,
+    ISOLATION_QUEUE, /* so that an outage of one queue does not hold up the others */
+    ISOLATION_WORKER,
+};
+
 struct task {
     struct job job;        /* its arena and result belong to a slot while `running` */
     struct source *source; /* NULL = no job, but a probe of the handler */
     const char *lease_id;  /* the jobs of one pop share it */
     bool ordered;          /* it holds up the later messages of its partition */
+    uint64_t id;           /* a hash of the message's id */
+    int64_t expiries;      /* of its earlier leases */
+    enum isolation isolation;
+    bool waiting; /* until it is alone */
     bool running;
+    bool answered;                   /* the handler itself ended it, in time */
+    bool shared_crash;               /* it ended with FAULT_CRASH, and so did a job beside it */
     bool repeated;                   /* an earlier ack was not confirmed */
-    uint64_t number;                 /* rises with each job that starts */
+    uint64_t number;                 /* rises with each job of its queue that starts */
     uint64_t duration_ms;            /* of its handler */
     uint64_t renew_due_ms;           /* NEVER during a renewal */
     uint64_t ack_due_ms, ack_end_ms; /* the earliest and the latest time to repeat its ack */

@@ -10,6 +10,7 @@
 #include "ctl/work/runner.h"
 #include "ctl/work/stop.h"
 
+#include <ctype.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -33,19 +34,47 @@ static bool work_check_queues(const struct options *options)
     return options_check_operands(options, "queue name");
 }
 
+/* Whether the word begins with # and stands without quotes in the service's ARGUMENTS. */
+static bool word_starts_comment(const char *word)
+{
+    const char *line = getenv("ARGUMENTS");
+    if (*word != '#' || line == NULL)
+        return false;
+    for (const char *at = line; (at = strstr(at, word)) != NULL; at++)
+        if (at > line && isblank((unsigned char)at[-1]))
+            return true;
+    return false;
+}
+
+/* systemd passes a comment at the end of a line on as arguments. A command may well mean one such
+ * as #channel. */
+static bool work_check_comments(const struct options *options, char *const *command)
+{
+    bool found = false;
+    for (int i = 0; i < options->argument_count; i++)
+        found |=
+            strcmp(options->arguments[i], "#") == 0 || word_starts_comment(options->arguments[i]);
+    for (; command != NULL && *command != NULL; command++)
+        found |= strcmp(*command, "#") == 0 && word_starts_comment(*command);
+    return !found ||
+           terminal_error(
+               "# does not start a comment in ARGUMENTS; put the comment on a line of its own");
+}
+
 /* *command is what follows "--", or NULL. */
 static bool work_parse(int argc, char **argv, struct options *options, char ***command)
 {
-    static const struct syntax syntax = {1, OPTIONS_ANY_NUMBER,
-                                         OPT(CONCURRENCY) | OPT(POST) | OPT(TIMEOUT) |
-                                             OPT(SECRET_FILE) | OPT(HEADER) | OPT(DEAD_ON) |
-                                             OPT(LATER_ON) | OPT(UNTIL_EMPTY),
-                                         OPT(GROUP)};
+    static const struct syntax syntax = {
+        1, OPTIONS_ANY_NUMBER,
+        OPT(CONCURRENCY) | OPT(POST) | OPT(TIMEOUT) | OPT(SECRET_FILE) | OPT(HEADER) |
+            OPT(DEAD_ON) | OPT(LATER_ON) | OPT(UNTIL_EMPTY) | OPT(GROUP) | OPT(YES),
+        0};
     int own = 1;
     while (own < argc && strcmp(argv[own], "--") != 0)
         own++;
     *command = own + 1 < argc ? argv + own + 1 : NULL;
-    if (!options_parse(&syntax, own, argv, options) || !work_check_queues(options))
+    if (!options_parse(&syntax, own, argv, options) || !work_check_comments(options, *command) ||
+        !work_check_queues(options))
         return false;
     if ((*command != NULL) == (options->value[OPT_POST] != NULL))
         return terminal_error("work needs either --post URL or a command after --");
@@ -84,8 +113,10 @@ static void work_announce(const struct dispatch *dispatch)
     struct buf names = {0};
     for (size_t i = 0; i < dispatch->source_count; i++)
         buf_printf(&names, "%s%s", i > 0 ? ", " : "", dispatch->sources[i].name);
-    terminal_note("queenctl: working on %.*s for the group %s, %zu at a time", SLICE_ARGS(names),
-                  dispatch->consumer.group, dispatch->slot_count);
+    if (dispatch->sources->group != NULL)
+        buf_printf(&names, " for the group %s", dispatch->sources->group);
+    terminal_note("queenctl: working on %.*s, %zu at a time", SLICE_ARGS(names),
+                  dispatch->slot_count);
     buf_free(&names);
 }
 
@@ -118,7 +149,7 @@ static int work_consume(const struct options *options, struct handler *handler)
     handler->timeout_s = options_number(options, OPT_TIMEOUT, TIMEOUT_DEFAULT_S);
     (void)signal(SIGPIPE, SIG_IGN);
     work_use_small_stacks();
-    bool well = dispatch_open(&dispatch, options, handler) &&
+    bool well = dispatch_open(&dispatch, options) &&
                 work_reserve_files(dispatch.slot_count, dispatch.source_count) &&
                 stop_watch_signals();
     if (well) {

@@ -1,0 +1,167 @@
+/* The choice of a queue's group, and the warnings about its options. */
+#include "ctl/work/setup.h"
+
+#include "base/exit_code.h"
+#include "ctl/remote/terminal.h"
+#include "ctl/work/deadline.h"
+#include "ctl/work/report.h"
+#include "ctl/work/stop.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <unistd.h>
+
+enum { QUESTION_TICK_MS = 100 };
+
+bool setup_read(struct dispatch *dispatch)
+{
+    bool asked = true;
+    for (size_t i = 0; i < dispatch->source_count; i++) {
+        struct source *source = &dispatch->sources[i];
+        if (consumer_is_due(&dispatch->consumer, source->read_due_ms) &&
+            consumer_has_room(&dispatch->consumer, CALL_OPTIONS)) {
+            source->read_due_ms = NEVER;
+            consumer_read_options(&dispatch->consumer, source);
+        }
+        asked &= source->asked;
+    }
+    return asked;
+}
+
+static void setup_check_concurrency(const struct dispatch *dispatch, const struct source *source,
+                                    struct json_value queue)
+{
+    struct json_iter partitions = answer_each(queue, "partitions");
+    for (struct json_value partition; json_next(&partitions, &partition);)
+        if (!slice_is(answer_get(partition, "name").raw, "\"Default\""))
+            return;
+    if (dispatch->slot_count > 1 && !source->leases_jobs &&
+        answer_int(queue, "options.spread") == 0)
+        report_note(
+            "warning: the queue %s runs one job of each partition at a time, whatever "
+            "--concurrency is; for parallel jobs, use queenctl configure QUEUE profile=jobs",
+            source->name);
+}
+
+static void setup_check_priority(const struct dispatch *dispatch, const struct source *source)
+{
+    for (size_t i = 0; i < dispatch->source_count; i++) {
+        const struct source *other = &dispatch->sources[i];
+        const struct source *first = other < source ? other : source;
+        const struct source *second = other < source ? source : other;
+        if (other->known && first->priority < second->priority) {
+            report_note("warning: the queue %s goes before %s because it is named first, although "
+                        "its priority is lower",
+                        first->name, second->name);
+            return;
+        }
+    }
+}
+
+static void setup_fail(struct source *source, const struct call *call)
+{
+    source->asked = false;
+    source->read_due_ms = clock_mono_ms() + SECOND_MS;
+    if (call->result == CONSUMER_UNAVAILABLE)
+        return;
+    bool missing = call->client.exit_code == CTL_NOT_FOUND;
+    stop_with_failure(missing ? CTL_USAGE : call->client.exit_code);
+    if (missing)
+        report_note("the queue %s does not exist, so --group is required; check the name, or "
+                    "create it with queenctl configure QUEUE profile=jobs",
+                    source->name);
+    else
+        report_note("cannot find the group of the queue %s: %s", source->name,
+                    call->client.error.text);
+}
+
+void setup_receive_options(struct dispatch *dispatch, const struct call *call)
+{
+    struct source *source = call->search.source;
+    bool known = source->known;
+    if (source->group == NULL && call->result != CONSUMER_DONE) {
+        setup_fail(source, call);
+        return;
+    }
+    source_learn(source, &call->client, call->start_ms);
+    if (source->known && !known) {
+        setup_check_concurrency(dispatch, source, call->client.answer);
+        setup_check_priority(dispatch, source);
+    }
+    bool has_jobs = source->leases_jobs ||
+                    slice_is(answer_get(call->client.answer, "options.profile").raw, "\"jobs\"");
+    if (source->group == NULL || (has_jobs && !known)) {
+        source->asked = false;
+        source->read_due_ms = NEVER;
+        consumer_read_groups(&dispatch->consumer, (struct search){.source = source});
+    }
+}
+
+/* Another thread takes the signals, so a blocking read would outlast Ctrl-C. */
+static bool setup_confirm(void)
+{
+    struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+    (void)fputs("Continue? [y/N] ", stderr);
+    while (poll(&input, 1, QUESTION_TICK_MS) <= 0)
+        if (stop_reached(STOP_DRAIN))
+            return false;
+    return terminal_read_consent();
+}
+
+static void setup_warn_of_group(const struct dispatch *dispatch, struct source *source,
+                                const char *others)
+{
+    const char *warning =
+        answer_format(&source->arena,
+                      "warning: the job queue %s has no group %s, only %s; a new group runs every "
+                      "stored job again, also the finished ones",
+                      source->name, source->group, others);
+    if (dispatch->yes || !TAILQ_EMPTY(&dispatch->held) || !isatty(STDERR_FILENO) ||
+        tcgetpgrp(STDIN_FILENO) != getpgrp()) {
+        report_note("%s", warning);
+        return;
+    }
+    terminal_note("queenctl: %s", warning);
+    if (!setup_confirm())
+        stop_with_failure(CTL_FAILED);
+}
+
+void setup_receive_groups(const struct dispatch *dispatch, const struct call *call)
+{
+    struct source *source = call->search.source;
+    source->asked = true;
+    source->read_due_ms = clock_mono_ms() + SOURCE_READ_MS;
+    if (call->result != CONSUMER_DONE && source->group == NULL)
+        setup_fail(source, call);
+    else if (call->result != CONSUMER_DONE)
+        report_note("cannot check --group for the queue %s: %s", source->name,
+                    call->client.error.text);
+    if (call->result != CONSUMER_DONE || stop_reached(STOP_DRAIN))
+        return;
+
+    struct buf list = {0};
+    size_t count = 0;
+    bool exists = false;
+    struct json_iter groups = answer_each(call->client.answer, "");
+    for (struct json_value group; json_next(&groups, &group);) {
+        const char *name = answer_text(&source->arena, group, "name");
+        exists |= source->group != NULL && strcmp(name, source->group) == 0;
+        buf_printf(&list, "%s%s", count++ > 0 ? ", " : "", name);
+    }
+    const char *names = count > 0 ? arena_cstr(&source->arena, buf_slice(&list)) : NULL;
+    buf_free(&list);
+
+    if (source->group != NULL) {
+        if (count > 0 && !exists)
+            setup_warn_of_group(dispatch, source, names);
+    } else if (count == 0) {
+        source->group = "__QUEUE_MODE__"; /* that of any client which names none */
+    } else if (count == 1) {
+        source->group = names;
+        report_note("joining the group %s of the queue %s", names, source->name);
+    } else {
+        stop_with_failure(CTL_USAGE);
+        report_note("--group is required, because the queue %s has several: %s", source->name,
+                    names);
+    }
+}
