@@ -205,6 +205,7 @@ start_worker() {
     echo 'server { listen 127.0.0.1:8080; access_log /var/log/nginx/jobs.log; return 204; }' >/etc/nginx/conf.d/jobs.conf
     rm -f /var/log/nginx/jobs.log
     systemctl restart nginx
+    await curl -fsS -o /dev/null "$api/configure" -d '{"queue":"mail","options":{"profile":"jobs"}}'
     (umask 077 && block recipes/jobs.md 'Run it as a service' >/etc/queen/work/mail.env)
     [ $# -eq 0 ] || echo "$1" >>/etc/queen/work/mail.env
     systemctl restart queen-work@mail

@@ -4,6 +4,9 @@
 #include "ctl/work/deadline.h"
 #include "ctl/work/task.h"
 
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 enum {
     /* The first 100 probes take half a minute, so that good jobs soon pass a run of bad ones. */
     PROBE_MIN_MS = 150,
@@ -12,6 +15,8 @@ enum {
     OUTAGE_ROUNDS = 4,
     FREE_TIMEOUTS = 3,
     FREE_OUTAGE_S = 900, /* for several jobs, however short retryDelayMax is */
+    RESTART_MS = 10000,
+    RESTART_SPEEDUP = 4,
     GIVE_UP_MS = 60000,
     /* One job's Retry-After may concern only its customer, so another job is tried after this. */
     THROTTLE_MAX_S = 10,
@@ -100,6 +105,19 @@ static bool pace_charge_for_time(struct pace *pace, const struct task *task,
     return true;
 }
 
+/* While a handler restarts, its gateway fails jobs much sooner than the one that killed it. */
+static bool pace_note_restart(struct pace *pace, const struct task *task, uint64_t now_ms)
+{
+    if (now_ms < pace->restart_end_ms &&
+        (task->duration_ms + 1) * RESTART_SPEEDUP < pace->crash_duration_ms)
+        return true;
+    if (task->shared_crash || task->isolation != ISOLATION_NONE) {
+        pace->crash_duration_ms = task->duration_ms;
+        pace->restart_end_ms = now_ms + RESTART_MS;
+    }
+    return false;
+}
+
 /* Whether the failure uses a retry. */
 static bool pace_judge(struct pace *pace, const struct task *task, uint64_t now_ms)
 {
@@ -116,10 +134,12 @@ static bool pace_judge(struct pace *pace, const struct task *task, uint64_t now_
     suspect->shared_crashes += task->shared_crash;
     if (task->job.fault == FAULT_TIMEOUT)
         return false;
-    return blamed ? !task->shared_crash : pace_charge_for_time(pace, task, suspect, now_ms);
+    bool bystander = pace_note_restart(pace, task, now_ms) || task->shared_crash;
+    return blamed ? !bystander : pace_charge_for_time(pace, task, suspect, now_ms);
 }
 
-/* The delay grows slowly, so that jobs return soon after an outage. */
+/* The delay grows slowly, so that jobs return soon after an outage. It also varies, or a job that
+ * kills the handler would return just before the same others each time. */
 static void pace_note_unavailable(struct pace *pace, struct task *task, uint64_t now_ms)
 {
     struct job *job = &task->job;
@@ -130,6 +150,9 @@ static void pace_note_unavailable(struct pace *pace, struct task *task, uint64_t
     job->delay_s = 1;
     while (job->delay_s * job->delay_s < 2 * pace->rounds)
         job->delay_s++;
+    uint64_t spread_s = pace_is_in_outage(pace) ? (uint64_t)job->delay_s / 3 : 0;
+    uint64_t chance = XXH3_64bits(&task->number, sizeof task->number);
+    job->delay_s += (int64_t)(chance % (2 * spread_s + 1)) - (int64_t)spread_s;
 }
 
 static void pace_note_throttle(struct pace *pace, const struct job *job, uint64_t now_ms)

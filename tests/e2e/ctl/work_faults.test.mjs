@@ -1,0 +1,144 @@
+// queenctl work with jobs that time out, crash their handler, kill the worker or lose their lease.
+// tests/unit/ctl/work_pace_test.c has the cases that take minutes or hours.
+import assert from 'node:assert/strict';
+import { text } from 'node:stream/consumers';
+import { describe, it } from 'node:test';
+import { hastenJobs, jobIds, jobQueue, jobRoutes, wide } from '../../lib/jobs.mjs';
+import { until, useQueen } from '../../lib/queen.mjs';
+import { hangUp, startRelay } from '../docs/relay.mjs';
+import { finish } from './program.mjs';
+import { startHandler, startWorker } from './worker.mjs';
+
+/** @typedef {ReturnType<typeof startWorker>} Worker */
+
+/** @type {(worker: Worker, outcome: string) => string[]} */
+const ended = (worker, outcome) => worker.reports().filter((report) => report.outcome === outcome).map((report) => report.transactionId).sort();
+/** @type {(worker: Worker, count: number) => Promise<unknown>} */
+const settles = (worker, count) =>
+    until(() => ended(worker, 'completed').length + ended(worker, 'dead').length >= count, () => `${count} jobs end\n${worker.out}${worker.err}`, 60000);
+
+describe('queenctl work with faulty jobs', { concurrency: 12 }, () => {
+    const c = useQueen();
+    /** @type {(t: import('node:test').TestContext, queue: string, handler: {url: string}, ...args: string[]) => Worker} */
+    const work = (t, queue, handler, ...args) => startWorker(t, c, queue, ['--post', handler.url, ...args]);
+
+    it('counts the fourth 504 of a job, and shows the error of a free one', async (t) => {
+        const queue = await jobQueue(c.queen, ['x'], { retryLimit: 1 });
+        const worker = work(t, queue, await startHandler(t, (_, response) => response.writeHead(504).end('too slow')), '--until-empty');
+        await worker.done(1);
+        assert.equal((await jobRoutes(c.queen, queue).list()).json.jobs[0].lastError, 'HTTP 504: too slow');
+        assert.deepEqual(await worker.outcomes(5), ['x returned', 'x returned', 'x returned', 'x failed', 'x dead']);
+        assert.equal((await worker.ended).code, 0);
+    });
+
+    it('lets a lone job that crashes its handler use retries after retryDelayMax', async (t) => {
+        const queue = await jobQueue(c.queen, ['x'], { retryLimit: 1, retryDelayMax: 1000 });
+        const worker = work(t, queue, await startHandler(t, (_, response) => response.writeHead(502).end()));
+        assert.deepEqual(await worker.outcomes(5), ['x returned', 'x returned', 'x returned', 'x failed', 'x dead']);
+    });
+
+    for (const concurrency of ['1', '5']) {
+        it(`runs the good jobs behind many that crash, which then die, ${concurrency} at a time`, async (t) => {
+            const bad = jobIds(15, 'bad'), good = jobIds(5, 'good');
+            const handler = await startHandler(t, ({ id }, response) => response.writeHead(bad.includes(id) ? 502 : 200).end());
+            const worker = work(t, await jobQueue(c.queen, [...bad, ...good], { retryLimit: 1 }), handler, '--concurrency', concurrency);
+            await settles(worker, 20);
+            assert.deepEqual([ended(worker, 'dead'), ended(worker, 'completed')], [bad.sort(), good]);
+        });
+
+        for (const status of [502, 429]) {
+            it(`serves the second queue while the first gets ${status}, ${concurrency} at a time`, async (t) => {
+                const a = await jobQueue(c.queen, jobIds(500, 'a'), { retryLimit: 0 }), b = await jobQueue(c.queen, jobIds(100, 'b'));
+                const handler = await startHandler(t, ({ id }, response) => response.writeHead(id.startsWith('a') ? status : 200, { 'Retry-After': '1' }).end());
+                const worker = work(t, a, handler, b, '--concurrency', concurrency);
+                await settles(worker, 100);
+                await until(() => worker.reports().some((report) => report.deliveryAttempt > 1), 'a job of the first queue returns');
+                await worker.says(new RegExp(`\\(queue ${a}\\)`));
+                assert.deepEqual(ended(worker, 'dead'), []);
+            });
+        }
+    }
+
+    it('leaves slots to the second queue while the probes of the first hang', async (t) => {
+        const a = await jobQueue(c.queen, jobIds(50, 'a')), b = await jobQueue(c.queen, []);
+        const handler = await startHandler(t, ({ id }, response) => {
+            if (id.startsWith('b')) setTimeout(() => response.end(), 100); // the length of a job
+            else if (['a0', 'a1'].includes(id)) response.writeHead(503).end();
+        });
+        const worker = work(t, a, handler, b, '--concurrency', '2');
+        await handler.called(3);
+        await c.queen.push(b, jobIds(20, 'b'));
+        await settles(worker, 20);
+        assert.deepEqual(ended(worker, 'completed'), jobIds(20, 'b').sort());
+    });
+
+    for (const [how, crash] of Object.entries({ 'breaks all connections': hangUp, 'causes 502 for all': (response) => response.writeHead(502).end() })) {
+        it(`lets only the job die that ${how}`, async (t) => {
+            const others = ['a', 'b', 'c', 'd'], open = new Set(), queue = await jobQueue(c.queen, ['x', ...others, 'quick'], { retryLimit: 0 });
+            const handler = await startHandler(t, ({ id }, response) => {
+                open.add(response);
+                const end = () => (id === 'x' ? [...open].forEach((each) => open.delete(each) && crash(each)) : open.delete(response) && response.end());
+                setTimeout(end, { x: 1000, quick: 0 }[id] ?? 1500); // the length of a job
+            });
+            const worker = work(t, queue, handler, '--concurrency', '5');
+            await settles(worker, 6);
+            assert.deepEqual(ended(worker, 'dead'), ['x']);
+        });
+    }
+
+    for (const [ids, maxDeliveries] of [['xabcd', 3], ['abxcd', 3], ['abcdx', 2]]) {
+        it(`lets only the job die that kills the worker (${ids}, maxDeliveries ${maxDeliveries})`, async (t) => {
+            const queue = await jobQueue(c.queen, [...ids], { maxDeliveries });
+            let worker;
+            const handler = await startHandler(t, ({ id }, response) => {
+                const { child } = worker;
+                setTimeout(() => (id === 'x' ? child.kill('SIGKILL') : response.end()), id === 'x' ? 1000 : 1500); // the length of a job
+            });
+            for (let starts = 0; starts < 6 && worker?.code !== 0; starts++) {
+                await hastenJobs(c.queen, queue, 'running');
+                worker = work(t, queue, handler, '--concurrency', '5', '--until-empty');
+                await worker.ended;
+            }
+            await hastenJobs(c.queen, queue);
+            await work(t, queue, handler, '--until-empty').ended;
+            const { jobs } = (await jobRoutes(c.queen, queue).list({ state: 'completed' })).json;
+            assert.deepEqual(jobs.map((job) => job.transactionId).sort(), [...'abcd']);
+            assert.deepEqual((await c.queen.dlq({ queue })).json.messages.map((m) => m.transactionId), ['x']);
+        });
+    }
+
+    for (const [when, concurrency, leaseTime] of [['its renewal', '4', 9], ['its second delivery', '5', 3600]]) {
+        it(`stops the one job of a shared lease that end-lease names, at ${when}`, async (t) => {
+            const queue = await jobQueue(c.queen, jobIds(4), { leaseTime }), handler = await startHandler(t, () => {});
+            const worker = work(t, queue, handler, '--concurrency', concurrency);
+            await handler.called(4);
+            const { partitionId } = (await jobRoutes(c.queen, queue).list({ state: 'running' })).json.jobs.find((job) => job.transactionId === 'j2');
+            await finish(c, ['end-lease', queue, '-g', 'g', '--partition', partitionId, '--yes']);
+            assert.deepEqual(await worker.outcomes(1), ['j2 lost']);
+            for (const { response } of await handler.called(5)) response.end();
+            await settles(worker, 4);
+            assert.deepEqual([ended(worker, 'completed'), ended(worker, 'lost')], [jobIds(4), ['j2']]);
+        });
+    }
+
+    it('fetches many returning jobs under one lease, with a pop and with an ack', async (t) => {
+        const ids = jobIds(40), queue = await jobQueue(c.queen, ids), handler = await startHandler(t, () => {});
+        await (await c.queen.take(queue, ids, { ...wide(40), consumerGroup: 'g' })).ack(ids.map((id) => [id, 'failed']));
+        const leases = new Set();
+        const url = await startRelay(t, c.instance.url, (_, response, forward) => {
+            forward(async (reply) => {
+                const body = await text(reply);
+                for (const [, id] of body.matchAll(/"leaseId":"([^"]+)"/g)) leases.add(id);
+                response.writeHead(reply.statusCode, reply.headers).end(body);
+            });
+            return true;
+        });
+        const worker = work(t, queue, handler, '--concurrency', '20', '--url', url);
+        const first = [...await handler.called(20)];
+        assert.equal(leases.size, 2);
+        for (const { response } of first) response.end();
+        await handler.called(40);
+        assert.ok(leases.size < 22);
+        assert.doesNotMatch(worker.err, /warning/);
+    });
+});
