@@ -10,6 +10,7 @@ import { startHandler } from './worker.mjs';
 
 const RELEASE = 'f596b3d';
 const WITHOUT_NEXT = '3588317c';
+const WITHOUT_JOB_LIST = '535af11d';
 const G = { consumerGroup: 'g', subscriptionMode: 'all', batch: 2 };
 
 describe(`queenctl with a broker of ${RELEASE}`, { skip: skipWithout(RELEASE, 'the test of queenctl with a released broker') }, () => {
@@ -75,5 +76,19 @@ it('queenctl work pops separately from a broker that ignores next', { skip: skip
     await queen.configure('q', { profile: 'jobs' });
     await queen.push('q', ids);
     await finish({ instance }, ['work', 'q', '-g', 'g', '--concurrency', '5', '--until-empty', '--post', handler.url]);
+    assert.deepEqual(handler.calls.map(({ id }) => id).sort(), ids.sort());
+});
+
+it('queenctl work keeps its jobs with a broker whose renewals list none, and that ignores batchRetries', { skip: skipWithout(WITHOUT_JOB_LIST, 'the test of queenctl work with a released broker') }, async (t) => {
+    const release = await import(`${await buildRelease(WITHOUT_JOB_LIST)}/tests/lib/instance.mjs`);
+    const instance = await release.startInstance({ workers: 1 }), queen = new Queen(instance), ids = jobIds(40);
+    const handler = await startHandler(t, ({ id }, response) => setTimeout(() => response.end(), id === 'j2' ? 4000 : 0)); // beyond a renewal
+    t.after(() => {
+        queen.close();
+        return instance.stop();
+    });
+    await queen.configure('q', { profile: 'jobs', leaseTime: 6 });
+    await queen.push('q', ids);
+    await finish({ instance }, ['work', 'q', '--concurrency', '5', '--until-empty', '--post', handler.url]);
     assert.deepEqual(handler.calls.map(({ id }) => id).sort(), ids.sort());
 });
