@@ -54,8 +54,8 @@ static bool work_check_comments(const struct options *options, char *const *comm
     for (int i = 0; i < options->argument_count; i++)
         found |=
             strcmp(options->arguments[i], "#") == 0 || word_starts_comment(options->arguments[i]);
-    for (; command != NULL && *command != NULL; command++)
-        found |= strcmp(*command, "#") == 0 && word_starts_comment(*command);
+    for (int i = 1; command != NULL && command[i] != NULL; i++)
+        found |= strcmp(command[i], "#") == 0 && word_starts_comment(command[i]);
     return !found ||
            terminal_error(
                "# does not start a comment in ARGUMENTS; put the comment on a line of its own");
