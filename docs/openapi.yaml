@@ -5701,6 +5701,10 @@ components:
       type: string
       enum: [scheduled, ready, running, retrying, completed, dead, cancelled]
       description: completed includes jobs that a seek has skipped, and failed ones that have no dead letter.
+    JobReason:
+      type: [string, 'null']
+      enum: [purged, expired, replayed, dropped, skipped, null]
+      description: Why a job has ended that nobody completed or cancelled.
     JobTime: {type: [string, 'null'], format: date-time}
     JobOffset: {type: integer, format: int64, minimum: 0, maximum: 140737488355328}
     Job:
@@ -5716,6 +5720,7 @@ components:
         leaseExpiresAt: {$ref: '#/components/schemas/JobTime'}
         failedAt: {$ref: '#/components/schemas/JobTime', description: 'Its last nack, or when it became a dead letter.'}
         cancelledAt: {$ref: '#/components/schemas/JobTime'}
+        reason: {$ref: '#/components/schemas/JobReason'}
         dlqId: {type: [string, 'null'], format: uuid}
         createdAt: {$ref: '#/components/schemas/JobTime'}
         partition: {type: string}
@@ -5744,6 +5749,7 @@ components:
         leaseExpiresAt: {$ref: '#/components/schemas/JobTime'}
         failedAt: {$ref: '#/components/schemas/JobTime'}
         cancelledAt: {$ref: '#/components/schemas/JobTime'}
+        reason: {$ref: '#/components/schemas/JobReason'}
         dlqId: {type: [string, 'null'], format: uuid}
     JobChoice:
       type: object

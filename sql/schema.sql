@@ -86,6 +86,7 @@ create table queen.log_partitions (
     generation bigint not null default 0,    -- rises with every 32 messages, so that a look-up skips old row versions
     dormant boolean not null default true,   -- some group may lack a row in log_work, so the next push lists the partition
     epoch bigint not null default 0,         -- of the newest segment
+    first_offset bigint,                     -- where it continues the other partition that clients know as Default; NULL = 0
     primary key (id, generation)
 );
 create index log_partitions_empty on log_partitions (last_write_at) where oldest_live_at is null;
@@ -187,6 +188,7 @@ create table queen.log_groups (
     cursors_from timestamptz,                -- NULL = the group has only the cursors that exist
     seeding boolean not null default false,  -- some partitions may still lack a cursor that has work
     cursors_epoch bigint,
+    keeps_state boolean,                     -- a stream query has stored state with one of its jobs, so it reads jobs in order
     primary key (queue_id, consumer_group),
     unique (id),
     foreign key (queue_id) references queues(id) on delete cascade
@@ -229,7 +231,7 @@ create table queen.log_consumers (
     handoff_from bigint,                             -- the first offset of an ack whose dead letter is not filed yet
     jobs_floor timestamptz,                          -- none of its rows in log_jobs is due earlier; NULL = it has none
     job_leases job_lease[],                          -- of a job cursor, for job_width_v1
-    passed_over bigint,
+    passed_over bigint,                              -- committed when a due row last went before a new message
     primary key (partition_id, consumer_group, generation)
 );
 
@@ -243,7 +245,7 @@ create type queen.lease_expiries as (
     alone int,           -- those that held nothing else
     single_upto bigint,  -- messages up to this offset are delivered singly; NULL = none
     exhausted boolean,   -- the head is to become a dead letter
-    spans int8range[]
+    spans int8range[]    -- the offsets of the last expired leases that held the head, for deliveryAttempt
 );
 
 -- The error text of a nack.
@@ -291,6 +293,16 @@ create table queen.group_usage (
 
 -- == Jobs ==
 
+-- The last count of a queue with maxSize and many open jobs (queue_size_v1).
+create table queen.queue_sizes (
+    queue_id uuid not null,
+    pending bigint not null,
+    pushed bigint not null,
+    counted_at timestamptz not null,
+    shared_until timestamptz not null,
+    primary key (queue_id)
+);
+
 -- A job, retry or replay that a group has open or has cancelled (README.md, "Jobs").
 create table queen.log_jobs (
     group_id bigint not null,             -- log_groups.id; 0 = cancelled before the queue had a group
@@ -311,12 +323,14 @@ create table queen.log_jobs (
     created_at timestamptz,               -- of the original; this and the next two are set only in a copy
     copied_at timestamptz,                -- limits by age count from here
     blob bytea,                           -- a segment with this one message
+    reason text,                          -- of a row at infinity that nobody has cancelled (README.md, "Jobs")
     primary key (group_id, partition_id, "offset"),
     check (num_nonnulls(created_at, copied_at, blob) = any (array[0, 3]))
 );
 create index log_jobs_copies on log_jobs (group_id, copied_at) where copied_at is not null;
-create index log_jobs_due on log_jobs (group_id, partition_id, due_at, "offset") where due_at is not null;
+create index log_jobs_due on log_jobs (group_id, partition_id, due_at, "offset") include (leased_at, ended_at, copied_at) where due_at is not null;
 create index log_jobs_lease on log_jobs (worker_id) where leased_at is not null;
+create index log_jobs_returned on log_jobs (hash) where coalesce(ended_at, copied_at) is not null or attempts <> 1;
 
 -- What a job cursor remembers of a lease that autopilot sized.
 create type queen.job_lease as (
@@ -547,6 +561,7 @@ create table queen.log_timers (
 );
 create index log_timers_due on log_timers (visible_at, updated_at, message_id);
 create index log_timers_pushed on log_timers (queue, hash) where push_digest is not null;
+create index log_timers_queue_due on log_timers (queue, visible_at, updated_at, message_id) where visible_at is not null;
 create index log_timers_scheduled on log_timers (queue, deliver_at, message_id) where deliver_at is not null;
 
 -- A scheduled job that was cancelled. Only the job routes read it.

@@ -14,8 +14,6 @@
 enum {
     INTERVAL_MS = 60000,
     RATES_MS = 5000,
-    /* A look at many partitions may take seconds: at most this part of the time goes into looks. */
-    LOOK_SHARE = 20,
     /* Another host that has looked in the last so many seconds spares this one the work. */
     LOOK_MIN_AGE_S = 50,
     /* An end in good order waits so long for the last counters to be written. */
@@ -26,7 +24,6 @@ struct metrics {
     struct keeper *keeper;
     struct loop_timer rates_timer, finish_timer;
     struct pg_periodic counters, queues;
-    uint64_t look_began_ms; /* when the look got a connection; 0 = it has none yet */
     uint64_t rates_at_ms; /* of the last rates, and the counters then: */
     uint64_t rates_requests, rates_messages, rates_beats, rates_late_ms;
     bool finishing;      /* metrics_finish() waits for the last counters */
@@ -99,19 +96,15 @@ static const struct pg_step counters_step = {&counters_statement, counters_build
 
 static void queues_build(struct pg_job *job, struct pg_params *params)
 {
-    struct metrics *m = TABLE_OWNER(job, struct metrics, queues.job);
-    m->look_began_ms = loop_now_ms(m->keeper->loop);
+    (void)job;
     pg_param_int4(params, LOOK_MIN_AGE_S);
 }
 
 static uint64_t queues_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct metrics *m = TABLE_OWNER(job, struct metrics, queues.job);
+    (void)job;
     (void)outcome;
-    uint64_t began = m->look_began_ms != 0 ? m->look_began_ms : m->queues.began_ms;
-    uint64_t pause = (loop_now_ms(m->keeper->loop) - began) * LOOK_SHARE;
-    m->look_began_ms = 0;
-    return pause > INTERVAL_MS ? pause : INTERVAL_MS;
+    return INTERVAL_MS;
 }
 
 static const struct pg_step queues_step = {&queues_statement, queues_build, queues_done,

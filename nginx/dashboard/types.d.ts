@@ -58,7 +58,7 @@ declare namespace Api {
     }
     interface JobStatus {
         consumerGroup?: string | null; state: string; attempts: number | null; lastError: string | null;
-        runAt: string | null; startedAt: string | null; failedAt: string | null; cancelledAt: string | null;
+        runAt: string | null; startedAt: string | null; failedAt: string | null; cancelledAt: string | null; reason?: string | null;
     }
     interface Job extends JobStatus, Pick<Message, 'transactionId' | 'partition' | 'data' | 'headers' | 'replayOf' | 'traceId' | 'producerSub'> {
         id: string | null; partitionId: string | null; offset: number | null; createdAt: string | null; groups?: JobStatus[];

@@ -96,6 +96,8 @@ static void job_print_state(struct arena *arena, struct json_value status)
         terminal_print("Consumers without a group: %s", state);
     else
         terminal_print("Group %s: %s", group, state);
+    if (answer_has(status, "reason"))
+        terminal_print("  reason:   %s", answer_text(arena, status, "reason"));
     if (answer_int(status, "attempts") > 0)
         terminal_print("  attempts: %lld", answer_int(status, "attempts"));
     for (size_t i = 0; i + 1 < TIME_COUNT; i++)

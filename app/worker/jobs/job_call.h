@@ -19,6 +19,7 @@ struct job_call {
     struct slice groups;       /* their names, as a JSON array */
     struct slice named;        /* the same for a message */
     struct job_replay *replay; /* of job_replay.c */
+    struct job_scan *scan;     /* of job_scan.c */
 };
 
 /* Reads the queue, consumerGroup and the route's other fields. A GET has them in the query. A POST

@@ -1,24 +1,13 @@
 /* The look-up of one job, and GET /api/v1/jobs/:queue/:transactionId. */
 #include "worker/jobs/job_find.h"
 
-#include "base/logger.h"
 #include "worker/jobs/job_row.h"
 #include "worker/jobs/jobs.h"
-
-enum {
-    SCAN_SEGMENTS = 100000, /* most segments that a search opens */
-    SCAN_STEP = 256,        /* of them at once: other requests run in between */
-};
 
 PG_STATEMENT(get_statement, "job_get",
              "select " JOB_ROW_SQL ", groups from queen.job_get_v1($1, $2, $3, $4, $5, $6, $7, $8)",
              PG_UUID, PG_TEXT, PG_BYTEA, PG_TEXT, PG_BYTEA, PG_TEXT, PG_INT8, PG_UUID);
 enum { GET_GROUPS = JOB_COLUMNS };
-
-PG_STATEMENT(scan_statement, "job_scan",
-             "select base_offset, blob from queen.message_scan_v1($1, $2, $3)", PG_UUID, PG_INT8,
-             PG_INT4);
-enum { SCAN_BASE, SCAN_BLOB };
 
 static int get_render(struct admin_call *admin, const PGresult *r, struct buf *body);
 
@@ -35,7 +24,7 @@ static void get_build(struct pg_job *job, struct pg_params *params)
     struct err err;
     struct txn_hash hash = txn_hash_of(find->transaction_id);
     bool may_be_key = name_check("timerKey", find->transaction_id, &err) == 0;
-    int64_t offset = find->scan_hit >= 0 ? find->scan_hit : find->offset;
+    int64_t offset = find->scan_hit ? find->scan.below : find->offset;
     job_call_bind(&find->call, params);
     pg_param_bytea(params, find->transaction_id);
     pg_param_text(params, may_be_key ? find->transaction_id : SLICE_LITERAL(""));
@@ -45,50 +34,22 @@ static void get_build(struct pg_job *job, struct pg_params *params)
         pg_param_int8(params, offset);
     else
         pg_param_null(params);
-    if (find->scan_hit >= 0)
-        pg_param_uuid(params, &find->scan_partition);
+    if (find->scan_hit)
+        pg_param_uuid(params, &find->scan.partition);
     else
         pg_param_null(params);
 }
 
-static void scan_build(struct pg_job *job, struct pg_params *params)
+static int find_scanned(struct job_call *call, bool found, struct buf *body)
 {
-    const struct job_find *find = TABLE_OWNER(job, struct job_find, call.admin.pg.job);
-    pg_param_uuid(params, &find->scan_partition);
-    pg_param_int8(params, find->scan_below);
-    pg_param_int4(params, find->offset >= 0 ? 1 : SCAN_STEP);
-}
-
-static void scan_segment(struct job_find *find, struct slice blob, int64_t base)
-{
-    struct err err;
-    struct frame frame;
-    struct segment_iter it;
-    if (!segment_open(find->call.admin.w->unpacker, blob, &it, &err))
-        logger_error("jobs", "segment at offset %lld cannot be read: %s", (long long)base,
-                     err.text);
-    for (int64_t at = base; segment_next(&it, &frame); at++)
-        if ((find->offset < 0 || find->offset == at) &&
-            slice_equal(frame.transaction_id, find->transaction_id))
-            find->scan_hit = at;
-}
-
-static int scan_render(struct admin_call *admin, const PGresult *r, struct buf *body)
-{
-    struct job_find *find = TABLE_OWNER(admin, struct job_find, call.admin);
-    for (int row = 0; row < PQntuples(r) && find->scan_hit < 0; row++) {
-        find->scan_below = pg_get_int8(r, row, SCAN_BASE);
-        scan_segment(find, pg_get_bytes(r, row, SCAN_BLOB), find->scan_below);
-    }
-    find->scanned += PQntuples(r);
-    if (find->scan_hit >= 0)
-        admin_call_next(admin, &get_statement, get_build, get_render);
-    else if (PQntuples(r) == 0 || find->offset >= 0)
-        return find_refuse("", body);
-    else if (find->scanned >= SCAN_SEGMENTS)
-        return find_refuse(" among the newer jobs; give the offset of an older one", body);
-    else
-        admin_call_next(admin, &scan_statement, scan_build, scan_render);
+    struct job_find *find = TABLE_OWNER(call, struct job_find, call);
+    if (!found)
+        return find_refuse(job_scan_gave_up(&find->scan)
+                               ? " among the newer jobs; give the offset of an older one"
+                               : "",
+                           body);
+    find->scan_hit = true;
+    admin_call_next(&call->admin, &get_statement, get_build, get_render);
     return 0;
 }
 
@@ -102,9 +63,12 @@ static int get_render(struct admin_call *admin, const PGresult *r, struct buf *b
         return find_refuse("", body);
     if (!slice_is(source, "unhashed"))
         return find->found(find, r, body);
-    find->scan_partition = pg_get_uuid(r, 0, JOB_ID);
-    find->scan_below = pg_get_int8(r, 0, JOB_NUMBER);
-    admin_call_next(admin, &scan_statement, scan_build, scan_render);
+    find->scan = (struct job_scan){.transaction_id = find->transaction_id,
+                                   .partition = pg_get_uuid(r, 0, JOB_ID),
+                                   .from = find->offset >= 0 ? find->offset : 0,
+                                   .below = pg_get_int8(r, 0, JOB_NUMBER),
+                                   .done = find_scanned};
+    job_scan_next(&find->call, &find->scan);
     return 0;
 }
 
@@ -112,8 +76,7 @@ static int find_start(struct job_call *call, struct buf *body)
 {
     struct job_find *find = TABLE_OWNER(call, struct job_find, call);
     (void)body;
-    find->scan_hit = -1;
-    find->scanned = 0;
+    find->scan_hit = false;
     admin_call_next(&call->admin, &get_statement, get_build, get_render);
     return 0;
 }

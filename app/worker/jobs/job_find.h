@@ -3,7 +3,7 @@
 #define WORKER_JOB_FIND_H
 
 #include "log/txn_hash.h"
-#include "worker/jobs/job_call.h"
+#include "worker/jobs/job_scan.h"
 
 /* Embedded as struct job_call is. */
 struct job_find {
@@ -14,11 +14,8 @@ struct job_find {
     struct slice partition; /* empty = any */
     int64_t offset;         /* negative = any */
 
-    /* Private: the search of segments whose hashes are purged. */
-    struct uuid scan_partition;
-    int64_t scan_below;
-    int64_t scan_hit; /* the offset; negative = none */
-    int scanned;      /* segments */
+    struct job_scan scan;
+    bool scan_hit; /* private */
 };
 
 /* Reads the input; job_call_resolve() then starts the search. False: refused and answered. */

@@ -12,6 +12,7 @@
 #include "worker/access/gate.h"
 #include "worker/access/key_guard.h"
 #include "worker/core/payload.h"
+#include "worker/wait/wake.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -465,6 +466,9 @@ void timer_ops_tell_keeper(struct worker *w, const struct timer_ops *ops)
     for (size_t i = 0; i < ops->count; i++)
         if (!ops->list[i].cancel && ops->list[i].delay_us < earliest)
             earliest = ops->list[i].delay_us;
+    for (size_t i = 0; i < ops->count; i++) /* polls time a retry themselves */
+        if (ops->list[i].key.n > 6 && memcmp(ops->list[i].key.p, "retry:", 6) == 0)
+            wake_send(w, table_hash(ops->list[i].queue, (struct slice){0}), 0, 0);
     if (earliest != INT64_MAX)
         timer_tell_keeper(w, ops->bound_ms + (uint64_t)earliest / 1000);
 }

@@ -20,7 +20,7 @@ export function jobOrMessageLink({ queue, partitionId, transactionId, consumerGr
 const TONES = { running: 'info', retrying: 'warn', dead: 'bad', completed: 'good' };
 
 /** @param {Api.JobStatus} job */
-export const jobBadge = ({ state }) => el('span', `badge ${TONES[state] ?? ''}`, state);
+export const jobBadge = ({ state, reason }) => el('span', `badge ${TONES[state] ?? ''}`, reason ? `${state}: ${reason}` : state);
 
 /** @param {Api.JobStatus} job */
 export const errorPreview = ({ lastError }) => lastError && button(errorCause(lastError), () => show('Last error', codeBlock(lastError)), 'preview');

@@ -1,7 +1,7 @@
 -- why_rows_v1: the open rows of a cursor, each described as why_cursors_v2 describes a cursor with one message.
 --
 -- Parameters: p_offset  only this one; NULL = all
---             p_limit   most rows: failing ones first, then the oldest
+--             p_limit   most rows: those with a nack or an expired lease first, then the oldest
 -- Returns:    reason  leased or retry_pause; NULL = it is ready. blob  its own segment, if it has one
 -- Tables:     log_segments, those of jobs_open_v1 (read)
 -- Locks:      none
@@ -27,10 +27,13 @@ begin
            case r.state when 'running' then 'leased' when 'retrying' then 'retry_pause' end,
            case when r.state = 'running' then r.due_at end, case when r.state = 'retrying' then r.due_at end, r.blob,
            r.expiries_now - r.late_ack_expiries
-    from (select j.*, s.state, queen.job_error_v1(j) as error, queen.job_expiries_v1(j, p_now) as expiries_now,
-                 j.failures > 0 or j.attempts > 1 or (s.state = 'ready' and j.leased_at is not null) as failing
-          from queen.jobs_open_v1(p_group_id, p_partition_id, p_floor) as j, lateral (select queen.job_state_v1(j, p_now) as state) as s
+    from (select j."offset", j.ended_at is not null or j.leased_at is not null and (j.due_at < p_now or (
+                     select x.attempts > 1 from queen.job_row_v1(p_group_id, p_partition_id, j."offset") as x)) as failing
+          from queen.jobs_open_v1(p_group_id, p_partition_id, p_floor) as j
           where (j."offset" = p_offset) is not false
-          order by failing desc, j."offset" limit p_limit) as r;
+          order by failing desc, j."offset" limit p_limit) as k
+    cross join lateral (
+        select j.*, k.failing, queen.job_state_v1(j, p_now) as state, queen.job_error_v1(j) as error, queen.job_expiries_v1(j, p_now) as expiries_now
+        from queen.job_row_v1(p_group_id, p_partition_id, k."offset") as j) as r;
 end
 $$;

@@ -17,8 +17,13 @@ as $$
                ',"error":"' || b.error || '"'), ',' order by e.ord))
     from jsonb_array_elements(p_entries) with ordinality as e (entry, ord)
     cross join lateral queen.fetch_bounds_v1(e.entry ->> 'queue', e.entry ->> 'partition') as b
-    cross join lateral queen.log_offset_at_v1(b.partition_id, (e.entry ->> 'timestamp')::timestamptz) as o (before)
-    left join lateral (select x.base_offset, x.created_at from queen.log_segments x
-                       where x.partition_id = b.partition_id and x.base_offset > o.before and x.base_offset >= b.log_start
-                       order by x.base_offset limit 1) as s on true;
+    left join lateral (
+        select x.*
+        from (select b.partition_id union all
+              select queen.partitions_named_v1(b.queue_id, 'Default') where b.log_start < b.first_offset) as u (id)
+        cross join lateral queen.log_offset_at_v1(u.id, (e.entry ->> 'timestamp')::timestamptz) as o (before)
+        cross join lateral (select y.base_offset, y.created_at from queen.log_segments y
+                            where y.partition_id = u.id and y.base_offset > o.before and y.base_offset >= b.log_start
+                            order by y.base_offset limit 1) as x
+        order by x.base_offset limit 1) as s on true;
 $$;

@@ -19,10 +19,12 @@ as $$
 declare
     i int;
     v_id uuid;
+    v_queue_id uuid;
+    v_own_from bigint;
     v_first bigint;
     v_bytes bigint;
 begin
-    for i, v_id, log_start, high, error in
+    for i, v_id, log_start, high, error, v_queue_id, v_own_from in
         select e.ord, b.* from unnest(p_queues, p_partitions) with ordinality as e (queue, partition, ord)
         cross join lateral queen.fetch_bounds_v1(e.queue, e.partition) as b
         order by e.ord
@@ -31,6 +33,9 @@ begin
             error := 'OFFSET_OUT_OF_RANGE';
         end if;
         if error is null and p_offsets[i] < high and p_budget > 0 then
+            if p_offsets[i] < v_own_from then
+                select u.id into v_id from queen.partitions_named_v1(v_queue_id, 'Default') as u (id) where u.id <> v_id;
+            end if;
             select s.base_offset into v_first from queen.log_segments s
             where s.partition_id = v_id and s.base_offset <= p_offsets[i]
             order by s.base_offset desc limit 1;

@@ -54,7 +54,9 @@ begin
                case when count(*) > v_entry.most then min(p.name) filter (where p.n = v_entry.most) end
         into v_rows, v_last
         from (select t.*, row_number() over (order by t.name) as n
-              from (select x.id, x.name, x.last_offset, x.log_start, greatest(x.last_created_at, x.last_write_at) as written_at
+              from (select x.id, x.name, x.last_offset,
+                           coalesce(queen.fetch_default_v1(x.queue_id, x.first_offset, x.log_start), x.log_start) as log_start,
+                           greatest(x.last_created_at, x.last_write_at) as written_at
                     from ((select k.id, k.name from unnest(v_changed) as u (id), queen.log_catalog_v1(u.id) as k
                            where cardinality(v_changed) < c_few and k.name > coalesce(v_entry.after, '')
                            order by k.name)

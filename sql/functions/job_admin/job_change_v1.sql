@@ -4,7 +4,7 @@
 --             p_state   as of job_cancel_v1; p_source, p_ids, p_numbers  the places, with the source timer or log
 -- Returns:    changed, fired  as of job_timers_change_v1. changed is NULL if the queue's groups are no longer what the
 --             caller saw, and nothing was done.
--- Raises:     22023 if group 0 would have more rows than the first pop of a group can copy in good time
+-- Raises:     as jobs_early_check_v1
 -- Algorithm:  in a queue without a group, a named group is subscribed as by a first pop. Otherwise group 0 gets the rows.
 -- Tables:     those of the functions called
 -- Locks, in order: those of job_timers_change_v1; or the queue FOR UPDATE if it has no group, those of log_group_register_v1
@@ -15,7 +15,6 @@ language plpgsql
 set jit = off
 as $$
 declare
-    c_most_early constant int := 100000;
     c_groups constant text[] := array_fill(p_group, array[cardinality(p_ids)]);
     v_group queen.log_groups := queen.job_group_v1(p_queue_id, p_group);
     v_partition record;
@@ -36,9 +35,8 @@ begin
             if v_group.id = 0 then
                 return;
             end if;
-        elsif (select count(*) from queen.log_jobs j where j.group_id = 0 and j.partition_id = p_ids[1]) >= c_most_early then
-            raise exception 'consumerGroup is required: at most % jobs can be cancelled for groups that do not exist yet. '
-                            'Name the group that will read the queue, or clear the queue.', c_most_early using errcode = '22023';
+        elsif p_state is null then -- job_step_v1 checks before its first step
+            perform queen.jobs_early_check_v1(count(*) + 1) from queen.log_jobs j where j.group_id = 0 and j.partition_id = p_ids[1];
         end if;
     end if;
     if v_group.id <> 0 then

@@ -44,12 +44,10 @@ begin
     select 'log', j.partition_id, j."offset" into source, id, number
     from (select x.* from unnest(c_only) as u (id), queen.job_row_v1(p_group.id, u.id, p_offset) as x
           union all
-          select x.* from queen.log_cursor_v1(c_jobs, p_group.consumer_group) as c, queen.jobs_open_v1(p_group.id, c_jobs, c.jobs_floor) as x
-          where p_offset is null
-          union all
-          select x.* from queen.log_jobs x where p_offset is null and x.group_id = nullif(p_group.id, 0) and x.partition_id < c_jobs
-          union all
-          select x.* from queen.log_jobs x where p_offset is null and x.group_id = nullif(p_group.id, 0) and x.partition_id > c_jobs) as j
+          select x.* from queen.jobs_returned_v1(p_group.id, p_hash) as x where p_offset is null
+          union all -- saves most running jobs the search through a backlog
+          (select x.* from queen.log_cursor_v1(c_jobs, p_group.consumer_group) as c, queen.jobs_open_v1(p_group.id, c_jobs, c.jobs_floor) as x
+           where p_offset is null limit 100)) as j
     where j.hash = p_hash and (j.due_at < 'infinity' or p_offset is not null) is true and (c_only is null or array[j.partition_id] <@ c_only)
     order by j."offset" + 0 desc limit 1;
     if found then
@@ -101,11 +99,10 @@ begin
         return;
     end if;
 
-    -- A cancelled replay may outlast its original.
-    select 'log', j.partition_id, j."offset" into source, id, number from queen.log_jobs j
-    where p_offset is null and j.group_id = p_group.id and j.copied_at is not null and j.hash = p_hash
-      and (c_only is null or array[j.partition_id] <@ c_only)
-    order by j.copied_at desc limit 1;
+    -- A cancelled row may outlast its message or that one's hash.
+    select 'log', j.partition_id, j."offset" into source, id, number from queen.jobs_returned_v1(p_group.id, p_hash) as j
+    where p_offset is null and (c_only is null or array[j.partition_id] <@ c_only)
+    order by j.ended_at desc limit 1;
     if found then
         return;
     end if;

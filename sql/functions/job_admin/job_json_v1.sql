@@ -12,7 +12,7 @@ begin
                          queen.time_text_v1(s.started_at)::json as "startedAt",
                          queen.time_text_v1(s.lease_expires_at)::json as "leaseExpiresAt",
                          queen.time_text_v1(s.failed_at)::json as "failedAt", queen.time_text_v1(s.cancelled_at)::json as "cancelledAt",
-                         s.letter_id as "dlqId"
+                         s.letter_id as "dlqId", s.reason
                   from queen.job_status_v1(p_group, p_source, p_id, p_number, p_now) as s
                   where s.state is not null) as j);
 end

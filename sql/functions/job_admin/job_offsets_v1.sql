@@ -19,6 +19,8 @@ as $$
 declare
     c_widest constant int := 50000;
     c_back constant boolean := p_state = 'completed';
+    c_ready constant boolean := p_state = 'ready';
+    c_running constant boolean := p_state = 'running';
     v_at record := queen.job_position_v1(p_group, p_partition_id, p_now);
     v_low bigint := case p_state when 'completed' then v_at.first when 'running' then v_at.committed + 1 when 'ready' then v_at.leased + 1 end;
     v_high bigint := case p_state when 'completed' then v_at.committed when 'running' then v_at.leased else v_at.last end;
@@ -39,6 +41,7 @@ begin
             select generate_series(v_from, v_upto)
             except select j."offset" from queen.log_jobs j
                    where j.group_id = p_group.id and j.partition_id = p_partition_id and j."offset" between v_from and v_upto
+                     and not (c_back and j.reason is not distinct from 'completed')
             except select l."offset" from queen.job_letters_at_v1(p_group.consumer_group, p_partition_id, v_from, v_upto) as l where c_back);
         if c_back then
             v_high := v_from - 1;
@@ -53,14 +56,23 @@ begin
             where (select (j."offset" >= v_at.first or j.blob is not null) and not queen.job_is_filed_v1(j, p_group.consumer_group)
                    from queen.job_row_v1(p_group.id, p_partition_id, o) as j)
             limit p_limit);
-    elsif not c_back then
-        -- The first open row bounds the search, which would otherwise pass all cancelled ones.
-        v_from := coalesce(p_after + 1, (select min(j."offset" + 0)
-                                         from queen.jobs_open_v1(p_group.id, p_partition_id, (v_at.cursor).jobs_floor) as j
-                                         where queen.job_state_v1(j, p_now) = p_state));
+    elsif c_back then
         v_found := v_found || array(
             select j."offset" from queen.log_jobs j
-            where j.group_id = p_group.id and j.partition_id = p_partition_id and j."offset" >= v_from
+            where j.group_id = p_group.id and j.partition_id = p_partition_id and j."offset" > v_at.committed
+              and (j."offset" >= p_after) is not true and j.reason = 'completed');
+    elsif p_after is null or p_state = 'running' then -- the primary key might pass many rows in other states
+        v_found := v_found || array(
+            select j."offset"
+            from queen.jobs_open_v1(p_group.id, p_partition_id, case when p_state = 'ready' then (v_at.cursor).jobs_floor else p_now end,
+                                    case when p_state = 'ready' then p_now else 'infinity' end) as j
+            where ((c_ready or (j.leased_at is not null) = c_running) and (j."offset" >= v_at.first or j.copied_at is not null)
+                   and (j."offset" <= p_after) is not true) is true
+            order by j."offset" + 0 limit p_limit);
+    else
+        v_found := v_found || array(
+            select j."offset" from queen.log_jobs j
+            where j.group_id = p_group.id and j.partition_id = p_partition_id and j."offset" > p_after
               and queen.job_state_v1(j, p_now) = p_state and (j."offset" >= v_at.first or j.blob is not null) is true
             order by j."offset" limit p_limit);
     end if;

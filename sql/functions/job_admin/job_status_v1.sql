@@ -4,13 +4,14 @@
 --             p_source, p_id, p_number  the job's place (README.md)
 -- Returns:    state  NULL = the job is gone. attempts: NULL for a completed job, of which nothing is kept.
 --             partition_id, "offset"  NULL unless it has reached the log
+--             reason  of a job that has ended although nobody completed or cancelled it
 -- Tables:     log_timers, cancelled_timers, log_jobs, log_dlq, those of job_position_v1 (read)
 -- Locks:      none
 create or replace function queen.job_status_v1(p_group queen.log_groups, p_source text, p_id uuid, p_number bigint, p_now timestamptz,
                                                out state text, out attempts int, out last_error text, out run_at timestamptz,
                                                out started_at timestamptz, out lease_expires_at timestamptz, out failed_at timestamptz,
                                                out cancelled_at timestamptz, out letter_id uuid, out partition text,
-                                               out partition_id uuid, out "offset" bigint)
+                                               out partition_id uuid, out "offset" bigint, out reason text)
 language plpgsql stable
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -56,9 +57,10 @@ begin
         last_error := v_job.last_error;
         if state = 'cancelled' then
             cancelled_at := v_job.ended_at;
+            reason := v_job.reason;
         elsif state = 'running' then
             select v_job.leased_at, v_job.due_at, v_job.ended_at into started_at, lease_expires_at, failed_at;
-        else
+        elsif state <> 'completed' then
             select v_job.due_at, v_job.ended_at into run_at, failed_at;
         end if;
     elsif p_number > v_at.committed then
@@ -73,6 +75,8 @@ begin
         end if;
     elsif p_number >= v_at.first then
         state := 'completed';
+        reason := nullif(queen.search_group_state_v1(p_number, v_at.committed, v_cursor, p_now, false, (
+            select h.created_at < queen.group_start_time_v1(p_group.id) from queen.log_head_v1(p_id, p_number) as h)), 'completed');
     end if;
 end
 $$;

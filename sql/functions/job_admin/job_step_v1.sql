@@ -21,6 +21,9 @@ declare
     v_places record;
 begin
     p_began := least(p_began, queen.job_cutoff_v1(p_queue_id, p_state));
+    if p_group is null and p_state = 'ready' and p_id is null then
+        perform queen.jobs_early_check_v1(p_began - p.first + 1) from queen.job_position_v1(v_group, c_jobs, now()) as p;
+    end if;
     select count(*) as seen, array_agg(p.id order by p.ord) filter (where w.wanted) as ids,
            array_agg(p.number order by p.ord) filter (where w.wanted) as numbers,
            (array_agg(p.id order by p.ord desc))[1] as id, (array_agg(p.number order by p.ord desc))[1] as number,

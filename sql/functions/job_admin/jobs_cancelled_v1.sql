@@ -9,6 +9,6 @@ language sql stable
 as $$
     select j."offset" from queen.log_jobs j
     where j.group_id = p_group_id and j.partition_id = p_partition_id
-      and j.due_at >= 'infinity' and (j.due_at, j."offset") >= ('infinity', p_from)
+      and j.due_at >= 'infinity' and (j.due_at, j."offset") >= ('infinity', p_from) and j.reason is distinct from 'completed'
     order by j.due_at, j."offset";
 $$;

@@ -8,7 +8,7 @@
 -- Algorithm:  of several items for one row, dlq wins over failed, that over retry, and that over completed.
 -- Tables:     log_jobs (update, delete), log_failures (insert), log_dlq, queues, log_groups (read), those of job_cursor_settle_v1
 --             and job_late_ack_v1
--- Locks, in order: the cursor FOR UPDATE, unless only jobs are completed; log_jobs FOR UPDATE ascending by offset;
+-- Locks, in order: the cursor FOR UPDATE, unless only delivered jobs are completed; log_jobs FOR UPDATE ascending by offset;
 --             those of job_renew_acked_v1
 create or replace function queen.job_ack_v1(p_partition_id uuid, p_group text, p_worker text, p_offsets bigint[], p_hashes bytea[],
                                             p_statuses text[], p_errors text[], p_delays_ms bigint[])
@@ -32,6 +32,7 @@ declare
     v_now timestamptz;
     v_outcomes text[];
     v_renews text[];
+    v_listed bigint[];
 begin
     if not c_settles and p_worker <> '' then
         select c.queue into queue
@@ -60,6 +61,10 @@ begin
         return;
     end if;
     perform queen.await_standby_v1();
+    if p_worker = '' and v_cursor.committed < any (p_offsets) and queen.job_cursor_is_v1(p_partition_id, p_group) then
+        select * into v_cursor from queen.log_cursors_lock_v1(array[p_partition_id], array[p_group]);
+        v_listed := queen.job_ack_listed_v1(v_cursor, v_group_id, p_offsets, p_hashes, p_statuses);
+    end if;
     perform from (select distinct o from unnest(p_offsets) as o order by o) as u
     cross join lateral (select from queen.log_jobs x
                         where x.group_id = v_group_id and x.partition_id = p_partition_id and x."offset" = u.o
@@ -68,8 +73,11 @@ begin
 
     with items as materialized (
         select u.*, j.place, (j.job).worker_id, queen.job_renews_v1(j.job, v_now) as renews,
-               case when (j.job).due_at is not null then queen.job_outcome_v1(v_queue, j.job, p_worker, u.hash, u.status, v_now)
-                    when (u.off <= v_cursor.committed) is not true then case when p_worker = '' or u.off is null then 'unresolved' else 'invalid' end
+               case when (j.job).due_at is not null and (j.job).reason is null
+                        then queen.job_outcome_v1(v_queue, j.job, p_worker, u.hash, u.status, v_now)
+                    when u.off = any (v_listed) then case when u.status = 'completed' then u.status else 'ignored' end
+                    when (u.off <= v_cursor.committed) is not true and (j.job).reason is null
+                        then case when p_worker = '' or u.off is null then 'unresolved' else 'invalid' end
                     when u.status = 'completed' then 'noop'
                     when u.status <> 'retry' and queen.job_is_dead_v1(p_partition_id, p_group, u.off) then 'dead'
                     else 'stale' end as outcome
@@ -83,13 +91,14 @@ begin
         window w as (partition by i.off, i.acts order by array_position('{dlq,failed,retry,completed}', i.status), i.ord)
     ), removed as (
         delete from queen.log_jobs j using decided d
-        where j.ctid = d.place and d.wins and d.outcome in ('completed', 'dropped')
-    ), postponed as (
+        where j.ctid = d.place and d.wins and d.outcome = 'completed' and j.reason is null
+    ), nacked as (
         update queen.log_jobs j
-        set due_at = v_now + queen.job_pause_v1(v_queue, d.status, j.failures, d.delay_ms), leased_at = null, ended_at = v_now,
+        set due_at = case when d.outcome = 'dropped' then 'infinity' else v_now + queen.job_pause_v1(v_queue, d.status, j.failures, d.delay_ms) end,
+            reason = nullif(d.outcome, 'postponed'), leased_at = null, ended_at = v_now,
             failures = j.failures + (d.status = 'failed')::int, last_error = coalesce(d.error, j.last_error), renews = null
         from decided d
-        where j.ctid = d.place and d.wins and d.outcome = 'postponed'
+        where j.ctid = d.place and d.wins and d.outcome in ('postponed', 'dropped')
     ), counted as (
         insert into queen.log_failures select p_partition_id from decided d where d.wins and d.outcome = 'dropped'
     )

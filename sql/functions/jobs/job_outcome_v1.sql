@@ -1,7 +1,7 @@
 -- job_outcome_v1: what an ack does to a row of log_jobs.
 --
 -- Parameters: p_worker  the ack's lease id; '' = none, so the lease is not checked
--- Returns:    completed, dropped  the row goes
+-- Returns:    completed, dropped  the row goes, or is cancelled
 --             postponed           it waits for its next delivery
 --             dying               it stays leased until job_dead_letters_v1 has filed it
 --             repeat, ignored     nothing changes, because the lease's nack is stored already, or the row has no lease

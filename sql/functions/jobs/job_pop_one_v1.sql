@@ -44,7 +44,7 @@ begin
         select x.* from queen.log_consumers x
         where x.partition_id = n.id and x.consumer_group = p_group
           and (c.committed < p.last_offset or d.due) and c.epoch >= g.id and queen.job_partition_is_v1(n.id)
-          and queen.claim_is_plain_v1(row(q.*), row(m.*)) and not g.seeding and not queen.job_group_is_ordered_v1(p_group, false)
+          and queen.claim_is_plain_v1(row(q.*), row(m.*)) and not g.seeding and not queen.job_group_is_ordered_v1(p_group, g.keeps_state)
           and (p.last_offset <= c.committed + 1 or not c_sized and (least(p_budgets[1], p_max_partitions[1]) > 1) is not true)
           and (d.due and p_retry_width > 1) is not true
           and not exists (select from queen.log_listed_v1(q.id, g.id) as l where l.partition_id <> n.id)
@@ -57,17 +57,29 @@ begin
     v_cursor := v_seen.cursor;
     v_now := clock_timestamp();
 
-    if v_seen.due and not (v_cursor.committed < v_seen.last_offset and queen.cursor_owes_turn_v1(v_cursor)) then
-        return query
-        select r.claim, p_queue, queen.job_id_v1(v_cursor.partition_id, r."offset"), 'Default', r."offset", r.lease_seconds, r.attempt,
-               r.base_offset, (r."offset" - r.base_offset)::int, r.take, r.created_at, r.blob,
-               (select case when v_cursor.committed < v_seen.last_offset then 0 else w.ms end
-                from queen.job_wait_ms_v1(v_seen.group_id, v_cursor.partition_id, v_cursor.jobs_floor, v_now, 1) as w),
-               false, null::int, false, null::int, null::int, false, r.last_error
-        from queen.job_redeliver_v1(v_queue, v_cursor, v_seen.group_id, v_now,
-                                    array(select generate_subscripts(p_workers, 1)), p_lease_seconds, p_workers,
-                                    array_fill(false, array[cardinality(p_workers)]), p_most_bytes) as r;
-        get diagnostics v_served = row_count;
+    if v_seen.due and v_cursor.committed < v_seen.last_offset and queen.cursor_owes_turn_v1(v_cursor) then
+        if v_cursor.committed + cardinality(p_workers) > v_seen.last_offset then
+            return; -- new jobs and due rows share the claims
+        end if;
+    elsif v_seen.due then
+        queue := p_queue;
+        partition := 'Default';
+        select false, false, false, case when v_cursor.committed < v_seen.last_offset then 0 else w.ms end
+        into conflation, held, blocked, retry_after_ms
+        from queen.job_wait_ms_v1(v_seen.group_id, v_cursor.partition_id, v_cursor.jobs_floor, v_now, 1) as w;
+        for claim, batch_end, lease_seconds, attempt, base_offset, take, created_at, blob, last_error in
+            select * from queen.job_redeliver_v1(v_queue, v_cursor, v_seen.group_id, v_now, array(select generate_subscripts(p_workers, 1)),
+                                                 p_lease_seconds, p_workers, array_fill(false, array[cardinality(p_workers)]), p_most_bytes)
+        loop
+            partition_id := queen.job_id_v1(v_cursor.partition_id, batch_end);
+            start_idx := batch_end - base_offset;
+            return next;
+            v_served := v_served + 1;
+            if take >= 0 then
+                v_cursor.released_at := v_now;
+                v_cursor.passed_over := case when v_cursor.committed < v_seen.last_offset then v_cursor.committed end;
+            end if;
+        end loop;
     end if;
 
     v_first := v_cursor.committed + 1;
@@ -86,8 +98,7 @@ begin
     ), moved as (
         update queen.log_consumers c
         set committed = c.committed + w.jobs, total_consumed = c.total_consumed + w.jobs,
-            released_at = case when w.jobs + v_served > 0 then v_now else c.released_at end,
-            passed_over = case when v_served > 0 and v_first <= v_seen.last_offset then c.committed else c.passed_over end,
+            released_at = case when w.jobs > 0 then v_now else v_cursor.released_at end, passed_over = v_cursor.passed_over,
             jobs_floor = coalesce((select j.due_at from queen.jobs_open_v1(v_seen.group_id, v_cursor.partition_id, v_cursor.jobs_floor, v_now) as j
                                    limit 1), v_now),
             job_leases = case when c_sized and w.jobs > 0 then queen.job_leases_add_v1(v_cursor, v_seen.group_id, v_now) else c.job_leases end,

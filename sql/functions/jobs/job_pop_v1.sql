@@ -39,7 +39,7 @@ begin
     from queen.log_partition_v1(p_partition_id) as p
     join queen.queues q on q.id = p.queue_id
     cross join lateral queen.log_group_v1(q.id, p_group) as g
-    join queen.log_cursor_v1(p_partition_id, p_group) as c on c.epoch >= g.id
+    join queen.log_cursor_v1(p_partition_id, p_group) as c on c.epoch >= g.id and g.keeps_state is null
     cross join lateral (
         select greatest(p.log_start, case when q.cleared_before is not null then queen.log_cleared_upto_v1(p.id) + 1 end) as start) as w
     left join lateral (select x.created_at from queen.log_segments x

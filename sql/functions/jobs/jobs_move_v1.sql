@@ -26,6 +26,8 @@ begin
     into skipped, redelivered, leases
     from (select j.due_at < 'infinity' as open, j."offset" > c_from as before, j."offset" > c_to as after,
                  queen.job_state_v1(j, statement_timestamp()) = 'running' as running
-          from queen.jobs_counted_v1(p_group_id, p_partition.id, p_cursor.jobs_floor, c_from + 1) as j) as m;
+          from queen.jobs_counted_v1(p_group_id, p_partition.id, p_cursor.jobs_floor, least(c_from, c_to) + 1) as j
+          where j.due_at < 'infinity' or j."offset" > c_from
+             or (queen.job_is_withdrawn_v1(j) and (select queen.job_cursor_is_v1(p_partition.id, p_cursor.consumer_group)))) as m;
 end
 $$;

@@ -73,9 +73,9 @@ begin
            case when u.off = (p_cursor.last_error)."offset" then (p_cursor.last_error).error end
     from unnest(v_rows.offsets, v_rows.hashes) as u (off, hash)
     on conflict (group_id, partition_id, "offset") do update
-    set (due_at, leased_at, attempts, failures, expiries, worker_id, hash, last_error, created_at, copied_at, blob)
+    set (due_at, leased_at, attempts, failures, expiries, worker_id, hash, last_error, created_at, copied_at, blob, reason)
         = (excluded.due_at, excluded.leased_at, excluded.attempts, excluded.failures, 0, excluded.worker_id, excluded.hash,
-           excluded.last_error, null, null, null);
+           excluded.last_error, null, null, null, null);
     update queen.log_consumers c
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
          batch_retry_count, attempt_offset, attempt_count, total_consumed, released_worker, released_from, released_end,

@@ -1,9 +1,10 @@
--- partition_meant_v1: the stored name of the one partition that a client means by a name, where it also sends an offset.
+-- partition_meant_v1: the stored name of the one partition that a client means by a name and an offset.
 --
--- Algorithm:  Default is the job partition while that takes its messages, unless only the other one exists.
--- Tables:     queues, log_catalog (read)
+-- Parameters: p_offset  NULL = the end
+-- Algorithm:  Default is the job partition while that takes its messages, unless only the other one exists or has that offset.
+-- Tables:     queues, log_catalog, log_partitions (read)
 -- Locks:      none
-create or replace function queen.partition_meant_v1(p_queue_id uuid, p_name text)
+create or replace function queen.partition_meant_v1(p_queue_id uuid, p_name text, p_offset bigint default null)
 returns text
 language plpgsql stable
 as $$
@@ -15,9 +16,9 @@ begin
         select n.name
         from queen.queues q
         cross join lateral (values (p_name, false), (queen.job_partition_name_v1(), true)) as n (name, jobs)
+        left join lateral queen.log_partition_named_v1(q.id, n.name) as p on true
         where q.id = p_queue_id
-        order by exists (select from queen.log_catalog_named_v1(q.id, n.name)) desc,
-                 n.jobs = (queen.spread_in_effect_v1(q.spread, q.lease_scope) < 0) desc
+        order by p.id is null, (p_offset < p.first_offset) is true, n.jobs = (queen.spread_in_effect_v1(q.spread, q.lease_scope) < 0) desc
         limit 1), p_name);
 end
 $$;

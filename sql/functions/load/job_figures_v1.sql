@@ -9,7 +9,9 @@
 --             crashing, slow  rows as of why_crash_loop_v1; unconsumed  rows that total_consumed counts already
 --             oldest    when the first open one was pushed or replayed; ready_at, next_at  when the first ready row fell due,
 --                       and when the first pause ends; active_at  the last delivery or nack
--- Algorithm:  it reads each row of jobs_counted_v1 once. Callers skip it if no cursor has a floor.
+-- Algorithm:  it reads each row of jobs_counted_v1. After an outage, nearly all of them only wait, behind every cursor. Such a row
+--             is just counted from the index, unless another group may have one of that message.
+--             Callers skip it if no cursor has a floor.
 -- Tables:     log_segments, those of jobs_counted_v1 (read)
 -- Locks:      none
 create or replace function queen.job_figures_v1(p_partition_id uuid, p_group_ids bigint[], p_heads bigint[], p_floors timestamptz[],
@@ -33,34 +35,57 @@ declare
     c_now constant timestamptz := clock_timestamp();
     c_far constant bigint := 1::bigint << 52; -- from here on, rows have no place in the log (migrate_retries.c)
     v_head bigint;
-    v_rows boolean;
+    v_lowest bigint[];  -- the lowest offset with a row, of each group that has one
+    v_below bigint;     -- the rows that are just counted lie below this offset
+    v_plain record;
     v_first bigint;
     v_ahead bigint[];
 begin
-    select min(g.head), bool_or((select true from queen.jobs_counted_v1(g.id, p_partition_id, g.floor, g.head) limit 1))
-    into v_head, v_rows
-    from unnest(p_group_ids, p_heads, p_floors) as g (id, head, floor);
-    if v_rows is null then
+    select min(g.head), array_agg(r."offset") filter (where r."offset" is not null) into v_head, v_lowest
+    from unnest(p_group_ids, p_heads, p_floors) as g (id, head, floor)
+    left join lateral (select j."offset" from queen.jobs_counted_v1(g.id, p_partition_id, g.floor, g.head) as j limit 1) as r on true;
+    if v_lowest is null then
         return;
+    elsif cardinality(v_lowest) > 1 then
+        v_lowest := array(select (select min(j."offset" + 0) from queen.jobs_counted_v1(g.id, p_partition_id, g.floor, g.head) as j)
+                          from unnest(p_group_ids, p_heads, p_floors) as g (id, head, floor) order by 1);
     end if;
+    v_below := least(v_head, v_lowest[2]);
+
+    select coalesce(sum(t.rows), 0) as rows, coalesce(sum(t.rows) filter (where not s.due), 0) as retrying, coalesce(sum(t.copies), 0) as copies,
+           min(t.first) as first, min(t.copied_at) as copied_at, max(t.ended_at) as ended_at,
+           min(t.due_at) filter (where s.due) as ready_at, min(t.due_at) filter (where not s.due) as next_at,
+           coalesce(min(t.others_from), 'infinity') as others_from, max(t.others_upto) + interval '1 microsecond' as others_until
+    into v_plain
+    from unnest(p_group_ids, p_floors) as g (id, floor)
+    cross join lateral (values (true, g.floor, c_now), (false, greatest(g.floor, c_now), 'infinity')) as s (due, since, until)
+    cross join lateral (
+        select count(*) filter (where p.plain) as rows, count(*) filter (where j.copied_at is not null and p.plain) as copies,
+               min(j."offset") filter (where j.copied_at is null and p.plain) as first, min(j.copied_at) as copied_at,
+               max(j.ended_at) as ended_at, min(j.due_at) filter (where j.leased_at is null) as due_at,
+               min(j.due_at) filter (where not p.plain) as others_from, max(j.due_at) filter (where not p.plain) as others_upto
+        from queen.jobs_open_v1(g.id, p_partition_id, s.since, s.until) as j, lateral (select j.leased_at is null and j."offset" < v_below as plain) as p
+        where g.floor is not null) as t;
 
     with marks as (
-        select j."offset", j.due_at, j.copied_at, j."offset" >= g.head as unpassed, queen.job_state_v1(j, c_now) as state,
+        select j."offset", j.due_at, j.copied_at, j."offset" >= g.head as unpassed, j.due_at < 'infinity' as open,
+               queen.job_state_v1(j, c_now) as state,
                x.crashing, x.slow, greatest(j.leased_at, j.ended_at) as active_at
         from unnest(p_group_ids, p_heads, p_floors) as g (id, head, floor)
-        cross join lateral queen.jobs_counted_v1(g.id, p_partition_id, g.floor, g.head) as j
+        cross join lateral queen.jobs_counted_v1(g.id, p_partition_id, v_plain.others_from, g.head, v_plain.others_until) as j
         cross join lateral queen.why_crash_loop_v1(case when j.leased_at is not null then j."offset" end, queen.job_expiries_v1(j, c_now),
                                                    queen.job_expiries_v1(j, c_now) - j.late_ack_expiries, false) as x
+        where (j.leased_at is null and j."offset" < v_below) is not true
         offset 0
     ), messages as (
         select m."offset", m."offset" between v_head and c_far - 1 as ahead,
-               bool_or(m.state <> 'cancelled') as open, bool_or(m.state = 'running') as running,
+               bool_or(m.open) as open, bool_or(m.state = 'running') as running,
                min(m.due_at) filter (where m.state = 'ready') as ready_at, min(m.due_at) filter (where m.state = 'retrying') as next_at,
                case when m."offset" not between v_head and c_far - 1 then false -- some group without a row has yet to pass it
                     else count(*) filter (where m.unpassed) < (select count(*) from unnest(p_heads) as h where h <= m."offset") end as unread,
                count(*) filter (where m.crashing) as crashing, count(*) filter (where m.slow) as slow,
                count(*) filter (where not m.unpassed and m.copied_at is null) as unconsumed,
-               min(m.copied_at) filter (where m.state <> 'cancelled') as copied_at, max(m.active_at) as active_at
+               min(m.copied_at) filter (where m.open) as copied_at, max(m.active_at) as active_at
         from marks m
         group by m."offset"
     )
@@ -73,6 +98,16 @@ begin
     into pending, open, running, retrying, waiting, v_ahead, crashing, slow, unconsumed, v_first, oldest, ready_at, next_at, active_at
     from messages m;
 
+    pending := pending + v_plain.rows;
+    open := open + v_plain.rows;
+    retrying := retrying + v_plain.retrying;
+    waiting := waiting + v_plain.retrying;
+    unconsumed := unconsumed + v_plain.rows - v_plain.copies;
+    v_first := least(v_first, v_plain.first);
+    oldest := least(oldest, v_plain.copied_at);
+    ready_at := least(ready_at, v_plain.ready_at);
+    next_at := least(next_at, v_plain.next_at);
+    active_at := greatest(active_at, v_plain.ended_at);
     ahead := coalesce(cardinality(v_ahead), 0);
     head := v_head;
     if ahead > 0 then

@@ -1,7 +1,7 @@
 -- job_outcomes_v1: what has become of the jobs that a group took last.
 --
 -- Parameters: p_partition_id  the queue's job partition
--- Returns:    failed  dead, or open after a failure or an expired lease; completed  with neither a row nor a dead letter.
+-- Returns:    failed  dead, dropped, or open after a failure or an expired lease; completed  with neither a row nor a dead letter.
 --             Cancelled jobs, and open ones that have not failed, count as neither.
 -- Algorithm:  the sample is a range of offsets, so it needs no counter and suits any rate of jobs and any retry pause.
 --             It grows with the running first attempts. Otherwise it might hold only those, and the failures that
@@ -31,11 +31,11 @@ begin
     end if;
     select least(c_least + c_per_running * count(*), v_cursor.total_consumed, v_cursor.committed + 1) into v_size
     from queen.jobs_open_v1(p_group.id, p_partition_id, c_now) as j
-    where queen.job_state_v1(j, c_now) = 'running' and j.attempts = 1;
+    where j.leased_at is not null and j.ended_at is null;
     v_from := v_cursor.committed - v_size + 1;
 
     select count(distinct s."offset") filter (where s.has_failed), v_size - count(distinct s."offset") into failed, completed
-    from ((select j."offset", j.due_at < 'infinity' and j.failures + queen.job_expiries_v1(j, c_now) > 0 as has_failed
+    from ((select j."offset", j.reason = 'dropped' or j.due_at < 'infinity' and j.failures + queen.job_expiries_v1(j, c_now) > 0 as has_failed
            from queen.log_jobs j
            where j.group_id = p_group.id and j.partition_id = p_partition_id and j."offset" between v_from and v_cursor.committed
            order by j."offset")

@@ -14,7 +14,8 @@ declare
 begin
     with counted as (
         update queen.log_catalog k
-        set total = greatest(p.last_offset - p.log_start + 1, 0), pushed = p.last_offset + 1, consumed = c.consumed,
+        set total = greatest(p.last_offset - p.log_start + 1, 0), pushed = p.last_offset + 1 - coalesce(p.first_offset, 0),
+            consumed = c.consumed,
             dead = k.dead + u.dead, group_ids = c.group_ids
         from unnest(p_partition_ids, p_dead) as u (id, dead)
         cross join lateral queen.log_partition_v1(u.id) as p

@@ -6,14 +6,14 @@
 --             leased ones included; processing = in live leases, at most pending; wanted = first offset not
 --             consumed; consumed = positions retired, over the groups that count; oldest = when the first pending
 --             message was pushed. dead and oldest cost look-ups, and only when they are asked for.
---             retrying = with a retry that waits; ready = pending, and neither processing nor only waiting
+--             retrying = with a retry that waits; ready = pending, and neither processing nor only waiting; open = with an open row
 -- Tables:     log_partitions, log_catalog, log_work, log_segments, those of log_cursors_v1 and job_figures_v1 (read)
 -- Locks:      none
 create or replace function queen.partition_load_v2(p_partition_id uuid, p_group text default null, p_has_dead boolean default true)
 returns table (queue_id uuid, partition_id uuid, partition text, created_at timestamptz,
                last_write_at timestamptz, newest timestamptz, last_offset bigint, log_start bigint,
                wanted bigint, total bigint, pending bigint, processing bigint, consumed bigint, dead bigint,
-               oldest timestamptz, retrying bigint, ready bigint)
+               oldest timestamptz, retrying bigint, ready bigint, open bigint, pushed bigint)
 language sql stable
 as $$
     select p.queue_id, p.id, queen.partition_label_v1(p.name), p.created_at, p.last_write_at,
@@ -26,7 +26,8 @@ as $$
                 else 0 end,
            least(j.oldest, case when p.last_offset >= t.wanted
                                 then (select h.created_at from queen.log_head_v1(p.id, coalesce(j.head, t.wanted)) as h) end),
-           coalesce(j.retrying, 0), greatest(n.pending - n.processing - coalesce(j.waiting, 0), 0)
+           coalesce(j.retrying, 0), greatest(n.pending - n.processing - coalesce(j.waiting, 0), 0), coalesce(j.open, 0),
+           p.last_offset + 1 - coalesce(p.first_offset, 0)
     from queen.log_partition_v1(p_partition_id) as p
     cross join lateral (select coalesce(k.upto + 1, p.log_start) as log_start from queen.log_cleared_v1(p.queue_id, p.id) as k offset 0) as s
     cross join lateral (

@@ -6,7 +6,7 @@
 -- Locks:      none
 create or replace function queen.queue_load_v1(p_queue_ids uuid[])
 returns table (queue_id uuid, partitions bigint, total bigint, pending bigint, processing bigint,
-               completed bigint, dead bigint, consumed bigint, pushed bigint)
+               completed bigint, dead bigint, consumed bigint, pushed bigint, open bigint)
 language plpgsql stable
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -21,11 +21,11 @@ begin
     cross join lateral queen.queue_dead_v1(q.id) as d
     cross join lateral (
         select sum(s.partitions)::bigint as partitions, sum(s.total)::bigint, sum(s.pending)::bigint, sum(s.processing)::bigint,
-               sum(s.completed)::bigint, sum(s.dead)::bigint, sum(s.consumed)::bigint, sum(s.pushed)::bigint
-        from (select i.partitions, i.total, i.pending, 0 as processing, i.completed, i.dead, i.consumed, i.pushed
+               sum(s.completed)::bigint, sum(s.dead)::bigint, sum(s.consumed)::bigint, sum(s.pushed)::bigint, sum(s.open)::bigint
+        from (select i.partitions, i.total, i.pending, 0 as processing, i.completed, i.dead, i.consumed, i.pushed, 0 as open
               from queen.queue_idle_v1(q.id) as i
               union all
-              select 1, l.total, l.pending, l.processing, greatest(l.total - l.pending - l.dead, 0), l.dead, l.consumed, l.last_offset + 1
+              select 1, l.total, l.pending, l.processing, greatest(l.total - l.pending - l.dead, 0), l.dead, l.consumed, l.pushed, l.open
               from queen.log_active_v1(q.id) as a, queen.partition_load_v2(a.id, null, d.letters > 0) as l) as s) as t
     where t.partitions > 0;
 end

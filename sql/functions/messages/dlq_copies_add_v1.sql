@@ -15,6 +15,8 @@ set enable_hashjoin = off
 set enable_mergejoin = off
 set jit = off
 as $$
+declare
+    v_served uuid[];
 begin
     insert into queen.dlq_copies select * from unnest(p_copies) on conflict do nothing;
 
@@ -26,10 +28,11 @@ begin
                             where e.id = letter.id
                               and queen.dlq_group_awaits_v1(c.partition_id, e.consumer_group, c."offset")
                             for update skip locked) as d
-    ), removed as (
-        delete from queen.log_dlq d where d.id = any (array(select s.id from served s))
+    ), kept as (
+        insert into queen.dlq_receipts select * from served on conflict do nothing
     )
-    insert into queen.dlq_receipts select * from served on conflict do nothing;
+    select array_agg(s.id) into v_served from served s;
+    perform queen.dlq_delete_v1(v_served, 'replayed');
 
     delete from queen.dlq_copies gone
     where gone.ctid = any (array(

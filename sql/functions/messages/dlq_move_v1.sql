@@ -54,8 +54,7 @@ begin
                     return;
                 end if;
             else
-                delete from queen.log_dlq d where d.id = p_id;
-                if found then
+                if queen.dlq_delete_v1(array[p_id], 'replayed') > 0 then
                     return query select 'moved', v_push.base_offset;
                     return;
                 end if;

@@ -30,8 +30,7 @@ begin
     select queen.dlq_origin_v1(v_target, d."offset"), queen.dlq_pending_copy_v1(v_target, d.consumer_group, d."offset")
     into v_origin, off
     from queen.log_dlq d where d.id = p_id and d.partition_id is not distinct from v_target;
-    delete from queen.log_dlq d where d.id = p_id and off is not null;
-    if not found then
+    if queen.dlq_delete_v1(case when off is not null then array[p_id] end, 'replayed') = 0 then
         select * into result, off
         from queen.dlq_move_v1(p_id, p_queue, p_partition, p_hash, p_blob, p_request_id, p_retry,
                                p_verified, p_verified_from, p_verified_ids, p_verified_at, p_unverified_at,

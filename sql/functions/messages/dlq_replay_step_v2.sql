@@ -33,7 +33,7 @@ begin
                 queen.dlq_origin_v1(d.partition_id, d."offset"), d.id, u.message_id)::queen.dlq_copies
         from unnest(p_message_ids) with ordinality as u (message_id, place)
         cross join lateral (select * from queen.log_dlq e where e.id = p_ids[u.place] limit 1) as d);
-    delete from queen.log_dlq d where d.id = any (p_ids);
+    perform queen.dlq_delete_v1(p_ids, 'replayed');
     perform from queen.log_allocate_v1(p_partition_ids, p_counts, p_hashes, p_blobs, null);
     perform queen.dlq_copies_add_v1(v_copies);
     return true;

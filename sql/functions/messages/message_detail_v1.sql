@@ -36,8 +36,8 @@ as $$
         select coalesce(p_offset, queen.job_offset_v1(p_partition_id),
                         (select min(f.found) from queen.log_txn_find_v1(p.id, array[p_hash], greatest(p.txns_start, p.log_start), null, null) as f),
                         (select min(j."offset")
-                         from queen.log_cursors_v1(p) as c, queen.jobs_in_state_v1(c.group_id, p.id, (c.cursor).jobs_floor, null) as j
-                         where j.hash = p_hash and j.blob is not null)) as off
+                         from queen.log_cursors_v1(p) as c, queen.jobs_returned_v1(c.group_id, p_hash) as j
+                         where j.partition_id = p.id and j.due_at < 'infinity' and j.blob is not null)) as off
         offset 0) as a
     left join lateral (
         select a.off, a.off as base_offset, j.created_at, j.blob
@@ -48,10 +48,10 @@ as $$
     cross join lateral queen.message_rows_v1(p.id, s.off, g.group_ids, g.positions, g.queue_mode_id) as r
     cross join lateral (
         select json_agg(queen.json_extend_v1(queen.json_extend_v1(json_build_object(
-                   'name', c.consumer_group, 'group', c.consumer_group, 'consumed', c.committed >= s.off and t.state is null,
+                   'name', c.consumer_group, 'group', c.consumer_group, 'consumed', coalesce(t.state = 'completed', c.committed >= s.off),
                    'leaseExpiresAt', queen.time_text_v1(case when t.state = 'running' then j.due_at
                        when queen.lease_is_live_v1(c.cursor, clock_timestamp()) then (c.cursor).lease_expires_at end)::json),
-                   case when t.state is not null then json_build_object('state', t.state) end), queen.job_facts_json_v1(j))
+                   case when t.state <> 'completed' then json_build_object('state', t.state) end), queen.job_facts_json_v1(j))
                    order by c.consumer_group)::text as groups,
                (json_agg(jsonb_build_object('consumerGroup', c.consumer_group) || queen.nack_error_json_v1(t.error) order by c.consumer_group)
                    filter (where (t.error)."offset" = s.off))::text as errors

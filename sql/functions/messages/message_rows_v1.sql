@@ -16,12 +16,13 @@ as $$
     from (select case when bool_or(s.state = 'running') then 'processing'
                       when bool_or(s.state = 'retrying') then 'retrying'
                       when bool_or(s.state = 'ready') then 'pending'
-                      when bool_or(s.state = 'cancelled')
+                      when bool_or(j.due_at = 'infinity')
                        and not bool_or(s.state is null and g.committed < p_offset and (g.id = p_queue_mode_id) is not false)
-                          then 'cancelled' end as status,
-                 count(s.state) filter (where g.committed >= p_offset and g.id is distinct from p_queue_mode_id)::int as unconsumed,
+                          then min(s.state) end -- cancelled before completed
+                 as status,
+                 count(nullif(s.state, 'completed')) filter (where g.committed >= p_offset and g.id is distinct from p_queue_mode_id)::int as unconsumed,
                  max(j.due_at) filter (where s.state = 'running' and g.id = p_queue_mode_id) as lease_expires_at,
-                 (array_agg(j order by j.attempts desc, j.due_at) filter (where s.state <> 'cancelled'))[1] as job
+                 (array_agg(j order by j.attempts desc, j.due_at) filter (where j.due_at < 'infinity'))[1] as job
           from unnest(p_group_ids, p_positions) as g (id, committed)
           left join lateral queen.job_row_v1(g.id, p_partition_id, p_offset) as j on true
           cross join lateral (select queen.job_state_v1(j, statement_timestamp()) as state) as s) as t;

@@ -60,7 +60,7 @@ begin
             from queen.log_pop_pending_v2(array[q.id], null, u.consumer_group, v_now, a.after,
                                           coalesce(w.upto, 9223372036854775807)) as k) as k
         where queen.claim_is_plain_v1(q, m) and g.cursors_from is not null
-          and (p_jobs and not queen.job_group_is_ordered_v1(u.consumer_group, false) or not queen.job_partition_is_read_v1(q, g.id))
+          and (p_jobs and not queen.job_group_is_ordered_v1(u.consumer_group, g.keeps_state) or not queen.job_partition_is_read_v1(q, g.id))
         offset 0
     ) as r on true;
 end

@@ -27,12 +27,13 @@ begin
         select array_agg(u.ord) as links,
                (select p.id
                 from (select case when u.queue is null then queen.job_partition_v1(u.id) else (
-                          select k.id from queen.queues q, queen.log_catalog_named_v1(q.id, queen.partition_meant_v1(q.id, u.name)) as k
+                          select k.id from queen.queues q, queen.log_catalog_named_v1(q.id, queen.partition_meant_v1(q.id, u.name, u.off)) as k
                           where q.name = u.queue) end as id offset 0) as p,
                      queen.log_queue_of_v1(p.id) as q
                 where queen.scope_has_v1(q.name)) as id
-        from unnest(p_partition_ids, p_queues, p_partitions) with ordinality as u (id, queue, name, ord)
-        group by u.id, u.queue, u.name)
+        from (select x.id, x.queue, x.name, case when x.name = 'Default' then p_offsets[x.ord] end as off, x.ord
+              from unnest(p_partition_ids, p_queues, p_partitions) with ordinality as x (id, queue, name, ord)) as u
+        group by u.id, u.queue, u.name, u.off)
     select array_agg(p.id order by l.ord) into v_ids from places p, unnest(p.links) as l (ord);
 
     for v_link in

@@ -6,7 +6,8 @@
 --             (log_group_register_v1) wait for and are waited for; then partitions; then, in a
 --             statement that sees every registration that came before, a cursor row at -1 for each
 --             registered group: a partition born after the subscription is delivered whole.
---             A group that is being deleted gets none.
+--             A group that is being deleted gets none. Clients know two partitions as Default, so the second one continues the
+--             offsets of the first.
 -- Tables:     queues, log_catalog, log_partitions, log_consumers, log_work (insert), log_groups,
 --             consumer_groups_metadata (read)
 -- Locks, in order: new queues rows ascending by name, queues KEY SHARE ascending by id, new log_catalog rows
@@ -32,7 +33,12 @@ begin
             on conflict (queue_id, name) do nothing
             returning id, queue_id, name
         ), stored as (
-            insert into queen.log_partitions (id, queue_id, name) select * from created
+            insert into queen.log_partitions (id, queue_id, name, first_offset, last_offset, log_start, txns_start, last_created_at)
+            select c.*, o.next, coalesce(o.next - 1, -1), coalesce(o.next, 0), coalesce(o.next, 0), coalesce(o.last_created_at, '-infinity')
+            from created c
+            left join lateral (select p.last_offset + 1 as next, p.last_created_at
+                               from queen.partitions_named_v1(c.queue_id, 'Default') as u (id), queen.log_partition_v1(u.id) as p
+                               where queen.partition_label_v1(c.name) = 'Default' and p.last_offset >= 0 limit 1) as o on true
         )
         select c.queue_id, array_agg(c.id) as ids from created c group by c.queue_id
     loop

@@ -65,7 +65,7 @@ begin
                 from (select g.id as group_id, w.ms, nextval('queen.log_cursor_changes') as change
                       from queen.log_group_v1(k.queue_id, p_groups[s.i]) as g
                       cross join lateral queen.job_wait_ms_v1(g.id, s.id, (k.cursor).jobs_floor, v_now, 0) as w
-                      where (p_jobs[s.i] = 1 or p_jobs[s.i] > 1 and s.count = 1) and not queen.job_group_is_ordered_v1(p_groups[s.i], false)
+                      where (p_jobs[s.i] = 1 or p_jobs[s.i] > 1 and s.count = 1) and not queen.job_group_is_ordered_v1(p_groups[s.i], g.keeps_state)
                       offset 0) as f
                 where c.ctid = k.place and f.ms > 0
                 returning f.*

@@ -4,12 +4,12 @@
 -- Returns:    a row for each request that does not fit, with a queue that lacks the room.
 --             refused: it does not fit by itself. Otherwise it does not fit behind the earlier requests, which may
 --             still turn out to store nothing.
--- Tables:     those of queue_demands_v1 and queue_load_v1 (read)
--- Locks:      none
+-- Tables:     those of queue_demands_v1 and queue_size_v1
+-- Locks:      those of queue_size_v1
 create or replace function queen.queue_room_look_v1(p_queues text[], p_counts int[], p_requests int[], p_acked uuid[],
                                                     p_acked_by int[])
 returns table (request int, refused boolean, queue text, max_size bigint, pending bigint, pushed bigint)
-language plpgsql stable
+language plpgsql
 set plan_cache_mode = force_generic_plan
 set jit = off
 as $$
@@ -18,9 +18,11 @@ begin
     return query
     with demands as materialized (
         select * from queen.queue_demands_v1(p_queues, p_counts, p_requests, p_acked, p_acked_by)
+    ), sizes as materialized (
+        select d.queue_id, queen.queue_size_v1(d.queue_id, d.max_size - sum(d.pushed)::bigint) as pending
+        from demands d group by d.queue_id, d.max_size
     ), loaded as (
-        select d.*, coalesce(l.pending, 0) as pending
-        from demands d left join queen.queue_load_v1(array(select distinct queue_id from demands)) as l using (queue_id)
+        select d.*, s.pending from demands d join sizes s using (queue_id)
     ), alone as (
         select l.*, bool_or(l.pending + l.pushed > l.max_size) over (partition by l.request) as refused from loaded l
     ), together as (

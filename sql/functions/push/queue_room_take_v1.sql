@@ -3,8 +3,8 @@
 --
 -- Parameters: as of queue_demands_v1
 -- Algorithm:  locks the limited queues until the commit, and counts in a later statement, which sees what the
---             previous holder stored. It writes nothing.
--- Tables:     those of queue_demands_v1 and queue_load_v1 (read)
+--             previous holder stored.
+-- Tables:     those of queue_demands_v1 and queue_size_v1
 -- Locks:      those of queue_limits_lock_v1. The caller must hold no queue, group or partition.
 create or replace function queen.queue_room_take_v1(p_queues text[], p_counts int[], p_requests int[], p_acked uuid[],
                                                     p_acked_by int[])
@@ -30,7 +30,6 @@ begin
     perform queen.queue_limits_lock_v1(v_ids);
 
     return not exists (select from unnest(v_ids, v_sizes, v_counts) as u (id, max_size, count)
-                       left join queen.queue_load_v1(v_ids) as l on l.queue_id = u.id
-                       where coalesce(l.pending, 0) + u.count > u.max_size);
+                       where queen.queue_size_v1(u.id, u.max_size - u.count) + u.count > u.max_size);
 end
 $$;

@@ -42,7 +42,7 @@ begin
     perform queen.log_retention_cursors_v1(p_partition_id, v_end);
     perform queen.jobs_delete_v1(c.group_id, p.id, p.log_start, v_end, false)
     from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(row(p.*)) as c
-    where (c.cursor).jobs_floor is not null;
+    where (c.cursor).committed is not null;
     with gone as (
         delete from queen.log_segments s
         where s.partition_id = p_partition_id and s.base_offset <= v_end and queen.storage_pace_v1(length(s.blob))

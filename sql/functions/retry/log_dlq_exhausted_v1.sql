@@ -17,9 +17,9 @@ declare
     c_id constant uuid := queen.log_dlq_head_v1(p_partition_id, p_group, p_worker, p_off, p_message_id, p_txn,
                                                 p_payload, p_error) ->> 'id';
 begin
-    delete from queen.log_dlq d
-    using queen.log_queue_of_v1(queen.job_partition_v1(p_partition_id)) as q
-    where d.id = c_id and not (q.dead_letter_queue or q.dlq_after_max_retries);
+    perform queen.dlq_delete_v1(array[c_id], 'dropped')
+    from queen.log_queue_of_v1(queen.job_partition_v1(p_partition_id)) as q
+    where not (q.dead_letter_queue or q.dlq_after_max_retries);
     return c_id is not null and not found;
 end
 $$;

@@ -28,15 +28,13 @@ begin
         order by d.consumer_group, d.failed_at desc
     ), cursors as (
         select c.consumer_group,
-               case when j.due_at = 'infinity' then 'cancelled'
+               case when j.due_at = 'infinity' then queen.job_state_v1(j, c_now)
                     when queen.job_state_v1(j, c_now) = 'running' then 'processing'
                     when j.attempts > 0 then 'retrying'
                     when j.attempts = 0 then 'pending'
                else queen.search_group_state_v1(
                    p_offset, c.committed, c.cursor, c_now, p_offset < v_part.log_start,
-                   (select p_created_at < coalesce(nullif(g.cursors_from, 'infinity'), m.subscription_timestamp)
-                    from queen.log_groups g left join queen.consumer_groups_metadata m using (queue_id, consumer_group)
-                    where g.id = c.group_id and g.cursors_from is not null)) end as state
+                   p_created_at < queen.group_start_time_v1(c.group_id)) end as state
         from (select * from queen.log_cursors_v1(v_part) as x order by x.consumer_group limit p_limit + 1) as c
         left join lateral queen.job_row_v1(c.group_id, p_partition_id, p_offset) as j on true
     ), states as (

@@ -10,7 +10,7 @@
 --             queue counts only when the queue is young:
 --             made since the last look at any, or in the last five minutes.
 -- Tables:     queues, log_segments (sample), log_catalog, those of queue_load_v1, metrics_backlog_v1 and metrics_jobs_v1 (read),
---             queue_usage, queue_metrics_minute, stats, backlog_minutes, backlog_changes (insert, update), queue_usage, log_failures,
+--             queue_usage, queue_metrics_minute, stats, backlog_minutes, backlog_changes (insert, update), queue_usage, queue_sizes, log_failures,
 --             backlog_minutes, backlog_changes (delete)
 -- Locks:      advisory (try)
 create or replace function queen.queue_metrics_rollup_v1(p_min_age_s int, out queues bigint, out partitions bigint)
@@ -146,5 +146,6 @@ begin
     delete from queen.backlog_minutes m where m.minute < c_minute - c_history;
     delete from queen.backlog_changes c where c.minute < c_minute - c_history;
     delete from queen.queue_usage u where not exists (select 1 from queen.queues q where q.id = u.queue_id);
+    delete from queen.queue_sizes s where not exists (select 1 from queen.queues q where q.id = s.queue_id);
 end
 $$;

@@ -46,6 +46,7 @@ declare
     v_ack record;
     v_cycle queen.stream_cycles;
     v_queue text;
+    v_ordered_id bigint;
     v_error text;
     v_count int;
     v_released boolean := false;
@@ -71,9 +72,16 @@ begin
         if found then
             raise exception '%', v_error using errcode = 'QS002';
         end if;
-        if c_named_id <> p_partition_id and cardinality(p_types) > 0 then -- jobs run side by side, so no lease guards a state
-            raise exception 'a job has no state: use a consumer group named streams.<query>, which reads the jobs in order'
-                using errcode = 'QS002';
+        -- Jobs run side by side, so no lease guards a state. The first cycle that stores one makes its group read them in order,
+        -- and the jobs that run beside it are delivered again.
+        if c_named_id <> p_partition_id and cardinality(p_types) > 0 then
+            update queen.log_groups g set keeps_state = true
+            where g.queue_id = (select k.queue_id from queen.log_catalog_v1(p_partition_id) as k) and g.consumer_group = p_group
+              and g.keeps_state is null
+            returning g.id into v_ordered_id;
+            if not found and p_ok is not null then
+                raise exception 'invalid or expired lease' using errcode = 'QS002';
+            end if;
         end if;
         if p_retry and exists (select 1 from queen.stream_cycles c
                                where c.query_id = p_query_id and c.partition_id = p_partition_id
@@ -120,6 +128,10 @@ begin
             end if;
             v_count := v_ack.count;
             v_released := v_ack.released;
+        end if;
+
+        if v_ordered_id is not null then
+            perform queen.job_leases_expire_v1(c, v_ordered_id, false) from queen.log_cursors_lock_v1(array[p_partition_id], array[p_group]) as c;
         end if;
 
         perform 1 from queen.stream_queries q where q.id = p_query_id for key share;

@@ -27,7 +27,7 @@ declare
     v_count int := 0;
     v_bytes bigint := 0;
 begin
-    p_partition_id := queen.scope_partition_v1(p_partition_id);
+    p_partition_id := queen.job_partition_v1(queen.scope_partition_v1(p_partition_id));
     if p_keys is not null then
         open v_rows for
             select s.* from (select distinct u.key collate "C" as key from unnest(p_keys) as u (key)) as k

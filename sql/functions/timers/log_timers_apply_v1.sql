@@ -13,9 +13,9 @@
 --             whose txn has the 16 bytes of the first message's id.
 -- Raises:     22023 on misaligned arrays, an unknown operation, a timer named twice but by pushes; QS001
 --             timers_disabled when the switch for scheduling is off (cancels alone still work)
--- Algorithm:  in (queue, timer key) byte order. A timer that a cancel sees but cannot get, since a fire
+-- Algorithm:  in (queue, timer key) byte order, and retries last. A timer that a cancel sees but cannot get, since a fire
 --             or another call had it first, is too_late; one that is not there is absent.
--- Tables:     log_timers (read, insert, update, delete), system_state (read), those of log_timer_push_v1 and retry_timer_cancel_v1
+-- Tables:     log_timers (read, insert, update, delete), system_state (read), those of log_timer_push_v1 and retry_timer_change_v1
 -- Locks, in order: log_timers rows ascending by (queue, timer_key). Only kv rows may be held before.
 create or replace function queen.log_timers_apply_v1(p_ops text[], p_queues text[], p_keys text[],
                                                      p_partitions text[], p_delays_us bigint[],
@@ -50,7 +50,7 @@ begin
         select u.*
         from unnest(p_ops, p_queues, p_keys, p_partitions, p_delays_us, p_txns, p_message_ids, p_hashes, p_blobs)
              with ordinality as u (op, queue, key, partition, delay_us, txn, message_id, hash, blob, ord)
-        order by u.queue collate "C", u.key collate "C", u.ord
+        order by queen.retry_timer_key_is_v1(u.key), u.queue collate "C", u.key collate "C", u.ord
     loop
         ordinal := v_op.ord;
         deliver_at := case when v_op.op <> 'cancel'
@@ -62,6 +62,12 @@ begin
                                                v_op.message_id, v_op.hash, v_op.blob);
             status := case when v_first = v_op.message_id then 'scheduled' when v_first is null then 'taken' else 'duplicate' end;
             txn := case when status = 'duplicate' then uuid_send(v_first) end;
+        elsif v_op.op in ('schedule', 'reschedule') and queen.retry_timer_key_is_v1(v_op.key)
+              and exists (select from queen.queues q join queen.log_groups g on g.queue_id = q.id
+                          where q.name = v_op.queue and g.id::text = split_part(v_op.key, ':', 2)) then
+            txn := v_op.txn;
+            status := case when p_retries then queen.retry_timer_change_v1(v_op.queue, v_op.key, deliver_at, v_op.hash, v_op.blob)
+                           else 'absent' end;
         elsif v_op.op in ('schedule', 'reschedule') then
             txn := v_op.txn;
             insert into queen.log_timers as t (queue, timer_key, partition, deliver_at, visible_at, txn, message_id,
@@ -80,7 +86,7 @@ begin
             delete from queen.log_timers t where t.queue = v_op.queue and t.timer_key = v_op.key
             returning t.txn into txn;
             status := case when found then 'cancelled' when v_seen then 'too_late'
-                           when p_retries then queen.retry_timer_cancel_v1(v_op.queue, v_op.key) else 'absent' end;
+                           when p_retries then queen.retry_timer_change_v1(v_op.queue, v_op.key, null, null, null) else 'absent' end;
         else
             raise exception 'QTIMER op %: unknown operation', v_op.ord - 1 using errcode = '22023';
         end if;

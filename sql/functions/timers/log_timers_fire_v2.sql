@@ -10,8 +10,9 @@
 --             many microseconds the next is due (0 = now; NULL = there is none, or firing is switched off),
 --             and resume_at
 -- Algorithm:  timers whose time has come by this server's clock, earliest first, and then in the order in which
---             they were set. It passes over those that another call holds, and over the later ones of their
---             partitions, which must not overtake them. Those of a partition become one segment: blobs of one frame each,
+--             they were set. After a full batch, half of the session's next one goes to other queues in turn.
+--             They share the bytes too, and chance decides which large timer goes first.
+--             Those of a partition become one segment: blobs of one frame each,
 --             put together, are a blob. At most 64 KiB are put together, or one larger timer: log_segment_size_v1
 --             knows the first frame only, and a segment has a largest size. No duplicates are looked for (data-plane detail, C24): a timer is a
 --             promise of its own, whatever else has its transaction id.
@@ -35,6 +36,9 @@ declare
                                      where t.visible_at between coalesce(p_from, '-infinity') and v_until
                                      order by t.visible_at limit 1);
     v_next timestamptz := v_first;
+    c_turn constant text := current_setting('queen.timers_turn', true); -- '' unless the last batch was full; then '<' and p_below
+    v_below text := coalesce(substr(c_turn, 2), '');
+    v_others text[] := '{}';
     v_queues text[];
     v_partitions text[];
     v_counts int[];
@@ -47,31 +51,17 @@ begin
     if v_next is not null and not queen.switch_is_on_v1('timers_fire_enabled') then
         v_next := null;
     elsif v_next <= v_now then
-        with due as (
-            select t.ctid as place, t.queue, t.partition, t.visible_at, t.updated_at, t.message_id,
-                   queen.log_segment_size_v1(t.blob) as size
-            from queen.log_timers t
-            where t.visible_at between v_first and v_now and (t.queue = p_queue) is not false
-            order by t.visible_at, t.updated_at, t.message_id
-            limit p_limit
-            for update skip locked
-        ), passed as materialized (
-            select distinct on (t.queue, t.partition) t.queue, t.partition, t.visible_at, t.updated_at, t.message_id
-            from (select * from due d order by d.visible_at desc, d.updated_at desc, d.message_id desc limit 1) as last
-            cross join lateral (select x.ctid, x.queue, x.partition, x.visible_at, x.updated_at, x.message_id
-                                from queen.log_timers x
-                                where x.visible_at >= v_first and (x.queue = p_queue) is not false
-                                  and (x.visible_at, x.updated_at, x.message_id) < (last.visible_at, last.updated_at, last.message_id)
-                                offset 0) as t
-            where t.ctid <> all (array(select d.place from due d))
-            order by t.queue, t.partition, t.visible_at, t.updated_at, t.message_id
-        ), few as (
+        if c_turn <> '' and p_limit > 1 and p_queue is null then
+            select * into v_below, v_others from queen.timers_turn_v1(v_below, p_limit / 2, v_first, v_now);
+        end if;
+        with few as (
             select s.place
-            from (select d.*, sum(d.size) over (order by d.visible_at, d.updated_at, d.message_id, d.place) as upto
-                  from due d
-                  where not exists (select from passed p
-                                    where p.queue = d.queue and p.partition = d.partition
-                                      and (p.visible_at, p.updated_at, p.message_id) < (d.visible_at, d.updated_at, d.message_id))) as s
+            from (select t.place, t.size, sum(t.size) over (order by t.rank, random() rows unbounded preceding) as upto
+                  from unnest(v_others || p_queue) as u (queue),
+                       queen.timers_take_v1(u.queue, v_first, v_now,
+                                            case when v_others = '{}' then p_limit
+                                                 when u.queue is null then p_limit / 2
+                                                 else p_limit / 2 / cardinality(v_others) end) as t) as s
             where s.upto <= 65536 or s.upto = s.size
         ), taken as (
             delete from queen.log_timers t where t.ctid = any (array(select d.place from few d))
@@ -89,6 +79,7 @@ begin
              (select array_agg(queue), array_agg(digest), array_agg(message_id) from taken where digest is not null) as r;
         select t.visible_at into v_next from queen.log_timers t
         where t.visible_at between v_first and v_until order by t.visible_at limit 1;
+        perform set_config('queen.timers_turn', case when v_next <= v_now then '<' || v_below else '' end, false);
     end if;
 
     if v_queues is not null then

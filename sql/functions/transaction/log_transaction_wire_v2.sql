@@ -128,11 +128,13 @@ begin
         perform queen.positions_apply_v1(p_positions);
     end if;
 
-    if 'cancel' = any (p_timer_ops) then
+    if v_timers @> '[{"status": "absent"}]' then
         select jsonb_agg(case when t.result ->> 'status' <> 'absent' then t.result
-                              else t.result || jsonb_build_object('status', queen.retry_timer_cancel_v1(t.queue, t.key)) end order by t.ord)
+                              else t.result || jsonb_build_object('status', queen.retry_timer_change_v1(
+                                  t.queue, t.key, queen.job_time_v1((t.result ->> 'deliverUs')::bigint), t.hash, t.blob)) end order by t.ord)
         into v_timers
-        from rows from (jsonb_array_elements(v_timers), unnest(p_timer_queues), unnest(p_timer_keys)) with ordinality as t (result, queue, key, ord);
+        from rows from (jsonb_array_elements(v_timers), unnest(p_timer_queues), unnest(p_timer_keys), unnest(p_timer_hashes), unnest(p_timer_blobs))
+             with ordinality as t (result, queue, key, hash, blob, ord);
     end if;
 
     v_outcome := jsonb_build_object('kv', coalesce(to_jsonb(v_kv), '[]'), 'timers', coalesce(v_timers, '[]'),

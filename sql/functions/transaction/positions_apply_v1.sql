@@ -2,7 +2,7 @@
 --
 -- Algorithm:  a NULL offset returns the cursor to where the group's subscription starts.
 -- Tables:     log_consumers (update), log_work (insert), consumer_groups_metadata, log_groups (read), those of jobs_seek_v1
--- Locks:      those of jobs_seek_v1
+-- Locks:      those of positions_settle_v1 and jobs_seek_v1
 create or replace function queen.positions_apply_v1(p_positions jsonb)
 returns void
 language plpgsql
@@ -14,6 +14,7 @@ declare
     v_now constant timestamptz := clock_timestamp();
     v_back record;
 begin
+    p_positions := queen.positions_settle_v1(p_positions);
     perform queen.jobs_seek_v1(c, g.id, coalesce(r.next_offset - 1, queen.log_offset_at_v1(r.partition_id, s.moment, s.epoch)))
     from queen.positions_rows_v1(p_positions) as r
     join queen.log_cursor_v1(r.partition_id, r.consumer_group) as c on c.jobs_floor is not null

@@ -412,11 +412,24 @@ describe('a cycle over a message that is leased by itself', { concurrency: 4 }, 
         assert.equal(await countJobRows(c.instance, s.queue), 0);
     });
 
-    it('completes a job of a group with any name, and says which name allows state', async () => {
+    it('makes a group of any name read jobs in order once it stores state', async () => {
+        const s = { ...await stream(), queue: await jobQueue(c.queen, [...'abcd']), group: 'own' };
+        const count = (value) => ({ state_ops: [{ type: 'upsert', key: 'k', value }] });
+        s.batch = await pop(s, ['a']);
+        const beside = { ...s, batch: await pop(s, ['b']) };
+        await done(step(s, count(1)));
+        await failed(step(beside, count(1)), GONE);
+        for (const [ids, before] of [[['b'], 1], [['c', 'd'], 2]]) {
+            s.batch = await c.queen.take(s.queue, ids, { consumerGroup: s.group });
+            await c.queen.nothing(s.queue, { consumerGroup: s.group });
+            assert.deepEqual((await rows(s)).map((row) => row.value), [before]);
+            await done(step(s, count(before + ids.length)));
+        }
+    });
+
+    it('completes a job of a group with any name', async () => {
         const s = { ...await stream(), queue: await jobQueue(c.queen, ['a']), group: 'own' };
         s.batch = await pop(s, ['a']);
-        await failed(step(s, { state_ops: [{ type: 'upsert', key: 'k', value: 1 }] }),
-            'a job has no state: use a consumer group named streams.<query>, which reads the jobs in order');
         await done(cycle(s, { ack: { status: 'failed' } }));
         s.batch = await pop(s, ['a']);
         await done(step(s));

@@ -24,8 +24,8 @@ export const addNumberedLetters = (instance, queue, count) => instance.psql(`
 export const replaceLetterPayloads = (instance, scope, { from = null, digits = 0 } = {}) => instance.psql(
     `update queen.log_dlq set payload = case when "offset" >= ${from} then repeat('1', ${digits})::bytea end where partition_id in ${partitionsOf(scope)}`);
 
-export const ageLetters = (instance, scope, interval) =>
-    instance.psql(`update queen.log_dlq set ${earlier(interval, 'created_at')} where partition_id in ${partitionsOf(scope)}`);
+export const ageLetters = (instance, scope, interval, column = 'created_at') =>
+    instance.psql(`update queen.log_dlq set ${earlier(interval, column)} where partition_id in ${partitionsOf(scope)}`);
 
 export const lockLetterSql = (id) => `select from queen.log_dlq where id = ${literal(id)} for update`;
 

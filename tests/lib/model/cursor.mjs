@@ -18,6 +18,7 @@ export class Cursor {
     released = null; // the last release: {end, next}, and what ack.mjs needs to answer a repeat
     failures = NO_FAILURES;
     expiries = NO_EXPIRIES;
+    expired = []; // the batches whose leases have expired
     passed = []; // [{lease, id, offset, until, taken}]: messages that an ack completed without naming them
     lastPauseEnd = 0;
     changedAt = 0; // the queue's event number of the last lease, release or move
@@ -60,12 +61,13 @@ export class Cursor {
         return this.queue.options.maxDeliveries > 0 && this.state === 'ready' && (this.batch !== null || this.head < this.expiries.singlyUntil);
     }
 
-    /* Returns {messages, attempt}, or null if there is nothing to deliver. */
+    /* Returns {messages}, each with its attempt, or null if there is nothing to deliver. */
     pop(lease, parameters) {
         const { batch: size, autoAck, leaseSeconds = this.queue.options.leaseTime } = parameters;
         this.queue.saw(`pop: ${this.heldState}`);
         if (this.heldState !== 'ready') return null;
         const from = this.head;
+        this.expired = autoAck ? [] : [...this.expired, this.batch].filter((batch) => batch?.end > from);
         if (autoAck) this.expiries = NO_EXPIRIES; // it takes no lease that could expire
         else if (this.#countExpiry(size)) {
             this.queue.saw('maxDeliveries: message given up');
@@ -83,7 +85,12 @@ export class Cursor {
         this.batch = this.lastBatch = { lease, from, end: from + messages.length, attempt, leasedAt: this.queue.now, expiresAt: this.queue.now + leaseSeconds };
         this.changedAt = this.queue.nextEvent();
         if (autoAck) this.#finish(this.batch.end);
-        return { messages, attempt };
+        return { messages: messages.map((m) => ({ ...m, attempt: attempt + this.earlierExpiries(m.offset) })) };
+    }
+
+    /* Deliveries of a message that the batch's own count leaves out, because they began before it. */
+    earlierExpiries(offset) {
+        return this.expired.filter(({ from, end }) => from < this.batch.from && offset < end).length;
     }
 
     /* Returns whether the head has used up maxDeliveries. */
@@ -112,6 +119,7 @@ export class Cursor {
     moveTo(next) {
         this.#finish(next);
         this.expiries = NO_EXPIRIES;
+        this.expired = [];
     }
 
     startAnew() {

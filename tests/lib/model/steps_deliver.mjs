@@ -53,7 +53,7 @@ export function expectClaims(t, target, received, claims, { autoAck }) {
     received.sort((a, b) => a.partition.localeCompare(b.partition));
     t.expect(`${target} ${claims.map(({ cursor, lease }) => `${cursor.name}=L${lease.grantedAt}`)}`,
         received.map((m) => `${m.partition}@${m.offset} ${m.transactionId} ${m.data} #${m.deliveryAttempt}`),
-        claims.flatMap(({ cursor, messages, attempt }) => messages.map((m) => `${cursor.log.name}@${m.offset} ${m.id} ${m.body} #${attempt}`)));
+        claims.flatMap(({ cursor, messages }) => messages.map((m) => `${cursor.log.name}@${m.offset} ${m.id} ${m.body} #${m.attempt}`)));
     for (const { cursor, lease } of claims) {
         const { partitionId, leaseId } = received.find(({ partition }) => partition === cursor.log.name);
         t.partitionIds.set(cursor.log, partitionId);

@@ -1,9 +1,6 @@
 // The model of one group on the job partition.
 import { Rows } from './rows.mjs';
 
-/* A job that was handed back twice may let new ones go first. */
-const yields = ({ attempts, failures, expiries }) => attempts > failures + expiries + 1;
-
 export class JobCursor {
     next = 0; // the first offset that was not handed out
 
@@ -31,8 +28,7 @@ export class JobCursor {
     /* What a pop may deliver that began with `offset` and had `count` messages. */
     deliver(lease, offset, count) {
         const { rows, flow, fresh, queue } = this;
-        const pressing = rows.inState('ready').filter((row) => fresh.length === 0 || !yields(row));
-        const row = rows.due(offset, pressing.filter((one) => !yields(one))) ?? pressing[0];
+        const due = rows.mayGoFirst(fresh.length > 0, offset), row = rows.due(offset, due) ?? due[0];
         if (row) {
             queue.saw(`job delivered: ${row.copiedAt === null ? 'again' : 'as a replay'}`);
             return [rows.deliver(row, lease)];

@@ -19,6 +19,12 @@ export class JobQueueModel extends QueueModel {
         return this.options.leaseScope === 'message' ? this.jobs : this.ordered;
     }
 
+    /* The job partition continues the offsets of the ordered Default. */
+    beginJobs() {
+        this.jobs.messages.push(...this.ordered.messages);
+        this.jobs.start = this.jobs.end;
+    }
+
     fire() {
         const { log, id, body } = this.scheduled;
         this.target(log).appendSegment([{ id, body }]);
@@ -30,9 +36,12 @@ export class JobQueueModel extends QueueModel {
         if (targetOf && cursors.some(({ rows, head }) => rows.all.has(head))) throw new Unspecified('a row that an empty pop may have passed');
         for (const cursor of cursors) {
             const next = targetOf?.(cursor) ?? cursor.log.end;
-            if (cursor.rows.remove(({ offset, dueAt }) => (targetOf ? offset >= next && offset < cursor.next : dueAt !== Infinity)) > 0) this.saw('seek: rows deleted');
+            const returns = ({ offset, dueAt }) => offset >= next && offset < cursor.next && !(dueAt === Infinity && cursor instanceof JobCursor);
+            if (cursor.rows.remove(targetOf ? returns : ({ dueAt }) => dueAt !== Infinity) > 0) this.saw('seek: rows deleted');
             if (cursor.rows.all.size > 0) this.saw('seek: rows kept');
             cursor.moveTo(next);
+            cursor.rows.lastTurn = null;
+            cursor.overtaken = 0;
         }
     }
 
@@ -49,6 +58,7 @@ export class JobQueueModel extends QueueModel {
         for (const cursor of this.cursorsOf(flow.group)) {
             if (cursor.rows.remove(() => true) > 0) this.saw('remove group: rows deleted');
             cursor.startAnew();
+            cursor.rows.lastTurn = null;
         }
         flow.spent = [];
     }

@@ -25,23 +25,23 @@ export class RetryCursor extends Cursor {
         const { rows, queue } = this;
         // The server may have moved the cursor past a delivery whose messages are all deleted.
         const isForgotten = this.lastBatch?.end <= this.log.start && offset < this.head;
-        const due = this.liveLease || (this.isUnderWay && !isForgotten) || this.state === 'retry_pause' ? [] : rows.inState('ready');
+        const due = this.liveLease || (this.isUnderWay && !isForgotten) || this.state === 'retry_pause' ? [] : rows.mayGoFirst(this.head < this.log.end, offset);
         if (due.length > 0) {
             const row = rows.due(offset, due) ?? due[0];
             queue.saw(`retry delivered: ${row.copiedAt === null ? 'again' : 'as a replay'}`);
             if (!lease.autoAck) Object.assign(this, { retry: { lease, expiresAt: queue.now + lease.seconds }, batch: null, lastBatch: null });
             return [rows.deliver(row, lease)];
         }
-        const { messages = [], attempt } = this.pop(lease, { batch: Math.min(count, lease.size), autoAck: lease.autoAck, leaseSeconds: lease.seconds }) ?? {};
+        const { messages = [] } = this.pop(lease, { batch: Math.min(count, lease.size), autoAck: lease.autoAck, leaseSeconds: lease.seconds }) ?? {};
         this.retry = null;
-        return messages.map((message) => ({ ...message, attempt }));
+        return messages;
     }
 
     /* lease: the live one. */
     ack(lease, marks) {
         if (this.retry?.lease === lease) {
             const result = this.rows.all.has(marks[0].offset) ? this.rows.ack(lease, marks[0]) : null;
-            this.moveTo(this.next);
+            this.release(this.next);
             return [result];
         }
         const end = Math.min(...marks.filter(({ status, delaySeconds }) => status === 'retry' && !delaySeconds).map(({ offset }) => offset));
@@ -62,9 +62,9 @@ export class RetryCursor extends Cursor {
             if (mark.status === 'completed') continue;
             const failures = offset === this.failures.offset ? this.failures.count : 0;
             this.queue.saw(`stepped aside: ${!mark.id ? 'unnamed' : failures > 0 ? 'after failures in order' : 'nacked'}`);
-            if (this.rows.settle(this.rows.add(offset, { lease, attempts: this.batch.attempt, failures }), mark)) dead.push(mark);
+            if (this.rows.settle(this.rows.add(offset, { lease, attempts: this.batch.attempt + this.earlierExpiries(offset), failures }), mark)) dead.push(mark);
         }
-        this.moveTo(end);
+        this.release(end);
         return dead;
     }
 
@@ -85,6 +85,13 @@ export class RetryCursor extends Cursor {
         this.rows.expire();
         this.setExpiry(this.queue.now);
         return true;
+    }
+
+    /* Unlike a seek, the end of a lease forgets no expired one. */
+    release(next) {
+        const { expired } = this;
+        this.moveTo(next);
+        this.expired = expired;
     }
 
     moveTo(next) {

@@ -7,6 +7,8 @@ const NEW_ROW = { dueAt: 0, lease: null, leased: false, alone: true, attempts: 0
 export class Rows {
     all = new Map(); // by offset: NEW_ROW's members, with offset, id and body. The id of a replayed copy is known once it is delivered.
 
+    lastTurn = null; // {isRow, head} of the last delivery, if both a row and a new message waited
+
     constructor(cursor) {
         Object.assign(this, { cursor, queue: cursor.queue });
     }
@@ -44,6 +46,17 @@ export class Rows {
         return this.inState('ready').filter((row) => maxDeliveries > 0 && row.expiries + (row.leased && row.alone) >= maxDeliveries);
     }
 
+    /* The due rows, unless it is the turn of a new message. While both kinds wait, neither is delivered twice in a row.
+     * After anything else has happened to the cursor, `offset`, which the server has chosen, decides. */
+    mayGoFirst(newWaits, offset) {
+        const due = this.inState('ready'), { head, log } = this.cursor, { lastTurn } = this;
+        const contested = newWaits && due.length > 0, isRow = due.some((row) => row.offset === offset);
+        const known = lastTurn && this.exhausted.length === 0 && (!lastTurn.isRow || (lastTurn.head === head && !this.all.has(head) && head > log.start));
+        this.lastTurn = contested ? { isRow, head } : null;
+        if (contested && known) this.queue.saw('turns: both kinds wait');
+        return !contested || (known && (lastTurn.isRow || head > lastTurn.head) ? !lastTurn.isRow : isRow) ? due : [];
+    }
+
     /* The due row at this offset, if none of `others` is older. Within an hour, the random part of a pause decides. */
     due(offset, others) {
         const hourOf = ({ dueAt }) => Math.floor(dueAt / HOUR);
@@ -75,6 +88,7 @@ export class Rows {
     }
 
     bury(row) {
+        if (this.exhausted.includes(row)) this.lastTurn = null;
         this.queue.deadLetters.add(this.cursor, row.offset, row.copiedAt !== null);
         this.all.delete(row.offset);
     }

@@ -7,6 +7,7 @@ import { GROUPS } from '../tenant.mjs';
 import { JobCursor } from './job_cursor.mjs';
 
 const STATUSES = ['completed', 'completed', 'completed', 'failed', 'failed', 'failed', 'failed', 'retry', 'dlq'];
+const MOST_OVERTAKEN = 6; // pops before a ready partition is served: each of the two others, in the order of each host and of the database
 const RECENT = 10; // deliveries that a slow client may come back to
 
 const isJobId = (partitionId) => partitionId[14] === '8';
@@ -74,6 +75,8 @@ export async function pop(t, group = t.random.pick(GROUPS), partition = t.random
     for (const cursor of cursors) {
         const own = received.filter((m) => m.partition === cursor.log.name && isJobId(m.partitionId) === cursor instanceof JobCursor);
         if (own.length > 0) expectDelivery(t, cursor, lease, own);
+        cursor.overtaken = own.length === 0 && claimable.includes(cursor) ? (cursor.overtaken ?? 0) + 1 : 0;
+        if (cursor.overtaken > MOST_OVERTAKEN) t.expect(`pops that ${cursor.name} has waited for`, cursor.overtaken, MOST_OVERTAKEN);
     }
     return received.length > 0;
 }

@@ -16,7 +16,7 @@ function cancelInModel({ model }, jobs) {
     if (model.options.completedRetentionSeconds > 0 && jobs.some(({ row }) => !row)) throw new Unspecified('a row that an empty pop may pass');
     for (const { cursor, row, offset } of jobs) {
         Object.assign(row ?? cursor.rows.add(offset), { dueAt: Infinity, leased: false });
-        if (row?.lease && cursor.retry?.lease === row.lease) cursor.moveTo(cursor.next);
+        if (row?.lease && cursor.retry?.lease === row.lease) cursor.release(cursor.next);
         model.saw(`cancel: ${!row ? 'a new job' : cursor instanceof JobCursor ? 'a job that comes back' : 'a retry'}`);
     }
 }

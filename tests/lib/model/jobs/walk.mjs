@@ -45,6 +45,7 @@ class JobWalk {
         const { t } = this;
         for (const options of [t.model.options, { leaseScope: 'message' }]) {
             await operate.configure(t, options);
+            if (options.leaseScope === 'message') t.model.beginJobs();
             await consume.push(t, t.model.logs.map((log) => consume.someMessage(t, log)));
         }
         for (const group of GROUPS) await consume.pop(t, group, null);
