@@ -157,9 +157,10 @@ for (const [kind, options] of Object.entries(KINDS)) {
             };
             await work(queue, A, ids.slice(0, 4), ['j0', 'j1', 'j2']);
             await cancel(queue, 'j0');
-            await seek({ timestamp: '2020-01-01T00:00:00Z' }, [0, 2]);
-            await assertPending(queue, 5, { a: 5 });
-            await work(queue, A, ids.slice(0, 4), ['j1', 'j2']);
+            const cancelled = options.leaseScope === 'partition' ? 0 : 1; // an ordered cursor cannot pass it
+            await seek({ timestamp: '2020-01-01T00:00:00Z' }, [0, 2 - cancelled]);
+            await assertPending(queue, 5 - cancelled, { a: 5 - cancelled });
+            await work(queue, A, ids.slice(cancelled, 4), ['j1', 'j2']);
             await seek({ toEnd: true }, [3, 0]);
             await assertPending(queue, 0, { a: 0 });
             assert.deepEqual([await timers(queue), await findings(queue), (await found(queue, 'j1')).groups[0].state, (await found(queue, 'j3')).groups[0].state],

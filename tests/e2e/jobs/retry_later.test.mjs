@@ -36,6 +36,7 @@ describe('retryMode later', { concurrency: 4 }, () => {
         await leaseless(2, 'completed');
         assert.deepEqual(await letters(queue), []);
         await passed.ack([['m0', 'retry']]);
+        await (await c.queen.take(queue, ['m2'], { batch: 3 })).complete();
         await c.queen.take(queue, ['m0'], { batch: 3 });
     });
 

@@ -211,8 +211,8 @@ describe('looking at jobs', { concurrency: 4 }, () => {
         for (let i = 0; i < 3; i++) {
             await c.queen.take(queue, ['crash'], A);
             await hastenJobs(c.queen, queue, 'running');
+            if (i === 0) ok(await c.queen.post(`/api/v1/messages/${partitionId}/aside/dlq`, A));
         }
-        ok(await c.queen.post(`/api/v1/messages/${partitionId}/aside/dlq`, A));
         await until(async () => (await c.queen.pop(queue, A)).status === 204 && ok(await jobs.get('crash')).state === 'dead', 'it is a dead letter');
         assert.deepEqual((await listAll(jobs)).map((j) => [j.transactionId, j.state, j.attempts]), [['crash', 'dead', 3], ['aside', 'dead', 0]]);
         assert.deepEqual(await counts(jobs), { ...NONE, dead: 2 });

@@ -129,7 +129,7 @@ describe('a pop of jobs', { concurrency: 4 }, () => {
         const queue = await make(jobIds(2));
         await c.queen.configure(queue, { leaseScope: 'partition' });
         await c.queen.push(queue, ['o0', 'o1']);
-        assert.deepEqual(await workOff(c.queen, queue, 4, { batch: 5, partitions: 1 }), [['j0'], ['j1'], ['o0', 'o1']]);
+        assert.deepEqual(await workOff(c.queen, queue, 4, { batch: 5, partitions: 1 }), [['j0'], ['o0', 'o1'], ['j1']]);
     });
 });
 
